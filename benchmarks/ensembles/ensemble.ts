@@ -46,6 +46,15 @@ export interface Ensemble {
   stop(): Promise<void>
 }
 
+/**
+ * The addresses for clients, the leader's last. A load with few connections then meets a follower in every ensemble,
+ * whichever server has won the election.
+ */
+export async function leaderLast(ensemble: Pick<Ensemble, 'hosts' | 'leader'>): Promise<string[]> {
+  const leader = await ensemble.leader()
+  return [...ensemble.hosts.filter((_, server) => server !== leader), ensemble.hosts[leader]!]
+}
+
 /** Server processes, each with its own folder and log. */
 export class Servers {
   readonly #children = new Map<number, ChildProcess>()

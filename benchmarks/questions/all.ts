@@ -3,6 +3,7 @@ import type { Question } from '../question.js'
 import { catchUp } from './catch-up.js'
 import { ceiling } from './ceiling.js'
 import { clients } from './clients.js'
+import { counting } from './counting.js'
 import { creates } from './creates.js'
 import { ensembleSize } from './ensemble-size.js'
 import { failover } from './failover.js'
@@ -59,6 +60,7 @@ export const questions: readonly Question[] = [
   ensembleSize,
   ceiling,
   history,
+  counting,
   instruments,
   stations,
   soak,

@@ -3,6 +3,7 @@
  * Before: writes.ts, reads.ts, mixed.ts, multi.ts, creates.ts. After: contest.ts, load/.
  */
 import type { Contest } from '../contest.js'
+import { leaderLast } from '../ensembles/ensemble.js'
 import type { Calls } from '../load/calls.js'
 import type { Load } from '../load/closed-loop.js'
 import { etcdCalls } from '../load/etcd-calls.js'
@@ -51,10 +52,10 @@ function turnsOf(contest: Contest, load: CallsOf, ms: number): Map<Contestant, (
   const window = { inFlight, warmMs: WARM_MS, ms }
   const turns = new Map<Contestant, () => Promise<Load>>()
   for (const [who, ensemble] of contest.speakers) {
-    turns.set(who, () =>
+    turns.set(who, async () =>
       contest.generate({
         kind: 'calls',
-        hosts: ensemble.hosts,
+        hosts: await leaderLast(ensemble),
         operation,
         bytes,
         reads,
@@ -68,7 +69,9 @@ function turnsOf(contest: Contest, load: CallsOf, ms: number): Map<Contestant, (
   if (reads === 0 && filled === undefined && (operation === 'set' || operation === 'get')) {
     const { etcd, vivarium } = contest
     if (etcd !== undefined) {
-      turns.set('etcd', () => etcdCalls({ hosts: etcd.hosts, operation, bytes, ...window, pids: etcd.pids() }))
+      turns.set('etcd', async () =>
+        etcdCalls({ hosts: await leaderLast(etcd), operation, bytes, ...window, pids: etcd.pids() }),
+      )
     }
     turns.set('embedded', async () =>
       vivarium.embedded(await vivarium.leader(), { kind: 'calls', operation, bytes, ...window, pids: vivarium.pids() }),

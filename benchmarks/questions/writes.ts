@@ -9,11 +9,14 @@ export const writes: Question = {
     const figures: Figure[] = []
     const { full, inFlight: asked = [1, 8, 64, 512] } = contest.options
     for (const bytes of full ? [100, 1024] : [100]) {
-      for (const inFlight of asked) {
+      // Few calls come last: by themselves they would take minutes to get the code of a write compiled.
+      const measured: Figure[] = []
+      for (const inFlight of [...asked].sort((a, b) => b - a)) {
         const what = `set of ${bytes} bytes, ${inFlight} in flight`
         const load = { id: `set-${bytes}-${inFlight}`, what, operation: 'set', bytes, inFlight } as const
-        figures.push(...(await measureCalls(contest, { ...load, curve: `set of ${bytes} bytes` })))
+        measured.unshift(...(await measureCalls(contest, { ...load, curve: `set of ${bytes} bytes` })))
       }
+      figures.push(...measured)
     }
     return figures
   },

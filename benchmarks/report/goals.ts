@@ -33,6 +33,8 @@ export const goals: readonly Goal[] = [
   { figure: 'feed-replay', who: 'embedded', value: 200_000 },
   { figure: 'history-1', who: 'vivarium', value: 5 },
   { figure: 'history-64', who: 'vivarium', value: 5 },
+  { figure: 'counting-1', who: 'vivarium', value: 2 },
+  { figure: 'counting-64', who: 'vivarium', value: 2 },
   { figure: 'mixed-90-512', who: 'vivarium', ratio: 5 },
   { figure: 'multi-10', who: 'vivarium', ratio: 2 },
   { figure: 'watch-1000', who: 'vivarium', ratio: 0.5 },
