@@ -4,11 +4,12 @@
  * - Data that do not decode are reported with their state, and do not fail the call.
  * Before: client.ts. After: past.ts, requests.ts.
  */
-import type { ZooKeeperError } from '../model/errors.js'
+import { hasCode, ZooKeeperError } from '../model/errors.js'
 import { sessionIdToBigint } from '../model/ids.js'
 import { CONTAINER_MARK, isMark, sessionOf, ttlOf } from '../model/owner.js'
+import { parentOf } from '../model/path.js'
 import type { MultiStep } from '../model/request.js'
-import { type Zxid, zxidFromBigint, zxidToBigint } from '../model/zxid.js'
+import { formatZxid, type Zxid, zxidFromBigint, zxidToBigint } from '../model/zxid.js'
 import type { Chroot } from './chroot.js'
 import { badArguments, type CallOptions } from './client-options.js'
 import { type Codec, decodeValue } from './codec.js'
@@ -103,23 +104,41 @@ export class PastReader<T> {
   /** All in one multi, each step with the version that was compared. */
   async restore(path: string, zxid: bigint, recursive: boolean, scope: CallScope): Promise<string[]> {
     const server = this.#requests.path(path)
-    const found = await this.#history.differences(server, checkedZxid('restoreAt', zxid), undefined)
+    const then = checkedZxid('restoreAt', zxid)
+    const differences = await this.#history.differences(server, then, undefined)
+    const isGone = differences.some(each => each.path === server && this.#restoring(each)?.kind === 'create')
+    const ancestors = isGone ? await this.#missingAncestors(path, then, scope) : []
+    const found = [...ancestors, ...differences.filter(each => recursive || each.path === server)]
     const steps: (readonly [string, MultiStep])[] = []
     for (const each of found) {
-      const step = recursive || each.path === server ? this.#restoring(each) : undefined
+      const step = this.#restoring(each)
       if (step === undefined) continue
       // Parents are created before their children, and deleted after them.
       if (step.kind === 'delete') steps.unshift([this.#chroot.toClient(each.path), step])
       else steps.push([this.#chroot.toClient(each.path), step])
     }
     const paths = steps.map(([changed]) => changed)
-    if (steps.length > 0)
-      await this.#requests.multi(
-        steps.map(([, step]) => step),
-        paths,
-        scope,
-      )
+    const multi = steps.map(([, step]) => step)
+    try {
+      if (multi.length > 0) await this.#requests.multi(multi, paths, scope)
+    } catch (error) {
+      throw hasCode(error, 'NOT_EMPTY') ? keptByChildren(error as ZooKeeperError, then, recursive) : error
+    }
     return paths
+  }
+
+  /** With their states of then, the highest first. An empty parent in their place would lose the ACL. */
+  async #missingAncestors(path: string, then: Zxid, scope: CallScope): Promise<ZnodeDifference[]> {
+    const missing: ZnodeDifference[] = []
+    const whole = this.#requests.whole
+    for (let at = parentOf(this.#chroot.toServer(path)); !(await whole.exists(at, scope)); at = parentOf(at)) {
+      if (at.length < this.#chroot.prefix.length) {
+        const why = 'the parent of the chroot is missing. Restore with a client without that chroot'
+        throw new ZooKeeperError('NO_NODE', `restoreAt ${path}: ${why}`, { path })
+      }
+      missing.unshift({ path: at, before: await this.#history.at(at, then), after: undefined })
+    }
+    return missing.filter(({ before }) => before !== undefined)
   }
 
   #restoring({ path: server, before, after }: ZnodeDifference): MultiStep | undefined {
@@ -152,6 +171,14 @@ export class PastReader<T> {
       return { value: undefined, stat, invalid: error as ZooKeeperError }
     }
   }
+}
+
+function keptByChildren({ path, index }: ZooKeeperError, then: Zxid, recursive: boolean): ZooKeeperError {
+  const remedy = recursive
+    ? 'They are ephemeral, unreadable for this client, or just created. Delete them first'
+    : 'With recursive: true, they are deleted too'
+  const message = `restoreAt: ${path} did not exist at ${formatZxid(then)}, and has children now. ${remedy}`
+  return new ZooKeeperError('NOT_EMPTY', message, { path, index })
 }
 
 function kindOf({ owner, acl }: PastZnode): CreateStepOptions {

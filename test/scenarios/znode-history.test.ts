@@ -96,6 +96,48 @@ describe('the history of znodes', () => {
     expect(await zk.restoreAt('/a', before, { recursive: true })).to.deep.equal([])
   })
 
+  it('restores the missing ancestors of a znode as they were, and none of their other children', async () => {
+    await open()
+    const acl = [{ perms: Permission.READ | Permission.CREATE, scheme: 'world', id: 'anyone' }]
+    await zk.create('/top/a/b/other', 'other', { parents: true })
+    await zk.create('/top/a/b/c', 'c')
+    await zk.setAcl('/top/a', acl)
+    const { mzxid: before } = await zk.set('/top/a', 'a')
+    await zk.delete('/top/a', { recursive: true })
+    await zk.set('/top', 'later')
+    expect(await zk.restoreAt('/top/a/b/c', before)).to.deep.equal(['/top/a', '/top/a/b', '/top/a/b/c'])
+    expect([(await zk.get('/top')).value, (await zk.get('/top/a')).value]).to.deep.equal(['later', 'a'])
+    expect((await zk.getAcl('/top/a')).acl).to.deep.equal(acl)
+    expect(await zk.getChildren('/top/a/b')).to.deep.equal(['c'])
+
+    await zk.delete('/top/a', { recursive: true })
+    expect(await zk.chroot('/top/a').restoreAt('/b/c', before)).to.deep.equal(['/', '/b', '/b/c'])
+  })
+
+  it('restores nothing above a chroot, and says so', async () => {
+    await open()
+    await zk.create('/a/b/c', 'c', { parents: true })
+    const before = await zk.sync()
+    await zk.delete('/a', { recursive: true })
+    const refusal = await zk
+      .chroot('/a/b')
+      .restoreAt('/c', before)
+      .catch(error => error)
+    expect(refusal.message).to.match(/^NO_NODE: restoreAt \/c: the parent of the chroot is missing. .*without/)
+    expect(await zk.exists('/a')).to.equal(undefined)
+  })
+
+  it('says which children keep it from deleting a znode that did not exist', async () => {
+    await open()
+    const before = await zk.sync()
+    await zk.create('/a/b/held', '', { parents: true, ephemeral: true })
+    const alone = await zk.restoreAt('/a', before).catch(error => error)
+    expect(alone.message).to.match(/^NOT_EMPTY: restoreAt: \/a did not exist at 0x\w+, .*recursive: true/)
+    const whole = await zk.restoreAt('/a', before, { recursive: true }).catch(error => error)
+    expect(whole.message).to.match(/^NOT_EMPTY: restoreAt: \/a\/b did not exist .*ephemeral/)
+    expect(whole).to.include({ path: '/a/b', outcome: 'not-applied' })
+  })
+
   it('refuses what it does not know, and names the earliest zxid', async () => {
     await open({ historyKept: { changes: 10 }, checkpointLogBytes: 1024 })
     const first = await zk.create('/a', '0').then(() => zk.exists('/a'))
