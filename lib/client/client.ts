@@ -618,9 +618,9 @@ export class Client<T = Uint8Array> extends ClientClass implements AsyncDisposab
   /**
    * Gives a znode the data that it had right after a transaction: sets, creates or deletes it. With `recursive` the whole
    * subtree, in one `multi`. Resolves with the changed paths.
-   * ACLs of existing znodes stay as they are, and ephemerals are left alone.
-   * Rejects with BAD_VERSION if another client writes meanwhile; then nothing has changed. Also with the codes of `getAt`
-   * and `multi`.
+   * Missing ancestors are restored too. ACLs of existing znodes stay as they are, and ephemerals are left alone.
+   * Rejects with BAD_VERSION if another client sets a znode meanwhile; then nothing has changed. Also with the codes of
+   * `getAt` and `multi`.
    *
    * @example await zk.restoreAt('/config', yesterday, { recursive: true })
    */
