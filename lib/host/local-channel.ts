@@ -6,6 +6,7 @@ import type { ConnectionInfo } from '../auth/auth-scheme.js'
 import { ipIdentities } from '../auth/ip.js'
 import type { AttachOptions, Channel, ChannelAttachment, ChannelReceiver } from '../client/channel.js'
 import { SharedMirrors } from '../client/shared-mirrors.js'
+import { StopListeners } from '../client/stop-listeners.js'
 import { UpdateTurns } from '../client/update-turns.js'
 import { RareReport } from '../core/pipeline/rare-report.js'
 import { type Identities, TRUSTED } from '../model/acl.js'
@@ -38,8 +39,7 @@ export class LocalChannels {
   readonly #updateTurns = new UpdateTurns()
   readonly #mirrors = new SharedMirrors()
   readonly #departing: DepartingClients
-  /** Of clients that are between two attachments. */
-  readonly #onStopped = new Set<() => void>()
+  readonly #stopListeners = new StopListeners()
   #lastClient = 0
   #serving: Serving = { kind: 'serving', serving: false, confirming: false }
   #closed = false
@@ -69,10 +69,7 @@ export class LocalChannels {
       updateTurns: this.#updateTurns,
       mirrors: this.#mirrors,
       attach: (options, receiver) => this.#attach(options, receiver, caller()),
-      onStopped: callback => {
-        this.#onStopped.add(callback)
-        return () => void this.#onStopped.delete(callback)
-      },
+      onStopped: this.#stopListeners.add,
       followSubtree: (path, options, receiver) =>
         this.#ports.followSubtree(path, options, receiver, caller().identities),
       history: this.#ports.past?.of(caller().identities),
@@ -112,7 +109,7 @@ export class LocalChannels {
     this.#closed = true
     this.serving(false)
     for (const client of [...this.#attachments.keys()]) this.perform({ kind: 'detachClient', client, code })
-    for (const callback of [...this.#onStopped]) callback()
+    this.#stopListeners.notify()
   }
 
   #attach(options: AttachOptions, receiver: ChannelReceiver, caller: Caller): ChannelAttachment {

@@ -6,6 +6,7 @@
 import type { Channel, ClientClock } from '../client/channel.js'
 import type { ChannelHistory } from '../client/past.js'
 import { SharedMirrors } from '../client/shared-mirrors.js'
+import { StopListeners } from '../client/stop-listeners.js'
 import { UpdateTurns } from '../client/update-turns.js'
 import type { ResolvedPeerOptions } from '../host/peer-options.js'
 import { isIdentities } from '../model/request-check.js'
@@ -28,8 +29,7 @@ export class ThreadChannels {
   readonly #feeds: ThreadFeeds
   readonly #updateTurns = new UpdateTurns()
   readonly #mirrors = new SharedMirrors()
-  /** Of clients that are between two attachments. */
-  readonly #onStopped = new Set<() => void>()
+  readonly #stopListeners = new StopListeners()
 
   constructor(mailbox: ApplicationMailbox, options: ThreadChannelOptions) {
     const { clock, logger, protocol } = options
@@ -51,10 +51,7 @@ export class ThreadChannels {
       updateTurns: this.#updateTurns,
       mirrors: this.#mirrors,
       attach: (options, receiver) => this.#attachments.attach(identities, options, receiver),
-      onStopped: callback => {
-        this.#onStopped.add(callback)
-        return () => void this.#onStopped.delete(callback)
-      },
+      onStopped: this.#stopListeners.add,
       followSubtree: (path, options, receiver) => this.#feeds.follow(identities, path, options, receiver),
       history: historyKept && this.#history(identities),
     }
@@ -63,7 +60,7 @@ export class ThreadChannels {
   /** The peer's thread is gone. Every client ends with CLOSED, and so does each later one. */
   end(): void {
     this.#attachments.end()
-    for (const callback of [...this.#onStopped]) callback()
+    this.#stopListeners.notify()
     this.#feeds.end()
     this.calls.end()
   }
