@@ -40,7 +40,7 @@ export class Admission {
     const resume = readOnly ? undefined : (this.#asked.resume ?? this.#opened)
     const askedAt = ports.clock.now()
     const handshake = attempt.dial({ ...this.#asked, resume, readOnly })
-    const granted = await handshake.granted.catch(explained)
+    const granted = await handshake.granted.catch(setback => explained(setback, options.tls !== undefined))
     if (granted.timeOut <= 0) {
       this.#opened = undefined
       const isOwn = resume !== undefined && resume === this.#asked.resume
@@ -67,7 +67,8 @@ export class Admission {
 }
 
 /** A server gives no reason when it turns a client away. */
-function explained(setback: Setback): never {
+function explained(setback: Setback, isTls: boolean): never {
   if (!/has closed|ECONNRESET/.test(setback.message)) throw setback
-  throw new Setback(`${setback.message} (it may lack a leader, be behind this client, be full, or expect TLS)`)
+  const last = isTls ? "refuse this client's certificate" : 'expect TLS'
+  throw new Setback(`${setback.message} (it may lack a leader, be behind this client, be full, or ${last})`)
 }

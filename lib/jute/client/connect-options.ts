@@ -73,7 +73,8 @@ const fieldsOf = (value: unknown): Record<string, unknown> => (typeof value === 
 const fieldOf = (value: unknown, name: string): unknown => fieldsOf(value)[name]
 const isProof = (value: unknown): boolean => isText(fieldOf(value, 'scheme')) && isBytes(fieldOf(value, 'credentials'))
 const isLogin = (value: unknown): boolean => isText(fieldOf(value, 'username')) && isText(fieldOf(value, 'password'))
-const PEM: Check = [isPem, 'the content of a PEM file']
+const isTrust = (value: unknown): boolean => [value].flat().every(each => isPem(each) || each instanceof Uint8Array)
+const PEM: Check = [isPem, 'the content of a PEM file, as from readFileSync']
 
 const checks = new Map<string, Check>([
   ['connectTimeoutMs', [value => isInt32(value) && value >= 1, 'a whole number from 1 to 2147483647']],
@@ -87,11 +88,11 @@ const checks = new Map<string, Check>([
   ['identities', [() => false, 'proved to a server: use auth, sasl or tls']],
 ])
 const tlsChecks = new Map<string, Check>([
-  ['ca', [value => [value].flat().every(each => isPem(each) || each instanceof Uint8Array), 'the content of a file']],
+  ['ca', [isTrust, 'the content of a file, as from readFileSync']],
   ['caPassphrase', [isText, 'a string']],
   ['cert', PEM],
   ['key', PEM],
-  ['pfx', [value => value instanceof Uint8Array, 'the bytes of a PKCS#12 file']],
+  ['pfx', [value => value instanceof Uint8Array, 'the bytes of a PKCS#12 file, as from readFileSync']],
   ['passphrase', [isText, 'a string']],
   ['servername', [value => isText(value) && value !== '', 'the name of a host']],
 ])

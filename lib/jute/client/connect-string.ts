@@ -31,7 +31,17 @@ export function parseConnectString(given: string): ConnectString {
     return { servers: [{ path }], chroot: '/' }
   }
   const slash = text.indexOf('/')
-  const servers = (slash < 0 ? text : text.slice(0, slash)).split(',').map(parseServer)
+  if (slash === 0) refuse(`${JSON.stringify(text)} names no server. For a Unix socket, write ${UNIX}${text}`)
+  if (/^[a-z]+:\/\//i.test(text)) {
+    // A URL may hold a password.
+    const meant = /[@?]/.test(text) ? 'zk1:2181,zk2:2181/app' : text.slice(slash + 2)
+    refuse(`a connect string is no URL; write ${meant}`)
+  }
+  const list = slash < 0 ? text : text.slice(0, slash)
+  const entries = list.split(',')
+  if (entries.length > 1 && entries.some(entry => entry.trim() === ''))
+    refuse(`${JSON.stringify(list)} has an empty entry; remove its comma`)
+  const servers = entries.map(parseServer)
   const chroot = slash < 0 ? '/' : text.slice(slash)
   const wrong = validatePath(chroot)
   if (wrong !== undefined) refuse(`${JSON.stringify(chroot)} is no chroot: ${wrong}`)
@@ -43,7 +53,9 @@ function parseServer(text: string): Server {
   const found = /^(?:\[([\da-f:.]+(?:%[\w.-]+)?)\]|([\p{L}\p{N}_.-]+))(?::(\d{1,5}))?$/iu.exec(text.trim())
   const port = Number(found?.[3] ?? PORT)
   if (found === null || port < 1 || port > 65_535)
-    refuse(`${JSON.stringify(text)} is no server; write host:port, like 127.0.0.1:2181 or [::1]:2181`)
+    refuse(
+      `${JSON.stringify(text)} is no server; write host:port, like 127.0.0.1:2181 or [::1]:2181, with commas between servers`,
+    )
   return { host: (found[1] ?? found[2])!, port }
 }
 

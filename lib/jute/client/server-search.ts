@@ -64,7 +64,7 @@ export class ServerSearch {
         } catch (error) {
           const { code, message } = error as Setback
           this.#handshake?.connection.close()
-          servers.failed(endpoint, message)
+          servers.failed(endpoint, message.replace(`${code}: `, ''))
           options.logger.debug('the client could not connect', { server: formatServer(endpoint), why: message })
           if (isFinal(code)) throw error
         }

@@ -77,15 +77,31 @@ function secureSocket(endpoint: Endpoint, secureContext: SecureContext, serverna
   })
 }
 
+type SocketError = Error & { readonly code?: string; readonly library?: string; readonly reason?: string }
+
+/** By the code or the message of an error. */
+const TLS_REMEDIES = [
+  [/before secure TLS|WRONG_VERSION_NUMBER/, 'the port may not speak TLS, or be full'],
+  [/SELF_SIGNED|UNABLE_TO_(GET_ISSUER|VERIFY_LEAF)/, 'to trust this server, give its authority as ca'],
+  [/CERT_ALTNAME_INVALID/, 'connect by a name of the certificate, or give one as servername'],
+  [/CERTIFICATE_REQUIRED/, 'give cert and key, or pfx'],
+] as const
+
+function reasonOf({ code, library, reason, message }: SocketError): string {
+  // The messages of OpenSSL name its source files.
+  const why = library === undefined ? message : `TLS: ${reason}`
+  const remedy = TLS_REMEDIES.find(([sign]) => sign.test(`${code} ${message}`))?.[1]
+  return remedy === undefined ? why : `${why} (${remedy})`
+}
+
 function wired(socket: Socket, opened: 'connect' | 'secureConnect', handlers: SocketHandlers): WireSocket {
   let why = 'the server has closed the connection'
   const ready = (): void => handlers.opened()
   const data = (bytes: Uint8Array): void => handlers.data(bytes)
   const closed = (): void => handlers.closed(why)
   socket.setNoDelay(true)
-  socket.on('error', (error: Error & { readonly library?: string; readonly reason?: string }) => {
-    // The messages of OpenSSL name its source files.
-    why = error.library === undefined ? error.message : `TLS: ${error.reason}`
+  socket.on('error', (error: SocketError) => {
+    why = reasonOf(error)
   })
   socket.once(opened, ready).on('data', data).once('close', closed)
   return {

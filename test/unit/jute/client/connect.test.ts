@@ -252,6 +252,15 @@ describe('connect', () => {
         expect(await failure(servers.connect(wrong as string))).to.match(/^BAD_ARGUMENTS/)
       })
 
+    it('are refused with the spelling that was meant', async () => {
+      expect(await failure(servers.connect('/run/app.sock'))).to.include('write unix:/run/app.sock')
+      expect(await failure(servers.connect('zk://a:1,b:2/app'))).to.include('write a:1,b:2/app')
+      expect(await failure(servers.connect('a:1,'))).to.include('"a:1," has an empty entry')
+      expect(await failure(servers.connect('a:1;b:2'))).to.include('with commas between')
+      expect(await failure(servers.connect('a', { tls: { ca: 'ca.pem' } }))).to.include('readFileSync')
+      expect(await failure(servers.connect('zk://alice:hush@a:1'))).to.not.include('hush')
+    })
+
     it('are refused all at once, without showing a secret', async () => {
       const options = {
         sasl: { password: 'hush' },

@@ -52,6 +52,16 @@ describe('the sockets of connect', () => {
     expect(await obstacle(address, {})).to.match(/TLS/)
   })
 
+  it('say what to change if TLS fails', async () => {
+    const stranger = makeAuthority('other').issue({ commonName: 'alice' })
+    expect(await obstacle(address, { tls: { ...tls, ...stranger } })).to.match(/refuse this client's certificate/)
+    expect(await obstacle(address, { tls: true })).to.match(/give its authority as ca/)
+    expect(await obstacle(address, { tls: { ca: tls.ca, servername: 'zk.test' } })).to.match(/give cert and key/)
+    expect(await obstacle(address, { tls: { ...tls, servername: 'x.test' } })).to.match(/as servername/)
+    await using plain = await Peer.open({ id: 1, dataDir: ':memory:', clientPort: { host: '127.0.0.1', port: 0 } })
+    expect(await obstacle(`127.0.0.1:${plain.clientPort!.port}`, { tls })).to.match(/port may not speak TLS/)
+  })
+
   it('reach a Unix socket, and say if there is none', async () => {
     const zk = await connect(`unix:${join(folder, 'zk.sock')}`, { chroot: '/zookeeper' })
     expect(await zk.getChildren('/')).to.include('quota')
@@ -61,6 +71,6 @@ describe('the sockets of connect', () => {
 
   it('refuse a server without SASL if the client has a password', async () => {
     const error = await connect(address, { tls, sasl: { username: 'a', password: 'b' } }).catch(error => error)
-    expect(error.message).to.match(/^AUTH_FAILED: opening a client: 127.0.0.1/)
+    expect(error.message).to.match(/^AUTH_FAILED: opening a client: 127.0.0.1:\d+: SASL: the server is not/)
   })
 })
