@@ -7,6 +7,7 @@ import type { Readable } from 'node:stream'
 import type { Client } from '../client/client.js'
 import { connect } from '../jute/client/connect.js'
 import { ZooKeeperError } from '../model/errors.js'
+import { adviceFor } from './advice.js'
 import { type Call, type Command, type CommandTable, commandsOf, refuse } from './command.js'
 import { connectionOf } from './connection.js'
 import { exitCodeOf, exitCodeOfSignal, USAGE } from './exit-codes.js'
@@ -67,6 +68,7 @@ async function perform(
   const { env, shell } = context
   let stop: Stop | undefined
   let connection: ReturnType<Call['connection']> | undefined
+  let tried: typeof connection
   let session: Client | undefined
   const listening = (): Stop => (stop ??= context.listen(message => out.warn(message)))
   const call: Call = {
@@ -84,9 +86,9 @@ async function perform(
     divertSignals: receiver => listening().divert(receiver),
     connection: () => (connection ??= shell?.connection() ?? connectionOf(words.flags, env)),
     async connect(own) {
+      tried = call.connection()
       if (shell !== undefined) return shell.connect()
-      const { server, options } = call.connection()
-      session ??= await connect(server, { ...options, ...own, signal: call.signal })
+      session ??= await connect(tried.server, { ...tried.options, ...own, signal: call.signal })
       return session
     },
   }
@@ -99,8 +101,13 @@ async function perform(
     if (error instanceof OutputFailed && error.readerLeft) return exitCode
     const interrupted = stop?.signal.aborted && command.exitCodeOf === undefined
     if (interrupted && (error as ZooKeeperError).outcome !== 'unknown') return exitCodeOfSignal(stop?.signal.reason)
-    const hint = error instanceof ZooKeeperError ? command.hints?.[error.code] : undefined
-    report(error, out, hint === undefined ? [] : [hint])
+    const circumstances = {
+      hints: command.hints,
+      connection: tried,
+      isShell: !!shell,
+      hadSession: !!(shell ?? session),
+    }
+    report(error, out, error instanceof ZooKeeperError ? adviceFor(error.code, circumstances) : [])
     return (command.exitCodeOf ?? exitCodeOf)(error)
   } finally {
     await session?.close()

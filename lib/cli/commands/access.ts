@@ -1,5 +1,5 @@
 /** The commands for access control: acl and whoami. docs/access-control.md. */
-import { formatAclEntry, parseAcl, permissionsOf } from '../acl-text.js'
+import { formatAclEntry, parseAcl, permissionsOf, warnOfPasswords } from '../acl-text.js'
 import { command, PATH } from '../command.js'
 import { serverFlags } from '../server-flags.js'
 import { reader, readFlags } from './read.js'
@@ -25,12 +25,13 @@ export const setAcl = command({
   knownAs: ['setAcl'],
   summary: 'replaces the ACL of a znode',
   details: `An entry is SCHEME:ID:PERMISSIONS, with the letters of create, delete, read, write and admin.
-auth::cdrwa stands for the identities of this session.`,
+auth::cdrwa stands for the identities of this session. The ID of digest is USER:HASH, not the password.`,
   operands: [PATH, { name: 'ACL', repeats: true }],
   flags: { version: { ...versionFlag.version, help: 'only if its ACL has this version (aversion)' }, ...serverFlags },
   examples: ['vivarium acl /config auth::cdrwa,world:anyone:r --auth-file alice.txt'],
   async run({ operands: [path, ...entries], flags: { version }, connect, out, signal }) {
     const acl = entries.flatMap(parseAcl)
+    warnOfPasswords(acl, out)
     out.result({ path, stat: await (await connect()).setAcl(path!, acl, { version, signal }) })
   },
 })

@@ -5,6 +5,7 @@
 import type { ReadChildren, ReadOp, ReadValue } from '../../client/read-batch.js'
 import type { MultiOp } from '../../client/transaction.js'
 import { ZooKeeperError } from '../../model/errors.js'
+import { warnOfPasswords } from '../acl-text.js'
 import { type Call, command, refuse } from '../command.js'
 import { exitCodeOf } from '../exit-codes.js'
 import { linesOf, readInput } from '../input.js'
@@ -53,6 +54,7 @@ function isRead(step: Step): step is ReadOp {
 }
 
 async function writeAll(call: Call<typeof readFlags>, steps: readonly MultiOp<Uint8Array>[]): Promise<number> {
+  for (const step of steps) if (step.kind === 'create') warnOfPasswords(step.options.acl, call.out)
   const results = await (await call.connect()).multi(steps, { signal: call.signal })
   for (const [index, { kind: step, path }] of steps.entries()) {
     const result = results[index]

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import type { Client } from '../../client/client.js'
 import { portsOf } from '../../client/client-ports.js'
 import type { CreateStepOptions } from '../../client/transaction.js'
-import { parseAcl } from '../acl-text.js'
+import { parseAcl, warnOfPasswords } from '../acl-text.js'
 import { command, type FlagValues, PATH, refuse } from '../command.js'
 import { serverFlags } from '../server-flags.js'
 import { givenValue, VALUE, valueFlags } from '../znode-value.js'
@@ -57,6 +57,7 @@ export const create = command({
   async run(call) {
     const { operands, flags, out, signal } = call
     const options = { ...kindOf(flags), parents: flags.parents, ifMissing: flags['if-missing'], signal }
+    warnOfPasswords(options.acl, out)
     const value = await givenValue(call, operands[1])
     const zk = await call.connect()
     const path = await zk.create(operands[0]!, value, options)

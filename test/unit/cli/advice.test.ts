@@ -1,0 +1,60 @@
+/** What the commands advise after an error of the server, and their warning of a digest that is no hash. */
+import { expect } from 'chai'
+import { adviceFor } from '../../../lib/cli/advice.js'
+import { connectionOf } from '../../../lib/cli/connection.js'
+import { digestOf } from '../../../lib/index.js'
+import { Workplace } from './servers.js'
+
+describe('the advice of the commands', function () {
+  this.timeout(20_000)
+  const place = new Workplace()
+  const said = async (...given: Parameters<Workplace['run']>) => (await place.run(...given)).stderr
+
+  it('names the flags for an identity, and in the shell its command', async () => {
+    await place.run('create /private --acl auth::cdrwa --auth digest:alice:secret')
+    expect(await said('get /private')).to.match(/^NO_AUTH: .*\n.*--auth/)
+    expect(await said('shell', { stdin: 'get /private\n' })).to.match(/^NO_AUTH: .*\n.*addauth/)
+    expect(await said('create /own --acl auth::cdrwa')).to.match(/^INVALID_ACL: .*\n.*--auth/)
+  })
+
+  it('says that --auth begins with a scheme, and shows no part of it', async () => {
+    const text = await said('ls / --auth carol:hush')
+    expect(text).to.match(/^AUTH_FAILED: .*\n.*digest:USER:PASSWORD/)
+    expect(text).to.not.match(/carol|hush/)
+  })
+
+  it('says where the present version is', async () => {
+    await place.run('create /versioned')
+    expect(await said('set /versioned x --version 7')).to.match(/^BAD_VERSION: .*\nstat /)
+  })
+
+  it('says how to name a server only if the default one does not answer', () => {
+    const advice = (flags: object, hadSession = false) =>
+      adviceFor('CONNECTION_LOSS', {
+        hints: undefined,
+        connection: connectionOf(flags, {}),
+        isShell: false,
+        hadSession,
+      })
+    expect(advice({}).join()).to.match(/--server.*vivarium dev/)
+    expect(advice({}, true)).to.deep.equal([])
+    expect(advice({ server: place.server })).to.deep.equal([])
+  })
+
+  it('names the chroot in which a znode is missing', async () => {
+    expect(await said(`ls / --server ${place.server}/shop`)).to.match(/^NO_NODE: .*\n.*chroot \/shop/)
+    expect(await said('ls /shop')).to.equal('NO_NODE: getChildren /shop\n')
+  })
+
+  it('warns of a password in place of its hash, and does not show it', async () => {
+    const acl = 'world:anyone:a,digest:alice:hush:r'
+    for (const line of [`create /open --acl ${acl}`, `acl /open ${acl}`, ['multi', `create /step --acl ${acl}`]]) {
+      const { code, stderr } = await place.run(line)
+      expect(code).to.equal(0)
+      expect(stderr).to.match(/^no password matches the entry for digest:alice/)
+      expect(stderr).to.not.include('hush')
+    }
+    for (const algorithm of ['sha1', 'sha256', 'sha384', 'sha512'])
+      expect(await said(`acl /open world:anyone:a,digest:${digestOf('alice:hush', algorithm)}:r`)).to.equal('')
+  })
+})
