@@ -37,7 +37,7 @@ export async function readExport(chunks: AsyncIterable<Buffer>, name: string): P
       if (!isUtf8(line)) throw new SyntaxError('not UTF-8')
       // Trimming also removes a byte order mark and a carriage return.
       const text = line.toString().trim()
-      if (text !== '') reading.add(parsed(text))
+      if (text !== '') reading.add(text)
       number++
     }
     return reading.result()
@@ -47,6 +47,8 @@ export async function readExport(chunks: AsyncIterable<Buffer>, name: string): P
   }
 }
 
+const NO_HEADER = "not the header of vivarium export. Name an export, a snapshot, or ZooKeeper's dataDir"
+
 class Reading {
   readonly #znodes = new Map<string, Znode>()
   readonly #acls = new AclTable()
@@ -54,7 +56,8 @@ class Reading {
   #zxid: Zxid | undefined
   #hasEnded = false
 
-  add(fields: Fields): void {
+  add(text: string): void {
+    const fields = parsed(text, this.#zxid === undefined ? NO_HEADER : 'not an object of JSON')
     const { end } = fields
     if (this.#hasEnded) throw new SyntaxError('a line after the end')
     if (this.#zxid === undefined) this.#zxid = readHeader(fields)
@@ -79,18 +82,18 @@ class Reading {
 }
 
 function readHeader({ format, version, zxid }: Fields): Zxid {
-  if (format !== FORMAT || typeof version !== 'number') throw new SyntaxError('not the header of vivarium export')
+  if (format !== FORMAT || typeof version !== 'number') throw new SyntaxError(NO_HEADER)
   if (version === VERSION) return zxidOf('zxid', zxid)
   throw new ZooKeeperError('DATA_TOO_NEW', `the export has version ${version}, and this release reads ${VERSION}`)
 }
 
-function parsed(text: string): Fields {
+function parsed(text: string, complaint: string): Fields {
   try {
     if (text.startsWith('{')) return JSON.parse(text)
   } catch {
     // The message of JSON.parse quotes the line, which may hold a secret.
   }
-  throw new SyntaxError('not an object of JSON')
+  throw new SyntaxError(complaint)
 }
 
 /** `node:readline` would replace invalid UTF-8, and has no limit for a line. */

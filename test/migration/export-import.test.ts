@@ -221,6 +221,7 @@ describe('vivarium export and import', function () {
       [HEADER.replace('1', '2'), 'DATA_TOO_NEW'],
       [bad({}).replace(END, ''), 'cut off'],
       [`${bad({})}\n${HEADER}`, 'line 5: a line after the end'],
+      ['dataDir=/var/lib/zookeeper', 'line 1: not the header of vivarium export'],
       [`${HEADER}\n{"text":password}`, 'line 2: not an object of JSON\n'],
       [Buffer.from(bad({ text: 'ä' }), 'latin1'), 'line 3: not UTF-8'],
       [bad({ path: '/a' }), 'occurs twice'],
