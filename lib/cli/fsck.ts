@@ -180,7 +180,7 @@ function describeSet(
   judgement.say(`last intact: ${lastIntact === undefined ? 'nothing' : formatZxid(lastIntact.zxid)}${how}`)
 }
 
-/** Judges as a start does: storage/level/log-scan.ts, level-storage.ts. */
+/** Judges as a start does: storage/level/log-scan.ts, level-parts.ts. */
 function judgeLog(
   { mark }: Examination,
   log: ExaminedLog,

@@ -480,5 +480,5 @@ export const longFiles: ReadonlyMap<string, string> = new Map([
     'one relationship with one leader, stage by stage; taking its history could stand by itself',
   ],
   ['lib/testing/virtual/wire.ts', 'one end of a connection: what is sent, arrives and ends has one state'],
-  ['lib/storage/level/level-storage.ts', 'the contract put together, with the table of crash states in its header'],
+  ['lib/storage/level/level-storage.ts', 'every method of the contract Storage, over one shared state'],
 ])

@@ -1,5 +1,5 @@
 /**
- * Tests the table in level-storage.ts with every combination that crashes, lost writes and mixed-up backups can leave.
+ * Tests the table in level-parts.ts with every combination that crashes, lost writes and mixed-up backups can leave.
  * - One life of a store is copied before each of its writes.
  * - Every state of log/ is combined with every state of tree/. The states of the mark take turns.
  * - The rows of the table predict what opening does, from the records as docs/format.md defines them.

@@ -1,0 +1,250 @@
+/**
+ * Opens and closes the parts of a store on disk: a first start, a recovery, and the replacement of damaged data.
+ * A failed opening leaves no part open.
+ * Before: level-storage.ts. After: own-directory.ts, data-directory.ts, damaged-data.ts, log-store.ts, tree-store.ts.
+ */
+
+/**
+ * What open() makes of the states that a crash or a lost write can leave.
+ * G, B and C are the checkpoint record's generation, chain base and zxid. Log entries are those of generation G.
+ *
+ * | log, for a checkpoint at C | result |
+ * | --- | --- |
+ * | base ≤ C ≤ last, mark ≤ last | the tree, with the entries after C as suffix |
+ * | broken, but intact up to last, with C ≤ last and mark ≤ last | torn: cut after last |
+ * | breaks before C, continues at or before C | shorter history: the base moves to where it continues |
+ * | ends before C or the mark | DATA_CORRUPT: acknowledged entries are lost |
+ * | breaks before C or the mark, continues only after C | DATA_CORRUPT: acknowledged entries are lost |
+ * | base > C | DATA_CORRUPT: the checkpoint is lost |
+ *
+ * | tree, for any log | result |
+ * | --- | --- |
+ * | journal begun, record not written | the checkpoint before; the journal is cleared |
+ * | record names a journal | the journal is carried over, then as above |
+ * | entries of G + 1, record not written | the snapshot was given up; its entries are cleared |
+ * | packing interrupted | the tree before or after a step: each step is one batch |
+ *
+ * | log, for a tree switched to a snapshot in G | result |
+ * | --- | --- |
+ * | base record and entries of G − 1, C = B | the snapshot, with an empty log from B; the old log is cleared |
+ * | log of G, mark of G − 1 | the snapshot and its log; the mark is void |
+ * | base record or mark of a generation after G | DATA_CORRUPT: the installed snapshot is lost |
+ *
+ * | directory | result |
+ * | --- | --- |
+ * | log/ or tree/ is missing, or another peer's | DATA_CORRUPT (D8) |
+ * | damaged/ without its `ready` | DATA_CORRUPT: beginRepair must begin again |
+ * | damaged/ with its `ready` | as above, and reported as damaged |
+ * | discarded/ | as above, not damaged; discarded/ is deleted |
+ *
+ * test/unit/storage/level/crash-pairs.test.ts enumerates the states, and crash-repair.test.ts the last three.
+ * crash-table.test.ts kills a store before each write and continues from there.
+ */
+import { randomBytes } from 'node:crypto'
+import { readFile } from 'node:fs/promises'
+import path from 'node:path'
+import { EMPTY_DIGEST } from '../../model/digest.js'
+import { ZooKeeperError } from '../../model/errors.js'
+import type { Epochs } from '../../model/history.js'
+import type { PeerId } from '../../model/ids.js'
+import { ZERO } from '../../model/zxid.js'
+import type { LogRetention } from '../log-retention.js'
+import type { Recovered, StorageIdentity } from '../storage.js'
+import { type HistoryKept, historyLimits } from '../znode-history.js'
+import { checkpointOperation } from './checkpoint-record.js'
+import { beginSettingAside, endSettingAside, findDamagedData, setAside } from './damaged-data.js'
+import { DataDirectory, takeLock } from './data-directory.js'
+import { type Database, labelOf, openDatabase, requireLabel, WHAT_TO_DO, writeBatch } from './database.js'
+import { placeOf } from './directory-owner.js'
+import { DurableMark } from './durable-mark.js'
+import { epochsRecords, loadEpochs } from './epoch-store.js'
+import type { FailStop } from './fail-stop.js'
+import { decodeIdentity } from './identity.js'
+import { deleteZnodeHistory, LevelZnodeHistory } from './level-znode-history.js'
+import { baseRecord, LogStore } from './log-store.js'
+import { ownDirectory } from './own-directory.js'
+import { TreeStore } from './tree-store.js'
+
+export interface LevelStorageOptions extends LogRetention {
+  /**
+   * Created with mode 0700 if it does not exist. It belongs to one peer and nothing else.
+   * If another user owns it, the data go into `vivarium` below it.
+   */
+  readonly dataDir: string
+  readonly ensemble: string
+  readonly peer: PeerId
+  /** For a first start: 32 hexadecimal digits. @default 16 random bytes */
+  readonly incarnation?: string | undefined
+  /** The place in the program that DATA_DIR_LOCKED names to a second opener. @default the caller of the constructor */
+  readonly opener?: string | undefined
+  /** Keeps past states of znodes. @default those of an earlier run are deleted */
+  readonly historyKept?: HistoryKept | undefined
+  /** LevelDB begins a new write-ahead file after so many bytes. Default 4 MiB. */
+  readonly writeBufferBytes?: number
+  /** Changed znodes are packed in the background once they have so many bytes. Default 8 MiB. */
+  readonly packBytes?: number
+  /** Monotonic milliseconds. Long work yields every 4 ms by this clock. Left out: entries and bytes limit a slice. */
+  readonly now?: () => number
+}
+
+export interface Parts {
+  readonly directory: DataDirectory
+  readonly treeDatabase: Database
+  readonly mark: DurableMark
+  readonly log: LogStore
+  readonly tree: TreeStore
+  readonly past: LevelZnodeHistory | undefined
+}
+
+export class PartsOpening {
+  readonly #options: LevelStorageOptions
+  /** The code that created the store, for the message of DATA_DIR_LOCKED. */
+  readonly #opener: string
+  #location: string | undefined
+
+  constructor(options: LevelStorageOptions, opener: string) {
+    this.#options = options
+    this.#opener = opener
+  }
+
+  /** Undefined until the directory is known to be this peer's. */
+  get location(): string | undefined {
+    return this.#location
+  }
+
+  /** Closes what it has opened if it fails. */
+  async open(failStop: FailStop): Promise<{ readonly parts: Parts; readonly recovered: Recovered }> {
+    const { location, warnings: found } = await ownDirectory(this.#options.dataDir, identity =>
+      this.#requireOwn(identity),
+    )
+    const warnings = [...found]
+    this.#location = location
+    const damaged = await findDamagedData(location)
+    if (damaged?.ready === false) {
+      const why = `its data were found damaged (${damaged.reason}), and nothing has been put in their place yet`
+      throw new ZooKeeperError('DATA_CORRUPT', `${location}: ${why}. ${WHAT_TO_DO}`)
+    }
+    const directory = await DataDirectory.take(location, this.#opener, this.#options.writeBufferBytes)
+    const undo: (() => Promise<void>)[] = [() => directory.release()]
+    try {
+      const treeDatabase = await directory.openTree()
+      undo.unshift(() => treeDatabase.close())
+      const identity = directory.identity ?? (await this.#firstStart(directory, treeDatabase))
+      await directory.settle()
+      this.#requireOwn(identity)
+      await requireLabel(directory.log, identity.incarnation, 'log')
+      await requireLabel(treeDatabase, identity.incarnation, 'tree')
+      const mark = await DurableMark.open(directory.file('mark'), failStop)
+      undo.unshift(() => mark.close())
+      const epochs = await loadEpochs(directory.log, mark.value.epochs)
+      const tree = await TreeStore.open(treeDatabase, this.#options)
+      const { log, scanned } = await LogStore.open(directory.log, mark, tree.checkpoint, this.#options.now)
+      const image = await tree.load()
+      const past = await this.#openHistory(location, identity, tree, warnings)
+      mark.advance({ epochs })
+      const { suffix, history, lost: lostHistory } = scanned
+      const damage = damaged === undefined ? undefined : { reason: damaged.reason }
+      const recovered = {
+        identity: { ...identity, place: await placeOf(directory.location, identity.incarnation) },
+        ...{ epochs, image, suffix, history },
+        ...(damage === undefined ? {} : { damage }),
+        ...(lostHistory === undefined ? {} : { lostHistory }),
+        ...(warnings.length === 0 ? {} : { warnings }),
+      }
+      return { parts: { directory, treeDatabase, mark, log, tree, past }, recovered }
+    } catch (error) {
+      await closeAll(undo).catch(() => {})
+      throw error
+    }
+  }
+
+  async #openHistory(
+    location: string,
+    { incarnation }: StorageIdentity,
+    { checkpoint }: TreeStore,
+    warnings: string[],
+  ): Promise<LevelZnodeHistory | undefined> {
+    const { historyKept } = this.#options
+    if (historyKept !== undefined) {
+      const limits = historyLimits(historyKept)
+      return LevelZnodeHistory.open(location, incarnation, checkpoint, limits, message => warnings.push(message))
+    }
+    await deleteZnodeHistory(location)
+    return undefined
+  }
+
+  /** Also restarts an interrupted first start: nothing was promised before its end. */
+  async #firstStart(directory: DataDirectory, treeDatabase: Database): Promise<StorageIdentity> {
+    const { ensemble, peer, incarnation = randomBytes(16).toString('hex') } = this.#options
+    const epochs = { accepted: 0, current: 0 }
+    const { log } = directory
+    await log.clear()
+    await treeDatabase.clear()
+    await writeFirstRecords(log, treeDatabase, incarnation, epochs)
+    await DurableMark.create(directory.file('mark'), { generation: 1, zxid: ZERO, epochs })
+    await directory.complete({ ensemble, peer, incarnation })
+    return { ensemble, peer, incarnation }
+  }
+
+  /**
+   * Keeps identity and epochs, and replaces the rest. The epochs come from the durable mark, which has every promise
+   * before it is given. Both of its slots must be intact.
+   *
+   * The order allows a restart after any crash: damaged/ without `ready`, both databases set aside, both created, the
+   * durable mark lowered, `ready`.
+   */
+  async replaceDamaged(location: string, reason: string, failStop: FailStop): Promise<void> {
+    const lock = await takeLock(location)
+    const undo: (() => Promise<void>)[] = [() => lock.release()]
+    try {
+      const file = path.join(location, 'identity')
+      const identity = decodeIdentity(await readFile(file), file)
+      this.#requireOwn(identity)
+      const mark = await DurableMark.open(path.join(location, 'mark'), failStop)
+      undo.unshift(() => mark.close())
+      const { epochs } = mark.value
+      if (!mark.intact) {
+        const why = `${reason} Besides, one half of the durable mark is damaged, so the epochs are in doubt`
+        throw new ZooKeeperError('DATA_CORRUPT', `${location}: ${why}. ${WHAT_TO_DO}`)
+      }
+      await deleteZnodeHistory(location)
+      await beginSettingAside(location, reason)
+      for (const name of ['log', 'tree'] as const) await setAside(location, name)
+      const log = await openDatabase(path.join(location, 'log'), true)
+      undo.unshift(() => log.close())
+      const tree = await openDatabase(path.join(location, 'tree'), true)
+      undo.unshift(() => tree.close())
+      await writeFirstRecords(log, tree, identity.incarnation, epochs)
+      await mark.lower({ generation: 1, zxid: ZERO, epochs })
+      await endSettingAside(location)
+    } finally {
+      await closeAll(undo)
+    }
+  }
+
+  #requireOwn(identity: StorageIdentity): void {
+    const { ensemble, peer, dataDir } = this.#options
+    if (identity.ensemble === ensemble && identity.peer === peer) return
+    throw new ZooKeeperError(
+      'ENSEMBLE_MISMATCH',
+      `${dataDir} holds the data of peer ${identity.peer} of ensemble '${identity.ensemble}', not of peer ${peer} of '${ensemble}'`,
+    )
+  }
+}
+
+export async function closeParts({ mark, past, treeDatabase, directory }: Parts): Promise<void> {
+  await closeAll([() => mark.close(), async () => past?.close(), () => treeDatabase.close(), () => directory.release()])
+}
+
+async function writeFirstRecords(log: Database, tree: Database, incarnation: string, epochs: Epochs): Promise<void> {
+  const none = { zxid: ZERO, time: 0, digest: EMPTY_DIGEST }
+  const nothing = { ...none, generation: 1, chainBase: ZERO, number: 0, journalChunks: 0, packed: false }
+  await writeBatch(log, [labelOf(incarnation, 'log'), baseRecord(1, ZERO), ...epochsRecords(epochs)])
+  await writeBatch(tree, [labelOf(incarnation, 'tree'), checkpointOperation(nothing)])
+}
+
+async function closeAll(steps: readonly (() => Promise<void>)[]): Promise<void> {
+  const failures: unknown[] = []
+  for (const step of steps) await step().catch(error => failures.push(error))
+  if (failures.length > 0) throw failures[0]
+}
