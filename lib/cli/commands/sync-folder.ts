@@ -41,7 +41,7 @@ Runs until SIGINT or SIGTERM. It has no default server.`,
   ],
   exitCodes: {
     0: 'in step, or ended by a signal',
-    1: 'some files could not be used; the others are in step',
+    1: 'with --once or --dry-run: some files could not be used; the others are in step',
     64: 'wrong arguments',
     66: 'the source is missing or empty',
     69: 'no server answers, or the ensemble refuses',
@@ -62,7 +62,9 @@ Runs until SIGINT or SIGTERM. It has no default server.`,
       signal,
       report: pass => printer.pass(pass),
     })
-    return problems.length === 0 ? 0 : 1
+    // A service manager takes any other code for a failed stop.
+    const isStopped = signal.aborted && !flags.once && !dryRun
+    return problems.length === 0 || isStopped ? 0 : 1
   },
 })
 

@@ -7,7 +7,7 @@ import { expect } from 'chai'
 import { filter, firstValueFrom } from 'rxjs'
 import { type Client, json, Peer } from '../../../lib/index.js'
 import { RunningProgram } from '../../examples/running-program.js'
-import { vivarium } from '../../helpers/command-line.js'
+import { RunningCommand, vivarium } from '../../helpers/command-line.js'
 import { freePorts } from '../../helpers/free-ports.js'
 
 const MAIN = fileURLToPath(new URL('../../../lib/cli/main.ts', import.meta.url))
@@ -76,6 +76,13 @@ describe('vivarium sync', function () {
     const fault = '/config/a.json: line 1, column 11: expected a name in double quotes, found "}"'
     const { code, lines } = await syncConfig('--once')
     expect([code, ...[...lines].sort()]).to.deep.equal([1, fault, '/config/b.toml created'])
+  })
+
+  it('ends with 0 at a signal, also while a file cannot be used', async () => {
+    write('a.json', '{')
+    const command = new RunningCommand(['sync', join(folder, 'config'), '/config', '--server', `127.0.0.1:${port}`])
+    await command.line(/a.json: line 1/)
+    expect((await command.end()).code).to.equal(0)
   })
 
   it('shows no values in JSON unless asked', async () => {
