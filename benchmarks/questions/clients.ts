@@ -25,8 +25,9 @@ export const clients: Question = {
     const ensemble = contest.zookeeper ?? contest.vivarium
     const host = ensemble.hosts[await ensemble.leader()]!
     const installed = rivals.filter(([, name]) => whyAbsent(name) === undefined).map(([library]) => library)
-    const figures: Figure[] = []
-    for (const row of rows) {
+    const figures = new Map<Row, Figure[]>()
+    // Few calls come last: by themselves they would take minutes to get the code of clients and servers compiled.
+    for (const row of [...rows].sort((a, b) => b.inFlight - a.inFlight)) {
       const job = { kind: 'clientCalls', ...row, host, warmMs: WARM_MS, pids: ensemble.pids() } as const
       const turns = new Map<Contestant, () => Promise<Load>>()
       for (const library of ['connect', ...installed] as const) {
@@ -35,10 +36,13 @@ export const clients: Question = {
         await contest.generate({ ...job, library, ms: WARM_MS })
         turns.set(library, () => contest.generate({ ...job, library, ms: contest.options.ms }))
       }
-      for (const [who, rounds] of await contest.takeTurns(row.what, turns))
-        figures.push(...figuresOf(row, who, rounds, ensemble.program))
+      const results = [...(await contest.takeTurns(row.what, turns))]
+      figures.set(
+        row,
+        results.flatMap(([who, rounds]) => figuresOf(row, who, rounds, ensemble.program)),
+      )
     }
-    return figures
+    return rows.flatMap(row => figures.get(row)!)
   },
 }
 
