@@ -10,6 +10,8 @@ import { histogram, type Reading, summary, value } from './readings.js'
 
 type Method = 'diff' | 'truncate' | 'snapshot'
 
+const PHASES: readonly PeerStatus['phase'][] = ['election', 'discovery', 'synchronization', 'broadcast']
+
 export class RoleMeter {
   readonly #clock: { now(): number }
   readonly #votes = new Histogram()
@@ -29,6 +31,9 @@ export class RoleMeter {
   }
 
   statusChanged({ phase, role }: Pick<PeerStatus, 'phase' | 'role'>): void {
+    // An election that ends in the step in which it began shows in no status.
+    if (phase !== 'election' && PHASES.indexOf(phase) < PHASES.indexOf(this.#phase))
+      this.statusChanged({ phase: 'election', role: 'looking' })
     const before = this.#phase
     if (phase === before) return
     this.#phase = phase

@@ -140,6 +140,14 @@ describe('the meters of a peer', () => {
     expect(times(read(), 'vivarium_synchronization_duration_seconds')).to.include({ count: 2, sum: 2 })
     expect(read().vivarium_synchronizations_total.samples.map(({ value }) => value)).to.deep.equal([1, 0, 1])
   })
+
+  it('count an election that ends in the step in which it began', () => {
+    meters.roles.taking('snapshot')
+    for (const phase of ['discovery', 'broadcast', 'discovery', 'broadcast'] as const)
+      meters.roles.statusChanged({ phase, role: 'following' })
+    expect(figure(read(), 'vivarium_elections_total')).to.equal(2)
+    expect(read().vivarium_synchronizations_total.samples.map(({ value }) => value)).to.deep.equal([1, 0, 1])
+  })
 })
 
 describe('parts of the metrics', () => {
