@@ -23,6 +23,7 @@ import { clientMutants } from './client-mutants.js'
 import { feedMutants } from './feed-mutants.js'
 import { every, type HostMutant } from './host-mutant.js'
 import { moving, sleeping, snapshots } from './host-scenario.js'
+import { instrumentMutants } from './instrument-mutants.js'
 import { pastMutants } from './past-mutants.js'
 import { renewalMutants } from './renewal-mutants.js'
 import { standingMutants } from './standing-mutants.js'
@@ -32,6 +33,7 @@ export const hostMutants: readonly HostMutant[] = [
   ...channelMutants,
   ...clientMutants,
   ...feedMutants,
+  ...instrumentMutants,
   ...pastMutants,
   ...renewalMutants,
   ...standingMutants,

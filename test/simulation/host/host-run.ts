@@ -19,6 +19,7 @@ import { GIVEN_UP, Violation } from '../checkers/violation.js'
 import type { Outcome } from '../outcome.js'
 import { Schedule } from '../schedule.js'
 import { Chain } from './chain.js'
+import { Counted } from './counted.js'
 import { mayBelieve, mayHold } from './given-up.js'
 import { Knowledge } from './host-call.js'
 import { HostFaults } from './host-faults.js'
@@ -35,6 +36,7 @@ import { PastStates } from './past-states.js'
 import type { Place } from './place.js'
 import { REAPS, Reaped } from './reaped.js'
 import { SessionMoves } from './session-moves.js'
+import { SpanHistory } from './span-history.js'
 import { Transfers } from './transfers.js'
 import { watchForUncaught } from './uncaught.js'
 import { Verdict } from './verdict.js'
@@ -62,6 +64,8 @@ export interface HostRunOptions {
 /** How late a timer of a healthy process may be, including the interval at which deadlines are checked. */
 const LATE_MS = 200
 const LOOK_MS = 25
+/** The metrics are read at every so many looks. */
+const METRICS_EVERY = 20
 /** How long a peer may take after a sleep to check its clock and run its late timers. */
 const WAKES_MS = 500
 /** Shortened like all other times of a run. */
@@ -100,6 +104,8 @@ class HostRun {
   readonly #reaped: Reaped
   readonly #transfers: Transfers
   readonly #past: PastStates
+  readonly #counted: Counted
+  readonly #spans: SpanHistory | undefined
   readonly #places: readonly Place[]
   readonly #faults: HostFaults
   readonly #workload: HostWorkload
@@ -126,6 +132,8 @@ class HostRun {
     this.#transfers = new Transfers(this.#chain)
     this.#past = new PastStates(this.#chain, this.#verdict, new SeededRandom(scenario.seed, 'past states'))
     const verdict = this.#verdict
+    this.#counted = new Counted(this.#chain)
+    this.#spans = scenario.traced ? new SpanHistory(this.#chain, verdict) : undefined
     this.#ensemble = new VirtualEnsemble({
       timeline: this.#time,
       seed,
@@ -163,10 +171,14 @@ class HostRun {
         sleeps: scenario.sleeps,
       }),
       observer: {
-        started: (peer, initial) => verdict.guard(() => this.#chain.started(peer, initial)),
+        started: (peer, initial) => {
+          this.#counted.started(peer)
+          verdict.guard(() => this.#chain.started(peer, initial))
+        },
         stepped: (peer, core, input, now, effects) => {
           if (core instanceof PeerCore) this.#cores.set(peer, core)
           verdict.guard(() => this.#chain.stepped(peer, core, input, now, effects))
+          this.#counted.stepped(peer, input, effects)
           if (this.#time.events > eventsMax) verdict.report(GIVEN_UP, `${eventsMax} events`)
         },
       },
@@ -185,6 +197,7 @@ class HostRun {
       chain: this.#chain,
       knowledge: this.#knowledge,
       verdict,
+      spans: this.#spans,
       now: () => this.#time.now(),
       expired: (place, session) => {
         if (scenario.channel !== undefined)
@@ -196,6 +209,7 @@ class HostRun {
       this.thrown += 1
     })
     this.#undo.push(undo)
+    if (this.#spans !== undefined) this.#undo.push(this.#spans.listen())
   }
 
   async play(): Promise<HostRunResult> {
@@ -304,6 +318,7 @@ class HostRun {
       () => `${this.#differing()}`,
     )
     this.#nothingOfClients()
+    await this.#instrumentsAtRest(patienceMs)
     await this.#close()
   }
 
@@ -331,6 +346,24 @@ class HostRun {
     for (const { id, host } of this.#ensemble.running)
       if (host!.parts.channels.size > 0)
         throw new Violation('R3', `peer ${id} still has ${host!.parts.channels.size} clients`)
+  }
+
+  /** O4, O5: no client is left. The cores may still have to hear of the last ones, and to commit their requests. */
+  async #instrumentsAtRest(patienceMs: number): Promise<void> {
+    const unsettled = () => this.#ensemble.running.flatMap(({ id, host }) => this.#counted.unsettled(id, host!) ?? [])
+    await this.#until(
+      patienceMs,
+      () => unsettled().length === 0,
+      'O4',
+      () => unsettled().join('; '),
+    )
+    for (const { id, host } of this.#ensemble.running) await this.#counted.atRest(id, host!)
+    await this.#until(
+      patienceMs,
+      () => this.#spans?.open === undefined,
+      'O5',
+      () => `${this.#spans?.open} has not ended`,
+    )
   }
 
   /** Closes the leader first, which hands over. */
@@ -395,7 +428,9 @@ class HostRun {
       }
       if (!this.#faults.quiet || !this.#serving) this.#wellSince = undefined
       else this.#wellSince ??= now
+      const readsMetrics = ++this.#looks % METRICS_EVERY === 0
       for (const { id, opened, host, process } of this.#ensemble.running) {
+        if (readsMetrics) this.#counted.look(id, host!)
         if (opened!.status.serving) this.#servedAt.set(id, now)
         if (host!.parts.past !== undefined && !process!.paused) this.#past.ask(host!)
       }
@@ -407,6 +442,7 @@ class HostRun {
   /** Since when no fault is under way and all peers serve. */
   #wellSince: number | undefined
   #closed = false
+  #looks = 0
 
   /** The channel of roaming-channel.ts does not tell how long its session is held. */
   #knowsLease({ home }: Place): boolean {

@@ -101,6 +101,8 @@ export interface HostScenario {
   readonly historyChanges: number | undefined
   /** Applications in the processes of peers have mirrors (mirror-history.ts). */
   readonly mirrors: boolean
+  /** Both tracing channels have a subscriber, and each call sends a trace context (span-history.ts). */
+  readonly traced: boolean
   /** Machines sleep now and then, in addition to all other faults. Their monotonic clocks stand still meanwhile. */
   readonly sleeps: boolean
   /** Mean time between two faults. Undefined: no faults. */
@@ -126,6 +128,7 @@ export const asBefore = {
   freshReads: false,
   historyChanges: undefined,
   mirrors: false,
+  traced: false,
   sleeps: false,
 } satisfies HostScenarioChange
 
@@ -160,6 +163,7 @@ export function hostScenarioOf(seed: number, change: HostScenarioChange = {}): H
     freshReads: new SeededRandom(seed, 'host fresh reads').chance(0.3),
     historyChanges: new SeededRandom(seed, 'host history').pick([undefined, undefined, 30, 1_000_000]),
     mirrors: new SeededRandom(seed, 'host mirrors').chance(0.3),
+    traced: new SeededRandom(seed, 'host traced').chance(0.2),
     sleeps: !calm && new SeededRandom(seed, 'host sleeps').chance(0.25),
     faultEveryMs: calm ? undefined : random.pick([150, 300, 600, 1200]),
     faults: hostFaultKinds.filter(kind => !occasional.includes(kind) && random.chance(0.6)),
@@ -269,4 +273,5 @@ export const hostModes: Readonly<Record<string, HostScenarioChange>> = {
   leaderless,
   sleeping,
   renewing,
+  traced: { traced: true },
 }

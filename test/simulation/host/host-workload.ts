@@ -28,6 +28,7 @@ import { OccasionalCalls, somebody } from './occasional-calls.js'
 import type { Place } from './place.js'
 import { Proved } from './proved.js'
 import { SessionHistory } from './session-history.js'
+import type { SpanHistory } from './span-history.js'
 import { StreamHistory } from './stream-history.js'
 import type { Verdict } from './verdict.js'
 
@@ -53,6 +54,8 @@ export interface WorkloadPorts {
   readonly chain: Chain
   readonly knowledge: Knowledge
   readonly verdict: Verdict
+  /** Undefined unless the run is traced. */
+  readonly spans: SpanHistory | undefined
   readonly now: () => number
   /** The client was told that this session has expired. */
   readonly expired: (place: Place, session: SessionHistory) => void
@@ -413,6 +416,7 @@ export class HostActor {
         standing.lied = true
       },
     }
+    this.#ports.spans?.calling()
     if (!this.#occasional.make(ports)) makeCall(ports)
   }
 
@@ -434,18 +438,27 @@ export class HostActor {
       ...asked,
       invokedAt: now(),
     })
+    let checkSpan: ReturnType<SpanHistory['called']> | undefined
+    verdict.guard(() => {
+      checkSpan = this.#ports.spans?.called(call)
+    })
     work.then(
       result =>
         verdict.guard(() => {
           // A client that is being closed opens a last session for the calls that wait for one, and tells of none.
           if (session.isBetween && !session.renews) session.renewed(client.session, now())
           session.answered(call, result)
+          checkSpan?.({ result })
           for (const mirror of this.mirrors) mirror.answered()
           if (this.place.home !== undefined)
             mayBelieve(session, call.invokedAt, chain, this.#scenario.drift, `is answered a ${call.kind} that it asked`)
           this.#subscribeLate(session)
         }),
-      error => verdict.guard(() => session.failed(call, this.#meant(error))),
+      error =>
+        verdict.guard(() => {
+          session.failed(call, this.#meant(error))
+          checkSpan?.({ error })
+        }),
     )
   }
 

@@ -54,6 +54,10 @@ describe('simulation of hosts and clients', function () {
     expect(await violationsOf(1, 2, { ...asBefore, transfers: true })).to.deep.equal([])
   })
 
+  it('O4, O5: holds for seeds 1 and 2 with traced calls', async () => {
+    expect(await violationsOf(1, 2, { traced: true })).to.deep.equal([])
+  })
+
   it('R4: runs the same way in another process', async () => {
     const { traceHash } = await hostRun(7)
     const program = join(root, 'test', 'simulation', 'simulate.ts')
