@@ -42,7 +42,7 @@ type StallCode = (typeof stallCodes)[number]
 const WINDOW_MS = 60_000
 const WARN_EVERY_MS = 600_000
 const BUSY_LOOK_MS = 100
-/** The event loop was at work for this share of a stall that it caused. The rest allows for the errors of two clocks. */
+/** The event loop was at work for this share of a stall that it caused. The rest allows for errors of two clocks. */
 const BLOCKED_SHARE = 0.8
 
 export class StallWatch {
@@ -152,8 +152,9 @@ export class StallWatch {
       ? 'Look for CPU limits and swapping'
       : 'Open the peer with thread: true, move long work to a worker thread or split it'
     return (
-      `this process stood still for ${ms} ms, with its event loop blocked or suspended. After ${syncLimitTicks * tickMs} ms ` +
-      `the other members go on without it. ${remedy}, or raise tickMs on all members`
+      `this process stood still for ${ms} ms, with its event loop blocked or suspended. ` +
+      `After ${syncLimitTicks * tickMs} ms the other members go on without it. ` +
+      `${remedy}, or raise tickMs on all members`
     )
   }
 }
