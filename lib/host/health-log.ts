@@ -4,13 +4,14 @@
  * - A cause must last before it is logged, and stay away before it counts as gone. So an election logs nothing here.
  * - One peer speaks about another member: the leader. About the leader, the member with the smallest id speaks.
  * - A cause that its own part logs at once is left out.
- * Before: health-report.ts. After: the logger.
+ * Before: health-report.ts. After: the logger, roll-call.ts.
  */
 import type { Health, HealthCause, HealthCode } from '../model/health-causes.js'
-import { reportHealth } from './health-report.js'
+import { reportHealth, silentAfterMs } from './health-report.js'
 import type { Logger } from './logger.js'
 import type { Endpoint, PeerHost } from './peer-host.js'
 import type { ResolvedPeerOptions } from './peer-options.js'
+import { callRoll } from './roll-call.js'
 import { reportStatus, type StatusReport } from './status-report.js'
 
 const LOOK_MS = 500
@@ -120,8 +121,10 @@ export function healthLog(host: PeerHost, options: ResolvedPeerOptions): Endpoin
   let cancel: (() => void) | undefined
   const look = (): void => {
     cancel = options.clock.schedule(LOOK_MS, look)
+    const [now, askAfterMs] = [options.clock.now(), silentAfterMs(options) / 2]
+    callRoll({ status: host.core.status, links: host.parts.links.all, now, lookMs: LOOK_MS, askAfterMs })
     const { causes } = reportHealth(host, options)
-    log.look(options.clock.now(), { causes, status: reportStatus(host, options), logged: host.parts.commits.warned })
+    log.look(now, { causes, status: reportStatus(host, options), logged: host.parts.commits.warned })
   }
   return {
     open: async () => {

@@ -22,6 +22,10 @@ import { reportStatus, type StatusReport } from './status-report.js'
 const SILENT_TICKS = 2
 const SILENT_MS_MIN = 2000
 
+export function silentAfterMs({ protocol }: ResolvedPeerOptions): number {
+  return Math.max(SILENT_TICKS * protocol.tickMs, SILENT_MS_MIN)
+}
+
 export function reportHealth(host: PeerHost, options: ResolvedPeerOptions): Health {
   const status = reportStatus(host, options)
   const blocking = obstacleOf(status, host, options)
@@ -81,11 +85,16 @@ function* remarksOnVoters(
 
 function remarksOnLinks(status: StatusReport, host: PeerHost, options: ResolvedPeerOptions): HealthCause[] {
   const { role, phase, leader, members } = status
-  const { tickMs, notificationMaxMs } = options.protocol
+  const { notificationMaxMs } = options.protocol
   const { links, stalls } = host.parts
-  const pingsMs = Math.max(SILENT_TICKS * tickMs, SILENT_MS_MIN)
+  const pingsMs = silentAfterMs(options)
   const learners = host.core.leadership?.learners ?? []
+  // Messages wait unread while this process stands still.
+  const silentMs = (member: PeerId) =>
+    Math.min(links.silenceOf(member)?.silentMs(options.clock.now()) ?? 0, stalls.awakeMs)
+  const missesLeader = role === 'looking' || (leader !== undefined && silentMs(leader) >= pingsMs)
   const patienceMs = (member: PeerId): number => {
+    if (missesLeader && links.silenceOf(member)?.owesAnswer) return pingsMs
     if (role === 'looking') {
       if (!members.some(({ id, role }) => id === member && role === 'participant')) return Number.POSITIVE_INFINITY
       // A voter answers the first vote at once. It repeats its own ever more rarely.
@@ -95,9 +104,6 @@ function remarksOnLinks(status: StatusReport, host: PeerHost, options: ResolvedP
     const owes = role === 'leading' ? learners.find(({ peer }) => peer === member)?.inStep !== false : member === leader
     return owes && phase === 'broadcast' ? pingsMs : Number.POSITIVE_INFINITY
   }
-  // Messages wait unread while this process stands still.
-  const silentMs = (member: PeerId) =>
-    Math.min(links.silenceOf(member)?.silentMs(options.clock.now()) ?? 0, stalls.awakeMs)
   return linkCauses({ members, patienceMs, silentMs })
 }
 

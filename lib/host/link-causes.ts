@@ -1,7 +1,7 @@
 /**
  * Tells from the state of the links what is wrong with the other members: down, silent, refused, or all out of reach.
  *
- * - A member is silent only if it owes messages: as the leader, as a follower of this peer, or in an election.
+ * - A member is silent only if it owes messages: as the leader or a follower of this peer, in an election, or asked.
  * - From here a frozen member and a cut network look alike. Only a peer that hears no member at all says `cut-off`.
  * Before: links.ts measures the silence. After: health-report.ts.
  */

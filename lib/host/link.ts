@@ -8,7 +8,7 @@
  * Before: links.ts makes it. After: transport.
  */
 import { encodeMessage } from '../codec/message-codec.js'
-import type { PeerMessage } from '../core/zab/messages.js'
+import type { Notification, PeerMessage } from '../core/zab/messages.js'
 import type { LinkId, PeerId } from '../model/ids.js'
 import type { Roster } from '../transport/roster.js'
 import type { Connection } from '../transport/transport.js'
@@ -37,6 +37,8 @@ export class Link {
   roster: Roster | undefined
   /** The news in the last roster of this end, as `newsKey` of links.ts has them. */
   told: string | undefined
+  /** When this end last sent its notification again (roll-call.ts). */
+  repeatedAt = Number.NEGATIVE_INFINITY
   readonly #connection: Connection
   readonly #protocol: number
   readonly #queueBytesMax: number
@@ -46,7 +48,9 @@ export class Link {
   /** A frame has come since the last call of `silentMs`. A flag costs less than a look at the clock for each frame. */
   #isHeard = false
   #hasAnswered = false
+  #isAsked = false
   #silentSince: number
+  #notification: Notification | undefined
 
   constructor(connection: Connection, options: LinkOptions) {
     const { id, peer, incarnation, protocol, protocolHighest = protocol, openedAt, queueBytesMax } = options
@@ -85,6 +89,7 @@ export class Link {
    */
   send(message: PeerMessage): boolean {
     if (!this.#open) return true
+    if (message.kind === 'notification') this.#notification = message
     const parts = encodeMessage(message, this.#protocol)
     return parts === undefined || this.#connection.send(parts)
   }
@@ -99,18 +104,37 @@ export class Link {
     this.#hasAnswered = true
   }
 
-  /** Followers send each other nothing, so the silence during an earlier role of this peer does not count. */
+  /** Followers send each other nothing unasked, so other silence during an earlier role of this peer does not count. */
   roleChanged(): void {
+    if (this.owesAnswer) return
+    this.#isAsked = false
     this.#isHeard = true
     this.#hasAnswered = false
   }
 
-  /** Whether a frame has come during the present role. */
+  repeatNotification(now: number): void {
+    this.repeatedAt = now
+    if (this.#notification !== undefined) this.send(this.#notification)
+  }
+
+  /** Asks for a sign of life. The silence counts from the first question that has no answer. */
+  ask(now: number): void {
+    if (!this.owesAnswer) this.#silentSince = now
+    this.#isAsked = true
+    this.#hasAnswered = false
+    this.repeatNotification(now)
+  }
+
+  get owesAnswer(): boolean {
+    return this.#isAsked && !this.#hasAnswered
+  }
+
+  /** Whether a frame has come during the present role, and since the last question. */
   get hasAnswered(): boolean {
     return this.#hasAnswered
   }
 
-  /** For how long no frame has come, at least. It is as exact as the calls are frequent. A paused link is not silent. */
+  /** For how long no frame has come, at least. It is as exact as calls are frequent. A paused link is not silent. */
   silentMs(now: number): number {
     if (this.#isHeard || this.#pauses.size > 0) this.#silentSince = now
     this.#isHeard = false

@@ -72,8 +72,12 @@ export class Links {
   }
 
   /** Undefined without a link. */
-  silenceOf(peer: PeerId): Pick<Link, 'silentMs' | 'hasAnswered'> | undefined {
+  silenceOf(peer: PeerId): Pick<Link, 'silentMs' | 'hasAnswered' | 'owesAnswer'> | undefined {
     return this.#neighbours.linkTo(peer)
+  }
+
+  get all(): readonly Link[] {
+    return [...this.#links.values()]
   }
 
   /** Of this peer and the linked ones. */

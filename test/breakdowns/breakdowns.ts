@@ -1,5 +1,5 @@
 /**
- * Twelve ways to break an ensemble, and the cause that each must show.
+ * Twelve ways to break an ensemble, and the cause that each must show. A cut is tried on leader and follower.
  * The faults touch only the members: a clock is that of one process, and a full disk is a small tmpfs of one process.
  */
 import { spawnSync } from 'node:child_process'
@@ -57,6 +57,14 @@ function damage({ dataDir }: Member): void {
   }
 }
 
+const cutOff: Omit<Breakdown, 'name'> = {
+  cause: 'cut-off',
+  isProxied: true,
+  strike: ({ id }, { proxy, members }) =>
+    proxy!.cut(members.flatMap(other => [[id, other.id] as const, [other.id, id] as const])),
+  cure: (_, { proxy }) => proxy!.cut([]),
+}
+
 export const breakdowns: readonly Breakdown[] = [
   {
     name: 'killed',
@@ -97,15 +105,8 @@ export const breakdowns: readonly Breakdown[] = [
     },
     cure: () => {},
   },
-  {
-    name: 'cut-off',
-    cause: 'cut-off',
-    isProxied: true,
-    victim: leader,
-    strike: ({ id }, { proxy, members }) =>
-      proxy!.cut(members.flatMap(other => [[id, other.id] as const, [other.id, id] as const])),
-    cure: (_, { proxy }) => proxy!.cut([]),
-  },
+  { ...cutOff, name: 'cut-off', victim: leader },
+  { ...cutOff, name: 'cut-off-follower' },
   { name: 'clock-set', cause: 'clock-set', strike: victim => victim.suffer('setClock') },
   {
     name: 'wrong-list',

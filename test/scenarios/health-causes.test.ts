@@ -73,16 +73,43 @@ describe('the causes of health()', () => {
     expect([one, two].map(({ peer }) => peer.health().ok)).to.deep.equal([true, true])
   })
 
+  it('never call a follower cut off that has lost only the way to its leader', async () => {
+    await world.pass(30_000)
+    world.network.block(leader.id, one.id)
+    for (let count = 0; count < 300; count++) {
+      await world.pass(100)
+      expect(causesOf(one)).not.to.include('cut-off')
+    }
+    expect(causesOf(one)).to.include(`member-silent ${leader.id}`)
+  })
+
+  it('leave the link between two followers idle again when their leader is back', async () => {
+    const lastRepeats = () => all.flatMap(({ host }) => host.parts.links.all.map(({ repeatedAt }) => repeatedAt))
+    await world.pass(30_000)
+    const before = lastRepeats()
+    leader.process.pause()
+    await world.pass(6000)
+    leader.process.resume()
+    await world.pass(3000)
+    const after = lastRepeats()
+    expect(after).not.to.deep.equal(before)
+    await world.pass(60_000)
+    expect(lastRepeats()).to.deep.equal(after)
+  })
+
   for (const [who, withinMs] of [
     ['leader', 5500],
-    ['follower', 15_500],
+    ['follower', 7500],
   ] as const)
     it(`tell a ${who} within ${withinMs} ms that it is cut off, once for as long as it lasts`, async () => {
       const victim = who === 'leader' ? leader : one
       cutOff(victim)
       await world.pass(withinMs)
       expect(causesOf(victim)).to.include('cut-off')
-      await world.pass(60_000)
+      for (let count = 0; count < 120; count++) {
+        await world.pass(500)
+        expect(causesOf(victim)).to.include('cut-off')
+      }
       expect(causesOf(victim)).to.include.members(['no-quorum', 'cut-off'])
       expect([logged('health', 'cut-off'), logged('health', 'no-quorum')]).to.deep.equal([[victim.id], [victim.id]])
       if (who === 'leader') expect(logged('health', 'member-silent')).not.to.include(victim.id)
