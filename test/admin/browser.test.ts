@@ -76,6 +76,8 @@ describe('the admin page in a browser', function () {
   it('signs in and browses by keyboard, shows a value in three forms, and follows a change', async () => {
     await open('tree', site, 'not-the-token-of-these-tests')
     await page.shows('The token is wrong')
+    await checkAccessibility('the sign-in')
+    await page.emulate(1280, 800, 'light')
     await page.fill('input[type=password]', TOKEN)
     await page.press('Enter')
     await page.shows('zookeeper')
@@ -183,10 +185,12 @@ describe('the admin page in a browser', function () {
 
   it('passes the checks of axe on its screens, light and wide, and dark on a phone', async () => {
     await using _ = await new Lock(zk, '/lock', { name: 'web-1' }).acquire()
+    const watch = zk.data$('/shop/config').subscribe()
     await open('members')
     const screens = [
       ['members', 'Member 1'],
       ['sessions', 'Owner'],
+      ['watches', '/shop/config'],
       ['locks', 'web-1'],
       ['elections', 'First seen'],
       [tree('/shop/config'), 'currency'],
@@ -196,6 +200,27 @@ describe('the admin page in a browser', function () {
       await page.shows(shown)
       await checkAccessibility(place)
     }
+    watch.unsubscribe()
+  })
+
+  it('passes the checks of axe in its dialogs, also with a refusal, and gives the focus back', async () => {
+    await zk.create('/asked/child', '', { parents: true })
+    await open(tree('/asked'))
+    await page.click('New child')
+    await page.fill('dialog input', 'child')
+    await checkAccessibility('the dialog that creates')
+    await page.press('Enter')
+    await page.shows('NODE_EXISTS')
+    await checkAccessibility('a refusal in a dialog')
+    await page.press('Escape')
+    await page.until("document.activeElement.textContent === 'New child'")
+    await go(tree('/asked/child'))
+    await page.shows('0 children')
+    await page.click('Delete')
+    await page.shows('cannot be undone')
+    await checkAccessibility('the dialog that deletes')
+    await page.click('Cancel')
+    await page.until("document.activeElement.textContent === 'Delete'")
   })
 
   it('shows a change of leader while it is open, then the loss of the quorum', async () => {
