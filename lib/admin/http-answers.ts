@@ -57,11 +57,19 @@ const statuses: { readonly [Code in ErrorCode]?: number } = {
   UNIMPLEMENTED: 501,
 }
 
+/** The client's message for these names only the request. */
+const refusals: { readonly [Code in ErrorCode]?: string } = {
+  NODE_EXISTS: 'A znode with this name exists already',
+  NOT_EMPTY: 'The znode has children. Delete them first',
+  NO_CHILDREN_FOR_EPHEMERALS: 'An ephemeral znode cannot have children',
+}
+
 export function failureOf(error: unknown): Failure {
   if (error instanceof Refusal) return { code: error.code, message: error.message }
   if (!(error instanceof ZooKeeperError)) return { code: 'INTERNAL', message: String(error) }
   const doubt = error.outcome === 'unknown' ? ' The change may have taken effect.' : ''
-  return { code: error.code, message: `${error.message.replace(`${error.code}: `, '')}.${doubt}` }
+  const what = refusals[error.code] ?? error.message.replace(`${error.code}: `, '')
+  return { code: error.code, message: `${what}.${doubt}` }
 }
 
 export function sendFailure(response: ServerResponse, error: unknown): void {

@@ -117,7 +117,7 @@ tbody tr:hover { background: var(--well); }
   .finder { flex: 1 0 100%; }
   button, select { padding-inline: 0.55rem; }
   th, td { padding-inline: 0.3rem; }
-  td { font-size: 0.85rem; }
+  td { font-size: 0.85rem; white-space: nowrap; }
 }
 @media (forced-colors: active) {
   .badge, .note { border: 1px solid; }

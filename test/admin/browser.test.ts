@@ -210,7 +210,7 @@ describe('the admin page in a browser', function () {
     await page.fill('dialog input', 'child')
     await checkAccessibility('the dialog that creates')
     await page.press('Enter')
-    await page.shows('NODE_EXISTS')
+    await page.shows('NODE_EXISTS A znode with this name exists already.')
     await checkAccessibility('a refusal in a dialog')
     await page.press('Escape')
     await page.until("document.activeElement.textContent === 'New child'")
