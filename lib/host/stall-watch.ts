@@ -103,7 +103,7 @@ export class StallWatch {
     const recent = this.#recentAt(this.#ports.clock.now())
     return stallCodes.flatMap(code => {
       const ms = longestOf(recent.filter(each => each.code === code))
-      return ms === 0 ? [] : remark(code, this.#advice(ms))
+      return ms === 0 ? [] : remark(code, this.#advice(code, ms))
     })
   }
 
@@ -143,14 +143,15 @@ export class StallWatch {
     const warned = this.#warned.get(code)
     if (warned !== undefined && now - warned.at < WARN_EVERY_MS && ms < 2 * warned.ms) return
     this.#warned.set(code, { at: now, ms })
-    this.#ports.logger.warn(this.#advice(Math.round(ms)), causeFields(code))
+    this.#ports.logger.warn(this.#advice(code, Math.round(ms)), causeFields(code))
   }
 
-  #advice(ms: number): string {
-    const { tickMs, syncLimitTicks, ownThread } = this.#ports.protocol
-    const remedy = ownThread
-      ? 'Look for CPU limits and swapping'
-      : 'Open the peer with thread: true, move long work to a worker thread or split it'
+  #advice(code: StallCode, ms: number): string {
+    const { tickMs, syncLimitTicks } = this.#ports.protocol
+    const remedy =
+      code === 'process-frozen'
+        ? 'Look for CPU limits and swapping'
+        : 'Open the peer with thread: true, move long work to a worker thread or split it'
     return (
       `this process stood still for ${ms} ms, with its event loop blocked or suspended. ` +
       `After ${syncLimitTicks * tickMs} ms the other members go on without it. ` +

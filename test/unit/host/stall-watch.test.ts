@@ -67,6 +67,7 @@ describe('stall watch', () => {
   it('reports the longest of a minute, and the last with its end', () => {
     expect([watch.times, watch.causes[0]?.message]).to.deep.equal([{ longestMs: 0, last: undefined }, undefined])
     standStill(3000)
+    busyMs += 3000
     take()
     clock.advance(30_000)
     standStill(700.4)
@@ -92,7 +93,7 @@ describe('stall watch', () => {
     busyMs += 1000
     take()
     expect(watch.causes.map(({ code }) => code)).to.deep.equal(['event-loop-blocked', 'process-frozen'])
-    expect(warnings.length).to.equal(2)
+    expect(warnings.map(text => text.includes('thread: true'))).to.deep.equal([false, true])
   })
 
   it('warns once in ten minutes, and earlier only of a stall that is twice as long', () => {
