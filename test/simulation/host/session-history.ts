@@ -47,6 +47,8 @@ export class SessionHistory {
   /** The number of sessions that have ended before the present one, or before the next. */
   #former = 0
   #isBetween = false
+  /** The session whose end was told since the last tick. */
+  #justEnded: number | undefined
 
   constructor(
     name: string,
@@ -75,8 +77,14 @@ export class SessionHistory {
 
   /** The session has ended. What the client asks from now on belongs to the next one. */
   ended(): void {
+    this.#tellEnd()
     this.#former += 1
     this.#isBetween = true
+  }
+
+  #tellEnd(): void {
+    this.#justEnded = this.#former
+    queueMicrotask(() => process.nextTick(() => (this.#justEnded = undefined)))
   }
 
   /** S11: the former session is over for the whole ensemble. */
@@ -130,6 +138,7 @@ export class SessionHistory {
     if ((code === 'SESSION_EXPIRED' || code === 'AUTH_FAILED') && call.session === this.#former) {
       if (code === 'SESSION_EXPIRED' && this.renews)
         throw new Violation('C16', `${this.#what(call)} fails with ${code}, and its session goes on`)
+      if (!this.expired) this.#tellEnd()
       this.expired = true
     }
     if (code === 'NO_AUTH')
@@ -155,7 +164,9 @@ export class SessionHistory {
     this.#open.delete(call)
     this.#knowledge.answered += 1
     // An identity belongs to the client, so its call goes on with the next session.
-    if (this.expired || (call.session !== this.#former && call.kind !== 'addAuth'))
+    const isOfEnded = this.expired || (call.session !== this.#former && call.kind !== 'addAuth')
+    // A call of several steps settles some microtasks after its last answer. The end may be told in between.
+    if (isOfEnded && !(call.composite && call.session === this.#justEnded))
       throw new Violation('C16', `${this.#what(call)} succeeds after the session has expired`)
     if (this.standing.readOnly && !READS.has(call.kind))
       throw new Violation('C15', `${this.#what(call)} succeeds at a peer without a leader`)
