@@ -3,7 +3,7 @@
  * `onExpiry: 'renew'` opens the next session after one that has expired.
  *
  * - A call is sent only while attached, after the identities and watches of the client.
- * - Only the channel reports expiry. It knows the deadline the leader confirmed.
+ * - Only the channel knows the deadline that the leader confirmed. It reports expiry, or leaves that deadline behind.
  * - `lastZxidSeen` never falls, also over sessions. Only ordinary answers change it (C3).
  * Before: session.ts. After: live-attachment.ts, former-session.ts. ZooKeeper: sessions, client behaviour.
  */
@@ -69,6 +69,7 @@ export class Attachments {
   #hasFormer = false
   #isOver = false
   #cancelBackOff: (() => void) | undefined
+  #cancelLapse: (() => void) | undefined
 
   constructor(channel: Channel, options: SessionOptions, owner: AttachmentsOwner) {
     this.#channel = channel
@@ -113,6 +114,7 @@ export class Attachments {
 
   end(): void {
     this.#isOver = true
+    this.#cancelLapse?.()
     this.#cancelBackOff?.()
     this.#attachment?.leave()
     this.#attachment = undefined
@@ -170,6 +172,7 @@ export class Attachments {
   #onAttached(identity: Identity): void {
     const attachment = this.#attachment!
     const isNew = !this.#exists
+    this.#cancelLapse?.()
     this.#identity = identity
     this.#exists = true
     this.attached = true
@@ -218,6 +221,7 @@ export class Attachments {
 
   #onDetached(code: ErrorCode, taken?: number): void {
     this.pending.takenUpTo(taken)
+    if (this.attached && code === 'CONNECTION_LOSS') this.#lapseAt(this.#attachment!.heldUntil(this.info.timeoutMs))
     this.#attachment = undefined
     this.attached = false
     const isRenewed = code === 'SESSION_EXPIRED' && this.#renews
@@ -232,6 +236,17 @@ export class Attachments {
     else this.pending.lost('CONNECTION_LOSS', 'the connection was lost before it was answered')
     if (!this.closing) this.#owner.listener()?.suspended()
     if (!this.#isOver) this.#attachLater()
+  }
+
+  /** Without a leader, the next attachment gets no answer. The session still has to end in time (C16). */
+  #lapseAt(heldUntil: number): void {
+    const { expiresWithLease, clock } = this.#channel
+    if (expiresWithLease !== true || heldUntil === Number.NEGATIVE_INFINITY) return
+    this.#cancelLapse = clock.schedule(Math.max(0, heldUntil - clock.now()), () => {
+      this.#cancelBackOff?.()
+      this.#attachment?.leave()
+      this.#onDetached('SESSION_EXPIRED')
+    })
   }
 
   #onFormerClosed(code: ErrorCode | undefined): void {
@@ -253,6 +268,7 @@ export class Attachments {
    */
   #onExpired(): void {
     this.attached = false
+    this.#cancelLapse?.()
     if (!this.#exists || !this.#renews) return
     this.#exists = false
     this.#hasFormer = true

@@ -70,6 +70,7 @@ export class LocalChannels {
       mirrors: this.#mirrors,
       attach: (options, receiver) => this.#attach(options, receiver, caller()),
       onStopped: this.#stopListeners.add,
+      expiresWithLease: true,
       followSubtree: (path, options, receiver) =>
         this.#ports.followSubtree(path, options, receiver, caller().identities),
       history: this.#ports.past?.of(caller().identities),

@@ -52,6 +52,7 @@ export class ThreadChannels {
       mirrors: this.#mirrors,
       attach: (options, receiver) => this.#attachments.attach(identities, options, receiver),
       onStopped: this.#stopListeners.add,
+      expiresWithLease: true,
       followSubtree: (path, options, receiver) => this.#feeds.follow(identities, path, options, receiver),
       history: historyKept && this.#history(identities),
     }
