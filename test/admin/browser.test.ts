@@ -133,6 +133,8 @@ describe('the admin page in a browser', function () {
     await page.click('New child')
     await page.fill('dialog input', 'new')
     await page.press('Enter')
+    // The parent has no data either.
+    await has('.crumbs a', ['root', 'shop', 'new'])
     await page.shows('This znode has no data')
     await page.click('Hex')
     await page.click('Edit')
