@@ -10,7 +10,7 @@
  */
 import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'
-import { cp, mkdir, mkdtemp, readdir, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises'
+import { cp, mkdir, mkdtemp, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { basename, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -181,12 +181,13 @@ async function damage(directory: string): Promise<{ readonly file: string; reado
   const data = all.filter(file => /(\.log|\.ldb|MANIFEST-\d+|CURRENT|identity|mark)$/.test(file))
   // The large files have most of the pages, the small ones most of the meaning.
   const file = random.pick(random.chance(0.9) ? data : all)
-  const { size } = await stat(file)
+  const bytes = await readFile(file)
+  // Damage to the padding of a write-ahead file would test little.
+  const size = file.endsWith('.log') ? bytes.findLastIndex(byte => byte !== 0) + 1 : bytes.length
   const what = size === 0 ? 'missing' : random.pick(kinds)
   if (what === 'missing') await rm(file)
   else if (what === 'cut') await truncate(file, random.below(size))
   else {
-    const bytes = await readFile(file)
     const at = random.below(size)
     if (what === 'flip') bytes[at]! ^= 1 << random.below(8)
     else bytes.fill(0, at & ~4095, Math.min(size, (at & ~4095) + 4096))

@@ -13,9 +13,11 @@ import { Level } from './native-level.js'
 import type { DamagedFile } from './table-check.js'
 import { WriteAheadBackup } from './write-ahead-backup.js'
 import { WriteAheadNames } from './write-ahead-names.js'
+import { WriteAheadPadding } from './write-ahead-padding.js'
 
 export class Database extends Level<Buffer, Buffer> {
   #names: WriteAheadNames | undefined
+  readonly #padding = new WriteAheadPadding(this.location)
   /** The last write. It stays rejected once a write has failed. */
   #writing: Promise<void> = Promise.resolve()
 
@@ -37,11 +39,15 @@ export class Database extends Level<Buffer, Buffer> {
    * - Writes run one after another.
    * - None runs after a failed one. LevelDB then takes its write-ahead file for longer than it is, and would confirm
    *   writes that it cannot read again.
+   * @param entryBytes of a write of one entry, for which the write-ahead file is padded
    */
-  durably(room: number, write: () => Promise<void>): Promise<void> {
+  durably(room: number, write: () => Promise<void>, entryBytes?: number): Promise<void> {
     const names = this.#names
     if (names === undefined) throw new Error('the database has not been opened')
-    this.#writing = this.#writing.then(() => names.around(room, write))
+    this.#writing = this.#writing.then(async () => {
+      if (entryBytes !== undefined) await this.#padding.before(entryBytes, names.newest)
+      await names.around(room, write)
+    })
     return this.#writing
   }
 }
@@ -139,8 +145,8 @@ export async function requireLabel(database: Database, incarnation: string, name
 
 /** One synced write of one entry. */
 export function putSynced(database: Database, key: Buffer, value: Buffer): Promise<void> {
-  const room = WriteAheadNames.roomOf(key.length + value.length)
-  return database.durably(room, () => database.put(key, value, SYNCED))
+  const bytes = key.length + value.length
+  return database.durably(WriteAheadNames.roomOf(bytes), () => database.put(key, value, SYNCED), bytes)
 }
 
 /**

@@ -135,6 +135,7 @@ async function newestOperationIn(directory: string, files: readonly string[]): P
         newest = Math.max(newest, Number(view.getBigUint64(0, true)) + view.getUint32(8, true) - 1)
       }
     } catch (error) {
+      // The records end at damage, and at the padding.
       if (!(error instanceof Malformed)) throw error
     }
   }

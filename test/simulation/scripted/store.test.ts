@@ -60,7 +60,7 @@ describe('what LevelDB would let pass', () => {
     await fill()
     const file = await fileOf(data, 'log', /\.log$/)
     const bytes = await readFile(file)
-    await writeFile(file, flipped(bytes, bytes.length >> 1))
+    await writeFile(file, flipped(bytes, bytes.indexOf(groupKey(1, zxid(1, GROUPS / 2))) + 20))
     const found = await foundByLevel(data)
     const [first, last] = [found.indexOf(false), found.lastIndexOf(false)]
     expect(first, 'entries are missing').to.be.greaterThan(0)
