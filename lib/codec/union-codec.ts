@@ -38,7 +38,7 @@ export class UnionCodec<U extends { readonly kind: string }> {
 
   write(writer: CborWriter, value: U): void {
     const shape = this.byKind[value.kind]
-    invariant(shape !== undefined, `no shape for ${value.kind}`)
+    invariant(shape !== undefined, 'each kind has a shape')
     writer.array(1 + shape.items + (shape.added?.of(value) ?? 0))
     writer.uint(shape.type)
     shape.write(writer, value)

@@ -132,8 +132,7 @@ export function saysTheSame(a: PeerStatus, b: PeerStatus): boolean {
 }
 
 function sameIds(a: readonly PeerId[], b: readonly PeerId[]): boolean {
-  if (a === b) return true
-  return a.length === b.length && a.every((peer, index) => peer === b[index])
+  return a === b || a.join() === b.join()
 }
 
 function saidOf(wait: FirstStartWait | undefined): string {

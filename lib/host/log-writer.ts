@@ -56,7 +56,7 @@ export class LogWriter {
 
   submit(operation: LogOperation): void {
     if (this.#stopped) return
-    invariant(operation.op > this.#lastOp, `storage operation ${operation.op} after ${this.#lastOp}`)
+    invariant(operation.op > this.#lastOp, 'storage operations come in the order of their numbers')
     this.#lastOp = operation.op
     this.#queue.push(operation)
     if (operation.kind === 'append') this.#waitingBytes += bytesOf(operation.proposals)

@@ -81,7 +81,7 @@ function invalid(code: ReplyCode): Translated {
 /** Writes an answer of this kind. Any other kind is a bug. */
 function answer<K extends Response['kind']>(kind: K, write: (writer: JuteWriter, response: Answered<K>) => void) {
   return (writer: JuteWriter, response: Response): void => {
-    invariant(response.kind === kind, `an answer of kind ${kind}`)
+    invariant(response.kind === kind, 'an answer of the kind that its request has')
     write(writer, response as Answered<K>)
   }
 }

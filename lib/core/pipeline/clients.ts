@@ -133,7 +133,7 @@ export class AttachedClient {
 
   shift(): void {
     this.#head += 1
-    if (this.#head > 64 && this.#head * 2 > this.#queue.length) {
+    if (this.#head > 4 && this.#head * 2 > this.#queue.length) {
       this.#queue = this.#queue.slice(this.#head)
       this.#head = 0
     }

@@ -44,9 +44,17 @@ interface Change {
   readonly before: Pending | undefined
 }
 
+/**
+ * V8 links each outgrown table of a Map to the next. Once one of them is old, all later ones and their entries become
+ * old too, until a full collection. A new Map ends that chain.
+ */
+const COMMITS_A_MAP = 256
+
 export class TreeOverlay {
   readonly #tree: DataTree
-  readonly #pending = new Map<string, Pending>()
+  #pending = new Map<string, Pending>()
+  /** Commits since `#pending` was made. */
+  #committed = 0
   /** Owners of pending znodes, so that closing a session finds ephemerals that are not applied yet. */
   readonly #owned = new Ephemerals()
   /** Every change in order; those before `#head` are committed. */
@@ -143,7 +151,12 @@ export class TreeOverlay {
       const newest = this.#pending.get(change.path)
       if (newest !== undefined && isAtMost(newest.zxid, zxid)) this.#put(change.path, undefined)
       this.#head += 1
+      this.#committed += 1
       change = this.#changes[this.#head]
+    }
+    if (this.#committed > COMMITS_A_MAP + 4 * this.#pending.size) {
+      this.#pending = new Map(this.#pending)
+      this.#committed = 0
     }
     if (this.#head * 2 >= this.#changes.length) {
       this.#changes = this.#changes.slice(this.#head)

@@ -26,8 +26,11 @@ import {
 } from '../../model/zxid.js'
 
 /**
- * Limits of the applied proposals kept in memory, so that a learner that is nearly in sync needs no read from the disk.
+ * So many applied proposals stay in memory, for a learner that is nearly in sync. With many more, V8 takes all proposals
+ * for long-lived, and collects them at a higher cost.
  */
+const TAIL_USUAL = 64
+/** Limits of the tail while a learner catches up, or this peer's disk is behind. */
 const TAIL_MAX = 1024
 const TAIL_BYTES_MAX = 16 * 1024 * 1024
 
@@ -41,6 +44,8 @@ interface HistoryState extends HistorySummary {
 }
 
 export class History {
+  /** Set while a learner reads the log from the disk, so that memory has what was applied meanwhile. */
+  keepsLongTail = false
   #base: Zxid
   #ranges: EpochRange[]
   #last: Zxid
@@ -95,10 +100,8 @@ export class History {
   }
 
   append(proposal: Proposal): void {
-    invariant(
-      sameZxid(proposal.previous, this.#last),
-      () => `Z14: ${formatZxid(proposal.zxid)} does not follow ${formatZxid(this.#last)}`,
-    )
+    if (!sameZxid(proposal.previous, this.#last))
+      invariant(false, `Z14: ${formatZxid(proposal.zxid)} does not follow ${formatZxid(this.#last)}`)
     const { epoch, counter } = proposal.zxid
     const range = this.#ranges.at(-1)
     if (range !== undefined && range.epoch === epoch) {
@@ -143,12 +146,13 @@ export class History {
     this.#next += 1
     if (proposal.txn.kind === 'reconfig') this.#lists.shift()
     this.#tailBytes += bytesOf(proposal.txn)
-    while ((this.#next - this.#head > TAIL_MAX || this.#tailBytes > TAIL_BYTES_MAX) && this.#mayForget) {
+    const kept = this.keepsLongTail ? TAIL_MAX : TAIL_USUAL
+    while ((this.#next - this.#head > kept || this.#tailBytes > TAIL_BYTES_MAX) && this.#mayForget) {
       const bytes = bytesOf(this.#tail[this.#head]!.txn)
       this.#tailBytes -= bytes
       this.#droppedBytes += bytes
       this.#head += 1
-      if (this.#head >= TAIL_MAX || this.#droppedBytes > TAIL_BYTES_MAX) {
+      if (2 * this.#head >= this.#tail.length || this.#droppedBytes > TAIL_BYTES_MAX) {
         this.#tail = this.#tail.slice(this.#head)
         this.#next -= this.#head
         this.#head = 0

@@ -102,8 +102,11 @@ export class LeaderSynchronization {
   }
 
   tick(now: number): void {
-    if (this.#leadership.established) this.#beginFresh(now)
+    const { established, history, learners } = this.#leadership
+    if (established) this.#beginFresh(now)
     this.#beginCheckpoint()
+    history.keepsLongTail = false
+    for (const { stage } of learners.values()) history.keepsLongTail ||= stage === 'streaming'
   }
 
   /**

@@ -240,6 +240,7 @@ export class Leader implements Leadership {
     this.#ended = true
     for (const learner of this.learners.values()) this.port.disconnect(learner.link, reason)
     this.learners.clear()
+    this.history.keepsLongTail = false
   }
 
   drop(learner: LearnerProgress, reason: string): void {

@@ -108,8 +108,9 @@ describe('history of a peer', () => {
   })
 
   it('R2: keeps of what is applied so many entries and so many bytes, and every entry that is not', () => {
-    const keeps = (count: number, bytes: number) => {
+    const keeps = (count: number, bytes: number, keepsLongTail = true) => {
       const log = written(count, bytes)
+      log.keepsLongTail = keepsLongTail
       log.logged(log.last)
       expect(log.after(ZERO)).to.have.length(count)
       log.commit(log.last)
@@ -120,6 +121,7 @@ describe('history of a peer', () => {
       return kept
     }
     expect(keeps(3000, 10)).to.equal(1024)
+    expect(keeps(3000, 10, false)).to.equal(64)
     expect(keeps(64, 1024 * 1024)).to.equal(16)
   })
 

@@ -49,6 +49,31 @@ describe('leader', () => {
     expect(world.told[0]).to.equal('roleEnded: peer 5 has accepted epoch 5')
   })
 
+  it('keeps a long tail while a learner reads from the disk, so that one reading is enough', () => {
+    const world = new ZabWorld(logOf(1, 100), { accepted: 1, current: 1 })
+    const leader = establish(world)
+    const write = (count: number): void => {
+      for (let n = 0; n < count; n++) leader.propose(leader.nextZxid()!, session, 1, 0, proposal(ZERO, ZERO).txn)
+      world.history.logged(world.history.last)
+      leader.onLogged()
+      leader.onMessage(peer(2), { kind: 'ack', zxid: world.history.last }, 0)
+      leader.tick(0)
+    }
+    const readings = () => world.effects().filter(({ kind }) => kind === 'sendHistory').length
+    world.history.logged(world.history.last)
+    write(100)
+    leader.join(peer(3), link(13), info(1), 0)
+    world.promises(leader, 3, { kind: 'ackEpoch', currentEpoch: 1, lastZxid: zxid(1, 1), counted: true })
+    leader.tick(0)
+    expect(readings()).to.equal(1)
+    write(1000)
+    leader.onSyncStreamEnded(link(13), zxid(2, 100))
+    expect(readings()).to.equal(0)
+    leader.tick(0)
+    write(1)
+    expect(world.history.after(zxid(2, 1000))).to.equal(undefined)
+  })
+
   describe('with a learner whose disk is fresh', () => {
     const fresh = { kind: 'ackEpoch', currentEpoch: 0, lastZxid: ZERO, counted: true } as const
     const whole = { kind: 'ackEpoch', currentEpoch: 1, lastZxid: zxid(1, 2), counted: true } as const
