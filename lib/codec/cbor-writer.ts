@@ -19,6 +19,9 @@ export class CborWriter {
   private slab: Buffer = NOTHING
   /** All of it is the slab. Reading `slab.buffer` is a call into the runtime. */
   private memory: ArrayBufferLike = NOTHING.buffer
+  private view = new DataView(this.memory)
+  /** The length of the slab. */
+  private room = 0
   private start = 0
   private at = 0
   /** The slab contains a single large piece. */
@@ -46,8 +49,7 @@ export class CborWriter {
   finish(): Uint8Array {
     const piece = this.unfinished
     if (this.alone) {
-      this.slab = NOTHING
-      this.memory = NOTHING.buffer
+      this.use(NOTHING)
       this.at = 0
       this.alone = false
     }
@@ -152,7 +154,7 @@ export class CborWriter {
   /** Four bytes, big-endian. This is not CBOR. The fixed headers of records use it. */
   fixed32(value: number): void {
     this.reserve(4)
-    this.put32(this.at, value)
+    this.view.setUint32(this.at, value)
     this.at += 4
   }
 
@@ -170,35 +172,25 @@ export class CborWriter {
 
   /** Overwrites four bytes whose value was unknown when they were written. `offset` counts from `begin`. */
   patch32(offset: number, value: number): void {
-    this.put32(this.start + offset, value)
-  }
-
-  private put32(at: number, value: number): void {
-    const { slab } = this
-    slab[at] = value >>> 24
-    slab[at + 1] = value >>> 16
-    slab[at + 2] = value >>> 8
-    slab[at + 3] = value
+    this.view.setUint32(this.start + offset, value)
   }
 
   private head(major: number, value: number): void {
     this.reserve(5)
-    const { slab, at } = this
+    const { view, at } = this
     if (value < 24) {
-      slab[at] = major | value
+      view.setUint8(at, major | value)
       this.at = at + 1
     } else if (value < 0x100) {
-      slab[at] = major | 24
-      slab[at + 1] = value
+      view.setUint16(at, ((major | 24) << 8) | value)
       this.at = at + 2
     } else if (value < 0x10000) {
-      slab[at] = major | 25
-      slab[at + 1] = value >>> 8
-      slab[at + 2] = value
+      view.setUint8(at, major | 25)
+      view.setUint16(at + 1, value)
       this.at = at + 3
     } else {
-      slab[at] = major | 26
-      this.put32(at + 1, value)
+      view.setUint8(at, major | 26)
+      view.setUint32(at + 1, value)
       this.at = at + 5
     }
   }
@@ -216,7 +208,7 @@ export class CborWriter {
   }
 
   private reserve(bytes: number): void {
-    if (this.at + bytes > this.slab.length) this.renew(bytes)
+    if (this.at + bytes > this.room) this.renew(bytes)
   }
 
   /** Moves the unfinished piece to a new slab. Doubling the size keeps the copying linear. */
@@ -227,9 +219,15 @@ export class CborWriter {
     const size = this.alone ? Math.max(needed + 1024, 2 * used) : this.slabBytes
     const fresh = this.allocate(size)
     this.slab.copy(fresh, 0, this.start, this.at)
-    this.slab = fresh
-    this.memory = fresh.buffer
+    this.use(fresh)
     this.start = 0
     this.at = used
+  }
+
+  private use(slab: Buffer): void {
+    this.slab = slab
+    this.memory = slab.buffer
+    this.view = new DataView(this.memory)
+    this.room = slab.length
   }
 }

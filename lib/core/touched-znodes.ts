@@ -16,19 +16,24 @@ type Touching = { -readonly [Field in keyof TouchedZnode]: TouchedZnode[Field] }
 
 /** The touched znodes, in order. Call it before the txn is applied. */
 export function znodesBefore(txn: Txn, replica: Replica): readonly Touching[] {
-  return pathsOf(txn, replica).map(path => ({
-    path,
-    before: replica.tree.get(path),
-    after: undefined,
-    stat: undefined,
-  }))
+  // Most txns are of this kind. They need no list of paths.
+  if (txn.kind === 'setData') return [touching(txn.path, replica)]
+  return allBefore(txn, replica)
+}
+
+function allBefore(txn: Txn, replica: Replica): readonly Touching[] {
+  return pathsOf(txn, replica).map(path => touching(path, replica))
+}
+
+function touching(path: string, { tree }: Replica): Touching {
+  return { path, before: tree.get(path), after: undefined, numChildren: 0 }
 }
 
 /** Completes them. Call it right after the txn is applied. */
 export function touchedZnodes(touched: readonly Touching[], { tree }: Replica): readonly TouchedZnode[] {
   for (const each of touched) {
     each.after = tree.get(each.path)
-    each.stat = each.after && tree.statOf(each.path, each.after)
+    each.numChildren = tree.childCount(each.path)
   }
   return touched
 }

@@ -11,6 +11,7 @@ import { configData, endsChange } from '../core/operations/list-txn.js'
 import { CONFIG_PATH } from '../core/tree/digest.js'
 import type { Acl } from '../model/acl.js'
 import { bytesOfList, MEMBERS_PATH } from '../model/member-list.js'
+import { type Stat, statFrom } from '../model/stat.js'
 import type { TouchedZnode } from '../model/touched-znode.js'
 import type { ReconfigTxn, StepTxn, Txn } from '../model/txn.js'
 import type { Znode } from '../model/znode.js'
@@ -58,29 +59,34 @@ function deletion({ path, replaces }: { readonly path: string; readonly replaces
 export function appliedChanges(txn: Txn, touched: readonly TouchedZnode[]): readonly CommittedChange[] {
   if (txn.kind === 'closeSession') return touched.map(({ path, before }) => change(path, before, undefined, undefined))
   if (txn.kind !== 'multi' && touched.length === 1) {
-    const { path, before, after, stat } = touched[0]!
-    return txn.kind === 'setAcl' ? [] : [change(path, before, after, stat)]
+    const only = touched[0]!
+    return txn.kind === 'setAcl' ? [] : [change(only.path, only.before, only.after, statAfter(only))]
   }
-  const known = new Map(touched.map(each => [each.path, each]))
+  const stats = new Map(touched.map(each => [each.path, statAfter(each)]))
   const data = new Map(touched.map(({ path, before }) => [path, before && bytesOfData(before.data)]))
   return loggedChanges(txn)!.map(({ kind, path, data: written }) => {
     const previous = data.get(path)
     data.set(path, written)
-    return { kind, path, data: written, previous, stat: kind === 'deleted' ? undefined : known.get(path)?.stat }
+    return { kind, path, data: written, previous, stat: kind === 'deleted' ? undefined : stats.get(path) }
   })
 }
 
 /** The same for a client that may read some znodes only: one change for each znode that it sees or has seen. */
 export function seenBy(mayRead: (acl: Acl) => boolean, touched: readonly TouchedZnode[]): readonly CommittedChange[] {
   const changes: CommittedChange[] = []
-  for (const { path, before, after, stat } of touched) {
+  for (const each of touched) {
+    const { path, before, after } = each
     const former = before && mayRead(before.acl) ? before : undefined
     const present = after && mayRead(after.acl) ? after : undefined
     if (former === undefined && present === undefined) continue
     if (former !== undefined && present !== undefined && sameZxid(former.mzxid, present.mzxid)) continue
-    changes.push(change(path, former, present, present && stat))
+    changes.push(change(path, former, present, present && statAfter(each)))
   }
   return changes
+}
+
+function statAfter({ after, numChildren }: TouchedZnode): Stat | undefined {
+  return after && statFrom(after, numChildren)
 }
 
 function change(

@@ -1,4 +1,6 @@
 import type { SessionId } from './ids.js'
+import { sessionOf } from './owner.js'
+import type { Znode } from './znode.js'
 import type { Zxid } from './zxid.js'
 
 /** A znode's Stat inside the peer. The public API shows zxids and the owner as bigints. */
@@ -18,4 +20,20 @@ export interface Stat {
   readonly ephemeralOwner: SessionId | undefined
   readonly dataLength: number
   readonly numChildren: number
+}
+
+export function statFrom(znode: Znode, numChildren: number): Stat {
+  return {
+    czxid: znode.czxid,
+    mzxid: znode.mzxid,
+    pzxid: znode.pzxid,
+    ctime: znode.ctime,
+    mtime: znode.mtime,
+    version: znode.version,
+    cversion: (2 * znode.cversion - numChildren) | 0,
+    aversion: znode.aversion,
+    ephemeralOwner: sessionOf(znode.owner),
+    dataLength: znode.data === null ? 0 : znode.data.length,
+    numChildren,
+  }
 }

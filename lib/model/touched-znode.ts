@@ -1,4 +1,3 @@
-import type { Stat } from './stat.js'
 import type { Znode } from './znode.js'
 
 /** One znode that a txn has touched, before and after it. */
@@ -8,6 +7,6 @@ export interface TouchedZnode {
   readonly before: Znode | undefined
   /** Undefined if the txn deleted it. */
   readonly after: Znode | undefined
-  /** Of `after`, with its children of that moment. */
-  readonly stat: Stat | undefined
+  /** Of `after` at that moment, for its Stat. */
+  readonly numChildren: number
 }

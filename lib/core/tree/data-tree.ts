@@ -9,10 +9,10 @@
 import type { Acl } from '../../model/acl.js'
 import type { Digest } from '../../model/digest.js'
 import { invariant } from '../../model/invariant.js'
-import { isMark, type Owner, sessionOf } from '../../model/owner.js'
+import { isMark, type Owner } from '../../model/owner.js'
 import { nameOf, parentOf } from '../../model/path.js'
 import type { ImageNodes } from '../../model/replica-image.js'
-import type { Stat } from '../../model/stat.js'
+import { type Stat, statFrom } from '../../model/stat.js'
 import type { StoredZnode, Znode } from '../../model/znode.js'
 import { dataOfText, keepData } from '../../model/znode-data.js'
 import { isAfter, later, type Zxid } from '../../model/zxid.js'
@@ -86,20 +86,7 @@ export class DataTree {
   }
 
   statOf(path: string, znode: Znode): Stat {
-    const numChildren = this.childCount(path)
-    return {
-      czxid: znode.czxid,
-      mzxid: znode.mzxid,
-      pzxid: znode.pzxid,
-      ctime: znode.ctime,
-      mtime: znode.mtime,
-      version: znode.version,
-      cversion: (2 * znode.cversion - numChildren) | 0,
-      aversion: znode.aversion,
-      ephemeralOwner: sessionOf(znode.owner),
-      dataLength: znode.data === null ? 0 : znode.data.length,
-      numChildren,
-    }
+    return statFrom(znode, this.childCount(path))
   }
 
   /** Undefined if it exists (its parent's counters are raised all the same), or if the parent is missing or newer. */
