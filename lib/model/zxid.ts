@@ -47,7 +47,8 @@ export function later(a: Zxid, b: Zxid): Zxid {
 }
 
 export function zxidToBigint(value: Zxid): bigint {
-  return (BigInt(value.epoch) << 32n) | BigInt(value.counter)
+  // `asUintN` changes no value. It lets V8 compute in a register, without a bigint for each step.
+  return BigInt.asUintN(64, BigInt(value.epoch) * 0x100000000n + BigInt(value.counter))
 }
 
 /** Reverses `zxidToBigint`. */
