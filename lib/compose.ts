@@ -71,6 +71,7 @@ export function clientPortPorts(host: PeerHost, resolved: ResolvedPeerOptions): 
     options: clientPort!,
     clock,
     channel: (address, proved) => host.parts.channels.channel({ address, proved, embedded: false }),
+    mode: () => facts.mode,
     report: () => facts.report(),
     lists: facts,
     forgetProposalSizes: () => host.parts.proposalSizes.reset(),

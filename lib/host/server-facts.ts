@@ -36,7 +36,7 @@ export class PeerFacts {
   report() {
     const { replica, counts } = this.#host.core
     const { tree, sessions } = replica
-    const mode = this.#mode
+    const { mode } = this
     return {
       version: this.#version,
       mode,
@@ -144,7 +144,7 @@ export class PeerFacts {
     return this.#list.members.length === 1 && sameZxid(this.#list.version, ZERO)
   }
 
-  get #mode(): 'standalone' | 'leader' | 'follower' | 'observer' | 'read-only' | undefined {
+  get mode(): 'standalone' | 'leader' | 'follower' | 'observer' | 'read-only' | undefined {
     const { serving, readOnly, role } = this.#host.core.status
     if (!serving) return readOnly ? 'read-only' : undefined
     if (this.#alone) return 'standalone'

@@ -39,6 +39,8 @@ export interface ClientPortPorts {
   readonly clock: ClientClock & LoopClock & { wall(): number }
   /** The channel for a client that connects from this address. */
   channel(address: string, proved: ProvedByConnection): Channel
+  /** That of the report, which is too costly to make for each connection. */
+  mode(): ServerFacts['mode']
   report(): ServerFacts
   readonly lists: ServerLists
   forgetProposalSizes(): void
@@ -167,8 +169,8 @@ export class ClientPort {
       traffic: this.#traffic,
       channel: this.#ports.channel(address, proved),
       sasl: new SaslExchange(this.#ports.options.sasl, proved, this.#warnRarely),
-      serves: () => this.#ports.report().mode !== undefined,
-      readOnly: () => this.#ports.report().mode === 'read-only',
+      serves: () => this.#ports.mode() !== undefined,
+      readOnly: () => this.#ports.mode() === 'read-only',
       word: said => this.#word(said),
       refused: limit => this.#admission.refuse(limit, address),
       warn: this.#warnRarely,
