@@ -52,12 +52,15 @@ function placeOf(endpoint: Endpoint): { path: string } | { host: string; port: n
   return 'path' in endpoint ? endpoint : { host: endpoint.address, port: endpoint.port }
 }
 
-/** All sockets of a thread read into this buffer, which holds the largest usual answer. */
+/**
+ * All sockets of a thread read into this buffer. With a larger one, a server waits longer for the next requests while
+ * long answers are read.
+ */
 let readBuffer: Buffer | undefined
 
 /** With `onread`, a read allocates nothing and bypasses the stream. */
 function plainSocket(endpoint: Endpoint, handlers: SocketHandlers): Socket {
-  readBuffer ??= Buffer.allocUnsafeSlow(1024 * 1024)
+  readBuffer ??= Buffer.allocUnsafeSlow(256 * 1024)
   const callback = (length: number, buffer: Uint8Array): boolean => {
     handlers.data(buffer.subarray(0, length))
     return true
