@@ -1,11 +1,14 @@
 /**
- * One kind of call through one session of a client library. The CPU time of this process is that of the library.
+ * One kind of call through several client libraries, each with one session.
+ * - They take turns in short slices, so a change in the machine's speed affects all of them.
+ * - During a slice, the CPU time of this process is that of its library.
  * Before: generator.ts. After: clients/, closed-loop.ts.
  */
 import { openConnect } from '../clients/connect.js'
 import type { Done, Driver } from '../clients/driver.js'
 import { openNative } from '../clients/native.js'
 import { openNodeZooKeeperClient } from '../clients/node-zookeeper-client.js'
+import { mergeDistributions } from '../statistics.js'
 import { closedLoop, type Load, type Window } from './closed-loop.js'
 import { create, NODE_EXISTS } from './requests.js'
 import { Session } from './session.js'
@@ -18,33 +21,67 @@ const drivers = {
 
 export type Library = keyof typeof drivers
 
+/** `ms` and `warmMs` are for each library. */
 export interface ClientCalls extends Window {
   readonly kind: 'clientCalls'
-  readonly library: Library
+  readonly libraries: readonly Library[]
   readonly host: string
   readonly operation: 'get' | 'exists' | 'children' | 'set' | 'create' | 'multi' | 'watch'
   readonly bytes: number
 }
 
 const KEYS = 100
+/** A slice takes so long, and one millisecond more for each call in flight. */
+const SLICE_MS = 100
+/** The part of that time before a slice, in which the calls in flight spread out. */
+const RUN_UP = 0.25
 
-export async function clientCalls(job: ClientCalls): Promise<Load> {
+type Call = (lane: number, done: Done) => void
+
+/** Resolves with one load for each library, in their order. */
+export async function clientCalls(job: ClientCalls): Promise<Load[]> {
+  const opened = await Promise.all(job.libraries.map(library => open(job, library)))
+  try {
+    const turns = opened.map(({ call }) => ({ call, slices: [] as Load[] }))
+    const run = (call: Call, warmMs: number, ms: number) =>
+      closedLoop({ ...job, warmMs, ms }, (lane, done) => call(lane, error => done(!error)))
+    for (const { call } of turns) await run(call, 0, job.warmMs)
+    const count = Math.ceil(job.ms / (SLICE_MS + job.inFlight))
+    const ms = job.ms / count
+    const order = [...turns]
+    for (let slice = 0; slice < count; slice++)
+      for (const { call, slices } of order.reverse()) slices.push(await run(call, RUN_UP * ms, ms))
+    return turns.map(({ slices }) => joined(slices))
+  } finally {
+    await Promise.all(opened.map(({ zk }) => zk.close()))
+  }
+}
+
+/** Each library has znodes of its own, so that its writes reach no watcher of another. */
+async function open(job: ClientCalls, library: Library): Promise<{ zk: Driver; call: Call }> {
   const data = Buffer.alloc(job.bytes, 'x')
-  const root = `/clients-${job.bytes}`
+  const root = `/clients-${Object.keys(drivers).indexOf(library)}-${job.bytes}`
   const keys = Array.from({ length: KEYS }, (_, key) => `${root}/key-${key}`)
   const session = await Session.open(job.host)
   await Promise.all([root, ...keys].map(path => session.call(create(path, data), NODE_EXISTS)))
   await session.close()
-  const zk = await drivers[job.library](job.host)
-  try {
-    const call = await callOf(job, zk, root, keys, data)
-    return await closedLoop(job, (lane, done) => call(lane, error => done(!error)))
-  } finally {
-    await zk.close()
-  }
+  const zk = await drivers[library](job.host)
+  return { zk, call: await callOf(job, zk, root, keys, data) }
 }
 
-type Call = (lane: number, done: Done) => void
+/** Slices of equal length as one load. A median would leave out those with a full garbage collection. */
+function joined(slices: readonly Load[]): Load {
+  const answered = slices.filter(({ perSecond }) => perSecond > 0)
+  const sum = (of: (slice: Load) => number) => answered.reduce((total, slice) => total + of(slice), 0)
+  const rates = sum(({ perSecond }) => perSecond)
+  return {
+    perSecond: rates / slices.length,
+    errors: slices.reduce((total, { errors }) => total + errors, 0),
+    serverCpuMs: sum(({ perSecond, serverCpuMs }) => perSecond * serverCpuMs) / rates,
+    loadCpuMs: sum(({ perSecond, loadCpuMs }) => perSecond * loadCpuMs) / rates,
+    latencies: mergeDistributions(answered.map(({ latencies }) => latencies)),
+  }
+}
 
 async function callOf(job: ClientCalls, zk: Driver, root: string, keys: string[], data: Buffer): Promise<Call> {
   let calls = 0

@@ -28,18 +28,21 @@ export const clients: Question = {
     const figures = new Map<Row, Figure[]>()
     // Few calls come last: by themselves they would take minutes to get the code of clients and servers compiled.
     for (const row of [...rows].sort((a, b) => b.inFlight - a.inFlight)) {
-      const job = { kind: 'clientCalls', ...row, host, warmMs: WARM_MS, pids: ensemble.pids() } as const
-      const turns = new Map<Contestant, () => Promise<Load>>()
-      for (const library of ['connect', ...installed] as const) {
-        if (library === 'zookeeper-native' && row.operation === 'multi') continue // It has no multi.
-        // Otherwise the first library would pay for the servers' compilers.
-        await contest.generate({ ...job, library, ms: WARM_MS })
-        turns.set(library, () => contest.generate({ ...job, library, ms: contest.options.ms }))
+      // The native one has no multi.
+      const libraries = (['connect', ...installed] as const).filter(
+        library => library !== 'zookeeper-native' || row.operation !== 'multi',
+      )
+      const { ms, rounds: count, progress } = contest.options
+      const job = { kind: 'clientCalls', ...row, libraries, host, ms, pids: ensemble.pids() } as const
+      const rounds: Load[][] = []
+      for (let round = 1; round <= count; round++) {
+        progress(`${row.what} · round ${round} of ${count}`)
+        rounds.push(await contest.generate({ ...job, warmMs: round === 1 ? 2 * WARM_MS : WARM_MS / 2 }))
       }
-      const results = [...(await contest.takeTurns(row.what, turns))]
+      const loadsOf = (at: number) => rounds.map(loads => loads[at]!)
       figures.set(
         row,
-        results.flatMap(([who, rounds]) => figuresOf(row, who, rounds, ensemble.program)),
+        libraries.flatMap((who, at) => figuresOf(row, who, loadsOf(at), ensemble.program)),
       )
     }
     return rows.flatMap(row => figures.get(row)!)
