@@ -63,7 +63,9 @@ async function open(job: ClientCalls, library: Library): Promise<{ zk: Driver; c
   const root = `/clients-${Object.keys(drivers).indexOf(library)}-${job.bytes}`
   const keys = Array.from({ length: KEYS }, (_, key) => `${root}/key-${key}`)
   const session = await Session.open(job.host)
-  await Promise.all([root, ...keys].map(path => session.call(create(path, data), NODE_EXISTS)))
+  // The answer is empty for a znode that exists. Failed creates of long values would keep the servers busy.
+  const isNew = (await session.call(create(root, data), NODE_EXISTS)).length > 0
+  if (isNew) await Promise.all(keys.map(path => session.call(create(path, data))))
   await session.close()
   const zk = await drivers[library](job.host)
   return { zk, call: await callOf(job, zk, root, keys, data) }

@@ -37,7 +37,7 @@ export const clients: Question = {
       const rounds: Load[][] = []
       for (let round = 1; round <= count; round++) {
         progress(`${row.what} · round ${round} of ${count}`)
-        rounds.push(await contest.generate({ ...job, warmMs: round === 1 ? 2 * WARM_MS : WARM_MS / 2 }))
+        rounds.push(await contest.generate({ ...job, warmMs: round === 1 ? firstWarmMs(row) : WARM_MS / 2 }))
       }
       const loadsOf = (at: number) => rounds.map(loads => loads[at]!)
       figures.set(
@@ -47,6 +47,11 @@ export const clients: Question = {
     }
     return rows.flatMap(row => figures.get(row)!)
   },
+}
+
+/** Long values mean few calls a second, so their code takes longer to be compiled. */
+function firstWarmMs({ bytes }: Row): number {
+  return (bytes > 100 ? 12 : 2) * WARM_MS
 }
 
 function figuresOf({ what, rateId, cpuId }: Row, who: Contestant, loads: readonly Load[], server: string): Figure[] {
