@@ -120,8 +120,8 @@ export interface Channel {
   /** The data of a reply belong to the client if they fill their buffer. They then need no copy. @default false */
   readonly givesDataAway?: boolean
   /**
-   * A session expires when its `heldUntil` has passed. The replica tells only an attached client of that, so between two
-   * attachments the client watches the time itself. @default false
+   * A session expires when its `heldUntil` has passed. The replica tells only an attached client of that, so between
+   * two attachments the client watches the time itself. @default false
    */
   readonly expiresWithLease?: boolean
   /** The past of znodes. Undefined if the replica keeps no history. */

@@ -133,6 +133,7 @@ export class AttachedClient {
 
   shift(): void {
     this.#head += 1
+    // Answered requests stay in memory until here, with their data.
     if (this.#head > 4 && this.#head * 2 > this.#queue.length) {
       this.#queue = this.#queue.slice(this.#head)
       this.#head = 0

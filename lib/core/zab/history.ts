@@ -26,8 +26,8 @@ import {
 } from '../../model/zxid.js'
 
 /**
- * So many applied proposals stay in memory, for a learner that is nearly in sync. With many more, V8 takes all proposals
- * for long-lived, and collects them at a higher cost.
+ * So many applied proposals stay in memory, for a learner that is nearly in sync. With many more, V8 treats all
+ * proposals as long-lived, and collects them at a higher cost.
  */
 const TAIL_USUAL = 64
 /** Limits of the tail while a learner catches up, or this peer's disk is behind. */

@@ -1,6 +1,6 @@
 /**
- * Puts zeros behind the end of LevelDB's write-ahead file, which LevelDB then overwrites. A sync has half the work if
- * the file does not grow: it need not write the file's size and new blocks.
+ * Puts zeros behind the end of LevelDB's write-ahead file, which LevelDB then overwrites. A sync is faster if the file
+ * does not grow: it need not write the file's size.
  * - LevelDB writes at its own position, and skips zeros when it reads.
  * - Zeros go behind the end of the file, and only while LevelDB does not write. So they never cover a record.
  * - Everything else here decides only about speed.
@@ -29,7 +29,7 @@ export class WriteAheadPadding {
 
   /** Called before LevelDB writes an entry to the file with the number `file`. LevelDB waits until this resolves. */
   async before(entryBytes: number, file: number): Promise<void> {
-    // Elsewhere LevelDB maps the file, or the file system never overwrites.
+    // Measured on Linux only. On Windows, LevelDB writes by other code.
     if (process.platform !== 'linux') return
     if (file !== this.#file) this.#left = 0
     this.#file = file
