@@ -26,8 +26,9 @@ export const clients: Question = {
     const host = ensemble.hosts[await ensemble.leader()]!
     const installed = rivals.filter(([, name]) => whyAbsent(name) === undefined).map(([library]) => library)
     const figures = new Map<Row, Figure[]>()
+    const asked = rows.filter(({ inFlight }) => contest.options.inFlight?.includes(inFlight) ?? true)
     // Few calls come last: by themselves they would take minutes to get the code of clients and servers compiled.
-    for (const row of [...rows].sort((a, b) => b.inFlight - a.inFlight)) {
+    for (const row of [...asked].sort((a, b) => b.inFlight - a.inFlight)) {
       // The native one has no multi.
       const libraries = (['connect', ...installed] as const).filter(
         library => library !== 'zookeeper-native' || row.operation !== 'multi',
@@ -45,7 +46,7 @@ export const clients: Question = {
         libraries.flatMap((who, at) => figuresOf(row, who, loadsOf(at), ensemble.program)),
       )
     }
-    return rows.flatMap(row => figures.get(row)!)
+    return asked.flatMap(row => figures.get(row)!)
   },
 }
 
