@@ -11,6 +11,7 @@ import * as records from '../../lib/jute/records.js'
 import { mountsMissing } from '../disk-errors/disk-error-run.js'
 import { makeAuthority } from '../helpers/certificates.js'
 import { WireClient } from '../helpers/wire-client.js'
+import { writtenBytes } from '../helpers/written-bytes.js'
 import { type Ensemble, type Member, type Start, WATCHES_WARN_ABOVE } from './ensemble.js'
 import { eventually } from './eventually.js'
 
@@ -53,7 +54,8 @@ const certified = (by = authority): Start => ({ tls: { ...by.issue({ names: ['ip
 function damage({ dataDir }: Member): void {
   for (const name of readdirSync(join(dataDir, 'log')).filter(each => /\.(log|ldb)$/.test(each))) {
     const bytes = readFileSync(join(dataDir, 'log', name))
-    writeFileSync(join(dataDir, 'log', name), bytes.fill(0, bytes.length >> 2, bytes.length >> 1))
+    const length = writtenBytes(name, bytes)
+    writeFileSync(join(dataDir, 'log', name), bytes.fill(0, length >> 2, length >> 1))
   }
 }
 

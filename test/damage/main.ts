@@ -28,6 +28,7 @@ import { LevelStorage } from '../../lib/storage/level/level-storage.js'
 import type { Recovered } from '../../lib/storage/storage.js'
 import { SeededRandom } from '../../lib/testing/seeded-random.js'
 import { memory, memoryNetwork } from '../../transports/memory/index.js'
+import { writtenBytes } from '../helpers/written-bytes.js'
 
 const { values } = parseArgs({
   options: {
@@ -182,8 +183,7 @@ async function damage(directory: string): Promise<{ readonly file: string; reado
   // The large files have most of the pages, the small ones most of the meaning.
   const file = random.pick(random.chance(0.9) ? data : all)
   const bytes = await readFile(file)
-  // Damage to the padding of a write-ahead file would test little.
-  const size = file.endsWith('.log') ? bytes.findLastIndex(byte => byte !== 0) + 1 : bytes.length
+  const size = writtenBytes(file, bytes)
   const what = size === 0 ? 'missing' : random.pick(kinds)
   if (what === 'missing') await rm(file)
   else if (what === 'cut') await truncate(file, random.below(size))

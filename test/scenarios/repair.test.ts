@@ -10,6 +10,7 @@ import { expect } from 'chai'
 import { Peer, text } from '../../lib/index.js'
 import { until } from '../../lib/testing/compliance/until.js'
 import { memory, memoryNetwork } from '../../transports/memory/index.js'
+import { writtenBytes } from '../helpers/written-bytes.js'
 import { contents, refused } from './refusal.js'
 
 const ids = [1, 2, 3]
@@ -39,7 +40,8 @@ describe('a damaged member', function () {
   const damage = async (id: number, name: 'log' | 'tree'): Promise<void> => {
     for (const file of await files(id, name)) {
       const bytes = await readFile(file)
-      await writeFile(file, bytes.fill(0, bytes.length >> 2, bytes.length - (bytes.length >> 2)))
+      const length = writtenBytes(file, bytes)
+      await writeFile(file, bytes.fill(0, length >> 2, length - (length >> 2)))
     }
   }
 
