@@ -7,7 +7,7 @@ import { answered } from './scope.js'
 import type { AnyClient } from './znodes.js'
 
 /** How old a reading may be. Between two readings, the process's own clock counts on. */
-const READING_MS_MAX = 10_000
+export const READING_MS_MAX = 10_000
 
 /** Bounds of the present time, in ms since 1970. They lie one answer apart. */
 export interface TimeBounds {

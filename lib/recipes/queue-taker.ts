@@ -12,6 +12,7 @@ import { text } from '../client/codec.js'
 import { op } from '../client/transaction.js'
 import { hasCode } from '../model/errors.js'
 import { joinPath } from '../model/path.js'
+import { READING_MS_MAX } from './leader-time.js'
 import { type Line, waitInLine } from './line.js'
 import { once } from './once.js'
 import { uuid } from './protected-names.js'
@@ -22,7 +23,6 @@ import { answered, unlessAborted, untilEnd } from './scope.js'
 import { stateWhere } from './state-where.js'
 
 const TAKER = '-taker-'
-const TIMER_MS_MAX = 2 ** 31 - 1
 /** How many delays one look ends. */
 const DELAYS_AT_ONCE = 100
 /** How much the choice grows when another taker was faster. It shrinks by 1 otherwise, so one attempt in five fails. */
@@ -86,7 +86,9 @@ export class QueueTaker<T> {
     const { zk, time } = this.#context
     const [next] = (await this.#view(signal)).delayed
     const delayMs = next === undefined ? undefined : delayOf(next).until - (await time.now(signal)).earliest
-    const due = delayMs === undefined ? NEVER : after(portsOf(zk).clock, Math.min(TIMER_MS_MAX, Math.max(0, delayMs)))
+    // The leader's clock may be set meanwhile, so a long wait ends for a new reading.
+    const waitMs = delayMs === undefined ? undefined : Math.min(READING_MS_MAX + 1, Math.max(0, delayMs))
+    const due = waitMs === undefined ? NEVER : after(portsOf(zk).clock, waitMs)
     const changed = (view: QueueView | undefined): boolean =>
       view === undefined || view.delayed[0] !== next || this.#candidates(view, 0, 1).length > 0
     await stateWhere(merge(this.#views, due), changed, signal)
