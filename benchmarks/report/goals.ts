@@ -99,10 +99,16 @@ function verdict(goal: Goal, own: Figure, peers: readonly Figure[]): Verdict {
   }
   const wanted = `${sign} ${goal.ratio} ×`
   if (peers.length === 0) return { goal, what, wanted, reached: undefined, met: undefined }
-  const values = peers.map(peer => measured(peer, measure))
-  const ratio = value / (wantsMore ? Math.max(...values) : Math.min(...values))
+  const ratios = peers.map(peer => (measure === 'figure' ? pairedRatio(own, peer) : value / measured(peer, measure)))
+  const ratio = wantsMore ? Math.min(...ratios) : Math.max(...ratios)
   const met = wantsMore ? ratio >= goal.ratio : ratio <= goal.ratio
   return { goal, what, wanted, reached: `${ratio.toFixed(2)} ×`, met }
+}
+
+/** Round by round, because the machine's speed changes between rounds. Two medians may come from different ones. */
+function pairedRatio(own: Figure, peer: Figure): number {
+  if (own.rounds.length !== peer.rounds.length) return median(own.rounds) / median(peer.rounds)
+  return median(own.rounds.map((value, round) => (value === peer.rounds[round] ? 1 : value / peer.rounds[round]!)))
 }
 
 function measured(figure: Figure, measure: NonNullable<Goal['measure']>): number {

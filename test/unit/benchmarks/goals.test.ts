@@ -11,9 +11,14 @@ describe('goals of the benchmarks', () => {
     const zookeeper = figure('ZooKeeper', [90, 100, 500])
     const met = judge([figure('vivarium', [300, 310, 1]), zookeeper], [threefold])
     expect(met).to.have.length(1)
-    expect(met[0]).to.include({ wanted: '≥ 3 ×', reached: '3.00 ×', met: true })
+    expect(met[0]).to.include({ wanted: '≥ 3 ×', reached: '3.10 ×', met: true })
     const missed = judge([figure('vivarium', [300]), zookeeper, figure('etcd', [150])], [threefold])
     expect(missed[0]).to.include({ reached: '2.00 ×', met: false })
+  })
+
+  it('compare round by round, since the speed of the machine changes', () => {
+    const figures = [figure('vivarium', [400, 500, 1200]), figure('ZooKeeper', [100, 200, 300])]
+    expect(judge(figures, [threefold])[0]).to.include({ reached: '4.00 ×', met: true })
   })
 
   it('compare with the lower peer where less is better', () => {
