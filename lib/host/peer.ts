@@ -265,7 +265,8 @@ export class OpenedPeer extends PeerClass {
       unlisten = signal && onAbort(signal, aborted)
       if (timeout === undefined) return
       cancelTimer = this.#options.clock.schedule(timeout, () => {
-        settle(new ZooKeeperError('OPERATION_TIMEOUT', `the peer does not serve after ${timeout} ms`))
+        const reasons = [`the peer does not serve after ${timeout} ms`, ...this.health().reasons]
+        settle(new ZooKeeperError('OPERATION_TIMEOUT', reasons.join('; ')))
       })
     })
   }

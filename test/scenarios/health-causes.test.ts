@@ -128,6 +128,14 @@ describe('the causes of health()', () => {
     expect(leader.warnings.at(-1)).to.include(`"missing":"${one.id},${two.id}"`)
   })
 
+  it('are in the error of a serving() that times out', async () => {
+    cutOff(leader)
+    await world.pass(30_000)
+    const error = await world.of(leader.peer.serving({ timeout: 100 }).catch(error => error))
+    expect(error.code).to.equal('OPERATION_TIMEOUT')
+    expect(error.message).to.include('does not serve after 100 ms').and.include(leader.peer.health().reasons[0])
+  })
+
   it('end with one line when the peer closes', async () => {
     await world.of(one.peer.close())
     expect(one.infos.filter(line => line.startsWith('closing: '))).to.have.length(1)
