@@ -132,7 +132,7 @@ export function saysTheSame(a: PeerStatus, b: PeerStatus): boolean {
 }
 
 function sameIds(a: readonly PeerId[], b: readonly PeerId[]): boolean {
-  return a === b || a.join() === b.join()
+  return a === b || (a.length === b.length && a.every((id, at) => id === b[at]))
 }
 
 function saidOf(wait: FirstStartWait | undefined): string {
