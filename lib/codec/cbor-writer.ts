@@ -40,14 +40,9 @@ export class CborWriter {
     this.tail = undefined
   }
 
-  /** The bytes since `begin`. */
-  get unfinished(): Uint8Array {
-    return new Uint8Array(this.memory, this.start, this.at - this.start)
-  }
-
   /** Returns the piece since `begin`. */
   finish(): Uint8Array {
-    const piece = this.unfinished
+    const piece = new Uint8Array(this.memory, this.start, this.at - this.start)
     if (this.alone) {
       this.use(NOTHING)
       this.at = 0
@@ -104,6 +99,14 @@ export class CborWriter {
   bytes(value: Uint8Array): void {
     this.head(0x40, value.length)
     this.raw(value)
+  }
+
+  /** Writes one byte string that is given in parts. */
+  joinedBytes(parts: readonly Uint8Array[]): void {
+    const length = parts.reduce((sum, part) => sum + part.length, 0)
+    this.head(0x40, length)
+    this.reserve(length)
+    for (const part of parts) this.raw(part)
   }
 
   /** Writes a byte string that is given as a string with one code unit per byte. */
@@ -196,10 +199,10 @@ export class CborWriter {
   }
 
   /**
-   * Writes text that is not ASCII. A lone surrogate has no UTF-8 form: it would be read as another string, and replicas
-   * would differ.
+   * As `text`, by a call into the runtime: for text that is long or not ASCII. A lone surrogate has no UTF-8 form: it
+   * would be read as another string, and replicas would differ.
    */
-  private longText(value: string): void {
+  longText(value: string): void {
     invariant((value as { isWellFormed?(): boolean }).isWellFormed?.() !== false, 'text with a lone surrogate')
     const length = Buffer.byteLength(value)
     this.head(0x60, length)

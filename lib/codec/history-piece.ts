@@ -1,18 +1,16 @@
 /**
  * Encodes replaced states of znodes into pieces, and finds them again. docs/format.md "Znode history".
- * - A state is encoded when it is replaced. So the garbage collector has no past znodes to carry along.
  * - A piece has whole txns.
- * Before: host/znode-past.ts, and the stores. After: tree-codec.ts, path-filter.ts.
+ * Before: host/znode-past.ts, and the stores. After: state-columns.ts, former-states.ts, path-filter.ts.
  */
 import type { HistoryPiece, PieceSummary, ReplacedQuery } from '../model/history-piece.js'
 import type { ReplacedZnode } from '../model/replaced-znode.js'
 import { isAfter, sameZxid, ZERO, type Zxid } from '../model/zxid.js'
-import { asBuffer, CborReader } from './cbor-reader.js'
+import { asBuffer } from './cbor-reader.js'
 import { CborWriter } from './cbor-writer.js'
-import { uint32At } from './checksum.js'
-import { readSession, readZxid, writeSession, writeZxid } from './field-codec.js'
-import { addPath, FILTER_BYTES, mayHavePath } from './path-filter.js'
-import { readZnode, SharedParts, writeZnode } from './tree-codec.js'
+import { readFormerStates } from './former-states.js'
+import { mayHavePath } from './path-filter.js'
+import { COLUMNS_MARK, readColumns, StateColumns } from './state-columns.js'
 
 const PIECE_CHANGES = 500
 const PIECE_BYTES = 256 * 1024
@@ -21,45 +19,39 @@ const SLAB_BYTES = 2 * 1024 * 1024
 /** Enough for the states of one checkpoint, with the default of `checkpointLogBytes`. */
 const SPARE_SLABS_MAX = 16
 const BYTES_EACH = 64
-const LENGTH_BYTES = 4
 
 export class PieceWriter {
   readonly #spare = new Set<ArrayBufferLike>()
+  readonly #open = new StateColumns()
   #writer = this.#newWriter()
   #full: HistoryPiece[] = []
-  #filter = new Uint8Array(FILTER_BYTES)
+  /** The open piece, for the questions until the next state. */
+  #shown: HistoryPiece | undefined
   #last: Zxid = ZERO
   #time = 0
-  #changes = 0
   #bytes = 0
 
   /** In the order of zxids. */
-  add({ path, before, zxid, time, session }: ReplacedZnode): void {
-    if ((this.#changes >= PIECE_CHANGES || this.#bytes >= PIECE_BYTES) && !sameZxid(zxid, this.#last)) this.#finish()
-    const writer = this.#writer
-    const start = writer.length
-    writer.fixed32(0)
-    writer.text(path)
-    writeZxid(writer, zxid)
-    writer.uint53(time)
-    writeSession(writer, session)
-    if (before !== undefined) writeZnode(writer, before)
-    writer.patch32(start, writer.length - start - LENGTH_BYTES)
-    addPath(this.#filter, path)
+  add(replaced: ReplacedZnode): void {
+    const { path, before, zxid, time } = replaced
+    if ((this.#open.count >= PIECE_CHANGES || this.#bytes >= PIECE_BYTES) && !sameZxid(zxid, this.#last)) this.#finish()
+    this.#open.add(replaced)
+    this.#shown = undefined
     this.#last = zxid
     this.#time = time
-    this.#changes += 1
     this.#bytes += path.length + (before?.data?.length ?? 0) + BYTES_EACH
   }
 
   /** Everything since the last `take`. */
   get pieces(): readonly HistoryPiece[] {
-    return this.#changes === 0 ? this.#full : [...this.#full, this.#pieceOf(this.#writer.unfinished)]
+    if (this.#open.count === 0) return this.#full
+    this.#shown ??= this.#encodeOpen(new CborWriter())
+    return [...this.#full, this.#shown]
   }
 
   /** Call it between two txns. Later pieces share no slab with these. */
   take(): readonly HistoryPiece[] {
-    if (this.#changes > 0) this.#finish()
+    if (this.#open.count > 0) this.#finish()
     const taken = this.#full
     this.#full = []
     this.#writer = this.#newWriter()
@@ -85,21 +77,21 @@ export class PieceWriter {
   }
 
   #finish(): void {
-    this.#full.push(this.#pieceOf(this.#writer.finish()))
-    this.#writer.begin()
-    this.#filter = new Uint8Array(FILTER_BYTES)
-    this.#changes = 0
+    this.#full.push(this.#encodeOpen(this.#writer))
+    this.#open.clear()
     this.#bytes = 0
   }
 
-  #pieceOf(states: Uint8Array): HistoryPiece {
+  #encodeOpen(writer: CborWriter): HistoryPiece {
+    writer.begin()
+    this.#open.write(writer)
     return {
       last: this.#last,
       time: this.#time,
-      changes: this.#changes,
+      changes: this.#open.count,
       bytes: this.#bytes,
-      filter: this.#filter,
-      states,
+      filter: this.#open.filter(),
+      states: writer.finish(),
     }
   }
 }
@@ -120,25 +112,11 @@ export function piecesFor<Piece extends PieceSummary>(pieces: readonly Piece[], 
 
 /** The states of one piece that a query asks for, in its order. Throws DATA_CORRUPT. */
 export function statesIn(states: Uint8Array, query: ReplacedQuery): ReplacedZnode[] {
-  const frame = asBuffer(states)
-  const reader = new CborReader(frame, 0, 0, 'DATA_CORRUPT')
-  const shared = new SharedParts()
   const below = belowOf(query.path)
-  const found: ReplacedZnode[] = []
-  for (let end = 0; end < frame.length; ) {
-    const start = end + LENGTH_BYTES
-    end = start + uint32At(frame, end)
-    if (end > frame.length) reader.fail('a past state longer than its piece')
-    reader.reset(frame, start, end)
-    const path = reader.text()
-    if (path !== query.path && !(query.recursive && path.startsWith(below))) continue
-    const zxid = readZxid(reader)
-    if (!isAfter(zxid, query.after)) continue
-    const time = reader.uint53()
-    const session = readSession(reader)
-    const before = reader.at === end ? undefined : readZnode(frame, reader.at, end, 0, shared)
-    found.push({ path, before, zxid, time, session })
-  }
+  const wanted = (path: string, zxid: Zxid) =>
+    (path === query.path || (query.recursive && path.startsWith(below))) && isAfter(zxid, query.after)
+  const read = states[0] === COLUMNS_MARK ? readColumns : readFormerStates
+  const found = read(asBuffer(states), wanted)
   return query.newestFirst ? found.reverse() : found
 }
 

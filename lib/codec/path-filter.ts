@@ -13,12 +13,13 @@ const GOLDEN_RATIO = 0x9e3779b1 | 0
 /** The highest 13 bits of a hash name one of the 8,192 bits. */
 const SHIFT = 19
 
-export function addPath(filter: Uint8Array, path: string): void {
+/** Adds the path paths[start, end). */
+export function addPath(filter: Uint8Array, paths: string, start: number, end: number): void {
   let hash = FNV_START
-  for (let at = 0; at < path.length; at++) {
-    const unit = path.charCodeAt(at)
+  for (let at = start; at < end; at++) {
+    const unit = paths.charCodeAt(at)
     hash = Math.imul(hash ^ unit, FNV_PRIME)
-    if (unit !== SLASH && at < path.length - 1) continue
+    if (unit !== SLASH && at < end - 1) continue
     for (let probe = 0, mixed = hash; probe < PROBES; probe++) {
       mixed = Math.imul(mixed, GOLDEN_RATIO)
       const bit = mixed >>> SHIFT

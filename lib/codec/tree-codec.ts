@@ -93,12 +93,6 @@ function sameAcl(a: Acl, b: Acl): boolean {
 
 export function encodeZnode(znode: Znode): Uint8Array {
   writer.begin()
-  writeZnode(writer, znode)
-  return writer.finishSealed()
-}
-
-/** A znode entry without its checksum. */
-export function writeZnode(writer: CborWriter, znode: Znode): void {
   writer.fixed8(isMark(znode.owner) ? ZNODE_VERSION : FIRST_ZNODE_VERSION)
   writer.array(ZNODE_ITEMS)
   const { data } = znode
@@ -116,6 +110,7 @@ export function writeZnode(writer: CborWriter, znode: Znode): void {
   writeOwner(writer, znode.owner)
   // The ACL comes last, so that a reader can look up its bytes without decoding them.
   writeAcl(writer, znode.acl)
+  return writer.finishSealed()
 }
 
 /**
@@ -147,7 +142,7 @@ export function decodeStoredZnode(
   return readZnode(frame, start, contentEnd, state, shared)
 }
 
-/** Reads what `writeZnode` wrote, in frame[start, contentEnd). */
+/** Reads a znode entry without its checksum, in frame[start, contentEnd). */
 export function readZnode(
   frame: Buffer,
   start: number,

@@ -15,9 +15,8 @@ import { ZooKeeperError } from '../model/errors.js'
 import type { HistoryPiece } from '../model/history-piece.js'
 import type { SessionId } from '../model/ids.js'
 import type { Proposal } from '../model/proposal.js'
-import type { ReplacedZnode } from '../model/replaced-znode.js'
+import type { ReplacedState, ReplacedZnode } from '../model/replaced-znode.js'
 import type { TouchedZnode } from '../model/touched-znode.js'
-import type { Znode } from '../model/znode.js'
 import { bytesOfData } from '../model/znode-data.js'
 import { formatZxid, isAfter, sameZxid, type Zxid } from '../model/zxid.js'
 import type { ReplacedQuery, ZnodeHistory } from '../storage/znode-history.js'
@@ -31,7 +30,7 @@ export interface ZnodePastPorts {
   readonly access: Pick<Access, 'permits'>
 }
 
-type MayRead = (znode: Znode | undefined) => boolean
+type MayRead = (znode: ReplacedState | undefined) => boolean
 
 export class ZnodePast {
   readonly #ports: ZnodePastPorts
@@ -130,7 +129,10 @@ export class ZnodePast {
   ): Promise<readonly ZnodeDifference[]> {
     this.#requireApplied(to ?? from)
     /** The first state replaced after `from`, the first one after `to`, and the last one. */
-    let known = new Map<string, { before: Znode | undefined; later?: ReplacedZnode; last: Znode | undefined }>()
+    let known = new Map<
+      string,
+      { before: ReplacedState | undefined; later?: ReplacedZnode; last: ReplacedState | undefined }
+    >()
     const take = (each: ReplacedZnode): void => {
       const { before, zxid } = each
       const path = known.get(each.path)
@@ -202,7 +204,7 @@ export class ZnodePast {
       yield statesIn(states, query)
   }
 
-  #present(path: string): Znode | undefined {
+  #present(path: string): ReplacedState | undefined {
     return this.#ports.replica().tree.get(path)
   }
 
@@ -226,11 +228,11 @@ function isSystem(path: string): boolean {
 }
 
 /** Children and their counters do not count. */
-function isSame(a: Znode | undefined, b: Znode | undefined): boolean {
+function isSame(a: ReplacedState | undefined, b: ReplacedState | undefined): boolean {
   if (a === undefined || b === undefined) return a === b
   return sameZxid(a.mzxid, b.mzxid) && a.aversion === b.aversion
 }
 
-function pastOf({ data, acl, czxid, mzxid, ctime, mtime, version, aversion, owner }: Znode): PastZnode {
+function pastOf({ data, acl, czxid, mzxid, ctime, mtime, version, aversion, owner }: ReplacedState): PastZnode {
   return { data: bytesOfData(data), acl, czxid, mzxid, ctime, mtime, version, aversion, owner }
 }

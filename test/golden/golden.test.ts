@@ -65,11 +65,7 @@ describe('golden data directories', () => {
       })
 
       it('are served by a peer: the log applied, the digest that of the others then', async () => {
-        // A logged list has other members, whatever the options say.
-        const isListed = contents.stored.log.some(({ txn }) => txn.kind === 'reconfig')
-        const linked = isListed
-          ? { transport: memory({ network: memoryNetwork(), name: '3' }), members: { 3: 'memory://3' } }
-          : {}
+        const linked = linksFor(contents.stored)
         await using peer = await Peer.open({ id: GOLDEN_PEER, ensemble: GOLDEN_ENSEMBLE, dataDir, ...linked })
         await peer.serving({ timeout: 10_000 })
         const { nodes, ...rest } = contents.served
@@ -78,7 +74,7 @@ describe('golden data directories', () => {
         expect(servedBy(peer)).to.deep.equal({ ...rest, nodes: shared })
         await using zk = await peer.client()
         await zk.create('/goes-on')
-        if (isListed) expect(peer.memberList.members[1]).to.include({ role: 'observer', zone: 'east' })
+        if (isListed(contents.stored)) expect(peer.memberList.members[1]).to.include({ role: 'observer', zone: 'east' })
       })
     })
   }
@@ -98,7 +94,7 @@ describe('golden data directories', () => {
     expect((await checkpointOf('0.1-packs')).digest.system).to.equal(undefined)
   })
 
-  for (const name of ['0.1-history', '0.1-pieces'])
+  for (const name of ['0.1-history', '0.1-pieces', '0.1-columns'])
     it(`${name} has the past of znodes, and what closed sessions have deleted`, async () => {
       const contents = JSON.parse(await readFile(join(here, name, 'contents.json'), 'utf8'))
       const { log }: Stored = contents.stored
@@ -109,7 +105,7 @@ describe('golden data directories', () => {
         const options = { id: GOLDEN_PEER, ensemble: GOLDEN_ENSEMBLE, dataDir: parent, historyKept: HISTORY_KEPT }
         expect(contents.past['/config/n21']).to.have.length.greaterThan(10)
         for (const start of ['the first start, which may migrate', 'the second start']) {
-          await using peer = await Peer.open(options)
+          await using peer = await Peer.open({ ...options, ...linksFor(contents.stored) })
           await peer.serving({ timeout: 10_000 })
           expect(await pastOf(peer), start).to.deep.equal(contents.past)
         }
@@ -118,6 +114,16 @@ describe('golden data directories', () => {
       }
     })
 })
+
+function isListed({ log }: Stored): boolean {
+  return log.some(({ txn }) => txn.kind === 'reconfig')
+}
+
+/** A logged list has other members, whatever the options say. */
+function linksFor(stored: Stored) {
+  if (!isListed(stored)) return {}
+  return { transport: memory({ network: memoryNetwork(), name: '3' }), members: { 3: 'memory://3' } }
+}
 
 async function checkpointOf(version: string): Promise<CheckpointRecord> {
   const parent = await mkdtemp(join(tmpdir(), 'vivarium-golden-'))

@@ -15,7 +15,9 @@ import { type KeyRange, LABEL_KEY } from './keys.js'
 const VERSION = 1
 const RANGE_KEY = Buffer.from('B')
 const PIECE = 'M'.charCodeAt(0)
-const PIECE_VERSION = 2
+/** Raised with the layout of the states, so that an earlier release begins anew. The record itself is the same. */
+const PIECE_VERSION = 3
+const FORMER_PIECE_VERSION = 2
 const PIECE_ITEMS = 12
 
 const writer = new CborWriter()
@@ -79,7 +81,7 @@ export function pieceOperation(piece: StoredPiece): Operation {
 
 /** Throws DATA_CORRUPT or DATA_TOO_NEW. */
 export function decodePiece(key: Buffer, value: Buffer): StoredPiece {
-  const end = openEnvelope(value, 0, value.length, PIECE_VERSION, 'piece of the history')
+  const end = openEnvelope(value, 0, value.length, PIECE_VERSION, 'piece of the history', false, FORMER_PIECE_VERSION)
   const reader = new CborReader(value, 1, end, 'DATA_CORRUPT')
   reader.arrayOf(PIECE_ITEMS)
   return {

@@ -1,7 +1,9 @@
 import { expect } from 'chai'
 import { PieceWriter, piecesFor, statesIn } from '../../../lib/codec/history-piece.js'
+import { Permission } from '../../../lib/model/acl.js'
 import type { HistoryPiece, ReplacedQuery } from '../../../lib/model/history-piece.js'
 import type { SessionId } from '../../../lib/model/ids.js'
+import type { ReplacedZnode } from '../../../lib/model/replaced-znode.js'
 import { ZERO, zxid } from '../../../lib/model/zxid.js'
 import { znode } from '../../../lib/testing/compliance/storage-values.js'
 
@@ -26,6 +28,34 @@ describe('pieces of a history', () => {
       expect(found(pieces, query(`/ü/${parent}`, true))).to.have.length(100)
     }
     expect(read).to.be.within(200, 280)
+  })
+
+  it('give back each field of each kind of state', () => {
+    const restricted = [{ perms: Permission.READ, scheme: 'digest', id: 'ünï:x' }]
+    const owner = 'fe000000ffffffff' as SessionId
+    const long = Uint8Array.from({ length: 600 }, (_, at) => at)
+    const befores = [
+      undefined,
+      { data: '\x00\xff' },
+      { data: null, acl: restricted },
+      undefined,
+      { data: '', acl: restricted },
+      { data: 'a', acl: restricted, owner },
+      { data: 'b', version: -(2 ** 31), aversion: 2 ** 31 - 1, czxid: zxid(2 ** 31 - 1, 2 ** 32 - 1), ctime: 2 ** 52 },
+    ]
+    const writer = new PieceWriter()
+    for (const list of [befores, [...befores, { data: long }, { data: 'c' }]]) {
+      const all = list.map((more, n): ReplacedZnode => {
+        const { pzxid: _, cversion: __, ...before } = { ...znode(n + 1), owner: undefined, mtime: 77, ...more }
+        return { ...state(`/☃${n}`, n + 1), before: more && before, session: n % 2 === 0 ? session : owner }
+      })
+      for (const each of all) writer.add(each)
+      const { states } = writer.take()[0]!
+      for (const each of all) expect(statesIn(states, query(each.path))).to.deep.equal([each])
+      const read = statesIn(states, query('/', true))
+      states.fill(0)
+      expect(read).to.deep.equal(all)
+    }
   })
 
   it('keep a txn together, and can be read while they grow', () => {
