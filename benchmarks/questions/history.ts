@@ -5,8 +5,8 @@
 import type { Question } from '../question.js'
 import { extraCosts } from './extra-cost.js'
 
-/** More than the writes of two checkpoints. Until then, the heaps and buffers of both ensembles grow. */
-const WARM_CALLS = 250_000
+/** Enough to fill the history, which then gives up as much as it takes. Until then, heaps, buffers and files grow. */
+const WARM_CALLS = 550_000
 /** Long enough to have checkpoints in it. */
 const LENGTH = 30
 

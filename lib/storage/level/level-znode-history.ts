@@ -17,7 +17,7 @@ import { type HistoryLimits, outdated, type ReplacedQuery, type ZnodeHistory } f
 import type { CheckpointRecord } from './checkpoint-record.js'
 import { type Database, openDatabase, writeBatch } from './database.js'
 import { reasonOf } from './fail-stop.js'
-import { deleteOtherFiles, readPiece, writePieces } from './history-files.js'
+import { giveUpOtherFiles, readPiece, writePieces } from './history-files.js'
 import {
   allPieces,
   decodePiece,
@@ -99,7 +99,7 @@ export class LevelZnodeHistory implements ZnodeHistory {
     await this.#database.clear()
     const range = rangeOperation({ since: zxid, until: zxid })
     await writeBatch(this.#database, [historyLabel(this.#incarnation, generation), range])
-    await deleteOtherFiles(this.#database.location, [])
+    await giveUpOtherFiles(this.#database.location, [])
   }
 
   /** Damage ends the reading with HISTORY_PURGED. The history then begins after it. */
@@ -142,10 +142,10 @@ export class LevelZnodeHistory implements ZnodeHistory {
     return true
   }
 
-  /** Changes the index in one batch. Then it deletes the files that the index does not name. */
+  /** Changes the index in one batch. Then it gives up the files that the index does not name. */
   async #save(until: Zxid, added: readonly StoredPiece[], gone: readonly StoredPiece[]): Promise<void> {
     const range = rangeOperation({ since: this.#since, until })
     await writeBatch(this.#database, [...added.map(pieceOperation), ...gone.map(pieceDeletion), range])
-    await deleteOtherFiles(this.#database.location, this.#pieces)
+    await giveUpOtherFiles(this.#database.location, this.#pieces)
   }
 }
