@@ -83,7 +83,6 @@ export class SubtreeFeeds {
   applied(txn: AppliedTxn): void {
     this.#recent?.push(txn)
     if (this.#live.size > 0) this.#distribute(txn)
-    if (this.#restricted.size === 0) return
     for (const follower of this.#restricted) {
       const covered = txn.touched.filter(({ path }) => follower.covers(path))
       for (const change of seenBy(follower.mayRead!, covered)) this.#give(follower, change, txn)
