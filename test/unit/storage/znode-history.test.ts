@@ -1,5 +1,5 @@
 /** What both stores keep of the past of znodes, and what is left of it after a restart. */
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect } from 'chai'
@@ -205,6 +205,26 @@ describe('the directory of a history', () => {
   it('has no file of states that are dropped', async () => {
     await (await withThreeFiles({ changes: 2 })).close()
     expect(files()).to.deep.equal(['0x100000002.states', '0x100000003.states'])
+  })
+
+  it('overwrites the file that it gave up last, and leaves none of its states', async () => {
+    const { storage } = await open({ changes: 1 })
+    await storage.append(proposals(ZERO, 1, 3))
+    const keep = (n: number, bytes: number) =>
+      storage.checkpoint({
+        ...changes(zxid(1, n), []),
+        replaced: piecesOf([replaced('/a', n, { before: znode(n, bytes) })]),
+      })
+    const statOf = (name: string) => statSync(join(dataDir, 'history', name))
+    await keep(1, 5000)
+    await keep(2, 10)
+    const spare = statOf('spare')
+    const { size } = statOf('0x100000002.states')
+    await keep(3, 10)
+    expect(statOf('0x100000003.states')).to.include({ ino: spare.ino, size })
+    expect(spare.size).to.be.greaterThan(size)
+    expect(places(await read(storage, '/a', zxid(1, 2)))).to.deep.equal(['/a 0x100000003'])
+    await storage.close()
   })
 
   for (const [what, damage] of [
