@@ -1,7 +1,7 @@
 /**
  * The layout of the states in a piece of history. docs/format.md "Znode history".
  * - A write only notes numbers and joins strings, which V8 copies later, for a whole piece at once. Encoding each state
- *   by itself took twice the time, because that code is never in the processor's cache (measured).
+ *   by itself took twice the time in profiles.
  * - It refers to no znode, so the garbage collector has few past objects to carry along.
  * Before: history-piece.ts. After: field-codec.ts, path-filter.ts.
  */

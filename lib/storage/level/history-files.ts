@@ -2,8 +2,8 @@
  * The files with the states of a history, one for each checkpoint. They are written once and given up whole. Inside
  * LevelDB, compactions would write them several times.
  * - A file and its name are durable before the index names it.
- * - The last file that was given up is overwritten by the next one. New pages of the system's cache took two to ten times
- *   the CPU time (measured).
+ * - The last file that was given up is overwritten by the next one. New pages of the system's cache took two to ten
+ *   times the CPU time (measured).
  * Before: level-znode-history.ts. After: history-index.ts.
  */
 import { constants, open, readdir, rename } from 'node:fs/promises'
