@@ -9,7 +9,7 @@ import { isAfter, sameZxid, ZERO, type Zxid } from '../model/zxid.js'
 import { asBuffer } from './cbor-reader.js'
 import { CborWriter } from './cbor-writer.js'
 import { readFormerStates } from './former-states.js'
-import { mayHavePath } from './path-filter.js'
+import { FILTER_BYTES, mayHavePath } from './path-filter.js'
 import { COLUMNS_MARK, readColumns, StateColumns } from './state-columns.js'
 
 const PIECE_CHANGES = 500
@@ -18,12 +18,15 @@ const PIECE_BYTES = 256 * 1024
 const SLAB_BYTES = 2 * 1024 * 1024
 /** Enough for the states of one checkpoint, with the default of `checkpointLogBytes`. */
 const SPARE_SLABS_MAX = 16
+/** Filters live long. Allocated one by one, they slowed every other `malloc` of the process (measured). */
+const FILTERS_AT_ONCE = 128
 const BYTES_EACH = 64
 
 export class PieceWriter {
   readonly #spare = new Set<ArrayBufferLike>()
-  readonly #open = new StateColumns()
+  #open = new StateColumns()
   #writer = this.#newWriter()
+  #emptyFilters = new Uint8Array(0)
   #full: HistoryPiece[] = []
   /** The open piece, for the questions until the next state. */
   #shown: HistoryPiece | undefined
@@ -45,7 +48,7 @@ export class PieceWriter {
   /** Everything since the last `take`. */
   get pieces(): readonly HistoryPiece[] {
     if (this.#open.count === 0) return this.#full
-    this.#shown ??= this.#encodeOpen(new CborWriter())
+    this.#shown ??= this.#encodeOpen(new CborWriter(), new Uint8Array(FILTER_BYTES))
     return [...this.#full, this.#shown]
   }
 
@@ -77,12 +80,15 @@ export class PieceWriter {
   }
 
   #finish(): void {
-    this.#full.push(this.#encodeOpen(this.#writer))
-    this.#open.clear()
+    if (this.#emptyFilters.length === 0) this.#emptyFilters = new Uint8Array(FILTERS_AT_ONCE * FILTER_BYTES)
+    this.#full.push(this.#encodeOpen(this.#writer, this.#emptyFilters.subarray(0, FILTER_BYTES)))
+    this.#emptyFilters = this.#emptyFilters.subarray(FILTER_BYTES)
+    this.#open = new StateColumns(this.#open)
     this.#bytes = 0
   }
 
-  #encodeOpen(writer: CborWriter): HistoryPiece {
+  #encodeOpen(writer: CborWriter, filter: Uint8Array): HistoryPiece {
+    this.#open.addPaths(filter)
     writer.begin()
     this.#open.write(writer)
     return {
@@ -90,7 +96,7 @@ export class PieceWriter {
       time: this.#time,
       changes: this.#open.count,
       bytes: this.#bytes,
-      filter: this.#open.filter(),
+      filter,
       states: writer.finish(),
     }
   }

@@ -12,7 +12,7 @@ import type { Zxid } from '../model/zxid.js'
 import { CborReader } from './cbor-reader.js'
 import type { CborWriter } from './cbor-writer.js'
 import { readAcl, readOwner, writeAcl, writeOwner } from './field-codec.js'
-import { addPath, FILTER_BYTES } from './path-filter.js'
+import { addPath } from './path-filter.js'
 
 /** The first byte. The former layout begins with a length, which is never that large. */
 export const COLUMNS_MARK = 0xff
@@ -42,9 +42,9 @@ interface Rights extends Pick<ReplacedState, 'acl' | 'owner'> {
   readonly from: number
 }
 
-/** Collects the states of one piece. */
+/** Collects the states of one piece. Each piece has its own: V8 stores new strings faster in a young object. */
 export class StateColumns {
-  #rows = new DataView(new ArrayBuffer(ROWS_AT_FIRST * ROW_BYTES))
+  #rows: DataView
   #count = 0
   #paths = ''
   #sessions = ''
@@ -53,6 +53,12 @@ export class StateColumns {
   #data = ''
   #rights: Rights[] = []
   #lastRights: Rights | undefined
+
+  /** @param former of the piece before. It gives up its rows, unless a large txn has made them grow. */
+  constructor(former?: StateColumns) {
+    const fits = former !== undefined && former.#count <= ROWS_AT_FIRST
+    this.#rows = fits ? former.#rows : new DataView(new ArrayBuffer(ROWS_AT_FIRST * ROW_BYTES))
+  }
 
   get count(): number {
     return this.#count
@@ -88,15 +94,13 @@ export class StateColumns {
     this.#rights.push(this.#lastRights)
   }
 
-  /** Of all paths (path-filter.ts). */
-  filter(): Uint8Array {
-    const filter = new Uint8Array(FILTER_BYTES)
+  /** Adds all paths to a filter (path-filter.ts). */
+  addPaths(filter: Uint8Array): void {
     for (let state = 0, end = 0; state < this.#count; state++) {
       const start = end
       end += this.#rows.getUint32(state * ROW_BYTES + PATH_LENGTH)
       addPath(filter, this.#paths, start, end)
     }
-    return filter
   }
 
   write(writer: CborWriter): void {
@@ -114,15 +118,6 @@ export class StateColumns {
       writeOwner(writer, owner)
       writeAcl(writer, acl)
     }
-  }
-
-  clear(): void {
-    if (this.#count > ROWS_AT_FIRST) this.#rows = new DataView(new ArrayBuffer(ROWS_AT_FIRST * ROW_BYTES))
-    this.#count = 0
-    this.#paths = this.#sessions = this.#data = ''
-    this.#earlierData = []
-    this.#rights = []
-    this.#lastRights = undefined
   }
 
   #addLong(data: Uint8Array): void {

@@ -21,6 +21,7 @@ import type { ErrorCode } from '../model/errors.js'
 import type { Epochs } from '../model/history.js'
 import type { ClientId, LinkId, OperationNumber, SessionId } from '../model/ids.js'
 import type { Proposal } from '../model/proposal.js'
+import type { ReplacedZnode } from '../model/replaced-znode.js'
 import type { ReplicaChanges } from '../model/replica-image.js'
 import type { Response } from '../model/response.js'
 import type { SpanBegan, SpanEnded } from '../model/span-events.js'
@@ -117,6 +118,8 @@ export type Effect =
   | { readonly kind: 'followed'; readonly replaced: boolean }
   /** Only while somebody follows the tree, and only for txns that touch it. */
   | { readonly kind: 'applied'; readonly proposal: Proposal; readonly touched: readonly TouchedZnode[] }
+  /** Only with `keepsHistory`: the states that txns of this step have replaced, in order. */
+  | { readonly kind: 'replaced'; readonly states: readonly ReplacedZnode[] }
   /** For the audit log of the application. */
   | { readonly kind: 'audit'; readonly event: Audited }
   /** Only on a leader, and only for a request with a trace context. */

@@ -5,6 +5,7 @@
 import type { Epochs } from '../model/history.js'
 import type { LinkId, OperationNumber } from '../model/ids.js'
 import type { Proposal } from '../model/proposal.js'
+import type { ReplacedZnode } from '../model/replaced-znode.js'
 import type { ReplicaChanges } from '../model/replica-image.js'
 import type { Zxid } from '../model/zxid.js'
 import type { Audited } from './audited.js'
@@ -13,6 +14,8 @@ import type { PeerMessage, SnapshotBegin } from './zab/messages.js'
 
 export class Outbox {
   #effects: Effect[] = []
+  /** Of the last effect `replaced`, while more states may join it. */
+  #replaced: ReplacedZnode[] | undefined
   #op = 0
   /** The last operation of the ordered queue (log, epochs, snapshots), and the last that has completed. */
   #ordered = 0
@@ -25,6 +28,7 @@ export class Outbox {
   take(): Effect[] {
     const effects = this.#effects
     this.#effects = []
+    this.#replaced = undefined
     return effects
   }
 
@@ -58,6 +62,15 @@ export class Outbox {
   }
   checkpoint(op: OperationNumber, changes: ReplicaChanges): void {
     this.#effects.push({ kind: 'checkpoint', op, changes })
+    this.#replaced = undefined
+  }
+  /** The states of one step share an effect, unless a checkpoint comes between them. */
+  replaced(state: ReplacedZnode): void {
+    if (this.#replaced === undefined) {
+      this.#replaced = []
+      this.#effects.push({ kind: 'replaced', states: this.#replaced })
+    }
+    this.#replaced.push(state)
   }
   audit(event: Audited): void {
     this.#effects.push({ kind: 'audit', event })

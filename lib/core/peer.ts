@@ -32,8 +32,8 @@ import type { Replica } from './replica.js'
 import { Roles } from './roles.js'
 import { Service } from './service.js'
 import { NOT_WHOLE, StateMachine } from './state-machine.js'
-import { touchedZnodes, znodesBefore } from './touched-znodes.js'
 import type { Access } from './tree/access.js'
+import { TreeReports } from './tree-reports.js'
 import { EpochKeeper } from './zab/epochs.js'
 import { History } from './zab/history.js'
 import type { ZabEvents } from './zab/zab-port.js'
@@ -46,6 +46,8 @@ export interface PeerInitial {
   readonly random: Random
   /** How ACLs are checked. It must be the same on all peers. */
   readonly access: Access
+  /** The host wants the effect `replaced`. @default false */
+  readonly keepsHistory?: boolean
   readonly recovered: {
     readonly epochs: Epochs
     readonly image: ReplicaImage
@@ -60,6 +62,7 @@ export class PeerCore {
   readonly #initial: PeerInitial
   readonly #outbox = new Outbox()
   readonly #links = new LinkTable()
+  readonly #reports: TreeReports
   readonly #history: History
   readonly #state: StateMachine
   readonly #members: MemberLists
@@ -75,8 +78,6 @@ export class PeerCore {
   #mayServe = false
   #stepping = false
   #stopped = false
-  /** Somebody follows the tree. */
-  #followed = false
   /** Why a role has ended in this step. The next role begins at the end of the step. */
   #ending: string | undefined
   /** A closing peer stays while the others need it. Then it leaves, and a leader hands over. */
@@ -95,6 +96,7 @@ export class PeerCore {
     this.#history = new History(recovered.history, recovered.image.zxid, recovered.suffix)
     this.#applicable = options.applyAtOnce
     const outbox = this.#outbox
+    this.#reports = new TreeReports(outbox, initial.keepsHistory === true)
     this.#checkpoints = new Checkpoints(outbox, this.#history, () => this.replica)
     this.#members = new MemberLists(config, { applied: () => this.#state.list, unapplied: () => this.#history.lists })
     const parts = { self: peer, options, outbox, links: this.#links, history: this.#history, members: this.#members }
@@ -284,7 +286,7 @@ export class PeerCore {
         if (!this.#history.snapshotInstalled(input.op)) return
         if (!this.#state.replace(input.image, now.monotonic))
           return this.#stop({ code: 'DATA_CORRUPT', message: NOT_WHOLE })
-        if (this.#followed) this.#outbox.put({ kind: 'followed', replaced: true })
+        this.#reports.snapshotInstalled()
         this.#roles.onSnapshotInstalled()
         return
       case 'snapshotAborted':
@@ -306,9 +308,7 @@ export class PeerCore {
       case 'request':
         return this.#service.clients.request(input.client, input.cxid, input.request, now)
       case 'follow':
-        this.#followed = input.follow
-        if (input.follow) this.#outbox.put({ kind: 'followed', replaced: false })
-        return
+        return this.#reports.follow(input.follow)
       case 'close':
         this.#closing = { phase: 'stays', until: now.monotonic + (input.stayMs ?? this.#syncLimitMs) }
         return
@@ -379,12 +379,11 @@ export class PeerCore {
         if (this.#applicable === 0) return
         this.#applicable--
       }
-      const before = this.#followed ? znodesBefore(proposal.txn, this.replica) : undefined
+      const before = this.#reports.before(proposal, this.replica)
       const applied = this.#state.apply(proposal, this.#now.monotonic)
       this.#history.markApplied(proposal)
       // Before the answer, so that a follower hears of a change first.
-      if (before !== undefined && before.length > 0)
-        this.#outbox.put({ kind: 'applied', proposal, touched: touchedZnodes(before, this.replica) })
+      if (before !== undefined) this.#reports.after(proposal, before, this.replica)
       this.#service.applied(proposal, applied)
     }
   }

@@ -2,7 +2,7 @@
  * Looks at the znodes that a txn touches, before and after it, for those who follow the tree.
  * - Nobody looks unless somebody follows. Then a write costs one comparison more.
  * - A path that a multi touches several times is listed once. The txn has the steps.
- * Before: peer.ts. After: effect `applied`.
+ * Before: tree-reports.ts. After: the effects `applied` and `replaced`.
  */
 
 import { MEMBERS_PATH } from '../model/member-list.js'
@@ -12,7 +12,7 @@ import { endsChange } from './operations/list-txn.js'
 import type { Replica } from './replica.js'
 import { CONFIG_PATH } from './tree/digest.js'
 
-type Touching = { -readonly [Field in keyof TouchedZnode]: TouchedZnode[Field] }
+export type Touching = { -readonly [Field in keyof TouchedZnode]: TouchedZnode[Field] }
 
 /** The touched znodes, in order. Call it before the txn is applied. */
 export function znodesBefore(txn: Txn, replica: Replica): readonly Touching[] {

@@ -23,6 +23,7 @@ import { takeTransport } from './taken-transports.js'
 
 /** What the core begins with. */
 export interface CoreInitial {
+  readonly keepsHistory: boolean
   readonly peer: PeerId
   readonly config: EnsembleConfig
   readonly options: ProtocolOptions
@@ -45,10 +46,9 @@ export async function openHost(
     const access = accessOf(options)
     const begin = ({ identity: _, members, ...recovered }: RecoveredPeer): SteppedCore => {
       const now = { monotonic: clock.now(), wall: clock.wall() }
-      return makeCore(
-        { peer: id, config: members.committed ?? config, options: protocol, random, access, recovered },
-        now,
-      )
+      const keepsHistory = storage.znodeHistory !== undefined
+      const initial = { peer: id, config: members.committed ?? config, options: protocol, random, access, recovered }
+      return makeCore({ ...initial, keepsHistory }, now)
     }
     recovered = await recover(storage, options)
     if (options.historyKept !== undefined && storage.znodeHistory === undefined)

@@ -120,18 +120,13 @@ export class PeerParts {
     })
     const { replica } = owner
     this.past = storage.znodeHistory && new ZnodePast({ store: () => storage.znodeHistory!, replica, access })
-    // The history needs the core's reports also without a follower.
-    if (this.past !== undefined) push({ kind: 'follow', follow: true })
-    const follow = (input: Input) => {
-      if (this.past === undefined || input.kind !== 'follow' || input.follow) push(input)
-    }
     this.feeds = new SubtreeFeeds({
       storage,
       replica: owner.replica,
       log: owner.loggedHistory,
       logGrown: () => this.log.grown(),
       afterLoop: callback => options.clock.afterLoop(callback),
-      push: follow,
+      push,
       access,
       logger,
     })

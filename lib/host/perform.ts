@@ -30,7 +30,7 @@ export interface PerformPorts {
   readonly channels: Pick<LocalChannels, 'perform'>
   readonly feeds: Pick<SubtreeFeeds, 'followed' | 'applied'>
   /** Undefined without `historyKept`. */
-  readonly past: Pick<ZnodePast, 'replaced' | 'applied'> | undefined
+  readonly past: Pick<ZnodePast, 'restart' | 'add'> | undefined
   readonly logger: Logger
   readonly audit: Pick<Audit, 'decided'>
   readonly spans: Pick<LeaderSpans, 'perform'>
@@ -113,11 +113,13 @@ export function perform(effect: Effect, ports: PerformPorts): void {
       return
     case 'followed':
       ports.feeds.followed(effect.replaced)
-      if (effect.replaced) ports.past?.replaced()
+      if (effect.replaced) ports.past?.restart()
       return
     case 'applied':
       ports.feeds.applied(effect)
-      ports.past?.applied(effect.proposal, effect.touched)
+      return
+    case 'replaced':
+      ports.past?.add(effect.states)
       return
     case 'stop':
       ports.stop(effect.error)

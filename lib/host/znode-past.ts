@@ -4,7 +4,7 @@
  * - A state is known by what replaced it. The state that nothing has replaced is the present one.
  * - A question is answered as of one moment. If a checkpoint moves states to the disk meanwhile, it is asked again.
  * - A client needs READ by the ACL of the state that it asks for, and by the latest one of the znode.
- * Before: local-channel.ts, effect `applied`, checkpointer.ts. After: storage/znode-history.ts.
+ * Before: local-channel.ts, effect `replaced`, checkpointer.ts. After: storage/znode-history.ts.
  */
 import type { ChannelHistory, PastChange, PastZnode, ZnodeDifference } from '../client/past.js'
 import { PieceWriter, piecesFor, statesIn } from '../codec/history-piece.js'
@@ -14,9 +14,7 @@ import { type Identities, Permission } from '../model/acl.js'
 import { ZooKeeperError } from '../model/errors.js'
 import type { HistoryPiece } from '../model/history-piece.js'
 import type { SessionId } from '../model/ids.js'
-import type { Proposal } from '../model/proposal.js'
 import type { ReplacedState, ReplacedZnode } from '../model/replaced-znode.js'
-import type { TouchedZnode } from '../model/touched-znode.js'
 import { bytesOfData } from '../model/znode-data.js'
 import { formatZxid, isAfter, sameZxid, type Zxid } from '../model/zxid.js'
 import type { ReplacedQuery, ZnodeHistory } from '../storage/znode-history.js'
@@ -47,9 +45,8 @@ export class ZnodePast {
 
   // --- what the core and the checkpointer say
 
-  applied({ zxid, time, session }: Proposal, touched: readonly TouchedZnode[]): void {
-    for (const { path, before, after } of touched)
-      if (before !== after && !isSystem(path)) this.#latest.add({ path, before, zxid, time, session })
+  add(states: readonly ReplacedZnode[]): void {
+    for (const state of states) if (!isSystem(state.path)) this.#latest.add(state)
   }
 
   /** What the next checkpoint brings to the disk. */
@@ -66,7 +63,7 @@ export class ZnodePast {
   }
 
   /** A snapshot has replaced the replica. */
-  replaced(): void {
+  restart(): void {
     this.#latest = new PieceWriter()
     this.#leaving = this.#leaving.map(() => [])
     this.#round += 1

@@ -284,6 +284,7 @@ export class SimulatedPeer {
       case 'audit':
       case 'followed':
       case 'applied':
+      case 'replaced':
       case 'spanBegan':
       case 'spanEnded':
         return

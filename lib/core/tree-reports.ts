@@ -1,0 +1,46 @@
+/**
+ * Tells the host what txns do to the tree, if it has asked: for feeds, and for the history of znodes.
+ * - A feed gets an effect for each txn, before the answer to that txn.
+ * - The history gets one effect for the txns of a step, because it listens to every write.
+ * Before: peer.ts. After: touched-znodes.ts; the effects `followed`, `applied` and `replaced`.
+ */
+import type { Proposal } from '../model/proposal.js'
+import type { Outbox } from './outbox.js'
+import type { Replica } from './replica.js'
+import { type Touching, touchedZnodes, znodesBefore } from './touched-znodes.js'
+
+export class TreeReports {
+  readonly #outbox: Outbox
+  readonly #keepsHistory: boolean
+  #followed = false
+
+  constructor(outbox: Outbox, keepsHistory: boolean) {
+    this.#outbox = outbox
+    this.#keepsHistory = keepsHistory
+  }
+
+  follow(follow: boolean): void {
+    this.#followed = follow
+    if (follow) this.#outbox.put({ kind: 'followed', replaced: false })
+  }
+
+  snapshotInstalled(): void {
+    if (this.#followed || this.#keepsHistory) this.#outbox.put({ kind: 'followed', replaced: true })
+  }
+
+  /** Call it before the txn is applied. Undefined if nobody listens. */
+  before({ txn }: Proposal, replica: Replica): readonly Touching[] | undefined {
+    return this.#followed || this.#keepsHistory ? znodesBefore(txn, replica) : undefined
+  }
+
+  /** Call it right after the txn is applied, with the result of `before`. */
+  after(proposal: Proposal, touched: readonly Touching[], replica: Replica): void {
+    if (this.#followed && touched.length > 0)
+      this.#outbox.put({ kind: 'applied', proposal, touched: touchedZnodes(touched, replica) })
+    if (!this.#keepsHistory) return
+    const { zxid, time, session } = proposal
+    for (const { path, before } of touched) {
+      if (before !== replica.tree.get(path)) this.#outbox.replaced({ path, before, zxid, time, session })
+    }
+  }
+}
