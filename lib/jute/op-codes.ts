@@ -80,8 +80,11 @@ export function shortNameOf(opCode: number): string {
   return namesByNumber.get(opCode) ?? 'NA'
 }
 
-/** Sent where there is no zxid: −1. */
-export const NO_ZXID: Zxid = Object.freeze({ epoch: 0xffffffff, counter: 0xffffffff })
+/**
+ * Sent where there is no zxid: −1. The order of its fields gives it a shape of its own in V8. One such large number in
+ * the shape of the other zxids makes each of them three objects.
+ */
+export const NO_ZXID: Zxid = Object.freeze({ counter: 0xffffffff, epoch: 0xffffffff })
 
 /** Reserved xids. A client numbers its requests from 1. */
 export const Xid = { notification: -1, ping: -2, auth: -4, setWatches: -8 } as const

@@ -11,6 +11,7 @@ import { ZooKeeperError } from '../model/errors.js'
 import { type SessionId, sessionIdFromWords } from '../model/ids.js'
 import { copyData } from '../model/znode-data.js'
 import type { Zxid } from '../model/zxid.js'
+import { NO_ZXID } from './op-codes.js'
 
 /** Decodes like Java: invalid UTF-8 becomes U+FFFD, which no path may have. A BOM is an ordinary character. */
 const utf8 = new TextDecoder('utf-8', { ignoreBOM: true })
@@ -53,7 +54,9 @@ export class JuteReader {
 
   /** 64 bits as a zxid. */
   zxid(): Zxid {
-    return { epoch: this.int() >>> 0, counter: this.int() >>> 0 }
+    const epoch = this.int()
+    const counter = this.int()
+    return epoch === -1 && counter === -1 ? NO_ZXID : { epoch: epoch >>> 0, counter: counter >>> 0 }
   }
 
   session(): SessionId {
