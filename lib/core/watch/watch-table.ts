@@ -6,16 +6,19 @@
  */
 import type { ClientId } from '../../model/ids.js'
 
+/** Most paths have one watcher. A set for it would take more memory than all the rest. */
+type Watchers = ClientId | Set<ClientId>
+
 export class WatchTable {
-  readonly #clients = new Map<string, Set<ClientId>>()
+  readonly #clients = new Map<string, Watchers>()
   readonly #paths = new Map<ClientId, Set<string>>()
   #size = 0
 
   add(client: ClientId, path: string): void {
+    if (this.has(client, path)) return
     const clients = this.#clients.get(path)
-    if (clients?.has(client)) return
-    if (clients === undefined) this.#clients.set(path, new Set([client]))
-    else clients.add(client)
+    if (typeof clients === 'object') clients.add(client)
+    else this.#clients.set(path, clients === undefined ? client : new Set([clients, client]))
     const paths = this.#paths.get(client)
     if (paths === undefined) this.#paths.set(client, new Set([path]))
     else paths.add(path)
@@ -23,14 +26,16 @@ export class WatchTable {
   }
 
   has(client: ClientId, path: string): boolean {
-    return this.#clients.get(path)?.has(client) ?? false
+    const clients = this.#clients.get(path)
+    return typeof clients === 'object' ? clients.has(client) : clients === client
   }
 
   /** False if there was none. */
   remove(client: ClientId, path: string): boolean {
+    if (!this.has(client, path)) return false
     const clients = this.#clients.get(path)
-    if (!clients?.delete(client)) return false
-    if (clients.size === 0) this.#clients.delete(path)
+    if (typeof clients === 'object' && clients.size > 1) clients.delete(client)
+    else this.#clients.delete(path)
     this.#forget(client, path)
     return true
   }
@@ -38,7 +43,7 @@ export class WatchTable {
   /** Adds the watchers of `path` to `found`. */
   collect(path: string, found: Set<ClientId>): void {
     const clients = this.#clients.get(path)
-    if (clients !== undefined) for (const client of clients) found.add(client)
+    if (clients !== undefined) for (const client of each(clients)) found.add(client)
   }
 
   /** As `collect`, and removes every registration on `path`. */
@@ -46,7 +51,7 @@ export class WatchTable {
     const clients = this.#clients.get(path)
     if (clients === undefined) return
     this.#clients.delete(path)
-    for (const client of clients) {
+    for (const client of each(clients)) {
       found.add(client)
       this.#forget(client, path)
     }
@@ -75,4 +80,8 @@ export class WatchTable {
     if (paths?.delete(path) && paths.size === 0) this.#paths.delete(client)
     this.#size -= 1
   }
+}
+
+function each(watchers: Watchers): Iterable<ClientId> {
+  return typeof watchers === 'object' ? watchers : [watchers]
 }
