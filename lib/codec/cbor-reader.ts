@@ -64,6 +64,15 @@ export class CborReader {
     return high * 0x100000000 + this.uint()
   }
 
+  /** Skips these encoded items if they come next. */
+  skips(items: Uint8Array): boolean {
+    const { frame, at } = this
+    if (items.length > this.end - at) return false
+    for (let i = 0; i < items.length; i++) if (frame[at + i] !== items[i]) return false
+    this.at += items.length
+    return true
+  }
+
   /** Returns the number of items that follow. Each takes at least one byte. */
   array(): number {
     const items = this.head(0x80)

@@ -125,7 +125,7 @@ function writeAclEntries(writer: CborWriter, acl: Acl): void {
 }
 
 export function readAcl(reader: CborReader): Acl {
-  return readGroups(reader, 3, readAclEntry)
+  return reader.skips(OPEN_ACL_BYTES) ? OPEN_ACL_UNSAFE : readGroups(reader, 3, readAclEntry)
 }
 
 function readAclEntry(reader: CborReader): AclEntry {

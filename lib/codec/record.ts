@@ -11,7 +11,8 @@
 import { ZooKeeperError } from '../model/errors.js'
 import { sessionIdFromWords } from '../model/ids.js'
 import { PROTOCOL_HIGHEST, PROTOCOL_LOWEST, txnSince } from '../model/peer-protocol.js'
-import type { Proposal } from '../model/proposal.js'
+import type { Proposal, ProposalHeader } from '../model/proposal.js'
+import type { Zxid } from '../model/zxid.js'
 import { asBuffer, CborReader } from './cbor-reader.js'
 import { CborWriter } from './cbor-writer.js'
 import { openEnvelope, uint32At } from './checksum.js'
@@ -21,6 +22,11 @@ import { readTxn, writeTxn } from './txn-codec.js'
 const GROUP_VERSION = 1
 /** The length of everything before the body. */
 const HEADER_BYTES = 46
+const ZXID_AT = 2
+const PREVIOUS_AT = 10
+const SESSION_AT = 18
+const CXID_AT = 26
+const TIME_AT = 34
 const BODY_LENGTH_AT = 42
 
 /** Records have slabs of their own: they live until they are committed, messages only until they are sent. */
@@ -73,22 +79,37 @@ export function decodeRecordIn(frame: Buffer, start: number, end: number): Propo
 
 /** @param record the same bytes, for the proposal to keep */
 function readRecord(frame: Buffer, start: number, end: number, record: Uint8Array): Proposal {
+  const bodyEnd = openRecord(frame, start, end)
+  const txn = readTxn(new CborReader(frame, start + HEADER_BYTES, bodyEnd, 'DATA_CORRUPT'))
+  if (frame[start] !== txnSince(txn)) throw corrupt('record of another version than its txn has')
+  return {
+    zxid: zxidAt(frame, start + ZXID_AT),
+    previous: zxidAt(frame, start + PREVIOUS_AT),
+    session: sessionIdFromWords(uint32At(frame, start + SESSION_AT), uint32At(frame, start + SESSION_AT + 4)),
+    cxid: uint53At(frame, start + CXID_AT),
+    time: uint53At(frame, start + TIME_AT),
+    txn,
+    record,
+  }
+}
+
+function readHeader(frame: Buffer, start: number, end: number): ProposalHeader {
+  openRecord(frame, start, end)
+  return {
+    zxid: zxidAt(frame, start + ZXID_AT),
+    previous: zxidAt(frame, start + PREVIOUS_AT),
+    time: uint53At(frame, start + TIME_AT),
+  }
+}
+
+/** Checks checksum, version, length and flags. Returns where the body ends. */
+function openRecord(frame: Buffer, start: number, end: number): number {
   const bodyEnd = openEnvelope(frame, start, end, PROTOCOL_HIGHEST, 'record', false, PROTOCOL_LOWEST)
   const body = start + HEADER_BYTES
   if (bodyEnd < body) throw corrupt('record shorter than its header')
   if (uint32At(frame, start + BODY_LENGTH_AT) !== bodyEnd - body) throw corrupt('record of another length than it says')
   if (frame[start + 1] !== 0) throw new ZooKeeperError('DATA_TOO_NEW', `record with flags ${frame[start + 1]}`)
-  const txn = readTxn(new CborReader(frame, body, bodyEnd, 'DATA_CORRUPT'))
-  if (frame[start] !== txnSince(txn)) throw corrupt('record of another version than its txn has')
-  return {
-    zxid: { epoch: uint32At(frame, start + 2), counter: uint32At(frame, start + 6) },
-    previous: { epoch: uint32At(frame, start + 10), counter: uint32At(frame, start + 14) },
-    session: sessionIdFromWords(uint32At(frame, start + 18), uint32At(frame, start + 22)),
-    cxid: uint53At(frame, start + 26),
-    time: uint53At(frame, start + 34),
-    txn,
-    record,
-  }
+  return bodyEnd
 }
 
 /** One value for the log: version, count, each record after its length, CRC32. */
@@ -107,23 +128,37 @@ export function encodeGroup(proposals: readonly Proposal[]): Uint8Array {
 
 /** Throws like `decodeRecord`. The log checks that the records form a chain (Z14). */
 export function decodeGroup(bytes: Uint8Array): Proposal[] {
-  const frame = asBuffer(bytes)
+  const { buffer, byteOffset } = privateCopy(asBuffer(bytes), 0, bytes.length)
+  return readGroup(asBuffer(bytes), (frame, start, end) =>
+    readRecord(frame, start, end, new Uint8Array(buffer, byteOffset + start, end - start)),
+  )
+}
+
+/** As `decodeGroup`, several times faster: it verifies every checksum and version, but decodes no txn. */
+export function decodeGroupHeaders(bytes: Uint8Array): ProposalHeader[] {
+  return readGroup(asBuffer(bytes), readHeader)
+}
+
+function readGroup<Entry>(frame: Buffer, read: (frame: Buffer, start: number, end: number) => Entry): Entry[] {
   const end = openEnvelope(frame, 0, frame.length, GROUP_VERSION, 'group')
   if (end < 5) throw corrupt('group shorter than its header')
   const count = uint32At(frame, 1)
-  const proposals: Proposal[] = []
-  const { buffer, byteOffset } = privateCopy(frame, 0, end)
+  const entries: Entry[] = []
   let at = 5
   for (let i = 0; i < count; i++) {
     if (end - at < 4) throw corrupt('group with fewer records than it says')
     const length = uint32At(frame, at)
     at += 4
     if (length > end - at) throw corrupt('record longer than its group')
-    proposals.push(readRecord(frame, at, at + length, new Uint8Array(buffer, byteOffset + at, length)))
+    entries.push(read(frame, at, at + length))
     at += length
   }
   if (at !== end) throw corrupt('bytes behind the last record of a group')
-  return proposals
+  return entries
+}
+
+function zxidAt(frame: Buffer, at: number): Zxid {
+  return { epoch: uint32At(frame, at), counter: uint32At(frame, at + 4) }
 }
 
 function uint53At(frame: Buffer, at: number): number {

@@ -7,7 +7,8 @@
  * Before: level/log-scan.ts and the simulated disk, which read the bytes. After: recovery.
  */
 import type { HistorySummary } from '../model/history.js'
-import type { Proposal } from '../model/proposal.js'
+import { invariant } from '../model/invariant.js'
+import type { Proposal, ProposalHeader } from '../model/proposal.js'
 import { formatZxid, isAfter, sameZxid, type Zxid } from '../model/zxid.js'
 import { HistoryRanges } from './history-ranges.js'
 import type { LostHistory } from './storage.js'
@@ -51,17 +52,18 @@ export class LogJudge {
 
   /**
    * Takes the records in key order. `first` is the zxid in the key. `group` is its entries, or what is wrong with it.
+   * Of entries up to the checkpoint, the headers are enough.
    * - 'kept': the record counts.
    * - 'cut': it does not count.
    * - 'begins': the history begins with it, and earlier records do not count.
    */
-  take(first: Zxid | undefined, group: readonly Proposal[] | string): 'kept' | 'cut' | 'begins' {
+  take(first: Zxid | undefined, group: readonly (Proposal | ProposalHeader)[] | string): 'kept' | 'cut' | 'begins' {
     const wrong = this.#wrongWith(first, group)
     if (wrong !== undefined || typeof group === 'string') {
       this.#broken ??= wrong
       return 'cut'
     }
-    const [{ zxid, previous }] = group as [Proposal]
+    const [{ zxid, previous }] = group as [ProposalHeader]
     if (!sameZxid(previous, this.#last))
       this.#broken ??= `${formatZxid(zxid)} follows ${formatZxid(previous)}, not ${formatZxid(this.#last)}`
     const begins = this.#broken !== undefined
@@ -75,7 +77,9 @@ export class LogJudge {
     for (const entry of group) {
       this.#last = entry.zxid
       this.#ranges.add(entry.zxid)
-      if (isAfter(entry.zxid, this.#bounds.checkpoint)) this.#suffix.push(entry)
+      if (!isAfter(entry.zxid, this.#bounds.checkpoint)) continue
+      invariant('txn' in entry, 'an entry after the checkpoint has its txn')
+      this.#suffix.push(entry)
     }
     return begins ? 'begins' : 'kept'
   }
@@ -91,7 +95,7 @@ export class LogJudge {
   }
 
   /** What is wrong with the record alone, whatever came before it. */
-  #wrongWith(first: Zxid | undefined, group: readonly Proposal[] | string): string | undefined {
+  #wrongWith(first: Zxid | undefined, group: readonly ProposalHeader[] | string): string | undefined {
     if (typeof group === 'string') return group
     if (first === undefined) return 'a key of a wrong form'
     const wrong = wrongIn(group, first, group[0]?.previous ?? first)
@@ -100,7 +104,7 @@ export class LogJudge {
 }
 
 /** What is wrong with a group under the key of `first` that follows `last`. Undefined if it continues the chain. */
-export function wrongIn(group: readonly Proposal[], first: Zxid, last: Zxid): string | undefined {
+export function wrongIn(group: readonly ProposalHeader[], first: Zxid, last: Zxid): string | undefined {
   if (group.length === 0) return 'an empty group'
   if (!sameZxid(group[0]!.zxid, first)) return `the group of ${formatZxid(group[0]!.zxid)}`
   let before = last

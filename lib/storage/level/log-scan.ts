@@ -1,14 +1,14 @@
 /**
  * Reads the log once, when the store opens: verifies each record's CRC, and the chain (D1, D3, Z14).
  * - A torn end is cut. If an acknowledged entry is lost, opening fails.
- * - Bad records from before the checkpoint only shorten the history.
+ * - Bad records from before the checkpoint only shorten the history. Their txns are not decoded: the tree has them.
  * - `required` is the later of durable mark and checkpoint.
  * Before: LogStore.open. After: log-judge.ts judges what counts.
  */
-import { decodeGroup } from '../../codec/record.js'
+import { decodeGroup, decodeGroupHeaders } from '../../codec/record.js'
 import { ZooKeeperError } from '../../model/errors.js'
 import type { HistorySummary } from '../../model/history.js'
-import type { Proposal } from '../../model/proposal.js'
+import type { Proposal, ProposalHeader } from '../../model/proposal.js'
 import { formatZxid, isAfter, isAtMost, type Zxid } from '../../model/zxid.js'
 import { type LogBounds, LogJudge, wrongIn } from '../log-judge.js'
 import type { LostHistory } from '../storage.js'
@@ -48,7 +48,7 @@ export async function scanLog(database: Database, range: ScanRange, now: Now): P
       if (turn.isOver(value.length)) await turn.next()
       const first = zxidOfGroupKey(key)
       if (first !== undefined && isAtMost(first, bounds.base)) continue
-      const group = readGroup(first, value)
+      const group = readNeeded(first, value, bounds.checkpoint)
       const verdict = judge.take(first, group)
       if (verdict === 'cut' || typeof group === 'string') {
         cut.push(key)
@@ -68,9 +68,24 @@ export async function scanLog(database: Database, range: ScanRange, now: Now): P
 
 /** The group, or what is wrong with it in itself. Throws DATA_TOO_NEW for an intact group of a later version. */
 export function readGroup(first: Zxid | undefined, value: Buffer): readonly Proposal[] | string {
+  return checked(first, value, decodeGroup)
+}
+
+/** As `readGroup`, but only the headers if the checkpoint covers the whole group. */
+function readNeeded(first: Zxid | undefined, value: Buffer, checkpoint: Zxid): readonly ProposalHeader[] | string {
+  if (first === undefined || isAfter(first, checkpoint)) return readGroup(first, value)
+  const headers = checked(first, value, decodeGroupHeaders)
+  return typeof headers === 'string' || isAtMost(headers.at(-1)!.zxid, checkpoint) ? headers : readGroup(first, value)
+}
+
+function checked<Entry extends ProposalHeader>(
+  first: Zxid | undefined,
+  value: Buffer,
+  decode: (value: Buffer) => readonly Entry[],
+): readonly Entry[] | string {
   if (first === undefined) return 'a key of a wrong form'
   try {
-    const group = decodeGroup(value)
+    const group = decode(value)
     const wrong = wrongIn(group, first, group[0]?.previous ?? first)
     return wrong === undefined ? group : `at ${formatZxid(first)}: ${wrong}`
   } catch (error) {

@@ -4,7 +4,7 @@
  * Segments exist only in memory. The scan of the log rebuilds them when the store opens.
  * Before: log-store.ts, log-scan.ts. After: log-retention.ts.
  */
-import type { Proposal } from '../../model/proposal.js'
+import type { ProposalHeader } from '../../model/proposal.js'
 import { isAfter, isAtMost, type Zxid } from '../../model/zxid.js'
 import { type HistoryPins, type LogRetention, mayGo } from '../log-retention.js'
 
@@ -25,7 +25,7 @@ export class LogSegments {
   readonly #segments: Segment[] = []
 
   /** Adds a group commit that takes `bytes` on disk. */
-  add(before: Zxid, group: readonly Proposal[], bytes: number): void {
+  add(before: Zxid, group: readonly ProposalHeader[], bytes: number): void {
     const { zxid: last, time } = group.at(-1)!
     const entries = group.length
     const newest = this.#segments.at(-1)

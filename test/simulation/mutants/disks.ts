@@ -98,7 +98,8 @@ export const diskMutants: readonly Mutant[] = [
         replaceMethod(LogJudge.prototype, 'take', take => {
           return function (this: LogJudge, first, group) {
             const verdict = take.call(this, first, group)
-            if (verdict === 'cut' && typeof group !== 'string') (this.suffix as Proposal[]).push(...group)
+            if (verdict === 'cut' && typeof group !== 'string')
+              (this.suffix as Proposal[]).push(...(group as Proposal[]))
             return verdict
           }
         }),

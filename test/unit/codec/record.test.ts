@@ -1,7 +1,7 @@
 import { expect } from 'chai'
 import fc from 'fast-check'
 import { crc32 } from '../../../lib/codec/checksum.js'
-import { decodeGroup, decodeRecord, encodeGroup, recordOf } from '../../../lib/codec/record.js'
+import { decodeGroup, decodeGroupHeaders, decodeRecord, encodeGroup, recordOf } from '../../../lib/codec/record.js'
 import { decodeTxn, encodeTxn } from '../../../lib/codec/txn-codec.js'
 import { hasCode, ZooKeeperError } from '../../../lib/model/errors.js'
 import type { SessionId } from '../../../lib/model/ids.js'
@@ -212,6 +212,9 @@ describe('group', () => {
         const decoded = decodeGroup(bytes)
         expect(decoded).to.deep.equal(entries)
         expect(encodeGroup(decoded)).to.deep.equal(bytes)
+        expect(decodeGroupHeaders(bytes)).to.deep.equal(
+          entries.map(({ zxid, previous, time }) => ({ zxid, previous, time })),
+        )
       }),
     )
   })
@@ -223,6 +226,7 @@ describe('group', () => {
         const damaged = Uint8Array.from(bytes)
         damaged[at]! ^= bit
         refuses('DATA_CORRUPT', () => decodeGroup(damaged))
+        refuses('DATA_CORRUPT', () => decodeGroupHeaders(damaged))
       }
       refuses('DATA_CORRUPT', () => decodeGroup(bytes.subarray(0, at)))
     }
@@ -241,6 +245,17 @@ describe('group', () => {
     const newer = Uint8Array.from(bytes)
     newer[0] = 9
     refuses('DATA_TOO_NEW', () => decodeGroup(resealed(newer)))
+  })
+
+  it('D1: checks each record under a right checksum of the group, also for the headers alone', () => {
+    const bytes = encodeGroup([sample()])
+    const record = Uint8Array.from(recordOf(sample()))
+    const groupWith = (changed: Uint8Array) => resealed(Uint8Array.of(...bytes.subarray(0, 9), ...changed, 0, 0, 0, 0))
+    record[0] = 99
+    for (const decode of [decodeGroup, decodeGroupHeaders]) {
+      refuses('DATA_CORRUPT', () => decode(groupWith(record)))
+      refuses('DATA_TOO_NEW', () => decode(groupWith(resealed(record))))
+    }
   })
 
   it('is as long as what is in it', () => {
