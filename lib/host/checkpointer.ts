@@ -2,6 +2,7 @@
  * Decides when a checkpoint is due, and runs it beside the log. It is due after a volume of log, so its cost follows
  * the amount of change.
  *
+ * - A quiet peer takes it after less log, since a start after a crash applies all that follows the checkpoint.
  * - One checkpoint runs at a time. A checkpoint and the installation of a snapshot never overlap.
  * - A failed checkpoint is a storage failure.
  * Before: log-writer.ts (the log has grown), perform.ts (effect `checkpoint`). After: storage.checkpoint, input
@@ -12,12 +13,20 @@ import type { Input } from '../core/input.js'
 import { ZooKeeperError } from '../model/errors.js'
 import type { HistoryPiece } from '../model/history-piece.js'
 import type { Storage } from '../storage/storage.js'
+import type { Clock } from './clock.js'
 import { storageFailed } from './storage-failure.js'
 import type { ZnodePast } from './znode-past.js'
 
 type CheckpointEffect = Extract<Effect, { readonly kind: 'checkpoint' }>
 
+/** A peer is quiet if its log grows by less than this share of `logBytes` in QUIET_MS. */
+const QUIET_GROWTH = 1 / 256
+const QUIET_MS = 1000
+/** The share of `logBytes` after which a quiet peer takes a checkpoint. */
+const QUIET_DUE = 1 / 16
+
 export interface CheckpointerPorts {
+  readonly clock: Pick<Clock, 'schedule'>
   readonly storage: Pick<Storage, 'checkpoint' | 'logBytesSinceCheckpoint'>
   readonly input: (input: Input) => void
   /** Bytes of log after which a checkpoint is due. */
@@ -45,21 +54,18 @@ export class Checkpointer {
   #stopped = false
   /** The volume of log at the last request to the core. Undefined after a checkpoint. */
   #askedAt: number | undefined
+  #cancelWatch: (() => void) | undefined
 
   constructor(ports: CheckpointerPorts) {
     this.#ports = ports
   }
 
   /**
-   * Called after each group commit. The core may be unable to begin a checkpoint. It is asked again after another
-   * `logBytes`.
+   * Called after each group commit, and when the peer serves. The core may be unable to begin a checkpoint. It is asked
+   * again after as much log once more.
    */
-  logGrew(): void {
-    if (this.#stopped || this.#underWay !== undefined) return
-    const bytes = this.#ports.storage.logBytesSinceCheckpoint()
-    if (bytes < (this.#askedAt ?? 0) + this.#ports.logBytes) return
-    this.#askedAt = bytes
-    this.#ports.input({ kind: 'checkpointDue' })
+  review(): void {
+    this.#review(Number.NEGATIVE_INFINITY)
   }
 
   /**
@@ -88,8 +94,30 @@ export class Checkpointer {
 
   async stop(): Promise<void> {
     this.#stopped = true
+    this.#cancelWatch?.()
     this.#giveUp()
     await this.#underWay
+  }
+
+  /** @param bytesBefore the volume of log QUIET_MS ago */
+  #review(bytesBefore: number): void {
+    if (this.#stopped || this.#underWay !== undefined) return
+    const { storage, logBytes } = this.#ports
+    const bytes = storage.logBytesSinceCheckpoint()
+    const grown = bytes - (this.#askedAt ?? 0)
+    if (grown < logBytes * QUIET_DUE) return
+    const isQuiet = bytes >= bytesBefore && bytes - bytesBefore < logBytes * QUIET_GROWTH
+    if (grown >= logBytes || isQuiet) {
+      this.#askedAt = bytes
+      this.#ports.input({ kind: 'checkpointDue' })
+    } else this.#cancelWatch ??= this.#watch(bytes)
+  }
+
+  #watch(bytes: number): () => void {
+    return this.#ports.clock.schedule(QUIET_MS, () => {
+      this.#cancelWatch = undefined
+      this.#review(bytes)
+    })
   }
 
   async #run(): Promise<void> {

@@ -160,6 +160,7 @@ export class PeerParts {
     })
     watchHistory(recovered, { storage, logger, input: push, symptoms: this.symptoms })
     this.checkpointer = new Checkpointer({
+      clock: options.clock,
       storage,
       input: input => {
         if (input.kind === 'checkpointed') meters?.log.checkpointed()
@@ -221,7 +222,7 @@ export class PeerParts {
         push(input)
         if (input.kind !== 'logged') return
         meters?.log.logged(input.op)
-        this.checkpointer.logGrew()
+        this.checkpointer.review()
       },
     })
     this.space = new DiskSpace({
@@ -250,6 +251,7 @@ export class PeerParts {
       statusChanged: status => {
         this.channels.serving(status.serving, status.confirming)
         this.feeds.serving(status.serving)
+        if (status.serving) this.checkpointer.review()
         this.links.follow(status)
         leaderLog.statusChanged(status)
         this.roles.statusChanged(status)

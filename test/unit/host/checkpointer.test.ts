@@ -4,6 +4,7 @@ import { Checkpointer } from '../../../lib/host/checkpointer.js'
 import type { OperationNumber } from '../../../lib/model/ids.js'
 import type { ReplicaChanges } from '../../../lib/model/replica-image.js'
 import { zxid } from '../../../lib/model/zxid.js'
+import { ManualClock } from './manual-clock.js'
 import { settle } from './settle.js'
 
 const effect = (op: number) =>
@@ -14,11 +15,19 @@ describe('checkpointer', () => {
   let inputs: Input[]
   let running: { resolve: () => void; reject: (error: unknown) => void }[]
   let checkpointer: Checkpointer
+  let clock: ManualClock
+  /** A second passes, in which the log grows to `total` bytes. */
+  const second = (total: number) => {
+    bytes = total
+    clock.advance(1000)
+  }
   beforeEach(() => {
+    clock = new ManualClock()
     bytes = 0
     inputs = []
     running = []
     checkpointer = new Checkpointer({
+      clock,
       storage: {
         logBytesSinceCheckpoint: () => bytes,
         checkpoint: () =>
@@ -30,18 +39,40 @@ describe('checkpointer', () => {
   })
 
   it('asks once when the log has grown enough, and again when the core could not', () => {
-    for (bytes = 0; bytes < 200; bytes += 10) checkpointer.logGrew()
+    for (bytes = 0; bytes < 200; bytes += 10) checkpointer.review()
     expect(inputs).to.deep.equal([{ kind: 'checkpointDue' }])
     bytes = 200
-    checkpointer.logGrew()
+    checkpointer.review()
     expect(inputs).to.have.length(2)
+  })
+
+  it('asks after a sixteenth of that, once the log has been quiet for a second', () => {
+    bytes = 6
+    checkpointer.review()
+    expect(clock.timers, 'too little').to.equal(0)
+    bytes = 7
+    checkpointer.review()
+    checkpointer.review()
+    second(8)
+    expect([inputs, clock.timers], 'still growing').to.deep.equal([[], 1])
+    second(8)
+    expect([inputs, clock.timers]).to.deep.equal([[{ kind: 'checkpointDue' }], 0])
+    checkpointer.review()
+    expect([inputs.length, clock.timers], 'asked already').to.deep.equal([1, 0])
+  })
+
+  it('leaves no timer when it stops', async () => {
+    bytes = 50
+    checkpointer.review()
+    await checkpointer.stop()
+    expect(clock.timers).to.equal(0)
   })
 
   it('runs one at a time, tells each, and does not ask meanwhile', async () => {
     checkpointer.submit(effect(1))
     checkpointer.submit(effect(2))
     bytes = 1000
-    checkpointer.logGrew()
+    checkpointer.review()
     expect(running).to.have.length(1)
     running[0]!.resolve()
     await settle()
