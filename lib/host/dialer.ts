@@ -22,6 +22,11 @@ export interface DialerPorts extends Pick<ResolvedPeerOptions, 'clock' | 'random
 }
 
 const DIAL_MS_MAX = 5000
+/**
+ * Where nobody answers, the pauses grow slowly. Such an attempt is cheap, and a member that starts again waits for the
+ * next one: for under a tenth of the time that it was away.
+ */
+const UNANSWERED_GROWTH = 1.1
 
 export class Dialer {
   readonly #ports: DialerPorts
@@ -34,9 +39,11 @@ export class Dialer {
     this.#redial = new Redial(ports.random)
   }
 
-  dialLater(): void {
+  /** @param growth see redial.ts */
+  dialLater(growth?: number): void {
     if (this.#cancel !== undefined) return
-    this.#cancel = this.#ports.clock.schedule(Math.max(this.#redial.next(), this.#ports.waitMs()), () => this.#dial())
+    const pause = Math.max(this.#redial.next(growth), this.#ports.waitMs())
+    this.#cancel = this.#ports.clock.schedule(pause, () => this.#dial())
   }
 
   /** The link with the peer at this address has ended after `livedMs`. */
@@ -73,8 +80,8 @@ export class Dialer {
       (error: unknown) => {
         if (isStopped) return
         settled()
-        this.dialLater()
         const isRefusal = [error, (error as Error).cause].some(each => hasCode(each, 'HANDSHAKE_REFUSED'))
+        this.dialLater(isRefusal ? undefined : UNANSWERED_GROWTH)
         this.#ports.failed(error instanceof Error ? error.message : String(error), isRefusal)
       },
     )

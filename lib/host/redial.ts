@@ -1,5 +1,5 @@
 /**
- * When to dial a peer again: at once the first time, then after doubling pauses. Jitter keeps the members of a
+ * When to dial a peer again: at once the first time, then after growing pauses. Jitter keeps the members of a
  * restarted ensemble from dialling in step.
  *
  * A link that lived for LIVED_MS resets the pauses. A shorter one does not, since two peers that refuse each other
@@ -15,22 +15,25 @@ const LIVED_MS = 1000
 
 export class Redial {
   readonly #random: Pick<Random, 'uint32'>
-  #failures = 0
+  #pauseMs = 0
 
   constructor(random: Pick<Random, 'uint32'>) {
     this.#random = random
   }
 
-  /** Milliseconds to wait before the next attempt. */
-  next(): number {
-    const failures = this.#failures++
-    if (failures === 0) return 0
-    const pause = Math.min(PAUSE_MS_MAX, FIRST_PAUSE_MS * 2 ** Math.min(failures - 1, 20))
+  /**
+   * Milliseconds to wait before the next attempt.
+   * @param growth by how much the pause after it is longer
+   */
+  next(growth = 2): number {
+    const pause = this.#pauseMs
+    this.#pauseMs = Math.min(PAUSE_MS_MAX, Math.max(FIRST_PAUSE_MS, pause * growth))
+    if (pause === 0) return 0
     return pause / 2 + (pause / 2) * (this.#random.uint32() / 0x1_0000_0000)
   }
 
   /** A link has ended after `livedMs`. */
   ended(livedMs: number): void {
-    if (livedMs >= LIVED_MS) this.#failures = 0
+    if (livedMs >= LIVED_MS) this.#pauseMs = 0
   }
 }

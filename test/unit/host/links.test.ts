@@ -156,7 +156,7 @@ describe('links', () => {
     const two = side(2)
     await started(two)
     const pauses: number[] = []
-    for (let attempt = 1; attempt <= 8; attempt++) {
+    for (let attempt = 1; attempt <= 36; attempt++) {
       await until(`attempt ${attempt} has failed`, () => two.failed.length === attempt)
       await settle()
       const before = clock.now()
@@ -164,7 +164,7 @@ describe('links', () => {
       pauses.push(clock.now() - before)
     }
     for (const [index, pause] of pauses.entries()) {
-      const full = Math.min(1000, 50 * 2 ** index)
+      const full = Math.min(1000, 50 * 1.1 ** index)
       expect(pause).to.be.within(full / 2, full + 1)
     }
     const one = side(1)
