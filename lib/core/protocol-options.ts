@@ -101,6 +101,8 @@ export interface ProtocolOptions extends ProtocolChoices {
   readonly digestEvery: number
   /** How many txns of a long log a starting peer applies before it lets its process do other work. */
   readonly applyAtOnce: number
+  /** A learner without any entry gets so many by DIFF. For more, a snapshot is faster. */
+  readonly emptyDiffMax: number
   /**
    * How long a peer is without a leader before it serves read-only, at least one tick. A short election does not count.
    */
@@ -128,6 +130,7 @@ export function protocolOptions(choices: Partial<ProtocolChoices> = {}): Protoco
     underWayBytesMax: 8 * MIB,
     digestEvery: 128,
     applyAtOnce: 1000,
+    emptyDiffMax: 10_000,
     readOnlyAfterMs: 2000,
     ownThread: false,
   }

@@ -64,7 +64,16 @@ describe('the tables of docs/options.md: Peer.open', () => {
     } = resolvePeerOptions({ id: 1, dataDir: ':memory:' })
     expect([config.members.length, dataDir, warnings]).to.deep.equal([1, ':memory:', []])
     // Not options. They must be equal on all members, do not concern users, or follow from linkQueueBytesMax.
-    const { digestEvery, applyAtOnce, readOnlyAfterMs, underWayBytesMax, ownThread: thread, ...chosen } = protocol
+    const {
+      digestEvery,
+      applyAtOnce,
+      readOnlyAfterMs,
+      underWayBytesMax,
+      emptyDiffMax,
+      ownThread: thread,
+      ...chosen
+    } = protocol
+    expect(emptyDiffMax).to.equal(10_000)
     expect([digestEvery, applyAtOnce, readOnlyAfterMs, underWayBytesMax]).to.deep.equal([128, 1000, 2000, 2 ** 23])
     const known = [...Object.keys(resolved), ...Object.keys({ ...chosen, thread }), 'dataDir', 'members']
     const partsOfJoin = ['bootstrap', 'zone', 'joinTimeoutMs', 'signal']

@@ -7,11 +7,13 @@
  * Before: leader-discovery.ts. After: leader-broadcast.ts. Zab paper, phase 2; ZooKeeper: LearnerHandler.syncFollower.
  */
 import type { OperationNumber, PeerId } from '../../model/ids.js'
-import { isAfter, type Zxid } from '../../model/zxid.js'
+import { isAfter, sameZxid, ZERO, type Zxid } from '../../model/zxid.js'
+import type { ProtocolOptions } from '../protocol-options.js'
+import type { Divergence } from './divergence.js'
 import type { Leadership } from './leadership.js'
 import type { LearnerProgress } from './learner-progress.js'
 import type { Liveness } from './liveness.js'
-import { planSync } from './sync-plan.js'
+import { entriesUpTo, planSync } from './sync-plan.js'
 
 export class LeaderSynchronization {
   readonly #leadership: Leadership
@@ -19,8 +21,8 @@ export class LeaderSynchronization {
   readonly #synced = new Set<PeerId>()
   #saving: OperationNumber | undefined
   /**
-   * Learners that are set aside. Each waits for a checkpoint that covers its whole log, so the snapshot removes nothing
-   * (Z20, Z21).
+   * Learners that get a snapshot although a DIFF is possible. Each waits for a checkpoint that covers its whole log, so
+   * the snapshot removes nothing (Z20, Z21).
    */
   readonly #wantSnapshot = new Set<LearnerProgress>()
   /**
@@ -29,13 +31,20 @@ export class LeaderSynchronization {
    */
   readonly #fresh = new Set<LearnerProgress>()
   readonly #liveness: Liveness
-  readonly #canSpare: (learner: LearnerProgress) => boolean
+  readonly #divergence: Pick<Divergence, 'canSpare'>
+  readonly #emptyDiffMax: number
   #checkpointing: OperationNumber | undefined
 
-  constructor(leadership: Leadership, liveness: Liveness, canSpare: (learner: LearnerProgress) => boolean) {
+  constructor(
+    leadership: Leadership,
+    liveness: Liveness,
+    divergence: Pick<Divergence, 'canSpare'>,
+    options: Pick<ProtocolOptions, 'emptyDiffMax'>,
+  ) {
     this.#leadership = leadership
     this.#liveness = liveness
-    this.#canSpare = canSpare
+    this.#divergence = divergence
+    this.#emptyDiffMax = options.emptyDiffMax
   }
 
   start(): void {
@@ -76,7 +85,7 @@ export class LeaderSynchronization {
     const plan = planSync(history.summary, learner.sent)
     switch (plan.kind) {
       case 'diff':
-        if (learner.setAside && established && this.#canSpare(learner)) {
+        if (this.#prefersSnapshot(learner) && established && this.#divergence.canSpare(learner)) {
           this.#wantSnapshot.add(learner)
           return
         }
@@ -93,6 +102,12 @@ export class LeaderSynchronization {
         port.sendSnapshot(learner.link, this.#target(learner), learner.votes ? 'proposal' : 'inform')
         return
     }
+  }
+
+  /** Its state is wrong, or it has none and the log is long. Applying an entry costs several times loading a znode. */
+  #prefersSnapshot({ setAside, sent }: LearnerProgress): boolean {
+    const { history } = this.#leadership
+    return setAside || (sameZxid(sent, ZERO) && entriesUpTo(history.summary, history.applied) > this.#emptyDiffMax)
   }
 
   onSyncStreamEnded(learner: LearnerProgress, reached: Zxid): void {

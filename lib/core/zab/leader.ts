@@ -83,7 +83,7 @@ export class Leader implements Leadership {
     this.#handover = new Handover(this, setup.handoverPause, setup.options)
     this.#discovery = new LeaderDiscovery(this, this.#liveness)
     this.#divergence = new Divergence(this)
-    this.#synchronization = new LeaderSynchronization(this, this.#liveness, each => this.#divergence.canSpare(each))
+    this.#synchronization = new LeaderSynchronization(this, this.#liveness, this.#divergence, setup.options)
     this.#broadcast = new LeaderBroadcast(this)
   }
 

@@ -28,3 +28,14 @@ export function planSync(leader: HistorySummary, learnerLast: Zxid): SyncPlan {
   }
   return { kind: 'truncate', after: common }
 }
+
+/** How many entries the log has up to `last`. */
+export function entriesUpTo({ ranges }: HistorySummary, last: Zxid): number {
+  let entries = 0
+  for (const range of ranges) {
+    if (range.epoch > last.epoch) break
+    const end = range.epoch === last.epoch ? Math.min(range.last, last.counter) : range.last
+    entries += Math.max(0, end - range.first + 1)
+  }
+  return entries
+}

@@ -98,6 +98,7 @@ const FAST: Partial<ProtocolOptions> = {
   notificationMaxMs: 2000,
   digestEvery: 8,
   applyAtOnce: 3,
+  emptyDiffMax: 40,
   readOnlyAfterMs: 200,
   slowLeaderMs: 20,
 }

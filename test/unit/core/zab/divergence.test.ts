@@ -4,7 +4,7 @@ import { weighted } from '../../../../lib/core/quorum/weighted.js'
 import type { Leader } from '../../../../lib/core/zab/leader.js'
 import { StateMarks } from '../../../../lib/core/zab/state-marks.js'
 import { EMPTY_DIGEST, type StateDigest } from '../../../../lib/model/digest.js'
-import { zxid } from '../../../../lib/model/zxid.js'
+import { ZERO, zxid } from '../../../../lib/model/zxid.js'
 import { DIGEST, link, logOf, op, peer, ZabWorld } from './zab-world.js'
 
 const right = DIGEST
@@ -119,6 +119,22 @@ describe('divergence', () => {
     leader.onCheckpointed((checkpoint as { op: ReturnType<typeof op> }).op, zxid(1, 8))
     expect(w.effects()).to.deep.equal([{ kind: 'sendSnapshot', link: 13, upTo: zxid(1, 8), as: 'proposal' }])
   })
+
+  for (const [entries, last, expected] of [
+    [10_000, ZERO, 'diff'],
+    [10_001, ZERO, 'checkpoint'],
+    [10_001, zxid(1, 1), 'diff'],
+  ] as const)
+    it(`begins with a ${expected} for a sound learner that has ${last.counter} of ${entries} entries`, () => {
+      const w = new ZabWorld(logOf(1, entries), { accepted: 1, current: 1 })
+      const leader = lead(w, [2])
+      leader.join(peer(4), link(14), { kind: 'learnerInfo', role: 'observer', acceptedEpoch: 2 }, 2)
+      w.effects()
+      leader.onMessage(peer(4), { kind: 'ackEpoch', currentEpoch: 1, lastZxid: last, counted: false }, 2)
+      leader.tick(2)
+      const [first] = w.effects()
+      expect(first?.kind === 'send' ? first.message.kind : first?.kind).to.equal(expected)
+    })
 
   it('Z31: gives it a DIFF while the quorum needs it: its log is sound', () => {
     const w = world()

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { planSync } from '../../../../lib/core/zab/sync-plan.js'
+import { entriesUpTo, planSync } from '../../../../lib/core/zab/sync-plan.js'
 import type { HistorySummary } from '../../../../lib/model/history.js'
 import { zxid } from '../../../../lib/model/zxid.js'
 
@@ -13,6 +13,11 @@ describe('sync plan', () => {
       { epoch: 4, first: 1, last: 2 },
     ],
   }
+
+  it('counts the entries up to a zxid', () => {
+    const counts = [zxid(1, 4), zxid(1, 6), zxid(3, 1), zxid(4, 1), zxid(5, 1)].map(last => entriesUpTo(leader, last))
+    expect(counts).to.deep.equal([0, 2, 8, 9, 10])
+  })
 
   const table: [what: string, last: [number, number], plan: string, after?: [number, number]][] = [
     ['sends nothing but the end to a learner at the end', [4, 2], 'diff', [4, 2]],
