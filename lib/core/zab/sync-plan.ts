@@ -4,6 +4,7 @@
  * - The learner's last entry is in the leader's log: DIFF from there.
  * - It is not, but the leader has something earlier: TRUNC to the last entry that both have, then DIFF.
  * - The leader's log begins later: SNAP.
+ * leader-synchronization.ts may still send a snapshot in place of a DIFF.
  * Zab paper, phase 2; ZooKeeper: LearnerHandler.syncFollower.
  */
 import type { HistorySummary } from '../../model/history.js'
