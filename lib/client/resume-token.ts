@@ -15,6 +15,7 @@ export interface Position {
 }
 
 const FNV_START = 0x811c9dc5
+const DIGITS = [...'0123456789abcdefghijklmnopqrstuvwxyz']
 const LAYOUT = /^v1-([0-9a-f]{1,8})-([0-9a-f]{1,8})-([0-9a-z]{1,11})-([0-9a-z]{1,7})-([0-9a-z]{1,7})$/
 
 /** Makes and reads the tokens of one feed. */
@@ -34,7 +35,7 @@ export class ResumeTokens {
     if (epoch !== this.#frame?.epoch || time !== this.#frame.time)
       this.#frame = { epoch, time, head: `v1-${epoch.toString(16)}-`, tail: `-${base36(time)}-${this.#scope}` }
     const { head, tail } = this.#frame
-    const middle = counter.toString(16)
+    const middle = digitsOf(counter, 16)
     return `${head}${middle}${tail}-${base36(mix(mix(mix(FNV_START, head), middle), tail))}`
   }
 
@@ -64,9 +65,17 @@ function mix(start: number, text: string): number {
   return sum >>> 0
 }
 
-/** In two parts, because `toString(36)` is slow for a number above 2³¹. */
 function base36(value: number): string {
-  const high = Math.floor(value / 36 ** 5)
-  const low = ((value - high * 36 ** 5) | 0).toString(36)
-  return high === 0 ? low : high.toString(36) + low.padStart(5, '0')
+  return digitsOf(value, 36)
+}
+
+/** As `value.toString(base)`, which is slower, and much so above 2³¹. */
+function digitsOf(value: number, base: number): string {
+  let text = ''
+  for (let rest = value; rest > 0 || text === ''; ) {
+    const high = Math.floor(rest / base)
+    text = DIGITS[rest - high * base]! + text
+    rest = high
+  }
+  return text
 }
