@@ -15,15 +15,28 @@ export interface Position {
 }
 
 const FNV_START = 0x811c9dc5
-const DIGITS = [...'0123456789abcdefghijklmnopqrstuvwxyz']
+const FNV_PRIME = 0x01000193
+const PAIRS_16 = pairsOf(16)
+const PAIRS_36 = pairsOf(36)
 const LAYOUT = /^v1-([0-9a-f]{1,8})-([0-9a-f]{1,8})-([0-9a-z]{1,11})-([0-9a-z]{1,7})-([0-9a-z]{1,7})$/
+
+/** The text around the counter. Transactions of one millisecond share it. */
+interface Frame {
+  readonly epoch: number
+  readonly time: number
+  readonly head: string
+  readonly tail: string
+  /** The checksum after the head. */
+  readonly headSum: number
+  /** V8 reads an array faster than a joined string. */
+  readonly tailCodes: Uint8Array
+}
 
 /** Makes and reads the tokens of one feed. */
 export class ResumeTokens {
   readonly #path: string
   readonly #scope: string
-  /** The text around the counter. Transactions of one millisecond share it. */
-  #frame: { readonly epoch: number; readonly time: number; readonly head: string; readonly tail: string } | undefined
+  #frame: Frame | undefined
 
   /** @param path the replica's */
   constructor(path: string, recursive: boolean) {
@@ -32,11 +45,18 @@ export class ResumeTokens {
   }
 
   make({ zxid: { epoch, counter }, time }: Position): string {
-    if (epoch !== this.#frame?.epoch || time !== this.#frame.time)
-      this.#frame = { epoch, time, head: `v1-${epoch.toString(16)}-`, tail: `-${base36(time)}-${this.#scope}` }
-    const { head, tail } = this.#frame
-    const middle = digitsOf(counter, 16)
-    return `${head}${middle}${tail}-${base36(mix(mix(mix(FNV_START, head), middle), tail))}`
+    if (epoch !== this.#frame?.epoch || time !== this.#frame.time) this.#frame = this.#frameOf(epoch, time)
+    const { head, tail, headSum, tailCodes } = this.#frame
+    const middle = base16(counter)
+    let sum = mix(headSum, middle) | 0
+    for (let at = 0; at < tailCodes.length; at++) sum = Math.imul(sum ^ tailCodes[at]!, FNV_PRIME)
+    return `${head}${middle}${tail}-${base36(sum >>> 0)}`
+  }
+
+  #frameOf(epoch: number, time: number): Frame {
+    const head = `v1-${base16(epoch)}-`
+    const tail = `-${base36(time)}-${this.#scope}`
+    return { epoch, time, head, tail, headSum: mix(FNV_START, head), tailCodes: Buffer.from(tail, 'latin1') }
   }
 
   /** Ignores white space around the token, as from a file. Throws INVALID_TOKEN. */
@@ -61,21 +81,29 @@ function checksum(text: string): string {
 
 function mix(start: number, text: string): number {
   let sum = start | 0
-  for (let at = 0; at < text.length; at++) sum = Math.imul(sum ^ text.charCodeAt(at), 0x01000193)
+  for (let at = 0; at < text.length; at++) sum = Math.imul(sum ^ text.charCodeAt(at), FNV_PRIME)
   return sum >>> 0
 }
 
+/** As `toString(36)`, two digits at a time. That method is slower, and much so above 2³¹. */
 function base36(value: number): string {
-  return digitsOf(value, 36)
+  let text = ''
+  let rest = value
+  for (let high = 0; rest >= 36 ** 2; rest = high) {
+    high = Math.floor(rest / 36 ** 2)
+    text = PAIRS_36[(rest - high * 36 ** 2) | 0]! + text
+  }
+  return (rest < 36 ? PAIRS_36[rest]![1]! : PAIRS_36[rest]!) + text
 }
 
-/** As `value.toString(base)`, which is slower, and much so above 2³¹. */
-function digitsOf(value: number, base: number): string {
+/** As `toString(16)` of 32 bits. */
+function base16(value: number): string {
   let text = ''
-  for (let rest = value; rest > 0 || text === ''; ) {
-    const high = Math.floor(rest / base)
-    text = DIGITS[rest - high * base]! + text
-    rest = high
-  }
-  return text
+  let rest = value
+  for (; rest > 0xff; rest >>>= 8) text = PAIRS_16[rest & 0xff]! + text
+  return (rest < 16 ? PAIRS_16[rest]![1]! : PAIRS_16[rest]!) + text
+}
+
+function pairsOf(base: number): readonly string[] {
+  return Array.from({ length: base ** 2 }, (_, value) => value.toString(base).padStart(2, '0'))
 }

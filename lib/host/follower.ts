@@ -64,7 +64,8 @@ export class Follower {
   }
 
   covers(path: string): boolean {
-    return path === this.path || (this.recursive && path.startsWith(this.#below))
+    // V8's `startsWith` compares character by character, which is slower than this.
+    return path === this.path || (this.recursive && path.slice(0, this.#below.length) === this.#below)
   }
 
   /** Queues a change. Those of one txn follow one another. */

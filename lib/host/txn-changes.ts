@@ -32,15 +32,13 @@ export interface LoggedChange {
 export function loggedChanges(txn: Txn): readonly LoggedChange[] | undefined {
   if (txn.kind === 'closeSession') return txn.deletes?.map(deletion)
   if (txn.kind === 'reconfig') return listChanges(txn)
-  const steps: readonly (Txn | StepTxn)[] = txn.kind === 'multi' ? txn.steps : [txn]
-  const changes: LoggedChange[] = []
-  for (const step of steps) {
-    if (step.kind === 'create') changes.push({ kind: 'created', path: step.path, data: step.data, replaces: undefined })
-    else if (step.kind === 'setData')
-      changes.push({ kind: 'changed', path: step.path, data: step.data, replaces: step.replaces })
-    else if (step.kind === 'delete') changes.push(deletion(step))
-  }
-  return changes
+  return txn.kind === 'multi' ? txn.steps.flatMap(stepChanges) : stepChanges(txn)
+}
+
+function stepChanges(step: Txn | StepTxn): readonly LoggedChange[] {
+  if (step.kind === 'setData') return [{ kind: 'changed', path: step.path, data: step.data, replaces: step.replaces }]
+  if (step.kind === 'create') return [{ kind: 'created', path: step.path, data: step.data, replaces: undefined }]
+  return step.kind === 'delete' ? [deletion(step)] : []
 }
 
 function listChanges(txn: ReconfigTxn): readonly LoggedChange[] {

@@ -17,6 +17,8 @@ import { readGroup } from './log-scan.js'
 const BATCH_BYTES = 256 * 1024
 const BATCH_ENTRIES = 1000
 const GROUPS_PER_READ = 64
+/** A reader that goes on reads more at once: each read waits for the thread pool twice, to read and to close. */
+const READING_ON = { highWaterMarkBytes: 4 * BATCH_BYTES, fillCache: false } as const
 export const READING = { highWaterMarkBytes: BATCH_BYTES, fillCache: false } as const
 
 /** What a reader needs of its log. */
@@ -61,8 +63,9 @@ export class HistoryReader {
         const entry = this.#entries[this.#next]
         if (entry === undefined) {
           if (this.#groups.length === 0) {
+            const reading = this.#range === undefined ? READING : READING_ON
             this.#range ??= await log.rangeFrom(at)
-            groups ??= groupsIn(log.database, this.#range)
+            groups ??= groupsIn(log.database, this.#range, reading)
             const found = await groups.nextv(GROUPS_PER_READ)
             if (found.length === 0) break
             this.#range = { gte: behind(found.at(-1)![0]), lt: this.#range.lt }
@@ -110,6 +113,6 @@ export class HistoryReader {
   }
 }
 
-function groupsIn(database: Database, range: KeyRange) {
-  return database.iterator({ ...range, ...READING })
+function groupsIn(database: Database, range: KeyRange, reading: typeof READING) {
+  return database.iterator({ ...range, ...reading })
 }

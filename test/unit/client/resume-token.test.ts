@@ -1,4 +1,5 @@
 import { expect } from 'chai'
+import fc from 'fast-check'
 import { ResumeTokens } from '../../../lib/client/resume-token.js'
 
 describe('resume tokens', () => {
@@ -16,5 +17,20 @@ describe('resume tokens', () => {
       expect(tokens.read(text)).to.deep.equal(position)
       expect(tokens.read(`${text}\n`)).to.deep.equal(position)
     }
+  })
+
+  it('write their numbers as toString does', () => {
+    const word = fc.oneof(fc.nat(300), fc.nat(0xffffffff))
+    fc.assert(
+      fc.property(word, word, fc.oneof(fc.nat(2000), fc.maxSafeNat()), (epoch, counter, time) => {
+        const token = new ResumeTokens('/', true).make({ zxid: { epoch, counter }, time })
+        expect(token.split('-').slice(1, 4)).to.deep.equal([
+          epoch.toString(16),
+          counter.toString(16),
+          time.toString(36),
+        ])
+      }),
+      { numRuns: 2000 },
+    )
   })
 })
