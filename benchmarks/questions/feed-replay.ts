@@ -5,6 +5,7 @@
 import type { Question } from '../question.js'
 
 const CHANGES = 50_000
+const WARM_TURNS = 2
 
 export const feedReplay: Question = {
   name: 'feed-replay',
@@ -13,6 +14,8 @@ export const feedReplay: Question = {
     const what = `changes$ from a token that is ${CHANGES.toLocaleString('en')} changes old`
     const { vivarium } = contest
     const turn = async () => vivarium.embedded(await vivarium.leader(), { kind: 'feed replay', changes: CHANGES })
+    // As for every other question, the code is compiled before it is measured.
+    for (let warm = 0; warm < WARM_TURNS; warm++) await turn()
     const rounds = (await contest.takeTurns(what, new Map([['embedded', turn]]))).get('embedded')!
     return [{ id: 'feed-replay', what, who: 'embedded', unit: '/s', better: 'higher', rounds }]
   },
