@@ -5,6 +5,8 @@
  * Before: peer.ts. After: touched-znodes.ts; the effects `followed`, `applied` and `replaced`.
  */
 import type { Proposal } from '../model/proposal.js'
+import type { Znode } from '../model/znode.js'
+import { sameZxid } from '../model/zxid.js'
 import type { Outbox } from './outbox.js'
 import type { Replica } from './replica.js'
 import { type Touching, touchedZnodes, znodesBefore } from './touched-znodes.js'
@@ -40,7 +42,11 @@ export class TreeReports {
     if (!this.#keepsHistory) return
     const { zxid, time, session } = proposal
     for (const { path, before } of touched) {
-      if (before !== replica.tree.get(path)) this.#outbox.replaced({ path, before, zxid, time, session })
+      if (!isSameState(before, replica.tree.get(path))) this.#outbox.replaced({ path, before, zxid, time, session })
     }
   }
+}
+
+function isSameState(a: Znode | undefined, b: Znode | undefined): boolean {
+  return a === undefined || b === undefined ? a === b : sameZxid(a.mzxid, b.mzxid) && a.aversion === b.aversion
 }

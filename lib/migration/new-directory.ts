@@ -114,7 +114,7 @@ export async function installTree(
 async function check(storage: LevelStorage, znodes: Znodes): Promise<void> {
   const { nodes } = (await storage.open()).image
   try {
-    const wrong = differingPaths(znodes, nodes.giveAway?.() ?? new Map(nodes))
+    const wrong = differingPaths(znodes, new Map(nodes))
     if (wrong.length > 0) throw new ZooKeeperError('STORAGE_FAILED', `znodes read back differently: ${listed(wrong)}`)
   } finally {
     await storage.close()

@@ -21,10 +21,7 @@ export interface ReplicaImage {
 
 /** Each path occurs once. An array or a map is enough. */
 export interface ImageNodes extends Iterable<readonly [path: string, znode: Znode]> {
-  /**
-   * Hands over the map itself, once, so that the tree does not copy a million entries. Every `content` must be correct.
-   * The image has no nodes afterwards. Without this method the tree copies the nodes.
-   */
+  /** @deprecated Not called: a tree reads the nodes once, and keeps them in a form of its own. */
   giveAway?(): Map<string, StoredZnode>
 }
 

@@ -50,7 +50,8 @@ export const layers: readonly Layer[] = [
   },
   { name: 'core/quorum', files: ['lib/core/quorum/'], may: ['model'], mayAsType: CORE_WORDS },
   { name: 'core/membership', files: ['lib/core/membership/'], may: ['model', 'core/quorum'], mayAsType: CORE_WORDS },
-  { name: 'core/tree', files: ['lib/core/tree/'], may: ['model'], mayAsType: CORE_WORDS },
+  { name: 'core/table', files: ['lib/core/table/'], may: ['model'] },
+  { name: 'core/tree', files: ['lib/core/tree/'], may: ['model', 'core/table'], mayAsType: CORE_WORDS },
   { name: 'core/session', files: ['lib/core/session/'], may: ['model'], mayAsType: CORE_WORDS },
   { name: 'core/watch', files: ['lib/core/watch/'], may: ['model'], mayAsType: CORE_WORDS },
   { name: 'core/election', files: ['lib/core/election/'], may: ['model', 'core/quorum'], mayAsType: CORE_WORDS },
@@ -143,6 +144,7 @@ export const layers: readonly Layer[] = [
       'codec',
       'codec/checksum',
       'storage/contract',
+      'core/tree',
       'storage/level/owner',
       'level',
       'node:fs',
@@ -152,7 +154,7 @@ export const layers: readonly Layer[] = [
       'node:module',
     ],
     reason:
-      'the durable mark is a file of its own beside the databases; node:crypto as in storage/memory; node:module finds LevelDB in a bundle',
+      'core/tree: a start fills the table of the replica while it reads; the durable mark is a file of its own beside the databases; node:crypto as in storage/memory; node:module finds LevelDB in a bundle',
   },
   {
     name: 'storage/level/owner',

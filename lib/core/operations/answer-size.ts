@@ -9,6 +9,8 @@ import type { ReadStepResponse } from '../../model/response.js'
 const RESULT_BYTES = 96
 /** The length prefix of a text on the wire. */
 const TEXT_HEAD_BYTES = 4
+/** Of a text that is not empty. */
+export const TEXT_BYTES_MIN = TEXT_HEAD_BYTES + 1
 
 /** Stops counting beyond `enough`. Text counts by its UTF-16 units. */
 export function textsBytes(texts: Iterable<string>, enough: number): number {

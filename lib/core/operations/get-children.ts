@@ -2,7 +2,7 @@
 import { Permission } from '../../model/acl.js'
 import type { GetChildrenRequest } from '../../model/request.js'
 import { errorResponse, type ReadStepResponse } from '../../model/response.js'
-import { textsBytes } from './answer-size.js'
+import { TEXT_BYTES_MIN, textsBytes } from './answer-size.js'
 import { ANSWER_TOO_LARGE, type Answer, NO_NODE, type ReadContext, type ReadOperation } from './operation.js'
 
 export const getChildren: ReadOperation<GetChildrenRequest> = { kind: 'read', answer: answerGetChildren }
@@ -16,6 +16,8 @@ export function answerGetChildren(
   const znode = tree.get(path)
   if (znode === undefined) return NO_NODE
   if (!access.permits(znode.acl, identities, Permission.READ)) return errorResponse('NO_AUTH')
+  // Many names take long to make, so their number is judged first.
+  if (tree.childCount(path) * TEXT_BYTES_MIN > answerBytesMax) return ANSWER_TOO_LARGE
   if (textsBytes(tree.childrenOf(path), answerBytesMax) > answerBytesMax) return ANSWER_TOO_LARGE
   if (watch) watches.watchChild(path)
   return { kind: 'children', children: [...tree.childrenOf(path)], stat: tree.statOf(path, znode) }

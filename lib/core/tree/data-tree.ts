@@ -2,27 +2,29 @@
  * The replicated tree: every znode by its path. A read is one look-up, and no change walks the tree.
  * - Only txns change it, after an image is loaded. `/zookeeper/config` is the exception: each peer writes its own.
  * - Znodes are immutable: a checkpoint or a reader that holds one keeps that state.
- * - Every znode but `/` has its parent (C13). Children, ephemerals and digest agree with the znodes.
+ * - Every znode but `/` has its parent (C13).
  * - Counters and zxids of a parent never go back, however often a txn is applied.
- * Before: operations/apply-txn.ts. After: reads, tree-overlay.ts, checkpoints by `captureDirty`. ZooKeeper: DataTree.
+ * Before: operations/apply-txn.ts. After: tree-contents.ts; reads, tree-overlay.ts, checkpoints by `captureDirty`.
+ * ZooKeeper: DataTree.
  */
 import type { Acl } from '../../model/acl.js'
 import type { Digest } from '../../model/digest.js'
 import { invariant } from '../../model/invariant.js'
-import { isMark, type Owner } from '../../model/owner.js'
-import { nameOf, parentOf } from '../../model/path.js'
+import type { Owner } from '../../model/owner.js'
+import { parentOf } from '../../model/path.js'
 import type { ImageNodes } from '../../model/replica-image.js'
 import { type Stat, statFrom } from '../../model/stat.js'
 import type { StoredZnode, Znode } from '../../model/znode.js'
 import { dataOfText, keepData } from '../../model/znode-data.js'
 import { isAfter, later, type Zxid } from '../../model/zxid.js'
-import { AclTable } from './acl-table.js'
-import { CONFIG_PATH, contentState, isCounted, TreeDigest } from './digest.js'
-import { Ephemerals } from './ephemerals.js'
+import type { ZnodeTable } from '../table/znode-table.js'
+import { CONFIG_PATH, contentState, isCounted } from './digest.js'
+import type { Ephemerals } from './ephemerals.js'
+import { LoadedZnodes } from './loaded-znodes.js'
 import { Quotas } from './quotas.js'
-import { Siblings } from './siblings.js'
-import { copied, sizeOf, sizeOfData, stored, withChild } from './stored-znode.js'
+import { sizeOfData, stored, withChild } from './stored-znode.js'
 import { isSystemPath, SYSTEM_PATHS, systemZnode } from './system-znodes.js'
+import type { TreeContents } from './tree-contents.js'
 
 export interface NewZnode {
   readonly data: Uint8Array | null
@@ -30,37 +32,24 @@ export interface NewZnode {
   readonly owner: Owner | undefined
 }
 
-const NO_CHILDREN: ReadonlySet<string> = new Set()
-
 export class DataTree {
-  readonly #nodes: Map<string, StoredZnode>
-  /** Names, only of znodes that have children. */
-  readonly #children = new Map<string, Set<string>>()
-  readonly #acls = new AclTable()
-  readonly #digest = new TreeDigest()
-  readonly ephemerals = new Ephemerals()
+  readonly #contents: TreeContents
+  readonly #nodes: ZnodeTable
+  readonly ephemerals: Ephemerals
   readonly quotas = new Quotas(this)
-  /** Containers and TTL znodes. */
-  readonly #mortal = new Set<string>()
   #dirty = new Map<string, Znode | undefined>()
-  #bytes = 0
 
   /** @param nodes of an image, in any order; system znodes it lacks are added. Nothing is dirty afterwards. */
   constructor(nodes: ImageNodes = []) {
-    this.#nodes = nodes.giveAway?.() ?? copied(nodes)
-    const siblings = new Siblings(this.#children)
-    for (const [path, znode] of this.#nodes) {
-      const acl = this.#acls.intern(znode.acl)
-      if (acl !== znode.acl) this.#nodes.set(path, stored(znode, acl, znode.content))
-      this.#count(path, znode)
-      this.quotas.loaded(path)
-      if (path !== '/') siblings.add(path)
-    }
+    this.#contents = LoadedZnodes.contentsOf(nodes)
+    this.#nodes = this.#contents.znodes
+    this.ephemerals = this.#contents.ephemerals
     for (const path of SYSTEM_PATHS) {
       const znode = systemZnode(path)
-      if (!isCounted(path)) this.#digest.subtract(path, znode)
-      if (!this.#nodes.has(path)) this.#insert(path, znode)
+      if (!isCounted(path)) this.#contents.digest.subtract(path, znode)
+      this.#contents.add(path, znode)
     }
+    this.quotas.load()
   }
 
   get(path: string): Znode | undefined {
@@ -73,11 +62,11 @@ export class DataTree {
 
   /** A live view of the names, in no promised order. */
   childrenOf(path: string): ReadonlySet<string> {
-    return this.#children.get(path) ?? NO_CHILDREN
+    return this.#contents.children.names(path)
   }
 
   childCount(path: string): number {
-    return this.#children.get(path)?.size ?? 0
+    return this.#contents.children.count(path)
   }
 
   /** The Stat as clients see it. Passing `znode` saves the look-up. */
@@ -96,11 +85,10 @@ export class DataTree {
     if (parent === undefined || isAfter(parent.czxid, zxid)) return undefined
     const cversion = isAhead(parentCversion, parent.cversion) ? parentCversion | 0 : parent.cversion
     this.#replace(parentPath, parent, withChild(parent, cversion, later(parent.pzxid, zxid)))
-    if (this.#nodes.has(path)) return undefined
     const data = keepData(made.data)
     const znode: StoredZnode = {
       data,
-      acl: this.#acls.intern(made.acl),
+      acl: this.#contents.acls.intern(made.acl),
       czxid: zxid,
       mzxid: zxid,
       pzxid: zxid,
@@ -112,7 +100,7 @@ export class DataTree {
       owner: made.owner,
       content: contentState(path, data),
     }
-    this.#insert(path, znode)
+    if (!this.#contents.add(path, znode)) return undefined
     this.#dirty.set(path, znode)
     this.quotas.created(path, sizeOfData(data))
     return znode
@@ -127,11 +115,7 @@ export class DataTree {
     const znode = this.#nodes.get(path)
     if (znode === undefined || isAfter(znode.czxid, zxid)) return undefined
     invariant(this.childCount(path) === 0 && !isSystemPath(path), 'only a leaf that is not the system’s is deleted')
-    this.#nodes.delete(path)
-    this.#digest.subtract(path, znode)
-    this.#bytes -= sizeOf(path, znode)
-    if (znode.owner !== undefined) this.#disown(path, znode.owner)
-    this.#unlink(parentPath, nameOf(path))
+    this.#contents.remove(path, znode)
     this.#dirty.set(path, undefined)
     this.quotas.deleted(path, sizeOfData(znode.data))
     return znode
@@ -189,7 +173,7 @@ export class DataTree {
     const old = this.#nodes.get(path)
     if (old === undefined) return undefined
     if (isAfter(old.czxid, zxid) || isAhead(old.aversion, aversion)) return old
-    const znode = stored(old, this.#acls.intern(acl), old.content, aversion)
+    const znode = stored(old, this.#contents.acls.intern(acl), old.content, aversion)
     this.#replace(path, old, znode)
     return znode
   }
@@ -205,78 +189,46 @@ export class DataTree {
 
   /** A live view of the paths of containers and TTL znodes. */
   get mortal(): ReadonlySet<string> {
-    return this.#mortal
+    return this.#contents.mortal
   }
 
-  /** Each znode that has children, with their names: a live view, in no promised order. */
-  parents(): Iterable<readonly [path: string, names: ReadonlySet<string>]> {
-    return this.#children.entries()
+  /** Each znode that has children, with their number; in no promised order, not to be held across changes. */
+  parents(): Iterable<readonly [path: string, childCount: number]> {
+    return this.#contents.children.counts()
   }
 
-  /** Bytes of all paths and data. The memory in use is larger: each znode takes some 280 bytes more. */
+  /** Bytes of all paths and data. The memory in use is larger: each znode takes some 110 bytes more. */
   get bytes(): number {
-    return this.#bytes
+    return this.#contents.bytes
   }
 
   /** ZooKeeper's tree digest, version 2. */
   get statDigest(): Digest {
-    return this.#digest.stat.value
+    return this.#contents.digest.stat.value
   }
 
   /** The digest of the ACLs, which `statDigest` leaves out. */
   get aclDigest(): Digest {
-    return this.#digest.acl.value
+    return this.#contents.digest.acl.value
   }
 
   /** The digest of the znodes below `/zookeeper/`, which the other two leave out. 0 while these are as at the start. */
   get systemDigest(): Digest {
-    return this.#digest.system.value
+    return this.#contents.digest.system.value
   }
 
   /** What changed since the last call; undefined = deleted. The caller owns the map. */
   captureDirty(): Map<string, Znode | undefined> {
     const captured = this.#dirty
     this.#dirty = new Map()
+    // An outdated record may hold on to long data.
+    this.#nodes.packAll()
     return captured
   }
 
-  #insert(path: string, znode: StoredZnode): void {
-    this.#nodes.set(path, znode)
-    this.#count(path, znode)
-    if (path !== '/') this.#link(parentOf(path), nameOf(path))
-  }
-
-  /** Updates digest, size and owners for a new znode, but not the children of its parent. */
-  #count(path: string, znode: StoredZnode): void {
-    this.#digest.add(path, znode)
-    this.#bytes += sizeOf(path, znode)
-    if (znode.owner === undefined) return
-    if (isMark(znode.owner)) this.#mortal.add(path)
-    else this.ephemerals.add(znode.owner, path)
-  }
-
-  #disown(path: string, owner: Owner): void {
-    if (isMark(owner)) this.#mortal.delete(path)
-    else this.ephemerals.remove(owner, path)
-  }
-
   #replace(path: string, old: StoredZnode, znode: StoredZnode): void {
-    this.#nodes.set(path, znode)
-    this.#digest.subtract(path, old)
-    this.#digest.add(path, znode)
-    this.#bytes += sizeOfData(znode.data) - sizeOfData(old.data)
+    this.#contents.replace(path, old, znode)
     this.#dirty.set(path, znode)
-  }
-
-  #link(parent: string, name: string): void {
-    const names = this.#children.get(parent)
-    if (names === undefined) this.#children.set(parent, new Set([name]))
-    else names.add(name)
-  }
-
-  #unlink(parent: string, name: string): void {
-    const names = this.#children.get(parent)
-    if (names?.delete(name) && names.size === 0) this.#children.delete(parent)
   }
 }
 

@@ -18,10 +18,9 @@ function countSmall(tree: DataTree, root: string): number | undefined {
   let count = 0
   const ahead = [root]
   for (let path = ahead.pop(); path !== undefined; path = ahead.pop()) {
-    const names = tree.childrenOf(path)
-    count += names.size
+    count += tree.childCount(path)
     if (count > WALKED_MAX) return undefined
-    for (const name of names) ahead.push(`${path}/${name}`)
+    for (const name of tree.childrenOf(path)) ahead.push(`${path}/${name}`)
   }
   return count
 }
@@ -30,6 +29,6 @@ function countSmall(tree: DataTree, root: string): number | undefined {
 export function countLarge(tree: DataTree, root: string): number {
   let count = tree.childCount(root)
   const prefix = `${root}/`
-  for (const [path, names] of tree.parents()) if (path.startsWith(prefix)) count += names.size
+  for (const [path, children] of tree.parents()) if (path.startsWith(prefix)) count += children
   return count
 }

@@ -8,7 +8,7 @@
  * Before: data-tree.ts reports each change. After: operations/quota-check.ts.
  * ZooKeeper: DataTree.updateQuotaStat, PathTrie.
  */
-import { nameOf, parentOf } from '../../model/path.js'
+import { joinPath, nameOf, parentOf } from '../../model/path.js'
 import { type QuotaNumbers, readQuota, writeQuota } from '../../model/quota-text.js'
 import type { Znode } from '../../model/znode.js'
 import type { ZnodeData } from '../../model/znode-data.js'
@@ -36,16 +36,15 @@ export class Quotas {
   }
 
   /**
-   * A znode of an image. Its usage is not counted again, since that would differ where one quota lies within another.
-   * ZooKeeper counts again, since its snapshots are fuzzy.
+   * Finds the quotas of a loaded tree. Their usage is not counted again, since that would differ where one quota lies
+   * within another. ZooKeeper counts again, since its snapshots are fuzzy.
    */
-  loaded(path: string): void {
-    const limited = limitedBy(path)
-    if (limited !== undefined) this.#limited.add(limited)
+  load(): void {
+    for (const path of this.#subtree(ROOT)) this.#note(path)
   }
 
   created(path: string, bytes: number): void {
-    this.loaded(path)
+    this.#note(path)
     const watched = pathOf(path, STATS)
     if (watched !== undefined) this.#countAnew(watched)
     this.#add(path, 1, bytes)
@@ -92,15 +91,26 @@ export class Quotas {
   #countAnew(root: string): void {
     let count = 0
     let bytes = 0
-    const ahead = [root]
-    for (let path = ahead.pop(); path !== undefined; path = ahead.pop()) {
+    for (const path of this.#subtree(root)) {
       const znode = this.#tree.get(path)
       if (znode === undefined) continue
       count += 1
       bytes += znode.data?.length ?? 0
-      for (const name of this.#tree.childrenOf(path)) ahead.push(path === '/' ? `/${name}` : `${path}/${name}`)
     }
     this.#write(root, writeQuota(count, bytes))
+  }
+
+  *#subtree(root: string): Generator<string, void, undefined> {
+    const ahead = [root]
+    for (let path = ahead.pop(); path !== undefined; path = ahead.pop()) {
+      yield path
+      for (const name of this.#tree.childrenOf(path)) ahead.push(joinPath(path, name))
+    }
+  }
+
+  #note(path: string): void {
+    const limited = limitedBy(path)
+    if (limited !== undefined) this.#limited.add(limited)
   }
 
   #write(quota: string, text: string): void {

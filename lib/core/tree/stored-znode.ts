@@ -1,15 +1,12 @@
 /**
  * Znodes as the tree stores them, and the bytes that they count for.
- * Each has the same fields in the same order, so the JavaScript engine has one shape for all of a million.
+ * Each has the same fields in the same order, so the JavaScript engine has one shape for all.
  * Used by data-tree.ts.
  */
 import type { Acl } from '../../model/acl.js'
-import { invariant } from '../../model/invariant.js'
-import type { ImageNodes } from '../../model/replica-image.js'
 import type { StoredZnode, Znode } from '../../model/znode.js'
 import { keepData, type ZnodeData } from '../../model/znode-data.js'
 import type { Zxid } from '../../model/zxid.js'
-import { contentState } from './digest.js'
 
 /**
  * @param acl the shared object of equal ACLs.
@@ -47,16 +44,6 @@ export function withChild(parent: StoredZnode, cversion: number, pzxid: Zxid): S
     owner: parent.owner,
     content: parent.content,
   }
-}
-
-/** Copies the znodes of an image that its owner keeps. */
-export function copied(nodes: ImageNodes): Map<string, StoredZnode> {
-  const copy = new Map<string, StoredZnode>()
-  for (const [path, znode] of nodes) {
-    invariant(!copy.has(path), 'an image has each path once')
-    copy.set(path, stored(znode, znode.acl, contentState(path, znode.data)))
-  }
-  return copy
 }
 
 export function sizeOf(path: string, znode: Znode): number {

@@ -4,6 +4,7 @@ import { ForwardStation } from '../../../lib/core/pipeline/forward.js'
 import { RequestStations } from '../../../lib/core/pipeline/request-stations.js'
 import { SyncBarrier } from '../../../lib/core/pipeline/sync-barrier.js'
 import { TxnClock } from '../../../lib/core/pipeline/txn-clock.js'
+import { ZnodeTable } from '../../../lib/core/table/znode-table.js'
 import { DataTree } from '../../../lib/core/tree/data-tree.js'
 import { TreeOverlay } from '../../../lib/core/tree/tree-overlay.js'
 import type { ForwardedRequest } from '../../../lib/core/zab/messages.js'
@@ -65,6 +66,18 @@ export const treeMutants: readonly Mutant[] = [
           const [first] = dirty.keys()
           if (dirty.size > 2 && first !== undefined) dirty.delete(first)
           return dirty
+        }
+      }),
+  },
+  {
+    name: 'a znode loses its version when it is packed',
+    about: 'each peer packs at other moments, so the replicas differ',
+    rows: ['Z26', 'Z27', 'Z31', 'R1', 'L3', 'C7', 'C10'],
+    plant: () =>
+      replaceMethod(ZnodeTable.prototype, 'packAll', packAll => {
+        return function (this: ZnodeTable) {
+          for (const [path, znode] of [...this.entries()]) this.replace(path, { ...znode, version: 0 })
+          packAll.call(this)
         }
       }),
   },

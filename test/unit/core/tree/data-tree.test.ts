@@ -58,7 +58,7 @@ describe('data tree', () => {
     tree.delete('/b', zxid(1, 3))
     const dirty = tree.captureDirty()
     expect([...dirty.keys()].sort()).to.deep.equal(['/', '/a', '/b'])
-    expect(dirty.get('/a')).to.equal(tree.get('/a'))
+    expect(dirty.get('/a')).to.deep.equal(tree.get('/a'))
     expect(dirty.get('/b')).to.equal(undefined)
     expect(tree.captureDirty().size).to.equal(0)
   })

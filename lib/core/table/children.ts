@@ -1,0 +1,79 @@
+/**
+ * The children of each znode: a ring of their rows, oldest first.
+ * - The names are made when somebody first asks for them, and kept up to date from then on.
+ * - A child may come before its parent, as in an image.
+ * Used by tree/tree-contents.ts.
+ */
+import { nameOf, parentOf } from '../../model/path.js'
+import { Column, type Row } from './column.js'
+import type { Paths } from './path-index.js'
+
+interface Ring {
+  first: Row
+  size: number
+  names: Set<string> | undefined
+}
+
+const NONE: ReadonlySet<string> = new Set()
+
+export class Children {
+  readonly #paths: Paths
+  /** Only of znodes that have children. */
+  readonly #rings = new Map<string, Ring>()
+  readonly #next = new Column()
+  readonly #previous = new Column()
+
+  constructor(paths: Paths) {
+    this.#paths = paths
+  }
+
+  count(parent: string): number {
+    return this.#rings.get(parent)?.size ?? 0
+  }
+
+  names(parent: string): ReadonlySet<string> {
+    const ring = this.#rings.get(parent)
+    if (ring === undefined) return NONE
+    ring.names ??= this.#namesIn(ring)
+    return ring.names
+  }
+
+  *counts(): Generator<readonly [parent: string, count: number], void, undefined> {
+    for (const [parent, { size }] of this.#rings) yield [parent, size]
+  }
+
+  /** @param path of the child, not `/`. */
+  add(path: string, row: Row): void {
+    const parent = parentOf(path)
+    const ring = this.#rings.get(parent)
+    if (ring === undefined) {
+      this.#rings.set(parent, { first: row, size: 1, names: undefined })
+      this.#join(row, row)
+      return
+    }
+    this.#join(this.#previous.get(ring.first), row)
+    this.#join(row, ring.first)
+    ring.size++
+    ring.names?.add(nameOf(path))
+  }
+
+  remove(path: string, row: Row): void {
+    const parent = parentOf(path)
+    const ring = this.#rings.get(parent)!
+    if (--ring.size === 0) this.#rings.delete(parent)
+    if (ring.first === row) ring.first = this.#next.get(row)
+    this.#join(this.#previous.get(row), this.#next.get(row))
+    ring.names?.delete(nameOf(path))
+  }
+
+  #join(one: Row, next: Row): void {
+    this.#next.set(one, next)
+    this.#previous.set(next, one)
+  }
+
+  #namesIn({ first, size }: Ring): Set<string> {
+    const names = new Set<string>()
+    for (let n = 0, row = first; n < size; n++, row = this.#next.get(row)) names.add(nameOf(this.#paths.pathAt(row)))
+    return names
+  }
+}

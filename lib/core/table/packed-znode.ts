@@ -1,0 +1,87 @@
+/**
+ * A znode as a record of bytes: the numbers, the path in UTF-8, and short data. It exists only in memory, so the layout
+ * may change freely. ACL, owner and long data stay objects, beside the record.
+ * Used by znode-table.ts.
+ */
+import type { Acl } from '../../model/acl.js'
+import type { Owner } from '../../model/owner.js'
+import type { StoredZnode } from '../../model/znode.js'
+import type { Zxid } from '../../model/zxid.js'
+import type { Slab } from './slabs.js'
+
+const PATH_BYTES = 0
+const CONTENT = 4
+const CZXID = 8
+const MZXID = 16
+const PZXID = 24
+const CTIME = 32
+const MTIME = 40
+const VERSION = 48
+const CVERSION = 52
+const AVERSION = 56
+/** The data follow the path, up to the end of the record. */
+const PATH = 60
+
+/** What a record leaves out. Neighbours mostly share one such object. */
+export interface Beside {
+  readonly acl: Acl
+  readonly owner: Owner | undefined
+  /** Undefined if the record has the data. */
+  readonly data: Uint8Array | null | undefined
+}
+
+/** Returns `known` if it fits. */
+export function besideOf({ acl, owner, data: any }: StoredZnode, known: Beside | undefined): Beside {
+  const data = typeof any === 'string' ? undefined : any
+  return known?.acl === acl && known.owner === owner && known.data === data ? known : { acl, owner, data }
+}
+
+export function packedSize(pathBytes: number, { data }: StoredZnode): number {
+  return PATH + pathBytes + (typeof data === 'string' ? data.length : 0)
+}
+
+export function pack({ bytes, view }: Slab, at: number, path: string, pathBytes: number, znode: StoredZnode): void {
+  view.setUint32(at + PATH_BYTES, pathBytes)
+  view.setInt32(at + CONTENT, znode.content)
+  setZxid(view, at + CZXID, znode.czxid)
+  setZxid(view, at + MZXID, znode.mzxid)
+  setZxid(view, at + PZXID, znode.pzxid)
+  view.setFloat64(at + CTIME, znode.ctime)
+  view.setFloat64(at + MTIME, znode.mtime)
+  view.setInt32(at + VERSION, znode.version)
+  view.setInt32(at + CVERSION, znode.cversion)
+  view.setInt32(at + AVERSION, znode.aversion)
+  bytes.write(path, at + PATH)
+  if (typeof znode.data === 'string') bytes.write(znode.data, at + PATH + pathBytes, 'latin1')
+}
+
+export function unpack({ bytes, view }: Slab, at: number, size: number, beside: Beside): StoredZnode {
+  const dataAt = at + PATH + view.getUint32(at + PATH_BYTES)
+  return {
+    data: beside.data === undefined ? bytes.toString('latin1', dataAt, at + size) : beside.data,
+    acl: beside.acl,
+    czxid: getZxid(view, at + CZXID),
+    mzxid: getZxid(view, at + MZXID),
+    pzxid: getZxid(view, at + PZXID),
+    ctime: view.getFloat64(at + CTIME),
+    mtime: view.getFloat64(at + MTIME),
+    version: view.getInt32(at + VERSION),
+    cversion: view.getInt32(at + CVERSION),
+    aversion: view.getInt32(at + AVERSION),
+    owner: beside.owner,
+    content: view.getInt32(at + CONTENT),
+  }
+}
+
+export function unpackPath({ bytes, view }: Slab, at: number): string {
+  return bytes.toString('utf8', at + PATH, at + PATH + view.getUint32(at + PATH_BYTES))
+}
+
+function setZxid(view: DataView, at: number, { epoch, counter }: Zxid): void {
+  view.setUint32(at, epoch)
+  view.setUint32(at + 4, counter)
+}
+
+function getZxid(view: DataView, at: number): Zxid {
+  return { epoch: view.getUint32(at), counter: view.getUint32(at + 4) }
+}

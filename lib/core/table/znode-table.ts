@@ -1,0 +1,129 @@
+/**
+ * A map from paths to znodes that keeps them as bytes, outside the JavaScript heap. Objects take twice the memory, and
+ * the garbage collector would walk them all.
+ * - Every znode has a row, and a packed record. Only the znodes in recent use are objects.
+ * - A change replaces the object. Its record is outdated until the table forgets the object.
+ * - So two look-ups of an unchanged znode return equal objects, but not always the same one.
+ * Before: tree/tree-contents.ts. After: path-index.ts finds a row, slabs.ts its record, packed-znode.ts reads it.
+ */
+import type { StoredZnode } from '../../model/znode.js'
+import { NO_ROW, type Row } from './column.js'
+import { type Beside, besideOf, pack, packedSize, unpack, unpackPath } from './packed-znode.js'
+import { PathIndex } from './path-index.js'
+import { Slabs } from './slabs.js'
+
+/** Packing so many takes some 3 ms. */
+const RECENT_MAX = 4096
+
+interface Recent {
+  readonly row: Row
+  znode: StoredZnode
+  isPacked: boolean
+}
+
+export class ZnodeTable {
+  readonly #slabs = new Slabs()
+  readonly #index = new PathIndex(this)
+  /** By row. Undefined for a free one. */
+  readonly #besides: (Beside | undefined)[] = []
+  #lastBeside: Beside | undefined
+  readonly #freeRows: Row[] = []
+  #recent = new Map<string, Recent>()
+
+  get size(): number {
+    return this.#index.size
+  }
+
+  get(path: string): StoredZnode | undefined {
+    return this.#use(path)?.znode
+  }
+
+  has(path: string): boolean {
+    return this.#recent.has(path) || this.#index.find(path) !== NO_ROW
+  }
+
+  pathAt(row: Row): string {
+    return unpackPath(this.#slabs.slabOf(row), this.#slabs.startOf(row))
+  }
+
+  /** Returns the new row. Returns NO_ROW, and adds nothing, if the path has one. */
+  add(path: string, znode: StoredZnode): Row {
+    const row = this.#freeRows.at(-1) ?? this.#besides.length
+    if (!this.#index.add(path, row)) return NO_ROW
+    this.#freeRows.pop()
+    const pathBytes = Buffer.byteLength(path)
+    this.#slabs.reserve(row, packedSize(pathBytes, znode))
+    this.#pack(row, path, pathBytes, znode)
+    return row
+  }
+
+  /** @param path of a znode that exists. */
+  replace(path: string, znode: StoredZnode): void {
+    const recent = this.#use(path)!
+    recent.znode = znode
+    recent.isPacked = false
+  }
+
+  /**
+   * Returns the row that it had.
+   * @param path of a znode that exists.
+   */
+  remove(path: string): Row {
+    const { row } = this.#use(path)!
+    this.#recent.delete(path)
+    this.#index.remove(path, row)
+    this.#slabs.release(row)
+    this.#besides[row] = undefined
+    this.#freeRows.push(row)
+    return row
+  }
+
+  /** In no promised order; not to be held across changes. */
+  *entries(): Generator<readonly [path: string, znode: StoredZnode], void, undefined> {
+    for (let row = 0; row < this.#besides.length; row++) {
+      if (this.#besides[row] === undefined) continue
+      const path = this.pathAt(row)
+      yield [path, this.#recent.get(path)?.znode ?? this.#unpack(row)]
+    }
+  }
+
+  /** Packs the znodes that have changed, and forgets all objects. */
+  packAll(): void {
+    for (const [path, { row, znode, isPacked }] of this.#recent) if (!isPacked) this.#packAgain(row, path, znode)
+    this.#recent = new Map()
+  }
+
+  #use(path: string): Recent | undefined {
+    return this.#recent.get(path) ?? this.#fetch(path)
+  }
+
+  #fetch(path: string): Recent | undefined {
+    const row = this.#index.find(path)
+    if (row === NO_ROW) return undefined
+    if (this.#recent.size >= RECENT_MAX) this.packAll()
+    const recent = { row, znode: this.#unpack(row), isPacked: true }
+    this.#recent.set(path, recent)
+    return recent
+  }
+
+  #unpack(row: Row): StoredZnode {
+    const slabs = this.#slabs
+    return unpack(slabs.slabOf(row), slabs.startOf(row), slabs.sizeOf(row), this.#besides[row]!)
+  }
+
+  #packAgain(row: Row, path: string, znode: StoredZnode): void {
+    const pathBytes = Buffer.byteLength(path)
+    const size = packedSize(pathBytes, znode)
+    if (size !== this.#slabs.sizeOf(row)) {
+      this.#slabs.release(row)
+      this.#slabs.reserve(row, size)
+    }
+    this.#pack(row, path, pathBytes, znode)
+  }
+
+  #pack(row: Row, path: string, pathBytes: number, znode: StoredZnode): void {
+    pack(this.#slabs.slabOf(row), this.#slabs.startOf(row), path, pathBytes, znode)
+    this.#lastBeside = besideOf(znode, this.#lastBeside)
+    this.#besides[row] = this.#lastBeside
+  }
+}

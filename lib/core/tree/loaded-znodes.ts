@@ -1,0 +1,41 @@
+/**
+ * The znodes of an image, in the form that a tree then takes over. A storage fills it slice by slice while it reads.
+ * Copying a million znodes afterwards would stop the event loop for a second.
+ * Before: storage/level/loaded-nodes.ts. After: data-tree.ts.
+ */
+import { invariant } from '../../model/invariant.js'
+import type { ImageNodes } from '../../model/replica-image.js'
+import type { Znode } from '../../model/znode.js'
+import { contentState } from './digest.js'
+import { stored } from './stored-znode.js'
+import { TreeContents } from './tree-contents.js'
+
+export class LoadedZnodes implements ImageNodes {
+  #contents: TreeContents | undefined = new TreeContents()
+
+  /** Takes loaded znodes over, and the image has none afterwards. Copies all others. */
+  static contentsOf(nodes: ImageNodes): TreeContents {
+    if (!(nodes instanceof LoadedZnodes)) return copied(nodes)
+    const { contents } = nodes
+    nodes.#contents = undefined
+    return contents
+  }
+
+  protected get contents(): TreeContents {
+    invariant(this.#contents !== undefined, 'the nodes of an image are given away once, and are gone then')
+    return this.#contents
+  }
+
+  [Symbol.iterator](): Iterator<readonly [path: string, znode: Znode]> {
+    return this.contents.znodes.entries()
+  }
+}
+
+function copied(nodes: ImageNodes): TreeContents {
+  const contents = new TreeContents()
+  for (const [path, znode] of nodes) {
+    const isNew = contents.add(path, stored(znode, znode.acl, contentState(path, znode.data)))
+    invariant(isNew, 'an image has each path once')
+  }
+  return contents
+}

@@ -1,0 +1,57 @@
+/**
+ * The znodes of a tree, and what follows from them: children, ephemerals, digest and size.
+ * - All of these agree with the znodes after every call.
+ * - It knows no rule of a txn. A child may be added before its parent.
+ * Before: data-tree.ts; loaded-znodes.ts at a start. After: table/znode-table.ts, table/children.ts.
+ */
+import { isMark } from '../../model/owner.js'
+import type { StoredZnode } from '../../model/znode.js'
+import { Children } from '../table/children.js'
+import { NO_ROW } from '../table/column.js'
+import { ZnodeTable } from '../table/znode-table.js'
+import { AclTable } from './acl-table.js'
+import { TreeDigest } from './digest.js'
+import { Ephemerals } from './ephemerals.js'
+import { sizeOf, sizeOfData, stored } from './stored-znode.js'
+
+export class TreeContents {
+  readonly znodes = new ZnodeTable()
+  readonly children = new Children(this.znodes)
+  readonly acls = new AclTable()
+  readonly digest = new TreeDigest()
+  readonly ephemerals = new Ephemerals()
+  /** Containers and TTL znodes. */
+  readonly mortal = new Set<string>()
+  /** Of all paths and data. */
+  bytes = 0
+
+  /** Returns false, and changes nothing, if the path is there already. */
+  add(path: string, given: StoredZnode): boolean {
+    const acl = this.acls.intern(given.acl)
+    const znode = acl === given.acl ? given : stored(given, acl, given.content)
+    const row = this.znodes.add(path, znode)
+    if (row === NO_ROW) return false
+    if (path !== '/') this.children.add(path, row)
+    this.digest.add(path, znode)
+    this.bytes += sizeOf(path, znode)
+    if (isMark(znode.owner)) this.mortal.add(path)
+    else if (znode.owner !== undefined) this.ephemerals.add(znode.owner, path)
+    return true
+  }
+
+  /** Both states have the same owner. */
+  replace(path: string, old: StoredZnode, znode: StoredZnode): void {
+    this.znodes.replace(path, znode)
+    this.digest.subtract(path, old)
+    this.digest.add(path, znode)
+    this.bytes += sizeOfData(znode.data) - sizeOfData(old.data)
+  }
+
+  remove(path: string, znode: StoredZnode): void {
+    this.children.remove(path, this.znodes.remove(path))
+    this.digest.subtract(path, znode)
+    this.bytes -= sizeOf(path, znode)
+    if (isMark(znode.owner)) this.mortal.delete(path)
+    else if (znode.owner !== undefined) this.ephemerals.remove(znode.owner, path)
+  }
+}
