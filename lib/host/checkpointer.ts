@@ -139,6 +139,8 @@ export class Checkpointer {
     } finally {
       this.#underWay = undefined
     }
+    // The log may have grown meanwhile, and be quiet from now on.
+    this.review()
   }
 
   #giveUp(): void {
