@@ -12,7 +12,7 @@ export interface SingleNode {
   /** In UTF-8. */
   readonly path: Buffer
   /** Empty if the znode is deleted. Its checksum has been verified. */
-  readonly value: Buffer
+  readonly value: Uint8Array
 }
 
 /** Throws DATA_CORRUPT or DATA_TOO_NEW. */

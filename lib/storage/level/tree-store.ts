@@ -5,29 +5,24 @@
  * - `write` costs as much as the change, not as the tree.
  * - Every write is synced before the next step that relies on it (database.ts says why).
  * - level-storage.ts makes the calls one at a time. Readers use a LevelDB snapshot.
- * Before: level-storage.ts. After: tree-reader.ts, tree-packer.ts, received-tree.ts.
+ * Before: level-storage.ts. After: checkpoint-chunks.ts, carry-over.ts, tree-reader.ts, tree-packer.ts, received-tree.ts.
  */
-import { decodeSnapshotChunk, SnapshotChunkWriter, type SnapshotEntryKind } from '../../codec/snapshot-chunk.js'
-import { encodeSession, encodeZnode } from '../../codec/tree-codec.js'
+import { asBuffer } from '../../codec/cbor-reader.js'
 import { ZooKeeperError } from '../../model/errors.js'
-import type { SessionId } from '../../model/ids.js'
 import type { ReplicaChanges, ReplicaImage } from '../../model/replica-image.js'
 import type { SnapshotHeader } from '../storage.js'
+import { CarryOver } from './carry-over.js'
+import { chunksOfChanges, SLICE_BYTES, SLICE_ENTRIES } from './checkpoint-chunks.js'
 import { type CheckpointRecord, checkpointOperation, decodeCheckpoint } from './checkpoint-record.js'
 import { clearSlowly, type Database, type Operation, putSynced, WHAT_TO_DO, writeBatch } from './database.js'
 import { reasonOf } from './fail-stop.js'
-import { CHECKPOINT_KEY, journalKey, journalRange, type KeyRange, nodeKey, sessionKey, treeOutside } from './keys.js'
+import { CHECKPOINT_KEY, journalKey, journalRange, type KeyRange, treeOutside } from './keys.js'
 import { ReceivedTree } from './received-tree.js'
 import { type Now, TimeSlice } from './time-slice.js'
-import { encodeTreeEntry } from './tree-entry.js'
 import { TreePacker } from './tree-packer.js'
 import { loadTree, snapshotChunks } from './tree-reader.js'
 
-/** Limits of one slice, in entries and bytes of values, so that other work waits about 2 ms at most. */
-const SLICE_ENTRIES = 500
-const SLICE_BYTES = 256 * 1024
 const PACK_FROM_BYTES = 8 * 1024 * 1024
-const NOTHING = new Uint8Array(0)
 
 export interface TreeStoreOptions {
   readonly packBytes?: number | undefined
@@ -99,14 +94,15 @@ export class TreeStore {
 
     let journalChunks = 0
     let last: Uint8Array | undefined
-    for await (const chunk of slicesOf(changes, new TimeSlice(this.#now))) {
+    for await (const chunk of chunksOfChanges(changes, new TimeSlice(this.#now))) {
       if (last !== undefined) await putSynced(this.#database, journalKey(number, journalChunks++), asBuffer(last))
       last = chunk
     }
     if (journalChunks === 0) {
-      const operations = last === undefined ? [] : this.#operationsOf(last)
-      await writeBatch(this.#database, [...operations, checkpointOperation(next)])
+      const carried = last && new CarryOver(next, last).asSingles()
+      await writeBatch(this.#database, [...(carried?.operations ?? []), checkpointOperation(next)])
       this.#checkpoint = next
+      this.#singleBytes += carried?.singleBytes ?? 0
       return
     }
     const visible = { ...next, journalChunks: journalChunks + 1 }
@@ -190,7 +186,7 @@ export class TreeStore {
       const changes = await this.#database.get(key)
       if (changes === undefined)
         throw new ZooKeeperError('DATA_CORRUPT', `chunk ${chunk} of checkpoint ${number} is missing`)
-      await writeBatch(this.#database, [...this.#operationsOf(changes)])
+      await this.#carryChunkOver(changes)
       done.push({ type: 'del', key })
     }
     const carried = { ...this.#checkpoint, journalChunks: 0 }
@@ -198,56 +194,17 @@ export class TreeStore {
     this.#checkpoint = carried
   }
 
-  #operationsOf(chunk: Uint8Array): readonly Operation[] {
-    const { generation, packed } = this.#checkpoint
-    return decodeSnapshotChunk(chunk).map(({ kind, key, value }): Operation => {
-      const at = kind === 'node' ? nodeKey(generation, key) : sessionKey(generation, key as SessionId)
-      // A pack may contain the znode, so its deletion needs an entry.
-      if (value.length === 0 && !(packed && kind === 'node')) return { type: 'del', key: at }
-      const entry = encodeTreeEntry(kind, key, value)
-      if (kind === 'node') this.#singleBytes += entry.length
-      return { type: 'put', key: at, value: entry }
-    })
+  async #carryChunkOver(chunk: Uint8Array): Promise<void> {
+    const before = this.#checkpoint
+    const carry = new CarryOver(before, chunk)
+    const isLarge = before.journalChunks * SLICE_BYTES >= this.#packBytes / 2
+    const { operations, packed, singleBytes } = isLarge ? await carry.intoPacks(this.#database) : carry.asSingles()
+    const record = { ...before, packed }
+    if (packed !== before.packed) operations.push(checkpointOperation(record))
+    await writeBatch(this.#database, operations)
+    this.#checkpoint = record
+    this.#singleBytes += singleBytes
   }
-}
-
-/** The changes as snapshot chunks. An empty value means "deleted". Yields to other work between slices. */
-async function* slicesOf(changes: ReplicaChanges, slice: TimeSlice): AsyncGenerator<Uint8Array, void, undefined> {
-  const writer = new SnapshotChunkWriter()
-  let entries = 0
-  let bytes = 0
-  let newest = 0
-  const add = (kind: SnapshotEntryKind, key: string, value: Uint8Array) => {
-    entries++
-    newest = value.length
-    bytes += newest
-    return writer.add(kind, key, value)
-  }
-  function* encoded() {
-    for (const [path, znode] of changes.nodes) {
-      yield add('node', path, znode === undefined ? NOTHING : encodeZnode(znode))
-    }
-    for (const [id, session] of changes.sessions) {
-      yield add('session', id, session === undefined ? NOTHING : encodeSession(session))
-    }
-  }
-  for (const full of encoded()) {
-    if (full !== undefined) {
-      yield full
-      slice.begin()
-    }
-    if (entries >= SLICE_ENTRIES || bytes >= SLICE_BYTES) {
-      const chunk = writer.end()
-      if (chunk !== undefined) yield chunk
-      entries = 0
-      bytes = 0
-      await slice.next()
-    } else if (slice.isOver(newest)) {
-      await slice.next()
-    }
-  }
-  const rest = writer.end()
-  if (rest !== undefined) yield rest
 }
 
 function explained(database: Database, error: unknown): unknown {
@@ -255,8 +212,4 @@ function explained(database: Database, error: unknown): unknown {
   return new ZooKeeperError('DATA_CORRUPT', `${database.location} is damaged: ${reasonOf(error)}. ${WHAT_TO_DO}`, {
     cause: error,
   })
-}
-
-function asBuffer(bytes: Uint8Array): Buffer {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }

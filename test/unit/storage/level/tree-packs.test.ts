@@ -45,6 +45,10 @@ describe('packs of the tree', () => {
     store = await TreeStore.open(database, { packBytes: 1 })
   }
   const write = (nodes: Iterable<readonly [string, Znode | undefined]>) => store.write(changes(zxid(1, ++at), nodes))
+  /** In small checkpoints, which write single znodes only. */
+  const writeSingly = async (nodes: Iterable<readonly [string, Znode | undefined]>) => {
+    for (const left = [...nodes]; left.length > 0; ) await write(left.splice(0, 300))
+  }
   const pack = () => store.pack(inTurn, never)
   const counted = async () => {
     const { generation } = store.checkpoint
@@ -92,8 +96,8 @@ describe('packs of the tree', () => {
     new Map(Array.from({ length: count }, (_, n) => [`/d${n % 7}/n${n}`, znode(n, bytes)]))
 
   it('Z27: have what was written, whatever is created, changed, deleted, packed, sent and received in whatever order', async () => {
-    const name = fc.tuple(fc.constantFrom('/a', '/a/b', '/é', '/z'), fc.nat(150)).map(([a, n]) => `${a}/${n}`)
-    const some = fc.array(fc.tuple(name, fc.option(fc.nat(5000), { freq: 4 })), { maxLength: 250, size: 'max' })
+    const name = fc.tuple(fc.constantFrom('/a', '/a/b', '/é', '/z'), fc.nat(300)).map(([a, n]) => `${a}/${n}`)
+    const some = fc.array(fc.tuple(name, fc.option(fc.nat(5000), { freq: 4 })), { maxLength: 1200, size: 'max' })
     const step = fc.oneof(
       { weight: 5, arbitrary: some.map(nodes => ({ kind: 'write' as const, nodes })) },
       { weight: 3, arbitrary: fc.constant({ kind: 'pack' as const }) },
@@ -127,12 +131,13 @@ describe('packs of the tree', () => {
 
   it('leave no znode single that is worth a pack, and nothing of what was deleted', async () => {
     const model = many(2000)
-    await write(model)
+    await writeSingly(model)
+    expect((await counted()).singles).to.equal(2000)
     await pack()
     const first = await counted()
     expect(first.singles).to.equal(0)
     expect(first.packs).to.be.within(2000 / 200, 2000 / 100)
-    await write([...model.keys()].map(name => [name, undefined] as const))
+    await writeSingly([...model.keys()].map(name => [name, undefined] as const))
     expect((await counted()).singles).to.equal(2000)
     await pack()
     expect(await counted()).to.deep.equal({ packs: 0, singles: 0 })
@@ -159,7 +164,7 @@ describe('packs of the tree', () => {
     await write(model)
     await pack()
     const others = [...many(1500, 500)].filter((_, n) => n % 2 === 0)
-    await write(others)
+    await writeSingly(others)
     for (const [name, node] of others) model.set(name, node)
     let steps = 0
     const stopAfter = (count: number) => () => steps++ >= count
@@ -171,6 +176,49 @@ describe('packs of the tree', () => {
       if (steps <= count) break
     }
     expect((await counted()).singles).to.equal(0)
+  })
+
+  it('get a large checkpoint at once, in whatever order its changes came', async () => {
+    const model = many(5000)
+    await writeSingly([...many(5000, 9)].filter((_, n) => n % 50 === 0))
+    await write(model)
+    const { packs, singles } = await counted()
+    expect(singles).to.equal(0)
+    expect(packs).to.be.within(5000 / 200, 5000 / 100)
+    await expectTree(model)
+    await write([...model.keys()].map(name => [name, undefined] as const))
+    expect((await counted()).singles).to.be.below(5000 / 10)
+    await expectTree(new Map())
+  })
+
+  it('are not rewritten for a large checkpoint whose changes are scattered', async () => {
+    const model = many(8000, 100)
+    await write(model)
+    const stored = () => database.values(packsOf(store.checkpoint.generation)).all()
+    const before = await stored()
+    const scattered = [...model.keys()].filter((_, n) => n % 13 === 0).map(name => [name, znode(1, 100)] as const)
+    await write(scattered)
+    expect(await stored()).to.deep.equal(before)
+    await expectTree(new Map([...model, ...scattered]))
+  })
+
+  it('Z27, D6: have a large checkpoint whole or not at all, wherever it is broken off', async () => {
+    const states = [many(1200), new Map([...many(1600, 200)].filter((_, n) => n % 3 > 0))]
+    const towards = (state: Model) => [...many(1600).keys()].map(name => [name, state.get(name)] as const)
+    let model: Model = new Map()
+    for (let writes = 0, isOver = false; !isOver; writes++) {
+      const next = model === states[0] ? states[1]! : states[0]!
+      let left = writes
+      const before = async () => {
+        if (left-- <= 0) throw new Error('broken off')
+      }
+      await watchingWrites({ before }, () => write(towards(next)).catch(() => {}))
+      isOver = left >= 0
+      await reopen()
+      if (store.checkpoint.zxid.counter === at) model = next
+      await expectTree(model)
+    }
+    expect(at).to.be.greaterThan(8)
   })
 
   it('are sent as they are where nothing has changed', async () => {
