@@ -4,7 +4,7 @@
  */
 import { Peer } from '../../lib/index.js'
 import { tcp } from '../../transports/tcp/index.js'
-import { type MemberJob, runInMember } from '../load/embedded.js'
+import type { MemberJob } from '../load/embedded.js'
 import type { Answer, MemberConfig, Standing } from './vivarium.js'
 
 const { id, dataDir, ports, voters, clientPort, options } = JSON.parse(process.argv[2]!) as MemberConfig
@@ -34,7 +34,9 @@ peer.status$.subscribe(({ role, serving }) => tell({ kind: 'standing', role, ser
 process.on('disconnect', () => void peer.close())
 // The harness has ended while the peer opened.
 if (!process.connected) void peer.close()
-process.on('message', (job: MemberJob) => {
+process.on('message', async (job: MemberJob) => {
+  // Loaded only now, so that the loads are no part of a timed start.
+  const { runInMember } = await import('../load/embedded.js')
   runInMember(peer, job).then(
     result => tell({ kind: 'result', result }),
     error => tell({ kind: 'error', error: String(error) }),

@@ -53,6 +53,11 @@ export class JuteWriter {
     return taken
   }
 
+  /** Lets go of the block, if all of it was taken. */
+  rest(): void {
+    if (this.#at === 0) this.#block = NONE
+  }
+
   byte(value: number): void {
     const at = this.#reserve(1)
     this.#block[at] = value

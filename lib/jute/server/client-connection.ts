@@ -102,6 +102,7 @@ export class ClientConnection implements ChannelReceiver, FrameTaker, Asker {
   /** Called periodically. Closes the connection if it has exceeded a time limit. */
   sweep(now: number): void {
     const { sessionlessTimeoutMs, frameTimeoutMs } = this.#ports.limits
+    this.#out.rest()
     const sessionless = this.#stage === 'greeting' || this.#stage === 'attaching'
     if (sessionless && now - this.openedAt > sessionlessTimeoutMs) this.giveUp()
     else if (this.#frames.isLate(now)) this.giveUp()

@@ -190,7 +190,7 @@ export class ClientPort {
 
   /** A word that fails has an empty answer, as in ZooKeeper. */
   #word(said: Buffer): ReturnType<typeof answerWord> {
-    const answer = answerWord(said, this.#ports.options.fourLetterWords, this.view)
+    const answer = answerWord(said, this.#ports.options.fourLetterWords, this)
     if (typeof answer !== 'object') return answer
     return answer.catch((error: unknown) => {
       this.#ports.warn('a four-letter word has failed', { word: said.toString('latin1', 0, 4), error: String(error) })

@@ -30,11 +30,12 @@ const always: ReadonlySet<string> = new Set(['ruok', 'envi', 'isro', 'gtmk', 'st
 /**
  * @param said the first bytes of a connection. The result is undefined if they are no word.
  * @param allowed the words that are carried out, or '*' for all
+ * @param server is asked for its view only for a word, since that takes system calls
  */
 export function answerWord(
   said: Buffer,
   allowed: readonly string[],
-  view: ServerView,
+  server: { readonly view: ServerView },
 ): Promise<string> | 'unfinished' | undefined {
   if (said.length < WORD_BYTES) return 'unfinished'
   const word = said.toString('latin1', 0, WORD_BYTES)
@@ -42,6 +43,7 @@ export function answerWord(
   if (answer === undefined) return undefined
   const isAllowed = allowed.includes('*') || allowed.includes(word)
   if (isAllowed && word === 'stmk' && said.length < WORD_BYTES + MASK_BYTES) return 'unfinished'
+  const { view } = server
   // Counted before the answer is made, which may contain this count.
   view.traffic.received += 1
   if (!isAllowed) return Promise.resolve(`${word} is not executed because it is not in the whitelist.\n`)

@@ -63,6 +63,11 @@ export class OutQueue {
     return this.#writer.length - before - FRAME_HEADER_BYTES
   }
 
+  /** Frees the memory that a quiet connection does not need. */
+  rest(): void {
+    this.#writer.rest()
+  }
+
   /** Sends all frames, then `text`, which is no frame. Then closes the connection. */
   end(text = ''): void {
     this.flush()

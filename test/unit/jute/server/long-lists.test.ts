@@ -22,7 +22,7 @@ describe('a list of what all sessions have that would be too long', () => {
 
   it('is not made for a four-letter word', async () => {
     for (const word of ['wchc', 'wchp', 'dump'])
-      expect(await answerWord(Buffer.from(word), ['*'], view), word).to.equal(`${TOO_LONG}\n`)
+      expect(await answerWord(Buffer.from(word), ['*'], { view }), word).to.equal(`${TOO_LONG}\n`)
   })
 
   it('is not made for a command of the AdminServer', async () => {
