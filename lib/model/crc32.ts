@@ -4,9 +4,14 @@
  * - Begin with `CRC_START`, mix bytes in, and end with `crcValue`.
  * - A state is a signed 32-bit integer, so V8 keeps it unboxed.
  * - Four table look-ups process four bytes (slicing by 4).
+ * - Long input goes to zlib.
  * Used by core/tree/digest.ts, and by codec/tree-codec.ts while it loads a tree.
  */
+import { crc32 as nativeCrc32 } from 'node:zlib'
+
 export const CRC_START = -1
+/** A call into zlib costs as much as 200 bytes do here. */
+const NATIVE_FROM = 256
 
 const tables = makeTables()
 const T0 = tables.subarray(0, 256)
@@ -20,6 +25,7 @@ function crcByte(state: number, byte: number): number {
 
 /** The bytes from `start` up to `end`. */
 export function crcBytes(state: number, bytes: Uint8Array, start = 0, end = bytes.length): number {
+  if (end - start >= NATIVE_FROM) return ~nativeCrc32(bytes.subarray(start, end), crcValue(state))
   let crc = state
   let at = start
   for (; at + 3 < end; at += 4) {

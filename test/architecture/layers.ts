@@ -26,6 +26,7 @@ const STATE = ['core/tree', 'core/session', 'core/watch']
 
 export const layers: readonly Layer[] = [
   { name: 'model', files: ['lib/model/'], may: [] },
+  { name: 'model/crc32', files: ['lib/model/crc32.ts'], may: ['node:zlib'], reason: 'a pure function, for long input' },
 
   {
     name: 'core/contracts',
@@ -50,8 +51,8 @@ export const layers: readonly Layer[] = [
   },
   { name: 'core/quorum', files: ['lib/core/quorum/'], may: ['model'], mayAsType: CORE_WORDS },
   { name: 'core/membership', files: ['lib/core/membership/'], may: ['model', 'core/quorum'], mayAsType: CORE_WORDS },
-  { name: 'core/table', files: ['lib/core/table/'], may: ['model'] },
-  { name: 'core/tree', files: ['lib/core/tree/'], may: ['model', 'core/table'], mayAsType: CORE_WORDS },
+  { name: 'core/table', files: ['lib/core/table/'], may: ['model', 'model/crc32'] },
+  { name: 'core/tree', files: ['lib/core/tree/'], may: ['model', 'model/crc32', 'core/table'], mayAsType: CORE_WORDS },
   { name: 'core/session', files: ['lib/core/session/'], may: ['model'], mayAsType: CORE_WORDS },
   { name: 'core/watch', files: ['lib/core/watch/'], may: ['model'], mayAsType: CORE_WORDS },
   { name: 'core/election', files: ['lib/core/election/'], may: ['model', 'core/quorum'], mayAsType: CORE_WORDS },
@@ -93,7 +94,7 @@ export const layers: readonly Layer[] = [
   {
     name: 'codec',
     files: ['lib/codec/'],
-    may: ['model', 'codec/*', 'node:buffer'],
+    may: ['model', 'model/crc32', 'codec/*', 'node:buffer'],
     mayAsType: ['core/messages'],
     reason: 'node:buffer: bytes and UTF-8, no input or output',
   },
@@ -145,6 +146,7 @@ export const layers: readonly Layer[] = [
       'codec/checksum',
       'storage/contract',
       'core/tree',
+      'model/crc32',
       'storage/level/owner',
       'level',
       'node:fs',
@@ -314,6 +316,7 @@ export const layers: readonly Layer[] = [
       'codec/checksum',
       'core/tree',
       'core/session',
+      'model/crc32',
       'node:buffer',
       'node:crypto',
       'node:stream',

@@ -98,7 +98,7 @@ export class DataTree {
       cversion: 0,
       aversion: 0,
       owner: made.owner,
-      content: contentState(path, data),
+      content: contentState(path, made.data),
     }
     if (!this.#contents.add(path, znode)) return undefined
     this.#dirty.set(path, znode)
@@ -139,7 +139,7 @@ export class DataTree {
       cversion: old.cversion,
       aversion: old.aversion,
       owner: old.owner,
-      content: contentState(path, data),
+      content: contentState(path, bytes),
     }
     this.#replace(path, old, znode)
     this.quotas.dataSet(path, sizeOfData(data) - sizeOfData(old.data))

@@ -51,6 +51,14 @@ describe('tree digest', () => {
     )
   })
 
+  it('goes on from any state in long data, and in a part of them', () => {
+    const bytes = Uint8Array.from({ length: 1000 }, (_, at) => at * 7)
+    for (const cut of [0, 1, 255, 256, 744, 745]) {
+      const state = crcBytes(crcBytes(CRC_START, bytes, 0, cut), bytes, cut)
+      expect([crcValue(state), state | 0]).to.deep.equal([crc32(bytes), state])
+    }
+  })
+
   it('of the stats is ZooKeeper’s, version 2, after every kind of change', () => {
     const tree = new DataTree()
     const same = () => expect(tree.statDigest).to.deep.equal(sumOf(tree))
