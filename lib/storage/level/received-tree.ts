@@ -24,7 +24,8 @@ export class ReceivedTree {
   readonly #nodes = new LoadedNodes()
   readonly #packs: number[] = []
   #sessions = 0
-  #last: Buffer | undefined
+  /** Paths have no surrogates, so their texts have the order of their bytes. */
+  #last = ''
   #inOrder = true
 
   constructor(database: Database, generation: number, now: Now) {
@@ -44,7 +45,6 @@ export class ReceivedTree {
     const reader = new SnapshotChunkReader(chunk)
     const operations: Operation[] = []
     let first: Buffer | undefined
-    let last = this.#last
     while (reader.next()) {
       const key = reader.key()
       if (reader.kind === 'session') {
@@ -53,15 +53,13 @@ export class ReceivedTree {
         operations.push({ type: 'put', key: sessionKey(generation, key as SessionId), value: entry })
         continue
       }
-      const path = reader.keyBytes()
-      if (last !== undefined && Buffer.compare(last, path) >= 0) this.#inOrder = false
-      first ??= path
-      last = path
+      if (key <= this.#last) this.#inOrder = false
+      first ??= reader.keyBytes()
+      this.#last = key
       if (this.#inOrder) this.#nodes.add(key, reader.frame, reader.valueStart, reader.valueEnd, true)
       if (turn.isOver(reader.valueEnd - reader.valueStart)) await turn.next()
     }
     if (first === undefined) return operations
-    this.#last = Buffer.from(last!)
     if (!this.#inOrder) return [...operations, ...singly(generation, chunk)]
     const pack = operations.length === 0 ? asBuffer(chunk) : nodesIn(chunk)
     this.#packs.push(crc32(pack))

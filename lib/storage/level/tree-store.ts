@@ -5,7 +5,8 @@
  * - `write` costs as much as the change, not as the tree.
  * - Every write is synced before the next step that relies on it (database.ts says why).
  * - level-storage.ts makes the calls one at a time. Readers use a LevelDB snapshot.
- * Before: level-storage.ts. After: checkpoint-chunks.ts, carry-over.ts, tree-reader.ts, tree-packer.ts, received-tree.ts.
+ * Before: level-storage.ts. After: checkpoint-chunks.ts, carry-over.ts, tree-reader.ts, tree-packer.ts,
+ * received-tree.ts.
  */
 import { asBuffer } from '../../codec/cbor-reader.js'
 import { ZooKeeperError } from '../../model/errors.js'
@@ -23,6 +24,7 @@ import { TreePacker } from './tree-packer.js'
 import { loadTree, snapshotChunks } from './tree-reader.js'
 
 const PACK_FROM_BYTES = 8 * 1024 * 1024
+const RECEIVED_BYTES = 1024 * 1024
 
 export interface TreeStoreOptions {
   readonly packBytes?: number | undefined
@@ -37,6 +39,9 @@ export class TreeStore {
   /** Upper limit for the bytes of znodes that are in no pack. */
   #singleBytes = 0
   #receivedSingleBytes = 0
+  /** Operations of a snapshot that are not written yet, and their bytes. */
+  readonly #received: Operation[] = []
+  #receivedBytes = 0
   /** `pack` does nothing while `#singleBytes` is below this. */
   #packFrom: number
 
@@ -125,17 +130,33 @@ export class TreeStore {
 
   /** Receives a snapshot into the next generation. */
   receive(): ReceivedTree {
+    // Drops what a snapshot that was given up has left.
+    this.#takeReceived()
     return new ReceivedTree(this.#database, this.#checkpoint.generation + 1, this.#now)
   }
 
+  /** Gathers the operations of several chunks for one sync. `loadReceived` writes the rest. */
   async writeReceived(operations: readonly Operation[]): Promise<void> {
-    for (let at = 0; at < operations.length; at += SLICE_ENTRIES) {
-      await writeBatch(this.#database, operations.slice(at, at + SLICE_ENTRIES))
+    for (const operation of operations) {
+      this.#received.push(operation)
+      if (operation.type === 'put') this.#receivedBytes += operation.value.length
+      if (this.#received.length >= SLICE_ENTRIES || this.#receivedBytes >= RECEIVED_BYTES) await this.#syncReceived()
     }
+  }
+
+  async #syncReceived(): Promise<void> {
+    const operations = this.#takeReceived()
+    if (operations.length > 0) await writeBatch(this.#database, operations)
+  }
+
+  #takeReceived(): readonly Operation[] {
+    this.#receivedBytes = 0
+    return this.#received.splice(0)
   }
 
   /** Reads back and verifies the received tree, before it becomes valid. */
   async loadReceived({ zxid, time, digest }: SnapshotHeader, received: ReceivedTree): Promise<ReplicaImage> {
+    await this.#syncReceived()
     try {
       const { nodes, sessions, singleBytes } = await received.readBack()
       this.#receivedSingleBytes = singleBytes

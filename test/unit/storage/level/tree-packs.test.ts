@@ -8,9 +8,9 @@ import { decodeZnode, encodeSession, encodeZnode } from '../../../../lib/codec/t
 import { EMPTY_DIGEST } from '../../../../lib/model/digest.js'
 import type { Znode } from '../../../../lib/model/znode.js'
 import { ZERO, zxid } from '../../../../lib/model/zxid.js'
-import { checkpointOperation } from '../../../../lib/storage/level/checkpoint-record.js'
+import { checkpointOperation, decodeCheckpoint } from '../../../../lib/storage/level/checkpoint-record.js'
 import { type Database, openDatabase, writeBatch } from '../../../../lib/storage/level/database.js'
-import { nodesOf, packsOf } from '../../../../lib/storage/level/keys.js'
+import { CHECKPOINT_KEY, nodesOf, packsOf } from '../../../../lib/storage/level/keys.js'
 import { TreeStore } from '../../../../lib/storage/level/tree-store.js'
 import { changes, plainZnode, sessionRecord, znode } from '../../../../lib/testing/compliance/storage-values.js'
 import { flipped, watchingWrites } from './data-dir.js'
@@ -219,6 +219,16 @@ describe('packs of the tree', () => {
       await expectTree(model)
     }
     expect(at).to.be.greaterThan(8)
+  })
+
+  it('D6: are named by the checkpoint record from the write on that makes the first one', async () => {
+    const seen = new Set<string>()
+    const before = async () => {
+      const { packed } = decodeCheckpoint(await database.get(CHECKPOINT_KEY), 'the record')
+      seen.add(`${packed} ${(await counted()).packs > 0}`)
+    }
+    await watchingWrites({ before }, () => write(many(1200)))
+    expect([...seen]).to.deep.equal(['false false', 'true true'])
   })
 
   it('are sent as they are where nothing has changed', async () => {
