@@ -1,8 +1,10 @@
 /**
  * Question: how much memory does a znode take, a watch, a session?
  * Compares what the servers refer to after a full garbage collection, with and without many of them.
+ * The servers are at rest by then: what they buffer for a snapshot or a checkpoint does not grow with the number.
  * Before: all.ts. After: load/fill.ts, load/holding.ts, and those of etcd.
  */
+import { setTimeout as rest } from 'node:timers/promises'
 import type { Contest } from '../contest.js'
 import { type Ensemble, THREE_VOTERS } from '../ensembles/ensemble.js'
 import type { Contestant, Figure, Question } from '../question.js'
@@ -10,6 +12,8 @@ import type { Contestant, Figure, Question } from '../question.js'
 const SESSIONS = 3000
 /** Of the largest tree. */
 const PART = 10
+/** For each 100,000 znodes. */
+const REST_MS = 4000
 const REMARK = 'the heap holds the index of the keys; their values are in a mapped file'
 
 export const memory: Question = {
@@ -40,6 +44,7 @@ async function measure(
   const nodes = Math.ceil(contest.options.nodes / PART)
   const hold = async (sessions: number, watches: number): Promise<number> => {
     await contest.generate({ kind: who === 'etcd' ? 'etcdHolding' : 'holding', hosts, sessions, watches })
+    await rest((REST_MS * nodes) / 100_000)
     return liveBytesOf(ensemble)
   }
   const empty = await hold(servers, 0)
