@@ -1,8 +1,7 @@
 /**
  * The data of a znode in memory. Short data is a string with one code unit per byte, which V8 stores compactly.
  *
- * - A Uint8Array costs a few hundred bytes and a microsecond more. That counts with a million znodes
- *   (benchmarks/spikes/znode-layout.mjs).
+ * - A Uint8Array costs a few hundred bytes and a microsecond more (benchmarks/spikes/znode-layout.mjs).
  * - A string has only code units below 256.
  * - Both forms mean the same bytes, and both have `length`. A tree keeps what `keepData` returned.
  * Before: codec/tree-codec.ts, core/tree/data-tree.ts. After: readers call `bytesOfData`.

@@ -28,6 +28,17 @@ describe('jute writer', () => {
     expect(bytes(true, 'aä€😀')).to.equal('0000000c61c3a4e282aceda0bdedb880')
   })
 
+  it('lets go of its block when it rests, but not of what is still to be taken', () => {
+    const writer = new JuteWriter()
+    const first = frame(writer, 10)
+    writer.rest()
+    writer.int(7)
+    writer.rest()
+    const second = writer.take()
+    expect([...second]).to.deep.equal([0, 0, 0, 7])
+    expect(second.buffer).not.to.equal(first.buffer)
+  })
+
   it('keeps nothing of a large one', () => {
     const writer = new JuteWriter()
     const [large, small] = [frame(writer, 1_000_000), frame(writer, 10)]

@@ -38,6 +38,11 @@ describe('an answer that would be too long', () => {
     }
   })
 
+  it('makes no names of children that are too many by their number', () => {
+    bench.replica.tree.childrenOf = () => expect.fail('the names were made')
+    expect(tooLarge(list, 499)).to.equal(true)
+  })
+
   it('sets no watch', () => {
     const watches = new RecordedWatches()
     expect(bench.answer(list, 10, undefined, watches)).to.equal('ANSWER_TOO_LARGE')
