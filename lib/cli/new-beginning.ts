@@ -9,7 +9,6 @@ import { applyTxn } from '../core/operations/apply-txn.js'
 import { Replica } from '../core/replica.js'
 import { installTree } from '../migration/new-directory.js'
 import { forgetMembers } from '../migration/tree-copy.js'
-import { sameDigest } from '../model/digest.js'
 import { ZooKeeperError } from '../model/errors.js'
 import type { Epochs } from '../model/history.js'
 import { MEMBERS_PATH } from '../model/member-list.js'
@@ -107,7 +106,7 @@ export async function finish(storage: LevelStorage, last: Zxid): Promise<void> {
   try {
     const { digest } = image
     const replica = Replica.from(image)
-    const whole = sameZxid(image.zxid, ZERO) || sameDigest(replica.digest, digest)
+    const whole = replica.hasDigest(digest)
     for (const proposal of suffix) applyTxn(replica, proposal)
     if (!whole || !sameZxid(replica.zxid, last)) {
       throw new ZooKeeperError(

@@ -7,11 +7,11 @@
  * - Only operations/apply-txn.ts changes a replica.
  * - Images and changes are taken between two txns, so both are whole (Z27).
  */
-import { addDigests, type StateDigest } from '../model/digest.js'
+import { addDigests, type StateDigest, sameDigest } from '../model/digest.js'
 import { invariant } from '../model/invariant.js'
 import type { ReplicaChanges, ReplicaImage } from '../model/replica-image.js'
 import type { Znode } from '../model/znode.js'
-import { isAtMost, ZERO, type Zxid } from '../model/zxid.js'
+import { isAtMost, sameZxid, ZERO, type Zxid } from '../model/zxid.js'
 import { SessionTable } from './session/session-table.js'
 import { DataTree } from './tree/data-tree.js'
 
@@ -35,7 +35,7 @@ export class Replica {
 
   /**
    * Makes a replica from an image of the disk or of another peer. Reads the iterables at once. The caller checks the
-   * image: it compares `image.digest` with `digest`.
+   * image by `hasDigest`.
    */
   static from(image: ReplicaImage): Replica {
     return new Replica(new DataTree(image.nodes), new SessionTable(image.sessions), image.zxid, image.time)
@@ -57,6 +57,15 @@ export class Replica {
     return { high, low, system: systemDigest }
   }
 
+  /**
+   * Whether this is the state that an image with this digest was taken of. Checksums of single entries cannot prove
+   * that none is missing. A new store has no digest yet, and must be empty.
+   */
+  hasDigest(expected: StateDigest): boolean {
+    const { digest } = this
+    return sameDigest(digest, expected) || (sameZxid(this.#zxid, ZERO) && sameDigest(digest, Replica.empty().digest))
+  }
+
   /** The txn has been applied, in full. */
   applied(zxid: Zxid, time: number): void {
     invariant(!isAtMost(zxid, this.#zxid), 'txns are applied in order, each once')
@@ -75,7 +84,7 @@ export class Replica {
     }
   }
 
-  /** The state of this moment, whatever is applied while it is read. It copies the references, not the znodes. */
+  /** The state of this moment, whatever is applied while it is read. It makes an object of every znode. */
   image(): ReplicaImage {
     const nodes = new Map<string, Znode>(this.tree.entries())
     const sessions = [...this.sessions.all()]

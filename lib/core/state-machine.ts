@@ -6,13 +6,12 @@
  * - A state that does not match its digest is never served.
  * Before: peer.ts. After: operations/apply-txn.ts; tree/lifetime-ages.ts and zab/state-marks.ts.
  */
-import { sameDigest } from '../model/digest.js'
 import type { EnsembleConfig } from '../model/ensemble-config.js'
 import { ZooKeeperError } from '../model/errors.js'
 import type { LoggedList } from '../model/member-list.js'
 import type { Proposal } from '../model/proposal.js'
 import type { ReplicaImage } from '../model/replica-image.js'
-import { sameZxid, ZERO } from '../model/zxid.js'
+import { ZERO } from '../model/zxid.js'
 import { configText } from './membership/config-text.js'
 import { listIn } from './membership/stored-list.js'
 import { type Applied, applyTxn } from './operations/apply-txn.js'
@@ -83,11 +82,8 @@ export class StateMachine {
   }
 }
 
-/**
- * Undefined when the image does not match its digest. Checksums of single entries cannot prove that none is missing. A
- * new store has no digest yet.
- */
+/** Undefined when the image does not match its digest. */
 function whole(image: ReplicaImage): Replica | undefined {
   const replica = Replica.from(image)
-  return sameZxid(image.zxid, ZERO) || sameDigest(replica.digest, image.digest) ? replica : undefined
+  return replica.hasDigest(image.digest) ? replica : undefined
 }

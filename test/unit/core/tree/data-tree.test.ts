@@ -71,6 +71,14 @@ describe('replica', () => {
     expect(Replica.from(nothing).captureChanges().nodes.size).to.equal(0)
   })
 
+  it('D9: an image from before the first txn has no digest, and is whole only if it is empty', () => {
+    const first = { zxid: ZERO, time: 0, digest: { high: 0, low: 0 }, sessions: [] }
+    const stray = new DataTree().create('/a', made, 1, zxid(1, 1), 5)!
+    expect(Replica.from({ ...first, nodes: [] }).hasDigest(first.digest)).to.equal(true)
+    expect(Replica.from({ ...first, nodes: [['/a', stray]] }).hasDigest(first.digest)).to.equal(false)
+    expect(Replica.from({ ...first, zxid: zxid(1, 1), nodes: [] }).hasDigest(first.digest)).to.equal(false)
+  })
+
   it('an image stays what it was while the replica goes on', () => {
     const replica = Replica.empty()
     const image = replica.image()
