@@ -1,6 +1,7 @@
 /**
  * Turns a chunk of a checkpoint into the operations on the entries of the tree.
- * - Changes of a large checkpoint that lie close together go straight into packs. LevelDB then has one key to write for hundreds of znodes.
+ * - Changes of a large checkpoint that lie close together go straight into packs. LevelDB then has one key to write for
+ *   hundreds of znodes.
  * - All others become single znodes, which tree-packer.ts may pack later.
  * - Carrying a chunk over a second time leaves the same tree.
  * Before: tree-store.ts. After: packs.ts. docs/format.md "Checkpoints".

@@ -24,7 +24,8 @@ import { TreePacker } from './tree-packer.js'
 import { loadTree, snapshotChunks } from './tree-reader.js'
 
 const PACK_FROM_BYTES = 8 * 1024 * 1024
-const RECEIVED_BYTES = 1024 * 1024
+/** The share of `packBytes` that one sync of a received snapshot takes: 1 MiB by default. */
+const RECEIVED_AT_ONCE = 1 / 8
 
 export interface TreeStoreOptions {
   readonly packBytes?: number | undefined
@@ -140,7 +141,8 @@ export class TreeStore {
     for (const operation of operations) {
       this.#received.push(operation)
       if (operation.type === 'put') this.#receivedBytes += operation.value.length
-      if (this.#received.length >= SLICE_ENTRIES || this.#receivedBytes >= RECEIVED_BYTES) await this.#syncReceived()
+      const isFull = this.#receivedBytes >= this.#packBytes * RECEIVED_AT_ONCE
+      if (isFull || this.#received.length >= SLICE_ENTRIES) await this.#syncReceived()
     }
   }
 

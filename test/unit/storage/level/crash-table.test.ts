@@ -36,18 +36,18 @@ describe('crash table', () => {
   })
 
   /** Every znode has the version of the checkpoint. A tree with two versions is therefore torn. */
-  const allNodes = (version: number, count = COUNT) =>
+  const allNodes = (version: number, count = COUNT, bytes = 100) =>
     changes(
       zxid(1, version),
-      Array.from({ length: count }, (_, n) => [`/n${n}`, { ...znode(n, 100), version }] as const),
+      Array.from({ length: count }, (_, n) => [`/n${n}`, { ...znode(n, bytes), version }] as const),
       [[sessionRecord(version).session, sessionRecord(version)]],
     )
   const versionsOf = ({ image }: Recovered) => [...new Set([...image.nodes].map(([, node]) => node.version))]
 
-  async function withCheckpoint(data: DataDir) {
+  async function withCheckpoint(data: DataDir, bytes?: number) {
     await data.with(async storage => {
       await storage.append(proposals(ZERO, 1, 5))
-      await storage.checkpoint(allNodes(3))
+      await storage.checkpoint(allNodes(3, COUNT, bytes))
     })
   }
 
@@ -84,7 +84,8 @@ describe('crash table', () => {
 
   it('Z27, D6: a snapshot is switched to whole or not at all, wherever it is killed; the old log never comes back', async () => {
     const source = await make()
-    await withCheckpoint(source)
+    // More than one batch of a received snapshot holds.
+    await withCheckpoint(source, 500)
     const chunks: Uint8Array[] = []
     const header = await source.with(async storage => {
       const snapshot = await storage.readSnapshot()
@@ -103,7 +104,7 @@ describe('crash table', () => {
       for (const chunk of chunks) await installer.write(chunk)
       await installer.finish()
     })
-    // The writes are the pack, the switch, the base of the log, and the removal of invalid entries.
+    // The writes are two of packs, the switch, the base of the log, and maybe the removal of invalid entries.
     expect(copies.length).to.be.at.least(4)
     const seen: number[] = []
     for (const copy of copies) {

@@ -126,8 +126,10 @@ describe('tree store', () => {
       for (const chunk of chunks) await installer.write(chunk)
       // The checkpoint is requested while the switch to the snapshot has its turn, so it runs after the switch.
       let overtaken: Promise<unknown> | undefined
+      let writes = 0
       const before = () => {
-        overtaken ??= storage.checkpoint(changes(zxid(1, 3), [['/late', znode(1)]]))
+        // The first write has the rest of the snapshot.
+        if (++writes === 2) overtaken = storage.checkpoint(changes(zxid(1, 3), [['/late', znode(1)]]))
         return undefined
       }
       await watchingWrites({ before }, () => installer.finish())
