@@ -25,24 +25,20 @@ export async function compare(questions: readonly Question[], options: Compariso
   const contest = await Contest.open({ ...options, progress: progress.say })
   const figures: Figure[] = []
   const programs = [contest.vivarium, contest.zookeeper, contest.etcd].flatMap(each => each?.program ?? [])
+  const absent = [...contest.absent, ...questions.flatMap(question => question.absent?.() ?? [])]
+  const command = ['npm run bench --', ...process.argv.slice(2)].join(' ')
+  const report: Report = { machine: hardware(), programs, absent, at: new Date().toISOString(), command, figures }
   try {
     await warmUp(contest)
-    for (const question of questions) figures.push(...(await question.ask(contest)))
+    for (const question of questions) {
+      figures.push(...(await question.ask(contest)))
+      // A run of an hour that is broken off keeps what it has measured.
+      await save(report, options.out)
+    }
   } finally {
     await contest.close()
     progress.end()
   }
-  const report: Report = {
-    machine: hardware(),
-    programs,
-    absent: [...contest.absent, ...questions.flatMap(question => question.absent?.() ?? [])],
-    at: new Date().toISOString(),
-    command: ['npm run bench --', ...process.argv.slice(2)].join(' '),
-    figures,
-  }
-  await mkdir(options.out, { recursive: true })
-  await writeFile(join(options.out, 'report.json'), `${JSON.stringify(report, undefined, 2)}\n`)
-  await writeFile(join(options.out, 'report.html'), pageOf(report))
   const said = [
     report.machine,
     [...programs, ...report.absent].join(' · '),
@@ -52,4 +48,10 @@ export async function compare(questions: readonly Question[], options: Compariso
   ]
   console.log(said.filter(text => text !== '').join('\n\n'))
   console.log(`\nplots: ${join(options.out, 'report.html')}`)
+}
+
+async function save(report: Report, folder: string): Promise<void> {
+  await mkdir(folder, { recursive: true })
+  await writeFile(join(folder, 'report.json'), `${JSON.stringify(report, undefined, 2)}\n`)
+  await writeFile(join(folder, 'report.html'), pageOf(report))
 }
