@@ -35,6 +35,8 @@ const CONGESTED_BYTES = 64 * 1024 * 1024
 export class LogWriter {
   readonly #ports: LogWriterPorts
   #queue: LogOperation[] = []
+  /** Of each append in the queue, as counted at `submit`. Its size changes when its records are encoded. */
+  #appendBytes: number[] = []
   #waitingBytes = 0
   #underWay: Promise<void> | undefined
   #stopped = false
@@ -59,7 +61,10 @@ export class LogWriter {
     invariant(operation.op > this.#lastOp, 'storage operations come in the order of their numbers')
     this.#lastOp = operation.op
     this.#queue.push(operation)
-    if (operation.kind === 'append') this.#waitingBytes += bytesOf(operation.proposals)
+    if (operation.kind !== 'append') return
+    const bytes = bytesOf(operation.proposals)
+    this.#appendBytes.push(bytes)
+    this.#waitingBytes += bytes
   }
 
   /** Called at the end of a turn. What the turn submitted is written as one group. */
@@ -77,6 +82,7 @@ export class LogWriter {
   async stop(): Promise<void> {
     this.#stopped = true
     this.#queue = []
+    this.#appendBytes = []
     this.#waitingBytes = 0
     this.#tellGrowth()
     await this.#underWay
@@ -134,11 +140,12 @@ export class LogWriter {
       if (operation.kind !== 'append') break
       if (count > 0 && (group.length >= GROUP_PROPOSALS_MAX || bytes >= GROUP_BYTES_MAX)) break
       for (const proposal of operation.proposals) group.push(proposal)
-      bytes += bytesOf(operation.proposals)
+      bytes += this.#appendBytes[count]!
       op = operation.op
       count++
     }
     this.#queue.splice(0, count)
+    this.#appendBytes.splice(0, count)
     this.#waitingBytes -= bytes
     const last = group.at(-1)
     invariant(last !== undefined, 'an append holds at least one proposal')

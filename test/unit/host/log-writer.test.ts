@@ -157,4 +157,22 @@ describe('log writer', () => {
     await storage.finish()
     expect(completed).to.deep.equal([{ kind: 'logged', op: 4096, zxid: zxid(1, 4096) }])
   })
+
+  it('L4: is congested only while bytes wait, also if a record is encoded between submit and write', async () => {
+    const txn = {
+      kind: 'setData',
+      path: '/a',
+      data: new Uint8Array(64 * 1024 * 1024),
+      version: 1,
+      replaces: zxid(0, 0),
+    }
+    const large = { ...proposal(1), txn } as Proposal
+    writer.submit({ kind: 'append', op: 1 as OperationNumber, proposals: [large] })
+    expect(writer.congested).to.equal(true)
+    // Sending a proposal gives it its record, whose length is not the estimate.
+    large.record = new Uint8Array(1)
+    writer.flush()
+    await storage.finish()
+    expect([writer.idle, writer.congested]).to.deep.equal([true, false])
+  })
 })
