@@ -13,7 +13,7 @@ import type { IdScheme } from '../model/id-scheme.js'
 /** What a connection has proved without an auth packet. The client port fills it in. */
 export interface ProvedByConnection {
   /** By its TLS handshake. */
-  readonly x509?: Identities | undefined
+  x509?: Identities | undefined
   /** By its SASL exchange. */
   sasl?: Identities | undefined
 }

@@ -74,7 +74,7 @@ export class LocalAttachment implements ChannelAttachment {
   #identities: Identities
   #session: SessionId | undefined
   /** Authentications that had one identity too many. */
-  readonly #tooMuch = new Set<number>()
+  #tooMuch: Set<number> | undefined
   /** Requests that the core has not answered. */
   #underWay = 0
   /** The client is being detached. Its further requests are ignored. */
@@ -172,6 +172,7 @@ export class LocalAttachment implements ChannelAttachment {
     if (!this.#offer({ kind: 'request', client, cxid, request: { kind: 'authenticated', identities } }))
       return this.#fail(cxid, 'OVERLOADED')
     if (isTooMuch) {
+      this.#tooMuch ??= new Set()
       this.#tooMuch.add(cxid)
       this.#ports.refusals.tell('a client has too many identities: one more was refused', this.#ports.clock.now())
     } else this.#identities = proved.all
@@ -202,7 +203,7 @@ export class LocalAttachment implements ChannelAttachment {
   #tell(item: Item): void {
     switch (item.kind) {
       case 'reply':
-        if (this.#tooMuch.delete(item.cxid)) this.#receiver.failed(item.cxid, 'IDENTITY_LIMIT', 'not-applied')
+        if (this.#tooMuch?.delete(item.cxid)) this.#receiver.failed(item.cxid, 'IDENTITY_LIMIT', 'not-applied')
         else this.#receiver.reply(item.cxid, item.zxid, this.#peerReads?.take(item.cxid) ?? item.response)
         return
       case 'notify':

@@ -15,9 +15,9 @@ export function connections(
   return { connections: those(false), secure_connections: those(true) }
 }
 
-export function briefly({ address, interest, outstanding, traffic }: ClientConnection): JsonObject {
+export function briefly({ origin, interest, outstanding, traffic }: ClientConnection): JsonObject {
   return {
-    remote_socket_address: address,
+    remote_socket_address: origin.place,
     interest_ops: interest,
     outstanding_requests: outstanding,
     packets_received: traffic.received,

@@ -6,36 +6,40 @@
  * Before: client-port.ts. After: tls-handshakes.ts, client-connection.ts.
  */
 import type { Socket } from 'node:net'
+import type { ProvedByConnection } from '../../auth/auth-scheme.js'
 import type { Identities } from '../../model/acl.js'
-import type { Stranger } from './admission.js'
-import type { ClientConnection } from './client-connection.js'
-import type { ClientPortLimits } from './client-port-limits.js'
+import { ClientConnection } from './client-connection.js'
+import type { ConnectionPorts, Origin } from './connection-ports.js'
 import type { Entrance } from './entrances.js'
 import { TLS_HANDSHAKE } from './greeting.js'
 import { placeOf } from './listening.js'
-import type { Warn } from './rare-warnings.js'
 import type { TlsHandshakes } from './tls-handshakes.js'
 
-export interface ArrivalPorts {
-  readonly limits: Pick<ClientPortLimits, 'sessionlessTimeoutMs'>
+export interface ArrivalPorts extends ConnectionPorts {
   readonly handshakes: TlsHandshakes | undefined
-  readonly warn: Warn
-  connect(socket: Socket, x509: Identities | undefined): ClientConnection
 }
 
 const NOT_TLS = 'a client speaks no TLS at a port that requires it: its connection is closed'
 
-export class Arrival implements Stranger {
+export class Arrival implements Origin {
+  readonly address: string
+  /** When the socket was accepted, before any TLS handshake. */
   readonly openedAt: number
+  readonly proved: ProvedByConnection = {}
   isTls = false
   connection: ClientConnection | undefined
   readonly #socket: Socket
   readonly #ports: ArrivalPorts
 
-  constructor(socket: Socket, now: number, ports: ArrivalPorts) {
+  constructor(socket: Socket, address: string, now: number, ports: ArrivalPorts) {
     this.#socket = socket
+    this.address = address
     this.openedAt = now
     this.#ports = ports
+  }
+
+  get place(): string {
+    return placeOf(this.#socket)
   }
 
   begin(entrance: Entrance): void {
@@ -49,7 +53,7 @@ export class Arrival implements Stranger {
       this.isTls = first[0] === TLS_HANDSHAKE
       if (this.isTls) return this.#ports.handshakes?.begin(socket, (secure, x509) => this.#connect(secure, x509))
       if (entrance === 'unified') return this.#connect(socket.resume())
-      this.#ports.warn(NOT_TLS, { client: placeOf(socket) })
+      this.#ports.warn(NOT_TLS, { client: this.place })
       this.giveUp()
     })
   }
@@ -57,7 +61,9 @@ export class Arrival implements Stranger {
   #connect(socket: Socket, x509?: Identities): void {
     if (this.#socket.destroyed) return void socket.destroy()
     socket.allowHalfOpen = true
-    this.connection = this.#ports.connect(socket, x509)
+    if (socket !== this.#socket) endOnError(socket)
+    if (x509 !== undefined) this.proved.x509 = x509
+    this.connection = new ClientConnection(socket, this, this.#ports)
   }
 
   giveUp(): void {
@@ -70,4 +76,13 @@ export class Arrival implements Stranger {
     if (this.connection !== undefined) this.connection.sweep(now)
     else if (now - this.openedAt > this.#ports.limits.sessionlessTimeoutMs) this.giveUp()
   }
+}
+
+/** 'close' then does all that is needed. By itself, a TLS socket stays open after an error. */
+export function endOnError(socket: Socket): void {
+  socket.on('error', destroy)
+}
+
+function destroy(this: Socket): void {
+  this.destroy()
 }

@@ -23,17 +23,16 @@ import { writeAnswer, writeChallenge, writeEvent, writeRefusal, writeSession } f
 import { AnswerRoom } from './answer-room.js'
 import { type Asked, AskedRequests, type Asker, SIGN_OF_LIFE } from './asked-requests.js'
 import type { Refusal } from './client-port-limits.js'
-import type { ConnectionPorts } from './connection-ports.js'
+import type { ConnectionPorts, Origin } from './connection-ports.js'
 import { type FrameTaker, IncomingFrames } from './incoming-frames.js'
-import { placeOf } from './listening.js'
 import { OutQueue } from './out-queue.js'
+import type { SaslExchange } from './sasl-exchange.js'
 import { Traffic } from './traffic.js'
 import { readRequest, readSaslToken, readSessionRequest } from './wire-request.js'
 
 export class ClientConnection implements ChannelReceiver, FrameTaker, Asker {
   readonly traffic = new Traffic()
-  readonly address: string
-  readonly openedAt: number
+  readonly origin: Origin
   readonly isSecure: boolean
   session: SessionId | undefined
   timeoutMs = 0
@@ -47,6 +46,8 @@ export class ClientConnection implements ChannelReceiver, FrameTaker, Asker {
   #toldBytes = 0
   #stage: 'greeting' | 'attaching' | 'attached' | 'ending' = 'greeting'
   #attachment: ChannelAttachment | undefined
+  #dataBytesMax = 0
+  #sasl: SaslExchange | undefined
   /** The client accepts read-only service, and this peer has no leader. */
   #readOnly = false
   /** The client knows of read-only servers. */
@@ -57,19 +58,16 @@ export class ClientConnection implements ChannelReceiver, FrameTaker, Asker {
   /** When bytes last left the ending connection. */
   #endingSince = 0
 
-  constructor(socket: Socket, ports: ConnectionPorts) {
+  constructor(socket: Socket, origin: Origin, ports: ConnectionPorts) {
     this.#socket = socket
     this.#ports = ports
     this.#out = new OutQueue(socket, ports.clock, () => this.#sent())
     this.#room = new AnswerRoom(ports.limits.outQueueBytesMax, ports.shared)
     this.#asked = new AskedRequests(ports, this)
-    this.address = placeOf(socket)
-    this.openedAt = ports.openedAt
+    this.origin = origin
     this.isSecure = 'encrypted' in socket
     this.#frames = new IncomingFrames(socket, ports, this)
-    // A TLS socket stays open after an error.
-    socket.on('error', () => socket.destroy())
-    socket.once('close', () => this.#leave())
+    socket.on('close', () => this.#leave())
   }
 
   /** Unanswered requests. */
@@ -83,7 +81,7 @@ export class ClientConnection implements ChannelReceiver, FrameTaker, Asker {
 
   /** When the connection ends if the client stays silent: its session expires, or it did not ask for one in time. */
   get endsAt(): number {
-    if (this.session === undefined) return this.openedAt + this.#ports.limits.sessionlessTimeoutMs
+    if (this.session === undefined) return this.origin.openedAt + this.#ports.limits.sessionlessTimeoutMs
     return this.#asked.lastAt + this.timeoutMs
   }
 
@@ -94,7 +92,7 @@ export class ClientConnection implements ChannelReceiver, FrameTaker, Asker {
 
   /** Closes the connection without sending the rest. Its session lives on. */
   giveUp(passed?: Refusal): void {
-    if (passed !== undefined) this.#ports.refused(passed)
+    if (passed !== undefined) this.#ports.refused(passed, this.origin)
     this.#leave()
     this.#socket.destroy()
   }
@@ -104,7 +102,7 @@ export class ClientConnection implements ChannelReceiver, FrameTaker, Asker {
     const { sessionlessTimeoutMs, frameTimeoutMs } = this.#ports.limits
     this.#out.rest()
     const sessionless = this.#stage === 'greeting' || this.#stage === 'attaching'
-    if (sessionless && now - this.openedAt > sessionlessTimeoutMs) this.giveUp()
+    if (sessionless && now - this.origin.openedAt > sessionlessTimeoutMs) this.giveUp()
     else if (this.#frames.isLate(now)) this.giveUp()
     else if (this.isEnding && now - this.#endingSince > frameTimeoutMs) this.giveUp()
   }
@@ -136,16 +134,18 @@ export class ClientConnection implements ChannelReceiver, FrameTaker, Asker {
 
   #attach(frame: Uint8Array): void {
     const { readOnly, ...asked } = readSessionRequest(frame)
-    const { tokens, channel, localSessions } = this.#ports
+    const { tokens, localSessions } = this.#ports
     if (!this.#ports.serves()) return this.giveUp()
     const isNew = asked.resume === undefined
     if (!tokens.take(isNew ? (localSessions ? 'local' : 'global') : 'renew')) return this.giveUp('connectionTokensMax')
     this.#stage = 'attaching'
-    this.#ports.introduced()
+    this.#ports.introduced(this.origin)
     this.#knowsReadOnly = readOnly !== undefined
     this.#frames.established()
     this.#readOnly = readOnly === true && this.#ports.readOnly()
     const attach = (): void => {
+      const channel = this.#ports.channel(this.origin)
+      this.#dataBytesMax = channel.dataBytesMax
       this.#attachment = channel.attach({ ...asked, readOnly: this.#readOnly }, this)
     }
     if (isNew) this.#asked.open(attach)
@@ -154,9 +154,10 @@ export class ClientConnection implements ChannelReceiver, FrameTaker, Asker {
 
   #request(frame: Uint8Array): void {
     if (!this.#ports.shared.admits(frame.length)) return this.giveUp('largeRequestBytesMax')
-    let request = readRequest(frame, this.#ports.channel.dataBytesMax)
+    let request = readRequest(frame, this.#dataBytesMax)
     if (request.opCode === OpCode.sasl) {
-      const step = this.#ports.sasl.step(readSaslToken(frame), this.address)
+      this.#sasl ??= this.#ports.sasl(this.origin)
+      const step = this.#sasl.step(readSaslToken(frame), this.origin.place)
       if ('challenge' in step) return this.#tell(writer => writeChallenge(writer, request.xid, step.challenge))
       request = { ...request, translated: step }
     }

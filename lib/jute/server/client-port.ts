@@ -10,8 +10,7 @@ import type { ProvedByConnection } from '../../auth/auth-scheme.js'
 import type { ResolvedClientSasl } from '../../auth/client-tls.js'
 import type { Channel, ClientClock } from '../../client/channel.js'
 import { Admission } from './admission.js'
-import { Arrival } from './arrival.js'
-import { ClientConnection } from './client-connection.js'
+import { Arrival, type ArrivalPorts, endOnError } from './arrival.js'
 import type { ClientPortLimits } from './client-port-limits.js'
 import { type Entrance, type EntranceOptions, Entrances } from './entrances.js'
 import { answerWord } from './four-letter-words.js'
@@ -63,7 +62,7 @@ const TRACE_MASK = 306n
 export class ClientPort {
   readonly #ports: ClientPortPorts
   readonly #entrances: Entrances
-  readonly #handshakes: TlsHandshakes | undefined
+  readonly #arrivalPorts: ArrivalPorts
   readonly #certificates: TlsReloader | undefined
   readonly #shared: SharedLimits
   readonly #throttle: RequestThrottle
@@ -85,9 +84,9 @@ export class ClientPort {
     this.#warnings = new RareWarnings(() => clock.now(), ports.warn)
     this.#admission = new Admission(options, clock.now(), this.#warnings, ports.refused)
     this.#entrances = new Entrances(ports, (socket, entrance) => this.accept(socket, entrance))
-    if (options.tls === undefined) return
-    const handshakes = new TlsHandshakes(options.tls, clock, this.#warnRarely)
-    this.#handshakes = handshakes
+    const handshakes = options.tls && new TlsHandshakes(options.tls, clock, this.#warnRarely)
+    this.#arrivalPorts = this.#portsOfArrivals(handshakes)
+    if (options.tls === undefined || handshakes === undefined) return
     this.#certificates = new TlsReloader(options.tls, { ...ports, use: settings => handshakes.use(settings) })
   }
 
@@ -138,28 +137,21 @@ export class ClientPort {
     const address = entrance === 'unix' ? UNIX : plainAddress(socket.remoteAddress)
     const now = this.#ports.clock.now()
     this.#cancelSweep ??= this.#ports.clock.schedule(SWEEP_MS, this.#sweep)
-    // 'close' follows every error and does all that is needed.
-    socket.on('error', () => {})
+    endOnError(socket)
     if (this.#closing !== undefined || address === '' || !this.#admission.admits(address, now))
       return void socket.destroy()
-    const arrival: Arrival = new Arrival(socket, now, {
-      limits: this.#ports.options,
-      handshakes: this.#handshakes,
-      warn: this.#warnRarely,
-      connect: (ready, x509) => this.#connect(ready, arrival, address, { x509 }),
-    })
+    const arrival = new Arrival(socket, address, now, this.#arrivalPorts)
     this.#arrivals.add(arrival)
     this.#admission.enter(arrival, address, now)
-    socket.once('close', () => {
-      this.#arrivals.delete(arrival)
-      this.#admission.leave(arrival, address)
+    socket.on('close', () => {
+      if (this.#arrivals.delete(arrival)) this.#admission.leave(arrival, arrival.address)
     })
     arrival.begin(entrance)
   }
 
-  #connect(socket: Socket, arrival: Arrival, address: string, proved: ProvedByConnection): ClientConnection {
-    return new ClientConnection(socket, {
-      openedAt: arrival.openedAt,
+  #portsOfArrivals(handshakes: TlsHandshakes | undefined): ArrivalPorts {
+    return {
+      handshakes,
       limits: this.#ports.options,
       shared: this.#shared,
       throttle: this.#throttle,
@@ -167,15 +159,15 @@ export class ClientPort {
       localSessions: this.#ports.localSessions,
       clock: this.#ports.clock,
       traffic: this.#traffic,
-      channel: this.#ports.channel(address, proved),
-      sasl: new SaslExchange(this.#ports.options.sasl, proved, this.#warnRarely),
+      channel: ({ address, proved }) => this.#ports.channel(address, proved),
+      sasl: ({ proved }) => new SaslExchange(this.#ports.options.sasl, proved, this.#warnRarely),
       serves: () => this.#ports.mode() !== undefined,
       readOnly: () => this.#ports.mode() === 'read-only',
       word: said => this.#word(said),
-      refused: limit => this.#admission.refuse(limit, address),
+      refused: (limit, { address }) => this.#admission.refuse(limit, address),
       warn: this.#warnRarely,
-      introduced: () => this.#admission.knows(arrival),
-    })
+      introduced: origin => this.#admission.knows(origin),
+    }
   }
 
   readonly #warnRarely: Warn = (message, fields) =>

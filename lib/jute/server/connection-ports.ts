@@ -1,5 +1,10 @@
-/** What a connection needs from its port. Made by client-port.ts, used by client-connection.ts. */
+/**
+ * What connections need from their port. All of them share one such object: there may be thousands.
+ * Made by client-port.ts, used by client-connection.ts.
+ */
+import type { ProvedByConnection } from '../../auth/auth-scheme.js'
 import type { Channel, ClientClock } from '../../client/channel.js'
+import type { Stranger } from './admission.js'
 import type { AskedPorts } from './asked-requests.js'
 import type { ClientPortLimits, Refusal } from './client-port-limits.js'
 import type { LoopClock } from './out-queue.js'
@@ -8,15 +13,22 @@ import type { SaslExchange } from './sasl-exchange.js'
 import type { ConnectionTokens } from './token-bucket.js'
 import type { Traffic } from './traffic.js'
 
+/** Where a connection comes from. */
+export interface Origin extends Stranger {
+  /** The client's IP address, or `UNIX`. */
+  readonly address: string
+  /** With the port, for people: `10.0.0.1:4321`. */
+  readonly place: string
+  readonly proved: ProvedByConnection
+}
+
 export interface ConnectionPorts extends AskedPorts {
   readonly clock: ClientClock & LoopClock
   readonly limits: ClientPortLimits
   readonly tokens: ConnectionTokens
   readonly traffic: Traffic
-  readonly channel: Channel
-  readonly sasl: SaslExchange
-  /** When the socket was accepted, before any TLS handshake. */
-  readonly openedAt: number
+  channel(origin: Origin): Channel
+  sasl(origin: Origin): SaslExchange
   /** Whether new sessions are known to this peer only. */
   readonly localSessions: boolean
   /** Whether the peer serves clients now. */
@@ -26,9 +38,9 @@ export interface ConnectionPorts extends AskedPorts {
   /** The answer to a four-letter word. Undefined if the connection does not begin with one. Never rejects. */
   word(said: Buffer): Promise<string> | 'unfinished' | undefined
   /** The connection exceeded this limit and is closed. */
-  refused(limit: Refusal): void
+  refused(limit: Refusal, origin: Origin): void
   /** Logs each message at most once a minute, with a count. */
   readonly warn: Warn
   /** The connection has asked for a session. */
-  introduced(): void
+  introduced(origin: Origin): void
 }

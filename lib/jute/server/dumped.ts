@@ -44,11 +44,11 @@ function sets(of: string, all: readonly (readonly [wallMs: number, members: read
 
 function bySecond(connections: Iterable<ClientConnection>, wallOf: ServerView['wallOf']): Map<number, string[]> {
   const seconds = new Map<number, string[]>()
-  for (const { address, session, endsAt } of connections) {
+  for (const { origin, session, endsAt } of connections) {
     const second = Math.ceil(wallOf(endsAt) / 1000) * 1000
     const ending = seconds.get(second) ?? []
     seconds.set(second, ending)
-    ending.push(`ip: /${address} sessionId: ${session === undefined ? '0x0' : hexOf(session)}`)
+    ending.push(`ip: /${origin.place} sessionId: ${session === undefined ? '0x0' : hexOf(session)}`)
   }
   return seconds
 }

@@ -129,8 +129,8 @@ function clients(view: ServerView, line: (connection: ClientConnection, view: Se
   return lines([...view.connections()].map(each => line(each, view)))
 }
 
-function briefly({ address, interest, outstanding, traffic }: ClientConnection): string {
-  return ` /${address}[${interest}](queued=${outstanding},recved=${traffic.received},sent=${traffic.sent})`
+function briefly({ origin, interest, outstanding, traffic }: ClientConnection): string {
+  return ` /${origin.place}[${interest}](queued=${outstanding},recved=${traffic.received},sent=${traffic.sent})`
 }
 
 function atLength(connection: ClientConnection, { wallOf }: ServerView): string {
@@ -156,7 +156,7 @@ function atLength(connection: ClientConnection, { wallOf }: ServerView): string 
           `maxlat=${facts.maxLatencyMs}`,
         ]),
   ]
-  return ` /${connection.address}[${connection.interest}](${fields.join(',')})`
+  return ` /${connection.origin.place}[${connection.interest}](${fields.join(',')})`
 }
 
 async function directories({ lists }: ServerView): Promise<string> {

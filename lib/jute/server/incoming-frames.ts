@@ -11,14 +11,13 @@ import { hasCode } from '../../model/errors.js'
 import type { SessionId } from '../../model/ids.js'
 import { FrameDecoder } from '../../transport/frame.js'
 import { FIRST_FRAME_BYTES_MAX, type Refusal } from './client-port-limits.js'
-import type { ConnectionPorts } from './connection-ports.js'
+import type { ConnectionPorts, Origin } from './connection-ports.js'
 import { Greeting, TLS_HANDSHAKE } from './greeting.js'
 import type { Waiting } from './shared-limits.js'
 
 export interface FrameTaker extends Waiting {
   readonly isEnding: boolean
-  /** Where the client connects from. */
-  readonly address: string
+  readonly origin: Pick<Origin, 'place'>
   readonly session: SessionId | undefined
   /** True while no frame can be taken. `goOn` follows when one can. */
   isBlocked(): boolean
@@ -81,7 +80,7 @@ export class IncomingFrames {
     const bytes = this.#greeting === undefined ? chunk : this.#greeting.hear(chunk)
     if (bytes === undefined) return
     if (this.#greeting !== undefined && bytes[0] === TLS_HANDSHAKE) {
-      this.#ports.warn(TLS_CLIENT, { client: this.#taker.address })
+      this.#ports.warn(TLS_CLIENT, { client: this.#taker.origin.place })
       return this.#taker.giveUp()
     }
     this.#greeting = undefined
@@ -108,9 +107,9 @@ export class IncomingFrames {
       }
     } catch (error) {
       if (!hasCode(error, 'PROTOCOL_ERROR')) throw error
-      const { address: client, session } = taker
+      const { origin, session } = taker
       this.#ports.warn(session === undefined ? NO_CLIENT : UNREADABLE, {
-        client,
+        client: origin.place,
         session,
         reason: (error as Error).message,
       })

@@ -28,12 +28,12 @@ export interface SessionFacts {
 }
 
 export function sessionFacts(connection: ClientConnection, wallOf: ServerView['wallOf']): SessionFacts {
-  const { session, traffic, openedAt, timeoutMs } = connection
+  const { session, traffic, origin, timeoutMs } = connection
   const { last, lastXid, latency } = traffic
   return {
     session,
     lastOperation: last && shortNameOf(last.opCode),
-    establishedAt: wallOf(openedAt),
+    establishedAt: wallOf(origin.openedAt),
     timeoutMs,
     lastXid,
     lastZxid: last !== undefined && isAfter(last.zxid, ZERO) ? last.zxid : undefined,
