@@ -7,6 +7,7 @@
  * - A frame that stays incomplete for 10 s (slowloris) ends the connection.
  * Before: stream-sockets.ts, which listens and dials, hands over the socket. After: the host's links.
  */
+import { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { ZooKeeperError } from '../lib/model/errors.js'
 import { invariant } from '../lib/model/invariant.js'
@@ -144,6 +145,8 @@ export class StreamLink implements Connection {
     for (let i = 0; i < last; i++) socket.write(slices[i]!)
     socket.write(slices[last]!, this.#onWritten)
     if (last > 0) socket.uncork()
+    // A socket has copied what it has written. Another stream may have handed the very bytes on.
+    if (socket instanceof Socket && socket.writableLength === 0) this.#batch.reuse()
   }
 
   /** Only checks for room. Errors arrive by 'error' and 'close' too. */

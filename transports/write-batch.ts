@@ -2,7 +2,7 @@
  * Gathers the frames of one turn of the event loop into few buffers.
  *
  * - Small parts are copied together. Large ones are not copied.
- * - Bytes are only ever appended to a block, so the bytes of an earlier write are never overwritten.
+ * - Bytes that were taken are not overwritten before `reuse`.
  * Before: StreamLink.send. After: StreamLink's flush, once a turn.
  */
 import { FRAME_HEADER_BYTES, writeFrameHeader } from '../lib/transport/frame.js'
@@ -54,6 +54,16 @@ export class WriteBatch {
     this.#slices = []
     this.#bytes = 0
     return slices
+  }
+
+  /**
+   * Says that nobody reads the taken bytes any more, so their block is filled again. New blocks count towards V8's next
+   * full collection, although they die young.
+   */
+  reuse(): void {
+    if (this.#bytes > 0) return
+    this.#start = 0
+    this.#end = 0
   }
 
   #reserve(bytes: number): void {

@@ -2,7 +2,7 @@
  * Writes vivarium's subset of CBOR (RFC 8949, docs/format.md). A value has exactly one encoding, the shortest.
  *
  * - The subset is 32-bit integers, byte and text strings, arrays, null, true and false, with definite lengths.
- * - Pieces follow one another in slabs. Bytes that were handed out are never written again.
+ * - Pieces follow one another in slabs. Bytes that were handed out are not written again before `reuse`.
  * - A large piece gets a buffer of its own, so that a small neighbour does not keep it alive.
  * - A value outside the subset is a programmer error: the client, jute and the decoders refuse it earlier.
  * docs/format.md and benchmarks/spikes/wire-codec.mjs say why this is not cbor-x.
@@ -38,6 +38,11 @@ export class CborWriter {
   begin(): void {
     this.start = this.at
     this.tail = undefined
+  }
+
+  /** Says that nobody reads the earlier pieces any more, so their slab is filled again. */
+  reuse(): void {
+    this.at = 0
   }
 
   /** Returns the piece since `begin`. */

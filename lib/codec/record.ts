@@ -113,17 +113,17 @@ function openRecord(frame: Buffer, start: number, end: number): number {
 }
 
 /** One value for the log: version, count, each record after its length, CRC32. */
-export function encodeGroup(proposals: readonly Proposal[]): Uint8Array {
-  // Encode the records first: the writer makes one piece at a time.
+export function encodeGroup(proposals: readonly Proposal[], into = writer): Uint8Array {
+  // Encode the records first: a writer makes one piece at a time.
   const records = proposals.map(recordOf)
-  writer.begin()
-  writer.fixed8(GROUP_VERSION)
-  writer.fixed32(records.length)
+  into.begin()
+  into.fixed8(GROUP_VERSION)
+  into.fixed32(records.length)
   for (const record of records) {
-    writer.fixed32(record.length)
-    writer.raw(record)
+    into.fixed32(record.length)
+    into.raw(record)
   }
-  return writer.finishSealed()
+  return into.finishSealed()
 }
 
 /** Throws like `decodeRecord`. The log checks that the records form a chain (Z14). */

@@ -7,6 +7,7 @@
  * - LevelDB shows a value only after its sync, so readers see durable entries only.
  * Before: the host's log writer. After: recovery (log-scan.ts), readers (history-reader.ts).
  */
+import { CborWriter } from '../../codec/cbor-writer.js'
 import { decodeGroup, encodeGroup } from '../../codec/record.js'
 import { ZooKeeperError } from '../../model/errors.js'
 import { invariant } from '../../model/invariant.js'
@@ -25,6 +26,7 @@ import { LogSegments } from './log-segments.js'
 import type { Now } from './time-slice.js'
 
 const BASE_VERSION = 1
+const GROUP_SLAB_BYTES = 256 * 1024
 
 /** What the tree says of the log: the entries of `generation` after `chainBase` lead to the tree at `zxid`. */
 export interface LogFoundation {
@@ -46,6 +48,8 @@ export class LogStore {
   /** How often the log was cut or replaced. What a reader has read before is void then. */
   #cuts = 0
   readonly #pins = new HistoryPins()
+  /** Appends run one at a time, and LevelDB copies each group. So all use the same memory. */
+  readonly #groups = new CborWriter(GROUP_SLAB_BYTES)
   #historyLost: ((lost: LostHistory) => void) | undefined
 
   private constructor(database: Database, mark: DurableMark, tree: LogFoundation, base: Zxid, scanned: ScannedLog) {
@@ -104,8 +108,9 @@ export class LogStore {
 
   async append(proposals: readonly Proposal[]): Promise<void> {
     requireChained(this.#last, proposals)
-    const value = encodeGroup(proposals)
+    const value = encodeGroup(proposals, this.#groups)
     await putSynced(this.#database, groupKey(this.#generation, proposals[0]!.zxid), asBuffer(value))
+    this.#groups.reuse()
     const before = this.#last
     this.#last = proposals.at(-1)!.zxid
     this.#segments.add(before, proposals, value.length)

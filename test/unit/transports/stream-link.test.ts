@@ -1,3 +1,4 @@
+import { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
 import { expect } from 'chai'
 import { hasCode } from '../../../lib/model/errors.js'
@@ -67,6 +68,36 @@ describe('stream link', () => {
     await until('the rest is written', () => wire.writes.length >= 2)
     expect(Buffer.compare(Buffer.concat(wire.writes), Buffer.concat(expected))).to.equal(0)
     end.connection.destroy()
+  })
+
+  /** What a stream was given for the frames a, b and c, one a turn. Its writes end at once, or at the end. */
+  async function givenTo(stream: Duplex, writesEnd: 'at once' | 'late'): Promise<Buffer[]> {
+    const given: Buffer[] = []
+    const waiting: (() => void)[] = []
+    stream._writev = (chunks, done) => {
+      given.push(...chunks.map(({ chunk }) => chunk))
+      if (writesEnd === 'late') waiting.push(done)
+      else done()
+    }
+    stream._write = Duplex.prototype._write
+    const end = new Recorder(new StreamLink(stream, { remote: 'wire', onClosed: () => undefined }))
+    for (const text of 'abc') {
+      end.send(text)
+      await turn()
+    }
+    waiting.shift()?.()
+    end.connection.destroy()
+    return given
+  }
+  const lastLetters = (given: Buffer[]) => given.map(bytes => bytes.toString('latin1').at(-1)).join('')
+
+  it('uses the same memory again once a socket has written it, and not before', async () => {
+    expect(lastLetters(await givenTo(new Socket(), 'at once'))).to.equal('ccc')
+    expect(lastLetters(await givenTo(new Socket(), 'late'))).to.equal('abc')
+  })
+
+  it('never overwrites what it gave to another kind of stream, which may keep it', async () => {
+    expect(lastLetters(await givenTo(new Wire(), 'at once'))).to.equal('abc')
   })
 
   it('counts as buffered what is gathered and what the stream has not passed on', async () => {
