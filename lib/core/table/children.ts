@@ -9,11 +9,13 @@ import { Column, type Row } from './column.js'
 import type { Paths } from './path-index.js'
 
 interface Ring {
+  readonly parent: string
   first: Row
   size: number
   names: Set<string> | undefined
 }
 
+const SLASH = 0x2f
 const NONE: ReadonlySet<string> = new Set()
 
 export class Children {
@@ -22,6 +24,8 @@ export class Children {
   readonly #rings = new Map<string, Ring>()
   readonly #next = new Column()
   readonly #previous = new Column()
+  /** Siblings mostly come one after another. */
+  #lastAddedTo: Ring | undefined
 
   constructor(paths: Paths) {
     this.#paths = paths
@@ -44,10 +48,12 @@ export class Children {
 
   /** @param path of the child, not `/`. */
   add(path: string, row: Row): void {
-    const parent = parentOf(path)
-    const ring = this.#rings.get(parent)
+    const last = this.#lastAddedTo
+    const ring = last !== undefined && isChildOf(path, last.parent) ? last : this.#rings.get(parentOf(path))
+    this.#lastAddedTo = ring
     if (ring === undefined) {
-      this.#rings.set(parent, { first: row, size: 1, names: undefined })
+      const parent = parentOf(path)
+      this.#rings.set(parent, { parent, first: row, size: 1, names: undefined })
       this.#join(row, row)
       return
     }
@@ -60,6 +66,7 @@ export class Children {
   remove(path: string, row: Row): void {
     const parent = parentOf(path)
     const ring = this.#rings.get(parent)!
+    this.#lastAddedTo = undefined
     if (--ring.size === 0) this.#rings.delete(parent)
     if (ring.first === row) ring.first = this.#next.get(row)
     this.#join(this.#previous.get(row), this.#next.get(row))
@@ -76,4 +83,13 @@ export class Children {
     for (let n = 0, row = first; n < size; n++, row = this.#next.get(row)) names.add(nameOf(this.#paths.pathAt(row)))
     return names
   }
+}
+
+/** Creates no string. False for the children of the root. */
+function isChildOf(path: string, parent: string): boolean {
+  let at = path.length - 1
+  while (path.charCodeAt(at) !== SLASH && at > 0) at--
+  if (at !== parent.length) return false
+  while (--at > 0) if (path.charCodeAt(at) !== parent.charCodeAt(at)) return false
+  return true
 }

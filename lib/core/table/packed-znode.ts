@@ -22,6 +22,9 @@ const AVERSION = 56
 /** The data follow the path, up to the end of the record. */
 const PATH = 60
 
+/** A loop writes a shorter path faster than a native call does. */
+const LOOP_MAX = 48
+
 /** What a record leaves out. Neighbours mostly share one such object. */
 export interface Beside {
   readonly acl: Acl
@@ -31,8 +34,8 @@ export interface Beside {
 }
 
 /** Returns `known` if it fits. */
-export function besideOf({ acl, owner, data: any }: StoredZnode, known: Beside | undefined): Beside {
-  const data = typeof any === 'string' ? undefined : any
+export function besideOf({ acl, owner, data: kept }: StoredZnode, known: Beside | undefined): Beside {
+  const data = typeof kept === 'string' ? undefined : kept
   return known?.acl === acl && known.owner === owner && known.data === data ? known : { acl, owner, data }
 }
 
@@ -51,7 +54,8 @@ export function pack({ bytes, view }: Slab, at: number, path: string, pathBytes:
   view.setInt32(at + VERSION, znode.version)
   view.setInt32(at + CVERSION, znode.cversion)
   view.setInt32(at + AVERSION, znode.aversion)
-  bytes.write(path, at + PATH)
+  if (pathBytes !== path.length || pathBytes > LOOP_MAX) bytes.write(path, at + PATH)
+  else for (let unit = 0; unit < pathBytes; unit++) bytes[at + PATH + unit] = path.charCodeAt(unit)
   if (typeof znode.data === 'string') bytes.write(znode.data, at + PATH + pathBytes, 'latin1')
 }
 

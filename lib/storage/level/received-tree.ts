@@ -56,7 +56,7 @@ export class ReceivedTree {
       if (key <= this.#last) this.#inOrder = false
       first ??= reader.keyBytes()
       this.#last = key
-      if (this.#inOrder) this.#nodes.add(key, reader.frame, reader.valueStart, reader.valueEnd, true)
+      if (this.#inOrder) this.#nodes.addPacked(key, reader)
       if (turn.isOver(reader.valueEnd - reader.valueStart)) await turn.next()
     }
     if (first === undefined) return operations

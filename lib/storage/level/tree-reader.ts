@@ -26,32 +26,29 @@ export interface LoadedTree {
 export async function loadTree(database: Database, generation: number, packed: boolean, now: Now): Promise<LoadedTree> {
   const nodes = new LoadedNodes()
   const turn = new TimeSlice(now)
-  /** Paths whose entries in packs are outdated. */
-  const hidden = new Set<string>()
+  const removed: string[] = []
   let singleBytes = 0
   for await (const slice of valuesOf(database, nodesOf(generation))) {
     for (const entry of slice) {
       const valueAt = valueOfTreeEntry('node', entry)
       const path = keyOfTreeEntry(entry, valueAt)
       singleBytes += entry.length
-      if (entry.length > valueAt) nodes.add(path, entry, valueAt, entry.length, false)
-      if (packed) hidden.add(path)
+      if (entry.length === valueAt) removed.push(path)
+      else nodes.addSingle(path, entry, valueAt)
       if (turn.isOver(entry.length)) await turn.next()
     }
     turn.begin()
   }
-  if (packed) await loadPacks(database, generation, nodes, hidden, turn)
+  if (packed) await loadPacks(database, generation, nodes, turn)
+  for (const path of removed) {
+    nodes.remove(path)
+    if (turn.isOver(0)) await turn.next()
+  }
   nodes.end()
   return { nodes, sessions: await loadSessions(database, generation), singleBytes }
 }
 
-async function loadPacks(
-  database: Database,
-  generation: number,
-  nodes: LoadedNodes,
-  hidden: ReadonlySet<string>,
-  turn: TimeSlice,
-): Promise<void> {
+async function loadPacks(database: Database, generation: number, nodes: LoadedNodes, turn: TimeSlice): Promise<void> {
   for await (const slice of entriesOf(database, packsOf(generation))) {
     for (const [key, value] of slice) {
       const reader = new SnapshotChunkReader(value)
@@ -59,10 +56,7 @@ async function loadPacks(
       while (reader.next()) {
         if (first) requireOwnKey(pathInKey(key), reader.keyBytes())
         first = false
-        const path = reader.key()
-        if (hidden.size > 0 && hidden.has(path)) continue
-        // Trusted: the checksum of the whole pack has been verified.
-        nodes.add(path, reader.frame, reader.valueStart, reader.valueEnd, true)
+        nodes.addPacked(reader.key(), reader)
         if (turn.isOver(reader.valueEnd - reader.valueStart)) await turn.next()
       }
     }

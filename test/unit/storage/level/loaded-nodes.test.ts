@@ -1,4 +1,5 @@
 import { expect } from 'chai'
+import { SnapshotChunkReader, SnapshotChunkWriter } from '../../../../lib/codec/snapshot-chunk.js'
 import { encodeZnode } from '../../../../lib/codec/tree-codec.js'
 import { Replica } from '../../../../lib/core/replica.js'
 import { type Acl, OPEN_ACL_UNSAFE } from '../../../../lib/model/acl.js'
@@ -27,10 +28,17 @@ function loaded(): LoadedNodes {
   const nodes = new LoadedNodes()
   for (const [path, znode] of znodes) {
     const bytes = Buffer.from(encodeZnode(znode))
-    nodes.add(path, bytes, 0, bytes.length, false)
+    nodes.addSingle(path, bytes, 0)
   }
   nodes.end()
   return nodes
+}
+
+function addPack(nodes: LoadedNodes, paths: readonly string[]): void {
+  const writer = new SnapshotChunkWriter()
+  for (const path of paths) writer.add('node', path, encodeZnode({ ...znodes.get('/b')!, version: 99 }))
+  const reader = new SnapshotChunkReader(writer.end()!)
+  while (reader.next()) nodes.addPacked(reader.key(), reader)
 }
 
 describe('loaded znodes', () => {
@@ -59,10 +67,28 @@ describe('loaded znodes', () => {
     expect(() => Replica.from({ ...header, nodes })).to.throw('given away once')
   })
 
+  it('leave out what a pack has of znodes that have changed or gone since', () => {
+    const nodes = new LoadedNodes()
+    for (const [path, znode] of znodes) nodes.addSingle(path, Buffer.from(encodeZnode(znode)), 0)
+    addPack(nodes, ['/b', '/b/gone', '/b/gone/too'])
+    for (const path of ['/b/gone', '/b/gone/too', '/never']) nodes.remove(path)
+    nodes.end()
+    const [{ tree, digest }, made] = [Replica.from({ ...header, nodes }), Replica.from({ ...header, nodes: znodes })]
+    expect(digest).to.deep.equal(made.digest)
+    expect(tree.childrenOf('/b')).to.deep.equal(made.tree.childrenOf('/b'))
+  })
+
+  it('D9: are damaged when two packs have a path, also behind a single', () => {
+    const nodes = new LoadedNodes()
+    nodes.addSingle('/b', Buffer.from(encodeZnode(znodes.get('/b')!)), 0)
+    for (let n = 0; n < 2; n++) addPack(nodes, ['/b'])
+    expect(() => nodes.end()).to.throw('there twice')
+  })
+
   it('D9: are damaged when a path comes twice', () => {
     const nodes = new LoadedNodes()
     const bytes = Buffer.from(encodeZnode(znodes.get('/b')!))
-    for (let n = 0; n < 2; n++) nodes.add('/b', bytes, 0, bytes.length, false)
+    for (let n = 0; n < 2; n++) nodes.addSingle('/b', bytes, 0)
     expect(() => nodes.end())
       .to.throw('there twice')
       .with.property('code', 'DATA_CORRUPT')
