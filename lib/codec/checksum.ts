@@ -4,48 +4,18 @@
  * - An envelope begins with a version byte. Its last four bytes are the CRC32 of everything before them.
  * - Every future version keeps this layout. So a flipped bit in the version byte is detected as damage, not as a newer
  *   format.
- * - Short input is computed here, at about 1 ns a byte. A call into native zlib costs 200 ns before the first byte
- *   (measured).
  */
-import { crc32 as nativeCrc32 } from 'node:zlib'
+import { crcBytes, crcValue } from '../model/crc32.js'
 import { ZooKeeperError } from '../model/errors.js'
 
-const NATIVE_FROM = 256
 const CRC_BYTES = 4
-
-/** Four tables process four bytes per iteration (slicing-by-4). */
-const tables = (() => {
-  const table = new Int32Array(4 * 256)
-  for (let n = 0; n < 256; n++) {
-    let c = n
-    for (let bit = 0; bit < 8; bit++) c = c & 1 ? (c >>> 1) ^ 0xedb88320 : c >>> 1
-    table[n] = c
-  }
-  for (let n = 256; n < 4 * 256; n++) {
-    const before = table[n - 256]!
-    table[n] = (before >>> 8) ^ table[before & 0xff]!
-  }
-  return table
-})()
 
 /**
  * CRC32 of bytes[start, end) as a uint32. `seed` is the CRC of the bytes before.
  * @example crc32(Buffer.from('123456789')) // 0xcbf43926
  */
 export function crc32(bytes: Uint8Array, start = 0, end = bytes.length, seed = 0): number {
-  if (end - start >= NATIVE_FROM) return nativeCrc32(bytes.subarray(start, end), seed)
-  let crc = ~seed
-  let at = start
-  for (; at + 4 <= end; at += 4) {
-    crc ^= bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24)
-    crc =
-      tables[0x300 | (crc & 0xff)]! ^
-      tables[0x200 | ((crc >>> 8) & 0xff)]! ^
-      tables[0x100 | ((crc >>> 16) & 0xff)]! ^
-      tables[crc >>> 24]!
-  }
-  for (; at < end; at++) crc = (crc >>> 8) ^ tables[(crc ^ bytes[at]!) & 0xff]!
-  return ~crc >>> 0
+  return crcValue(crcBytes(~seed, bytes, start, end))
 }
 
 /** Reads a big-endian uint32. The caller has checked the bounds. */
