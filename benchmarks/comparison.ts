@@ -13,30 +13,40 @@ import { judge, peersAhead } from './report/goals.js'
 import { pageOf, type Report } from './report/page.js'
 import { progressLine } from './report/progress.js'
 import { tableOf, verdictsOf } from './report/table.js'
+import { Watchdog } from './watchdog.js'
 
 export interface ComparisonOptions extends Omit<ContestOptions, 'progress'> {
   /** The folder for `report.json` and `report.html`. */
   readonly out: string
 }
 
+/** The longest step, filling a million keys, takes three minutes. */
+const SILENCE_MS = 15 * 60_000
+
 export async function compare(questions: readonly Question[], options: ComparisonOptions): Promise<void> {
   const progress = progressLine(process.stderr)
   progress.say('starting the servers')
-  const contest = await Contest.open({ ...options, progress: progress.say })
+  const watchdog = new Watchdog(SILENCE_MS)
+  const say = (step: string): void => {
+    watchdog.begins(step)
+    progress.say(step)
+  }
+  const contest = await Contest.open({ ...options, progress: say })
   const figures: Figure[] = []
   const programs = [contest.vivarium, contest.zookeeper, contest.etcd].flatMap(each => each?.program ?? [])
   const absent = [...contest.absent, ...questions.flatMap(question => question.absent?.() ?? [])]
   const command = ['npm run bench --', ...process.argv.slice(2)].join(' ')
   const report: Report = { machine: hardware(), programs, absent, at: new Date().toISOString(), command, figures }
   try {
-    await warmUp(contest)
+    await watchdog.over(warmUp(contest))
     for (const question of questions) {
-      figures.push(...(await question.ask(contest)))
+      figures.push(...(await watchdog.over(question.ask(contest))))
       // A run of an hour that is broken off keeps what it has measured.
       await save(report, options.out)
     }
-  } finally {
+    // After an error they are killed at the exit: a server that hangs would not close.
     await contest.close()
+  } finally {
     progress.end()
   }
   const said = [

@@ -1,6 +1,6 @@
 /**
  * The contestants of a run, and the way they take turns.
- * All ensembles stay up for the whole run, idle while another is measured.
+ * All ensembles stay up for the whole run. A turn begins when they are idle.
  * Before: questions/. After: ensembles/, load/.
  */
 import { type ChildProcess, fork } from 'node:child_process'
@@ -12,8 +12,10 @@ import { startEtcd } from './ensembles/etcd.js'
 import { startVivarium, type VivariumEnsemble } from './ensembles/vivarium.js'
 import { startZooKeeper } from './ensembles/zookeeper.js'
 import type { Job } from './load/generator.js'
+import { cpuMs } from './machine.js'
 import { OWN_GROUP, owned, removeFolder, temporaryFolder } from './processes.js'
 import type { Contestant } from './question.js'
+import { untilQuiet } from './quiet.js'
 
 const extension = extname(import.meta.url)
 
@@ -116,6 +118,7 @@ export class Contest {
       const order = round % 2 === 0 ? [...turns] : [...turns].reverse()
       for (const [who, turn] of order) {
         this.options.progress(`${what} · ${who} · round ${round + 1} of ${this.options.rounds}`)
+        await untilQuiet(() => cpuMs([...this.ensembles.values()].flatMap(ensemble => ensemble.pids())))
         results.get(who)!.push(await turn())
       }
     }

@@ -1,7 +1,7 @@
 /** Question: what do more voters and observers cost, and bring? Before: all.ts. After: calls.ts. */
 import type { Shape } from '../ensembles/ensemble.js'
 import type { Figure, Question } from '../question.js'
-import { measureCalls } from './calls.js'
+import { measureCalls, warmUp } from './calls.js'
 
 const IN_FLIGHT = 512
 const VOTERS = [1, 3, 5, 7]
@@ -15,6 +15,7 @@ export const ensembleSize: Question = {
     const figures: Figure[] = []
     const measure = (shape: Shape, id: string, size: string, place: { axis: string; x: number }) =>
       contest.apart(shape, async apart => {
+        await warmUp(apart)
         for (const operation of ['set', 'get'] as const) {
           const what = `${operation} on ${size}, ${IN_FLIGHT} in flight`
           const curve = `${operation} by ${place.axis}, ${IN_FLIGHT} in flight`

@@ -6,7 +6,7 @@
 import { THREE_VOTERS } from '../ensembles/ensemble.js'
 import { residentMiB } from '../machine.js'
 import type { Figure, Question } from '../question.js'
-import { measureCalls } from './calls.js'
+import { measureCalls, warmUp } from './calls.js'
 
 const SMALLEST = 1000
 const FACTOR = 10
@@ -20,6 +20,7 @@ export const growth: Question = {
   ask: contest =>
     contest.apart(THREE_VOTERS, async apart => {
       const figures: Figure[] = []
+      await warmUp(apart)
       let from = 0
       for (const size of sizesTo(apart.options.nodes)) {
         const among = `among ${size.toLocaleString('en')} znodes`

@@ -20,7 +20,8 @@ interface Joined {
   /** The longest pause of the writes, and the same before. */
   readonly pauseMs: number
   readonly calmMs: number
-  /** How much the leader grows. */
+  /** The leader's most. Its growth alone does not compare: the JVM has its whole heap from the start. */
+  readonly mostMiB: number
   readonly grownMiB: number
 }
 
@@ -50,11 +51,12 @@ export const newcomer: Question = {
         },
         {
           id: 'newcomer-memory',
-          what: `growth of the leader ${when}`,
+          what: `most resident memory of the leader ${when}`,
           who,
           unit: 'MiB',
           better: 'lower',
-          rounds: rounds.map(({ grownMiB }) => grownMiB),
+          rounds: rounds.map(({ mostMiB }) => mostMiB),
+          remark: `it grows by ${readable(median(rounds.map(({ grownMiB }) => grownMiB)))} MiB`,
         },
       ])
     }),
@@ -82,5 +84,5 @@ async function join(contest: Contest, ensemble: Ensemble): Promise<Joined> {
   while (!isThere) pauseMs = Math.max(pauseMs, await pause())
   clearInterval(sampling)
   await joining
-  return { pauseMs, calmMs, grownMiB: most - before }
+  return { pauseMs, calmMs, mostMiB: most, grownMiB: most - before }
 }
