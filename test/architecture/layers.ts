@@ -99,12 +99,7 @@ export const layers: readonly Layer[] = [
     reason: 'node:buffer: bytes and UTF-8, no input or output',
   },
   { name: 'codec/cbor', files: ['lib/codec/cbor.ts'], may: ['model', 'codec', 'cbor-x'] },
-  {
-    name: 'codec/checksum',
-    files: ['lib/codec/checksum.ts'],
-    may: ['model', 'node:zlib'],
-    reason: 'CRC-32 by Node where it has one',
-  },
+  { name: 'codec/checksum', files: ['lib/codec/checksum.ts'], may: ['model', 'model/crc32'] },
   { name: 'transport', files: ['lib/transport/'], may: ['model'] },
   {
     name: 'transport/listener',
