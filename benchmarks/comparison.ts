@@ -20,13 +20,15 @@ export interface ComparisonOptions extends Omit<ContestOptions, 'progress'> {
   readonly out: string
 }
 
-/** The longest step, filling a million keys, takes three minutes. */
-const SILENCE_MS = 15 * 60_000
+/** The longest step, filling a million keys, takes minutes. Larger options make steps longer. */
+function stepMsMax({ nodes, ms, minutes }: ComparisonOptions): number {
+  return 15 * 60_000 * Math.max(1, nodes / 1_000_000, ms / 10_000, minutes / 300)
+}
 
 export async function compare(questions: readonly Question[], options: ComparisonOptions): Promise<void> {
   const progress = progressLine(process.stderr)
   progress.say('starting the servers')
-  const watchdog = new Watchdog(SILENCE_MS)
+  const watchdog = new Watchdog(stepMsMax(options))
   const say = (step: string): void => {
     watchdog.begins(step)
     progress.say(step)
