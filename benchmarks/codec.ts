@@ -3,14 +3,14 @@
  * Every write passes the codec twice on the leader and on each follower.
  *   node --import tsx benchmarks/codec.ts
  */
-import { decodeMessage, encodeMessage } from '../lib/codec/message-codec.js'
-import { decodeGroup, decodeRecord, encodeGroup, recordOf } from '../lib/codec/record.js'
-import { decodeZnode, encodeZnode, SharedParts } from '../lib/codec/tree-codec.js'
-import type { PeerMessage } from '../lib/core/zab/messages.js'
-import { OPEN_ACL_UNSAFE, TRUSTED } from '../lib/model/acl.js'
+import { decodeMessage, encodeMessage } from '../lib/model/codec/message-codec.js'
+import { decodeGroup, decodeRecord, encodeGroup, recordOf } from '../lib/model/codec/record.js'
+import { decodeZnode, encodeZnode, SharedParts } from '../lib/model/codec/tree-codec.js'
 import type { SessionId } from '../lib/model/ids.js'
-import type { Proposal } from '../lib/model/proposal.js'
-import type { Znode } from '../lib/model/znode.js'
+import type { PeerMessage } from '../lib/model/messages/messages.js'
+import type { Proposal } from '../lib/model/messages/proposal.js'
+import { OPEN_ACL_UNSAFE, TRUSTED } from '../lib/model/tree/acl.js'
+import type { Znode } from '../lib/model/tree/znode.js'
 import { zxid } from '../lib/model/zxid.js'
 
 const session = '0100000000000001' as SessionId

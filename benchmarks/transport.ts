@@ -7,7 +7,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { Connection, Transport } from '../lib/transport/transport.js'
+import type { Connection, Transport } from '../lib/platform/transport/transport.js'
 import { ipc } from '../transports/ipc/index.js'
 import { memory, memoryNetwork } from '../transports/memory/index.js'
 import { tcp } from '../transports/tcp/index.js'

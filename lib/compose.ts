@@ -4,18 +4,18 @@
  * Before: peer.ts. After: host/open-peer.ts, which knows ports only.
  */
 import { PeerCore } from './core/peer.js'
-import { healthLog } from './host/health-log.js'
-import { followListedPorts } from './host/listed-client-ports.js'
+import { followListedPorts } from './host/members/listed-client-ports.js'
 import { openHost } from './host/open-peer.js'
+import { type PeerOptions, type ResolvedPeerOptions, resolvePeerOptions } from './host/options/peer-options.js'
 import { OpenedPeer } from './host/peer.js'
 import type { PeerHost } from './host/peer-host.js'
-import { type PeerOptions, type ResolvedPeerOptions, resolvePeerOptions } from './host/peer-options.js'
 import { LocalPeer } from './host/running-peer.js'
-import { PeerFacts } from './host/server-facts.js'
-import type { AdminServer } from './jute/admin/admin-server.js'
-import type { ClientPort, ClientPortPorts } from './jute/server/client-port.js'
+import { healthLog } from './host/status/health-log.js'
+import { PeerFacts } from './host/status/server-facts.js'
 import type { Home } from './storage/home.js'
 import type { Storage } from './storage/storage.js'
+import type { ClientPort, ClientPortPorts } from './zookeeper/server/client-port.js'
+import type { AdminServer } from './zookeeper/words/admin-server.js'
 
 /** What `Peer.open` does; its documentation is in peer.ts. */
 export async function openPeer(options: PeerOptions, opener: string): Promise<OpenedPeer> {
@@ -29,7 +29,7 @@ export async function openPeer(options: PeerOptions, opener: string): Promise<Op
  */
 export async function openLocalPeer(resolved: ResolvedPeerOptions, opener: string): Promise<LocalPeer> {
   if (!resolved.protocol.reconfigEnabled) return openMember(resolved, opener)
-  const { openJoining } = await import('./fleet/join/open-joining.js')
+  const { openJoining } = await import('./host/join/open-joining.js')
   return openJoining(resolved, {
     home: () => homeOf(resolved, opener),
     lookUp: async (name, signal) => (await import('../transports/tcp/resolve-seeds.js')).resolveSeeds(name, signal),
@@ -41,7 +41,7 @@ async function openMember(resolved: ResolvedPeerOptions, opener: string): Promis
   const storage = await storageOf(resolved, opener)
   const openClientPort = await clientPortOf(resolved)
   const openAdminServer = await adminServerOf(resolved)
-  const fleet = resolved.autopilot && (await import('./fleet/autopilot/autopilot.js'))
+  const fleet = resolved.autopilot && (await import('./host/members/autopilot.js'))
   const host = await openHost(resolved, storage, (initial, now) => new PeerCore(initial, now))
   await host.openEndpoint(healthLog(host, resolved))
   await fleet?.startAutopilot(host, resolved)
@@ -59,7 +59,7 @@ const VERSION = '3.9.6-vivarium'
 
 async function clientPortOf(resolved: ResolvedPeerOptions): Promise<((host: PeerHost) => ClientPort) | undefined> {
   if (resolved.clientPort === undefined) return undefined
-  const { ClientPort } = await import('./jute/server/client-port.js')
+  const { ClientPort } = await import('./zookeeper/server/client-port.js')
   return host => new ClientPort(clientPortPorts(host, resolved))
 }
 
@@ -88,7 +88,7 @@ type OpenAdminServer = (host: PeerHost, port: ClientPort) => AdminServer
 async function adminServerOf({ clientPort }: ResolvedPeerOptions): Promise<OpenAdminServer | undefined> {
   const options = clientPort?.adminServer
   if (options === undefined) return undefined
-  const { AdminServer } = await import('./jute/admin/admin-server.js')
+  const { AdminServer } = await import('./zookeeper/words/admin-server.js')
   return (host, port) =>
     new AdminServer({
       options,

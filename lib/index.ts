@@ -1,19 +1,19 @@
 /** The public API of `vivarium`. Each name is documented where it is declared. */
 
-export type { AuthScheme, ConnectionInfo } from './auth/auth-scheme.js'
-export type { Certificates, ClientSaslOptions, ClientTlsOptions, TlsSource } from './auth/client-tls.js'
-export { digestOf } from './auth/digest.js'
-export type { BackupSummary } from './backup/backup-check.js'
-export type { BackupOptions } from './backup/stream-backup.js'
+export type { ReadOptions } from './client/calls/freshness.js'
 export type {
-  ChangeRecord,
-  ChangesOptions,
-  FeedChange,
-  FeedZnode,
-  ResynchronisedRecord,
-  SnapshotRecord,
-  TransactionRecord,
-} from './client/changes.js'
+  HistoryOptions,
+  PastData,
+  PastStat,
+  RestoreOptions,
+  ZnodeChange,
+  ZnodeDiff,
+} from './client/calls/history.js'
+export type { MultiReadResults, ReadChildren, ReadOp, ReadValue } from './client/calls/read-batch.js'
+export type { ReconfigureOptions } from './client/calls/reconfigure.js'
+export type { Transaction, TransactOptions } from './client/calls/transact.js'
+export { type MultiOp, type MultiResults, op } from './client/calls/transaction.js'
+export type { CreateInTransaction, TransactionView } from './client/calls/transaction-view.js'
 export type {
   CreateOptions,
   Data,
@@ -23,42 +23,44 @@ export type {
   WalkedZnode,
 } from './client/client.js'
 export { Client } from './client/client-class.js'
-export type { CallOptions, ClientOptions } from './client/client-options.js'
-export { type Codec, json, makeCodec, raw, text } from './client/codec.js'
-export type { ReadOptions } from './client/freshness.js'
-export type { HistoryOptions, PastData, PastStat, RestoreOptions, ZnodeChange, ZnodeDiff } from './client/history.js'
-export type { Mirror, MirrorState } from './client/mirror.js'
-export type { MirroredZnode } from './client/mirror-copy.js'
-export type { MirrorSnapshot } from './client/mirror-snapshot.js'
-export type { MirrorOptions } from './client/open-mirror.js'
-export type { MultiReadResults, ReadChildren, ReadOp, ReadValue } from './client/read-batch.js'
-export type { ReconfigureOptions } from './client/reconfigure.js'
-export { type StandardSchema, withSchema } from './client/schema.js'
-export type { ClientState, SessionInfo } from './client/session.js'
-export { type IterateOptions, iterate, Overflow, type SlowReader } from './client/slow-subscribers.js'
-export type { Stat } from './client/stat.js'
-export type { ChildrenState, DataState, ExistsState, SubtreeState, SubtreeZnode, ZnodeEvent } from './client/streams.js'
-export type { Transaction, TransactOptions } from './client/transact.js'
-export { type MultiOp, type MultiResults, op } from './client/transaction.js'
-export type { CreateInTransaction, TransactionView } from './client/transaction-view.js'
+export type { FolderChange, FolderPass, FolderProblem } from './client/folder/folder-pass.js'
+export { type SyncFolderOptions, syncFolder } from './client/folder/sync-folder.js'
+export type { Mirror, MirrorState } from './client/mirror/mirror.js'
+export type { MirroredZnode } from './client/mirror/mirror-copy.js'
+export type { MirrorSnapshot } from './client/mirror/mirror-snapshot.js'
+export type { MirrorOptions } from './client/mirror/open-mirror.js'
+export type { ClientState, SessionInfo } from './client/session/session.js'
+export type { Explanation } from './client/settings/explanation.js'
+export type { Settings } from './client/settings/live-settings.js'
+export { type Defaults, type SettingsOptions, settings } from './client/settings/settings.js'
+export type {
+  ChangeRecord,
+  ChangesOptions,
+  FeedChange,
+  FeedZnode,
+  ResynchronisedRecord,
+  SnapshotRecord,
+  TransactionRecord,
+} from './client/streams/changes.js'
+export { type IterateOptions, iterate, Overflow, type SlowReader } from './client/streams/slow-subscribers.js'
+export type {
+  ChildrenState,
+  DataState,
+  ExistsState,
+  SubtreeState,
+  SubtreeZnode,
+  ZnodeEvent,
+} from './client/streams/streams.js'
+export type { CallOptions, ClientOptions } from './client/values/client-options.js'
+export { type Codec, json, makeCodec, raw, text } from './client/values/codec.js'
+export { type StandardSchema, withSchema } from './client/values/schema.js'
+export type { Stat } from './client/values/stat.js'
 export type { ZnodeHandle } from './client/znode-handle.js'
 export type { FirstStartWait } from './core/peer-status.js'
-export type { FolderChange, FolderPass, FolderProblem } from './folder/folder-pass.js'
-export { type SyncFolderOptions, syncFolder } from './folder/sync-folder.js'
-export type { AdminServerOptions } from './host/admin-server-options.js'
-export type { AuditEvent, AuditListener } from './host/audit.js'
-export type { AutopilotOptions } from './host/autopilot-options.js'
-export type { AutopilotReport } from './host/autopilot-report.js'
-export type { ClientPortOptions } from './host/client-port-options.js'
-export type { FindSeeds, JoinOptions } from './host/join-options.js'
-export { consoleLogger, type LogFields, type Logger, type LogLevel, pinoLogger } from './host/logger.js'
-export type { MemberOptions } from './host/member-options.js'
-export type { PeerOptions } from './host/peer-options.js'
-export type { ReplicaView, ViewedZnode } from './host/replica-view.js'
-export type { MemberReport, StatusReport } from './host/status-report.js'
-export type { UpgradeReport } from './host/upgrade-report.js'
-export { connect } from './jute/client/connect.js'
-export type { ConnectOptions, ConnectTlsOptions } from './jute/client/connect-options.js'
+export type { BackupSummary } from './host/backup/backup-check.js'
+export type { BackupOptions } from './host/backup/stream-backup.js'
+export type { AuditEvent, AuditListener } from './host/clients/audit.js'
+export type { ReplicaView, ViewedZnode } from './host/clients/replica-view.js'
 export type {
   DistributionMetric,
   DistributionSample,
@@ -67,18 +69,17 @@ export type {
   Metrics,
   ValueMetric,
   ValueSample,
-} from './metrics/metric.js'
-export type { MetricsOptions } from './metrics/metrics-options.js'
-export {
-  type Acl,
-  type AclEntry,
-  CREATOR_ALL_ACL,
-  type Identities,
-  type Identity,
-  OPEN_ACL_UNSAFE,
-  Permission,
-  READ_ACL_UNSAFE,
-} from './model/acl.js'
+} from './host/metrics/metric.js'
+export type { MetricsOptions } from './host/metrics/metrics-options.js'
+export type { AdminServerOptions } from './host/options/admin-server-options.js'
+export type { AutopilotOptions } from './host/options/autopilot-options.js'
+export type { ClientPortOptions } from './host/options/client-port-options.js'
+export type { FindSeeds, JoinOptions } from './host/options/join-options.js'
+export type { MemberOptions } from './host/options/member-options.js'
+export type { PeerOptions } from './host/options/peer-options.js'
+export type { AutopilotReport } from './host/status/autopilot-report.js'
+export type { MemberReport, StatusReport } from './host/status/status-report.js'
+export type { UpgradeReport } from './host/status/upgrade-report.js'
 export {
   type ErrorCode,
   hasCode,
@@ -88,13 +89,26 @@ export {
   zookeeperCodes,
 } from './model/errors.js'
 export type { Health, HealthCause, HealthCode } from './model/health-causes.js'
-export type { MemberEntries, MemberList } from './model/member-entries.js'
-export type { ClientIdentity } from './model/response.js'
-export type { SpanOutcome } from './model/span-events.js'
+export type { MemberEntries, MemberList } from './model/members/member-entries.js'
+export type { ClientIdentity } from './model/messages/response.js'
+export type { SpanOutcome } from './model/messages/span-events.js'
+export {
+  type Acl,
+  type AclEntry,
+  CREATOR_ALL_ACL,
+  type Identities,
+  type Identity,
+  OPEN_ACL_UNSAFE,
+  Permission,
+  READ_ACL_UNSAFE,
+} from './model/tree/acl.js'
 export { cbor, Peer } from './peer.js'
-export type { Explanation } from './settings/explanation.js'
-export type { Settings } from './settings/live-settings.js'
-export { type Defaults, type SettingsOptions, settings } from './settings/settings.js'
+export type { AuthScheme, ConnectionInfo } from './platform/auth/auth-scheme.js'
+export type { Certificates, ClientSaslOptions, ClientTlsOptions, TlsSource } from './platform/auth/client-tls.js'
+export { digestOf } from './platform/auth/digest.js'
+export { consoleLogger, type LogFields, type Logger, type LogLevel, pinoLogger } from './platform/logger.js'
+export type { CallOperation, CallSpan, LeaderSpan, SpanError } from './platform/tracing/spans.js'
+export type { Connection, ConnectionHandlers, Transport } from './platform/transport/transport.js'
 export type { Storage } from './storage/storage.js'
-export type { CallOperation, CallSpan, LeaderSpan, SpanError } from './tracing/spans.js'
-export type { Connection, ConnectionHandlers, Transport } from './transport/transport.js'
+export { connect } from './zookeeper/client/connect.js'
+export type { ConnectOptions, ConnectTlsOptions } from './zookeeper/client/connect-options.js'

@@ -4,12 +4,12 @@
  *
  * Before: index.ts. After: compose.ts, or thread/node/open-thread.ts.
  */
-import { makeCodec } from './client/codec.js'
-import { decodeCborValue, encodeCborValue } from './codec/cbor.js'
+import { makeCodec } from './client/values/codec.js'
+import type { PeerOptions } from './host/options/peer-options.js'
 import type { OpenedPeer } from './host/peer.js'
 import { PeerClass } from './host/peer-class.js'
-import type { PeerOptions } from './host/peer-options.js'
-import { callerOf } from './model/caller.js'
+import { decodeCborValue, encodeCborValue } from './model/codec/cbor.js'
+import { callerOf } from './platform/caller.js'
 
 /**
  * Values as CBOR: smaller than JSON, and with bytes and 64-bit integers. Without tags, so data cannot choose what is
@@ -47,7 +47,7 @@ export const Peer = Object.assign(PeerClass, {
     // Before the first await, which takes the application's frames off the stack.
     const opener = callerOf(new Error())
     if (options?.thread === true) {
-      const { openPeerInThread } = await import('./thread/node/open-thread.js')
+      const { openPeerInThread } = await import('./host/thread/node/open-thread.js')
       return openPeerInThread(options, opener)
     }
     const { openPeer } = await import('./compose.js')

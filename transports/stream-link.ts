@@ -11,14 +11,14 @@ import { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { ZooKeeperError } from '../lib/model/errors.js'
 import { invariant } from '../lib/model/invariant.js'
-import { FrameDecoder } from '../lib/transport/frame.js'
+import { FrameDecoder } from '../lib/platform/transport/frame.js'
 import {
   type Connection,
   type ConnectionHandlers,
   FIRST_FRAME_BYTES_MAX,
   FRAME_BYTES_MAX,
   SEND_BYTES_MAX,
-} from '../lib/transport/transport.js'
+} from '../lib/platform/transport/transport.js'
 import { WriteBatch } from './write-batch.js'
 
 /** Above this mark `send` returns false. At or below it `drained` is called. */

@@ -8,8 +8,8 @@
  */
 import type { ListenOptions, Server, ServerOpts, Socket } from 'node:net'
 import { ZooKeeperError } from '../lib/model/errors.js'
-import { Listener } from '../lib/transport/listener.js'
-import type { Connection } from '../lib/transport/transport.js'
+import { Listener } from '../lib/platform/transport/listener.js'
+import type { Connection } from '../lib/platform/transport/transport.js'
 import { StreamLink, type StreamLinkOptions } from './stream-link.js'
 
 const STRANGERS_MAX = 100

@@ -5,7 +5,7 @@
  * - Bytes that were taken are not overwritten before `reuse`.
  * Before: StreamLink.send. After: StreamLink's flush, once a turn.
  */
-import { FRAME_HEADER_BYTES, writeFrameHeader } from '../lib/transport/frame.js'
+import { FRAME_HEADER_BYTES, writeFrameHeader } from '../lib/platform/transport/frame.js'
 
 /**
  * Parts of at least this size are written as they are. Smaller ones are copied, which is cheaper than a longer writev.

@@ -2,11 +2,12 @@
  * Requests of ZooKeeper's protocol as frames, encoded once and sent often.
  * Before: session.ts and the loads. After: the project's own encoder.
  */
-import { OpCode } from '../../lib/jute/op-codes.js'
-import * as records from '../../lib/jute/records.js'
-import type { Jute } from '../../lib/jute/schema.js'
-import { JuteWriter } from '../../lib/jute/writer.js'
+
 import { ZERO } from '../../lib/model/zxid.js'
+import { OpCode } from '../../lib/zookeeper/jute/op-codes.js'
+import * as records from '../../lib/zookeeper/jute/records.js'
+import type { Jute } from '../../lib/zookeeper/jute/schema.js'
+import { JuteWriter } from '../../lib/zookeeper/jute/writer.js'
 
 /** A whole frame: length, xid (filled in when it is sent), type, body. */
 export type RequestFrame = Buffer

@@ -4,7 +4,7 @@
  * Before: calls.ts. After: requests.ts.
  */
 import { connect, type Socket } from 'node:net'
-import { OpCode, Xid } from '../../lib/jute/op-codes.js'
+import { OpCode, Xid } from '../../lib/zookeeper/jute/op-codes.js'
 import { connectFrame, type RequestFrame, requestFrame, XID_AT } from './requests.js'
 
 /** The code of an answer that did not come: the connection ended. */

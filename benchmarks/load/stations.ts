@@ -10,10 +10,10 @@ import { setTimeout as pause } from 'node:timers/promises'
 const OTHERS = 'event loop and others'
 /** Each with a pattern for `URL FUNCTION`. The first that fits decides. */
 const PATTERNS = new Map([
-  ['client port', /\/lib\/jute\/|\/host\/(local-|deliveries)/],
+  ['client port', /\/lib\/zookeeper\/|\/host\/clients\/local-|\/platform\/deliveries/],
   ['check, make the txn', /\/(prepare|preparation|tree-overlay)\./],
   ['messages', /\/transports\/|\/host\/link/],
-  ['log and checkpoints', /\/lib\/storage\/|\/host\/log-writer/],
+  ['log and checkpoints', /\/lib\/storage\/|\/host\/log\/log-writer/],
   ['apply to the tree', /\/core\/state-machine/],
   ['Zab, sessions, order', /\/core\/(peer\.|zab\/|pipeline\/)/],
   ['garbage collection', /\(garbage collector\)/],

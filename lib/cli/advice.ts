@@ -3,8 +3,9 @@
  * No advice shows a secret.
  * Before: run.ts.
  */
-import { parseConnectString } from '../jute/client/connect-string.js'
+
 import type { ErrorCode } from '../model/errors.js'
+import { parseConnectString } from '../zookeeper/client/connect-string.js'
 import type { Call, Command } from './command.js'
 import { DEFAULT_SERVER } from './server-flags.js'
 

@@ -7,9 +7,9 @@
  */
 import type { Readable } from 'node:stream'
 import type { Client } from '../client/client.js'
-import type { ClientOptions } from '../client/client-options.js'
-import type { ConnectOptions } from '../jute/client/connect-options.js'
+import type { ClientOptions } from '../client/values/client-options.js'
 import { type ErrorCode, ZooKeeperError } from '../model/errors.js'
+import type { ConnectOptions } from '../zookeeper/client/connect-options.js'
 import type { Output } from './output.js'
 import type { Stop } from './stop-signal.js'
 

@@ -1,6 +1,6 @@
 /**
  * Turns the flags and variables of server-flags.ts into the arguments of `connect`. No message shows a secret.
- * Before: run.ts. After: jute/client/connect.ts.
+ * Before: run.ts. After: zookeeper/client/connect.ts.
  */
 import { readFileSync } from 'node:fs'
 import { type Flag, type FlagValues, refuse } from './command.js'

@@ -5,8 +5,8 @@
  */
 import type { Readable } from 'node:stream'
 import type { Client } from '../client/client.js'
-import { connect } from '../jute/client/connect.js'
 import { ZooKeeperError } from '../model/errors.js'
+import { connect } from '../zookeeper/client/connect.js'
 import { adviceFor } from './advice.js'
 import { type Call, type Command, type CommandTable, commandsOf, refuse } from './command.js'
 import { connectionOf } from './connection.js'

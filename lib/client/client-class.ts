@@ -4,7 +4,7 @@
  *
  * Before: index.ts. After: client.ts, which `Peer.open` loads.
  */
-import { knownClass, type MemberKind } from '../model/known-class.js'
+import { knownClass, type MemberKind } from '../platform/known-class.js'
 import type { Client as LoadedClient } from './client.js'
 
 const members: Readonly<Record<keyof LoadedClient, MemberKind>> = {

@@ -8,19 +8,53 @@
  * Before: the application. After: requests.ts, composite-calls.ts, streams.ts, then session.ts and the Channel.
  */
 import type { Observable } from 'rxjs'
-import type { Acl } from '../model/acl.js'
 import { hasCode, ZooKeeperError } from '../model/errors.js'
-import { fillKnownClass } from '../model/known-class.js'
-import { type MemberList, shownList } from '../model/member-entries.js'
-import type { MultiStep } from '../model/request.js'
-import { isText } from '../model/request-check.js'
-import type { ChildrenResponse, ClientIdentity, DataResponse } from '../model/response.js'
-import { TracedCall } from '../tracing/call-spans.js'
-import { type CallOperation, callChannel } from '../tracing/spans.js'
-import { type ChangeRecord, type ChangesOptions, positionOf } from './changes.js'
-import type { Channel } from './channel.js'
-import { Chroot } from './chroot.js'
+import { type MemberList, shownList } from '../model/members/member-entries.js'
+import type { MultiStep } from '../model/messages/request.js'
+import { isText } from '../model/messages/request-check.js'
+import type { ChildrenResponse, ClientIdentity, DataResponse } from '../model/messages/response.js'
+import type { Acl } from '../model/tree/acl.js'
+import { fillKnownClass } from '../platform/known-class.js'
+import { TracedCall } from '../platform/tracing/call-spans.js'
+import { type CallOperation, callChannel } from '../platform/tracing/spans.js'
+import { createWithParents, deleteSubtree, upsert, walkSubtree } from './calls/composite-calls.js'
+import { freshnessOf, type ReadOptions, readFreshly } from './calls/freshness.js'
+import {
+  type HistoryOptions,
+  type PastData,
+  PastReader,
+  type RestoreOptions,
+  type ZnodeChange,
+  type ZnodeDiff,
+} from './calls/history.js'
+import { observeList, readList } from './calls/member-reads.js'
+import type { MultiReadResults, ReadChildren, ReadOp, ReadValue } from './calls/read-batch.js'
+import { changeMembers, type ReconfigureOptions, readChange } from './calls/reconfigure.js'
+import { type Bytes, type Content, Requests } from './calls/requests.js'
+import { type Transaction, type TransactOptions, transact } from './calls/transact.js'
+import type { MultiOp, MultiResults } from './calls/transaction.js'
+import { Updates } from './calls/updates.js'
+import type { Channel } from './channel/channel.js'
+import type { ClientRandom } from './channel/retry.js'
+import { SharedMirrors } from './channel/shared-mirrors.js'
 import { ClientClass } from './client-class.js'
+import type { Mirror } from './mirror/mirror.js'
+import { type MirrorOptions, openMirror } from './mirror/open-mirror.js'
+import { type ClientPorts, offerPorts } from './session/client-internals.js'
+import { type CallScope, type ClientState, Session, type SessionInfo } from './session/session.js'
+import { traced, tracedSteps } from './session/traced-calls.js'
+import { type ChangeRecord, type ChangesOptions, positionOf } from './streams/changes.js'
+import { Observations } from './streams/observe.js'
+import {
+  type ChildrenState,
+  type DataState,
+  type ExistsState,
+  Streams,
+  type SubtreeState,
+  type ZnodeEvent,
+} from './streams/streams.js'
+import { Watches } from './streams/watches.js'
+import { Chroot } from './values/chroot.js'
 import {
   badArguments,
   type CallOptions,
@@ -31,44 +65,10 @@ import {
   type ResolvedOptions,
   readNames,
   resolveClientOptions,
-} from './client-options.js'
-import { type ClientPorts, offerPorts } from './client-ports.js'
-import { type Codec, decodeOwnValue, decodeValue, encodeValue } from './codec.js'
-import { createWithParents, deleteSubtree, upsert, walkSubtree } from './composite-calls.js'
-import { freshnessOf, type ReadOptions, readFreshly } from './freshness.js'
-import {
-  type HistoryOptions,
-  type PastData,
-  PastReader,
-  type RestoreOptions,
-  type ZnodeChange,
-  type ZnodeDiff,
-} from './history.js'
-import { observeList, readList } from './member-reads.js'
-import type { Mirror } from './mirror.js'
-import { Observations } from './observe.js'
-import { type MirrorOptions, openMirror } from './open-mirror.js'
-import type { MultiReadResults, ReadChildren, ReadOp, ReadValue } from './read-batch.js'
-import { changeMembers, type ReconfigureOptions, readChange } from './reconfigure.js'
-import { type Bytes, type Content, Requests } from './requests.js'
-import type { ClientRandom } from './retry.js'
-import { isThenable } from './schema.js'
-import { type CallScope, type ClientState, Session, type SessionInfo } from './session.js'
-import { SharedMirrors } from './shared-mirrors.js'
-import { type Stat, toStat } from './stat.js'
-import {
-  type ChildrenState,
-  type DataState,
-  type ExistsState,
-  Streams,
-  type SubtreeState,
-  type ZnodeEvent,
-} from './streams.js'
-import { traced, tracedSteps } from './traced-calls.js'
-import { type Transaction, type TransactOptions, transact } from './transact.js'
-import type { MultiOp, MultiResults } from './transaction.js'
-import { Updates } from './updates.js'
-import { Watches } from './watches.js'
+} from './values/client-options.js'
+import { type Codec, decodeOwnValue, decodeValue, encodeValue } from './values/codec.js'
+import { isThenable } from './values/schema.js'
+import { type Stat, toStat } from './values/stat.js'
 import { ZnodeHandle } from './znode-handle.js'
 
 /** What `get` resolves with. */

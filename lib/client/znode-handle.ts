@@ -3,11 +3,11 @@
  * It has no state and lives as long as the client. Before: `client.at`. After: client.ts.
  */
 import type { Observable } from 'rxjs'
+import type { ReadOptions } from './calls/freshness.js'
 import type { Client, CreateOptions, Data, DeleteOptions, SetOptions } from './client.js'
-import type { CallOptions } from './client-options.js'
-import type { ReadOptions } from './freshness.js'
-import type { Stat } from './stat.js'
-import type { ChildrenState, DataState, ExistsState } from './streams.js'
+import type { ChildrenState, DataState, ExistsState } from './streams/streams.js'
+import type { CallOptions } from './values/client-options.js'
+import type { Stat } from './values/stat.js'
 
 /**
  * @example

@@ -3,12 +3,13 @@
  * - The leader reports writes and the ends of sessions. The connected peer reports reads.
  * - If a leader fails and takes a decision with it, the decision had no effect. The next leader decides and reports
  *   again. `zxid` tells the two reports apart.
- * After: host/audit.ts adds the client and its address, without anything secret.
+ * After: host/clients/audit.ts adds the client and its address, without anything secret.
  */
-import type { Identities } from '../model/acl.js'
+
 import type { ReplyCode } from '../model/errors.js'
 import type { SessionId } from '../model/ids.js'
-import type { RequestKind } from '../model/request.js'
+import type { RequestKind } from '../model/messages/request.js'
+import type { Identities } from '../model/tree/acl.js'
 import type { Zxid } from '../model/zxid.js'
 
 export interface Audited {

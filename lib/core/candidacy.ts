@@ -5,13 +5,14 @@
  * - There is no first start once a member list is in the log (quorum/member-lists.ts).
  * Before: roles.ts. After: election/fast-leader-election.ts, and the status of the peer.
  */
-import type { MemberRole } from '../model/ensemble-config.js'
+
 import type { OperationNumber, PeerId } from '../model/ids.js'
-import { FOUNDERS_SINCE, LOGGED_LISTS_SINCE } from '../model/peer-protocol.js'
+import type { MemberRole } from '../model/members/ensemble-config.js'
+import { FOUNDERS_SINCE, LOGGED_LISTS_SINCE } from '../model/messages/peer-protocol.js'
 import { MAX_EPOCH, sameZxid, ZERO } from '../model/zxid.js'
+import { Founding } from './election/bootstrap.js'
 import type { Standing } from './election/fast-leader-election.js'
 import { type DiskStanding, describeWait, isFirstStart, standingOf } from './election/first-start.js'
-import { Founding } from './election/founding.js'
 import type { HeardNotifications, VoterStandings } from './election/heard-notifications.js'
 import type { Vote } from './election/vote.js'
 import type { LinkTable } from './link-table.js'
@@ -21,9 +22,9 @@ import { describeListChange, waitsForFormer } from './quorum/list-change.js'
 import { electoratesOf, type MemberLists } from './quorum/member-lists.js'
 import type { Quorum } from './quorum/quorum.js'
 import type { EpochKeeper } from './zab/epochs.js'
-import type { History } from './zab/history.js'
 import type { StateMarks } from './zab/state-marks.js'
-import type { ZabPort } from './zab/zab-port.js'
+import type { ZabPort } from './zab/zab-dependencies.js'
+import type { History } from './zab/zab-log.js'
 
 export interface CandidacySetup {
   readonly self: PeerId

@@ -10,7 +10,7 @@ import type { OperationNumber } from '../model/ids.js'
 import { isAfter, type Zxid } from '../model/zxid.js'
 import type { Outbox } from './outbox.js'
 import type { Replica } from './replica.js'
-import type { History } from './zab/history.js'
+import type { History } from './zab/zab-log.js'
 
 export class Checkpoints {
   readonly #outbox: Outbox

@@ -18,19 +18,19 @@
  * ascending operation numbers).
  */
 import type { ErrorCode } from '../model/errors.js'
-import type { Epochs } from '../model/history.js'
 import type { ClientId, LinkId, OperationNumber, SessionId } from '../model/ids.js'
-import type { Proposal } from '../model/proposal.js'
-import type { ReplacedZnode } from '../model/replaced-znode.js'
-import type { ReplicaChanges } from '../model/replica-image.js'
-import type { Response } from '../model/response.js'
-import type { SpanBegan, SpanEnded } from '../model/span-events.js'
-import type { TouchedZnode } from '../model/touched-znode.js'
-import type { WatchEvent } from '../model/watch-event.js'
+import type { Epochs } from '../model/messages/log-summary.js'
+import type { PeerMessage, SnapshotBegin } from '../model/messages/messages.js'
+import type { Proposal } from '../model/messages/proposal.js'
+import type { Response } from '../model/messages/response.js'
+import type { SpanBegan, SpanEnded } from '../model/messages/span-events.js'
+import type { WatchEvent } from '../model/messages/watch-event.js'
+import type { ReplacedZnode } from '../model/tree/replaced-znode.js'
+import type { ReplicaChanges } from '../model/tree/replica-image.js'
+import type { TouchedZnode } from '../model/tree/touched-znode.js'
 import type { Zxid } from '../model/zxid.js'
 import type { Audited } from './audited.js'
 import type { PeerStatus } from './peer-status.js'
-import type { PeerMessage, SnapshotBegin } from './zab/messages.js'
 
 export type Effect =
   | { readonly kind: 'send'; readonly link: LinkId; readonly message: PeerMessage }

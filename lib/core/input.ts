@@ -3,13 +3,13 @@
  * replayed. effect.ts has the other union between core and host.
  */
 
-import type { Identities } from '../model/acl.js'
 import type { ErrorCode } from '../model/errors.js'
 import type { ClientId, LinkId, OperationNumber, PeerId, SessionId } from '../model/ids.js'
-import type { ReplicaImage } from '../model/replica-image.js'
-import type { Request } from '../model/request.js'
+import type { PeerMessage } from '../model/messages/messages.js'
+import type { Request } from '../model/messages/request.js'
+import type { Identities } from '../model/tree/acl.js'
+import type { ReplicaImage } from '../model/tree/replica-image.js'
 import type { Zxid } from '../model/zxid.js'
-import type { PeerMessage } from './zab/messages.js'
 
 /** Milliseconds. Leases and expiry use `monotonic`; Stat times use `wall`. */
 export interface Now {

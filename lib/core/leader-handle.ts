@@ -3,17 +3,17 @@
  * still leads, and its members. service.ts makes one when the leadership is established.
  */
 
-import { LOGGED_LISTS_SINCE } from '../model/peer-protocol.js'
+import { LOGGED_LISTS_SINCE } from '../model/messages/peer-protocol.js'
+import type { Random } from '../model/random.js'
 import { isAfter, ZERO } from '../model/zxid.js'
 import type { LinkTable } from './link-table.js'
 import type { LeaderMembers } from './operations/operation.js'
 import type { Outbox } from './outbox.js'
-import type { LeaderHandle } from './pipeline/leader-requests.js'
+import type { LeaderHandle } from './pipeline/leader/leader-requests.js'
 import type { MemberLists } from './quorum/member-lists.js'
 import { quorumOf } from './quorum/quorum-of.js'
-import type { Random } from './random.js'
-import type { History } from './zab/history.js'
 import type { Leader } from './zab/leader.js'
+import type { History } from './zab/zab-log.js'
 
 export function leaderHandle(leader: Leader, history: History, outbox: Outbox): LeaderHandle {
   return {

@@ -1,6 +1,6 @@
 /** The live links of this peer, at most one per member. A link that the core gives up is removed at once. */
 import type { LinkId, PeerId } from '../model/ids.js'
-import { PROTOCOL_HIGHEST } from '../model/peer-protocol.js'
+import { PROTOCOL_HIGHEST } from '../model/messages/peer-protocol.js'
 
 export class LinkTable {
   readonly #byPeer = new Map<PeerId, LinkId>()

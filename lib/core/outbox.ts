@@ -2,15 +2,16 @@
  * Collects the effects of one step, and numbers the storage operations. It knows which of the ordered ones are under
  * way, because a peer that leaves a role votes only when its storage queue is empty (E6, ZOOKEEPER-4712).
  */
-import type { Epochs } from '../model/history.js'
+
 import type { LinkId, OperationNumber } from '../model/ids.js'
-import type { Proposal } from '../model/proposal.js'
-import type { ReplacedZnode } from '../model/replaced-znode.js'
-import type { ReplicaChanges } from '../model/replica-image.js'
+import type { Epochs } from '../model/messages/log-summary.js'
+import type { PeerMessage, SnapshotBegin } from '../model/messages/messages.js'
+import type { Proposal } from '../model/messages/proposal.js'
+import type { ReplacedZnode } from '../model/tree/replaced-znode.js'
+import type { ReplicaChanges } from '../model/tree/replica-image.js'
 import type { Zxid } from '../model/zxid.js'
 import type { Audited } from './audited.js'
 import type { Effect } from './effect.js'
-import type { PeerMessage, SnapshotBegin } from './zab/messages.js'
 
 export class Outbox {
   #effects: Effect[] = []

@@ -1,7 +1,7 @@
 import type { PeerId, SessionId } from '../model/ids.js'
-import type { LoggedList } from '../model/member-list.js'
+import type { LoggedList } from '../model/members/member-list.js'
+import type { RoleName } from '../model/messages/messages.js'
 import type { Zxid } from '../model/zxid.js'
-import type { RoleName } from './zab/messages.js'
 
 export type PeerPhase = 'election' | 'discovery' | 'synchronization' | 'broadcast'
 

@@ -1,8 +1,8 @@
 /**
  * Timing and limits of one peer's core. One declaration of each option gives its type, meaning, default and bounds.
- * Before: host/peer-options.ts resolves and checks them once, at Peer.open.
+ * Before: host/options/peer-options.ts resolves and checks them once, at Peer.open.
  */
-import { readableByJava } from '../model/readable-data.js'
+import { readableByJava } from '../model/tree/readable-data.js'
 
 const MIB = 1024 * 1024
 const DAY_MS = 86_400_000

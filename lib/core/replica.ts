@@ -7,10 +7,11 @@
  * - Only operations/apply-txn.ts changes a replica.
  * - Images and changes are taken between two txns, so both are whole (Z27).
  */
-import { addDigests, type StateDigest, sameDigest } from '../model/digest.js'
+
 import { invariant } from '../model/invariant.js'
-import type { ReplicaChanges, ReplicaImage } from '../model/replica-image.js'
-import type { Znode } from '../model/znode.js'
+import { addDigests, type StateDigest, sameDigest } from '../model/tree/digest.js'
+import type { ReplicaChanges, ReplicaImage } from '../model/tree/replica-image.js'
+import type { Znode } from '../model/tree/znode.js'
 import { isAtMost, sameZxid, ZERO, type Zxid } from '../model/zxid.js'
 import { SessionTable } from './session/session-table.js'
 import { DataTree } from './tree/data-tree.js'

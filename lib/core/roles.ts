@@ -6,6 +6,7 @@
  * Before: peer.ts hands in what happened. After: candidacy.ts, election/, zab/.
  */
 import type { LinkId, OperationNumber, PeerId } from '../model/ids.js'
+import type { LearnerInfo, Notification, PeerMessage, RoleName } from '../model/messages/messages.js'
 import { ZERO, type Zxid } from '../model/zxid.js'
 import { Candidacy, type CandidacySetup } from './candidacy.js'
 import { isDamaged } from './election/damaged-voter.js'
@@ -21,8 +22,7 @@ import { quorumOf } from './quorum/quorum-of.js'
 import { HandoverPause } from './zab/handover-pause.js'
 import { Leader } from './zab/leader.js'
 import { Learner } from './zab/learner.js'
-import type { LearnerInfo, Notification, PeerMessage, RoleName } from './zab/messages.js'
-import type { ZabEvents } from './zab/zab-port.js'
+import type { ZabEvents } from './zab/zab-dependencies.js'
 
 export interface RolesSetup extends CandidacySetup {
   readonly outbox: Outbox

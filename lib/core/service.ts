@@ -1,15 +1,17 @@
 /**
  * What a peer does for clients. Its own clients can always ask (pipeline/request-pipeline.ts). The role decides where
- * their writes go. A leader gets the writes of all clients (pipeline/leader-requests.ts).
+ * their writes go. A leader gets the writes of all clients (leader/leader-requests.ts).
  * Always holds:
  * - The leader's side lives as long as one leadership.
  * - Without a leader, clients wait, and none of their requests is lost.
- * Before: peer.ts begins and ends roles; zab/zab-port.ts brings events. After: both sides of the requests.
+ * Before: peer.ts begins and ends roles; zab/zab-dependencies.ts brings events. After: both sides of the requests.
  */
 
 import type { LinkId, PeerId, SessionId } from '../model/ids.js'
 import { invariant } from '../model/invariant.js'
-import type { Proposal } from '../model/proposal.js'
+import type { Revalidated } from '../model/messages/messages.js'
+import type { Proposal } from '../model/messages/proposal.js'
+import type { Random } from '../model/random.js'
 import { sameZxid } from '../model/zxid.js'
 import type { Now } from './input.js'
 import { leaderHandle, leaderMembers } from './leader-handle.js'
@@ -17,18 +19,16 @@ import type { LinkTable } from './link-table.js'
 import type { Applied } from './operations/apply-txn.js'
 import type { Outbox } from './outbox.js'
 import { ForwardStation } from './pipeline/forward.js'
-import { type LeaderAnswers, LeaderRequests } from './pipeline/leader-requests.js'
+import { type LeaderAnswers, LeaderRequests } from './pipeline/leader/leader-requests.js'
+import { TracedRequests } from './pipeline/leader/traced-requests.js'
 import { RequestPipeline } from './pipeline/request-pipeline.js'
-import { TracedRequests } from './pipeline/traced-requests.js'
 import type { ProtocolOptions } from './protocol-options.js'
 import type { MemberLists } from './quorum/member-lists.js'
-import type { Random } from './random.js'
 import type { StateMachine } from './state-machine.js'
 import type { Access } from './tree/access.js'
-import type { History } from './zab/history.js'
 import type { Leader } from './zab/leader.js'
-import type { Revalidated } from './zab/messages.js'
-import type { ZabEvents } from './zab/zab-port.js'
+import type { ZabEvents } from './zab/zab-dependencies.js'
+import type { History } from './zab/zab-log.js'
 
 export interface ServiceSetup {
   readonly self: PeerId

@@ -6,15 +6,16 @@
  * - A state that does not match its digest is never served.
  * Before: peer.ts. After: operations/apply-txn.ts; tree/lifetime-ages.ts and zab/state-marks.ts.
  */
-import type { EnsembleConfig } from '../model/ensemble-config.js'
+
 import { ZooKeeperError } from '../model/errors.js'
-import type { LoggedList } from '../model/member-list.js'
-import type { Proposal } from '../model/proposal.js'
-import type { ReplicaImage } from '../model/replica-image.js'
+import type { EnsembleConfig } from '../model/members/ensemble-config.js'
+import type { LoggedList } from '../model/members/member-list.js'
+import type { Proposal } from '../model/messages/proposal.js'
+import type { ReplicaImage } from '../model/tree/replica-image.js'
 import { ZERO } from '../model/zxid.js'
-import { configText } from './membership/config-text.js'
-import { listIn } from './membership/stored-list.js'
 import { type Applied, applyTxn } from './operations/apply-txn.js'
+import { configText } from './quorum/config-text.js'
+import { listIn } from './quorum/stored-list.js'
 import { Replica } from './replica.js'
 import { LifetimeAges } from './tree/lifetime-ages.js'
 import { StateMarks } from './zab/state-marks.js'

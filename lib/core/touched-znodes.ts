@@ -5,10 +5,10 @@
  * Before: tree-reports.ts. After: the effects `applied` and `replaced`.
  */
 
-import { MEMBERS_PATH } from '../model/member-list.js'
-import type { TouchedZnode } from '../model/touched-znode.js'
-import type { Txn } from '../model/txn.js'
-import { endsChange } from './operations/list-txn.js'
+import { MEMBERS_PATH } from '../model/members/member-list.js'
+import type { Txn } from '../model/messages/txn.js'
+import type { TouchedZnode } from '../model/tree/touched-znode.js'
+import { endsChange } from './operations/writes/list-txn.js'
 import type { Replica } from './replica.js'
 import { CONFIG_PATH } from './tree/digest.js'
 

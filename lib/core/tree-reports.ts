@@ -4,8 +4,8 @@
  * - The history gets one effect for the txns of a step, because it listens to every write.
  * Before: peer.ts. After: touched-znodes.ts; the effects `followed`, `applied` and `replaced`.
  */
-import type { Proposal } from '../model/proposal.js'
-import type { Znode } from '../model/znode.js'
+import type { Proposal } from '../model/messages/proposal.js'
+import type { Znode } from '../model/tree/znode.js'
 import { sameZxid } from '../model/zxid.js'
 import type { Outbox } from './outbox.js'
 import type { Replica } from './replica.js'

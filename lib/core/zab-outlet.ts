@@ -1,10 +1,10 @@
 /**
- * Turns what Zab asks (zab/zab-port.ts) into effects in the outbox. Before a link is given up, peer.ts is asked to
+ * Turns what Zab asks (zab/zab-dependencies.ts) into effects in the outbox. Before a link is given up, peer.ts is asked to
  * forget it. Made by peer.ts.
  */
 import type { LinkId, OperationNumber } from '../model/ids.js'
 import type { Outbox } from './outbox.js'
-import type { ZabPort } from './zab/zab-port.js'
+import type { ZabPort } from './zab/zab-dependencies.js'
 
 /**
  * @param forget removes the link. False when it was removed before.

@@ -4,7 +4,7 @@
  * - At most one timer is armed, and none after `cancel`.
  * - The timer is armed again only if the time moves earlier, or if it fired too soon.
  */
-import type { Clock } from './clock.js'
+import type { Clock } from '../platform/clock.js'
 
 export class Alarm {
   readonly #clock: Pick<Clock, 'now' | 'schedule'>

@@ -6,20 +6,20 @@
  */
 import type { Now } from '../core/input.js'
 import type { ProtocolOptions } from '../core/protocol-options.js'
-import type { Random } from '../core/random.js'
 import type { Access } from '../core/tree/access.js'
-import type { EnsembleConfig } from '../model/ensemble-config.js'
 import { hasCode, ZooKeeperError } from '../model/errors.js'
 import { causeFields } from '../model/health-causes.js'
 import type { PeerId } from '../model/ids.js'
+import type { EnsembleConfig } from '../model/members/ensemble-config.js'
+import type { Random } from '../model/random.js'
 import type { Recovered, Storage } from '../storage/storage.js'
-import { AddressCorrections } from './address-corrections.js'
-import { accessOf } from './auth-options.js'
+import { takeTransport } from './links/taken-transports.js'
+import { type RecoveredPeer, recover, repair, withApplied } from './log/recovery.js'
+import { AddressCorrections } from './members/address-corrections.js'
+import { accessOf } from './options/auth-options.js'
+import type { ResolvedPeerOptions } from './options/peer-options.js'
 import { PeerHost } from './peer-host.js'
-import type { ResolvedPeerOptions } from './peer-options.js'
-import { type RecoveredPeer, recover, repair, withApplied } from './recovery.js'
 import type { SteppedCore } from './stepped-core.js'
-import { takeTransport } from './taken-transports.js'
 
 /** What the core begins with. */
 export interface CoreInitial {

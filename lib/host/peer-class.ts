@@ -1,5 +1,5 @@
 /** The class behind `instanceof Peer`. It lets the package be imported without the code of a peer (lib/peer.ts). */
-import { knownClass, type MemberKind } from '../model/known-class.js'
+import { knownClass, type MemberKind } from '../platform/known-class.js'
 import type { OpenedPeer } from './peer.js'
 
 /** `view` is a field of each peer. */

@@ -3,22 +3,22 @@
  * completes later comes back through the inbox.
  *
  * Before: stepper.ts. After: links.ts, log-writer.ts, checkpointer.ts, local-channel.ts,
- * history-sender.ts, subtree-feeds.ts, znode-past.ts.
+ * log-sender.ts, subtree-feeds.ts, znode-history.ts.
  */
 import type { Effect } from '../core/effect.js'
 import type { PeerStatus } from '../core/peer-status.js'
-import type { Meters } from '../metrics/meters.js'
 import { unreachable } from '../model/invariant.js'
-import type { LeaderSpans } from '../tracing/leader-spans.js'
-import type { Audit } from './audit.js'
-import type { Checkpointer } from './checkpointer.js'
-import type { HistorySender } from './history-sender.js'
-import type { Links } from './links.js'
-import type { LocalChannels } from './local-channel.js'
-import type { LogWriter } from './log-writer.js'
-import type { Logger } from './logger.js'
-import type { SubtreeFeeds } from './subtree-feeds.js'
-import type { ZnodePast } from './znode-past.js'
+import type { Logger } from '../platform/logger.js'
+import type { LeaderSpans } from '../platform/tracing/leader-spans.js'
+import type { Audit } from './clients/audit.js'
+import type { LocalChannels } from './clients/local-channel.js'
+import type { SubtreeFeeds } from './feeds/subtree-feeds.js'
+import type { ZnodePast } from './feeds/znode-history.js'
+import type { Links } from './links/links.js'
+import type { Checkpointer } from './log/checkpointer.js'
+import type { HistorySender } from './log/log-sender.js'
+import type { LogWriter } from './log/log-writer.js'
+import type { Meters } from './metrics/meters.js'
 
 type Stop = Extract<Effect, { readonly kind: 'stop' }>
 

@@ -2,22 +2,23 @@
  * What the application's `Peer` needs of the peer behind it, and that peer when it runs in the same thread.
  * Before: peer.ts. After: peer-host.ts; thread/threaded-peer.ts is the other implementation.
  */
-import type { Certificates } from '../auth/client-tls.js'
-import type { Channel } from '../client/channel.js'
-import { PeerReadings, type PortCounts } from '../metrics/peer-readings.js'
-import type { Reading } from '../metrics/readings.js'
-import type { Identities } from '../model/acl.js'
+
+import type { Channel } from '../client/channel/channel.js'
 import { ZooKeeperError } from '../model/errors.js'
 import type { Health } from '../model/health-causes.js'
-import { sayGoodbye } from './goodbye.js'
-import { reportHealth } from './health-report.js'
-import { type Inspected, inspect, type Question } from './inspector.js'
+import type { Identities } from '../model/tree/acl.js'
+import type { Certificates } from '../platform/auth/client-tls.js'
+import { openDescriptors } from '../platform/process-facts.js'
+import { LocalView, type ReplicaView } from './clients/replica-view.js'
 import type { Lifecycle } from './lifecycle.js'
+import { sayGoodbye } from './members/graceful-leave.js'
+import { PeerReadings, type PortCounts } from './metrics/peer-readings.js'
+import type { Reading } from './metrics/readings.js'
+import type { ResolvedPeerOptions } from './options/peer-options.js'
 import type { PeerHost } from './peer-host.js'
-import type { ResolvedPeerOptions } from './peer-options.js'
-import { openDescriptors } from './process-facts.js'
-import { LocalView, type ReplicaView } from './replica-view.js'
-import { isServing, reportStatus, type StatusReport } from './status-report.js'
+import { reportHealth } from './status/health-report.js'
+import { type Inspected, inspect, type Question } from './status/inspector.js'
+import { isServing, reportStatus, type StatusReport } from './status/status-report.js'
 
 export interface PortAddress {
   readonly host: string

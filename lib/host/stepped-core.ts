@@ -4,11 +4,11 @@ import type { Input, Now } from '../core/input.js'
 import type { LeadershipStatus, PeerStatus } from '../core/peer-status.js'
 import type { ClientSummary } from '../core/pipeline/request-pipeline.js'
 import type { Replica } from '../core/replica.js'
-import type { StateMark } from '../model/digest.js'
-import type { HistorySummary } from '../model/history.js'
 import type { ClientId, SessionId } from '../model/ids.js'
-import type { LookUpRequest } from '../model/request.js'
-import type { ResponseAt } from '../model/response.js'
+import type { HistorySummary } from '../model/messages/log-summary.js'
+import type { LookUpRequest } from '../model/messages/request.js'
+import type { ResponseAt } from '../model/messages/response.js'
+import type { StateMark } from '../model/tree/digest.js'
 
 export interface SteppedCore {
   step(input: Input, now: Now): readonly Effect[]

@@ -6,7 +6,7 @@
  * Before: the turn of peer-host.ts. After: the core, perform.ts.
  */
 import type { Now } from '../core/input.js'
-import type { Clock } from './clock.js'
+import type { Clock } from '../platform/clock.js'
 import type { Inbox } from './inbox.js'
 import type { PeerParts } from './peer-parts.js'
 import { perform } from './perform.js'

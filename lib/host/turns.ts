@@ -2,7 +2,7 @@
  * Decides when the turns of a peer run: in a microtask, but at least every TURNS_PER_LOOP-th after I/O and timers.
  * Before: peer-host.ts. After: clock.ts.
  */
-import type { Clock } from './clock.js'
+import type { Clock } from '../platform/clock.js'
 
 const TURNS_PER_LOOP = 64
 /** A look-up outside of a turn takes this part of one. */

@@ -1,14 +1,14 @@
 /** The entry point `vivarium/storage`, for storages of your own: names only. */
 
-export { piecesFor, statesIn } from '../codec/history-piece.js'
-export { decodeRecord as decodeProposal, recordOf as encodeProposal } from '../codec/record.js'
-export type { Epochs, HistorySummary } from '../model/history.js'
-export type { HistoryPiece } from '../model/history-piece.js'
-export type { Proposal } from '../model/proposal.js'
-export type { ReplacedZnode } from '../model/replaced-znode.js'
-export type { ReplicaChanges, ReplicaImage } from '../model/replica-image.js'
+export { piecesFor, statesIn } from '../model/codec/history-piece.js'
+export { decodeRecord as decodeProposal, recordOf as encodeProposal } from '../model/codec/record.js'
+export type { Epochs, HistorySummary } from '../model/messages/log-summary.js'
+export type { Proposal } from '../model/messages/proposal.js'
+export type { HistoryPiece } from '../model/tree/history-piece.js'
+export type { ReplacedZnode } from '../model/tree/replaced-znode.js'
+export type { ReplicaChanges, ReplicaImage } from '../model/tree/replica-image.js'
 export { isAfter, sameZxid, type Zxid } from '../model/zxid.js'
-export { HistoryRanges } from './history-ranges.js'
+export { HistoryRanges } from './log-ranges.js'
 export { chunksOf as snapshotChunks, SnapshotReceiver } from './memory/memory-snapshot.js'
 export type {
   NoteName,

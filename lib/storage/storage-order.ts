@@ -5,9 +5,10 @@
  * - Z3: epochs never decrease, and the current epoch never exceeds the accepted one.
  * Used by every store.
  */
-import type { Epochs } from '../model/history.js'
+
 import { invariant } from '../model/invariant.js'
-import type { Proposal } from '../model/proposal.js'
+import type { Epochs } from '../model/messages/log-summary.js'
+import type { Proposal } from '../model/messages/proposal.js'
 import { formatZxid, isAfter, sameZxid, type Zxid } from '../model/zxid.js'
 
 export function requireChained(last: Zxid, proposals: readonly Proposal[]): void {

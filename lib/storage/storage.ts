@@ -7,11 +7,12 @@
  * - Neither side changes bytes or values after handing them over.
  * testing/compliance/storage-checks.ts tests both implementations.
  */
-import type { StateDigest } from '../model/digest.js'
-import type { Epochs, HistorySummary } from '../model/history.js'
+
 import type { PeerId } from '../model/ids.js'
-import type { Proposal } from '../model/proposal.js'
-import type { ReplicaChanges, ReplicaImage } from '../model/replica-image.js'
+import type { Epochs, HistorySummary } from '../model/messages/log-summary.js'
+import type { Proposal } from '../model/messages/proposal.js'
+import type { StateDigest } from '../model/tree/digest.js'
+import type { ReplicaChanges, ReplicaImage } from '../model/tree/replica-image.js'
 import type { Zxid } from '../model/zxid.js'
 import type { ZnodeHistory } from './znode-history.js'
 

@@ -6,8 +6,8 @@
  * Before: the host, with each checkpoint. After: both stores.
  */
 
-import type { PieceSummary, ReplacedQuery } from '../model/history-piece.js'
-import type { ReplacedZnode } from '../model/replaced-znode.js'
+import type { PieceSummary, ReplacedQuery } from '../model/tree/history-piece.js'
+import type { ReplacedZnode } from '../model/tree/replaced-znode.js'
 import type { Zxid } from '../model/zxid.js'
 
 const MIB = 1024 * 1024

@@ -2,9 +2,10 @@
  * The options of openEnsemble: what they mean, and their one validation. Every complaint is in one BAD_OPTIONS error.
  * Before: open-ensemble.ts.
  */
-import type { Logger } from '../host/logger.js'
-import type { PeerOptions } from '../host/peer-options.js'
+
+import type { PeerOptions } from '../host/options/peer-options.js'
 import { ZooKeeperError } from '../model/errors.js'
+import type { Logger } from '../platform/logger.js'
 
 /** Options of `openEnsemble`. */
 export interface EnsembleOptions {

@@ -8,7 +8,7 @@
  * Before: index.ts. After: virtual/virtual-ensemble.ts, virtual/driver.ts.
  */
 import type { Client } from '../client/client.js'
-import type { ClientOptions } from '../client/client-options.js'
+import type { ClientOptions } from '../client/values/client-options.js'
 import type { OpenedPeer } from '../host/peer.js'
 import { ZooKeeperError } from '../model/errors.js'
 import type { PeerId } from '../model/ids.js'

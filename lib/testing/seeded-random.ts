@@ -6,7 +6,7 @@
  * - Not fit for secrets.
  * Source: Blackman and Vigna, "Scrambled linear pseudorandom number generators".
  */
-import type { Random } from '../core/random.js'
+import type { Random } from '../model/random.js'
 
 export class SeededRandom implements Random {
   #a: number

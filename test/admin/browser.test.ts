@@ -53,7 +53,7 @@ describe('the admin page in a browser', function () {
       console.log('      skipped: Chromium is not installed')
       this.skip()
     }
-    builtFile('lib', 'admin', 'page', 'main.js')
+    builtFile('lib', 'monitoring', 'admin', 'page', 'main.js')
     browser = new Browser(file)
     peer = (await openPeers(1))[0]!
     zk = await peer.client({ codec: text, sessionTimeoutMs: 40_000 })

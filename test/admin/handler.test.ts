@@ -3,10 +3,10 @@ import { createServer, type IncomingMessage } from 'node:http'
 import { createRequire } from 'node:module'
 import { expect } from 'chai'
 import { fastify } from 'fastify'
-import { Guard } from '../../lib/admin/guard.js'
-import { STREAMS_MAX } from '../../lib/admin/live-streams.js'
-import { type AdminOptions, adminHandler } from '../../lib/http/index.js'
 import { type Client, digestOf, type Peer, text } from '../../lib/index.js'
+import { Guard } from '../../lib/monitoring/admin/guard.js'
+import { STREAMS_MAX } from '../../lib/monitoring/admin/live-streams.js'
+import { type AdminOptions, adminHandler } from '../../lib/monitoring/index.js'
 import { cleanUp, later, listen, openPeers, outcomeOf, Site, serve, TOKEN } from './served.js'
 
 // express has no types of its own.

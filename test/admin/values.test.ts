@@ -2,12 +2,12 @@
 import { setImmediate } from 'node:timers/promises'
 import { expect } from 'chai'
 import fc from 'fast-check'
-import { difference } from '../../lib/admin/page/line-difference.js'
-import { draftOf, formsOf, fromBase64, laidOut, toBase64 } from '../../lib/admin/page/value-forms.js'
-import { type ListPorts, listWatches } from '../../lib/host/inspected-lists.js'
-import { PeerReads } from '../../lib/host/peer-reads.js'
-import { RoleHistory } from '../../lib/host/role-history.js'
+import { PeerReads } from '../../lib/host/clients/peer-reads.js'
+import { type ListPorts, listWatches } from '../../lib/host/status/inspected-lists.js'
+import { RoleHistory } from '../../lib/host/status/role-history.js'
 import type { PeerId } from '../../lib/model/ids.js'
+import { difference } from '../../lib/monitoring/admin/page/line-difference.js'
+import { draftOf, formsOf, fromBase64, laidOut, toBase64 } from '../../lib/monitoring/admin/page/value-forms.js'
 
 const bytesOf = (text: string) => new TextEncoder().encode(text)
 const seeded = { seed: 1, numRuns: 300 }

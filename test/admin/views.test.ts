@@ -1,10 +1,10 @@
 /** What the admin page says of an ensemble: in the process, with a peer in a thread, and by `vivarium admin`. */
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
-import { ensembleView } from '../../lib/admin/ensemble-view.js'
-import type { Answers, EnsembleView, LockView } from '../../lib/admin/page/answers.js'
 import { type AuditEvent, connect, digestOf, type Peer, READ_ACL_UNSAFE } from '../../lib/index.js'
-import type { InspectedMember } from '../../lib/model/inspection.js'
+import type { InspectedMember } from '../../lib/model/messages/inspection.js'
+import type { Answers, EnsembleView, LockView } from '../../lib/monitoring/admin/page/answers.js'
+import { ensembleView } from '../../lib/monitoring/admin/views/ensemble-view.js'
 import { Lock, ReadWriteLock, Semaphore } from '../../lib/recipes/index.js'
 import { RunningCommand, vivarium } from '../helpers/command-line.js'
 import { freePorts } from '../helpers/free-ports.js'

@@ -59,7 +59,7 @@ export function wordComplaints(path: string, source: string): string[] {
   if (path.startsWith('lib/core/')) {
     search(bannedInCore, 'has no place in the core')
   } else if (path.startsWith('lib/') && ![...mayTouchClockAndChance.keys()].some(free => path.startsWith(free))) {
-    search(clockAndChance, 'belongs into host/clock.ts or host/random.ts')
+    search(clockAndChance, 'belongs into platform/clock.ts or platform/random.ts')
   }
   search([/(?<![.\w$])export\s+default(?![\w$])/g, /\bas\s+default\b/g], 'is a default export')
   return complaints

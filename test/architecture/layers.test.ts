@@ -79,7 +79,7 @@ describe('the judge of the architecture', () => {
     complains('lib/core/watch/watch-registry.ts', "import { DataTree } from '../tree/data-tree.js'").to.have.lengthOf(1)
     complains('lib/core/zab/leader.ts', "import type { Znode } from '../tree/znode.js'").to.have.lengthOf(1)
     complains('lib/core/roles.ts', "import { Peer } from './peer.js'").to.have.lengthOf(1)
-    complains('lib/model/path.ts', "export { x } from '../core/quorum/majority.js'").to.have.lengthOf(1)
+    complains('lib/model/tree/path.ts', "export { x } from '../core/quorum/majority.js'").to.have.lengthOf(1)
     complains('lib/client/client.ts', "import type { Effect } from '../core/effect.js'").to.have.lengthOf(1)
     complains('lib/host/peer-host.ts', "import 'node:fs'").to.have.lengthOf(1)
     complains('lib/host/open-peer.ts', "import { compose } from '../compose.js'").to.have.lengthOf(1)
@@ -91,19 +91,24 @@ describe('the judge of the architecture', () => {
   })
 
   it('tells a use from an import of types', () => {
-    complains('lib/codec/message-codec.ts', "import type { Ack } from '../core/zab/messages.js'").to.deep.equal([])
-    complains('lib/codec/message-codec.ts', "import { type Ack } from '../core/zab/messages.js'").to.have.lengthOf(1)
+    complains('lib/model/codec/message-codec.ts', "import type { Ack } from '../core/zab/messages.js'").to.deep.equal(
+      [],
+    )
+    complains(
+      'lib/model/codec/message-codec.ts',
+      "import { type Ack } from '../core/zab/messages.js'",
+    ).to.have.lengthOf(1)
     complains('lib/core/tree/digest.ts', "import { Outbox } from '../outbox.js'").to.have.lengthOf(1)
     complains('lib/core/tree/digest.ts', "import type { Outbox } from '../outbox.js'").to.deep.equal([])
   })
 
   it('lets pass what the table allows', () => {
     complains(
-      'lib/core/operations/create.ts',
+      'lib/core/operations/writes/create.ts',
       "import { SessionTable } from '../session/session-table.js'",
     ).to.deep.equal([])
     complains('lib/core/peer.ts', "import { SessionIds } from './session/session-ids.js'").to.deep.equal([])
-    complains('lib/codec/cbor.ts', "import { Encoder } from 'cbor-x'").to.deep.equal([])
+    complains('lib/model/codec/cbor.ts', "import { Encoder } from 'cbor-x'").to.deep.equal([])
     complains('lib/cli/main.ts', "import { compose } from '../compose.js'").to.deep.equal([])
     complains('transports/ipc/ipc-transport.ts', "import { x } from '../stream-link.js'").to.deep.equal([])
   })
@@ -172,7 +177,7 @@ describe('the judge of the architecture', () => {
   })
 
   it('knows the layer of a file by its longest entry', () => {
-    expect(layerOf('lib/core/zab/messages.ts')?.name).to.equal('core/messages')
+    expect(layerOf('lib/model/messages/messages.ts')?.name).to.equal('core/messages')
     expect(layerOf('lib/core/zab/leader.ts')?.name).to.equal('core/zab')
     expect(layerOf('lib/core/roles.ts')?.name).to.equal('core/roof')
   })

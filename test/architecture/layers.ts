@@ -34,7 +34,7 @@ export const layers: readonly Layer[] = [
       'lib/core/input.ts',
       'lib/core/effect.ts',
       'lib/core/audited.ts',
-      'lib/core/random.ts',
+      'lib/model/random.ts',
       'lib/core/outbox.ts',
       'lib/core/protocol-options.ts',
       'lib/core/peer-status.ts',
@@ -45,12 +45,12 @@ export const layers: readonly Layer[] = [
   },
   {
     name: 'core/messages',
-    files: ['lib/core/zab/messages.ts'],
+    files: ['lib/model/messages/messages.ts'],
     may: ['model'],
     reason: 'all that peers say to each other, the election included: the words, without the protocol beside them',
   },
   { name: 'core/quorum', files: ['lib/core/quorum/'], may: ['model'], mayAsType: CORE_WORDS },
-  { name: 'core/membership', files: ['lib/core/membership/'], may: ['model', 'core/quorum'], mayAsType: CORE_WORDS },
+  { name: 'core/membership', files: ['lib/core/quorum/'], may: ['model', 'core/quorum'], mayAsType: CORE_WORDS },
   { name: 'core/table', files: ['lib/core/table/'], may: ['model', 'model/crc32'] },
   { name: 'core/tree', files: ['lib/core/tree/'], may: ['model', 'model/crc32', 'core/table'], mayAsType: CORE_WORDS },
   { name: 'core/session', files: ['lib/core/session/'], may: ['model'], mayAsType: CORE_WORDS },
@@ -71,7 +71,7 @@ export const layers: readonly Layer[] = [
   },
   {
     name: 'core/housekeeping',
-    files: ['lib/core/housekeeping.ts', 'lib/core/reaper.ts'],
+    files: ['lib/core/pipeline/leader/housekeeping.ts', 'lib/core/pipeline/leader/reaper.ts'],
     may: ['model', 'core/session', 'core/tree'],
     mayAsType: CORE_WORDS,
     reason: "the leader's chores on the state; kept below the pipeline, whose leader side does them",
@@ -93,17 +93,17 @@ export const layers: readonly Layer[] = [
 
   {
     name: 'codec',
-    files: ['lib/codec/'],
+    files: ['lib/model/codec/'],
     may: ['model', 'model/crc32', 'codec/*', 'node:buffer'],
     mayAsType: ['core/messages'],
     reason: 'node:buffer: bytes and UTF-8, no input or output',
   },
-  { name: 'codec/cbor', files: ['lib/codec/cbor.ts'], may: ['model', 'codec', 'cbor-x'] },
-  { name: 'codec/checksum', files: ['lib/codec/checksum.ts'], may: ['model', 'model/crc32'] },
-  { name: 'transport', files: ['lib/transport/'], may: ['model'] },
+  { name: 'codec/cbor', files: ['lib/model/codec/cbor.ts'], may: ['model', 'codec', 'cbor-x'] },
+  { name: 'codec/checksum', files: ['lib/model/codec/checksum.ts'], may: ['model', 'model/crc32'] },
+  { name: 'transport', files: ['lib/platform/transport/'], may: ['model'] },
   {
     name: 'transport/listener',
-    files: ['lib/transport/listener.ts', 'lib/transport/socket-file.ts'],
+    files: ['lib/platform/transport/listener.ts', 'lib/platform/transport/socket-file.ts'],
     may: ['model', 'node:events', 'node:fs', 'node:net'],
     reason: 'the client port and the transports over sockets listen in one way',
   },
@@ -113,10 +113,10 @@ export const layers: readonly Layer[] = [
       'lib/storage/storage.ts',
       'lib/storage/home.ts',
       'lib/storage/storage-order.ts',
-      'lib/storage/history-ranges.ts',
+      'lib/storage/log-ranges.ts',
       'lib/storage/log-retention.ts',
       'lib/storage/znode-history.ts',
-      'lib/storage/log-judge.ts',
+      'lib/storage/log-validator.ts',
     ],
     may: ['model'],
     reason: 'with the contract stands what every implementation checks in the same way',
@@ -155,18 +155,18 @@ export const layers: readonly Layer[] = [
   },
   {
     name: 'storage/level/owner',
-    files: ['lib/storage/level/file-lock.ts', 'lib/storage/level/directory-owner.ts'],
+    files: ['lib/storage/level/directory/file-lock.ts', 'lib/storage/level/directory/directory-owner.ts'],
     may: ['storage/level', 'node:*'],
     reason: 'a lock on a file, which Node takes by a command or a socket, and the machine that has it',
   },
   {
     name: 'tracing',
-    files: ['lib/tracing/'],
+    files: ['lib/platform/tracing/'],
     may: ['model', 'node:diagnostics_channel'],
     reason: 'spans only leave: without a subscriber nothing is published, so the simulation is not affected',
   },
   { name: 'client', files: ['lib/client/'], may: ['model', 'tracing', 'rxjs'] },
-  { name: 'settings', files: ['lib/settings/'], may: ['model', 'client', 'rxjs'] },
+  { name: 'settings', files: ['lib/client/settings/'], may: ['model', 'client', 'rxjs'] },
   {
     name: 'recipes',
     files: ['lib/recipes/'],
@@ -175,25 +175,25 @@ export const layers: readonly Layer[] = [
   },
   {
     name: 'recipes/cron-times',
-    files: ['lib/recipes/cron-times.ts'],
+    files: ['lib/recipes/schedule/cron-times.ts'],
     may: ['client', 'croner'],
     reason: 'croner loads with the first schedule',
   },
   {
     name: 'folder',
-    files: ['lib/folder/'],
+    files: ['lib/client/folder/'],
     may: ['model', 'client', 'folder/*', 'node:buffer', 'node:fs', 'node:fs/promises', 'node:path'],
     reason: 'configuration files are on disk; the rest of the client touches none',
   },
   {
     name: 'folder/yaml',
-    files: ['lib/folder/yaml-file.ts'],
+    files: ['lib/client/folder/yaml-file.ts'],
     may: ['folder', 'yaml'],
     reason: 'yaml loads with the first such file',
   },
   {
     name: 'folder/toml',
-    files: ['lib/folder/toml-file.ts'],
+    files: ['lib/client/folder/toml-file.ts'],
     may: ['folder', 'smol-toml'],
     reason: 'smol-toml loads with the first such file',
   },
@@ -218,26 +218,26 @@ export const layers: readonly Layer[] = [
   },
   {
     name: 'host/clock',
-    files: ['lib/host/clock.ts', 'lib/host/wakeful-clock.ts'],
+    files: ['lib/platform/clock.ts', 'lib/platform/suspend-aware-clock.ts'],
     may: ['client', 'node:os', 'node:perf_hooks'],
     reason: 'node:os: how long the machine has been up, with the time that it slept',
   },
-  { name: 'host/random', files: ['lib/host/random.ts'], may: ['core/contracts', 'node:crypto'] },
+  { name: 'host/random', files: ['lib/platform/random.ts'], may: ['core/contracts', 'node:crypto'] },
   {
     name: 'host/pool-probe',
-    files: ['lib/host/pool-probe.ts'],
+    files: ['lib/platform/pool-probe.ts'],
     may: ['node:crypto', 'node:perf_hooks'],
     reason: "node:crypto: a job for libuv's pool that touches no file",
   },
   {
     name: 'host/process-facts',
-    files: ['lib/host/process-facts.ts'],
+    files: ['lib/platform/process-facts.ts'],
     may: ['node:fs/promises', 'node:os'],
     reason: 'what a four-letter word tells of the process: it is shown and decides nothing',
   },
   {
     name: 'jute',
-    files: ['lib/jute/'],
+    files: ['lib/zookeeper/'],
     may: [
       'model',
       'client',
@@ -259,7 +259,7 @@ export const layers: readonly Layer[] = [
   },
   {
     name: 'jute/client',
-    files: ['lib/jute/client/'],
+    files: ['lib/zookeeper/client/'],
     may: [
       'model',
       'client',
@@ -277,7 +277,7 @@ export const layers: readonly Layer[] = [
   },
   {
     name: 'migration',
-    files: ['lib/migration/'],
+    files: ['lib/cli/migration/'],
     may: [
       'model',
       'client',
@@ -296,14 +296,14 @@ export const layers: readonly Layer[] = [
   },
   {
     name: 'fleet',
-    files: ['lib/fleet/'],
+    files: ['lib/host/'],
     may: ['model', 'core/*', 'codec', 'storage/contract', 'transport', 'client', 'host'],
     mayAsType: ['host/clock'],
     reason: 'joining and autopilot work through ports, so the simulation runs them',
   },
   {
     name: 'backup',
-    files: ['lib/backup/'],
+    files: ['lib/host/backup/'],
     may: [
       'model',
       'client',
@@ -322,28 +322,28 @@ export const layers: readonly Layer[] = [
   },
   {
     name: 'metrics',
-    files: ['lib/metrics/'],
+    files: ['lib/host/metrics/'],
     may: ['model', 'node:perf_hooks', 'node:v8'],
     mayAsType: ['core/contracts', 'client', 'host', 'host/clock'],
     reason: 'meters watch the host and decide nothing; node:perf_hooks and node:v8 tell of the event loop and the heap',
   },
   {
     name: 'opentelemetry',
-    files: ['lib/opentelemetry/'],
+    files: ['lib/monitoring/opentelemetry/'],
     may: ['model', 'metrics', 'tracing', '@opentelemetry/api'],
     mayAsType: ['host'],
     reason: 'an entry point of its own, since its package is an optional peer dependency',
   },
-  { name: 'health', files: ['lib/health/'], may: ['model'] },
+  { name: 'health', files: ['lib/monitoring/'], may: ['model'] },
   {
     name: 'http',
-    files: ['lib/http/'],
+    files: ['lib/monitoring/'],
     may: ['model', 'admin', 'health', 'metrics'],
     reason: 'an entry point of its own: an application without these routes loads none',
   },
   {
     name: 'admin',
-    files: ['lib/admin/'],
+    files: ['lib/monitoring/admin/'],
     may: [
       'model',
       'client',
@@ -361,15 +361,15 @@ export const layers: readonly Layer[] = [
   },
   {
     name: 'admin/page',
-    files: ['lib/admin/page/'],
+    files: ['lib/monitoring/admin/page/'],
     may: [],
     mayAsType: ['model'],
     reason: 'it runs in a browser, which loads only this folder',
   },
-  { name: 'auth', files: ['lib/auth/'], may: ['model', 'node:crypto'] },
+  { name: 'auth', files: ['lib/platform/auth/'], may: ['model', 'node:crypto'] },
   {
     name: 'thread',
-    files: ['lib/thread/'],
+    files: ['lib/host/thread/'],
     may: ['model', 'client', 'host', 'metrics', 'tracing', 'transport', 'transports/stream'],
     mayAsType: ['host/clock'],
     reason: 'both ends work over any message port, so the simulation runs them',
@@ -407,7 +407,7 @@ export const layers: readonly Layer[] = [
   },
   {
     name: 'rim',
-    files: ['lib/index.ts', 'lib/peer.ts', 'lib/cli/', 'lib/thread/node/'],
+    files: ['lib/index.ts', 'lib/peer.ts', 'lib/cli/', 'lib/host/thread/node/'],
     may: ['*'],
     reason: 'the rim chooses implementations',
   },
@@ -452,11 +452,14 @@ export const clockAndChance: readonly RegExp[] = [
   /(?<![.\w$])(?:setTimeout|setInterval)(?![\w$])/g,
 ]
 export const mayTouchClockAndChance: ReadonlyMap<string, string> = new Map([
-  ['lib/host/clock.ts', 'the clock'],
-  ['lib/host/random.ts', 'chance'],
+  ['lib/platform/clock.ts', 'the clock'],
+  ['lib/platform/random.ts', 'chance'],
   ['lib/cli/', 'the rim'],
-  ['lib/admin/page/', 'it runs in a browser'],
-  ['lib/storage/level/durable-mark.ts', 'holds a write back for some 50 ms; nothing that a peer decides depends on it'],
+  ['lib/monitoring/admin/page/', 'it runs in a browser'],
+  [
+    'lib/storage/level/log/durable-watermark.ts',
+    'holds a write back for some 50 ms; nothing that a peer decides depends on it',
+  ],
 ])
 
 export const bannedFileNames: readonly string[] = ['utils.ts', 'types.ts', 'helpers.ts', 'constants.ts']
@@ -464,7 +467,7 @@ export const bannedFileNames: readonly string[] = ['utils.ts', 'types.ts', 'help
 export const LINES_MAX = 300
 /** Files longer than LINES_MAX, each with the reason. If the reason names a second idea, split the file there. */
 export const longFiles: ReadonlyMap<string, string> = new Map([
-  ['lib/codec/message-codec.ts', 'one table: a row a message, its bytes written and read side by side'],
+  ['lib/model/codec/message-codec.ts', 'one table: a row a message, its bytes written and read side by side'],
   ['lib/client/client.ts', 'the public API on one page: one short method an operation, most of it documentation'],
   ['lib/host/peer.ts', 'the public API of a peer on one page, most of it documentation'],
   [

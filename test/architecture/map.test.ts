@@ -30,7 +30,7 @@ describe('the map', () => {
 
   it('names files that exist', () => {
     const places = placesNamedIn(page)
-    expect(places).to.include.members(['core/peer.ts', 'client/channel.ts', 'core/zab/'])
+    expect(places).to.include.members(['core/peer.ts', 'client/channel/channel.ts', 'core/zab/'])
     expect(places.filter(place => !exists(place))).to.deep.equal([])
   })
 

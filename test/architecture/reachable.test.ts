@@ -11,7 +11,7 @@ function entryPoints(): string[] {
   const built = Object.values<string | { default: string }>(exports).map(to =>
     typeof to === 'string' ? to : to.default,
   )
-  return [...built, ...Object.values<string>(bin), 'dist/lib/admin/page/main.js']
+  return [...built, ...Object.values<string>(bin), 'dist/lib/monitoring/admin/page/main.js']
     .filter(file => file.endsWith('.js'))
     .map(file => posix.normalize(file).replace(/^dist\/(.*)\.js$/, '$1.ts'))
 }

@@ -1,10 +1,10 @@
 /** `peer.backup` with streams that are slow, fail or stop, and what the peer holds meanwhile. */
 import { Writable } from 'node:stream'
 import { expect } from 'chai'
-import { decodeBackupRecord } from '../../lib/backup/backup-records.js'
+import { decodeBackupRecord } from '../../lib/host/backup/backup-records.js'
 import { Peer, text } from '../../lib/index.js'
 import type { PeerId } from '../../lib/model/ids.js'
-import { BACKUP_PATHS } from '../../lib/model/peer-paths.js'
+import { BACKUP_PATHS } from '../../lib/model/messages/peer-paths.js'
 import { MemoryStorage } from '../../lib/storage/memory/memory-storage.js'
 import { openEnsemble } from '../../lib/testing/index.js'
 import { tcp } from '../../transports/tcp/index.js'

@@ -5,7 +5,7 @@
  */
 import { expect } from 'chai'
 import { Client } from '../../lib/client/client.js'
-import { Checkpointer } from '../../lib/host/checkpointer.js'
+import { Checkpointer } from '../../lib/host/log/checkpointer.js'
 import { op, text } from '../../lib/index.js'
 import { openEnsemble } from '../../lib/testing/index.js'
 import { SeededRandom } from '../../lib/testing/seeded-random.js'

@@ -8,8 +8,8 @@
  */
 import { firstValueFrom, lastValueFrom, merge, tap } from 'rxjs'
 import type { Client } from '../../lib/client/client.js'
-import { text } from '../../lib/client/codec.js'
-import type { DataState } from '../../lib/client/streams.js'
+import type { DataState } from '../../lib/client/streams/streams.js'
+import { text } from '../../lib/client/values/codec.js'
 import type { OpenedPeer } from '../../lib/host/peer.js'
 import type { ZooKeeperError } from '../../lib/model/errors.js'
 import { Chance } from './chance.js'

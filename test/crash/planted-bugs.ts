@@ -8,11 +8,11 @@
  * - `unknown-is-ok`: a client counts an unanswered call as done (in writer.ts). Found by the loss of a leader.
  * - `silent-stream`: an observable does not read again after its peer is back. Found by partitions.
  */
-import { ConflatedRead } from '../../lib/client/observe.js'
+import { ConflatedRead } from '../../lib/client/streams/observe.js'
 import { Leader } from '../../lib/core/zab/leader.js'
-import type { Epochs } from '../../lib/model/history.js'
-import type { Proposal } from '../../lib/model/proposal.js'
-import type { ReplicaChanges } from '../../lib/model/replica-image.js'
+import type { Epochs } from '../../lib/model/messages/log-summary.js'
+import type { Proposal } from '../../lib/model/messages/proposal.js'
+import type { ReplicaChanges } from '../../lib/model/tree/replica-image.js'
 import type { Zxid } from '../../lib/model/zxid.js'
 import type { Recovered, Storage } from '../../lib/storage/storage.js'
 import { type TappedCall, TappedStorage } from '../helpers/tapped-storage.js'

@@ -7,9 +7,10 @@
  *
  * Before: member.ts.
  */
+
+import { op } from '../../lib/client/calls/transaction.js'
 import type { Client } from '../../lib/client/client.js'
-import { text } from '../../lib/client/codec.js'
-import { op } from '../../lib/client/transaction.js'
+import { text } from '../../lib/client/values/codec.js'
 import type { OpenedPeer } from '../../lib/host/peer.js'
 import type { ZooKeeperError } from '../../lib/model/errors.js'
 import { Chance } from './chance.js'

@@ -3,12 +3,13 @@
  * Each kind defines how it is written to the wire and how its answer is read. Zxids, times and owners in an answer are
  * marked, because they always differ between two servers.
  */
-import { OpCode } from '../../lib/jute/op-codes.js'
-import type { JuteReader } from '../../lib/jute/reader.js'
-import * as records from '../../lib/jute/records.js'
-import type { JuteWriter } from '../../lib/jute/writer.js'
+
 import type { SessionId } from '../../lib/model/ids.js'
 import { ZERO, type Zxid } from '../../lib/model/zxid.js'
+import { OpCode } from '../../lib/zookeeper/jute/op-codes.js'
+import type { JuteReader } from '../../lib/zookeeper/jute/reader.js'
+import * as records from '../../lib/zookeeper/jute/records.js'
+import type { JuteWriter } from '../../lib/zookeeper/jute/writer.js'
 
 export type AclEntry = readonly [perms: number, scheme: string | null, id: string | null]
 export type Acl = readonly AclEntry[]

@@ -3,8 +3,8 @@
  * Both sides are brought into the same state, so that their answers can be compared.
  */
 import { Peer } from '../../lib/index.js'
-import { OpCode } from '../../lib/jute/op-codes.js'
-import * as records from '../../lib/jute/records.js'
+import { OpCode } from '../../lib/zookeeper/jute/op-codes.js'
+import * as records from '../../lib/zookeeper/jute/records.js'
 import { memory, memoryNetwork } from '../../transports/memory/index.js'
 import { WireClient, word } from '../helpers/wire-client.js'
 import { absence, Reference, SILENCE_MS, TICK_MS } from './reference.js'

@@ -1,8 +1,9 @@
 /**
  * The system under test: three peers in one process, each with a client port. Timing and limits equal the reference's.
  */
-import { digestOf } from '../../lib/auth/digest.js'
+
 import { Peer } from '../../lib/index.js'
+import { digestOf } from '../../lib/platform/auth/digest.js'
 import { memory, memoryNetwork } from '../../transports/memory/index.js'
 import { TICK_MS } from './reference.js'
 import { SUPER } from './sequence.js'

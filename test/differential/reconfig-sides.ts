@@ -5,7 +5,7 @@
  */
 import { once } from 'node:events'
 import { createServer } from 'node:net'
-import { readZooCfg } from '../../lib/cli/zoo-cfg.js'
+import { readZooCfg } from '../../lib/cli/zoo-cfg/zoo-cfg.js'
 import { digestOf, Peer } from '../../lib/index.js'
 import { tcp } from '../../transports/tcp/index.js'
 import { ApacheServer } from '../helpers/apache-server.js'

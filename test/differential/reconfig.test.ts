@@ -1,10 +1,10 @@
 /** The same reconfig requests to Apache ZooKeeper and to vivarium: codes, texts, Stats and events must agree. */
 import { expect } from 'chai'
 import { connect, type ZooKeeperError, zookeeperCodes } from '../../lib/index.js'
-import { NO_ZXID, OpCode } from '../../lib/jute/op-codes.js'
-import { JuteReader } from '../../lib/jute/reader.js'
-import * as records from '../../lib/jute/records.js'
 import { formatZxid, sameZxid, ZERO } from '../../lib/model/zxid.js'
+import { NO_ZXID, OpCode } from '../../lib/zookeeper/jute/op-codes.js'
+import { JuteReader } from '../../lib/zookeeper/jute/reader.js'
+import * as records from '../../lib/zookeeper/jute/records.js'
 import { WireClient } from '../helpers/wire-client.js'
 import { line, ReconfigSide } from './reconfig-sides.js'
 import { absence } from './reference.js'

@@ -6,7 +6,7 @@
  */
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { digestOf } from '../../lib/auth/digest.js'
+import { digestOf } from '../../lib/platform/auth/digest.js'
 import { ApacheServer } from '../helpers/apache-server.js'
 import { freePorts } from '../helpers/free-ports.js'
 import { SUPER } from './sequence.js'

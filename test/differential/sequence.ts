@@ -4,8 +4,9 @@
  * - A reference before 3.9 is not sent requests that it handles too differently for the rest to be comparable: see
  *   `#old`.
  */
-import { Xid } from '../../lib/jute/op-codes.js'
+
 import { SeededRandom } from '../../lib/testing/seeded-random.js'
+import { Xid } from '../../lib/zookeeper/jute/op-codes.js'
 import type { Acl, Asked, CreateAsked, ReadStepAsked, StepAsked, WatchLists } from './asked.js'
 import { OPEN, Values } from './values.js'
 import { hasChange } from './version.js'

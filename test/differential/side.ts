@@ -4,11 +4,12 @@
  * - After each step every session sends a sync. All effects of the step are therefore received before the next one
  *   begins.
  */
-import { OpCode, Xid } from '../../lib/jute/op-codes.js'
-import { JuteReader } from '../../lib/jute/reader.js'
-import * as records from '../../lib/jute/records.js'
+
 import type { SessionId } from '../../lib/model/ids.js'
 import { isAfter, ZERO, type Zxid, zxid } from '../../lib/model/zxid.js'
+import { OpCode, Xid } from '../../lib/zookeeper/jute/op-codes.js'
+import { JuteReader } from '../../lib/zookeeper/jute/reader.js'
+import * as records from '../../lib/zookeeper/jute/records.js'
 import { WireClient, type WireFrame } from '../helpers/wire-client.js'
 import { type Asked, opCodeOf, readBody, type Value, writeBody } from './asked.js'
 import { SESSIONS, type Step } from './sequence.js'

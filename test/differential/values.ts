@@ -2,7 +2,7 @@
  * The values that the requests of a sequence use. There are few names, so that requests conflict, and some invalid
  * ones.
  */
-import { digestOf } from '../../lib/auth/digest.js'
+import { digestOf } from '../../lib/platform/auth/digest.js'
 import type { SeededRandom } from '../../lib/testing/seeded-random.js'
 import type { Acl, AclEntry } from './asked.js'
 

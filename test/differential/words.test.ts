@@ -1,7 +1,7 @@
 /** Compares the answers to the four-letter words with those of Apache ZooKeeper. */
 import { expect } from 'chai'
-import { OpCode } from '../../lib/jute/op-codes.js'
-import * as records from '../../lib/jute/records.js'
+import { OpCode } from '../../lib/zookeeper/jute/op-codes.js'
+import * as records from '../../lib/zookeeper/jute/records.js'
 import { WireClient, word } from '../helpers/wire-client.js'
 import { bothSides, MODES, type Mode } from './both-sides.js'
 import { keysOf, kindsOf, shapeOf } from './word-shapes.js'

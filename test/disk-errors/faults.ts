@@ -4,7 +4,7 @@
  * of LevelDB's own thread.
  */
 import { join } from 'node:path'
-import { BACKUP } from '../../lib/storage/level/write-ahead-backup.js'
+import { BACKUP } from '../../lib/storage/level/leveldb/write-ahead-backup.js'
 
 export interface Fault {
   readonly name: string

@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import type { Transport } from '../../lib/transport/transport.js'
+import type { Transport } from '../../lib/platform/transport/transport.js'
 import { tcp } from '../../transports/tcp/index.js'
 import { root } from './built.js'
 

@@ -1,6 +1,6 @@
 /** The tables of docs/zoo-cfg.md have every key, and say if ZooKeeper reads it from the file or a system property. */
 import { expect } from 'chai'
-import { type CfgSource, cfgKeys } from '../../lib/cli/cfg-keys.js'
+import { type CfgSource, cfgKeys } from '../../lib/cli/zoo-cfg/cfg-keys.js'
 import { rowsUnder } from './tables.js'
 
 const sources: Readonly<Record<CfgSource, string>> = {

@@ -7,7 +7,7 @@
  * - After the cut, a connection continues or is reset at random, because real networks do both.
  */
 import { connect, createServer, type Server, type Socket } from 'node:net'
-import { decodeHello } from '../../lib/transport/handshake.js'
+import { decodeHello } from '../../lib/platform/transport/handshake.js'
 import type { Chance } from '../crash/chance.js'
 import type { Direction, Network } from '../crash/network.js'
 import { freePorts } from '../helpers/free-ports.js'

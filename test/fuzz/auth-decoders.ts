@@ -5,13 +5,13 @@
  */
 import { X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
-import { DigestMd5Client } from '../../lib/auth/digest-md5-client.js'
-import { DigestMd5Server } from '../../lib/auth/digest-md5-server.js'
-import { pemBlocks } from '../../lib/auth/key-store.js'
-import { readPkcs12 } from '../../lib/auth/pkcs12.js'
-import { subjectOf } from '../../lib/auth/x509-subject.js'
-import { readJaasUsers } from '../../lib/cli/cfg-jaas.js'
+import { readJaasUsers } from '../../lib/cli/zoo-cfg/cfg-jaas.js'
 import { hasCode } from '../../lib/model/errors.js'
+import { DigestMd5Client } from '../../lib/platform/auth/digest-md5-client.js'
+import { DigestMd5Server } from '../../lib/platform/auth/digest-md5-server.js'
+import { pemBlocks } from '../../lib/platform/auth/key-store.js'
+import { readPkcs12 } from '../../lib/platform/auth/pkcs12.js'
+import { subjectOf } from '../../lib/platform/auth/x509-subject.js'
 import type { Decoder } from './decoders.js'
 
 const store = (name: string) => readFileSync(new URL(`stores/${name}.p12`, import.meta.url))

@@ -10,11 +10,11 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import fc, { type Arbitrary } from 'fast-check'
-import { decodeCborValue, encodeCborValue } from '../../lib/codec/cbor.js'
-import { crc32 } from '../../lib/codec/checksum.js'
-import { decodeMessage, encodeMessage } from '../../lib/codec/message-codec.js'
-import { decodeGroup, decodeRecord, encodeGroup, recordOf } from '../../lib/codec/record.js'
-import { decodeSnapshotChunk, SnapshotChunkReader, SnapshotChunkWriter } from '../../lib/codec/snapshot-chunk.js'
+import { decodeCborValue, encodeCborValue } from '../../lib/model/codec/cbor.js'
+import { crc32 } from '../../lib/model/codec/checksum.js'
+import { decodeMessage, encodeMessage } from '../../lib/model/codec/message-codec.js'
+import { decodeGroup, decodeRecord, encodeGroup, recordOf } from '../../lib/model/codec/record.js'
+import { decodeSnapshotChunk, SnapshotChunkReader, SnapshotChunkWriter } from '../../lib/model/codec/snapshot-chunk.js'
 import {
   decodeSession,
   decodeStoredZnode,
@@ -22,31 +22,37 @@ import {
   encodeSession,
   encodeZnode,
   SharedParts,
-} from '../../lib/codec/tree-codec.js'
-import { decodeTxn, encodeTxn } from '../../lib/codec/txn-codec.js'
-import type { PeerMessage } from '../../lib/core/zab/messages.js'
-import { JuteReader } from '../../lib/jute/reader.js'
-import { translate } from '../../lib/jute/translate.js'
-import { JuteWriter } from '../../lib/jute/writer.js'
+} from '../../lib/model/codec/tree-codec.js'
+import { decodeTxn, encodeTxn } from '../../lib/model/codec/txn-codec.js'
 import { type ErrorCode, ZooKeeperError } from '../../lib/model/errors.js'
-import type { Proposal } from '../../lib/model/proposal.js'
-import { Malformed } from '../../lib/storage/level/byte-reader.js'
+import type { PeerMessage } from '../../lib/model/messages/messages.js'
+import type { Proposal } from '../../lib/model/messages/proposal.js'
+import { FrameDecoder, frameHeader } from '../../lib/platform/transport/frame.js'
+import {
+  decodeHello,
+  decodeRefusal,
+  encodeHello,
+  encodeRefusal,
+  refusalCodes,
+} from '../../lib/platform/transport/handshake.js'
+import { decodeRoster, encodeRoster } from '../../lib/platform/transport/membership-view.js'
+import { decodeIdentity, encodeIdentity } from '../../lib/storage/level/directory/identity.js'
+import { Malformed } from '../../lib/storage/level/leveldb/byte-reader.js'
+import { maskedCrc32c, viewOf } from '../../lib/storage/level/leveldb/crc32c.js'
+import { decodeWords, encodeWords } from '../../lib/storage/level/leveldb/fixed-record.js'
+import { readManifest } from '../../lib/storage/level/leveldb/manifest.js'
+import { uncompress } from '../../lib/storage/level/leveldb/snappy.js'
+import { verifyTable } from '../../lib/storage/level/leveldb/table-file.js'
+import { decodeSlot, encodeSlot } from '../../lib/storage/level/log/durable-watermark.js'
 import {
   type CheckpointRecord,
   checkpointOperation,
   decodeCheckpoint,
-} from '../../lib/storage/level/checkpoint-record.js'
-import { maskedCrc32c, viewOf } from '../../lib/storage/level/crc32c.js'
-import { decodeSlot, encodeSlot } from '../../lib/storage/level/durable-mark.js'
-import { decodeWords, encodeWords } from '../../lib/storage/level/fixed-record.js'
-import { decodeIdentity, encodeIdentity } from '../../lib/storage/level/identity.js'
-import { readManifest } from '../../lib/storage/level/manifest.js'
-import { uncompress } from '../../lib/storage/level/snappy.js'
-import { verifyTable } from '../../lib/storage/level/table-file.js'
-import { decodeTreeEntry, encodeTreeEntry } from '../../lib/storage/level/tree-entry.js'
-import { FrameDecoder, frameHeader } from '../../lib/transport/frame.js'
-import { decodeHello, decodeRefusal, encodeHello, encodeRefusal, refusalCodes } from '../../lib/transport/handshake.js'
-import { decodeRoster, encodeRoster } from '../../lib/transport/roster.js'
+} from '../../lib/storage/level/tree/checkpoint-record.js'
+import { decodeTreeEntry, encodeTreeEntry } from '../../lib/storage/level/tree/tree-entry.js'
+import { JuteReader } from '../../lib/zookeeper/jute/reader.js'
+import { translate } from '../../lib/zookeeper/jute/translate.js'
+import { JuteWriter } from '../../lib/zookeeper/jute/writer.js'
 import { SecretExchange } from '../../transports/tcp/secret-exchange.js'
 import { SharedSecret } from '../../transports/tcp/shared-secret.js'
 import * as arbitrary from '../helpers/arbitraries.js'

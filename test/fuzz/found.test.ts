@@ -1,12 +1,12 @@
 /** Inputs that the fuzz test has found. Each was accepted, or cost too much. Each must end with its decoder's error. */
 import { expect } from 'chai'
-import { crc32 } from '../../lib/codec/checksum.js'
+import { crc32 } from '../../lib/model/codec/checksum.js'
 import { ZooKeeperError } from '../../lib/model/errors.js'
-import { maskedCrc32c, viewOf } from '../../lib/storage/level/crc32c.js'
-import { decodeIdentity, encodeIdentity } from '../../lib/storage/level/identity.js'
-import { readManifest } from '../../lib/storage/level/manifest.js'
-import { uncompress } from '../../lib/storage/level/snappy.js'
-import { verifyTable } from '../../lib/storage/level/table-file.js'
+import { decodeIdentity, encodeIdentity } from '../../lib/storage/level/directory/identity.js'
+import { maskedCrc32c, viewOf } from '../../lib/storage/level/leveldb/crc32c.js'
+import { readManifest } from '../../lib/storage/level/leveldb/manifest.js'
+import { uncompress } from '../../lib/storage/level/leveldb/snappy.js'
+import { verifyTable } from '../../lib/storage/level/leveldb/table-file.js'
 import { decoders } from './decoders.js'
 
 const found: readonly (readonly [what: string, decoder: string, hex: string])[] = [

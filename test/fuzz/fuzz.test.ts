@@ -3,7 +3,7 @@
  * longer.
  */
 import { expect } from 'chai'
-import { CborReader } from '../../lib/codec/cbor-reader.js'
+import { CborReader } from '../../lib/model/codec/cbor-reader.js'
 import { ZooKeeperError } from '../../lib/model/errors.js'
 import { codes, type Decoder, decoders } from './decoders.js'
 import { fuzz } from './fuzz-run.js'

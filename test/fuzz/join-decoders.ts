@@ -1,7 +1,7 @@
 /** The decoders of inquiries and their answers. Before: decoders.ts. */
-import { chooseFounders, seatAmong } from '../../lib/fleet/join/founders.js'
-import { decodeAnswer, decodeInquiry, encodeJoinMessage } from '../../lib/fleet/join/message-codec.js'
-import type { Answer, Question } from '../../lib/fleet/join/messages.js'
+import { chooseFounders, seatAmong } from '../../lib/host/join/initial-voters.js'
+import { decodeAnswer, decodeInquiry, encodeJoinMessage } from '../../lib/host/join/message-codec.js'
+import type { Answer, Question } from '../../lib/host/join/messages.js'
 import { hasCode } from '../../lib/model/errors.js'
 import { newcomer } from '../unit/fleet/join/newcomers.js'
 import type { Decoder } from './decoders.js'

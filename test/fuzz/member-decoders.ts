@@ -3,15 +3,15 @@
  * Before: decoders.ts.
  */
 import assert from 'node:assert/strict'
-import { memberChange } from '../../lib/jute/extensions.js'
-import { JuteReader } from '../../lib/jute/reader.js'
-import { changeOf, recordOf } from '../../lib/jute/reconfig-text.js'
-import { JuteWriter } from '../../lib/jute/writer.js'
-import { changeComplaints, changedMembers } from '../../lib/model/changed-members.js'
 import { hasCode } from '../../lib/model/errors.js'
-import { memberLines } from '../../lib/model/member-lines.js'
-import { isLoggedList, type MemberChange } from '../../lib/model/member-list.js'
-import { readConfigText } from '../../lib/model/server-lines.js'
+import { changeComplaints, changedMembers } from '../../lib/model/members/changed-members.js'
+import { memberLines } from '../../lib/model/members/member-lines.js'
+import { isLoggedList, type MemberChange } from '../../lib/model/members/member-list.js'
+import { readConfigText } from '../../lib/model/members/server-lines.js'
+import { memberChange } from '../../lib/zookeeper/jute/extensions.js'
+import { JuteReader } from '../../lib/zookeeper/jute/reader.js'
+import { changeOf, recordOf } from '../../lib/zookeeper/jute/reconfig-text.js'
+import { JuteWriter } from '../../lib/zookeeper/jute/writer.js'
 import type { Decoder } from './decoders.js'
 
 const LINES = ['server.1=a:1:2;3', 'server.2=[::1]:1:2:participant;;b:4', 'server.3=memory://c:observer;c:5;6']

@@ -3,11 +3,11 @@
  * digest of the tree that both together make. Before: make.ts writes it, golden.test.ts compares it.
  */
 import { type Peer, text } from '../../lib/index.js'
-import { formatDigest } from '../../lib/model/digest.js'
 import type { PeerId } from '../../lib/model/ids.js'
-import type { Proposal } from '../../lib/model/proposal.js'
-import type { Znode } from '../../lib/model/znode.js'
-import { bytesOfData } from '../../lib/model/znode-data.js'
+import type { Proposal } from '../../lib/model/messages/proposal.js'
+import { formatDigest } from '../../lib/model/tree/digest.js'
+import type { Znode } from '../../lib/model/tree/znode.js'
+import { bytesOfData } from '../../lib/model/tree/znode-data.js'
 import { formatZxid, isZxid } from '../../lib/model/zxid.js'
 import { LevelStorage } from '../../lib/storage/level/level-storage.js'
 

@@ -1,5 +1,6 @@
 /** The access rules that every peer has by default, without a superuser. */
-import { standardSchemes } from '../../lib/auth/authenticator.js'
+
 import { Access } from '../../lib/core/tree/access.js'
+import { standardSchemes } from '../../lib/platform/auth/authenticator.js'
 
 export const access = new Access(standardSchemes())

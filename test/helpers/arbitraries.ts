@@ -5,18 +5,18 @@
  * - Data may be null or empty.
  */
 import fc, { type Arbitrary } from 'fast-check'
-import type { PeerMessage } from '../../lib/core/zab/messages.js'
-import type { Acl, Identities } from '../../lib/model/acl.js'
-import { createModeFromFlag, type Lifetime } from '../../lib/model/create-mode.js'
-import type { StateDigest } from '../../lib/model/digest.js'
 import { type ReplyCode, zookeeperCodes } from '../../lib/model/errors.js'
 import type { PeerId, SessionId } from '../../lib/model/ids.js'
-import { CONTAINER_MARK, type Owner, TTL_MAX_MS, ttlMark } from '../../lib/model/owner.js'
-import type { Proposal } from '../../lib/model/proposal.js'
-import type { ForwardableRequest, MultiStep, ReadMark } from '../../lib/model/request.js'
-import type { SessionRecord } from '../../lib/model/session-record.js'
-import type { StepTxn, Txn } from '../../lib/model/txn.js'
-import type { Znode } from '../../lib/model/znode.js'
+import type { PeerMessage } from '../../lib/model/messages/messages.js'
+import type { Proposal } from '../../lib/model/messages/proposal.js'
+import type { ForwardableRequest, MultiStep, ReadMark } from '../../lib/model/messages/request.js'
+import type { StepTxn, Txn } from '../../lib/model/messages/txn.js'
+import type { Acl, Identities } from '../../lib/model/tree/acl.js'
+import { createModeFromFlag, type Lifetime } from '../../lib/model/tree/create-mode.js'
+import type { StateDigest } from '../../lib/model/tree/digest.js'
+import { CONTAINER_MARK, type Owner, TTL_MAX_MS, ttlMark } from '../../lib/model/tree/owner.js'
+import type { SessionRecord } from '../../lib/model/tree/session-record.js'
+import type { Znode } from '../../lib/model/tree/znode.js'
 import type { Zxid } from '../../lib/model/zxid.js'
 
 const edges = [0, 1, 23, 24, 0xff, 0x100, 0xffff, 0x10000, 0x7fffffff, 0x80000000, 0xffffffff]

@@ -5,16 +5,16 @@
  * - Events and answers of an attachment come from one FIFO.
  * - Each is delivered when all microtasks of the previous one have run.
  */
-import type { AttachOptions, Channel, ChannelAttachment, ChannelReceiver } from '../../lib/client/channel.js'
-import { UpdateTurns } from '../../lib/client/update-turns.js'
-import type { Acl } from '../../lib/model/acl.js'
+import type { AttachOptions, Channel, ChannelAttachment, ChannelReceiver } from '../../lib/client/channel/channel.js'
+import { UpdateTurns } from '../../lib/client/channel/update-locks.js'
 import type { ErrorCode, Outcome } from '../../lib/model/errors.js'
 import { type SessionId, sessionIdFromBigint } from '../../lib/model/ids.js'
-import { joinPath, nameOf, parentOf, sequenceSuffix } from '../../lib/model/path.js'
-import type { AddWatchMode, MultiStep, ReadMark, Request, SetWatchesRequest } from '../../lib/model/request.js'
-import { DONE, errorResponse, type Response, type StepResponse } from '../../lib/model/response.js'
-import type { Stat } from '../../lib/model/stat.js'
-import type { WatchEvent } from '../../lib/model/watch-event.js'
+import type { AddWatchMode, MultiStep, ReadMark, Request, SetWatchesRequest } from '../../lib/model/messages/request.js'
+import { DONE, errorResponse, type Response, type StepResponse } from '../../lib/model/messages/response.js'
+import type { WatchEvent } from '../../lib/model/messages/watch-event.js'
+import type { Acl } from '../../lib/model/tree/acl.js'
+import { joinPath, nameOf, parentOf, sequenceSuffix } from '../../lib/model/tree/path.js'
+import type { Stat } from '../../lib/model/tree/stat.js'
 import { isAfter, sameZxid, type Zxid, zxid } from '../../lib/model/zxid.js'
 import type { VirtualClock } from './virtual-clock.js'
 

@@ -1,9 +1,9 @@
-/** An arbitrary for every record of lib/jute/records.ts, and for requests; used by their unit tests and by the fuzz. */
+/** An arbitrary for every record of lib/zookeeper/jute/records.ts, and for requests; used by their unit tests and by the fuzz. */
 import fc, { type Arbitrary } from 'fast-check'
-import { OpCode } from '../../lib/jute/op-codes.js'
-import * as records from '../../lib/jute/records.js'
-import type { Jute } from '../../lib/jute/schema.js'
-import { JuteWriter } from '../../lib/jute/writer.js'
+import { OpCode } from '../../lib/zookeeper/jute/op-codes.js'
+import * as records from '../../lib/zookeeper/jute/records.js'
+import type { Jute } from '../../lib/zookeeper/jute/schema.js'
+import { JuteWriter } from '../../lib/zookeeper/jute/writer.js'
 import * as arbitrary from './arbitraries.js'
 
 const { text, int32, data, zxid, sessionId, uint53 } = arbitrary

@@ -3,14 +3,14 @@
  * It keeps everything that comes back, in order. It does not reconnect or ping by itself.
  */
 import { connect as dial, type Socket } from 'node:net'
-import { OpCode, Xid } from '../../lib/jute/op-codes.js'
-import { JuteReader } from '../../lib/jute/reader.js'
-import * as records from '../../lib/jute/records.js'
-import type { Jute } from '../../lib/jute/schema.js'
-import { JuteWriter } from '../../lib/jute/writer.js'
 import type { SessionId } from '../../lib/model/ids.js'
 import { ZERO, type Zxid } from '../../lib/model/zxid.js'
-import { FrameDecoder } from '../../lib/transport/frame.js'
+import { FrameDecoder } from '../../lib/platform/transport/frame.js'
+import { OpCode, Xid } from '../../lib/zookeeper/jute/op-codes.js'
+import { JuteReader } from '../../lib/zookeeper/jute/reader.js'
+import * as records from '../../lib/zookeeper/jute/records.js'
+import type { Jute } from '../../lib/zookeeper/jute/schema.js'
+import { JuteWriter } from '../../lib/zookeeper/jute/writer.js'
 
 /** A frame after the ConnectResponse. */
 export interface WireFrame {

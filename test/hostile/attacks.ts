@@ -3,11 +3,11 @@
  * end. An attack waits for the server no longer than it must, but some stay until the server closes the connection.
  */
 import { connect, type Socket } from 'node:net'
-import { OpCode } from '../../lib/jute/op-codes.js'
-import * as records from '../../lib/jute/records.js'
-import { JuteWriter } from '../../lib/jute/writer.js'
 import { ZERO } from '../../lib/model/zxid.js'
 import type { SeededRandom } from '../../lib/testing/seeded-random.js'
+import { OpCode } from '../../lib/zookeeper/jute/op-codes.js'
+import * as records from '../../lib/zookeeper/jute/records.js'
+import { JuteWriter } from '../../lib/zookeeper/jute/writer.js'
 
 export interface Attack {
   readonly name: string

@@ -6,9 +6,9 @@
  *
  * Arguments: the port and the server's pid. On request, the process reports what it has measured since the last report.
  */
-import { OpCode } from '../../lib/jute/op-codes.js'
-import * as records from '../../lib/jute/records.js'
-import type { Jute } from '../../lib/jute/schema.js'
+import { OpCode } from '../../lib/zookeeper/jute/op-codes.js'
+import * as records from '../../lib/zookeeper/jute/records.js'
+import type { Jute } from '../../lib/zookeeper/jute/schema.js'
 import { WireClient } from '../helpers/wire-client.js'
 import { ProcessorWait } from './processor-wait.js'
 

@@ -25,7 +25,7 @@ export async function exits(code: number, words: readonly string[], surroundings
   return ended
 }
 
-/** The persistent znodes, by their paths below `root`. It uses no code of lib/migration. */
+/** The persistent znodes, by their paths below `root`. It uses no code of lib/cli/migration. */
 export async function treeOf(zk: Client, root = '/') {
   await zk.sync()
   const tree: Record<string, { content: object; stat: object }> = {}

@@ -29,7 +29,7 @@ async function filesLoadedBy(program: string): Promise<string[]> {
 }
 
 /** The function `connect` alone. Its first call loads the wire protocol. */
-const isConnect = (file: string) => file.endsWith('/lib/jute/client/connect.js')
+const isConnect = (file: string) => file.endsWith('/lib/zookeeper/client/connect.js')
 
 const openInMemory = "await (await vivarium.Peer.open({ id: 1, dataDir: ':memory:' })).close()"
 

@@ -17,7 +17,7 @@ describe('the shape of zxids', () => {
       await peer.serving()
       const zk = await connect('127.0.0.1:' + peer.clientPort.port)
       await zk.create('/a', new Uint8Array(1))
-      const { JuteReader } = await import(${built('jute', 'reader.js')})
+      const { JuteReader } = await import(${built('zookeeper', 'jute', 'reader.js')})
       new JuteReader(Buffer.alloc(8, 0xff)).zxid()
       await zk.close()
       await peer.close()

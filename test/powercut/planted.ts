@@ -8,9 +8,9 @@
  * They replace LevelDB's own calls, so the store needs no switch for them.
  */
 import { Level } from 'level'
-import { decodeGroup } from '../../lib/codec/record.js'
-import { DurableMark } from '../../lib/storage/level/durable-mark.js'
-import { WriteAheadNames } from '../../lib/storage/level/write-ahead-names.js'
+import { decodeGroup } from '../../lib/model/codec/record.js'
+import { WriteAheadNames } from '../../lib/storage/level/leveldb/write-ahead-names.js'
+import { DurableMark } from '../../lib/storage/level/log/durable-watermark.js'
 
 export const plantedBugs = ['unsynced', 'unsynced-log', 'mark-first', 'no-directory-sync'] as const
 export type PlantedBug = (typeof plantedBugs)[number]

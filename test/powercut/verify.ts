@@ -3,7 +3,7 @@
  * An allowed state has everything acknowledged. Of each step in progress at the cut, it has all or nothing.
  */
 import { isDeepStrictEqual } from 'node:util'
-import { recordOf } from '../../lib/codec/record.js'
+import { recordOf } from '../../lib/model/codec/record.js'
 import { ZooKeeperError } from '../../lib/model/errors.js'
 import { formatZxid, isAfter, sameZxid } from '../../lib/model/zxid.js'
 import { LevelStorage } from '../../lib/storage/level/level-storage.js'

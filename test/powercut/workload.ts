@@ -5,8 +5,8 @@
  * file of acknowledgements.
  */
 import { openSync, readFileSync, writeSync } from 'node:fs'
-import { SnapshotChunkWriter } from '../../lib/codec/snapshot-chunk.js'
-import { encodeZnode } from '../../lib/codec/tree-codec.js'
+import { SnapshotChunkWriter } from '../../lib/model/codec/snapshot-chunk.js'
+import { encodeZnode } from '../../lib/model/codec/tree-codec.js'
 import { ZooKeeperError } from '../../lib/model/errors.js'
 import { LevelStorage } from '../../lib/storage/level/level-storage.js'
 import { digestOf, znode } from '../../lib/testing/compliance/storage-values.js'

@@ -4,11 +4,11 @@
  * makes a new one.
  * Before: plan.ts makes the steps, workload.ts performs them. After: verify.ts.
  */
-import { recordOf } from '../../lib/codec/record.js'
+import { recordOf } from '../../lib/model/codec/record.js'
 import type { SessionId } from '../../lib/model/ids.js'
-import type { Proposal } from '../../lib/model/proposal.js'
-import type { ReplicaChanges } from '../../lib/model/replica-image.js'
-import type { Znode } from '../../lib/model/znode.js'
+import type { Proposal } from '../../lib/model/messages/proposal.js'
+import type { ReplicaChanges } from '../../lib/model/tree/replica-image.js'
+import type { Znode } from '../../lib/model/tree/znode.js'
 import { isAfter, isAtMost, sameZxid, ZERO, type Zxid } from '../../lib/model/zxid.js'
 import { changes, digestOf, proposal, sessionRecord, znode } from '../../lib/testing/compliance/storage-values.js'
 

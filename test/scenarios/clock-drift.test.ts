@@ -4,7 +4,7 @@
  */
 import { expect } from 'chai'
 import type { Client } from '../../lib/client/client.js'
-import { portsOf } from '../../lib/client/client-ports.js'
+import { portsOf } from '../../lib/client/session/client-internals.js'
 import { sessionIdFromBigint } from '../../lib/model/ids.js'
 import { VirtualTime } from '../../lib/testing/virtual/timeline.js'
 import { VirtualEnsemble } from '../../lib/testing/virtual/virtual-ensemble.js'

@@ -1,6 +1,6 @@
 /** The causes that health() names and the lines that the log gets, on virtual time and with the default timeouts. */
 import { expect } from 'chai'
-import { healthLog } from '../../lib/host/health-log.js'
+import { healthLog } from '../../lib/host/status/health-log.js'
 import { type Machine, World } from './movable-peers.js'
 
 describe('the causes of health()', () => {

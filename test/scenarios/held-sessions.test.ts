@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { portsOf } from '../../lib/client/client-ports.js'
+import { portsOf } from '../../lib/client/session/client-internals.js'
 import { type Ensemble, openEnsemble } from '../../lib/testing/index.js'
 
 describe('the time until which a session is held', () => {

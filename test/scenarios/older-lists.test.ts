@@ -1,6 +1,6 @@
 /** Links between peers whose lists of members differ: the log decides, not the options. On virtual time. */
 import { expect } from 'chai'
-import { submitChange } from '../../lib/host/member-changes.js'
+import { submitChange } from '../../lib/host/members/member-changes.js'
 import { at, listOf, Machine, World } from './movable-peers.js'
 
 describe('links while the members change', () => {

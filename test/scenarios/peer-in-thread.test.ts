@@ -8,7 +8,6 @@ import { inspect } from 'node:util'
 import type { Worker } from 'node:worker_threads'
 import { expect } from 'chai'
 import { firstValueFrom, lastValueFrom, toArray } from 'rxjs'
-import { systemClock } from '../../lib/host/clock.js'
 import {
   type AuditEvent,
   type Client,
@@ -20,6 +19,7 @@ import {
   text,
   ZooKeeperError,
 } from '../../lib/index.js'
+import { systemClock } from '../../lib/platform/clock.js'
 import { Lock } from '../../lib/recipes/index.js'
 import { ipc } from '../../transports/ipc/index.js'
 import { memory, memoryNetwork } from '../../transports/memory/index.js'

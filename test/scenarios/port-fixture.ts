@@ -5,10 +5,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { inspect } from 'node:util'
-import type { ClientPortOptions } from '../../lib/host/client-port-options.js'
+import type { ClientPortOptions } from '../../lib/host/options/client-port-options.js'
 import { Peer, type PeerOptions } from '../../lib/index.js'
-import { OpCode } from '../../lib/jute/op-codes.js'
-import * as records from '../../lib/jute/records.js'
+import { OpCode } from '../../lib/zookeeper/jute/op-codes.js'
+import * as records from '../../lib/zookeeper/jute/records.js'
 import { bodyOf, type WireClient } from '../helpers/wire-client.js'
 
 export const [NO_AUTH, AUTH_FAILED] = [-102, -115]

@@ -1,11 +1,11 @@
 /** Clients that authenticate by SASL, at peers with users and without. */
 import { expect } from 'chai'
-import { DigestMd5Client } from '../../lib/auth/digest-md5-client.js'
-import { saslScheme } from '../../lib/auth/sasl.js'
 import type { Peer } from '../../lib/index.js'
-import { OpCode } from '../../lib/jute/op-codes.js'
-import * as records from '../../lib/jute/records.js'
 import { ZERO } from '../../lib/model/zxid.js'
+import { DigestMd5Client } from '../../lib/platform/auth/digest-md5-client.js'
+import { saslScheme } from '../../lib/platform/auth/sasl.js'
+import { OpCode } from '../../lib/zookeeper/jute/op-codes.js'
+import * as records from '../../lib/zookeeper/jute/records.js'
 import { bodyOf, WireClient } from '../helpers/wire-client.js'
 import {
   AUTH_FAILED,

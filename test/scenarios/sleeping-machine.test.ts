@@ -4,7 +4,7 @@
  */
 import { expect } from 'chai'
 import type { Client } from '../../lib/client/client.js'
-import { text } from '../../lib/client/codec.js'
+import { text } from '../../lib/client/values/codec.js'
 import { VirtualTime } from '../../lib/testing/virtual/timeline.js'
 import { VirtualEnsemble } from '../../lib/testing/virtual/virtual-ensemble.js'
 import type { VirtualPeer } from '../../lib/testing/virtual/virtual-peer.js'

@@ -4,8 +4,8 @@
  */
 import { expect } from 'chai'
 import type { Client } from '../../lib/client/client.js'
-import type { Lease } from '../../lib/recipes/lease.js'
-import { Lock } from '../../lib/recipes/lock.js'
+import type { Lease } from '../../lib/recipes/lease/lease.js'
+import { Lock } from '../../lib/recipes/locks/lock.js'
 import { VirtualTime } from '../../lib/testing/virtual/timeline.js'
 import { VirtualEnsemble } from '../../lib/testing/virtual/virtual-ensemble.js'
 import type { VirtualPeer } from '../../lib/testing/virtual/virtual-peer.js'

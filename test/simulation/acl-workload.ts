@@ -5,9 +5,10 @@
  * All choices come from a stream of its own.
  * Before: `acl` of scenario.ts asks for it. Used by workload.ts.
  */
-import { type Acl, type AclEntry, type Identities, OPEN_ACL_UNSAFE, TRUSTED } from '../../lib/model/acl.js'
-import { PERSISTENT, PERSISTENT_SEQUENTIAL } from '../../lib/model/create-mode.js'
-import { ANY_VERSION, type CreateRequest, type MultiStep, type Request } from '../../lib/model/request.js'
+
+import { ANY_VERSION, type CreateRequest, type MultiStep, type Request } from '../../lib/model/messages/request.js'
+import { type Acl, type AclEntry, type Identities, OPEN_ACL_UNSAFE, TRUSTED } from '../../lib/model/tree/acl.js'
+import { PERSISTENT, PERSISTENT_SEQUENTIAL } from '../../lib/model/tree/create-mode.js'
 import type { SeededRandom } from '../../lib/testing/seeded-random.js'
 
 const ALICE = { scheme: 'digest', id: 'alice:a' }

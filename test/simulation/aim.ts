@@ -4,7 +4,7 @@
  * Before: strikes.ts and faults.ts. After: coverage.ts counts what was hit.
  */
 import type { PeerPhase } from '../../lib/core/peer-status.js'
-import type { RoleName } from '../../lib/core/zab/messages.js'
+import type { RoleName } from '../../lib/model/messages/messages.js'
 import type { SeededRandom } from '../../lib/testing/seeded-random.js'
 import type { SimulatedPeer } from './world/simulated-peer.js'
 import type { World } from './world/world.js'

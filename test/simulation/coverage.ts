@@ -8,7 +8,7 @@
  * cells.
  */
 import type { PeerPhase } from '../../lib/core/peer-status.js'
-import type { RoleName } from '../../lib/core/zab/messages.js'
+import type { RoleName } from '../../lib/model/messages/messages.js'
 import { diskFaultKinds, familyFaultKinds, faultKinds } from './scenario.js'
 import { crashPoints } from './world/crash-points.js'
 import type { SimulatedPeer } from './world/simulated-peer.js'

@@ -1,8 +1,8 @@
 /** The second check of C1, with histories made by hand, and with planted bugs while all other checkers are off. */
 import { expect } from 'chai'
-import { OPEN_ACL_UNSAFE } from '../../lib/model/acl.js'
-import { EPHEMERAL, PERSISTENT, PERSISTENT_SEQUENTIAL } from '../../lib/model/create-mode.js'
-import type { ErrorResponse, Response } from '../../lib/model/response.js'
+import type { ErrorResponse, Response } from '../../lib/model/messages/response.js'
+import { OPEN_ACL_UNSAFE } from '../../lib/model/tree/acl.js'
+import { EPHEMERAL, PERSISTENT, PERSISTENT_SEQUENTIAL } from '../../lib/model/tree/create-mode.js'
 import { CallHistory } from './checkers/call-history.js'
 import { type HistoryCall, judge } from './checkers/linearizability.js'
 import { Faults } from './faults.js'

@@ -2,9 +2,10 @@
  * A second definition of a quorum: more than half of the weight in each of more than half of the groups.
  * It is independent of lib/core/quorum. Used by the checkers, and by the faults to heal a quorum.
  */
-import type { Member } from '../../lib/model/ensemble-config.js'
+
 import type { PeerId } from '../../lib/model/ids.js'
-import type { LoggedList } from '../../lib/model/member-list.js'
+import type { Member } from '../../lib/model/members/ensemble-config.js'
+import type { LoggedList } from '../../lib/model/members/member-list.js'
 import type { World } from './world/world.js'
 
 /** Whether the peers are a quorum of each list that is in force or may still come into force. */

@@ -3,7 +3,9 @@
  * One additional client sends them, with random numbers of its own. So the other clients behave as they do without it.
  * Used by workload.ts.
  */
-import { OPEN_ACL_UNSAFE } from '../../lib/model/acl.js'
+
+import { ANY_VERSION, type CreateRequest, type MultiStep, type Request } from '../../lib/model/messages/request.js'
+import { OPEN_ACL_UNSAFE } from '../../lib/model/tree/acl.js'
 import {
   CONTAINER,
   type CreateMode,
@@ -12,8 +14,7 @@ import {
   PERSISTENT,
   PERSISTENT_SEQUENTIAL_WITH_TTL,
   PERSISTENT_WITH_TTL,
-} from '../../lib/model/create-mode.js'
-import { ANY_VERSION, type CreateRequest, type MultiStep, type Request } from '../../lib/model/request.js'
+} from '../../lib/model/tree/create-mode.js'
 import type { SeededRandom } from '../../lib/testing/seeded-random.js'
 
 const encoder = new TextEncoder()

@@ -6,8 +6,9 @@
  * - Every peer closes, and nothing may be left.
  * Before: scenario.ts. Used by job.ts.
  */
-import { sameDigest } from '../../lib/model/digest.js'
+
 import type { PeerId } from '../../lib/model/ids.js'
+import { sameDigest } from '../../lib/model/tree/digest.js'
 import { formatZxid, isAfter, sameZxid, ZERO } from '../../lib/model/zxid.js'
 import { makeCheckers } from './checkers/checkers.js'
 import type { Ledger } from './checkers/ledger.js'

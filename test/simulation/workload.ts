@@ -4,11 +4,12 @@
  * The data of every write is unique, which exposes a write that took effect twice.
  * After: requests.ts and acl-workload.ts make special requests. Used by run.ts.
  */
-import { OPEN_ACL_UNSAFE, TRUSTED } from '../../lib/model/acl.js'
-import { EPHEMERAL, EPHEMERAL_SEQUENTIAL, PERSISTENT, PERSISTENT_SEQUENTIAL } from '../../lib/model/create-mode.js'
+
 import type { ErrorCode } from '../../lib/model/errors.js'
-import { ANY_VERSION, type CreateRequest, type MultiStep, type Request } from '../../lib/model/request.js'
-import { bytesOfData } from '../../lib/model/znode-data.js'
+import { ANY_VERSION, type CreateRequest, type MultiStep, type Request } from '../../lib/model/messages/request.js'
+import { OPEN_ACL_UNSAFE, TRUSTED } from '../../lib/model/tree/acl.js'
+import { EPHEMERAL, EPHEMERAL_SEQUENTIAL, PERSISTENT, PERSISTENT_SEQUENTIAL } from '../../lib/model/tree/create-mode.js'
+import { bytesOfData } from '../../lib/model/tree/znode-data.js'
 import { SeededRandom } from '../../lib/testing/seeded-random.js'
 import { AclRequests, somebody } from './acl-workload.js'
 import { MemberRequests } from './members/member-requests.js'

@@ -4,7 +4,7 @@ import { tracingChannel } from 'node:diagnostics_channel'
 import { inspect } from 'node:util'
 import { expect } from 'chai'
 import { type CallOperation, type CallSpan, Client, json, op, text } from '../../lib/index.js'
-import { OPEN_ACL_UNSAFE } from '../../lib/model/acl.js'
+import { OPEN_ACL_UNSAFE } from '../../lib/model/tree/acl.js'
 import { type Ensemble, openEnsemble } from '../../lib/testing/index.js'
 import { Recorder } from './recorder.js'
 

@@ -1,14 +1,14 @@
 /** A trace context as headers, between peers and after a request on the wire. */
 import { expect } from 'chai'
-import { decodeMessage, encodeMessage } from '../../lib/codec/message-codec.js'
-import type { ForwardedRequest } from '../../lib/core/zab/messages.js'
-import { traceTrailer } from '../../lib/jute/extensions.js'
-import { OpCode } from '../../lib/jute/op-codes.js'
-import { readRequest } from '../../lib/jute/server/wire-request.js'
-import { JuteWriter } from '../../lib/jute/writer.js'
+import { decodeMessage, encodeMessage } from '../../lib/model/codec/message-codec.js'
 import type { SessionId } from '../../lib/model/ids.js'
-import { requestRefusal } from '../../lib/model/request-check.js'
-import { TRACE_BYTES_MAX, type TraceContext, traceContextOf } from '../../lib/model/trace-context.js'
+import type { ForwardedRequest } from '../../lib/model/messages/messages.js'
+import { requestRefusal } from '../../lib/model/messages/request-check.js'
+import { TRACE_BYTES_MAX, type TraceContext, traceContextOf } from '../../lib/model/messages/trace-context.js'
+import { traceTrailer } from '../../lib/zookeeper/jute/extensions.js'
+import { OpCode } from '../../lib/zookeeper/jute/op-codes.js'
+import { JuteWriter } from '../../lib/zookeeper/jute/writer.js'
+import { readRequest } from '../../lib/zookeeper/server/wire-request.js'
 import { TRACEPARENT, TRACESTATE } from './recorder.js'
 
 const trace: TraceContext = { traceparent: TRACEPARENT, tracestate: TRACESTATE }

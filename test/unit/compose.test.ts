@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { Peer } from '../../lib/peer.js'
-import { LogSegments } from '../../lib/storage/level/log-segments.js'
+import { LogSegments } from '../../lib/storage/level/log/log-segments.js'
 import { DEFAULT_RETENTION, type LogRetention } from '../../lib/storage/log-retention.js'
 
 describe('a peer that is put together', () => {

@@ -9,7 +9,7 @@
 import { chmodSync, lstatSync, mkdirSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { ZooKeeperError } from '../../lib/model/errors.js'
-import { isOurs } from '../../lib/transport/socket-file.js'
+import { isOurs } from '../../lib/platform/transport/socket-file.js'
 
 /** Creates the directory, or checks the existing one. Throws BAD_OPTIONS. */
 export function prepareDirectory(path: string): void {

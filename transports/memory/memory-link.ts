@@ -14,7 +14,7 @@ import {
   FIRST_FRAME_BYTES_MAX,
   FRAME_BYTES_MAX,
   SEND_BYTES_MAX,
-} from '../../lib/transport/transport.js'
+} from '../../lib/platform/transport/transport.js'
 
 const SEND_MARK_BYTES = 1024 * 1024
 /** Counted for each frame besides its bytes, so that empty frames are not free. */

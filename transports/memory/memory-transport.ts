@@ -6,7 +6,7 @@
  * Before: memory-network.ts. After: memory-link.ts.
  */
 import { ZooKeeperError } from '../../lib/model/errors.js'
-import type { Connection, Transport } from '../../lib/transport/transport.js'
+import type { Connection, Transport } from '../../lib/platform/transport/transport.js'
 import { MemoryLink } from './memory-link.js'
 import type { MemoryListener, MemoryNetwork } from './memory-network.js'
 

@@ -9,13 +9,13 @@
  */
 import { ZooKeeperError } from '../../lib/model/errors.js'
 import { invariant } from '../../lib/model/invariant.js'
-import { encodeRefusal, refusalCodeOf } from '../../lib/transport/handshake.js'
+import { encodeRefusal, refusalCodeOf } from '../../lib/platform/transport/handshake.js'
 import {
   type Connection,
   type ConnectionHandlers,
   FIRST_FRAME_BYTES_MAX,
   FRAME_BYTES_MAX,
-} from '../../lib/transport/transport.js'
+} from '../../lib/platform/transport/transport.js'
 import { FrameSeal } from './frame-seal.js'
 import { SecretExchange } from './secret-exchange.js'
 import { otherRole, type Role, type SessionKeys, type SharedSecret } from './shared-secret.js'

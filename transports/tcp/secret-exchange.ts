@@ -5,7 +5,7 @@
  * - No timers and no sockets: sealed-connection.ts has them. A frame must have the exact length and head.
  * - Keys exist only after the other side has proven the secret with the fresh nonce of this connection.
  * - This prevents replayed and spliced handshakes, and unauthenticated peers that join (CVE-2018-8012).
- * Layout: the head (6) of lib/transport/handshake.ts, then a nonce or a proof (32).
+ * Layout: the head (6) of lib/platform/transport/handshake.ts, then a nonce or a proof (32).
  */
 import { randomBytes } from 'node:crypto'
 import { ZooKeeperError } from '../../lib/model/errors.js'
@@ -16,7 +16,7 @@ import {
   handshakeKinds,
   isRefusal,
   writeHandshakeHead,
-} from '../../lib/transport/handshake.js'
+} from '../../lib/platform/transport/handshake.js'
 import {
   NONCE_BYTES,
   type Nonces,

@@ -18,7 +18,7 @@ import {
   connect as tlsConnect,
 } from 'node:tls'
 import { hasCode, ZooKeeperError } from '../../lib/model/errors.js'
-import type { Connection, RefusedConnection, Transport } from '../../lib/transport/transport.js'
+import type { Connection, RefusedConnection, Transport } from '../../lib/platform/transport/transport.js'
 import { StreamSockets } from '../stream-sockets.js'
 import { SEAL_BYTES } from './frame-seal.js'
 import { resolveHost } from './resolve-host.js'

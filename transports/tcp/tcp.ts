@@ -2,7 +2,7 @@
  * The function `tcp`, as an application calls it.
  * Before: the application. After: tcp-options.ts, tcp-transport.ts.
  */
-import type { Transport } from '../../lib/transport/transport.js'
+import type { Transport } from '../../lib/platform/transport/transport.js'
 import { withBlueprint } from '../blueprint.js'
 import { resolveTcpOptions, type TcpOptions } from './tcp-options.js'
 import { TcpTransport } from './tcp-transport.js'

@@ -7,8 +7,8 @@
  */
 import type { Socket } from 'node:net'
 import type { PeerCertificate, TLSSocket } from 'node:tls'
-import { frameHeader } from '../../lib/transport/frame.js'
-import { encodeRefusal } from '../../lib/transport/handshake.js'
+import { frameHeader } from '../../lib/platform/transport/frame.js'
+import { encodeRefusal } from '../../lib/platform/transport/handshake.js'
 import { namesOf, provesOneOf } from './tls-identity.js'
 
 export interface Verdict {

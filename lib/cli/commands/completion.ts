@@ -2,17 +2,17 @@
  * `vivarium completion`: the scripts for bash, zsh and fish, and the answers to them.
  * - A script knows no command. It sends the line up to the cursor by a pipe, where `ps` does not show its secrets.
  * - The answer is a line `files` or `words`, then one candidate a line. No script evaluates a candidate.
- * After: ../candidates.ts.
+ * After: ../shell/completions.ts.
  */
 import type { Client } from '../../client/client.js'
-import { connect } from '../../jute/client/connect.js'
-import { COMPLETION_TIMEOUT_MS, candidatesFor } from '../candidates.js'
+import { connect } from '../../zookeeper/client/connect.js'
 import { type Call, command, commandsOf } from '../command.js'
 import { connectionOf } from '../connection.js'
 import { readInput } from '../input.js'
 import { commandsNamed, flagValues, split } from '../parse.js'
 import { connectionFlags, variableOf } from '../server-flags.js'
-import { scan, typedAs } from '../words.js'
+import { COMPLETION_TIMEOUT_MS, candidatesFor } from '../shell/completions.js'
+import { scan, typedAs } from '../shell/words.js'
 
 const bash = `_vivarium() {
   local kind ending

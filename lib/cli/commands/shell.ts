@@ -1,4 +1,4 @@
-/** `vivarium shell`. After: ../shell.ts reads and runs the lines. */
+/** `vivarium shell`. After: ../shell/shell.ts reads and runs the lines. */
 import { command } from '../command.js'
 import { serverFlags } from '../server-flags.js'
 
@@ -13,7 +13,7 @@ From a file or a pipe it ends at the first command that fails, with the exit cod
   outsideShell: true,
   examples: ['vivarium shell --server zk1:2181', 'vivarium shell < setup.txt'],
   async run(call) {
-    const { Shell } = await import('../shell.js')
+    const { Shell } = await import('../shell/shell.js')
     return new Shell(call, await call.connect({ onExpiry: 'renew' })).run()
   },
 })

@@ -1,7 +1,7 @@
 /** The votes of one kind, one per voter. A newer vote of a voter replaces the one before (E5). */
 import type { PeerId } from '../../model/ids.js'
+import type { Notification } from '../../model/messages/messages.js'
 import type { Quorum } from '../quorum/quorum.js'
-import type { Notification } from '../zab/messages.js'
 import { isDamaged } from './damaged-voter.js'
 
 export class BallotBox {

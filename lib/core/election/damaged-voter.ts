@@ -7,7 +7,7 @@
  * - It is whole again when its disk has, in this order, the committed history and the epoch of an established leader.
  * Before: storage/ finds the damage. After: roles.ts, zab/learner.ts (repairing).
  */
-import type { Notification } from '../zab/messages.js'
+import type { Notification } from '../../model/messages/messages.js'
 
 /**
  * Why a repaired voter may count again: its log has every entry that it was ever counted for.

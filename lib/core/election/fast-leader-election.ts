@@ -7,15 +7,16 @@
  * - A damaged voter only listens (E7). So does one with a fresh disk, except at the first start of all voters (Z29).
  * Before: roles.ts. After: zab/leader.ts or zab/learner.ts. ZooKeeper: FastLeaderElection.lookForLeader.
  */
-import type { FormerLists } from '../../model/history.js'
+
 import type { PeerId } from '../../model/ids.js'
+import type { FormerLists } from '../../model/messages/log-summary.js'
+import type { Notification } from '../../model/messages/messages.js'
 import type { ProtocolOptions } from '../protocol-options.js'
 import { isQuorumInEach } from '../quorum/list-change.js'
 import type { Quorum } from '../quorum/quorum.js'
-import type { Notification } from '../zab/messages.js'
 import { BallotBox } from './ballot-box.js'
+import { Patience } from './election-timeout.js'
 import type { DiskStanding } from './first-start.js'
-import { Patience } from './patience.js'
 import { hasCandidate, isBetter, sameVote, type Vote, voteOf } from './vote.js'
 import { VotingRules } from './voting-rules.js'
 
@@ -36,7 +37,7 @@ export interface Decision {
 export interface Standing {
   readonly own: DiskStanding
   isFirstStart(): boolean
-  /** The voters are saving the first start (founding.ts). No election is decided meanwhile. */
+  /** The voters are saving the first start (bootstrap.ts). No election is decided meanwhile. */
   isFounding?(now: number): boolean
 }
 

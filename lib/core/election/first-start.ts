@@ -7,8 +7,8 @@
  * Before: roles.ts asks. After: fast-leader-election.ts, zab/leader-discovery.ts.
  */
 import type { PeerId } from '../../model/ids.js'
+import type { Notification } from '../../model/messages/messages.js'
 import type { FirstStartWait } from '../peer-status.js'
-import type { Notification } from '../zab/messages.js'
 import { isDamaged } from './damaged-voter.js'
 
 /** What a voter says of its disk. */

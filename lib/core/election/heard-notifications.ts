@@ -5,8 +5,8 @@
  * Before: roles.ts hears the members. After: fast-leader-election.ts, and the status of the peer.
  */
 import type { PeerId } from '../../model/ids.js'
+import type { Notification } from '../../model/messages/messages.js'
 import type { FirstStartWait } from '../peer-status.js'
-import type { Notification } from '../zab/messages.js'
 import { isDamaged } from './damaged-voter.js'
 import { type DiskStanding, waitsForFirstStart } from './first-start.js'
 

@@ -3,8 +3,8 @@
  * peers use it (E1): the later epoch wins, then the longer log, then the larger id. ZooKeeper: totalOrderPredicate.
  */
 
-import type { Electorate } from '../../model/ensemble-config.js'
 import type { PeerId } from '../../model/ids.js'
+import type { Electorate } from '../../model/members/ensemble-config.js'
 import { compareZxid, sameZxid, type Zxid } from '../../model/zxid.js'
 
 export interface Vote {

@@ -5,9 +5,10 @@
  *   (quorum/list-change.ts).
  * Used by fast-leader-election.ts.
  */
-import type { Electorate } from '../../model/ensemble-config.js'
-import type { FormerLists } from '../../model/history.js'
+
 import type { PeerId } from '../../model/ids.js'
+import type { Electorate } from '../../model/members/ensemble-config.js'
+import type { FormerLists } from '../../model/messages/log-summary.js'
 import type { Quorum } from '../quorum/quorum.js'
 import { quorumInEach } from '../quorum/quorum-of.js'
 import { hasCandidate, type Vote } from './vote.js'

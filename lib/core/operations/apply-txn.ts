@@ -7,11 +7,11 @@
  */
 
 import type { SessionId } from '../../model/ids.js'
-import type { Proposal } from '../../model/proposal.js'
-import type { WriteRequest } from '../../model/request.js'
-import { errorResponse, type Response } from '../../model/response.js'
-import type { TreeChange } from '../../model/tree-change.js'
-import type { Txn } from '../../model/txn.js'
+import type { Proposal } from '../../model/messages/proposal.js'
+import type { WriteRequest } from '../../model/messages/request.js'
+import { errorResponse, type Response } from '../../model/messages/response.js'
+import type { Txn } from '../../model/messages/txn.js'
+import type { TreeChange } from '../../model/tree/tree-change.js'
 import type { Replica } from '../replica.js'
 import type { AppliedOperation, ApplyContext } from './operation.js'
 import { operations } from './operations.js'

@@ -7,21 +7,22 @@
  * operations.ts is the table of all operations. The pipeline uses it by preparation.ts, apply-txn.ts and
  * answer-read.ts.
  */
-import type { Identities } from '../../model/acl.js'
-import type { Member } from '../../model/ensemble-config.js'
+
 import type { ReplyCode } from '../../model/errors.js'
 import type { SessionId } from '../../model/ids.js'
-import type { LoggedList } from '../../model/member-list.js'
+import type { Member } from '../../model/members/ensemble-config.js'
+import type { LoggedList } from '../../model/members/member-list.js'
 import type {
   AddWatchMode,
   ReadRequest,
   RemoveWatchType,
   SetWatchesRequest,
   WriteRequest,
-} from '../../model/request.js'
-import { errorResponse, type Response } from '../../model/response.js'
-import type { TreeChange } from '../../model/tree-change.js'
-import type { ErrorTxn, Txn } from '../../model/txn.js'
+} from '../../model/messages/request.js'
+import { errorResponse, type Response } from '../../model/messages/response.js'
+import type { ErrorTxn, Txn } from '../../model/messages/txn.js'
+import type { Identities } from '../../model/tree/acl.js'
+import type { TreeChange } from '../../model/tree/tree-change.js'
 import type { Zxid } from '../../model/zxid.js'
 import type { Replica } from '../replica.js'
 import type { Access } from '../tree/access.js'

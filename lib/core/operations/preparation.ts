@@ -4,12 +4,12 @@
  * - A client cannot make it throw: a failed check is an error txn.
  * - It is created when a peer begins to broadcast and has applied its whole history. It ends with the leadership.
  * - The caller proposes every txn under the zxid it gave, in that order, and calls `committed` after applying each.
- * Before: pipeline/prepare.ts. After: leader-handle.ts.
+ * Before: leader/prepare.ts. After: leader-handle.ts.
  */
 import { invariant } from '../../model/invariant.js'
-import type { WriteRequest } from '../../model/request.js'
-import { isTooLarge } from '../../model/request-check.js'
-import type { Txn } from '../../model/txn.js'
+import type { WriteRequest } from '../../model/messages/request.js'
+import { isTooLarge } from '../../model/messages/request-check.js'
+import type { Txn } from '../../model/messages/txn.js'
 import { isAfter, type Zxid } from '../../model/zxid.js'
 import type { Replica } from '../replica.js'
 import type { Access } from '../tree/access.js'

@@ -4,22 +4,23 @@
  * - A peer never treats a session as alive after the leader's deadline for it (C16).
  * - A wrong password does not affect the session's owner (S7).
  * - A client that has seen a newer zxid than this peer is refused (C3).
- * Before: request-pipeline.ts, and request-stations.ts for requests that begin or end a session.
+ * Before: request-pipeline.ts, and request-stages.ts for requests that begin or end a session.
  */
-import type { Identities } from '../../model/acl.js'
+
 import { leaseMs } from '../../model/clock-drift.js'
 import type { ErrorCode } from '../../model/errors.js'
 import type { ClientId, PeerId, SessionId } from '../../model/ids.js'
+import type { Revalidated } from '../../model/messages/messages.js'
+import type { Random } from '../../model/random.js'
+import type { Identities } from '../../model/tree/acl.js'
 import { isAfter } from '../../model/zxid.js'
 import type { Attachment, Now } from '../input.js'
 import type { Outbox } from '../outbox.js'
 import type { ProtocolOptions } from '../protocol-options.js'
-import type { Random } from '../random.js'
 import type { Replica } from '../replica.js'
 import { SessionIds } from '../session/session-ids.js'
 import type { Touches } from '../session/touches.js'
 import type { WatchRegistry } from '../watch/watch-registry.js'
-import type { Revalidated } from '../zab/messages.js'
 import { AttachedClient, type ClientTable } from './clients.js'
 import { Confirmation, isOfNoPeer } from './confirmation.js'
 import { EmbeddedSessions } from './embedded-sessions.js'

@@ -3,14 +3,15 @@
  * - every denial, for each step of a multi on its own
  * - every end of a session
  * - with `auditWrites`, every write, successful or failed, and every ephemeral that is deleted with its session
- * Used by prepare.ts for writes, and by request-stations.ts for reads.
+ * Used by prepare.ts for writes, and by request-stages.ts for reads.
  */
-import type { Identities } from '../../model/acl.js'
+
 import type { ReplyCode } from '../../model/errors.js'
 import type { SessionId } from '../../model/ids.js'
-import type { ReadRequest, RequestKind, WriteRequest } from '../../model/request.js'
-import type { Response } from '../../model/response.js'
-import type { Txn } from '../../model/txn.js'
+import type { ReadRequest, RequestKind, WriteRequest } from '../../model/messages/request.js'
+import type { Response } from '../../model/messages/response.js'
+import type { Txn } from '../../model/messages/txn.js'
+import type { Identities } from '../../model/tree/acl.js'
 import type { Zxid } from '../../model/zxid.js'
 import type { Audited } from '../audited.js'
 

@@ -1,16 +1,17 @@
 /**
  * The clients attached to this peer, each with a queue of its open requests. Answers leave in the order of requests
  * (C2).
- * Used by request-pipeline.ts, attachments.ts and request-stations.ts.
+ * Used by request-pipeline.ts, attachments.ts and request-stages.ts.
  */
-import { type Identities, joinedIdentities } from '../../model/acl.js'
+
 import type { RefusalCode } from '../../model/errors.js'
 import type { ClientId, SessionId } from '../../model/ids.js'
-import type { Request } from '../../model/request.js'
+import type { Request } from '../../model/messages/request.js'
+import { type Identities, joinedIdentities } from '../../model/tree/acl.js'
 import type { Zxid } from '../../model/zxid.js'
 import type { Attachment } from '../input.js'
 import { isRead } from '../operations/operations.js'
-import { UnderWay } from './under-way.js'
+import { UnderWay } from './in-flight.js'
 
 export interface Outstanding {
   /** 0 for the createSession that a peer makes itself. */
@@ -22,7 +23,7 @@ export interface Outstanding {
   readonly local: boolean
   /** Submitted to the leader, so it can take effect. */
   submitted: boolean
-  /** The bytes that it counts for in under-way.ts. */
+  /** The bytes that it counts for in in-flight.ts. */
   bytesUnderWay: number
   /** Of a sync: it is answered once this zxid is applied here. */
   syncedAt: Zxid | undefined

@@ -7,10 +7,10 @@
  * Before: service.ts. Read by attachments.ts.
  */
 import type { SessionId } from '../../model/ids.js'
+import type { Revalidated } from '../../model/messages/messages.js'
 import { isAtMost, type Zxid } from '../../model/zxid.js'
 import type { Now } from '../input.js'
 import type { ProtocolOptions } from '../protocol-options.js'
-import type { Revalidated } from '../zab/messages.js'
 import type { Submission } from './submission.js'
 
 const PASSWORD = new Uint8Array(16)

@@ -4,11 +4,12 @@
  * - The replica may lag, so a client that has just been granted access may be refused.
  * - Only single create, delete, setData and setAcl are checked, as in ZooKeeper: no multi, container or TTL znode.
  * - A request that cannot be checked passes.
- * Used by request-stations.ts. ZooKeeper: ZooKeeperServer.authWriteRequest.
+ * Used by request-stages.ts. ZooKeeper: ZooKeeperServer.authWriteRequest.
  */
-import { type Acl, type Identities, Permission } from '../../model/acl.js'
-import { parentOf } from '../../model/path.js'
-import type { Request } from '../../model/request.js'
+
+import type { Request } from '../../model/messages/request.js'
+import { type Acl, type Identities, Permission } from '../../model/tree/acl.js'
+import { parentOf } from '../../model/tree/path.js'
 import type { Access } from '../tree/access.js'
 import type { DataTree } from '../tree/data-tree.js'
 import { isSystemPath } from '../tree/system-znodes.js'

@@ -1,11 +1,12 @@
 /**
  * Decides which clients may see a watch event (W7): those that may read the znode, by its ACL at the moment of the
  * event. For a deleted znode its last ACL counts. ZooKeeper once sent events to every watcher (CVE-2024-23944).
- * Used by request-stations.ts, which passes it to watch/watch-registry.ts right after a txn is applied.
+ * Used by request-stages.ts, which passes it to watch/watch-registry.ts right after a txn is applied.
  */
-import { type Identities, Permission } from '../../model/acl.js'
+
 import type { ClientId } from '../../model/ids.js'
-import type { TreeChange } from '../../model/tree-change.js'
+import { type Identities, Permission } from '../../model/tree/acl.js'
+import type { TreeChange } from '../../model/tree/tree-change.js'
 import type { Access } from '../tree/access.js'
 import type { DataTree } from '../tree/data-tree.js'
 import type { MayRead } from '../watch/watch-registry.js'

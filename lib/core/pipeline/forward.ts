@@ -1,14 +1,14 @@
 /**
  * A learner's way to the leader. Requests are sent unchanged, and the link keeps their order.
  * The answer is a committed proposal, or one of the few messages that are no txn: refused, synced, revalidated.
- * Before: request-stations.ts and attachments.ts. After: leader-requests.ts on the leader.
+ * Before: request-stages.ts and attachments.ts. After: leader-requests.ts on the leader.
  */
 import type { LinkId } from '../../model/ids.js'
-import { requestSince } from '../../model/peer-protocol.js'
-import type { ForwardableRequest } from '../../model/request.js'
+import type { ForwardedRequest, Revalidate } from '../../model/messages/messages.js'
+import { requestSince } from '../../model/messages/peer-protocol.js'
+import type { ForwardableRequest } from '../../model/messages/request.js'
 import type { Outbox } from '../outbox.js'
 import type { Touches } from '../session/touches.js'
-import type { ForwardedRequest, Revalidate } from '../zab/messages.js'
 import type { Submission } from './submission.js'
 
 export class ForwardStation implements Submission {

@@ -1,8 +1,8 @@
 /**
  * The requests that a peer takes even past `outstandingMax`, since refusing one costs a session more than one call.
- * Used by request-stations.ts.
+ * Used by request-stages.ts.
  */
-import type { Request } from '../../model/request.js'
+import type { Request } from '../../model/messages/request.js'
 import type { Attachment } from '../input.js'
 
 /** They keep the session alive, close it, add identities or restore watches. */

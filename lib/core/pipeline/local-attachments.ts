@@ -4,12 +4,13 @@
  * - A local session becomes an ordinary one before its first ephemeral (S10).
  * - A client that is served without a leader is detached as soon as there is one.
  * - A local session ends when its client was silent for its timeout.
- * Used by attachments.ts, and by request-stations.ts for what requests do to a local session.
+ * Used by attachments.ts, and by request-stages.ts for what requests do to a local session.
  */
-import type { Identities } from '../../model/acl.js'
+
 import type { ErrorCode } from '../../model/errors.js'
 import type { SessionId } from '../../model/ids.js'
-import type { Request } from '../../model/request.js'
+import type { Request } from '../../model/messages/request.js'
+import type { Identities } from '../../model/tree/acl.js'
 import type { ProtocolOptions } from '../protocol-options.js'
 import { LocalSessions } from '../session/local-sessions.js'
 import type { AttachedClient, ClientTable, Outstanding } from './clients.js'

@@ -5,7 +5,7 @@
  * - When there is a leader again, these clients are detached and reconnect to a working ensemble.
  * Used by local-attachments.ts.
  */
-import type { Request } from '../../model/request.js'
+import type { Request } from '../../model/messages/request.js'
 import type { ProtocolOptions } from '../protocol-options.js'
 
 export class ReadOnlyMode {

@@ -1,22 +1,23 @@
 /**
  * The clients' side of a peer, in every role. Here is what needs several of its parts: clients that attach and send
- * requests, and a new leader. Callers that need one part use attachments.ts or request-stations.ts directly.
+ * requests, and a new leader. Callers that need one part use attachments.ts or request-stages.ts directly.
  * - Requests under way when the leader was lost are answered or submitted again (requests-in-doubt.ts).
  * - Only a snapshot hides the outcome of a request: `unknown`.
  * Before: peer.ts and service.ts. After: leader-requests.ts on a leader, forward.ts on a learner.
  */
-import type { Identities } from '../../model/acl.js'
+
 import type { ClientId, SessionId } from '../../model/ids.js'
-import type { WatchKind } from '../../model/inspection.js'
-import type { Proposal } from '../../model/proposal.js'
-import type { Request } from '../../model/request.js'
+import type { WatchKind } from '../../model/messages/inspection.js'
+import type { Revalidated } from '../../model/messages/messages.js'
+import type { Proposal } from '../../model/messages/proposal.js'
+import type { Request } from '../../model/messages/request.js'
+import type { Identities } from '../../model/tree/acl.js'
 import type { Zxid } from '../../model/zxid.js'
 import type { Attachment, Now } from '../input.js'
 import { WatchRegistry } from '../watch/watch-registry.js'
-import type { Revalidated } from '../zab/messages.js'
 import { Attachments, type AttachmentsSetup } from './attachments.js'
 import { type AttachedClient, ClientTable } from './clients.js'
-import { RequestStations, type StationsSetup } from './request-stations.js'
+import { RequestStations, type StationsSetup } from './request-stages.js'
 import { RequestsInDoubt } from './requests-in-doubt.js'
 import type { Submission } from './submission.js'
 

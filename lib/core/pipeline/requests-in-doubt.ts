@@ -7,7 +7,7 @@
  * Used by request-pipeline.ts, once per leader.
  */
 import type { SessionId } from '../../model/ids.js'
-import type { Proposal } from '../../model/proposal.js'
+import type { Proposal } from '../../model/messages/proposal.js'
 import { isAfter } from '../../model/zxid.js'
 import type { AttachedClient } from './clients.js'
 

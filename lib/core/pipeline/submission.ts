@@ -1,11 +1,12 @@
 /**
  * Where a client's writes and syncs go: to the leader's stations in this peer, or over the link to the leader.
- * request-stations.ts does not know which. Without a leader there is no submission, and requests wait.
+ * request-stages.ts does not know which. Without a leader there is no submission, and requests wait.
  * Implemented by leader-requests.ts and forward.ts.
  */
-import type { ForwardableRequest } from '../../model/request.js'
+
+import type { ForwardedRequest, Revalidate } from '../../model/messages/messages.js'
+import type { ForwardableRequest } from '../../model/messages/request.js'
 import type { Now } from '../input.js'
-import type { ForwardedRequest, Revalidate } from '../zab/messages.js'
 
 export interface Submission {
   /**

@@ -6,8 +6,9 @@
  * - If two voters have different records for one epoch, the shorter record is the later one.
  * Used by election/, zab/leader.ts and the host, which refuses a list that can never take effect.
  */
-import type { Electorate } from '../../model/ensemble-config.js'
+
 import type { PeerId } from '../../model/ids.js'
+import type { Electorate } from '../../model/members/ensemble-config.js'
 import type { ListChangeWait } from '../peer-status.js'
 import type { Quorum } from './quorum.js'
 import { quorumAmong } from './quorum-of.js'

@@ -4,11 +4,12 @@
  * - A change of voters is two txns. Under the first, every decision needs a quorum of the old and of the new voters.
  *   The second names the new ones alone. It is proposed when the first is committed.
  * - So the quorums of successive lists meet, and a peer with an outdated list meets a voter that knows more.
- * Before: zab/history.ts and state-machine.ts have the lists. After: roles.ts. Raft calls this joint consensus.
+ * Before: zab/zab-log.ts and state-machine.ts have the lists. After: roles.ts. Raft calls this joint consensus.
  */
-import { type Electorate, type EnsembleConfig, electorateOf } from '../../model/ensemble-config.js'
+
 import type { PeerId } from '../../model/ids.js'
-import type { LoggedList } from '../../model/member-list.js'
+import { type Electorate, type EnsembleConfig, electorateOf } from '../../model/members/ensemble-config.js'
+import type { LoggedList } from '../../model/members/member-list.js'
 import { sameZxid, ZERO } from '../../model/zxid.js'
 import type { Quorum } from './quorum.js'
 import { quorumInEach } from './quorum-of.js'

@@ -1,5 +1,5 @@
 /** The quorum system that a member list asks for: majority, or weighted where a member has a weight or a group. */
-import { type Electorate, type EnsembleConfig, electorateOf } from '../../model/ensemble-config.js'
+import { type Electorate, type EnsembleConfig, electorateOf } from '../../model/members/ensemble-config.js'
 import { majority } from './majority.js'
 import type { Quorum } from './quorum.js'
 import { weighted } from './weighted.js'

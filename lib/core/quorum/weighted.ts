@@ -3,7 +3,7 @@
  * each group is a place, the ensemble survives the loss of one place.
  * Always holds:
  * - Any two quorums share a voter: they share a group, and each has more than half of its weight.
- * - No voter has weight 0: such a member is no voter (model/ensemble-config.ts).
+ * - No voter has weight 0: such a member is no voter (model/members/ensemble-config.ts).
  * - Without voters there is no quorum.
  * Before: quorum-of.ts. ZooKeeper: QuorumHierarchical.
  */

@@ -4,10 +4,10 @@
  * the upgrade is refused (C16).
  * - The latest `MAX` are remembered.
  * - A question with a wrong password does not block the owner's upgrade (S7).
- * Used by pipeline/leader-requests.ts.
+ * Used by leader/leader-requests.ts.
  */
 import type { PeerId, SessionId } from '../../model/ids.js'
-import type { ForwardedRequest, Revalidate } from '../zab/messages.js'
+import type { ForwardedRequest, Revalidate } from '../../model/messages/messages.js'
 import { samePassword } from './same-password.js'
 
 const MAX = 1000

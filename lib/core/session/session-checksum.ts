@@ -5,7 +5,7 @@
  * differences do not cancel out in a sum.
  * Digests are stored with checkpoints and compared between peers: a change here is a change of format.
  */
-import type { SessionRecord } from '../../model/session-record.js'
+import type { SessionRecord } from '../../model/tree/session-record.js'
 
 const FNV_PRIME = 0x01000193
 /** Not FNV's usual start value: a session must not have the checksum of a znode with equal bytes. */

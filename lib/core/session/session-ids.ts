@@ -8,7 +8,7 @@
 
 import { isPeerId, type PeerId, type SessionId } from '../../model/ids.js'
 import { invariant } from '../../model/invariant.js'
-import type { Random } from '../random.js'
+import type { Random } from '../../model/random.js'
 
 /** ZooKeeper marks containers by this owner. Zero is impossible, since the top byte is a peer id. */
 const CONTAINER_MARK = '8000000000000000'

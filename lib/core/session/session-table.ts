@@ -5,11 +5,12 @@
  * - `digest` is the sum of the checksums of all records.
  * - `captureDirty` returns every session whose record changed since the last capture.
  * - Fields are private to the class, so printing a table shows no password.
- * Before: operations/create-session.ts, close-session. After: replica.ts, checkpoints.
+ * Before: writes/create-session.ts, close-session. After: replica.ts, checkpoints.
  */
-import { addToDigest, type Digest, EMPTY_DIGEST, subtractFromDigest } from '../../model/digest.js'
+
 import type { SessionId } from '../../model/ids.js'
-import type { SessionRecord } from '../../model/session-record.js'
+import { addToDigest, type Digest, EMPTY_DIGEST, subtractFromDigest } from '../../model/tree/digest.js'
+import type { SessionRecord } from '../../model/tree/session-record.js'
 import { sessionChecksum } from './session-checksum.js'
 
 export class SessionTable {

@@ -4,7 +4,7 @@
  * - A child may come before its parent, as in an image.
  * Used by tree/tree-contents.ts.
  */
-import { nameOf, parentOf } from '../../model/path.js'
+import { nameOf, parentOf } from '../../model/tree/path.js'
 import { Column, type Row } from './column.js'
 import type { Paths } from './path-index.js'
 

@@ -3,9 +3,9 @@
  * may change freely. ACL, owner and long data stay objects, beside the record.
  * Used by znode-table.ts.
  */
-import type { Acl } from '../../model/acl.js'
-import type { Owner } from '../../model/owner.js'
-import type { StoredZnode } from '../../model/znode.js'
+import type { Acl } from '../../model/tree/acl.js'
+import type { Owner } from '../../model/tree/owner.js'
+import type { StoredZnode } from '../../model/tree/znode.js'
 import type { Zxid } from '../../model/zxid.js'
 import type { Slab } from './slabs.js'
 

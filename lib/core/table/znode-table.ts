@@ -6,7 +6,7 @@
  * - So two look-ups of an unchanged znode return equal objects, but not always the same one.
  * Before: tree/tree-contents.ts. After: path-index.ts finds a row, slabs.ts its record, packed-znode.ts reads it.
  */
-import type { StoredZnode } from '../../model/znode.js'
+import type { StoredZnode } from '../../model/tree/znode.js'
 import { NO_ROW, type Row } from './column.js'
 import { type Beside, besideOf, pack, packedSize, unpack, unpackPath } from './packed-znode.js'
 import { PathIndex } from './path-index.js'

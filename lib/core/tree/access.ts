@@ -3,12 +3,12 @@
  * with each request.
  * - An ACL belongs to its znode alone: nothing is inherited.
  * - CREATE and DELETE are checked on the parent.
- * - `world`, `auth` and `super` are defined here. The other schemes are passed in (model/id-scheme.ts).
+ * - `world`, `auth` and `super` are defined here. The other schemes are passed in (model/tree/id-scheme.ts).
  * Used by the operations: on the leader for writes, on the connected peer for reads.
  * ZooKeeper: ZooKeeperServer.checkACL, PrepRequestProcessor.fixupACL.
  */
-import { type Acl, type AclEntry, type Identities, type Identity, Permission } from '../../model/acl.js'
-import type { IdScheme } from '../../model/id-scheme.js'
+import { type Acl, type AclEntry, type Identities, type Identity, Permission } from '../../model/tree/acl.js'
+import type { IdScheme } from '../../model/tree/id-scheme.js'
 
 export class Access {
   readonly #schemes: ReadonlyMap<string, IdScheme>

@@ -4,7 +4,7 @@
  * - Returned lists are frozen. A list that was not frozen is copied, so its caller cannot change a znode's ACL.
  * Used by tree-contents.ts and data-tree.ts.
  */
-import { type Acl, OPEN_ACL_UNSAFE, READ_ACL_UNSAFE } from '../../model/acl.js'
+import { type Acl, OPEN_ACL_UNSAFE, READ_ACL_UNSAFE } from '../../model/tree/acl.js'
 
 const KEPT_MAX = 4096
 

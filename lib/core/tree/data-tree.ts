@@ -7,15 +7,16 @@
  * Before: operations/apply-txn.ts. After: tree-contents.ts; reads, tree-overlay.ts, checkpoints by `captureDirty`.
  * ZooKeeper: DataTree.
  */
-import type { Acl } from '../../model/acl.js'
-import type { Digest } from '../../model/digest.js'
+
 import { invariant } from '../../model/invariant.js'
-import type { Owner } from '../../model/owner.js'
-import { parentOf } from '../../model/path.js'
-import type { ImageNodes } from '../../model/replica-image.js'
-import { type Stat, statFrom } from '../../model/stat.js'
-import type { StoredZnode, Znode } from '../../model/znode.js'
-import { dataOfText, keepData } from '../../model/znode-data.js'
+import type { Acl } from '../../model/tree/acl.js'
+import type { Digest } from '../../model/tree/digest.js'
+import type { Owner } from '../../model/tree/owner.js'
+import { parentOf } from '../../model/tree/path.js'
+import type { ImageNodes } from '../../model/tree/replica-image.js'
+import { type Stat, statFrom } from '../../model/tree/stat.js'
+import type { StoredZnode, Znode } from '../../model/tree/znode.js'
+import { dataOfText, keepData } from '../../model/tree/znode-data.js'
 import { isAfter, later, type Zxid } from '../../model/zxid.js'
 import type { ZnodeTable } from '../table/znode-table.js'
 import { CONFIG_PATH, contentState, isCounted } from './digest.js'

@@ -6,11 +6,12 @@
  * Digests are compared between peers: a change here is a change of format.
  * Used by tree-contents.ts and data-tree.ts.
  */
-import { type Acl, OPEN_ACL_UNSAFE } from '../../model/acl.js'
+
 import { CRC_START, crcBytes, crcInt32, crcLatin1, crcText, crcValue, pathState } from '../../model/crc32.js'
-import type { Digest } from '../../model/digest.js'
-import type { StoredZnode, Znode } from '../../model/znode.js'
-import type { ZnodeData } from '../../model/znode-data.js'
+import { type Acl, OPEN_ACL_UNSAFE } from '../../model/tree/acl.js'
+import type { Digest } from '../../model/tree/digest.js'
+import type { StoredZnode, Znode } from '../../model/tree/znode.js'
+import type { ZnodeData } from '../../model/tree/znode-data.js'
 import type { Zxid } from '../../model/zxid.js'
 
 const TWO_32 = 0x100000000

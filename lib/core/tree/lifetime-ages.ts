@@ -6,8 +6,8 @@
  * - There is at most one entry per path of `tree.mortal`.
  * Kept on every peer by state-machine.ts, as txns are applied; read by reaper.ts.
  */
-import type { TreeChange } from '../../model/tree-change.js'
-import type { Znode } from '../../model/znode.js'
+import type { TreeChange } from '../../model/tree/tree-change.js'
+import type { Znode } from '../../model/tree/znode.js'
 import { sameZxid, type Zxid } from '../../model/zxid.js'
 import type { DataTree } from './data-tree.js'
 

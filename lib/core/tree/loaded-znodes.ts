@@ -1,11 +1,11 @@
 /**
  * The znodes of an image, in the form that a tree then takes over. A storage fills it slice by slice while it reads.
  * Copying a million znodes afterwards would stop the event loop for a second.
- * Before: storage/level/loaded-nodes.ts. After: data-tree.ts.
+ * Before: storage/level/tree/loaded-nodes.ts. After: data-tree.ts.
  */
 import { invariant } from '../../model/invariant.js'
-import type { ImageNodes } from '../../model/replica-image.js'
-import type { Znode } from '../../model/znode.js'
+import type { ImageNodes } from '../../model/tree/replica-image.js'
+import type { Znode } from '../../model/tree/znode.js'
 import { contentState } from './digest.js'
 import { stored } from './stored-znode.js'
 import { TreeContents } from './tree-contents.js'

@@ -5,13 +5,13 @@
  *   it.
  * - Every change follows from a txn alone, so all replicas agree, also after a checkpoint, a snapshot or a restart.
  * - A change counts only for the deepest quota at or above it. A quota on `/` is ignored.
- * Before: data-tree.ts reports each change. After: operations/quota-check.ts.
+ * Before: data-tree.ts reports each change. After: writes/quota-check.ts.
  * ZooKeeper: DataTree.updateQuotaStat, PathTrie.
  */
-import { joinPath, nameOf, parentOf } from '../../model/path.js'
-import { type QuotaNumbers, readQuota, writeQuota } from '../../model/quota-text.js'
-import type { Znode } from '../../model/znode.js'
-import type { ZnodeData } from '../../model/znode-data.js'
+import { joinPath, nameOf, parentOf } from '../../model/tree/path.js'
+import { type QuotaNumbers, readQuota, writeQuota } from '../../model/tree/quota-text.js'
+import type { Znode } from '../../model/tree/znode.js'
+import type { ZnodeData } from '../../model/tree/znode-data.js'
 
 const ROOT = '/zookeeper/quota'
 const BELOW = `${ROOT}/`

@@ -3,9 +3,9 @@
  * Each has the same fields in the same order, so the JavaScript engine has one shape for all.
  * Used by tree-contents.ts and data-tree.ts.
  */
-import type { Acl } from '../../model/acl.js'
-import type { StoredZnode, Znode } from '../../model/znode.js'
-import { keepData, type ZnodeData } from '../../model/znode-data.js'
+import type { Acl } from '../../model/tree/acl.js'
+import type { StoredZnode, Znode } from '../../model/tree/znode.js'
+import { keepData, type ZnodeData } from '../../model/tree/znode-data.js'
 import type { Zxid } from '../../model/zxid.js'
 
 /**

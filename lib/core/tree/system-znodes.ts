@@ -2,9 +2,10 @@
  * Znodes that exist from the start and are never deleted. ZooKeeper: DataTree's constructor.
  * Used by data-tree.ts and by the checks of a delete.
  */
-import { OPEN_ACL_UNSAFE, READ_ACL_UNSAFE } from '../../model/acl.js'
-import { MEMBERS_PATH } from '../../model/member-list.js'
-import type { StoredZnode } from '../../model/znode.js'
+
+import { MEMBERS_PATH } from '../../model/members/member-list.js'
+import { OPEN_ACL_UNSAFE, READ_ACL_UNSAFE } from '../../model/tree/acl.js'
+import type { StoredZnode } from '../../model/tree/znode.js'
 import { ZERO } from '../../model/zxid.js'
 import { CONFIG_PATH, contentState } from './digest.js'
 

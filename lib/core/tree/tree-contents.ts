@@ -4,8 +4,8 @@
  * - It knows no rule of a txn. A child may be added before its parent.
  * Before: data-tree.ts; loaded-znodes.ts at a start. After: table/znode-table.ts, table/children.ts.
  */
-import { isMark } from '../../model/owner.js'
-import type { StoredZnode } from '../../model/znode.js'
+import { isMark } from '../../model/tree/owner.js'
+import type { StoredZnode } from '../../model/tree/znode.js'
 import { Children } from '../table/children.js'
 import { NO_ROW } from '../table/column.js'
 import { ZnodeTable } from '../table/znode-table.js'

@@ -6,11 +6,12 @@
  * - An entry is removed when the commit with *its* zxid is applied, not an earlier one of the same path.
  * Used by operations/preparation.ts, for one leadership. ZooKeeper: PrepRequestProcessor's outstandingChangesForPath.
  */
-import type { Acl } from '../../model/acl.js'
+
 import type { SessionId } from '../../model/ids.js'
 import { invariant } from '../../model/invariant.js'
-import { type Owner, sessionOf } from '../../model/owner.js'
-import { parentOf } from '../../model/path.js'
+import type { Acl } from '../../model/tree/acl.js'
+import { type Owner, sessionOf } from '../../model/tree/owner.js'
+import { parentOf } from '../../model/tree/path.js'
 import { isAtMost, type Zxid } from '../../model/zxid.js'
 import type { DataTree } from './data-tree.js'
 import { Ephemerals } from './ephemerals.js'

@@ -1,13 +1,13 @@
 /**
  * One client's view of the watch registry: its operations register, remove and restore watches here.
  * It holds only the client's id and ends with the client. Using it afterwards would leak entries, so it is a bug (W9).
- * Made by watch-registry.ts; used by operations/get-data.ts, exists, get-children, add-watch, remove-watches,
+ * Made by watch-registry.ts; used by reads/get-data.ts, exists, get-children, add-watch, remove-watches,
  * check-watches, set-watches.
  */
 import type { ClientId } from '../../model/ids.js'
 import { invariant } from '../../model/invariant.js'
-import type { AddWatchMode, RemoveWatchType, SetWatchesRequest } from '../../model/request.js'
-import type { WatchEvent } from '../../model/watch-event.js'
+import type { AddWatchMode, RemoveWatchType, SetWatchesRequest } from '../../model/messages/request.js'
+import type { WatchEvent } from '../../model/messages/watch-event.js'
 import { judgeMissed, type Look } from './missed-events.js'
 import type { OneShotWatches } from './one-shot-watches.js'
 import type { PersistentWatches } from './persistent-watches.js'

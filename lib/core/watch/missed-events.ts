@@ -5,10 +5,10 @@
  * - An existence watch misses a znode that was created and deleted in the gap.
  * - A znode that was deleted and created again is one dataChanged.
  * - These events have no zxid, since no single txn caused them.
- * Before: operations/set-watches.ts. After: the reply, behind these events. ZooKeeper: DataTree.setWatches.
+ * Before: reads/set-watches.ts. After: the reply, behind these events. ZooKeeper: DataTree.setWatches.
  */
-import type { SetWatchesRequest } from '../../model/request.js'
-import type { WatchEventType } from '../../model/watch-event.js'
+import type { SetWatchesRequest } from '../../model/messages/request.js'
+import type { WatchEventType } from '../../model/messages/watch-event.js'
 import { isAfter, type Zxid } from '../../model/zxid.js'
 
 /** The part of a znode's Stat that shows whether it changed. */

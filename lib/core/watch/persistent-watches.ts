@@ -7,8 +7,8 @@
  * Used by watch-registry.ts.
  */
 import type { ClientId } from '../../model/ids.js'
-import { parentOf } from '../../model/path.js'
-import type { AddWatchMode } from '../../model/request.js'
+import type { AddWatchMode } from '../../model/messages/request.js'
+import { parentOf } from '../../model/tree/path.js'
 import { WatchTable } from './watch-table.js'
 
 export class PersistentWatches {

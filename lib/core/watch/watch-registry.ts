@@ -7,10 +7,10 @@
  * After: effect `notify`, ahead of the reply (W1).
  */
 import type { ClientId } from '../../model/ids.js'
-import type { WatchKind } from '../../model/inspection.js'
-import { parentOf } from '../../model/path.js'
-import type { TreeChange } from '../../model/tree-change.js'
-import type { WatchEvent, WatchEventType } from '../../model/watch-event.js'
+import type { WatchKind } from '../../model/messages/inspection.js'
+import type { WatchEvent, WatchEventType } from '../../model/messages/watch-event.js'
+import { parentOf } from '../../model/tree/path.js'
+import type { TreeChange } from '../../model/tree/tree-change.js'
 import type { Zxid } from '../../model/zxid.js'
 import { ClientWatches } from './client-watches.js'
 import { OneShotWatches } from './one-shot-watches.js'

@@ -6,8 +6,9 @@
  * - A leader from which more voters differ than agree steps down. It needs a snapshot itself.
  * Before: pongs report marks. After: message `diverged`; learner.ts. etcd's corruption check has the same purpose.
  */
-import { type StateMark, sameDigest } from '../../model/digest.js'
+
 import type { PeerId } from '../../model/ids.js'
+import { type StateMark, sameDigest } from '../../model/tree/digest.js'
 import { formatZxid, isAtMost, type Zxid } from '../../model/zxid.js'
 import type { Leadership } from './leadership.js'
 import type { LearnerProgress } from './learner-progress.js'

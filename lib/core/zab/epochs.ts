@@ -6,11 +6,12 @@
  * - A promise counts only when the save is durable. The role that asked waits for its operation number.
  * - The electorates that the current epoch rests on are saved with it (quorum/list-change.ts).
  */
-import { type Electorate, sameElectorate } from '../../model/ensemble-config.js'
-import type { Epochs, FormerLists } from '../../model/history.js'
+
 import type { OperationNumber } from '../../model/ids.js'
 import { invariant } from '../../model/invariant.js'
-import type { ZabPort } from './zab-port.js'
+import { type Electorate, sameElectorate } from '../../model/members/ensemble-config.js'
+import type { Epochs, FormerLists } from '../../model/messages/log-summary.js'
+import type { ZabPort } from './zab-dependencies.js'
 
 const NONE: readonly Electorate[] = []
 
@@ -56,7 +57,7 @@ export class EpochKeeper {
   }
 
   /**
-   * Saves the mark of the first start (election/founding.ts).
+   * Saves the mark of the first start (election/bootstrap.ts).
    * @param epoch saved as the accepted epoch, unless a higher one is accepted.
    */
   found(epoch: number): void {

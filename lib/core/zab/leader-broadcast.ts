@@ -8,8 +8,8 @@
  */
 import type { PeerId, SessionId } from '../../model/ids.js'
 import { invariant } from '../../model/invariant.js'
-import type { Proposal } from '../../model/proposal.js'
-import type { Txn } from '../../model/txn.js'
+import type { Proposal } from '../../model/messages/proposal.js'
+import type { Txn } from '../../model/messages/txn.js'
 import { isAfter, MAX_COUNTER, sameZxid, type Zxid, zxid } from '../../model/zxid.js'
 import { committedBy } from '../quorum/committed-by.js'
 import type { Leadership } from './leadership.js'

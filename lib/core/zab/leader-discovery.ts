@@ -8,11 +8,11 @@
  * Zab paper, phase 1; ZooKeeper: getEpochToPropose, waitForEpochAck.
  */
 import type { OperationNumber, PeerId } from '../../model/ids.js'
+import type { AckEpoch } from '../../model/messages/messages.js'
 import { compareZxid, formatZxid, MAX_EPOCH } from '../../model/zxid.js'
 import type { Leadership } from './leadership.js'
 import type { LearnerProgress } from './learner-progress.js'
 import type { Liveness } from './liveness.js'
-import type { AckEpoch } from './messages.js'
 
 export class LeaderDiscovery {
   readonly #leadership: Leadership

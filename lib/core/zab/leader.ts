@@ -7,7 +7,8 @@
  * Before: election/. After: roles.ts goes back to looking.
  */
 import type { LinkId, OperationNumber, PeerId, SessionId } from '../../model/ids.js'
-import type { Txn } from '../../model/txn.js'
+import type { LearnerInfo, PeerMessage } from '../../model/messages/messages.js'
+import type { Txn } from '../../model/messages/txn.js'
 import { isAfter, type Zxid } from '../../model/zxid.js'
 import type { PeerPhase } from '../peer-status.js'
 import type { ProtocolOptions } from '../protocol-options.js'
@@ -16,17 +17,16 @@ import { Divergence } from './divergence.js'
 import type { EpochKeeper } from './epochs.js'
 import { Handover } from './handover.js'
 import type { HandoverPause } from './handover-pause.js'
-import type { History } from './history.js'
 import { LeaderBroadcast } from './leader-broadcast.js'
 import { LeaderDiscovery } from './leader-discovery.js'
 import { LeaderSynchronization } from './leader-synchronization.js'
 import type { Leadership, LeadershipSetup } from './leadership.js'
 import { LearnerProgress } from './learner-progress.js'
 import { Liveness } from './liveness.js'
-import type { LearnerInfo, PeerMessage } from './messages.js'
 import { Silence } from './silence.js'
 import type { StateMarks } from './state-marks.js'
-import type { ZabEvents, ZabPort } from './zab-port.js'
+import type { ZabEvents, ZabPort } from './zab-dependencies.js'
+import type { History } from './zab-log.js'
 
 export interface LeaderSetup extends LeadershipSetup {
   readonly handoverPause: HandoverPause

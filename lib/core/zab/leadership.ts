@@ -2,10 +2,10 @@
 import type { PeerId } from '../../model/ids.js'
 import type { Quorum } from '../quorum/quorum.js'
 import type { EpochKeeper } from './epochs.js'
-import type { History } from './history.js'
 import type { LearnerProgress } from './learner-progress.js'
 import type { StateMarks } from './state-marks.js'
-import type { ZabEvents, ZabPort } from './zab-port.js'
+import type { ZabEvents, ZabPort } from './zab-dependencies.js'
+import type { History } from './zab-log.js'
 
 /** What a leadership begins with. */
 export interface LeadershipSetup {

@@ -1,5 +1,5 @@
-import type { MemberRole } from '../../model/ensemble-config.js'
 import type { LinkId, PeerId } from '../../model/ids.js'
+import type { MemberRole } from '../../model/members/ensemble-config.js'
 import type { Zxid } from '../../model/zxid.js'
 import { ZERO } from '../../model/zxid.js'
 

@@ -8,17 +8,18 @@
  * - A follower logs proposals and acknowledges them. An observer logs only committed entries.
  * Before: election/. After: roles.ts. Zab paper, phases 1–3; ZooKeeper: Learner, Follower, Observer.
  */
-import type { MemberRole } from '../../model/ensemble-config.js'
+
 import type { LinkId, OperationNumber, PeerId } from '../../model/ids.js'
-import type { Proposal } from '../../model/proposal.js'
+import type { MemberRole } from '../../model/members/ensemble-config.js'
+import type { NewLeader, PeerMessage, SnapshotBegin } from '../../model/messages/messages.js'
+import type { Proposal } from '../../model/messages/proposal.js'
 import { formatZxid, isAfter, isAtMost, sameZxid, type Zxid } from '../../model/zxid.js'
 import type { PeerPhase } from '../peer-status.js'
 import type { ProtocolOptions } from '../protocol-options.js'
 import type { EpochKeeper } from './epochs.js'
-import type { History } from './history.js'
-import type { NewLeader, PeerMessage, SnapshotBegin } from './messages.js'
 import type { StateMarks } from './state-marks.js'
-import type { ZabEvents, ZabPort } from './zab-port.js'
+import type { ZabEvents, ZabPort } from './zab-dependencies.js'
+import type { History } from './zab-log.js'
 
 type Stage =
   /** learnerInfo sent. */

@@ -6,7 +6,7 @@
  * - A snapshot that replaces the state also clears its marks and `diverged`.
  * Before: state-machine.ts. After: learner.ts reports the newest mark with its pongs; divergence.ts compares.
  */
-import type { StateDigest, StateMark } from '../../model/digest.js'
+import type { StateDigest, StateMark } from '../../model/tree/digest.js'
 import { sameZxid, type Zxid } from '../../model/zxid.js'
 
 /** A learner that is further behind than the oldest mark is not compared. */

@@ -7,7 +7,7 @@
  * leader-synchronization.ts may still send a snapshot in place of a DIFF.
  * Zab paper, phase 2; ZooKeeper: LearnerHandler.syncFollower.
  */
-import type { HistorySummary } from '../../model/history.js'
+import type { HistorySummary } from '../../model/messages/log-summary.js'
 import { compareZxid, isAfter, sameZxid, type Zxid, zxid } from '../../model/zxid.js'
 
 export type SyncPlan =

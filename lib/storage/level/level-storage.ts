@@ -4,17 +4,17 @@
  * - The tree is never newer than its own log explains (Z30), unless it brings a new generation with it.
  * - Calls on the tree run one at a time. The first failure anywhere stops everything (fail-stop.ts).
  * - A peer alone cannot continue after DATA_CORRUPT. A member of several calls beginRepair (damaged-data.ts).
- * Before: the host. After: level-parts.ts opens the parts; log-store.ts, tree-store.ts, durable-mark.ts.
+ * Before: the host. After: level-parts.ts opens the parts; log-store.ts, tree-store.ts, durable-watermark.ts.
  */
 import { readdir, statfs } from 'node:fs/promises'
 import path from 'node:path'
-import { callerOf } from '../../model/caller.js'
 import { ZooKeeperError } from '../../model/errors.js'
-import type { Epochs } from '../../model/history.js'
 import { invariant } from '../../model/invariant.js'
-import type { Proposal } from '../../model/proposal.js'
-import type { ReplicaChanges } from '../../model/replica-image.js'
+import type { Epochs } from '../../model/messages/log-summary.js'
+import type { Proposal } from '../../model/messages/proposal.js'
+import type { ReplicaChanges } from '../../model/tree/replica-image.js'
 import { formatZxid, isAfter, isAtMost, sameZxid, type Zxid } from '../../model/zxid.js'
+import { callerOf } from '../../platform/caller.js'
 import { DEFAULT_RETENTION } from '../log-retention.js'
 import type {
   LostHistory,
@@ -28,14 +28,14 @@ import type {
 } from '../storage.js'
 import { requireBehind, requireRising } from '../storage-order.js'
 import type { ZnodeHistory } from '../znode-history.js'
-import { clearDiscarded, forgetDamage } from './damaged-data.js'
-import { clearSlowly, ForeignDatabase } from './database.js'
-import { hasLoggedList, raiseFormat } from './directory-format.js'
-import { directorySize } from './directory-size.js'
-import { saveEpochs } from './epoch-store.js'
-import { asStorageError, FailStop, reasonOf } from './fail-stop.js'
+import { clearDiscarded, forgetDamage } from './directory/damaged-data.js'
+import { hasLoggedList, raiseFormat } from './directory/directory-format.js'
+import { directorySize } from './directory/directory-size.js'
+import { readNote, saveNote } from './directory/metadata-files.js'
 import { closeParts, type LevelStorageOptions, type Parts, PartsOpening } from './level-parts.js'
-import { readNote, saveNote } from './notes.js'
+import { clearSlowly, ForeignDatabase } from './leveldb/database.js'
+import { asStorageError, FailStop, reasonOf } from './leveldb/fail-stop.js'
+import { saveEpochs } from './log/epoch-store.js'
 
 export type { LevelStorageOptions }
 

@@ -6,18 +6,18 @@
  * - Znodes and session records are immutable, so freezing a snapshot copies only references.
  */
 import { randomBytes } from 'node:crypto'
-import { recordLength } from '../../codec/record.js'
-import { EMPTY_DIGEST } from '../../model/digest.js'
+import { recordLength } from '../../model/codec/record.js'
 import { ZooKeeperError } from '../../model/errors.js'
-import type { Epochs } from '../../model/history.js'
 import type { PeerId, SessionId } from '../../model/ids.js'
 import { invariant } from '../../model/invariant.js'
-import type { Proposal } from '../../model/proposal.js'
-import type { ReplicaChanges, ReplicaImage } from '../../model/replica-image.js'
-import type { SessionRecord } from '../../model/session-record.js'
-import type { Znode } from '../../model/znode.js'
+import type { Epochs } from '../../model/messages/log-summary.js'
+import type { Proposal } from '../../model/messages/proposal.js'
+import { EMPTY_DIGEST } from '../../model/tree/digest.js'
+import type { ReplicaChanges, ReplicaImage } from '../../model/tree/replica-image.js'
+import type { SessionRecord } from '../../model/tree/session-record.js'
+import type { Znode } from '../../model/tree/znode.js'
 import { formatZxid, isAfter, isAtMost, sameZxid, ZERO, type Zxid } from '../../model/zxid.js'
-import { HistoryRanges } from '../history-ranges.js'
+import { HistoryRanges } from '../log-ranges.js'
 import { DEFAULT_RETENTION, HistoryPins, type LogRetention, mayGo } from '../log-retention.js'
 import type {
   NoteName,

@@ -1,8 +1,8 @@
 /** The past states of znodes in a memory store. Before: memory-storage.ts. The rules: ../znode-history.ts. */
 
-import { piecesFor, statesIn } from '../../codec/history-piece.js'
-import type { HistoryPiece } from '../../model/history-piece.js'
-import type { ReplacedZnode } from '../../model/replaced-znode.js'
+import { piecesFor, statesIn } from '../../model/codec/history-piece.js'
+import type { HistoryPiece } from '../../model/tree/history-piece.js'
+import type { ReplacedZnode } from '../../model/tree/replaced-znode.js'
 import { ZERO, type Zxid } from '../../model/zxid.js'
 import { type HistoryLimits, outdated, type ReplacedQuery, type ZnodeHistory } from '../znode-history.js'
 

@@ -2,7 +2,7 @@
  * A compliance suite as a list of named checks, which any test runner can run.
  * Always holds: a check is independent of the others, and settles within its `timeoutMs`.
  */
-import { systemClock } from '../../host/clock.js'
+import { systemClock } from '../../platform/clock.js'
 
 /** One test of a suite. Run each of them once, one after another. */
 export interface Check {

@@ -1,6 +1,6 @@
 /** One side of a connection under test. It sends frames and records what it receives. */
 import assert from 'node:assert/strict'
-import type { Connection } from '../../transport/transport.js'
+import type { Connection } from '../../platform/transport/transport.js'
 import { until } from './until.js'
 
 export class Recorder {

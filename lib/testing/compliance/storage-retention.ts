@@ -1,6 +1,6 @@
 /** Checks how much history before the checkpoint a storage keeps, if it has the limits of log-retention.ts. */
 import assert from 'node:assert/strict'
-import type { Proposal } from '../../model/proposal.js'
+import type { Proposal } from '../../model/messages/proposal.js'
 import { ZERO, zxid } from '../../model/zxid.js'
 import type { Chapter } from './check.js'
 import { rejects, type StorageBench } from './storage-bench.js'

@@ -1,13 +1,13 @@
 /** What the checks write to a storage: short proposals, znodes and sessions, each made from a number. */
 
-import { OPEN_ACL_UNSAFE } from '../../model/acl.js'
-import type { Digest } from '../../model/digest.js'
 import type { SessionId } from '../../model/ids.js'
-import type { Proposal } from '../../model/proposal.js'
-import type { ReplicaChanges, ReplicaImage } from '../../model/replica-image.js'
-import type { SessionRecord } from '../../model/session-record.js'
-import type { Znode } from '../../model/znode.js'
-import { bytesOfData } from '../../model/znode-data.js'
+import type { Proposal } from '../../model/messages/proposal.js'
+import { OPEN_ACL_UNSAFE } from '../../model/tree/acl.js'
+import type { Digest } from '../../model/tree/digest.js'
+import type { ReplicaChanges, ReplicaImage } from '../../model/tree/replica-image.js'
+import type { SessionRecord } from '../../model/tree/session-record.js'
+import type { Znode } from '../../model/tree/znode.js'
+import { bytesOfData } from '../../model/tree/znode-data.js'
 import { ZERO, type Zxid, zxid } from '../../model/zxid.js'
 import type { Storage } from '../../storage/storage.js'
 

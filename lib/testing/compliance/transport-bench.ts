@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import type { Duplex } from 'node:stream'
 import { type ErrorCode, hasCode } from '../../model/errors.js'
-import type { Connection, Transport } from '../../transport/transport.js'
+import type { Connection, Transport } from '../../platform/transport/transport.js'
 import type { Bench } from './check.js'
 import { Accepted, Recorder } from './recorder.js'
 

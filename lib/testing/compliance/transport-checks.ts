@@ -1,5 +1,5 @@
 /**
- * The compliance suite of lib/transport/transport.ts.
+ * The compliance suite of lib/platform/transport/transport.ts.
  * Before: the authors of transports, and the tests of this package's own. After: a file for each group of checks.
  */
 import { type Check, checksOf } from './check.js'
@@ -7,7 +7,7 @@ import { TransportBench, type TransportFixture } from './transport-bench.js'
 import { dialling, listening, understanding } from './transport-dialling.js'
 import { closing, ends } from './transport-ends.js'
 import { backPressure, frames } from './transport-frames.js'
-import { rawBytes } from './transport-strangers.js'
+import { rawBytes } from './transport-unidentified.js'
 
 /**
  * The checks that every transport must pass: complete frames in order, silence after the end, back-pressure, failed

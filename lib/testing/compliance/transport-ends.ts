@@ -1,6 +1,6 @@
 /** Checks of the end of a connection, and of a transport. */
 import assert from 'node:assert/strict'
-import { frameHeader } from '../../transport/frame.js'
+import { frameHeader } from '../../platform/transport/frame.js'
 import type { Chapter } from './check.js'
 import { expectCode, patterned, type TransportBench } from './transport-bench.js'
 import { turns, until } from './until.js'

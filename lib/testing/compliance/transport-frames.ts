@@ -1,7 +1,7 @@
 /** Checks of frames and of back-pressure. */
 import assert from 'node:assert/strict'
-import { frameHeader } from '../../transport/frame.js'
-import { FIRST_FRAME_BYTES_MAX, FRAME_BYTES_MAX, SEND_BYTES_MAX } from '../../transport/transport.js'
+import { frameHeader } from '../../platform/transport/frame.js'
+import { FIRST_FRAME_BYTES_MAX, FRAME_BYTES_MAX, SEND_BYTES_MAX } from '../../platform/transport/transport.js'
 import type { Chapter } from './check.js'
 import { expectCode, patterned, sameBytes, type TransportBench } from './transport-bench.js'
 import { turns } from './until.js'

@@ -1,5 +1,5 @@
 /** Waits for real transports, storages and processes. */
-import { systemClock } from '../../host/clock.js'
+import { systemClock } from '../../platform/clock.js'
 
 const clock = systemClock()
 /** For this long a condition is checked in every turn of the event loop, then every PAUSE_MS. */

@@ -1,5 +1,5 @@
 /** Frames as the bytes of a stream, each with its header. They are copies, so sender and receiver share nothing. */
-import { FRAME_HEADER_BYTES, writeFrameHeader } from '../../transport/frame.js'
+import { FRAME_HEADER_BYTES, writeFrameHeader } from '../../platform/transport/frame.js'
 import type { SeededRandom } from '../seeded-random.js'
 
 /** One frame, given in parts. */

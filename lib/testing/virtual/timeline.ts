@@ -5,8 +5,9 @@
  * - Before the next event, all microtasks and ticks of the last one have run. So equal worlds have equal runs (R4).
  * Before: open-ensemble.ts, test/simulation. After: virtual-process.ts, virtual-network.ts, virtual-disk.ts.
  */
-import { systemClock } from '../../host/clock.js'
+
 import { ZooKeeperError } from '../../model/errors.js'
+import { systemClock } from '../../platform/clock.js'
 import { EventQueue } from '../event-queue.js'
 
 export interface Timeline {

@@ -9,8 +9,8 @@
  * Tests of the core alone use test/simulation/world/simulated-disk.ts.
  */
 import { ZooKeeperError } from '../../model/errors.js'
-import type { Epochs } from '../../model/history.js'
 import type { PeerId } from '../../model/ids.js'
+import type { Epochs } from '../../model/messages/log-summary.js'
 import { ZERO, type Zxid } from '../../model/zxid.js'
 import type { Home } from '../../storage/home.js'
 import type { LogRetention } from '../../storage/log-retention.js'

@@ -8,10 +8,10 @@
  * Before: open-ensemble.ts, test/simulation/host. After: virtual-peer.ts, virtual-network.ts, virtual-disk.ts.
  */
 import type { ProtocolOptions } from '../../core/protocol-options.js'
-import type { Logger } from '../../host/logger.js'
-import type { PeerOptions } from '../../host/peer-options.js'
+import type { PeerOptions } from '../../host/options/peer-options.js'
 import type { PeerId } from '../../model/ids.js'
 import { invariant } from '../../model/invariant.js'
+import type { Logger } from '../../platform/logger.js'
 import type { LogRetention } from '../../storage/log-retention.js'
 import { SeededRandom } from '../seeded-random.js'
 import { TraceHash } from '../trace-hash.js'

@@ -10,7 +10,7 @@
  */
 import { ZooKeeperError } from '../../model/errors.js'
 import type { PeerId } from '../../model/ids.js'
-import type { Transport } from '../../transport/transport.js'
+import type { Transport } from '../../platform/transport/transport.js'
 import type { SeededRandom } from '../seeded-random.js'
 import { cutFrame, flippedFrame } from './frame-bytes.js'
 import type { Timeline } from './timeline.js'

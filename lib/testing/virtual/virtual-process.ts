@@ -8,8 +8,8 @@
  * - Its other threads pause, sleep and end with it. Each of them can also pause alone.
  * Before: timeline.ts. After: the clock of a host; virtual-network.ts and virtual-disk.ts pass their events to `enter`.
  */
-import type { Clock } from '../../host/clock.js'
-import { type Stall, WakefulClock } from '../../host/wakeful-clock.js'
+import type { Clock } from '../../platform/clock.js'
+import { type Stall, WakefulClock } from '../../platform/suspend-aware-clock.js'
 import type { Timeline } from './timeline.js'
 
 /** How the clocks of a process run. */

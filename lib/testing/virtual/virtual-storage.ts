@@ -7,9 +7,9 @@
  * - A paused process gets no results. A process that has ended changes nothing.
  */
 import { ZooKeeperError } from '../../model/errors.js'
-import type { Epochs } from '../../model/history.js'
-import type { Proposal } from '../../model/proposal.js'
-import type { ReplicaChanges, ReplicaImage } from '../../model/replica-image.js'
+import type { Epochs } from '../../model/messages/log-summary.js'
+import type { Proposal } from '../../model/messages/proposal.js'
+import type { ReplicaChanges, ReplicaImage } from '../../model/tree/replica-image.js'
 import type { Zxid } from '../../model/zxid.js'
 import type {
   NoteName,

@@ -4,7 +4,7 @@
  */
 import { ZooKeeperError } from '../../model/errors.js'
 import type { PeerId } from '../../model/ids.js'
-import type { Connection, Transport } from '../../transport/transport.js'
+import type { Connection, Transport } from '../../platform/transport/transport.js'
 import type { Timeline } from './timeline.js'
 import type { VirtualProcess } from './virtual-process.js'
 import type { Wire } from './wire.js'

@@ -9,14 +9,14 @@
  */
 import { ZooKeeperError } from '../../model/errors.js'
 import { invariant } from '../../model/invariant.js'
-import { FRAME_HEADER_BYTES, FrameDecoder } from '../../transport/frame.js'
+import { FRAME_HEADER_BYTES, FrameDecoder } from '../../platform/transport/frame.js'
 import {
   type Connection,
   type ConnectionHandlers,
   FIRST_FRAME_BYTES_MAX,
   FRAME_BYTES_MAX,
   SEND_BYTES_MAX,
-} from '../../transport/transport.js'
+} from '../../platform/transport/transport.js'
 import { framed, joined } from './frame-bytes.js'
 import type { VirtualProcess } from './virtual-process.js'
 import { KEEPALIVE_MS, type WireNetwork, type Write } from './wire-network.js'

@@ -1,8 +1,8 @@
 /** The double barrier: rounds, members that die or come late, and those of other libraries. */
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
-import { DoubleBarrier } from '../../../lib/recipes/double-barrier.js'
-import type { Lease } from '../../../lib/recipes/lease.js'
+import { DoubleBarrier } from '../../../lib/recipes/groups/double-barrier.js'
+import type { Lease } from '../../../lib/recipes/lease/lease.js'
 import { codeOf, contentOf, watched } from '../observations.js'
 import { suite } from '../suite.js'
 

@@ -1,9 +1,9 @@
 /** Groups: who is a member, what others see, and what expiry and other clients do to it. */
 import { expect } from 'chai'
 import type { Client } from '../../../lib/client/client.js'
-import { raw, text } from '../../../lib/client/codec.js'
-import { Group } from '../../../lib/recipes/group.js'
-import type { GroupMember } from '../../../lib/recipes/group-member.js'
+import { raw, text } from '../../../lib/client/values/codec.js'
+import { Group } from '../../../lib/recipes/groups/group.js'
+import type { GroupMember } from '../../../lib/recipes/groups/group-member.js'
 import { codeOf } from '../observations.js'
 import { suite } from '../suite.js'
 

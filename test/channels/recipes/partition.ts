@@ -4,8 +4,8 @@ import fc from 'fast-check'
 import { firstValueFrom } from 'rxjs'
 import type { Client } from '../../../lib/client/client.js'
 import type { ZooKeeperError } from '../../../lib/model/errors.js'
-import type { Lease } from '../../../lib/recipes/lease.js'
-import { Partition, type Shares } from '../../../lib/recipes/partition.js'
+import { Partition, type Shares } from '../../../lib/recipes/groups/partition.js'
+import type { Lease } from '../../../lib/recipes/lease/lease.js'
 import { suite } from '../suite.js'
 
 /** A member that holds what it is given, and notes it. */

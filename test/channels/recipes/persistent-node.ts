@@ -1,9 +1,9 @@
 /** A persistent node: put back, changed, deleted, and what it says about itself. */
 import { expect } from 'chai'
 import type { Client } from '../../../lib/client/client.js'
-import { json } from '../../../lib/client/codec.js'
+import { json } from '../../../lib/client/values/codec.js'
 import type { ZooKeeperError } from '../../../lib/model/errors.js'
-import { PersistentNode } from '../../../lib/recipes/persistent-node.js'
+import { PersistentNode } from '../../../lib/recipes/groups/persistent-node.js'
 import { codeOf } from '../observations.js'
 import { suite } from '../suite.js'
 

@@ -1,6 +1,6 @@
-import { json } from '../../../lib/client/codec.js'
+import { json } from '../../../lib/client/values/codec.js'
 import type { ZooKeeperError } from '../../../lib/model/errors.js'
-import { Queue, type QueueOptions } from '../../../lib/recipes/queue.js'
+import { Queue, type QueueOptions } from '../../../lib/recipes/queue/queue.js'
 import type { Bench } from '../bench.js'
 
 export function queuesOn(bench: Bench) {

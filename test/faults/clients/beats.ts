@@ -4,11 +4,11 @@
  * Before: client-run.ts writes beats, application.ts follows them.
  */
 import { combineLatest, concatMap, from, map, merge, type Observable, of, switchMap } from 'rxjs'
+import { op } from '../../../lib/client/calls/transaction.js'
 import type { Client } from '../../../lib/client/client.js'
-import { json } from '../../../lib/client/codec.js'
-import { op } from '../../../lib/client/transaction.js'
-import { Permission } from '../../../lib/model/acl.js'
+import { json } from '../../../lib/client/values/codec.js'
 import { hasCode } from '../../../lib/model/errors.js'
+import { Permission } from '../../../lib/model/tree/acl.js'
 
 const BEAT = '/beat'
 const acl = [{ scheme: 'auth', id: '', perms: Permission.ALL }]

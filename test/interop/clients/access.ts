@@ -1,5 +1,5 @@
 /** The three ways in which the user alice reaches an ensemble. */
-import { digestOf } from '../../../lib/auth/digest.js'
+import { digestOf } from '../../../lib/platform/auth/digest.js'
 import { SHORT_LIVED_JVM } from '../java.js'
 import type { Ensemble } from '../servers/ensemble.js'
 import { secrets } from '../servers/secrets.js'

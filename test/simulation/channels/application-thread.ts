@@ -3,19 +3,19 @@
  * - Messages are structured clones. They keep their order, and each is an event of the receiving thread.
  * - The clocks of the two threads have different origins.
  * - The clients end with the process, and get CLOSED.
- * Before: channel-ensemble.ts, thread-place.ts. After: lib/thread/.
+ * Before: channel-ensemble.ts, thread-place.ts. After: lib/host/thread/.
  */
 import { type Client, openClient } from '../../../lib/client/client.js'
-import type { ClientOptions } from '../../../lib/client/client-options.js'
+import type { ClientOptions } from '../../../lib/client/values/client-options.js'
 import type { PeerHost } from '../../../lib/host/peer-host.js'
+import { backlogLimits } from '../../../lib/host/thread/backlog.js'
+import { ChannelServer } from '../../../lib/host/thread/channel-server.js'
+import { ApplicationMailbox, PeerMailbox, type ThreadPort } from '../../../lib/host/thread/mailbox.js'
+import { ThreadChannels } from '../../../lib/host/thread/thread-channels.js'
 import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import type { Timeline } from '../../../lib/testing/virtual/timeline.js'
 import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
 import type { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.js'
-import { backlogLimits } from '../../../lib/thread/backlog.js'
-import { ChannelServer } from '../../../lib/thread/channel-server.js'
-import { ApplicationMailbox, PeerMailbox, type ThreadPort } from '../../../lib/thread/mailbox.js'
-import { ThreadChannels } from '../../../lib/thread/thread-channels.js'
 
 /** Mean time of a message between two threads. */
 const CROSSING_MS = 0.2

@@ -4,8 +4,7 @@
  * Before: test/channels. After: client-machine.ts, application-thread.ts.
  */
 import type { Client } from '../../../lib/client/client.js'
-import type { ClientOptions } from '../../../lib/client/client-options.js'
-import type { ConnectOptions } from '../../../lib/jute/client/connect-options.js'
+import type { ClientOptions } from '../../../lib/client/values/client-options.js'
 import type { PeerId } from '../../../lib/model/ids.js'
 import { type EnsembleOptions, resolveEnsembleOptions } from '../../../lib/testing/ensemble-options.js'
 import { Ensemble } from '../../../lib/testing/open-ensemble.js'
@@ -13,6 +12,7 @@ import { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import { startEnsemble } from '../../../lib/testing/start-ensemble.js'
 import type { Driver } from '../../../lib/testing/virtual/driver.js'
 import type { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.js'
+import type { ConnectOptions } from '../../../lib/zookeeper/client/connect-options.js'
 import { ApplicationThread } from './application-thread.js'
 import { ClientMachine } from './client-machine.js'
 import { clientPort } from './client-ports.js'

@@ -2,7 +2,7 @@
  * What a run with `channel` changes: the places of its applications, and the options of its peers.
  * Before: ../host/host-run.ts, ../recipes/recipe-run.ts. After: wire-place.ts, thread-place.ts.
  */
-import type { PeerOptions } from '../../../lib/host/peer-options.js'
+import type { PeerOptions } from '../../../lib/host/options/peer-options.js'
 import { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import type { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.js'
 import type { HostScenario } from '../host/host-scenario.js'

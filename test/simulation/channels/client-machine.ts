@@ -5,14 +5,14 @@
  * Before: channel-ensemble.ts, wire-place.ts. After: virtual-socket.ts, client-ports.ts.
  */
 import type { Client } from '../../../lib/client/client.js'
-import type { ConnectOptions } from '../../../lib/jute/client/connect-options.js'
-import { openConnection } from '../../../lib/jute/client/open-connection.js'
-import type { SocketHandlers, WireSocket } from '../../../lib/jute/client/wire-ports.js'
 import type { PeerId } from '../../../lib/model/ids.js'
 import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import type { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.js'
 import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
 import type { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.js'
+import type { ConnectOptions } from '../../../lib/zookeeper/client/connect-options.js'
+import { openConnection } from '../../../lib/zookeeper/client/open-connection.js'
+import type { SocketHandlers, WireSocket } from '../../../lib/zookeeper/client/wire-dependencies.js'
 import { clientPort, clientPortOf } from './client-ports.js'
 import { RETRANSMIT_MS, type Route, VirtualSocket } from './virtual-socket.js'
 

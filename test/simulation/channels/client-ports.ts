@@ -5,8 +5,8 @@
 
 import { clientPortPorts } from '../../../lib/compose.js'
 import type { PeerHost } from '../../../lib/host/peer-host.js'
-import { ClientPort } from '../../../lib/jute/server/client-port.js'
 import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
+import { ClientPort } from '../../../lib/zookeeper/server/client-port.js'
 
 export const sasl = { username: 'carol', password: 'c' }
 /** The option that the peers need. */

@@ -3,7 +3,7 @@
  * Before: channel-places.ts. After: application-thread.ts.
  */
 import type { Client } from '../../../lib/client/client.js'
-import type { ClientOptions } from '../../../lib/client/client-options.js'
+import type { ClientOptions } from '../../../lib/client/values/client-options.js'
 import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import type { Timeline } from '../../../lib/testing/virtual/timeline.js'
 import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'

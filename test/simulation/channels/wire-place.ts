@@ -2,11 +2,12 @@
  * An application on a machine of its own, which uses `connect`.
  * Before: channel-places.ts, client-faults.ts. After: client-machine.ts.
  */
-import { digestOf } from '../../../lib/auth/digest.js'
+
 import type { Client } from '../../../lib/client/client.js'
-import type { ClientOptions } from '../../../lib/client/client-options.js'
-import type { Identities } from '../../../lib/model/acl.js'
+import type { ClientOptions } from '../../../lib/client/values/client-options.js'
 import type { PeerId } from '../../../lib/model/ids.js'
+import type { Identities } from '../../../lib/model/tree/acl.js'
+import { digestOf } from '../../../lib/platform/auth/digest.js'
 import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import type { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.js'
 import { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.js'

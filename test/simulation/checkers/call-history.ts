@@ -5,9 +5,10 @@
  * - Calls that are outstanding then count as lost: their outcome is unknown.
  * Used by checkers.ts.
  */
-import { OPEN_ACL_UNSAFE } from '../../../lib/model/acl.js'
-import type { MultiStep, Request } from '../../../lib/model/request.js'
-import type { Response } from '../../../lib/model/response.js'
+
+import type { MultiStep, Request } from '../../../lib/model/messages/request.js'
+import type { Response } from '../../../lib/model/messages/response.js'
+import { OPEN_ACL_UNSAFE } from '../../../lib/model/tree/acl.js'
 import type { Call, ClientEvent } from '../world/simulated-client.js'
 import type { World, WorldObserver } from '../world/world.js'
 import { type HistoryCall, type Judgement, judge } from './linearizability.js'

@@ -3,13 +3,14 @@
  * time.
  * Before: ledger.ts and model-tree.ts. Used by checkers.ts.
  */
-import { Permission } from '../../../lib/model/acl.js'
+
 import type { SessionId } from '../../../lib/model/ids.js'
-import { sessionOf } from '../../../lib/model/owner.js'
-import type { MultiStep, Request, WriteRequest } from '../../../lib/model/request.js'
-import type { Response, StepResponse } from '../../../lib/model/response.js'
-import type { StepTxn, Txn } from '../../../lib/model/txn.js'
-import { bytesOfData, keepData, type ZnodeData } from '../../../lib/model/znode-data.js'
+import type { MultiStep, Request, WriteRequest } from '../../../lib/model/messages/request.js'
+import type { Response, StepResponse } from '../../../lib/model/messages/response.js'
+import type { StepTxn, Txn } from '../../../lib/model/messages/txn.js'
+import { Permission } from '../../../lib/model/tree/acl.js'
+import { sessionOf } from '../../../lib/model/tree/owner.js'
+import { bytesOfData, keepData, type ZnodeData } from '../../../lib/model/tree/znode-data.js'
 import { formatZxid, isAfter, later, sameZxid, ZERO, type Zxid } from '../../../lib/model/zxid.js'
 import type { Call, ClientEvent } from '../world/simulated-client.js'
 import type { WorldObserver } from '../world/world.js'

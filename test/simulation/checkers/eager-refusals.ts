@@ -4,10 +4,11 @@
  * - That state is committed, and not older than what the client had seen.
  * Used by attachments.ts and calls.ts.
  */
-import type { Acl } from '../../../lib/model/acl.js'
-import { Permission } from '../../../lib/model/acl.js'
-import type { Request } from '../../../lib/model/request.js'
-import type { Response } from '../../../lib/model/response.js'
+
+import type { Request } from '../../../lib/model/messages/request.js'
+import type { Response } from '../../../lib/model/messages/response.js'
+import type { Acl } from '../../../lib/model/tree/acl.js'
+import { Permission } from '../../../lib/model/tree/acl.js'
 import { isAfter, sameZxid, ZERO, type Zxid } from '../../../lib/model/zxid.js'
 import type { Call } from '../world/simulated-client.js'
 import { type Ledger, zxidKey } from './ledger.js'

@@ -9,7 +9,7 @@
 import type { Effect } from '../../../lib/core/effect.js'
 import type { Input, Now } from '../../../lib/core/input.js'
 import type { PeerId } from '../../../lib/model/ids.js'
-import type { ReplicaImage } from '../../../lib/model/replica-image.js'
+import type { ReplicaImage } from '../../../lib/model/tree/replica-image.js'
 import { formatZxid } from '../../../lib/model/zxid.js'
 import type { DiskChange, DiskFault } from '../world/simulated-disk.js'
 import type { SimulatedPeer } from '../world/simulated-peer.js'

@@ -8,8 +8,8 @@
  */
 import type { Effect } from '../../../lib/core/effect.js'
 import type { Input, Now } from '../../../lib/core/input.js'
-import type { Epochs } from '../../../lib/model/history.js'
 import type { PeerId } from '../../../lib/model/ids.js'
+import type { Epochs } from '../../../lib/model/messages/log-summary.js'
 import { sameZxid, ZERO } from '../../../lib/model/zxid.js'
 import { isQuorumOf } from '../quorum.js'
 import type { DiskChange } from '../world/simulated-disk.js'

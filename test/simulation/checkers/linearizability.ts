@@ -8,8 +8,8 @@
  * states).
  * Used by call-history.ts.
  */
-import type { SyncRequest } from '../../../lib/model/request.js'
-import type { Response } from '../../../lib/model/response.js'
+import type { SyncRequest } from '../../../lib/model/messages/request.js'
+import type { Response } from '../../../lib/model/messages/response.js'
 import { answerTo, type ReadCall, SmallTree, type WriteCall } from './small-tree.js'
 
 export interface HistoryCall {

@@ -4,9 +4,9 @@
  */
 import type { Effect } from '../../../lib/core/effect.js'
 import type { Input } from '../../../lib/core/input.js'
-import type { PeerMessage } from '../../../lib/core/zab/messages.js'
 import type { LinkId } from '../../../lib/model/ids.js'
-import type { Proposal } from '../../../lib/model/proposal.js'
+import type { PeerMessage } from '../../../lib/model/messages/messages.js'
+import type { Proposal } from '../../../lib/model/messages/proposal.js'
 import { formatZxid, isAfter, isAtMost, sameZxid, type Zxid } from '../../../lib/model/zxid.js'
 import type { DiskChange } from '../world/simulated-disk.js'
 import type { SimulatedPeer } from '../world/simulated-peer.js'

@@ -3,7 +3,7 @@
  * It has only the schemes that acl-workload.ts uses. Addresses are compared as texts of bits.
  * Used by model-tree.ts, by other checkers and by host/.
  */
-import { type Acl, type Identities, type Identity, OPEN_ACL_UNSAFE } from '../../../lib/model/acl.js'
+import { type Acl, type Identities, type Identity, OPEN_ACL_UNSAFE } from '../../../lib/model/tree/acl.js'
 
 export function mayDo(acl: Acl, identities: Identities, wanted: number): boolean {
   if (acl.length === 0 || identities.some(({ scheme }) => scheme === 'super')) return true

@@ -4,9 +4,10 @@
  * It has no txns, overlays or replicas, so it is independent of the core.
  * Used by calls.ts, attachments.ts, eager-refusals.ts and lifetimes.ts.
  */
-import { type Acl, type Identities, OPEN_ACL_UNSAFE, Permission, READ_ACL_UNSAFE } from '../../../lib/model/acl.js'
+
 import type { ReplyCode } from '../../../lib/model/errors.js'
-import type { CreateRequest, MultiStep, SetAclRequest, WriteRequest } from '../../../lib/model/request.js'
+import type { CreateRequest, MultiStep, SetAclRequest, WriteRequest } from '../../../lib/model/messages/request.js'
+import { type Acl, type Identities, OPEN_ACL_UNSAFE, Permission, READ_ACL_UNSAFE } from '../../../lib/model/tree/acl.js'
 import { mayDo, stored } from './model-access.js'
 import { ModelQuotas } from './model-quotas.js'
 

@@ -9,8 +9,8 @@
 
 import type { Replica } from '../../../lib/core/replica.js'
 import { CONFIG_PATH } from '../../../lib/core/tree/digest.js'
-import type { Member } from '../../../lib/model/ensemble-config.js'
-import type { LoggedList, MemberChange } from '../../../lib/model/member-list.js'
+import type { Member } from '../../../lib/model/members/ensemble-config.js'
+import type { LoggedList, MemberChange } from '../../../lib/model/members/member-list.js'
 import { formatZxid, sameZxid, type Zxid } from '../../../lib/model/zxid.js'
 import { isQuorumAmong, votersIn, votes } from '../quorum.js'
 import { describeList, describeMembers, type ProposedList } from '../world/member-lists.js'

@@ -3,8 +3,8 @@
  */
 import type { Effect } from '../../../lib/core/effect.js'
 import type { Input, Now } from '../../../lib/core/input.js'
-import { formatDigest, sameDigest } from '../../../lib/model/digest.js'
 import type { PeerId } from '../../../lib/model/ids.js'
+import { formatDigest, sameDigest } from '../../../lib/model/tree/digest.js'
 import { formatZxid, isAfter, sameZxid, ZERO, type Zxid } from '../../../lib/model/zxid.js'
 import type { DiskChange } from '../world/simulated-disk.js'
 import type { SimulatedPeer } from '../world/simulated-peer.js'

@@ -5,9 +5,10 @@
  * The leader learns of a fault late. So a member whose state has changed lately counts as whatever suits the change.
  * Before: list-history.ts.
  */
-import { votersOf } from '../../../lib/model/ensemble-config.js'
+
 import type { PeerId } from '../../../lib/model/ids.js'
-import type { LoggedList } from '../../../lib/model/member-list.js'
+import { votersOf } from '../../../lib/model/members/ensemble-config.js'
+import type { LoggedList } from '../../../lib/model/members/member-list.js'
 import type { Fleet } from './fleet.js'
 import { REPLACE_AFTER_MS, TICK_MS } from './fleet-scenario.js'
 

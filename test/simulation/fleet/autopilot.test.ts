@@ -1,7 +1,7 @@
 /** Autopilot and goodbyes step by step, on virtual time and with the default times. */
 import { expect } from 'chai'
-import type { PeerOptions } from '../../../lib/host/peer-options.js'
-import { votersOf } from '../../../lib/model/ensemble-config.js'
+import type { PeerOptions } from '../../../lib/host/options/peer-options.js'
+import { votersOf } from '../../../lib/model/members/ensemble-config.js'
 import { at, Machines } from '../join/machines.js'
 
 const range = (first: number, last: number) => Array.from({ length: last - first + 1 }, (_, index) => first + index)

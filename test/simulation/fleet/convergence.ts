@@ -1,6 +1,6 @@
 /** What a fleet must come to when the faults have ended (P6). Used by fleet-run.ts. */
-import { votersOf } from '../../../lib/model/ensemble-config.js'
-import type { LoggedList } from '../../../lib/model/member-list.js'
+import { votersOf } from '../../../lib/model/members/ensemble-config.js'
+import type { LoggedList } from '../../../lib/model/members/member-list.js'
 import { sameZxid } from '../../../lib/model/zxid.js'
 import { addressOf } from '../../../lib/testing/virtual/virtual-transport.js'
 import type { Fleet } from './fleet.js'

@@ -1,9 +1,9 @@
 /** Bugs planted into a fleet for one run, each with the row that it breaks and a seed that shows it. */
 import { Client } from '../../../lib/client/client.js'
-import { Roster } from '../../../lib/fleet/autopilot/roster.js'
-import { type Look, type Sighting, Sightings } from '../../../lib/fleet/autopilot/sightings.js'
-import { SeatSearch } from '../../../lib/fleet/join/seat-search.js'
 import { Alarm } from '../../../lib/host/alarm.js'
+import { SeatSearch } from '../../../lib/host/join/find-membership.js'
+import { type Look, type Sighting, Sightings } from '../../../lib/host/members/member-health.js'
+import { Roster } from '../../../lib/host/members/voter-safety.js'
 import { LocalPeer } from '../../../lib/host/running-peer.js'
 import type { PeerId } from '../../../lib/model/ids.js'
 import { ZERO } from '../../../lib/model/zxid.js'

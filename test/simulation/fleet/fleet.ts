@@ -2,10 +2,11 @@
  * The machines of a fleet and their supervisor, which starts processes again and tells them each other's addresses.
  * Before: fleet-run.ts. After: lib/testing/virtual.
  */
-import { type Logger, logLevels } from '../../../lib/host/logger.js'
-import type { PeerOptions } from '../../../lib/host/peer-options.js'
+
+import type { PeerOptions } from '../../../lib/host/options/peer-options.js'
 import { hasCode } from '../../../lib/model/errors.js'
 import type { PeerId } from '../../../lib/model/ids.js'
+import { type Logger, logLevels } from '../../../lib/platform/logger.js'
 import { VirtualTime } from '../../../lib/testing/virtual/timeline.js'
 import { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.js'
 import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'

@@ -3,8 +3,9 @@
  * Each method returns whether it has begun anything.
  * Before: fleet-faults.ts.
  */
-import { votersOf } from '../../../lib/model/ensemble-config.js'
+
 import { ZooKeeperError } from '../../../lib/model/errors.js'
+import { votersOf } from '../../../lib/model/members/ensemble-config.js'
 import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
 import { addressOf } from '../../../lib/testing/virtual/virtual-transport.js'

@@ -4,7 +4,7 @@
  * - What a session was granted, it may do.
  * Before: session-history.ts. After: proved.ts, chain.ts.
  */
-import type { Acl } from '../../../lib/model/acl.js'
+import type { Acl } from '../../../lib/model/tree/acl.js'
 import { shown } from '../checkers/model-access.js'
 import { Violation } from '../checkers/violation.js'
 import type { Chain, ZnodeState } from './chain.js'

@@ -1,11 +1,12 @@
 /** Bugs planted into the client for one run, in how it handles answers, events and lost connections. */
-import { MirrorCopy } from '../../../lib/client/mirror-copy.js'
-import { PendingCalls } from '../../../lib/client/pending-calls.js'
-import { type Bytes, Requests } from '../../../lib/client/requests.js'
-import { Session } from '../../../lib/client/session.js'
-import { Watches } from '../../../lib/client/watches.js'
+
+import { type Bytes, Requests } from '../../../lib/client/calls/requests.js'
+import { MirrorCopy } from '../../../lib/client/mirror/mirror-copy.js'
+import { PendingCalls } from '../../../lib/client/session/pending-calls.js'
+import { Session } from '../../../lib/client/session/session.js'
+import { Watches } from '../../../lib/client/streams/watches.js'
 import { ZooKeeperError } from '../../../lib/model/errors.js'
-import { DONE } from '../../../lib/model/response.js'
+import { DONE } from '../../../lib/model/messages/response.js'
 import { ZERO } from '../../../lib/model/zxid.js'
 import { replaceGetter, replaceMethod } from '../mutants/mutant.js'
 import { every, type HostMutant } from './host-mutant.js'

@@ -4,14 +4,14 @@
  * - Counters of requests, errors, watch events, sessions and elections agree with the steps of the core.
  * - At rest the gauges of clients are zero, and those of the tree are the chain's.
  * Reading metrics takes no virtual time and draws no random number, so it does not change a run.
- * Before: host-run.ts. After: the meters of lib/metrics/.
+ * Before: host-run.ts. After: the meters of lib/host/metrics/.
  */
 import type { Effect } from '../../../lib/core/effect.js'
 import type { Input } from '../../../lib/core/input.js'
+import { catalog } from '../../../lib/host/metrics/catalog.js'
+import { PeerReadings } from '../../../lib/host/metrics/peer-readings.js'
+import type { Reading } from '../../../lib/host/metrics/readings.js'
 import type { PeerHost } from '../../../lib/host/peer-host.js'
-import { catalog } from '../../../lib/metrics/catalog.js'
-import { PeerReadings } from '../../../lib/metrics/peer-readings.js'
-import type { Reading } from '../../../lib/metrics/readings.js'
 import type { PeerId } from '../../../lib/model/ids.js'
 import { sameZxid } from '../../../lib/model/zxid.js'
 import { Violation } from '../checkers/violation.js'

@@ -2,7 +2,7 @@
  * Describes how a znode that was read differs from the real one, or from any possible one.
  * Used by session-history.ts and stream-history.ts.
  */
-import type { Stat } from '../../../lib/client/stat.js'
+import type { Stat } from '../../../lib/client/values/stat.js'
 import type { ZnodeState } from './chain.js'
 
 /** How a znode that was read differs from the real one. Undefined if it does not. */

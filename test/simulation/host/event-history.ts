@@ -9,9 +9,9 @@
  */
 import type { Subscription } from 'rxjs'
 import type { Client } from '../../../lib/client/client.js'
-import type { ZnodeEvent } from '../../../lib/client/streams.js'
-import { Permission } from '../../../lib/model/acl.js'
-import { parentOf } from '../../../lib/model/path.js'
+import type { ZnodeEvent } from '../../../lib/client/streams/streams.js'
+import { Permission } from '../../../lib/model/tree/acl.js'
+import { parentOf } from '../../../lib/model/tree/path.js'
 import { Violation } from '../checkers/violation.js'
 import type { Chain, Committed } from './chain.js'
 import type { SessionHistory } from './session-history.js'

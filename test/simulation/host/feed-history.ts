@@ -4,8 +4,8 @@
  * - A snapshot is the subtree at its zxid. Only a snapshot may pass over txns (W13).
  */
 import { Subscription } from 'rxjs'
-import type { ChangeRecord, FeedZnode, TransactionRecord } from '../../../lib/client/changes.js'
 import type { Client } from '../../../lib/client/client.js'
+import type { ChangeRecord, FeedZnode, TransactionRecord } from '../../../lib/client/streams/changes.js'
 import { Violation } from '../checkers/violation.js'
 import type { Chain, Committed } from './chain.js'
 import { differs } from './differences.js'

@@ -3,7 +3,7 @@
  * session.
  * Before: host-calls.ts makes the call, host-workload.ts records it. After: session-history.ts judges it.
  */
-import type { ReadChildren, ReadOp, ReadValue } from '../../../lib/client/read-batch.js'
+import type { ReadChildren, ReadOp, ReadValue } from '../../../lib/client/calls/read-batch.js'
 import type { ZooKeeperError } from '../../../lib/model/errors.js'
 import type { Need } from './access-history.js'
 import { type Proof, Proved } from './proved.js'

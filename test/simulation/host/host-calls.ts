@@ -6,11 +6,12 @@
  * - A callback of the application may throw or never settle.
  * Before: host-workload.ts. After: the client. session-history.ts hears of each call and its outcome.
  */
+
+import { type MultiOp, op } from '../../../lib/client/calls/transaction.js'
 import type { Client } from '../../../lib/client/client.js'
-import type { CallOptions } from '../../../lib/client/client-options.js'
-import { type MultiOp, op } from '../../../lib/client/transaction.js'
-import { type Identity, Permission } from '../../../lib/model/acl.js'
-import { parentOf } from '../../../lib/model/path.js'
+import type { CallOptions } from '../../../lib/client/values/client-options.js'
+import { type Identity, Permission } from '../../../lib/model/tree/acl.js'
+import { parentOf } from '../../../lib/model/tree/path.js'
 import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import type { Need } from './access-history.js'
 import type { HostCall } from './host-call.js'

@@ -5,7 +5,7 @@
  * Before: host-workload.ts. After: a peer's client(), or roaming-channel.ts.
  */
 import { type Client, openClient } from '../../../lib/client/client.js'
-import type { ClientOptions } from '../../../lib/client/client-options.js'
+import type { ClientOptions } from '../../../lib/client/values/client-options.js'
 import { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import type { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.js'
 import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'

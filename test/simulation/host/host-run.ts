@@ -6,10 +6,10 @@
  * - Everything closes, and nothing may be left.
  */
 import { PeerCore } from '../../../lib/core/peer.js'
-import type { Logger } from '../../../lib/host/logger.js'
-import { sameDigest } from '../../../lib/model/digest.js'
 import type { PeerId } from '../../../lib/model/ids.js'
+import { sameDigest } from '../../../lib/model/tree/digest.js'
 import { formatZxid, sameZxid } from '../../../lib/model/zxid.js'
+import type { Logger } from '../../../lib/platform/logger.js'
 import { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import { VirtualTime } from '../../../lib/testing/virtual/timeline.js'
 import { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.js'

@@ -9,8 +9,8 @@
  * They draw from a random stream of their own, so that all other seeds keep their runs.
  * Before: host-workload.ts. After: the client; session-history.ts judges.
  */
-import { digestOf } from '../../../lib/auth/digest.js'
-import { op } from '../../../lib/client/transaction.js'
+
+import { op } from '../../../lib/client/calls/transaction.js'
 import {
   type Acl,
   type AclEntry,
@@ -18,8 +18,9 @@ import {
   OPEN_ACL_UNSAFE,
   Permission,
   TRUSTED,
-} from '../../../lib/model/acl.js'
-import { parentOf } from '../../../lib/model/path.js'
+} from '../../../lib/model/tree/acl.js'
+import { parentOf } from '../../../lib/model/tree/path.js'
+import { digestOf } from '../../../lib/platform/auth/digest.js'
 import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import { type CallPorts, PATHS } from './host-calls.js'
 import type { HostScenario } from './host-scenario.js'

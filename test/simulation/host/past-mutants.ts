@@ -1,5 +1,5 @@
 /** Bugs planted for one run into the history of znodes. Before: host-mutants.ts. */
-import { ZnodePast } from '../../../lib/host/znode-past.js'
+import { ZnodePast } from '../../../lib/host/feeds/znode-history.js'
 import { MemoryZnodeHistory } from '../../../lib/storage/memory/memory-znode-history.js'
 import { replaceMethod } from '../mutants/mutant.js'
 import type { HostMutant } from './host-mutant.js'

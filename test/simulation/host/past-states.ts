@@ -4,11 +4,11 @@
  * - Questions go on during checkpoints, snapshots and restarts.
  * Before: host-run.ts.
  */
-import type { PastZnode } from '../../../lib/client/past.js'
+import type { PastZnode } from '../../../lib/client/channel/znode-history.js'
 import type { PeerHost } from '../../../lib/host/peer-host.js'
-import { TRUSTED } from '../../../lib/model/acl.js'
 import { hasCode } from '../../../lib/model/errors.js'
-import { bytesOfData } from '../../../lib/model/znode-data.js'
+import { TRUSTED } from '../../../lib/model/tree/acl.js'
+import { bytesOfData } from '../../../lib/model/tree/znode-data.js'
 import { formatZxid, isAfter, zxidFromBigint, zxidToBigint } from '../../../lib/model/zxid.js'
 import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import type { Chain, ZnodeState } from './chain.js'

@@ -1,7 +1,7 @@
 /** Where an application of a run lives, and how it gets a client. Made by host-places.ts and ../channels/. */
 import type { Client } from '../../../lib/client/client.js'
-import type { ClientOptions } from '../../../lib/client/client-options.js'
-import type { Identities } from '../../../lib/model/acl.js'
+import type { ClientOptions } from '../../../lib/client/values/client-options.js'
+import type { Identities } from '../../../lib/model/tree/acl.js'
 import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
 import type { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.js'
 

@@ -4,7 +4,7 @@
  * - checkers/model-access.ts decides what these identities may do.
  * Before: session-history.ts reports proofs. After: the histories of calls, streams and events ask.
  */
-import type { Acl, Identities, Identity } from '../../../lib/model/acl.js'
+import type { Acl, Identities, Identity } from '../../../lib/model/tree/acl.js'
 import { mayDo } from '../checkers/model-access.js'
 
 export interface Proof {

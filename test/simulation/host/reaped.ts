@@ -5,7 +5,7 @@
  * - In the end none is left over.
  * Before: chain.ts reports each txn. After: host-run.ts asks at the end.
  */
-import { CONTAINER_MARK, isMark, ttlOf } from '../../../lib/model/owner.js'
+import { CONTAINER_MARK, isMark, ttlOf } from '../../../lib/model/tree/owner.js'
 import { Violation } from '../checkers/violation.js'
 import type { Chain, Committed } from './chain.js'
 

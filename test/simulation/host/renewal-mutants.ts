@@ -1,6 +1,6 @@
 /** Bugs planted for one run into how sessions are held, given up and renewed. */
-import { LiveAttachment } from '../../../lib/client/live-attachment.js'
-import { PendingCalls } from '../../../lib/client/pending-calls.js'
+import { LiveAttachment } from '../../../lib/client/session/live-attachment.js'
+import { PendingCalls } from '../../../lib/client/session/pending-calls.js'
 import { LocalLeases } from '../../../lib/core/session/local-leases.js'
 import { replaceMethod } from '../mutants/mutant.js'
 import type { HostMutant } from './host-mutant.js'

@@ -12,9 +12,9 @@ import type {
   ChannelAttachment,
   ChannelReceiver,
   ClientClock,
-} from '../../../lib/client/channel.js'
-import type { Identities } from '../../../lib/model/acl.js'
-import type { ClientRequest } from '../../../lib/model/request.js'
+} from '../../../lib/client/channel/channel.js'
+import type { ClientRequest } from '../../../lib/model/messages/request.js'
+import type { Identities } from '../../../lib/model/tree/acl.js'
 import type { Timeline } from '../../../lib/testing/virtual/timeline.js'
 import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
 import type { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.js'

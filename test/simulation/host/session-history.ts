@@ -7,11 +7,11 @@
  * After: access-history.ts, which judges permissions.
  */
 import type { WalkedZnode } from '../../../lib/client/client.js'
-import type { SessionInfo } from '../../../lib/client/session.js'
-import type { Stat } from '../../../lib/client/stat.js'
-import { type Acl, Permission } from '../../../lib/model/acl.js'
+import type { SessionInfo } from '../../../lib/client/session/session.js'
+import type { Stat } from '../../../lib/client/values/stat.js'
 import { hasCode } from '../../../lib/model/errors.js'
-import type { ClientIdentity } from '../../../lib/model/response.js'
+import type { ClientIdentity } from '../../../lib/model/messages/response.js'
+import { type Acl, Permission } from '../../../lib/model/tree/acl.js'
 import { Violation } from '../checkers/violation.js'
 import { AccessHistory } from './access-history.js'
 import type { Chain, ZnodeState } from './chain.js'

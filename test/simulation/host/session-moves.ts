@@ -4,7 +4,7 @@
  * - by which attachment the value was sent
  * - what had been proposed when the application heard of a later attachment
  */
-import type { ClientRequest } from '../../../lib/model/request.js'
+import type { ClientRequest } from '../../../lib/model/messages/request.js'
 import { Violation } from '../checkers/violation.js'
 
 /** An attachment that was reported to the application. */

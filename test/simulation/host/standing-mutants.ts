@@ -2,14 +2,15 @@
  * Bugs planted for one run in how peers treat a client: its identities, the events it may hear, and its service without
  * a leader.
  */
-import { Authenticator } from '../../../lib/auth/authenticator.js'
-import { PendingCalls } from '../../../lib/client/pending-calls.js'
-import { Requests } from '../../../lib/client/requests.js'
-import { create } from '../../../lib/core/operations/create.js'
+
+import { Requests } from '../../../lib/client/calls/requests.js'
+import { PendingCalls } from '../../../lib/client/session/pending-calls.js'
+import { create } from '../../../lib/core/operations/writes/create.js'
 import { ClientTable } from '../../../lib/core/pipeline/clients.js'
 import { WatchRegistry } from '../../../lib/core/watch/watch-registry.js'
-import { LocalChannels } from '../../../lib/host/local-channel.js'
-import { DONE } from '../../../lib/model/response.js'
+import { LocalChannels } from '../../../lib/host/clients/local-channel.js'
+import { DONE } from '../../../lib/model/messages/response.js'
+import { Authenticator } from '../../../lib/platform/auth/authenticator.js'
 import { replaceMethod } from '../mutants/mutant.js'
 import type { HostMutant } from './host-mutant.js'
 import { leaderless, somebodies } from './host-scenario.js'

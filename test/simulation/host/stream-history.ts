@@ -7,9 +7,15 @@
  */
 import type { Observable, Subscription } from 'rxjs'
 import type { Client } from '../../../lib/client/client.js'
-import type { ChildrenState, DataState, ExistsState, SubtreeState, SubtreeZnode } from '../../../lib/client/streams.js'
-import { type Acl, Permission } from '../../../lib/model/acl.js'
-import { joinPath, parentOf } from '../../../lib/model/path.js'
+import type {
+  ChildrenState,
+  DataState,
+  ExistsState,
+  SubtreeState,
+  SubtreeZnode,
+} from '../../../lib/client/streams/streams.js'
+import { type Acl, Permission } from '../../../lib/model/tree/acl.js'
+import { joinPath, parentOf } from '../../../lib/model/tree/path.js'
 import { Violation } from '../checkers/violation.js'
 import type { Chain, ZnodeState } from './chain.js'
 import { differs, differsAtAll } from './differences.js'

@@ -4,7 +4,7 @@
  * - There are never more than three accounts. So no transaction rests on an outdated list of children.
  * Before: occasional-calls.ts makes the transfers, chain.ts reports each txn.
  */
-import type { Transaction } from '../../../lib/client/transact.js'
+import type { Transaction } from '../../../lib/client/calls/transact.js'
 import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import { Violation } from '../checkers/violation.js'
 import type { Chain, Committed } from './chain.js'

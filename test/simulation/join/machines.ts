@@ -1,9 +1,10 @@
 /** Machines on virtual time whose peers have `join`. Machine N listens at `memory://N`, whatever its id becomes. */
-import type { LogFields } from '../../../lib/host/logger.js'
-import type { PeerOptions } from '../../../lib/host/peer-options.js'
+
+import type { PeerOptions } from '../../../lib/host/options/peer-options.js'
 import { hasCode } from '../../../lib/model/errors.js'
 import type { PeerId } from '../../../lib/model/ids.js'
 import { sameZxid, ZERO } from '../../../lib/model/zxid.js'
+import type { LogFields } from '../../../lib/platform/logger.js'
 import { VirtualTime } from '../../../lib/testing/virtual/timeline.js'
 import { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.js'
 import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'

@@ -1,7 +1,7 @@
 /** Bugs of joining and founding, most with a seed of first-start.ts that finds it. */
-import { FoundingBallot } from '../../../lib/fleet/join/ballot.js'
-import { JoinNote } from '../../../lib/fleet/join/join-note.js'
-import { Survey, type View } from '../../../lib/fleet/join/survey.js'
+import { FoundingBallot } from '../../../lib/host/join/ballot.js'
+import { JoinNote } from '../../../lib/host/join/join-state.js'
+import { Survey, type View } from '../../../lib/host/join/probe.js'
 import { VirtualStorage } from '../../../lib/testing/virtual/virtual-storage.js'
 import { type Mutant, replaceMethod } from '../mutants/mutant.js'
 

@@ -1,6 +1,6 @@
 /** Joining, founding and returning, case by case, on virtual time (J1, J2, J3). */
 import { expect } from 'chai'
-import type { PeerOptions } from '../../../lib/host/peer-options.js'
+import type { PeerOptions } from '../../../lib/host/options/peer-options.js'
 import type { PeerId } from '../../../lib/model/ids.js'
 import { at, Machines } from './machines.js'
 import { scriptedBugs } from './planted.js'

@@ -6,9 +6,10 @@
  * - A peer starts with the first list, any later one, or that of a joiner.
  * Before: member-scenario.ts. After: link-rule.ts. Used by run.ts.
  */
-import type { EnsembleConfig } from '../../../lib/model/ensemble-config.js'
+
 import type { PeerId } from '../../../lib/model/ids.js'
-import type { LoggedList } from '../../../lib/model/member-list.js'
+import type { EnsembleConfig } from '../../../lib/model/members/ensemble-config.js'
+import type { LoggedList } from '../../../lib/model/members/member-list.js'
 import { sameZxid, ZERO } from '../../../lib/model/zxid.js'
 import { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import type { Faults } from '../faults.js'

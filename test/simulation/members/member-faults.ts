@@ -4,7 +4,7 @@
  * Before: strikes.ts. Used by faults.ts.
  */
 import type { PeerId } from '../../../lib/model/ids.js'
-import type { LoggedList } from '../../../lib/model/member-list.js'
+import type { LoggedList } from '../../../lib/model/members/member-list.js'
 import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import { isWhole } from '../disk-faults.js'
 import { isQuorum, votes } from '../quorum.js'

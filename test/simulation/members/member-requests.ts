@@ -3,9 +3,9 @@
  * Some changes are impossible and must be refused. When the faults have ended, operators ask for an empty change.
  * Used by workload.ts. After: checkers/reconfiguration.ts.
  */
-import type { Member } from '../../../lib/model/ensemble-config.js'
-import type { MemberChange } from '../../../lib/model/member-list.js'
-import type { Request } from '../../../lib/model/request.js'
+import type { Member } from '../../../lib/model/members/ensemble-config.js'
+import type { MemberChange } from '../../../lib/model/members/member-list.js'
+import type { Request } from '../../../lib/model/messages/request.js'
 import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import { memberOf } from '../world/member-lists.js'
 import type { World } from '../world/world.js'

@@ -1,5 +1,5 @@
 /** Mutants of identities and access checks. Used by mutants.ts. */
-import { multi } from '../../../lib/core/operations/multi.js'
+import { multi } from '../../../lib/core/operations/writes/multi.js'
 import { AttachedClient } from '../../../lib/core/pipeline/clients.js'
 import { ForwardStation } from '../../../lib/core/pipeline/forward.js'
 import { RequestPipeline } from '../../../lib/core/pipeline/request-pipeline.js'
@@ -7,8 +7,8 @@ import { Access } from '../../../lib/core/tree/access.js'
 import { TreeOverlay } from '../../../lib/core/tree/tree-overlay.js'
 import { ClientWatches } from '../../../lib/core/watch/client-watches.js'
 import { WatchRegistry } from '../../../lib/core/watch/watch-registry.js'
-import { type Identities, TRUSTED } from '../../../lib/model/acl.js'
 import type { SessionId } from '../../../lib/model/ids.js'
+import { type Identities, TRUSTED } from '../../../lib/model/tree/acl.js'
 import { acls } from '../scenario.js'
 import { type Mutant, replaceMethod } from './mutant.js'
 

@@ -1,7 +1,7 @@
 /**
  * Mutants of stores, at least one for each of the rows D1 to D9, Z20, Z21, Z27 and Z30. Each must be caught by its
  * own row.
- * They change the core, the judgement of logs that all stores share (storage/log-judge.ts), or the simulated store,
+ * They change the core, the judgement of logs that all stores share (storage/log-validator.ts), or the simulated store,
  * which mirrors level-storage.ts.
  * Used by mutants.ts.
  */
@@ -10,9 +10,9 @@ import type { Effect } from '../../../lib/core/effect.js'
 import { PeerCore } from '../../../lib/core/peer.js'
 import { Replica } from '../../../lib/core/replica.js'
 import { Learner } from '../../../lib/core/zab/learner.js'
-import type { Proposal } from '../../../lib/model/proposal.js'
+import type { Proposal } from '../../../lib/model/messages/proposal.js'
 import { isAfter } from '../../../lib/model/zxid.js'
-import { LogJudge } from '../../../lib/storage/log-judge.js'
+import { LogJudge } from '../../../lib/storage/log-validator.js'
 import { badDisks, type ScenarioChange } from '../scenario.js'
 import { DiskContent } from '../world/disk-content.js'
 import { readTree, StoredValue } from '../world/disk-flaws.js'

@@ -2,8 +2,8 @@
 
 import { Outbox } from '../../../lib/core/outbox.js'
 import type { PeerCore } from '../../../lib/core/peer.js'
-import { History } from '../../../lib/core/zab/history.js'
 import { LeaderBroadcast } from '../../../lib/core/zab/leader-broadcast.js'
+import { History } from '../../../lib/core/zab/zab-log.js'
 import type { LinkId } from '../../../lib/model/ids.js'
 import { rotting } from '../scenario.js'
 import { SimulatedStore } from '../world/simulated-store.js'

@@ -2,8 +2,9 @@
  * Mutants that trust a voter without a history too much (Z29). Only runs with wiped disks find them. Used by
  * mutants.ts.
  */
+
+import { Founding } from '../../../lib/core/election/bootstrap.js'
 import { FastLeaderElection } from '../../../lib/core/election/fast-leader-election.js'
-import { Founding } from '../../../lib/core/election/founding.js'
 import { HeardNotifications } from '../../../lib/core/election/heard-notifications.js'
 import { Leader } from '../../../lib/core/zab/leader.js'
 import { LeaderDiscovery } from '../../../lib/core/zab/leader-discovery.js'

@@ -3,7 +3,7 @@
  */
 import { BallotBox } from '../../../lib/core/election/ballot-box.js'
 import { Outbox } from '../../../lib/core/outbox.js'
-import { History } from '../../../lib/core/zab/history.js'
+import { History } from '../../../lib/core/zab/zab-log.js'
 import type { PeerId } from '../../../lib/model/ids.js'
 import { changeEffects, type Mutant, replaceMethod } from './mutant.js'
 

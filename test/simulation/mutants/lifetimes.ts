@@ -1,7 +1,7 @@
 /** Mutants of the removal of containers and TTL znodes. Used by mutants.ts. */
-import { reap } from '../../../lib/core/operations/reap.js'
+import { reap } from '../../../lib/core/operations/writes/reap.js'
 import { PeerCore } from '../../../lib/core/peer.js'
-import { Reaper } from '../../../lib/core/reaper.js'
+import { Reaper } from '../../../lib/core/pipeline/leader/reaper.js'
 import { LifetimeAges } from '../../../lib/core/tree/lifetime-ages.js'
 import { lifetimes } from '../scenario.js'
 import { type Mutant, replaceMethod } from './mutant.js'

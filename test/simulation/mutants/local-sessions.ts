@@ -1,11 +1,12 @@
 /** Mutants of local sessions, and of the read-only service of a peer without a leader. Used by mutants.ts. */
-import { create } from '../../../lib/core/operations/create.js'
-import { multi } from '../../../lib/core/operations/multi.js'
+
 import type { PrepareContext } from '../../../lib/core/operations/operation.js'
+import { create } from '../../../lib/core/operations/writes/create.js'
+import { multi } from '../../../lib/core/operations/writes/multi.js'
 import { Attachments } from '../../../lib/core/pipeline/attachments.js'
 import { ForwardStation } from '../../../lib/core/pipeline/forward.js'
 import { LocalSessions } from '../../../lib/core/session/local-sessions.js'
-import type { ForwardedRequest } from '../../../lib/core/zab/messages.js'
+import type { ForwardedRequest } from '../../../lib/model/messages/messages.js'
 import { falseStates, localSessions, rotting, type ScenarioChange } from '../scenario.js'
 import { changeEffects, type Mutant, replaceMethod } from './mutant.js'
 

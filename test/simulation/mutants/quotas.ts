@@ -2,7 +2,7 @@
 import { Replica } from '../../../lib/core/replica.js'
 import { DataTree } from '../../../lib/core/tree/data-tree.js'
 import { Quotas } from '../../../lib/core/tree/quotas.js'
-import { EMPTY_DIGEST } from '../../../lib/model/digest.js'
+import { EMPTY_DIGEST } from '../../../lib/model/tree/digest.js'
 import { quotas, rotting } from '../scenario.js'
 import { type Mutant, replaceGetter, replaceMethod } from './mutant.js'
 

@@ -1,10 +1,10 @@
 /** Mutants of the answers that clients get, and of the effects of their writes. Used by mutants.ts. */
 import type { Effect } from '../../../lib/core/effect.js'
 import { AttachedClient } from '../../../lib/core/pipeline/clients.js'
-import { LeaderRequests } from '../../../lib/core/pipeline/leader-requests.js'
-import { PrepareStation } from '../../../lib/core/pipeline/prepare.js'
+import { LeaderRequests } from '../../../lib/core/pipeline/leader/leader-requests.js'
+import { PrepareStation } from '../../../lib/core/pipeline/leader/prepare.js'
+import { SyncBarrier, type WaitingSync } from '../../../lib/core/pipeline/leader/sync-barrier.js'
 import { RequestPipeline } from '../../../lib/core/pipeline/request-pipeline.js'
-import { SyncBarrier, type WaitingSync } from '../../../lib/core/pipeline/sync-barrier.js'
 import { Ephemerals } from '../../../lib/core/tree/ephemerals.js'
 import { TreeOverlay } from '../../../lib/core/tree/tree-overlay.js'
 import { ClientWatches } from '../../../lib/core/watch/client-watches.js'

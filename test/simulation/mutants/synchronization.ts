@@ -2,10 +2,11 @@
  * Mutants of synchronisation: how a learner gets the leader's history, and what the leader believes that it has. Used
  * by mutants.ts.
  */
-import { History } from '../../../lib/core/zab/history.js'
+
 import { Leader } from '../../../lib/core/zab/leader.js'
 import { LeaderBroadcast } from '../../../lib/core/zab/leader-broadcast.js'
 import { LearnerProgress } from '../../../lib/core/zab/learner-progress.js'
+import { History } from '../../../lib/core/zab/zab-log.js'
 import { ZERO, type Zxid } from '../../../lib/model/zxid.js'
 import { flapping } from '../scenario.js'
 import { changeEffects, type Mutant, replaceMethod } from './mutant.js'

@@ -1,13 +1,13 @@
 /** Mutants of the checks of writes against the tree, and of their application. Used by mutants.ts. */
 
 import { ForwardStation } from '../../../lib/core/pipeline/forward.js'
-import { RequestStations } from '../../../lib/core/pipeline/request-stations.js'
-import { SyncBarrier } from '../../../lib/core/pipeline/sync-barrier.js'
-import { TxnClock } from '../../../lib/core/pipeline/txn-clock.js'
+import { SyncBarrier } from '../../../lib/core/pipeline/leader/sync-barrier.js'
+import { TxnClock } from '../../../lib/core/pipeline/leader/txn-clock.js'
+import { RequestStations } from '../../../lib/core/pipeline/request-stages.js'
 import { ZnodeTable } from '../../../lib/core/table/znode-table.js'
 import { DataTree } from '../../../lib/core/tree/data-tree.js'
 import { TreeOverlay } from '../../../lib/core/tree/tree-overlay.js'
-import type { ForwardedRequest } from '../../../lib/core/zab/messages.js'
+import type { ForwardedRequest } from '../../../lib/model/messages/messages.js'
 import { ZERO } from '../../../lib/model/zxid.js'
 import { lagging } from '../scenario.js'
 import { changeEffects, type Mutant, replaceMethod } from './mutant.js'

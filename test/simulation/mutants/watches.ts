@@ -2,7 +2,7 @@
 import { ClientWatches } from '../../../lib/core/watch/client-watches.js'
 import { WatchRegistry } from '../../../lib/core/watch/watch-registry.js'
 import { WatchTable } from '../../../lib/core/watch/watch-table.js'
-import { parentOf } from '../../../lib/model/path.js'
+import { parentOf } from '../../../lib/model/tree/path.js'
 import { changeEffects, type Mutant, replaceMethod } from './mutant.js'
 
 export const watchMutants: readonly Mutant[] = [

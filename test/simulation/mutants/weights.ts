@@ -6,8 +6,8 @@
 import { FastLeaderElection } from '../../../lib/core/election/fast-leader-election.js'
 import { majority } from '../../../lib/core/quorum/majority.js'
 import { Leader } from '../../../lib/core/zab/leader.js'
-import type { Notification, PeerMessage } from '../../../lib/core/zab/messages.js'
 import type { PeerId } from '../../../lib/model/ids.js'
+import type { Notification, PeerMessage } from '../../../lib/model/messages/messages.js'
 import { weights } from '../scenario.js'
 import { type Mutant, replaceMethod } from './mutant.js'
 

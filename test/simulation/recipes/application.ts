@@ -3,7 +3,7 @@
  * - When its client has ended, it opens another one. When its process has ended, it begins anew in the next one.
  * Before: recipe-run.ts. After: life.ts, trial.ts.
  */
-import type { ClientOptions } from '../../../lib/client/client-options.js'
+import type { ClientOptions } from '../../../lib/client/values/client-options.js'
 import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import type { Timeline } from '../../../lib/testing/virtual/timeline.js'
 import type { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.js'

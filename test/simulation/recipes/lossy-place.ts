@@ -3,9 +3,9 @@
  * requests may still take effect.
  * Before: application.ts.
  */
-import type { Channel, ChannelReceiver } from '../../../lib/client/channel.js'
+import type { Channel, ChannelReceiver } from '../../../lib/client/channel/channel.js'
 import { type Client, openClient } from '../../../lib/client/client.js'
-import type { ClientOptions } from '../../../lib/client/client-options.js'
+import type { ClientOptions } from '../../../lib/client/values/client-options.js'
 import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
 import type { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.js'

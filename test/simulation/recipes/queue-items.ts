@@ -4,7 +4,7 @@
  * - It leaves only after a taker has said that it is done.
  * Before: queue-trial.ts.
  */
-import { parentOf } from '../../../lib/model/path.js'
+import { parentOf } from '../../../lib/model/tree/path.js'
 import type { QueueItem } from '../../../lib/recipes/index.js'
 import { Violation } from '../checkers/violation.js'
 import type { Chain, Committed } from '../host/chain.js'

@@ -4,7 +4,7 @@
  * - When all faults are over, the callers empty the queue. None of them may wait while there is an item (K5).
  * After: queue-items.ts has the items.
  */
-import { text } from '../../../lib/client/codec.js'
+import { text } from '../../../lib/client/values/codec.js'
 import { Queue, type QueueItem } from '../../../lib/recipes/index.js'
 import type { Life } from './life.js'
 import { QueueItems } from './queue-items.js'

@@ -2,8 +2,9 @@
  * The ensemble of one run: real peers with short times, small logs and clocks that drift.
  * Before: recipe-run.ts.
  */
-import type { Logger } from '../../../lib/host/logger.js'
+
 import type { PeerId } from '../../../lib/model/ids.js'
+import type { Logger } from '../../../lib/platform/logger.js'
 import type { VirtualTime } from '../../../lib/testing/virtual/timeline.js'
 import { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.js'
 import type { PeerObserver } from '../../../lib/testing/virtual/virtual-peer.js'

@@ -49,7 +49,7 @@ export interface RecipeRunOptions {
   readonly eventsMax?: number | undefined
 }
 
-/** How long a machine that slept may take to check its clock (LOOK_MS in lib/host/wakeful-clock.ts). */
+/** How long a machine that slept may take to check its clock (LOOK_MS in lib/platform/suspend-aware-clock.ts). */
 const WAKES_MS = 250
 /** Enough for an election, and for every session of a former client to expire. */
 const PATIENCE_MS = 15_000

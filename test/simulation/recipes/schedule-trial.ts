@@ -2,9 +2,10 @@
  * K10: a schedule with a run every second. A run that is done never begins again, and only the leader writes the state.
  * The jobs take up to some seconds, so faults interrupt them.
  */
-import { cronTimes } from '../../../lib/recipes/cron-times.js'
+
 import { Schedule, type ScheduledJob } from '../../../lib/recipes/index.js'
-import type { SavedState } from '../../../lib/recipes/schedule-state.js'
+import { cronTimes } from '../../../lib/recipes/schedule/cron-times.js'
+import type { SavedState } from '../../../lib/recipes/schedule/schedule-state.js'
 import { Violation } from '../checkers/violation.js'
 import type { MakeTrial } from './trial.js'
 

@@ -3,7 +3,7 @@
  * - K3: there are never more permits in the tree than the semaphore has.
  * - K4: whoever gets permits was first in line.
  */
-import { parentOf } from '../../../lib/model/path.js'
+import { parentOf } from '../../../lib/model/tree/path.js'
 import { Semaphore } from '../../../lib/recipes/index.js'
 import { Violation } from '../checkers/violation.js'
 import type { Held } from './grants.js'

@@ -1,6 +1,6 @@
 /** A member whose name resolves to a new address, on real sockets. */
 import { promises as dns } from 'node:dns'
-import type { Connection } from '../../../lib/transport/transport.js'
+import type { Connection } from '../../../lib/platform/transport/transport.js'
 import { tcp } from '../../../transports/tcp/index.js'
 import { parseTcpAddress } from '../../../transports/tcp/tcp-address.js'
 import { Violation } from '../checkers/violation.js'

@@ -1,8 +1,8 @@
 /**
  * Networks that are down while a peer starts or stops, and sessions that cannot be opened (ZOOKEEPER-4736, 3240, 4923).
  */
-import { Session } from '../../../lib/client/session.js'
-import { Dialer } from '../../../lib/host/dialer.js'
+import { Session } from '../../../lib/client/session/session.js'
+import { Dialer } from '../../../lib/host/links/dialer.js'
 import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
 import { replaceMethod } from '../mutants/mutant.js'
 import { HostScript } from './host-script.js'

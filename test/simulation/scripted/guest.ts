@@ -3,11 +3,12 @@
  * - It can be silent, leave without closing its session, or take the session to another peer.
  * - A story uses teller.ts for writes, and a guest for what happens to a session.
  */
-import { OPEN_ACL_UNSAFE } from '../../../lib/model/acl.js'
-import { type CreateMode, EPHEMERAL } from '../../../lib/model/create-mode.js'
+
 import type { ErrorCode } from '../../../lib/model/errors.js'
 import type { SessionId } from '../../../lib/model/ids.js'
-import type { Request } from '../../../lib/model/request.js'
+import type { Request } from '../../../lib/model/messages/request.js'
+import { OPEN_ACL_UNSAFE } from '../../../lib/model/tree/acl.js'
+import { type CreateMode, EPHEMERAL } from '../../../lib/model/tree/create-mode.js'
 import type { Call, SimulatedClient } from '../world/simulated-client.js'
 import type { Script } from './script.js'
 

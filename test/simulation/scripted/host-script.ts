@@ -7,12 +7,12 @@
  * Mirrors script.ts.
  */
 import type { Client } from '../../../lib/client/client.js'
-import type { ClientOptions } from '../../../lib/client/client-options.js'
-import { text } from '../../../lib/client/codec.js'
+import type { ClientOptions } from '../../../lib/client/values/client-options.js'
+import { text } from '../../../lib/client/values/codec.js'
 import type { Effect } from '../../../lib/core/effect.js'
 import type { Input } from '../../../lib/core/input.js'
-import { sameDigest } from '../../../lib/model/digest.js'
 import type { PeerId } from '../../../lib/model/ids.js'
+import { sameDigest } from '../../../lib/model/tree/digest.js'
 import { VirtualTime } from '../../../lib/testing/virtual/timeline.js'
 import { VirtualEnsemble, type VirtualEnsembleOptions } from '../../../lib/testing/virtual/virtual-ensemble.js'
 import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'

@@ -1,5 +1,5 @@
 /** Election messages that arrive truncated or garbled, at the depth of hosts and codec. */
-import { Dialer } from '../../../lib/host/dialer.js'
+import { Dialer } from '../../../lib/host/links/dialer.js'
 import { replaceMethod } from '../mutants/mutant.js'
 import { HostScript } from './host-script.js'
 import { type Bug, plays } from './played.js'

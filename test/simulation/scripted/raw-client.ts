@@ -2,11 +2,11 @@
  * A client without a library: the requests and events exactly as they pass between client and peer. Like a remote
  * client, it has one-shot watches and a session that outlives the attachment.
  */
-import type { AttachOptions } from '../../../lib/client/channel.js'
-import type { Identities } from '../../../lib/model/acl.js'
-import type { Request } from '../../../lib/model/request.js'
-import type { Response } from '../../../lib/model/response.js'
-import type { WatchEvent } from '../../../lib/model/watch-event.js'
+import type { AttachOptions } from '../../../lib/client/channel/channel.js'
+import type { Request } from '../../../lib/model/messages/request.js'
+import type { Response } from '../../../lib/model/messages/response.js'
+import type { WatchEvent } from '../../../lib/model/messages/watch-event.js'
+import type { Identities } from '../../../lib/model/tree/acl.js'
 import { ZERO } from '../../../lib/model/zxid.js'
 import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
 

@@ -2,7 +2,7 @@
  * All members agree on the result of a request, on ACLs after a snapshot, and on permissions (ZOOKEEPER-2623, 3306,
  * etcd-14571).
  */
-import { check } from '../../../lib/core/operations/check.js'
+import { check } from '../../../lib/core/operations/writes/check.js'
 import { DataTree } from '../../../lib/core/tree/data-tree.js'
 import { replaceMethod } from '../mutants/mutant.js'
 import { HostScript } from './host-script.js'

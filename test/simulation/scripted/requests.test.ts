@@ -3,14 +3,14 @@
  * first.
  */
 import { AttachedClient } from '../../../lib/core/pipeline/clients.js'
-import { OPEN_ACL_UNSAFE } from '../../../lib/model/acl.js'
+import { ANY_VERSION } from '../../../lib/model/messages/request.js'
+import { OPEN_ACL_UNSAFE } from '../../../lib/model/tree/acl.js'
 import {
   type CreateMode,
   EPHEMERAL_SEQUENTIAL,
   PERSISTENT,
   PERSISTENT_SEQUENTIAL,
-} from '../../../lib/model/create-mode.js'
-import { ANY_VERSION } from '../../../lib/model/request.js'
+} from '../../../lib/model/tree/create-mode.js'
 import { replaceGetter } from '../mutants/mutant.js'
 import type { Call } from '../world/simulated-client.js'
 import { answerOf, Guest } from './guest.js'

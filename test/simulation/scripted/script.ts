@@ -7,9 +7,9 @@
  * Before: played.ts makes tests of stories. After: world/world.ts.
  */
 import type { Effect } from '../../../lib/core/effect.js'
-import type { PeerMessage } from '../../../lib/core/zab/messages.js'
 import type { PeerId } from '../../../lib/model/ids.js'
-import type { Proposal } from '../../../lib/model/proposal.js'
+import type { PeerMessage } from '../../../lib/model/messages/messages.js'
+import type { Proposal } from '../../../lib/model/messages/proposal.js'
 import { compareZxid, sameZxid, type Zxid } from '../../../lib/model/zxid.js'
 import { type Check, makeCheckers } from '../checkers/checkers.js'
 import type { Ledger } from '../checkers/ledger.js'

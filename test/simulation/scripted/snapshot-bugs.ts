@@ -3,7 +3,7 @@
  * ../mutants.
  */
 import { Replica } from '../../../lib/core/replica.js'
-import type { SessionRecord } from '../../../lib/model/session-record.js'
+import type { SessionRecord } from '../../../lib/model/tree/session-record.js'
 import { sameZxid } from '../../../lib/model/zxid.js'
 import { replaceMethod } from '../mutants/mutant.js'
 import { emptyCheckpoint } from '../world/disk-content.js'

@@ -2,9 +2,10 @@
  * Checkpoints and snapshots that are interrupted or lost, or that are taken while something changes. Peer 3 of three
  * leads.
  */
-import { OPEN_ACL_UNSAFE } from '../../../lib/model/acl.js'
-import { PERSISTENT } from '../../../lib/model/create-mode.js'
-import { ANY_VERSION } from '../../../lib/model/request.js'
+
+import { ANY_VERSION } from '../../../lib/model/messages/request.js'
+import { OPEN_ACL_UNSAFE } from '../../../lib/model/tree/acl.js'
+import { PERSISTENT } from '../../../lib/model/tree/create-mode.js'
 import { isAfter, sameZxid, ZERO } from '../../../lib/model/zxid.js'
 import { Guest } from './guest.js'
 import { farBehind, withWrites } from './openings.js'

@@ -2,10 +2,11 @@
  * A client for stories. It sends the requests of the story and keeps its session alive by pings. It moves to another
  * peer only if the story says so.
  */
-import { OPEN_ACL_UNSAFE } from '../../../lib/model/acl.js'
-import { PERSISTENT } from '../../../lib/model/create-mode.js'
+
 import type { ErrorCode } from '../../../lib/model/errors.js'
-import type { Request } from '../../../lib/model/request.js'
+import type { Request } from '../../../lib/model/messages/request.js'
+import { OPEN_ACL_UNSAFE } from '../../../lib/model/tree/acl.js'
+import { PERSISTENT } from '../../../lib/model/tree/create-mode.js'
 import type { Call, SimulatedClient } from '../world/simulated-client.js'
 import type { SimulatedPeer } from '../world/simulated-peer.js'
 import type { World } from '../world/world.js'

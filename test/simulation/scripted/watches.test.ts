@@ -3,8 +3,8 @@
  * etcd-15271, 18089, 19179.
  */
 import type { Client, ZnodeEvent } from '../../../lib/index.js'
-import type { SetWatchesRequest } from '../../../lib/model/request.js'
-import type { WatchEvent } from '../../../lib/model/watch-event.js'
+import type { SetWatchesRequest } from '../../../lib/model/messages/request.js'
+import type { WatchEvent } from '../../../lib/model/messages/watch-event.js'
 import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
 import { HostScript } from './host-script.js'
 import { mutant, plays } from './played.js'

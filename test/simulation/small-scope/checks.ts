@@ -4,8 +4,8 @@
  * The rows are those of docs/guarantees.md. Used by small-world.ts and search.ts.
  */
 import type { PeerId } from '../../../lib/model/ids.js'
-import type { LoggedList } from '../../../lib/model/member-list.js'
-import type { Proposal } from '../../../lib/model/proposal.js'
+import type { LoggedList } from '../../../lib/model/members/member-list.js'
+import type { Proposal } from '../../../lib/model/messages/proposal.js'
 import { formatZxid, isAfter, isAtMost, ZERO } from '../../../lib/model/zxid.js'
 import { isQuorumAmong } from '../quorum.js'
 import { describeMembers } from '../world/member-lists.js'

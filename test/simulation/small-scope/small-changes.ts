@@ -3,10 +3,10 @@
  * Used by small-world.ts.
  */
 import type { PeerStatus } from '../../../lib/core/peer-status.js'
-import type { EnsembleConfig } from '../../../lib/model/ensemble-config.js'
 import type { PeerId } from '../../../lib/model/ids.js'
-import type { LoggedList, MemberChange } from '../../../lib/model/member-list.js'
-import type { Proposal } from '../../../lib/model/proposal.js'
+import type { EnsembleConfig } from '../../../lib/model/members/ensemble-config.js'
+import type { LoggedList, MemberChange } from '../../../lib/model/members/member-list.js'
+import type { Proposal } from '../../../lib/model/messages/proposal.js'
 import { ZERO, zxid } from '../../../lib/model/zxid.js'
 import { memberOf } from '../world/member-lists.js'
 

@@ -4,10 +4,10 @@
  * Before: small-world.ts makes one state of another. After: checks.ts judges the states, search.ts recognises them.
  */
 import type { Effect } from '../../../lib/core/effect.js'
-import type { PeerMessage } from '../../../lib/core/zab/messages.js'
-import type { Epochs } from '../../../lib/model/history.js'
 import type { ClientId, LinkId, PeerId, SessionId } from '../../../lib/model/ids.js'
-import type { Proposal } from '../../../lib/model/proposal.js'
+import type { Epochs } from '../../../lib/model/messages/log-summary.js'
+import type { PeerMessage } from '../../../lib/model/messages/messages.js'
+import type { Proposal } from '../../../lib/model/messages/proposal.js'
 import { describe } from './describe-state.js'
 import type { Local } from './local-states.js'
 

@@ -1,14 +1,15 @@
 /**
- * Opens a simulated disk and starts a core from it, like host/open-peer.ts and host/recovery.ts.
+ * Opens a simulated disk and starts a core from it, like host/open-peer.ts and host/log/recovery.ts.
  * - Damaged data is set aside if other voters have it.
  * - An error that would stop a peer from starting is thrown.
  */
-import { standardSchemes } from '../../../lib/auth/authenticator.js'
+
 import type { Now } from '../../../lib/core/input.js'
 import { PeerCore, type PeerInitial } from '../../../lib/core/peer.js'
 import { Access } from '../../../lib/core/tree/access.js'
 import { hasCode } from '../../../lib/model/errors.js'
 import type { PeerId } from '../../../lib/model/ids.js'
+import { standardSchemes } from '../../../lib/platform/auth/authenticator.js'
 import type { SimulatedDisk } from './simulated-disk.js'
 
 const access = new Access(standardSchemes())

@@ -4,17 +4,17 @@
  * - A change is complete when its method returns.
  * - Flaws are not here but in disk-flaws.ts.
  * Before: simulated-disk.ts, which decides when to write. After: disk-opening.ts.
- * Mirrors storage/level/log-store.ts and tree-store.ts.
+ * Mirrors storage/level/log/log-store.ts and tree-store.ts.
  */
 
-import { EMPTY_DIGEST } from '../../../lib/model/digest.js'
-import type { Epochs } from '../../../lib/model/history.js'
 import type { SessionId } from '../../../lib/model/ids.js'
 import { invariant } from '../../../lib/model/invariant.js'
-import type { Proposal } from '../../../lib/model/proposal.js'
-import type { ReplicaChanges, ReplicaImage } from '../../../lib/model/replica-image.js'
-import type { SessionRecord } from '../../../lib/model/session-record.js'
-import type { Znode } from '../../../lib/model/znode.js'
+import type { Epochs } from '../../../lib/model/messages/log-summary.js'
+import type { Proposal } from '../../../lib/model/messages/proposal.js'
+import { EMPTY_DIGEST } from '../../../lib/model/tree/digest.js'
+import type { ReplicaChanges, ReplicaImage } from '../../../lib/model/tree/replica-image.js'
+import type { SessionRecord } from '../../../lib/model/tree/session-record.js'
+import type { Znode } from '../../../lib/model/tree/znode.js'
 import { isAfter, isAtMost, sameZxid, ZERO, type Zxid } from '../../../lib/model/zxid.js'
 import { requireBehind, requireChained, requireRising } from '../../../lib/storage/storage-order.js'
 import { SimulatedMark } from './simulated-mark.js'

@@ -5,9 +5,9 @@
  * - The damage is what LevelDB makes of each fault: a run of entries missing or unreadable (store-1, store-2), a whole
  *   database missing (store-3), or a wrong value (store-4).
  */
-import type { Epochs } from '../../../lib/model/history.js'
-import type { Proposal } from '../../../lib/model/proposal.js'
-import type { ReplicaChanges } from '../../../lib/model/replica-image.js'
+import type { Epochs } from '../../../lib/model/messages/log-summary.js'
+import type { Proposal } from '../../../lib/model/messages/proposal.js'
+import type { ReplicaChanges } from '../../../lib/model/tree/replica-image.js'
 import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import { type Checkpoint, type DiskContent, emptyCheckpoint } from './disk-content.js'
 import { type DiskFlaws, keyOf, rotten, StoredValue } from './disk-flaws.js'

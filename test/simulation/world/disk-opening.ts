@@ -4,13 +4,13 @@
  * - It returns only reliable data, or throws.
  * - DATA_CORRUPT is `repairable` if identity and epochs are certain: then other members can restore what is lost.
  * - It only reads. simulated-disk.ts acts on the result.
- * - storage/log-judge.ts judges the log, as in the product.
+ * - storage/log-validator.ts judges the log, as in the product.
  */
 import { ZooKeeperError } from '../../../lib/model/errors.js'
-import type { Epochs, HistorySummary } from '../../../lib/model/history.js'
-import type { Proposal } from '../../../lib/model/proposal.js'
+import type { Epochs, HistorySummary } from '../../../lib/model/messages/log-summary.js'
+import type { Proposal } from '../../../lib/model/messages/proposal.js'
 import { formatZxid, isAfter, type Zxid } from '../../../lib/model/zxid.js'
-import { LogJudge, wrongWithEpochs } from '../../../lib/storage/log-judge.js'
+import { LogJudge, wrongWithEpochs } from '../../../lib/storage/log-validator.js'
 import type { Checkpoint, DiskContent } from './disk-content.js'
 import { type DiskFlaws, readTree } from './disk-flaws.js'
 

@@ -3,10 +3,11 @@
  * It reads only proposals, so it does not depend on the list that a peer believes in.
  * Before: checkers/ledger.ts reports proposals and commits. After: quorum.ts, the checkers and the faults.
  */
-import type { Member } from '../../../lib/model/ensemble-config.js'
+
 import type { PeerId } from '../../../lib/model/ids.js'
-import type { LoggedList } from '../../../lib/model/member-list.js'
-import type { Proposal } from '../../../lib/model/proposal.js'
+import type { Member } from '../../../lib/model/members/ensemble-config.js'
+import type { LoggedList } from '../../../lib/model/members/member-list.js'
+import type { Proposal } from '../../../lib/model/messages/proposal.js'
 import { isAfter, isAtMost, ZERO, type Zxid } from '../../../lib/model/zxid.js'
 import { votersIn } from '../quorum.js'
 

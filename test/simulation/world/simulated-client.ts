@@ -4,16 +4,16 @@
  * - An embedded client lives and dies with its peer. Any other may take its session to another peer.
  * - Over one attachment, requests and answers arrive in order, or none arrive from some point on.
  * - The workload makes all decisions.
- * Mirrors client/session.ts and host/local-channel.ts.
+ * Mirrors client/session/session.ts and host/clients/local-channel.ts.
  */
 import type { Effect } from '../../../lib/core/effect.js'
 import type { Attachment, Input } from '../../../lib/core/input.js'
-import { type Identities, joinedIdentities, TRUSTED } from '../../../lib/model/acl.js'
 import type { ErrorCode } from '../../../lib/model/errors.js'
 import type { ClientId, SessionId } from '../../../lib/model/ids.js'
-import type { Request } from '../../../lib/model/request.js'
-import type { Response } from '../../../lib/model/response.js'
-import type { WatchEvent } from '../../../lib/model/watch-event.js'
+import type { Request } from '../../../lib/model/messages/request.js'
+import type { Response } from '../../../lib/model/messages/response.js'
+import type { WatchEvent } from '../../../lib/model/messages/watch-event.js'
+import { type Identities, joinedIdentities, TRUSTED } from '../../../lib/model/tree/acl.js'
 import { isAfter, ZERO, type Zxid } from '../../../lib/model/zxid.js'
 import type { SimulatedPeer } from './simulated-peer.js'
 import type { World } from './world.js'
@@ -277,7 +277,7 @@ export class SimulatedClient {
       (request.kind === 'getChildren' ? this.watches.child : this.watches.data).add(request.path)
   }
 
-  /** Sends the proofs of identity, then the watches, like client/session.ts. */
+  /** Sends the proofs of identity, then the watches, like client/session/session.ts. */
   #greet(): void {
     const proved = this.#proved
     this.#proved = []

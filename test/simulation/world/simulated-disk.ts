@@ -5,16 +5,16 @@
  * - After the first failure nothing is written and nothing completes (D2).
  * - A crash, or the stop after a failure, loses the waiting writes. Of the outstanding ones it keeps a prefix or any
  *   subset, and the last may be torn.
- * Mirrors host/log-writer.ts and host/checkpointer.ts. After: simulated-store.ts, with the content of reads and writes.
+ * Mirrors host/log/log-writer.ts and host/log/checkpointer.ts. After: simulated-store.ts, with the content of reads and writes.
  */
 import type { Effect } from '../../../lib/core/effect.js'
 import type { Input } from '../../../lib/core/input.js'
 import type { PeerInitial } from '../../../lib/core/peer.js'
 import { hasCode, ZooKeeperError } from '../../../lib/model/errors.js'
-import type { Epochs } from '../../../lib/model/history.js'
 import type { LinkId } from '../../../lib/model/ids.js'
-import type { Proposal } from '../../../lib/model/proposal.js'
-import type { ReplicaImage } from '../../../lib/model/replica-image.js'
+import type { Epochs } from '../../../lib/model/messages/log-summary.js'
+import type { Proposal } from '../../../lib/model/messages/proposal.js'
+import type { ReplicaImage } from '../../../lib/model/tree/replica-image.js'
 import type { Zxid } from '../../../lib/model/zxid.js'
 import type { DamageKind } from './disk-damage.js'
 import { type DiskOperation, imageOf, type LostHistory, SimulatedStore, type StorePorts } from './simulated-store.js'

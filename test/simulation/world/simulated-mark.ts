@@ -2,9 +2,9 @@
  * The durable mark of a simulated disk: two slots, written in turn some time after the writes that they describe.
  * - A slot is never ahead of the log and epochs that it describes.
  * - Due writes take effect when the mark is next used, so a write costs no event.
- * Mirrors storage/level/durable-mark.ts.
+ * Mirrors storage/level/log/durable-watermark.ts.
  */
-import type { Epochs } from '../../../lib/model/history.js'
+import type { Epochs } from '../../../lib/model/messages/log-summary.js'
 import type { Zxid } from '../../../lib/model/zxid.js'
 
 export interface Mark {

@@ -4,12 +4,12 @@
  * - Each end hears `linked`, then messages in the order sent, then `unlinked`, and nothing after it.
  * - Only the rest of what was sent can be lost. The two ends open and close at different times.
  * - Messages into a blocked direction wait, as with TCP. A link may outlive a partition, or be half-open after it.
- * Mirrors host/links.ts and the transports.
+ * Mirrors host/links/links.ts and the transports.
  */
 import type { Input } from '../../../lib/core/input.js'
-import type { PeerMessage } from '../../../lib/core/zab/messages.js'
 import type { LinkId, PeerId } from '../../../lib/model/ids.js'
-import type { ReplicaImage } from '../../../lib/model/replica-image.js'
+import type { PeerMessage } from '../../../lib/model/messages/messages.js'
+import type { ReplicaImage } from '../../../lib/model/tree/replica-image.js'
 import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
 
 /** A whole snapshot: the world does not cut it into chunks. */

@@ -2,7 +2,7 @@
  * Sends history and snapshots from the disk of a simulated leader, in batches with time between them.
  * - A stream reads only what is durable when it gets there.
  * - A link has at most one stream, which ends with the link or with its peer.
- * Mirrors host/history-sender.ts.
+ * Mirrors host/log/log-sender.ts.
  */
 import type { Effect } from '../../../lib/core/effect.js'
 import type { LinkId } from '../../../lib/model/ids.js'

@@ -5,9 +5,9 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { readKeyStore, readTrustStore } from '../../../lib/auth/key-store.js'
-import { subjectOf } from '../../../lib/auth/x509-subject.js'
 import { hasCode } from '../../../lib/model/errors.js'
+import { readKeyStore, readTrustStore } from '../../../lib/platform/auth/key-store.js'
+import { subjectOf } from '../../../lib/platform/auth/x509-subject.js'
 import { der, makeAuthority, oid, sequence } from '../../helpers/certificates.js'
 
 const authority = makeAuthority()

@@ -1,11 +1,11 @@
 import { expect } from 'chai'
-import type { AuthScheme } from '../../../lib/auth/auth-scheme.js'
-import { Authenticator, standardSchemes } from '../../../lib/auth/authenticator.js'
-import { digestOf, isDigestAlgorithm } from '../../../lib/auth/digest.js'
-import { digestScheme } from '../../../lib/auth/digest-scheme.js'
-import { ipIdentities, ipScheme } from '../../../lib/auth/ip.js'
-import { sameText } from '../../../lib/auth/same-text.js'
-import { x509Scheme } from '../../../lib/auth/x509.js'
+import type { AuthScheme } from '../../../lib/platform/auth/auth-scheme.js'
+import { Authenticator, standardSchemes } from '../../../lib/platform/auth/authenticator.js'
+import { digestOf, isDigestAlgorithm } from '../../../lib/platform/auth/digest.js'
+import { digestScheme } from '../../../lib/platform/auth/digest-scheme.js'
+import { ipIdentities, ipScheme } from '../../../lib/platform/auth/ip.js'
+import { sameText } from '../../../lib/platform/auth/same-text.js'
+import { x509Scheme } from '../../../lib/platform/auth/x509.js'
 import { bytes } from '../../helpers/fake-channel.js'
 
 const nowhere = { address: undefined }

@@ -1,8 +1,8 @@
 /** The keys of zoo.cfg for TLS, SASL and the Unix socket, and the JAAS file. */
 import { expect } from 'chai'
-import { readJaasUsers } from '../../../lib/cli/cfg-jaas.js'
-import { readZooCfg } from '../../../lib/cli/zoo-cfg.js'
-import { resolvePeerOptions } from '../../../lib/host/peer-options.js'
+import { readJaasUsers } from '../../../lib/cli/zoo-cfg/cfg-jaas.js'
+import { readZooCfg } from '../../../lib/cli/zoo-cfg/zoo-cfg.js'
+import { resolvePeerOptions } from '../../../lib/host/options/peer-options.js'
 
 const JAAS = String.raw`
 /* user_old="gone"; */

@@ -1,7 +1,7 @@
 /** `vivarium dev` and `status`, and commands whose servers fail. */
 import { expect } from 'chai'
 import { Peer } from '../../../lib/index.js'
-import { clientAddresses, lagOf } from '../../../lib/jute/client/member-status.js'
+import { clientAddresses, lagOf } from '../../../lib/zookeeper/client/member-status.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
 import { freePorts } from '../../helpers/free-ports.js'
 import { startDev, Workplace } from './servers.js'

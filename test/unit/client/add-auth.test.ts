@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import type { ClientRequest } from '../../../lib/model/request.js'
+import type { ClientRequest } from '../../../lib/model/messages/request.js'
 import { settled } from '../../helpers/virtual-clock.js'
 import { failOnUnhandledRejections, record, refused, type World, world } from './world.js'
 

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import { Observable, type Subscription } from 'rxjs'
-import { Audience } from '../../../lib/client/audience.js'
+import { Audience } from '../../../lib/client/mirror/subscribers.js'
 import { ZooKeeperError } from '../../../lib/model/errors.js'
 
 describe('Audience', () => {

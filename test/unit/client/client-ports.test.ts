@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { type HeldSession, portsOf } from '../../../lib/client/client-ports.js'
+import { type HeldSession, portsOf } from '../../../lib/client/session/client-internals.js'
 import type { ZooKeeperError } from '../../../lib/model/errors.js'
 import { settled } from '../../helpers/virtual-clock.js'
 import { failOnUnhandledRejections, refused, type World, world } from './world.js'

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import fc from 'fast-check'
-import { decodeValue, encodeValue, json, makeCodec, raw, text } from '../../../lib/client/codec.js'
+import { decodeValue, encodeValue, json, makeCodec, raw, text } from '../../../lib/client/values/codec.js'
 import { cbor } from '../../../lib/peer.js'
 
 describe('codec', () => {

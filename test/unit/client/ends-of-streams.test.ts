@@ -15,8 +15,8 @@ import {
   toArray,
 } from 'rxjs'
 import type { Client } from '../../../lib/client/client.js'
-import { json } from '../../../lib/client/codec.js'
-import { errorResponse } from '../../../lib/model/response.js'
+import { json } from '../../../lib/client/values/codec.js'
+import { errorResponse } from '../../../lib/model/messages/response.js'
 import { settled } from '../../helpers/virtual-clock.js'
 import { failOnUnhandledRejections, record, refused, type World, world } from './world.js'
 

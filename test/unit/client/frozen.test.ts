@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { deepFreeze } from '../../../lib/client/frozen.js'
+import { deepFreeze } from '../../../lib/client/values/frozen.js'
 
 describe('deepFreeze', () => {
   it('protects everything that data consist of, also below what was frozen before', () => {

@@ -1,10 +1,10 @@
 /** The first value for a new subscriber when others already observe the same znode. */
 import { expect } from 'chai'
 import type { Observable } from 'rxjs'
+import { op } from '../../../lib/client/calls/transaction.js'
 import type { Client } from '../../../lib/client/client.js'
-import type { ChildrenState, DataState, ExistsState, SubtreeState } from '../../../lib/client/streams.js'
-import { op } from '../../../lib/client/transaction.js'
-import { errorResponse } from '../../../lib/model/response.js'
+import type { ChildrenState, DataState, ExistsState, SubtreeState } from '../../../lib/client/streams/streams.js'
+import { errorResponse } from '../../../lib/model/messages/response.js'
 import { settled } from '../../helpers/virtual-clock.js'
 import { failOnUnhandledRejections, record, type World, world } from './world.js'
 

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import fc from 'fast-check'
-import { type Linked, LinkedQueue } from '../../../lib/client/linked-queue.js'
+import { type Linked, LinkedQueue } from '../../../lib/client/session/linked-queue.js'
 
 interface Item extends Linked<Item> {
   readonly id: number

@@ -1,8 +1,8 @@
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
-import { type Codec, json } from '../../../lib/client/codec.js'
-import type { Mirror } from '../../../lib/client/mirror.js'
-import { withSchema } from '../../../lib/client/schema.js'
+import type { Mirror } from '../../../lib/client/mirror/mirror.js'
+import { type Codec, json } from '../../../lib/client/values/codec.js'
+import { withSchema } from '../../../lib/client/values/schema.js'
 import { settled } from '../../helpers/virtual-clock.js'
 import { failOnUnhandledRejections, record, refused, type World, world } from './world.js'
 

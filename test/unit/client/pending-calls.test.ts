@@ -1,8 +1,8 @@
 import { expect } from 'chai'
 import fc from 'fast-check'
-import { type Abandon, PendingCalls } from '../../../lib/client/pending-calls.js'
+import { type Abandon, PendingCalls } from '../../../lib/client/session/pending-calls.js'
 import type { ZooKeeperError } from '../../../lib/model/errors.js'
-import { DONE } from '../../../lib/model/response.js'
+import { DONE } from '../../../lib/model/messages/response.js'
 import { ZERO } from '../../../lib/model/zxid.js'
 
 describe('pending calls', () => {

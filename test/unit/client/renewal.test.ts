@@ -1,7 +1,7 @@
 /** A client with `onExpiry: 'renew'`: what goes on over an expired session, and what ends with it. */
 import { expect } from 'chai'
 import { openClient } from '../../../lib/client/client.js'
-import type { ClientRequest } from '../../../lib/model/request.js'
+import type { ClientRequest } from '../../../lib/model/messages/request.js'
 import { FakeChannel, FakeEnsemble } from '../../helpers/fake-channel.js'
 import { settled, VirtualClock } from '../../helpers/virtual-clock.js'
 import { failOnUnhandledRejections, record, refused, steady, type World, world } from './world.js'

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import fc from 'fast-check'
-import { ResumeTokens } from '../../../lib/client/resume-token.js'
+import { ResumeTokens } from '../../../lib/client/streams/resume-token.js'
 
 describe('resume tokens', () => {
   it('keep their text, because applications store them', () => {

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { DeadlineTimer, SessionTimers } from '../../../lib/client/session-timers.js'
+import { DeadlineTimer, SessionTimers } from '../../../lib/client/session/session-timers.js'
 import { VirtualClock } from '../../helpers/virtual-clock.js'
 
 describe('timers of a session', () => {

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import type { ClientRequest, SetWatchesRequest } from '../../../lib/model/request.js'
-import { errorResponse } from '../../../lib/model/response.js'
+import type { ClientRequest, SetWatchesRequest } from '../../../lib/model/messages/request.js'
+import { errorResponse } from '../../../lib/model/messages/response.js'
 import { settled } from '../../helpers/virtual-clock.js'
 import { failOnUnhandledRejections, record, refused, type World, world } from './world.js'
 

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import { BehaviorSubject, NEVER, Observable, of, Subject, throwError } from 'rxjs'
-import { iterate, Overflow } from '../../../lib/client/slow-subscribers.js'
+import { iterate, Overflow } from '../../../lib/client/streams/slow-subscribers.js'
 import { settled } from '../../helpers/virtual-clock.js'
 import { failOnUnhandledRejections, refused, world } from './world.js'
 

@@ -1,9 +1,9 @@
 /** States of a subtree out of events and reads, while writers change it between any two answers. */
 import { expect } from 'chai'
-import { SubtreeCuts } from '../../../lib/client/subtree-cuts.js'
-import type { ReadStep } from '../../../lib/model/request.js'
-import type { ReadStepResponse } from '../../../lib/model/response.js'
-import type { Stat } from '../../../lib/model/stat.js'
+import { SubtreeCuts } from '../../../lib/client/streams/subtree-cuts.js'
+import type { ReadStep } from '../../../lib/model/messages/request.js'
+import type { ReadStepResponse } from '../../../lib/model/messages/response.js'
+import type { Stat } from '../../../lib/model/tree/stat.js'
 import { zxid } from '../../../lib/model/zxid.js'
 import { SeededRandom } from '../../../lib/testing/seeded-random.js'
 

@@ -1,8 +1,8 @@
 /** C18: a transaction takes place at one moment. With a fake ensemble, so that others write between two of its steps. */
 import { expect } from 'chai'
+import type { TransactionView } from '../../../lib/client/calls/transaction-view.js'
 import { type Client, openClient } from '../../../lib/client/client.js'
-import { json, text } from '../../../lib/client/codec.js'
-import type { TransactionView } from '../../../lib/client/transaction-view.js'
+import { json, text } from '../../../lib/client/values/codec.js'
 import { ZooKeeperError } from '../../../lib/model/errors.js'
 import { contents, FakeChannel } from '../../helpers/fake-channel.js'
 import { settled } from '../../helpers/virtual-clock.js'

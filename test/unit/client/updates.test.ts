@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import { openClient } from '../../../lib/client/client.js'
-import { text } from '../../../lib/client/codec.js'
+import { text } from '../../../lib/client/values/codec.js'
 import { FakeChannel } from '../../helpers/fake-channel.js'
 import { settled } from '../../helpers/virtual-clock.js'
 import { failOnUnhandledRejections, refused, steady, type World, world } from './world.js'

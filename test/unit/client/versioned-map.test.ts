@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { VersionedMap } from '../../../lib/client/versioned-map.js'
+import { VersionedMap } from '../../../lib/client/mirror/versioned-map.js'
 import { SeededRandom } from '../../../lib/testing/seeded-random.js'
 
 describe('VersionedMap', () => {

@@ -1,8 +1,8 @@
 import { runInNewContext } from 'node:vm'
 import { expect } from 'chai'
 import fc from 'fast-check'
-import { decodeCborValue, encodeCborValue } from '../../../lib/codec/cbor.js'
-import { scanCbor } from '../../../lib/codec/cbor-scan.js'
+import { decodeCborValue, encodeCborValue } from '../../../lib/model/codec/cbor.js'
+import { scanCbor } from '../../../lib/model/codec/cbor-scan.js'
 import { ZooKeeperError } from '../../../lib/model/errors.js'
 
 const refuses = (act: () => unknown) => expect(act).to.throw(ZooKeeperError).with.property('code', 'CODEC_ERROR')

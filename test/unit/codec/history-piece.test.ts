@@ -1,9 +1,9 @@
 import { expect } from 'chai'
-import { PieceWriter, piecesFor, statesIn } from '../../../lib/codec/history-piece.js'
-import { Permission } from '../../../lib/model/acl.js'
-import type { HistoryPiece, ReplacedQuery } from '../../../lib/model/history-piece.js'
+import { PieceWriter, piecesFor, statesIn } from '../../../lib/model/codec/history-piece.js'
 import type { SessionId } from '../../../lib/model/ids.js'
-import type { ReplacedZnode } from '../../../lib/model/replaced-znode.js'
+import { Permission } from '../../../lib/model/tree/acl.js'
+import type { HistoryPiece, ReplacedQuery } from '../../../lib/model/tree/history-piece.js'
+import type { ReplacedZnode } from '../../../lib/model/tree/replaced-znode.js'
 import { ZERO, zxid } from '../../../lib/model/zxid.js'
 import { znode } from '../../../lib/testing/compliance/storage-values.js'
 

@@ -1,10 +1,10 @@
 import { expect } from 'chai'
 import fc from 'fast-check'
-import { decodeMessage, encodeMessage } from '../../../lib/codec/message-codec.js'
-import { recordOf } from '../../../lib/codec/record.js'
-import type { PeerMessage } from '../../../lib/core/zab/messages.js'
+import { decodeMessage, encodeMessage } from '../../../lib/model/codec/message-codec.js'
+import { recordOf } from '../../../lib/model/codec/record.js'
 import { hasCode, ZooKeeperError } from '../../../lib/model/errors.js'
 import type { SessionId } from '../../../lib/model/ids.js'
+import type { PeerMessage } from '../../../lib/model/messages/messages.js'
 import { zxid } from '../../../lib/model/zxid.js'
 import { bytes, peerMessage, peerMessages, proposal } from '../../helpers/arbitraries.js'
 

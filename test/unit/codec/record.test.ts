@@ -1,16 +1,22 @@
 import { expect } from 'chai'
 import fc from 'fast-check'
-import { crc32 } from '../../../lib/codec/checksum.js'
-import { decodeGroup, decodeGroupHeaders, decodeRecord, encodeGroup, recordOf } from '../../../lib/codec/record.js'
-import { decodeTxn, encodeTxn } from '../../../lib/codec/txn-codec.js'
+import { crc32 } from '../../../lib/model/codec/checksum.js'
+import {
+  decodeGroup,
+  decodeGroupHeaders,
+  decodeRecord,
+  encodeGroup,
+  recordOf,
+} from '../../../lib/model/codec/record.js'
+import { decodeTxn, encodeTxn } from '../../../lib/model/codec/txn-codec.js'
 import { hasCode, ZooKeeperError } from '../../../lib/model/errors.js'
 import type { SessionId } from '../../../lib/model/ids.js'
 import { InvariantViolation } from '../../../lib/model/invariant.js'
-import { CONTAINER_MARK, TTL_MAX_MS, ttlMark } from '../../../lib/model/owner.js'
-import { PROTOCOL_HIGHEST } from '../../../lib/model/peer-protocol.js'
-import type { Proposal } from '../../../lib/model/proposal.js'
-import type { Txn } from '../../../lib/model/txn.js'
-import { DATA_AS_STRING_MAX } from '../../../lib/model/znode-data.js'
+import { PROTOCOL_HIGHEST } from '../../../lib/model/messages/peer-protocol.js'
+import type { Proposal } from '../../../lib/model/messages/proposal.js'
+import type { Txn } from '../../../lib/model/messages/txn.js'
+import { CONTAINER_MARK, TTL_MAX_MS, ttlMark } from '../../../lib/model/tree/owner.js'
+import { DATA_AS_STRING_MAX } from '../../../lib/model/tree/znode-data.js'
 import { ZERO, zxid } from '../../../lib/model/zxid.js'
 import { proposal, txns } from '../../helpers/arbitraries.js'
 

@@ -1,12 +1,12 @@
 import { expect } from 'chai'
 import fc from 'fast-check'
-import { crc32 } from '../../../lib/codec/checksum.js'
+import { crc32 } from '../../../lib/model/codec/checksum.js'
 import {
   decodeSnapshotChunk,
   SNAPSHOT_CHUNK_BYTES_MAX,
   SnapshotChunkWriter,
   type SnapshotEntry,
-} from '../../../lib/codec/snapshot-chunk.js'
+} from '../../../lib/model/codec/snapshot-chunk.js'
 import { hasCode, ZooKeeperError } from '../../../lib/model/errors.js'
 import { bytes, text } from '../../helpers/arbitraries.js'
 

@@ -1,12 +1,18 @@
 import { expect } from 'chai'
 import fc from 'fast-check'
-import { crc32 } from '../../../lib/codec/checksum.js'
-import { decodeSession, decodeZnode, encodeSession, encodeZnode, SharedParts } from '../../../lib/codec/tree-codec.js'
-import { OPEN_ACL_UNSAFE } from '../../../lib/model/acl.js'
+import { crc32 } from '../../../lib/model/codec/checksum.js'
+import {
+  decodeSession,
+  decodeZnode,
+  encodeSession,
+  encodeZnode,
+  SharedParts,
+} from '../../../lib/model/codec/tree-codec.js'
 import { hasCode, ZooKeeperError } from '../../../lib/model/errors.js'
 import type { SessionId } from '../../../lib/model/ids.js'
-import type { Znode } from '../../../lib/model/znode.js'
-import { DATA_AS_STRING_MAX, keepData } from '../../../lib/model/znode-data.js'
+import { OPEN_ACL_UNSAFE } from '../../../lib/model/tree/acl.js'
+import type { Znode } from '../../../lib/model/tree/znode.js'
+import { DATA_AS_STRING_MAX, keepData } from '../../../lib/model/tree/znode-data.js'
 import { zxid } from '../../../lib/model/zxid.js'
 import { sessionRecord, znode } from '../../helpers/arbitraries.js'
 

@@ -2,7 +2,7 @@ import { expect } from 'chai'
 import { Checkpoints } from '../../../lib/core/checkpoints.js'
 import { Outbox } from '../../../lib/core/outbox.js'
 import { Replica } from '../../../lib/core/replica.js'
-import { History } from '../../../lib/core/zab/history.js'
+import { History } from '../../../lib/core/zab/zab-log.js'
 import { ZERO, zxid } from '../../../lib/model/zxid.js'
 import { logOf } from './zab/zab-world.js'
 

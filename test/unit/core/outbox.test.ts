@@ -1,7 +1,7 @@
 import { expect } from 'chai'
 import { Outbox } from '../../../lib/core/outbox.js'
 import { sessionIdFromWords } from '../../../lib/model/ids.js'
-import type { ReplicaChanges } from '../../../lib/model/replica-image.js'
+import type { ReplicaChanges } from '../../../lib/model/tree/replica-image.js'
 import { zxid } from '../../../lib/model/zxid.js'
 
 describe('outbox', () => {

@@ -1,10 +1,10 @@
 import { expect } from 'chai'
-import { OPEN_ACL_UNSAFE } from '../../../lib/model/acl.js'
-import { createModeFromFlag } from '../../../lib/model/create-mode.js'
-import { votersOf } from '../../../lib/model/ensemble-config.js'
 import type { PeerId } from '../../../lib/model/ids.js'
-import { MEMBERS_PATH } from '../../../lib/model/member-list.js'
-import type { Request } from '../../../lib/model/request.js'
+import { votersOf } from '../../../lib/model/members/ensemble-config.js'
+import { MEMBERS_PATH } from '../../../lib/model/members/member-list.js'
+import type { Request } from '../../../lib/model/messages/request.js'
+import { OPEN_ACL_UNSAFE } from '../../../lib/model/tree/acl.js'
+import { createModeFromFlag } from '../../../lib/model/tree/create-mode.js'
 import { Bench } from './core-bench.js'
 
 /** The voter with the largest id leads. Every peer has client 1. */

@@ -3,7 +3,7 @@ import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { FolderSide } from '../../../lib/folder/folder-side.js'
+import { FolderSide } from '../../../lib/client/folder/folder-side.js'
 
 describe('a folder that is being written', () => {
   let folder: string

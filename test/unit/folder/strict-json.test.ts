@@ -4,7 +4,7 @@
  */
 import { expect } from 'chai'
 import fc from 'fast-check'
-import { parseJson } from '../../../lib/folder/strict-json.js'
+import { parseJson } from '../../../lib/client/folder/strict-json.js'
 
 const outcome = (parse: () => unknown): unknown => {
   try {

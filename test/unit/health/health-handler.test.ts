@@ -4,9 +4,9 @@ import { createRequire } from 'node:module'
 import type { AddressInfo } from 'node:net'
 import { expect } from 'chai'
 import { fastify } from 'fastify'
-import { type HealthHandler, type HealthSource, healthHandler, healthPaths } from '../../../lib/http/index.js'
 import { ZooKeeperError } from '../../../lib/model/errors.js'
 import { failure, type Health, healthOf, obstacle, remark } from '../../../lib/model/health-causes.js'
+import { type HealthHandler, type HealthSource, healthHandler, healthPaths } from '../../../lib/monitoring/index.js'
 import { Peer } from '../../../lib/peer.js'
 
 describe('healthHandler', function () {

@@ -1,7 +1,7 @@
 import { expect } from 'chai'
-import { codeOfTrouble } from '../../../lib/host/link-complaints.js'
-import { logLine } from '../../../lib/host/logger.js'
+import { codeOfTrouble } from '../../../lib/host/links/link-errors.js'
 import { failure } from '../../../lib/model/health-causes.js'
+import { logLine } from '../../../lib/platform/logger.js'
 
 describe('the code of a cause', () => {
   for (const [trouble, code] of [

@@ -1,7 +1,7 @@
 import { expect } from 'chai'
-import { CommitWatch, MEASURE_EVERY_MS } from '../../../lib/host/commit-watch.js'
-import { silentLogger } from '../../../lib/host/logger.js'
-import { systemPoolProbe } from '../../../lib/host/pool-probe.js'
+import { CommitWatch, MEASURE_EVERY_MS } from '../../../lib/host/status/commit-watch.js'
+import { silentLogger } from '../../../lib/platform/logger.js'
+import { systemPoolProbe } from '../../../lib/platform/pool-probe.js'
 import { ManualClock } from './manual-clock.js'
 
 describe('commit watch', () => {

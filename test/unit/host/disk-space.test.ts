@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import type { Input } from '../../../lib/core/input.js'
-import { DISK_LOOK_MS, DiskSpace } from '../../../lib/host/disk-space.js'
+import { DISK_LOOK_MS, DiskSpace } from '../../../lib/host/log/disk-space.js'
 import { ManualClock } from './manual-clock.js'
 import { settle } from './settle.js'
 

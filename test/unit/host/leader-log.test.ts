@@ -1,7 +1,7 @@
 import { expect } from 'chai'
-import { LeaderLog } from '../../../lib/host/leader-log.js'
-import { type LogFields, silentLogger } from '../../../lib/host/logger.js'
+import { LeaderLog } from '../../../lib/host/status/leader-log.js'
 import { Peer } from '../../../lib/index.js'
+import { type LogFields, silentLogger } from '../../../lib/platform/logger.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
 
 type Status = Parameters<LeaderLog['statusChanged']>[0]

@@ -1,8 +1,8 @@
 import { expect } from 'chai'
-import { Link } from '../../../lib/host/link.js'
+import { Link } from '../../../lib/host/links/link.js'
 import type { LinkId, PeerId } from '../../../lib/model/ids.js'
-import { PROTOCOL_HIGHEST, PROTOCOL_LOWEST } from '../../../lib/model/peer-protocol.js'
-import type { Connection } from '../../../lib/transport/transport.js'
+import { PROTOCOL_HIGHEST, PROTOCOL_LOWEST } from '../../../lib/model/messages/peer-protocol.js'
+import type { Connection } from '../../../lib/platform/transport/transport.js'
 
 /** The number of frames that a link of this version sends for one message introduced with the lowest version. */
 function framesOver(protocol: number): number {

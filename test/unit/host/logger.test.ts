@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { consoleLogger, guardLogger, type LogLevel, type PinoLike, pinoLogger } from '../../../lib/host/logger.js'
+import { consoleLogger, guardLogger, type LogLevel, type PinoLike, pinoLogger } from '../../../lib/platform/logger.js'
 
 describe('loggers', () => {
   it('consoleLogger refuses a level that does not exist', () => {

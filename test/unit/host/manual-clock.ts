@@ -1,4 +1,4 @@
-import type { Clock } from '../../../lib/host/clock.js'
+import type { Clock } from '../../../lib/platform/clock.js'
 
 /** A clock that advances only by `advance`. */
 export class ManualClock implements Clock {

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { Redial } from '../../../lib/host/redial.js'
+import { Redial } from '../../../lib/host/links/redial.js'
 
 describe('redial', () => {
   /** The jitter takes half of each pause. */

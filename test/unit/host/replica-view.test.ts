@@ -1,8 +1,8 @@
 import { expect } from 'chai'
 import { Replica } from '../../../lib/core/replica.js'
-import { LocalView } from '../../../lib/host/replica-view.js'
-import { OPEN_ACL_UNSAFE } from '../../../lib/model/acl.js'
-import { bytesOfData } from '../../../lib/model/znode-data.js'
+import { LocalView } from '../../../lib/host/clients/replica-view.js'
+import { OPEN_ACL_UNSAFE } from '../../../lib/model/tree/acl.js'
+import { bytesOfData } from '../../../lib/model/tree/znode-data.js'
 import { zxid } from '../../../lib/model/zxid.js'
 
 const bytes = (...values: number[]) => Uint8Array.from(values)

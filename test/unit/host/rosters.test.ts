@@ -1,12 +1,12 @@
 import { expect } from 'chai'
-import { correctedEntries } from '../../../lib/host/address-corrections.js'
-import { KnownMembers } from '../../../lib/host/known-members.js'
-import { silentLogger } from '../../../lib/host/logger.js'
-import { resolvePeerOptions } from '../../../lib/host/peer-options.js'
-import { Rosters } from '../../../lib/host/rosters.js'
+import { KnownMembers } from '../../../lib/host/links/known-members.js'
+import { Rosters } from '../../../lib/host/links/membership-views.js'
+import { correctedEntries } from '../../../lib/host/members/address-corrections.js'
+import { resolvePeerOptions } from '../../../lib/host/options/peer-options.js'
 import type { PeerId } from '../../../lib/model/ids.js'
 import { ZERO, zxid } from '../../../lib/model/zxid.js'
-import { decodeRoster, encodeRoster, type Roster } from '../../../lib/transport/roster.js'
+import { silentLogger } from '../../../lib/platform/logger.js'
+import { decodeRoster, encodeRoster, type Roster } from '../../../lib/platform/transport/membership-view.js'
 import { tcp } from '../../../transports/tcp/index.js'
 
 const members = { 1: 'tcp://one.test:1', 2: 'tcp://two.test:1', 3: 'tcp://three.test:1' }

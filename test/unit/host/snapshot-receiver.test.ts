@@ -1,8 +1,8 @@
 import { expect } from 'chai'
 import type { Input } from '../../../lib/core/input.js'
-import { SnapshotReceiver } from '../../../lib/host/snapshot-receiver.js'
+import { SnapshotReceiver } from '../../../lib/host/log/snapshot-receiver.js'
 import type { LinkId, OperationNumber } from '../../../lib/model/ids.js'
-import type { ReplicaImage } from '../../../lib/model/replica-image.js'
+import type { ReplicaImage } from '../../../lib/model/tree/replica-image.js'
 import { zxid } from '../../../lib/model/zxid.js'
 import { settle } from './settle.js'
 

@@ -1,7 +1,7 @@
 import { expect } from 'chai'
-import { silentLogger } from '../../../lib/host/logger.js'
-import { StallWatch } from '../../../lib/host/stall-watch.js'
-import type { Stall } from '../../../lib/host/wakeful-clock.js'
+import { StallWatch } from '../../../lib/host/status/stall-watch.js'
+import { silentLogger } from '../../../lib/platform/logger.js'
+import type { Stall } from '../../../lib/platform/suspend-aware-clock.js'
 import { ManualClock } from './manual-clock.js'
 
 describe('stall watch', () => {

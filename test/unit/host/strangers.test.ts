@@ -1,7 +1,7 @@
 import { expect } from 'chai'
-import { silentLogger } from '../../../lib/host/logger.js'
-import { Strangers } from '../../../lib/host/strangers.js'
+import { Strangers } from '../../../lib/host/links/unidentified-peers.js'
 import type { PeerId } from '../../../lib/model/ids.js'
+import { silentLogger } from '../../../lib/platform/logger.js'
 import { ManualClock } from './manual-clock.js'
 
 describe('refused strangers', () => {

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { WakefulClock } from '../../../lib/host/wakeful-clock.js'
+import { WakefulClock } from '../../../lib/platform/suspend-aware-clock.js'
 import { VirtualClock } from '../../helpers/virtual-clock.js'
 
 /** A machine that can sleep. Its monotonic clock and its timers stop during sleep, as on Linux. */

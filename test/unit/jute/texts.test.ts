@@ -1,8 +1,8 @@
 import { expect } from 'chai'
 import fc from 'fast-check'
-import { JuteReader } from '../../../lib/jute/reader.js'
-import { list, text } from '../../../lib/jute/schema.js'
-import { JuteWriter } from '../../../lib/jute/writer.js'
+import { JuteReader } from '../../../lib/zookeeper/jute/reader.js'
+import { list, text } from '../../../lib/zookeeper/jute/schema.js'
+import { JuteWriter } from '../../../lib/zookeeper/jute/writer.js'
 
 describe('a vector of strings', () => {
   it('is read as it was written, with short, long and non-ASCII strings side by side', () => {

@@ -3,8 +3,8 @@ import { createServer, type RequestListener } from 'node:http'
 import { createRequire } from 'node:module'
 import { expect } from 'chai'
 import fastify from 'fastify'
-import { metricsHandler } from '../../../lib/http/index.js'
 import { Peer } from '../../../lib/index.js'
+import { metricsHandler } from '../../../lib/monitoring/index.js'
 import { freePorts } from '../../helpers/free-ports.js'
 
 const express = createRequire(import.meta.url)('express')

@@ -1,6 +1,7 @@
 /** Finds samples in what `peer.metrics()` or a meter gives. */
+
+import type { MetricName } from '../../../lib/host/metrics/catalog.js'
 import type { DistributionSample, MetricLabels, Metrics } from '../../../lib/index.js'
-import type { MetricName } from '../../../lib/metrics/catalog.js'
 
 const has = (wanted: MetricLabels) => (sample: { readonly labels: MetricLabels }) =>
   Object.entries(wanted).every(([name, text]) => sample.labels[name] === text)

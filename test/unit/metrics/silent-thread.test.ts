@@ -1,7 +1,7 @@
 import { expect } from 'chai'
 import { OpenedPeer } from '../../../lib/host/peer.js'
-import { servePeer } from '../../../lib/thread/peer-server.js'
-import { ThreadedPeer } from '../../../lib/thread/threaded-peer.js'
+import { servePeer } from '../../../lib/host/thread/peer-server.js'
+import { ThreadedPeer } from '../../../lib/host/thread/threaded-peer.js'
 import { TwoThreads } from '../thread/two-threads.js'
 import { causesIn, figure } from './samples.js'
 

@@ -1,11 +1,11 @@
 import { expect } from 'chai'
-import { memberChange } from '../../../lib/jute/extensions.js'
-import { JuteReader } from '../../../lib/jute/reader.js'
-import { changeOf, recordOf } from '../../../lib/jute/reconfig-text.js'
-import { JuteWriter } from '../../../lib/jute/writer.js'
-import { changeComplaints, changedMembers } from '../../../lib/model/changed-members.js'
-import { clientAddressOf, memberLines } from '../../../lib/model/member-lines.js'
-import { readConfigText } from '../../../lib/model/server-lines.js'
+import { changeComplaints, changedMembers } from '../../../lib/model/members/changed-members.js'
+import { clientAddressOf, memberLines } from '../../../lib/model/members/member-lines.js'
+import { readConfigText } from '../../../lib/model/members/server-lines.js'
+import { memberChange } from '../../../lib/zookeeper/jute/extensions.js'
+import { JuteReader } from '../../../lib/zookeeper/jute/reader.js'
+import { changeOf, recordOf } from '../../../lib/zookeeper/jute/reconfig-text.js'
+import { JuteWriter } from '../../../lib/zookeeper/jute/writer.js'
 
 const LINES = [
   'server.1=a:1:2:participant;a:3;0.0.0.0:4',

@@ -1,8 +1,8 @@
 import { expect } from 'chai'
 import { Client, Peer } from '../../../lib/index.js'
 import { ZooKeeperError } from '../../../lib/model/errors.js'
-import { fillKnownClass, knownClass } from '../../../lib/model/known-class.js'
-import { ForeignDatabase } from '../../../lib/storage/level/database.js'
+import { fillKnownClass, knownClass } from '../../../lib/platform/known-class.js'
+import { ForeignDatabase } from '../../../lib/storage/level/leveldb/database.js'
 
 describe('instanceof', () => {
   it('knows an object of another copy of its class', () => {

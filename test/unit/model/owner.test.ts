@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import type { SessionId } from '../../../lib/model/ids.js'
-import { CONTAINER_MARK, isMark, isTtl, sessionOf, TTL_MAX_MS, ttlMark, ttlOf } from '../../../lib/model/owner.js'
+import { CONTAINER_MARK, isMark, isTtl, sessionOf, TTL_MAX_MS, ttlMark, ttlOf } from '../../../lib/model/tree/owner.js'
 
 describe('owner of a znode', () => {
   it("has ZooKeeper's bits for a TTL: 0xFF, 16 bits of 0, 40 bits of milliseconds", () => {

@@ -6,7 +6,7 @@ import {
   sequenceSuffix,
   validatePath,
   validatePathForCreate,
-} from '../../../lib/model/path.js'
+} from '../../../lib/model/tree/path.js'
 
 describe('path', () => {
   for (const path of [

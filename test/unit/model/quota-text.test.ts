@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import fc from 'fast-check'
-import { readQuota, writeQuota } from '../../../lib/model/quota-text.js'
+import { readQuota, writeQuota } from '../../../lib/model/tree/quota-text.js'
 
 const numbers = (text: string) => {
   const { count, bytes, countHardLimit, byteHardLimit } = readQuota(text)

@@ -1,11 +1,16 @@
 import { expect } from 'chai'
 import fc from 'fast-check'
-import { CborWriter } from '../../../lib/codec/cbor-writer.js'
-import { writeRequest } from '../../../lib/codec/request-codec.js'
-import { OPEN_ACL_UNSAFE } from '../../../lib/model/acl.js'
-import { PERSISTENT } from '../../../lib/model/create-mode.js'
-import type { ForwardableRequest, Request } from '../../../lib/model/request.js'
-import { isTooLarge, REQUEST_SLACK_BYTES, requestBytes, requestRefusal } from '../../../lib/model/request-check.js'
+import { CborWriter } from '../../../lib/model/codec/cbor-writer.js'
+import { writeRequest } from '../../../lib/model/codec/request-codec.js'
+import type { ForwardableRequest, Request } from '../../../lib/model/messages/request.js'
+import {
+  isTooLarge,
+  REQUEST_SLACK_BYTES,
+  requestBytes,
+  requestRefusal,
+} from '../../../lib/model/messages/request-check.js'
+import { OPEN_ACL_UNSAFE } from '../../../lib/model/tree/acl.js'
+import { PERSISTENT } from '../../../lib/model/tree/create-mode.js'
 import { ZERO } from '../../../lib/model/zxid.js'
 
 const LIMIT = 1000

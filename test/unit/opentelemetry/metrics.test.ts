@@ -1,7 +1,7 @@
 import { MeterProvider, MetricReader } from '@opentelemetry/sdk-metrics'
 import { expect } from 'chai'
 import { Peer } from '../../../lib/index.js'
-import { bridgeMetrics } from '../../../lib/opentelemetry/index.js'
+import { bridgeMetrics } from '../../../lib/monitoring/opentelemetry/index.js'
 
 class Reader extends MetricReader {
   protected async onShutdown(): Promise<void> {}

@@ -1,6 +1,6 @@
 /** A counter on an ensemble with other options. test/channels/recipes/counter.ts has the counter's suite. */
 import { expect } from 'chai'
-import { Counter } from '../../../lib/recipes/counter.js'
+import { Counter } from '../../../lib/recipes/counters/counter.js'
 import { openEnsemble } from '../../../lib/testing/open-ensemble.js'
 
 describe('the writer of a counter', () => {

@@ -1,9 +1,9 @@
 /** Calls that are given up while they clean up, and clients that close while a call waits to be repeated. */
 import { expect } from 'chai'
-import { portsOf } from '../../../lib/client/client-ports.js'
+import { portsOf } from '../../../lib/client/session/client-internals.js'
 import { type Client, json } from '../../../lib/index.js'
 import { DoubleBarrier, Lock, Queue, Semaphore } from '../../../lib/recipes/index.js'
-import { pause } from '../../../lib/recipes/scope.js'
+import { pause } from '../../../lib/recipes/lease/scope.js'
 import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
 import { codeOf, contentOf, watched } from '../../channels/observations.js'
 

@@ -1,7 +1,7 @@
 /** How many shares each member of a partition gets. */
 import { expect } from 'chai'
 import fc from 'fast-check'
-import { quotaOf } from '../../../lib/recipes/partition-view.js'
+import { quotaOf } from '../../../lib/recipes/groups/partition-view.js'
 
 describe('a partition', () => {
   it('has quotas that add up, and that no other member loses by a departure', () => {

@@ -1,8 +1,8 @@
 import { expect } from 'chai'
 import type { SessionId } from '../../../lib/model/ids.js'
-import type { Proposal } from '../../../lib/model/proposal.js'
+import type { Proposal } from '../../../lib/model/messages/proposal.js'
 import { ZERO, type Zxid, zxid } from '../../../lib/model/zxid.js'
-import { LogJudge, wrongWithEpochs } from '../../../lib/storage/log-judge.js'
+import { LogJudge, wrongWithEpochs } from '../../../lib/storage/log-validator.js'
 
 const session = '0000000000000001' as SessionId
 

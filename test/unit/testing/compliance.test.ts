@@ -1,10 +1,10 @@
 /** The checks of `vivarium/testing/compliance` find planted bugs. */
 import { expect } from 'chai'
 import type { PeerId } from '../../../lib/model/ids.js'
+import type { Connection, ConnectionHandlers, Transport } from '../../../lib/platform/transport/transport.js'
 import { MemoryStorage } from '../../../lib/storage/memory/memory-storage.js'
 import type { Recovered } from '../../../lib/storage/storage.js'
 import { type Check, storageChecks, transportChecks } from '../../../lib/testing/compliance/index.js'
-import type { Connection, ConnectionHandlers, Transport } from '../../../lib/transport/transport.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
 
 /** Runs the only check whose name contains `words`. */

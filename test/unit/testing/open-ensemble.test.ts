@@ -3,7 +3,7 @@
 import { expect } from 'chai'
 import { filter, firstValueFrom } from 'rxjs'
 import type { Client } from '../../../lib/client/client.js'
-import { text } from '../../../lib/client/codec.js'
+import { text } from '../../../lib/client/values/codec.js'
 import { type ErrorCode, hasCode } from '../../../lib/model/errors.js'
 import type { EnsembleOptions } from '../../../lib/testing/ensemble-options.js'
 import { type Ensemble, openEnsemble } from '../../../lib/testing/open-ensemble.js'

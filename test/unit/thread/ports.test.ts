@@ -1,8 +1,8 @@
 import { once } from 'node:events'
 import { MessageChannel } from 'node:worker_threads'
 import { expect } from 'chai'
-import { answerOver, askOver, hangUp } from '../../../lib/thread/node/blocking-calls.js'
-import { paced } from '../../../lib/thread/node/paced-port.js'
+import { answerOver, askOver, hangUp } from '../../../lib/host/thread/node/blocking-calls.js'
+import { paced } from '../../../lib/host/thread/node/paced-port.js'
 import { settled } from '../../helpers/virtual-clock.js'
 
 describe('the ports between two threads', () => {

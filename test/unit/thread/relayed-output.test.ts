@@ -1,6 +1,6 @@
 import { expect } from 'chai'
+import { receiveOutput, relayedLogger } from '../../../lib/host/thread/relayed-output.js'
 import { type LogFields, type Logger, ZooKeeperError } from '../../../lib/index.js'
-import { receiveOutput, relayedLogger } from '../../../lib/thread/relayed-output.js'
 import { TwoThreads } from './two-threads.js'
 
 describe('the log of a peer in another thread', () => {

@@ -1,10 +1,10 @@
 import { expect } from 'chai'
+import { storageFailed } from '../../../lib/host/log/storage-failure.js'
 import { OpenedPeer } from '../../../lib/host/peer.js'
-import { storageFailed } from '../../../lib/host/storage-failure.js'
+import { servePeer } from '../../../lib/host/thread/peer-server.js'
+import { ThreadedPeer } from '../../../lib/host/thread/threaded-peer.js'
 import { type StatusReport, ZooKeeperError } from '../../../lib/index.js'
 import { obstacle } from '../../../lib/model/health-causes.js'
-import { servePeer } from '../../../lib/thread/peer-server.js'
-import { ThreadedPeer } from '../../../lib/thread/threaded-peer.js'
 import { TwoThreads } from './two-threads.js'
 
 describe('a peer whose thread answers no blocking call', () => {

@@ -1,10 +1,10 @@
 import { expect } from 'chai'
 import fc from 'fast-check'
-import type { EnsembleConfig, Member } from '../../../lib/model/ensemble-config.js'
 import { hasCode, ZooKeeperError } from '../../../lib/model/errors.js'
 import type { PeerId } from '../../../lib/model/ids.js'
+import type { EnsembleConfig, Member } from '../../../lib/model/members/ensemble-config.js'
 import { ZERO } from '../../../lib/model/zxid.js'
-import { fnv1a64 } from '../../../lib/transport/fnv1a64.js'
+import { fnv1a64 } from '../../../lib/platform/transport/fnv1a64.js'
 import {
   decodeHello,
   decodeRefusal,
@@ -15,8 +15,8 @@ import {
   judgeHello,
   membersHash,
   refusalCodes,
-} from '../../../lib/transport/handshake.js'
-import { FIRST_FRAME_BYTES_MAX } from '../../../lib/transport/transport.js'
+} from '../../../lib/platform/transport/handshake.js'
+import { FIRST_FRAME_BYTES_MAX } from '../../../lib/platform/transport/transport.js'
 
 const one: Hello = {
   protocolLowest: 1,

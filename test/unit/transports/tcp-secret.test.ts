@@ -2,10 +2,7 @@ import { connect, createServer, type Server, type Socket } from 'node:net'
 import { inspect } from 'node:util'
 import { expect } from 'chai'
 import { type ErrorCode, hasCode } from '../../../lib/model/errors.js'
-import { transportChecks } from '../../../lib/testing/compliance/index.js'
-import { Recorder } from '../../../lib/testing/compliance/recorder.js'
-import { until } from '../../../lib/testing/compliance/until.js'
-import { FrameDecoder, frameHeader } from '../../../lib/transport/frame.js'
+import { FrameDecoder, frameHeader } from '../../../lib/platform/transport/frame.js'
 import {
   decodeHello,
   decodeRefusal,
@@ -14,8 +11,11 @@ import {
   handshakeKinds,
   isRefusal,
   writeHandshakeHead,
-} from '../../../lib/transport/handshake.js'
-import { FIRST_FRAME_BYTES_MAX, type Transport } from '../../../lib/transport/transport.js'
+} from '../../../lib/platform/transport/handshake.js'
+import { FIRST_FRAME_BYTES_MAX, type Transport } from '../../../lib/platform/transport/transport.js'
+import { transportChecks } from '../../../lib/testing/compliance/index.js'
+import { Recorder } from '../../../lib/testing/compliance/recorder.js'
+import { until } from '../../../lib/testing/compliance/until.js'
 import { StreamLink } from '../../../transports/stream-link.js'
 import { type TcpOptions, tcp } from '../../../transports/tcp/index.js'
 import { SealedConnection } from '../../../transports/tcp/sealed-connection.js'

@@ -3,8 +3,8 @@ import { type Decision, FastLeaderElection } from '../../../../lib/core/election
 import { isBetter, type Vote } from '../../../../lib/core/election/vote.js'
 import { defaultProtocolOptions } from '../../../../lib/core/protocol-options.js'
 import { majority } from '../../../../lib/core/quorum/majority.js'
-import type { Notification, RoleName } from '../../../../lib/core/zab/messages.js'
 import type { PeerId } from '../../../../lib/model/ids.js'
+import type { Notification, RoleName } from '../../../../lib/model/messages/messages.js'
 import { zxid } from '../../../../lib/model/zxid.js'
 
 const peer = (id: number): PeerId => id as PeerId

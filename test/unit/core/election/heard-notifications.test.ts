@@ -1,7 +1,7 @@
 import { expect } from 'chai'
 import { HeardNotifications } from '../../../../lib/core/election/heard-notifications.js'
-import type { Notification } from '../../../../lib/core/zab/messages.js'
 import type { PeerId } from '../../../../lib/model/ids.js'
+import type { Notification } from '../../../../lib/model/messages/messages.js'
 import { ZERO } from '../../../../lib/model/zxid.js'
 
 const [one, two, three] = [1, 2, 3] as PeerId[] as [PeerId, PeerId, PeerId]

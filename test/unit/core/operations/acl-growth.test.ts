@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import type { Acl, Identities } from '../../../../lib/model/acl.js'
-import type { MultiStep } from '../../../../lib/model/request.js'
+import type { MultiStep } from '../../../../lib/model/messages/request.js'
+import type { Acl, Identities } from '../../../../lib/model/tree/acl.js'
 import { Bench, codeOf, create } from './bench.js'
 
 const many: Identities = Array.from({ length: 64 }, (_, at) => ({ scheme: 'digest', id: `${at}${'u'.repeat(230)}:h` }))

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import { type Acl, Permission } from '../../../../lib/model/acl.js'
-import { EPHEMERAL } from '../../../../lib/model/create-mode.js'
+import { type Acl, Permission } from '../../../../lib/model/tree/acl.js'
+import { EPHEMERAL } from '../../../../lib/model/tree/create-mode.js'
 import { ZERO } from '../../../../lib/model/zxid.js'
 import { ALICE, Bench, bytes, codeOf, create, NOBODY, OTHER, RecordedWatches } from './bench.js'
 

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import type { ReadRequest } from '../../../../lib/model/request.js'
+import type { ReadRequest } from '../../../../lib/model/messages/request.js'
 import { Bench, create, RecordedWatches, SESSION } from './bench.js'
 
 const KIB = 1024

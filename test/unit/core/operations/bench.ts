@@ -3,17 +3,17 @@
  * Committed proposals can be replayed elsewhere.
  */
 
-import { answerRead, type Watches } from '../../../../lib/core/operations/answer-read.js'
 import { type Applied, applyTxn } from '../../../../lib/core/operations/apply-txn.js'
 import type { Answer, PreparationLimits } from '../../../../lib/core/operations/operation.js'
 import { Preparation } from '../../../../lib/core/operations/preparation.js'
+import { answerRead, type Watches } from '../../../../lib/core/operations/reads/answer-read.js'
 import { Replica } from '../../../../lib/core/replica.js'
-import { type Identities, OPEN_ACL_UNSAFE, TRUSTED } from '../../../../lib/model/acl.js'
-import { type CreateMode, PERSISTENT } from '../../../../lib/model/create-mode.js'
 import type { SessionId } from '../../../../lib/model/ids.js'
-import type { Proposal } from '../../../../lib/model/proposal.js'
-import type { CreateRequest, ReadRequest, WriteRequest } from '../../../../lib/model/request.js'
-import type { Response } from '../../../../lib/model/response.js'
+import type { Proposal } from '../../../../lib/model/messages/proposal.js'
+import type { CreateRequest, ReadRequest, WriteRequest } from '../../../../lib/model/messages/request.js'
+import type { Response } from '../../../../lib/model/messages/response.js'
+import { type Identities, OPEN_ACL_UNSAFE, TRUSTED } from '../../../../lib/model/tree/acl.js'
+import { type CreateMode, PERSISTENT } from '../../../../lib/model/tree/create-mode.js'
 import { ZERO, type Zxid, zxid } from '../../../../lib/model/zxid.js'
 import { access } from '../../../helpers/access.js'
 

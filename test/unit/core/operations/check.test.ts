@@ -1,7 +1,7 @@
 /** Checks of what a transaction has read. Those of versions are in multi.test.ts and order-of-checks.test.ts. */
 import { expect } from 'chai'
-import type { ReadMark, WriteRequest } from '../../../../lib/model/request.js'
-import type { Response } from '../../../../lib/model/response.js'
+import type { ReadMark, WriteRequest } from '../../../../lib/model/messages/request.js'
+import type { Response } from '../../../../lib/model/messages/response.js'
 import type { Zxid } from '../../../../lib/model/zxid.js'
 import { Bench, bytes, codeOf, create, ZERO } from './bench.js'
 

@@ -1,7 +1,7 @@
 import { expect } from 'chai'
-import { EPHEMERAL } from '../../../../lib/model/create-mode.js'
 import type { SessionId } from '../../../../lib/model/ids.js'
-import type { WriteRequest } from '../../../../lib/model/request.js'
+import type { WriteRequest } from '../../../../lib/model/messages/request.js'
+import { EPHEMERAL } from '../../../../lib/model/tree/create-mode.js'
 import { zxid } from '../../../../lib/model/zxid.js'
 import { Bench, create } from './bench.js'
 

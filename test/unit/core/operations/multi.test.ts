@@ -1,8 +1,8 @@
 import { expect } from 'chai'
 import fc from 'fast-check'
-import { OPEN_ACL_UNSAFE } from '../../../../lib/model/acl.js'
-import { EPHEMERAL_SEQUENTIAL, PERSISTENT_SEQUENTIAL } from '../../../../lib/model/create-mode.js'
-import type { MultiStep } from '../../../../lib/model/request.js'
+import type { MultiStep } from '../../../../lib/model/messages/request.js'
+import { OPEN_ACL_UNSAFE } from '../../../../lib/model/tree/acl.js'
+import { EPHEMERAL_SEQUENTIAL, PERSISTENT_SEQUENTIAL } from '../../../../lib/model/tree/create-mode.js'
 import { Bench, bytes, codeOf, create } from './bench.js'
 import { multiSteps, writes } from './random-requests.js'
 

@@ -1,13 +1,13 @@
 import { expect } from 'chai'
+import type { CreateRequest, ReapRequest } from '../../../../lib/model/messages/request.js'
 import {
   CONTAINER,
   createModeFromFlag,
   EPHEMERAL,
   type Lifetime,
   PERSISTENT_WITH_TTL,
-} from '../../../../lib/model/create-mode.js'
-import { CONTAINER_MARK, ttlMark } from '../../../../lib/model/owner.js'
-import type { CreateRequest, ReapRequest } from '../../../../lib/model/request.js'
+} from '../../../../lib/model/tree/create-mode.js'
+import { CONTAINER_MARK, ttlMark } from '../../../../lib/model/tree/owner.js'
 import { Bench, codeOf, create, OTHER, SESSION } from './bench.js'
 
 const container: Partial<CreateRequest> = { mode: CONTAINER, lifetime: { kind: 'container' } }

@@ -1,5 +1,7 @@
 import { expect } from 'chai'
-import { type Acl, OPEN_ACL_UNSAFE, Permission } from '../../../../lib/model/acl.js'
+import type { ReplyCode } from '../../../../lib/model/errors.js'
+import type { WriteRequest } from '../../../../lib/model/messages/request.js'
+import { type Acl, OPEN_ACL_UNSAFE, Permission } from '../../../../lib/model/tree/acl.js'
 import {
   CONTAINER,
   createModeFromFlag,
@@ -9,9 +11,7 @@ import {
   PERSISTENT_SEQUENTIAL,
   PERSISTENT_WITH_TTL,
   UNKNOWN_MODE,
-} from '../../../../lib/model/create-mode.js'
-import type { ReplyCode } from '../../../../lib/model/errors.js'
-import type { WriteRequest } from '../../../../lib/model/request.js'
+} from '../../../../lib/model/tree/create-mode.js'
 import { ALICE, Bench, codeOf, create, NOBODY, OTHER } from './bench.js'
 
 const only = (perms: number): Acl => [{ perms, scheme: 'digest', id: 'alice:hash' }]

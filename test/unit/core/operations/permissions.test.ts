@@ -5,10 +5,10 @@
  */
 import { expect } from 'chai'
 import { isRead } from '../../../../lib/core/operations/operations.js'
-import { type Acl, type Identities, OPEN_ACL_UNSAFE, Permission, TRUSTED } from '../../../../lib/model/acl.js'
-import { PERSISTENT } from '../../../../lib/model/create-mode.js'
-import type { MultiStep, ReadStep, Request, RequestKind, WriteRequest } from '../../../../lib/model/request.js'
-import type { Response } from '../../../../lib/model/response.js'
+import type { MultiStep, ReadStep, Request, RequestKind, WriteRequest } from '../../../../lib/model/messages/request.js'
+import type { Response } from '../../../../lib/model/messages/response.js'
+import { type Acl, type Identities, OPEN_ACL_UNSAFE, Permission, TRUSTED } from '../../../../lib/model/tree/acl.js'
+import { PERSISTENT } from '../../../../lib/model/tree/create-mode.js'
 import { ALICE, Bench, NOBODY, SESSION, ZERO } from './bench.js'
 
 const { READ, WRITE, CREATE, DELETE, ADMIN } = Permission

@@ -1,9 +1,9 @@
 /** Random writes to a few paths, so that they interact. Most are valid, and many conflict. */
 import fc from 'fast-check'
-import { type Acl, OPEN_ACL_UNSAFE, Permission } from '../../../../lib/model/acl.js'
-import { createModeFromFlag, type Lifetime, PERSISTENT } from '../../../../lib/model/create-mode.js'
 import type { SessionId } from '../../../../lib/model/ids.js'
-import type { CreateRequest, MultiStep, WriteRequest } from '../../../../lib/model/request.js'
+import type { CreateRequest, MultiStep, WriteRequest } from '../../../../lib/model/messages/request.js'
+import { type Acl, OPEN_ACL_UNSAFE, Permission } from '../../../../lib/model/tree/acl.js'
+import { createModeFromFlag, type Lifetime, PERSISTENT } from '../../../../lib/model/tree/create-mode.js'
 import { OTHER, SESSION } from './bench.js'
 
 const name = fc.constantFrom('a', 'b')

@@ -3,10 +3,11 @@
  * lib/core. Its nodes are plain and mutable, and are all copied before each multi. It has no identities, because the
  * requester here is trusted.
  */
-import type { Acl } from '../../../../lib/model/acl.js'
-import type { CreateMode, Lifetime } from '../../../../lib/model/create-mode.js'
-import type { Owner } from '../../../../lib/model/owner.js'
-import type { MultiStep, WriteRequest } from '../../../../lib/model/request.js'
+
+import type { MultiStep, WriteRequest } from '../../../../lib/model/messages/request.js'
+import type { Acl } from '../../../../lib/model/tree/acl.js'
+import type { CreateMode, Lifetime } from '../../../../lib/model/tree/create-mode.js'
+import type { Owner } from '../../../../lib/model/tree/owner.js'
 
 interface Node {
   data: number[] | null

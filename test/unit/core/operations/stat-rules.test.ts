@@ -1,10 +1,10 @@
 import { expect } from 'chai'
 import { applyTxn } from '../../../../lib/core/operations/apply-txn.js'
 import { Replica } from '../../../../lib/core/replica.js'
-import { OPEN_ACL_UNSAFE } from '../../../../lib/model/acl.js'
-import { EPHEMERAL, PERSISTENT_SEQUENTIAL } from '../../../../lib/model/create-mode.js'
 import { InvariantViolation } from '../../../../lib/model/invariant.js'
-import type { Znode } from '../../../../lib/model/znode.js'
+import { OPEN_ACL_UNSAFE } from '../../../../lib/model/tree/acl.js'
+import { EPHEMERAL, PERSISTENT_SEQUENTIAL } from '../../../../lib/model/tree/create-mode.js'
+import type { Znode } from '../../../../lib/model/tree/znode.js'
 import { ZERO, zxid } from '../../../../lib/model/zxid.js'
 import { Bench, bytes, codeOf, create, OTHER, SESSION } from './bench.js'
 

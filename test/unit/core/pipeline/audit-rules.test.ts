@@ -1,11 +1,11 @@
 import { expect } from 'chai'
 import { auditedRead, auditedWrite, type Ending } from '../../../../lib/core/pipeline/audit-rules.js'
-import { OPEN_ACL_UNSAFE } from '../../../../lib/model/acl.js'
-import { PERSISTENT } from '../../../../lib/model/create-mode.js'
 import type { SessionId } from '../../../../lib/model/ids.js'
-import type { MultiRequest, ReadStep } from '../../../../lib/model/request.js'
-import { errorResponse } from '../../../../lib/model/response.js'
-import type { ErrorTxn } from '../../../../lib/model/txn.js'
+import type { MultiRequest, ReadStep } from '../../../../lib/model/messages/request.js'
+import { errorResponse } from '../../../../lib/model/messages/response.js'
+import type { ErrorTxn } from '../../../../lib/model/messages/txn.js'
+import { OPEN_ACL_UNSAFE } from '../../../../lib/model/tree/acl.js'
+import { PERSISTENT } from '../../../../lib/model/tree/create-mode.js'
 import { zxid } from '../../../../lib/model/zxid.js'
 
 const who = { session: '0100000000000001' as SessionId, identities: [{ scheme: 'digest', id: 'alice:h' }] }

@@ -1,7 +1,7 @@
 import { expect } from 'chai'
 import { stallMsMin } from '../../../../lib/core/pipeline/confirmation.js'
-import type { Revalidated } from '../../../../lib/core/zab/messages.js'
 import type { SessionId } from '../../../../lib/model/ids.js'
+import type { Revalidated } from '../../../../lib/model/messages/messages.js'
 import { type Zxid, zxid } from '../../../../lib/model/zxid.js'
 import { create, PipelineWorld } from './pipeline-world.js'
 

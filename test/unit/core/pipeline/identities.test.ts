@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import { OPEN_ACL_UNSAFE, Permission } from '../../../../lib/model/acl.js'
-import { PERSISTENT } from '../../../../lib/model/create-mode.js'
+import { OPEN_ACL_UNSAFE, Permission } from '../../../../lib/model/tree/acl.js'
+import { PERSISTENT } from '../../../../lib/model/tree/create-mode.js'
 import { create, PipelineWorld } from './pipeline-world.js'
 
 const alice = { scheme: 'digest', id: 'alice:h' }

@@ -1,7 +1,7 @@
 import { expect } from 'chai'
-import { EPHEMERAL, PERSISTENT } from '../../../../lib/model/create-mode.js'
 import type { SessionId } from '../../../../lib/model/ids.js'
-import type { Request } from '../../../../lib/model/request.js'
+import type { Request } from '../../../../lib/model/messages/request.js'
+import { EPHEMERAL, PERSISTENT } from '../../../../lib/model/tree/create-mode.js'
 import { create, PipelineWorld } from './pipeline-world.js'
 
 const getRoot: Request = { kind: 'getChildren', path: '/', watch: false }

@@ -1,7 +1,7 @@
 import { expect } from 'chai'
-import { Permission, READ_ACL_UNSAFE } from '../../../../lib/model/acl.js'
 import type { SessionId } from '../../../../lib/model/ids.js'
-import type { Request } from '../../../../lib/model/request.js'
+import type { Request } from '../../../../lib/model/messages/request.js'
+import { Permission, READ_ACL_UNSAFE } from '../../../../lib/model/tree/acl.js'
 import { create, PipelineWorld } from './pipeline-world.js'
 
 const exists: Request = { kind: 'exists', path: '/', watch: false }

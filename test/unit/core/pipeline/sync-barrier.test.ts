@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { SyncBarrier } from '../../../../lib/core/pipeline/sync-barrier.js'
+import { SyncBarrier } from '../../../../lib/core/pipeline/leader/sync-barrier.js'
 import type { PeerId, SessionId } from '../../../../lib/model/ids.js'
 import { zxid } from '../../../../lib/model/zxid.js'
 

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import type { SessionId } from '../../../../lib/model/ids.js'
-import type { Request } from '../../../../lib/model/request.js'
+import type { Request } from '../../../../lib/model/messages/request.js'
 import { create, PipelineWorld } from './pipeline-world.js'
 
 describe('requests under way to the leader', () => {

@@ -6,8 +6,8 @@ import {
   waitsForFormer,
 } from '../../../../lib/core/quorum/list-change.js'
 import { majority } from '../../../../lib/core/quorum/majority.js'
-import type { Electorate } from '../../../../lib/model/ensemble-config.js'
 import type { PeerId } from '../../../../lib/model/ids.js'
+import type { Electorate } from '../../../../lib/model/members/ensemble-config.js'
 
 const ids = (...of: number[]) => of as PeerId[]
 const electorate = (...of: number[]): Electorate => ids(...of).map(id => ({ id, weight: 1 }))

@@ -3,8 +3,8 @@ import fc from 'fast-check'
 import { committedBy } from '../../../../lib/core/quorum/committed-by.js'
 import { quorumOf } from '../../../../lib/core/quorum/quorum-of.js'
 import { type WeightedVoter, weighted } from '../../../../lib/core/quorum/weighted.js'
-import type { EnsembleConfig, Member } from '../../../../lib/model/ensemble-config.js'
 import type { PeerId } from '../../../../lib/model/ids.js'
+import type { EnsembleConfig, Member } from '../../../../lib/model/members/ensemble-config.js'
 import { ZERO, zxid } from '../../../../lib/model/zxid.js'
 
 const peers = (...ids: number[]) => ids as PeerId[]

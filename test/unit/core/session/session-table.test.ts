@@ -3,9 +3,9 @@ import { expect } from 'chai'
 import fc from 'fast-check'
 import { sessionChecksum } from '../../../../lib/core/session/session-checksum.js'
 import { SessionTable } from '../../../../lib/core/session/session-table.js'
-import { addToDigest, EMPTY_DIGEST, formatDigest } from '../../../../lib/model/digest.js'
 import type { SessionId } from '../../../../lib/model/ids.js'
-import type { SessionRecord } from '../../../../lib/model/session-record.js'
+import { addToDigest, EMPTY_DIGEST, formatDigest } from '../../../../lib/model/tree/digest.js'
+import type { SessionRecord } from '../../../../lib/model/tree/session-record.js'
 
 const id = (n: number) => n.toString(16).padStart(16, '0') as SessionId
 const record = (n: number, timeoutMs = 4000, password = 7): SessionRecord => ({

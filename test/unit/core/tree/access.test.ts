@@ -6,7 +6,7 @@ import {
   OPEN_ACL_UNSAFE,
   Permission,
   TRUSTED,
-} from '../../../../lib/model/acl.js'
+} from '../../../../lib/model/tree/acl.js'
 import { access } from '../../../helpers/access.js'
 
 const entry = (scheme: string, id: string, perms: number = Permission.ALL) => ({ perms, scheme, id })

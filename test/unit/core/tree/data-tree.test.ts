@@ -1,9 +1,9 @@
 import { expect } from 'chai'
 import { Replica } from '../../../../lib/core/replica.js'
 import { DataTree } from '../../../../lib/core/tree/data-tree.js'
-import { OPEN_ACL_UNSAFE } from '../../../../lib/model/acl.js'
 import type { SessionId } from '../../../../lib/model/ids.js'
 import { InvariantViolation } from '../../../../lib/model/invariant.js'
+import { OPEN_ACL_UNSAFE } from '../../../../lib/model/tree/acl.js'
 import { ZERO, zxid } from '../../../../lib/model/zxid.js'
 
 const OWNER = '0100000000000001' as SessionId

@@ -1,7 +1,7 @@
 import { expect } from 'chai'
 import { DataTree } from '../../../../lib/core/tree/data-tree.js'
 import { countDescendants, countLarge } from '../../../../lib/core/tree/descendants.js'
-import { OPEN_ACL_UNSAFE } from '../../../../lib/model/acl.js'
+import { OPEN_ACL_UNSAFE } from '../../../../lib/model/tree/acl.js'
 import { zxid } from '../../../../lib/model/zxid.js'
 
 describe('counting descendants', () => {

@@ -1,8 +1,8 @@
 import { expect } from 'chai'
 import { DataTree } from '../../../../lib/core/tree/data-tree.js'
 import { TreeOverlay } from '../../../../lib/core/tree/tree-overlay.js'
-import { OPEN_ACL_UNSAFE } from '../../../../lib/model/acl.js'
 import type { SessionId } from '../../../../lib/model/ids.js'
+import { OPEN_ACL_UNSAFE } from '../../../../lib/model/tree/acl.js'
 import { zxid } from '../../../../lib/model/zxid.js'
 
 const ONE = '0100000000000001' as SessionId

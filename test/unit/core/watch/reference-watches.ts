@@ -3,9 +3,9 @@
  * It keeps one flat list of registrations and scans it for each change.
  */
 import type { ClientId } from '../../../../lib/model/ids.js'
-import type { RemoveWatchType, SetWatchesRequest } from '../../../../lib/model/request.js'
-import type { TreeChange } from '../../../../lib/model/tree-change.js'
-import type { WatchEvent, WatchEventType } from '../../../../lib/model/watch-event.js'
+import type { RemoveWatchType, SetWatchesRequest } from '../../../../lib/model/messages/request.js'
+import type { WatchEvent, WatchEventType } from '../../../../lib/model/messages/watch-event.js'
+import type { TreeChange } from '../../../../lib/model/tree/tree-change.js'
 import { compareZxid, type Zxid } from '../../../../lib/model/zxid.js'
 
 export type Kind = 'data' | 'children' | 'persistent' | 'persistentRecursive'

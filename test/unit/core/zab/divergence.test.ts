@@ -3,7 +3,7 @@ import type { Quorum } from '../../../../lib/core/quorum/quorum.js'
 import { weighted } from '../../../../lib/core/quorum/weighted.js'
 import type { Leader } from '../../../../lib/core/zab/leader.js'
 import { StateMarks } from '../../../../lib/core/zab/state-marks.js'
-import { EMPTY_DIGEST, type StateDigest } from '../../../../lib/model/digest.js'
+import { EMPTY_DIGEST, type StateDigest } from '../../../../lib/model/tree/digest.js'
 import { ZERO, zxid } from '../../../../lib/model/zxid.js'
 import { DIGEST, link, logOf, op, peer, ZabWorld } from './zab-world.js'
 

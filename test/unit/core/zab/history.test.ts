@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { History } from '../../../../lib/core/zab/history.js'
+import { History } from '../../../../lib/core/zab/zab-log.js'
 import type { OperationNumber } from '../../../../lib/model/ids.js'
 import { ZERO, zxid } from '../../../../lib/model/zxid.js'
 import { logOf, proposal } from './zab-world.js'

@@ -1,7 +1,7 @@
 import { expect } from 'chai'
-import { History } from '../../../../lib/core/zab/history.js'
 import { LeaderBroadcast } from '../../../../lib/core/zab/leader-broadcast.js'
 import type { Leadership } from '../../../../lib/core/zab/leadership.js'
+import { History } from '../../../../lib/core/zab/zab-log.js'
 import { MAX_COUNTER, ZERO, zxid } from '../../../../lib/model/zxid.js'
 
 describe('the last zxids of an epoch', () => {

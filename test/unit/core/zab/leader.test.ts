@@ -1,7 +1,7 @@
 import { expect } from 'chai'
 import type { Leader } from '../../../../lib/core/zab/leader.js'
-import type { PeerMessage } from '../../../../lib/core/zab/messages.js'
 import type { SessionId } from '../../../../lib/model/ids.js'
+import type { PeerMessage } from '../../../../lib/model/messages/messages.js'
 import { MAX_COUNTER, ZERO, zxid } from '../../../../lib/model/zxid.js'
 import { ELECTORATE, link, logOf, op, peer, proposal, ZabWorld } from './zab-world.js'
 

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import type { Learner } from '../../../../lib/core/zab/learner.js'
-import { EMPTY_DIGEST } from '../../../../lib/model/digest.js'
+import { EMPTY_DIGEST } from '../../../../lib/model/tree/digest.js'
 import { ZERO, zxid } from '../../../../lib/model/zxid.js'
 import { ELECTORATE, logOf, op, proposal, ZabWorld } from './zab-world.js'
 

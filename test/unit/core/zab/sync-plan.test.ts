@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import { entriesUpTo, planSync } from '../../../../lib/core/zab/sync-plan.js'
-import type { HistorySummary } from '../../../../lib/model/history.js'
+import type { HistorySummary } from '../../../../lib/model/messages/log-summary.js'
 import { zxid } from '../../../../lib/model/zxid.js'
 
 describe('sync plan', () => {

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { decide } from '../../../../lib/fleet/autopilot/decide.js'
+import { decide } from '../../../../lib/host/members/decide.js'
 import { observer, type Sketch, situationOf, standby, voter } from './situations.js'
 
 const up = (count: number) => Array.from({ length: count }, () => voter())

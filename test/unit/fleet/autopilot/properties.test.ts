@@ -1,10 +1,10 @@
 import { expect } from 'chai'
 import fc from 'fast-check'
 import { quorumOf } from '../../../../lib/core/quorum/quorum-of.js'
-import { decide, type Step } from '../../../../lib/fleet/autopilot/decide.js'
-import type { Situation } from '../../../../lib/fleet/autopilot/roster.js'
-import type { Member } from '../../../../lib/model/ensemble-config.js'
+import { decide, type Step } from '../../../../lib/host/members/decide.js'
+import type { Situation } from '../../../../lib/host/members/voter-safety.js'
 import type { PeerId } from '../../../../lib/model/ids.js'
+import type { Member } from '../../../../lib/model/members/ensemble-config.js'
 import { after, observer, type State, situationOf, standby, states, voter, votersIn } from './situations.js'
 
 const ANY: State[] = ['up', 'up', 'up', 'up', 'up', ...(Object.keys(states) as State[])]

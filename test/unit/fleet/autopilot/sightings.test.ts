@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import type { LearnerStatus } from '../../../../lib/core/peer-status.js'
-import { Sightings } from '../../../../lib/fleet/autopilot/sightings.js'
+import { Sightings } from '../../../../lib/host/members/member-health.js'
 import type { PeerId } from '../../../../lib/model/ids.js'
 import { ZERO, zxidFromBigint } from '../../../../lib/model/zxid.js'
 

@@ -1,8 +1,8 @@
 /** Situations for the tests of autopilot's decision, and what a step makes of them. */
-import type { Step } from '../../../../lib/fleet/autopilot/decide.js'
-import type { Situation } from '../../../../lib/fleet/autopilot/roster.js'
-import type { Member } from '../../../../lib/model/ensemble-config.js'
+import type { Step } from '../../../../lib/host/members/decide.js'
+import type { Situation } from '../../../../lib/host/members/voter-safety.js'
 import type { PeerId } from '../../../../lib/model/ids.js'
+import type { Member } from '../../../../lib/model/members/ensemble-config.js'
 import { ZERO } from '../../../../lib/model/zxid.js'
 
 export const states = {

@@ -1,10 +1,10 @@
 /** The choice of founders (J1). */
 import { expect } from 'chai'
 import fc from 'fast-check'
-import { FoundingBallot } from '../../../../lib/fleet/join/ballot.js'
-import { chooseFounders, obstacleAmong } from '../../../../lib/fleet/join/founders.js'
-import { JoinNote } from '../../../../lib/fleet/join/join-note.js'
-import type { Ask } from '../../../../lib/fleet/join/messages.js'
+import { FoundingBallot } from '../../../../lib/host/join/ballot.js'
+import { chooseFounders, obstacleAmong } from '../../../../lib/host/join/initial-voters.js'
+import { JoinNote } from '../../../../lib/host/join/join-state.js'
+import type { Ask } from '../../../../lib/host/join/messages.js'
 import type { PeerId } from '../../../../lib/model/ids.js'
 import { newcomer } from './newcomers.js'
 

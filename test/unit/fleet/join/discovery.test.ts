@@ -1,8 +1,8 @@
 /** The option `join`: its checks, and its names at a name server of the test. */
 import { expect } from 'chai'
-import { readZooCfg } from '../../../../lib/cli/zoo-cfg.js'
-import { discoverer } from '../../../../lib/fleet/join/discovery.js'
-import { resolvePeerOptions } from '../../../../lib/host/peer-options.js'
+import { readZooCfg } from '../../../../lib/cli/zoo-cfg/zoo-cfg.js'
+import { discoverer } from '../../../../lib/host/join/discovery.js'
+import { resolvePeerOptions } from '../../../../lib/host/options/peer-options.js'
 import { memory, memoryNetwork } from '../../../../transports/memory/index.js'
 import { tcp } from '../../../../transports/tcp/index.js'
 import { resolveSeeds } from '../../../../transports/tcp/resolve-seeds.js'

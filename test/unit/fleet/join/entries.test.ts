@@ -1,8 +1,8 @@
 /** The entry of an applicant (J2). */
 import { expect } from 'chai'
-import { entryFor, isCurrent } from '../../../../lib/fleet/join/entries.js'
-import type { Member } from '../../../../lib/model/ensemble-config.js'
+import { entryFor, isCurrent } from '../../../../lib/host/join/entries.js'
 import type { PeerId } from '../../../../lib/model/ids.js'
+import type { Member } from '../../../../lib/model/members/ensemble-config.js'
 import { ZERO } from '../../../../lib/model/zxid.js'
 import { newcomer } from './newcomers.js'
 

@@ -1,6 +1,6 @@
 /** Standings of newcomers for tests. */
-import type { Applicant, NewcomerStanding } from '../../../../lib/fleet/join/messages.js'
-import type { Found } from '../../../../lib/fleet/join/survey.js'
+import type { Applicant, NewcomerStanding } from '../../../../lib/host/join/messages.js'
+import type { Found } from '../../../../lib/host/join/probe.js'
 
 export function newcomer(number: number, own: Partial<Applicant> = {}): Found<NewcomerStanding> {
   const at = `memory://${number}`

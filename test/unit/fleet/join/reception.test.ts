@@ -1,7 +1,7 @@
 /** Connections to a peer that has no id yet: bad ones get a refusal or are closed, and reach no handler. */
 import { expect } from 'chai'
-import { encodeJoinMessage } from '../../../../lib/fleet/join/message-codec.js'
-import { Reception } from '../../../../lib/fleet/join/reception.js'
+import { Reception } from '../../../../lib/host/join/join-listener.js'
+import { encodeJoinMessage } from '../../../../lib/host/join/message-codec.js'
 import type { PeerId } from '../../../../lib/model/ids.js'
 import { VirtualProcess } from '../../../../lib/testing/virtual/virtual-process.js'
 import { Machines } from '../../../simulation/join/machines.js'

@@ -1,9 +1,9 @@
 import { expect } from 'chai'
 import { firstValueFrom, skip } from 'rxjs'
 import { type Client, op, Peer } from '../../../../lib/index.js'
-import { openConnection } from '../../../../lib/jute/client/open-connection.js'
-import { systemPorts } from '../../../../lib/jute/client/system-ports.js'
-import type { WirePorts } from '../../../../lib/jute/client/wire-ports.js'
+import { openConnection } from '../../../../lib/zookeeper/client/open-connection.js'
+import { systemPorts } from '../../../../lib/zookeeper/client/system-dependencies.js'
+import type { WirePorts } from '../../../../lib/zookeeper/client/wire-dependencies.js'
 
 describe('the socket of connect()', () => {
   let peer: Peer

@@ -1,10 +1,10 @@
 /** How a client over the wire finds, keeps and leaves its servers, on a manual clock. */
 import { expect } from 'chai'
 import type { Client } from '../../../../lib/client/client.js'
-import { portsOf } from '../../../../lib/client/client-ports.js'
-import { text } from '../../../../lib/client/codec.js'
-import { parseConnectString } from '../../../../lib/jute/client/connect-string.js'
-import { OpCode } from '../../../../lib/jute/op-codes.js'
+import { portsOf } from '../../../../lib/client/session/client-internals.js'
+import { text } from '../../../../lib/client/values/codec.js'
+import { parseConnectString } from '../../../../lib/zookeeper/client/connect-string.js'
+import { OpCode } from '../../../../lib/zookeeper/jute/op-codes.js'
 import { openChannelEnsemble } from '../../../simulation/channels/channel-ensemble.js'
 import { ScriptedServers } from './scripted-servers.js'
 

@@ -11,7 +11,7 @@ import {
   type TransactionView,
   type ZooKeeperError,
 } from '../../../../lib/index.js'
-import { openConnection } from '../../../../lib/jute/client/open-connection.js'
+import { openConnection } from '../../../../lib/zookeeper/client/open-connection.js'
 import { type AgedServer, agedServers } from './servers-of-all-ages.js'
 import { TappedWire } from './tapped-wire.js'
 

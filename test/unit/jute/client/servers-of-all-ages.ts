@@ -6,7 +6,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { Peer } from '../../../../lib/index.js'
-import { OpCode } from '../../../../lib/jute/op-codes.js'
+import { OpCode } from '../../../../lib/zookeeper/jute/op-codes.js'
 import { ApacheEnsemble, apacheAbsence } from '../../../helpers/apache-ensemble.js'
 
 export interface AgedServer {

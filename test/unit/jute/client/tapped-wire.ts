@@ -1,6 +1,6 @@
 /** Real sockets for `connect` that a test can cut, hold back, and use to make a server seem older. */
-import { systemPorts } from '../../../../lib/jute/client/system-ports.js'
-import type { WirePorts } from '../../../../lib/jute/client/wire-ports.js'
+import { systemPorts } from '../../../../lib/zookeeper/client/system-dependencies.js'
+import type { WirePorts } from '../../../../lib/zookeeper/client/wire-dependencies.js'
 
 const UNKNOWN_OP_CODE = 9999
 

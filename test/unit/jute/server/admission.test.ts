@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import { Admission, type Stranger } from '../../../../lib/jute/server/admission.js'
-import { RareWarnings } from '../../../../lib/jute/server/rare-warnings.js'
+import { Admission, type Stranger } from '../../../../lib/zookeeper/server/limits/admission.js'
+import { RareWarnings } from '../../../../lib/zookeeper/server/limits/rare-warnings.js'
 
 class Connection implements Stranger {
   readonly openedAt: number

@@ -1,7 +1,7 @@
 import { expect } from 'chai'
-import { OpCode } from '../../../../lib/jute/op-codes.js'
-import { AnswerRoom } from '../../../../lib/jute/server/answer-room.js'
-import type { WireRequest } from '../../../../lib/jute/server/wire-request.js'
+import { OpCode } from '../../../../lib/zookeeper/jute/op-codes.js'
+import { AnswerRoom } from '../../../../lib/zookeeper/server/limits/response-backpressure.js'
+import type { WireRequest } from '../../../../lib/zookeeper/server/wire-request.js'
 
 const NOT_COUNTED = { kept: () => {}, freed: () => {} }
 const KIB = 1024

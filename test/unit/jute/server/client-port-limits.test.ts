@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import { clientPortNumbers } from '../../../../lib/host/client-port-options.js'
-import { clientPortLimits, type Refusal, reasonOf } from '../../../../lib/jute/server/client-port-limits.js'
+import { clientPortNumbers } from '../../../../lib/host/options/client-port-options.js'
+import { clientPortLimits, type Refusal, reasonOf } from '../../../../lib/zookeeper/server/limits/client-port-limits.js'
 
 /** Options that adjust a limit or the listener, and are not limits themselves. */
 const adjusting = [

@@ -1,6 +1,7 @@
 import { once } from 'node:events'
 import { connect, createServer, type Socket } from 'node:net'
 import { expect } from 'chai'
+import { Listener } from '../../../../lib/platform/transport/listener.js'
 import {
   addressOf,
   hostAndPort,
@@ -8,8 +9,7 @@ import {
   listen,
   placeOf,
   plainAddress,
-} from '../../../../lib/jute/server/listening.js'
-import { Listener } from '../../../../lib/transport/listener.js'
+} from '../../../../lib/zookeeper/server/listening.js'
 
 describe('a port of a peer', () => {
   const warnings: unknown[] = []

@@ -1,9 +1,9 @@
 import { expect } from 'chai'
-import { AdminServer } from '../../../../lib/jute/admin/admin-server.js'
-import { answerWord } from '../../../../lib/jute/server/four-letter-words.js'
-import { isTooLong, TOO_LONG } from '../../../../lib/jute/server/long-lists.js'
-import type { ServerLists } from '../../../../lib/jute/server/server-facts.js'
-import type { ServerView } from '../../../../lib/jute/server/server-view.js'
+import { AdminServer } from '../../../../lib/zookeeper/words/admin-server.js'
+import { answerWord } from '../../../../lib/zookeeper/words/four-letter-words.js'
+import { isTooLong, TOO_LONG } from '../../../../lib/zookeeper/words/long-lists.js'
+import type { ServerLists } from '../../../../lib/zookeeper/words/server-facts.js'
+import type { ServerView } from '../../../../lib/zookeeper/words/server-view.js'
 
 const MIB = 1024 * 1024
 

@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net'
 import { expect } from 'chai'
-import { OutQueue } from '../../../../lib/jute/server/out-queue.js'
-import type { JuteWriter } from '../../../../lib/jute/writer.js'
+import type { JuteWriter } from '../../../../lib/zookeeper/jute/writer.js'
+import { OutQueue } from '../../../../lib/zookeeper/server/out-queue.js'
 
 describe('the unsent frames of a client', () => {
   /** What left, in order: the number in each frame, or a name. */

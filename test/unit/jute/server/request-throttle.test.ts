@@ -1,5 +1,9 @@
 import { expect } from 'chai'
-import { RequestThrottle, type Throttled, type ThrottleLimits } from '../../../../lib/jute/server/request-throttle.js'
+import {
+  RequestThrottle,
+  type Throttled,
+  type ThrottleLimits,
+} from '../../../../lib/zookeeper/server/limits/request-throttle.js'
 import { VirtualClock } from '../../../helpers/virtual-clock.js'
 
 describe('the request throttle', () => {

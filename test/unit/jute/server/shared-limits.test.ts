@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { SharedLimits, type Waiting } from '../../../../lib/jute/server/shared-limits.js'
+import { SharedLimits, type Waiting } from '../../../../lib/zookeeper/server/limits/shared-limits.js'
 
 const noneLarge = { largeRequestBytes: 0, largeRequestBytesMax: 1 }
 

@@ -1,5 +1,9 @@
 import { expect } from 'chai'
-import { type ConnectionTokenLimits, ConnectionTokens, TokenBucket } from '../../../../lib/jute/server/token-bucket.js'
+import {
+  type ConnectionTokenLimits,
+  ConnectionTokens,
+  TokenBucket,
+} from '../../../../lib/zookeeper/server/limits/token-bucket.js'
 
 describe('token bucket', () => {
   const taken = (bucket: TokenBucket, now: number): number => {

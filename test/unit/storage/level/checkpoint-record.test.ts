@@ -1,11 +1,11 @@
 import { expect } from 'chai'
 import { zxid } from '../../../../lib/model/zxid.js'
+import { encodeWords } from '../../../../lib/storage/level/leveldb/fixed-record.js'
 import {
   type CheckpointRecord,
   checkpointOperation,
   decodeCheckpoint,
-} from '../../../../lib/storage/level/checkpoint-record.js'
-import { encodeWords } from '../../../../lib/storage/level/fixed-record.js'
+} from '../../../../lib/storage/level/tree/checkpoint-record.js'
 
 const record: CheckpointRecord = {
   generation: 1,

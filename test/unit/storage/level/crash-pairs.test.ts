@@ -9,10 +9,10 @@
  */
 import { cp, mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { expect } from 'chai'
-import { decodeGroup } from '../../../../lib/codec/record.js'
-import type { ReplicaChanges } from '../../../../lib/model/replica-image.js'
+import { decodeGroup } from '../../../../lib/model/codec/record.js'
+import type { ReplicaChanges } from '../../../../lib/model/tree/replica-image.js'
 import { ZERO, zxid } from '../../../../lib/model/zxid.js'
-import { groupKey } from '../../../../lib/storage/level/keys.js'
+import { groupKey } from '../../../../lib/storage/level/leveldb/keys.js'
 import type { Storage } from '../../../../lib/storage/storage.js'
 import { changes, proposals, znode } from '../../../../lib/testing/compliance/storage-values.js'
 import { DataDir, flipped, watchingWrites } from './data-dir.js'

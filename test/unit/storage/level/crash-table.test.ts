@@ -2,10 +2,10 @@
 import { cp, rm } from 'node:fs/promises'
 import { expect } from 'chai'
 import { Level } from 'level'
-import { encodeZnode } from '../../../../lib/codec/tree-codec.js'
+import { encodeZnode } from '../../../../lib/model/codec/tree-codec.js'
 import { ZERO, zxid } from '../../../../lib/model/zxid.js'
-import { journalKey, nodeKey } from '../../../../lib/storage/level/keys.js'
-import { encodeTreeEntry } from '../../../../lib/storage/level/tree-entry.js'
+import { journalKey, nodeKey } from '../../../../lib/storage/level/leveldb/keys.js'
+import { encodeTreeEntry } from '../../../../lib/storage/level/tree/tree-entry.js'
 import type { Recovered, Storage } from '../../../../lib/storage/storage.js'
 import {
   changes,

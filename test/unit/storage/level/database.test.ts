@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { type Database, openDatabase, putSynced, writeBatch } from '../../../../lib/storage/level/database.js'
+import { type Database, openDatabase, putSynced, writeBatch } from '../../../../lib/storage/level/leveldb/database.js'
 import { DataDir } from './data-dir.js'
 
 describe('a database', () => {

@@ -1,12 +1,12 @@
 import { expect } from 'chai'
-import { SnapshotChunkReader, SnapshotChunkWriter } from '../../../../lib/codec/snapshot-chunk.js'
-import { encodeZnode } from '../../../../lib/codec/tree-codec.js'
 import { Replica } from '../../../../lib/core/replica.js'
-import { type Acl, OPEN_ACL_UNSAFE } from '../../../../lib/model/acl.js'
-import { EMPTY_DIGEST } from '../../../../lib/model/digest.js'
-import type { Znode } from '../../../../lib/model/znode.js'
+import { SnapshotChunkReader, SnapshotChunkWriter } from '../../../../lib/model/codec/snapshot-chunk.js'
+import { encodeZnode } from '../../../../lib/model/codec/tree-codec.js'
+import { type Acl, OPEN_ACL_UNSAFE } from '../../../../lib/model/tree/acl.js'
+import { EMPTY_DIGEST } from '../../../../lib/model/tree/digest.js'
+import type { Znode } from '../../../../lib/model/tree/znode.js'
 import { zxid } from '../../../../lib/model/zxid.js'
-import { LoadedNodes } from '../../../../lib/storage/level/loaded-nodes.js'
+import { LoadedNodes } from '../../../../lib/storage/level/tree/loaded-nodes.js'
 
 const OWN_ACL: Acl = [{ perms: 3, scheme: 'digest', id: 'me:x' }]
 const data: readonly (Uint8Array | null)[] = [null, new Uint8Array(0), Uint8Array.of(0, 200, 255), new Uint8Array(900)]

@@ -1,10 +1,10 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { expect } from 'chai'
 import { Level } from 'level'
-import { encodeGroup } from '../../../../lib/codec/record.js'
+import { encodeGroup } from '../../../../lib/model/codec/record.js'
 import { ZERO, zxid } from '../../../../lib/model/zxid.js'
-import { encodeWords } from '../../../../lib/storage/level/fixed-record.js'
-import { EPOCHS_KEY, groupKey } from '../../../../lib/storage/level/keys.js'
+import { encodeWords } from '../../../../lib/storage/level/leveldb/fixed-record.js'
+import { EPOCHS_KEY, groupKey } from '../../../../lib/storage/level/leveldb/keys.js'
 import { changes, codeOf, history, plain, proposals } from '../../../../lib/testing/compliance/storage-values.js'
 import { DataDir, flipped, type Pass } from './data-dir.js'
 

@@ -5,7 +5,7 @@
 import { readdir, readFile, writeFile } from 'node:fs/promises'
 import { expect } from 'chai'
 import { ZERO, zxid } from '../../../../lib/model/zxid.js'
-import { checkTables } from '../../../../lib/storage/level/table-check.js'
+import { checkTables } from '../../../../lib/storage/level/leveldb/table-check.js'
 import { changes, history, plain, proposals, znode } from '../../../../lib/testing/compliance/storage-values.js'
 import { SeededRandom } from '../../../../lib/testing/seeded-random.js'
 import { DataDir, flipped } from './data-dir.js'

@@ -1,9 +1,9 @@
 /** D1: damage in the log before the checkpoint costs only history. After the checkpoint it is reported as damage. */
 import { expect } from 'chai'
 import { Level } from 'level'
-import { encodeGroup } from '../../../../lib/codec/record.js'
+import { encodeGroup } from '../../../../lib/model/codec/record.js'
 import { ZERO, type Zxid, zxid } from '../../../../lib/model/zxid.js'
-import { groupKey } from '../../../../lib/storage/level/keys.js'
+import { groupKey } from '../../../../lib/storage/level/leveldb/keys.js'
 import type { LostHistory } from '../../../../lib/storage/storage.js'
 import { changes, codeOf, history, plain, proposals } from '../../../../lib/testing/compliance/storage-values.js'
 import { DataDir, flipped, type Pass, watchingWrites } from './data-dir.js'

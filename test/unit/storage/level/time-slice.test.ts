@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import { ZERO, zxid } from '../../../../lib/model/zxid.js'
-import { TimeSlice } from '../../../../lib/storage/level/time-slice.js'
+import { TimeSlice } from '../../../../lib/storage/level/leveldb/time-slice.js'
 import { changes, proposals, znode } from '../../../../lib/testing/compliance/storage-values.js'
 import { DataDir } from './data-dir.js'
 

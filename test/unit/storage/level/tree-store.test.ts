@@ -1,6 +1,6 @@
 import { expect } from 'chai'
-import { OPEN_ACL_UNSAFE } from '../../../../lib/model/acl.js'
 import type { PeerId } from '../../../../lib/model/ids.js'
+import { OPEN_ACL_UNSAFE } from '../../../../lib/model/tree/acl.js'
 import { ZERO, zxid } from '../../../../lib/model/zxid.js'
 import { MemoryStorage } from '../../../../lib/storage/memory/memory-storage.js'
 import type { Storage } from '../../../../lib/storage/storage.js'

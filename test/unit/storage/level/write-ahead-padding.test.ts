@@ -1,12 +1,12 @@
 import { mkdir, readdir, readFile, stat } from 'node:fs/promises'
 import { expect } from 'chai'
-import { type Database, openDatabase, putSynced, writeBatch } from '../../../../lib/storage/level/database.js'
-import { writeAheadFilesOf } from '../../../../lib/storage/level/write-ahead-backup.js'
+import { type Database, openDatabase, putSynced, writeBatch } from '../../../../lib/storage/level/leveldb/database.js'
+import { writeAheadFilesOf } from '../../../../lib/storage/level/leveldb/write-ahead-backup.js'
 import {
   PADDED_ENTRY_BYTES_MAX,
   PADDING_BYTES,
   WriteAheadPadding,
-} from '../../../../lib/storage/level/write-ahead-padding.js'
+} from '../../../../lib/storage/level/leveldb/write-ahead-padding.js'
 import { DataDir } from './data-dir.js'
 
 describe('the padding of a write-ahead file', () => {

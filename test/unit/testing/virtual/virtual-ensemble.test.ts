@@ -2,7 +2,7 @@
 import { AsyncLocalStorage, createHook } from 'node:async_hooks'
 import { expect } from 'chai'
 import type { Client } from '../../../../lib/client/client.js'
-import { text } from '../../../../lib/client/codec.js'
+import { text } from '../../../../lib/client/values/codec.js'
 import type { PeerId } from '../../../../lib/model/ids.js'
 import { VirtualTime } from '../../../../lib/testing/virtual/timeline.js'
 import { VirtualEnsemble } from '../../../../lib/testing/virtual/virtual-ensemble.js'

@@ -1,12 +1,12 @@
 import { expect } from 'chai'
 import type { PeerId } from '../../../../lib/model/ids.js'
+import type { Connection } from '../../../../lib/platform/transport/transport.js'
 import { transportChecks } from '../../../../lib/testing/compliance/index.js'
 import { SeededRandom } from '../../../../lib/testing/seeded-random.js'
 import { realTimeline, type Timeline, VirtualTime } from '../../../../lib/testing/virtual/timeline.js'
 import { VirtualNetwork } from '../../../../lib/testing/virtual/virtual-network.js'
 import { VirtualProcess } from '../../../../lib/testing/virtual/virtual-process.js'
 import { addressOf } from '../../../../lib/testing/virtual/virtual-transport.js'
-import type { Connection } from '../../../../lib/transport/transport.js'
 import { runChecks } from '../../../helpers/run-checks.js'
 
 const idOf = (address: string): PeerId => Number(address.slice('memory://'.length)) as PeerId

@@ -1,0 +1,70 @@
+/**
+ * The HTTP server of `vivarium admin`. It starts also while the ensemble is down: the page says what is wrong.
+ * Before: ops/admin.ts. After: admin/admin-service.ts, admin/remote-members.ts.
+ */
+import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import { isIPv6 } from 'node:net'
+import { checkAdminOptions, randomToken } from '../../../monitoring/admin/admin-handler.js'
+import { AdminService } from '../../../monitoring/admin/admin-service.js'
+import { isLoopback } from '../../../monitoring/admin/guard.js'
+import { RemoteMembers } from '../../../monitoring/admin/remote-members.js'
+import { systemClock } from '../../../platform/clock.js'
+import { Listener } from '../../../platform/transport/listener.js'
+import type { ConnectOptions } from '../../../zookeeper/client/connect-options.js'
+import { refuse } from '../../command.js'
+import { unreadable } from '../../input.js'
+
+const CONNECTIONS_MAX = 256
+const REQUEST_TIMEOUT_MS = 30_000
+
+export interface AdminServing {
+  readonly server: string
+  readonly options: ConnectOptions
+  readonly port: number
+  readonly host: string
+  readonly insecure: boolean
+  readonly hosts: readonly string[]
+  readonly tokenFile: string | undefined
+  readonly env: NodeJS.ProcessEnv
+  readonly signal: AbortSignal
+}
+
+/** Calls `ready` with the link to the page. Resolves after the signal. */
+export async function serveAdmin(serving: AdminServing, ready: (url: string) => void): Promise<void> {
+  const { server, options, port, host, insecure, signal } = serving
+  if (!isLoopback(host) && !insecure)
+    refuse(`--host ${host} sends the token and the data unencrypted. Use an SSH tunnel, or add --insecure`)
+  const name = ['0.0.0.0', '::'].includes(host) ? 'localhost' : isIPv6(host) ? `[${host}]` : host
+  const given = givenToken(serving)
+  const token = given ?? randomToken()
+  const guard = { token, readOnly: options.readOnly, allowRemote: insecure, hosts: [name, ...serving.hosts] }
+  checkAdminOptions(guard)
+
+  const clock = systemClock()
+  const service = new AdminService(new RemoteMembers(server, options, clock), guard, clock)
+  const limits = { headersTimeout: REQUEST_TIMEOUT_MS, requestTimeout: REQUEST_TIMEOUT_MS }
+  const http = createServer(limits, (request, response) => void service.handle(request, response))
+  http.maxConnections = CONNECTIONS_MAX
+  const listener = new Listener(http)
+  try {
+    await listener.listen('the admin page', [{ host, port }])
+    ready(`http://${name}:${listener.address!.port}/${given === undefined ? `#token=${token}` : ''}`)
+    if (!signal.aborted) await once(signal, 'abort')
+  } finally {
+    const closed = listener.close()
+    await service.close()
+    http.closeAllConnections()
+    await closed
+  }
+}
+
+function givenToken({ tokenFile, env: { VIVARIUM_ADMIN_TOKEN } }: AdminServing): string | undefined {
+  if (tokenFile === undefined) return VIVARIUM_ADMIN_TOKEN || undefined
+  try {
+    return readFileSync(tokenFile, 'utf8').trim()
+  } catch (error) {
+    throw unreadable(tokenFile, error)
+  }
+}

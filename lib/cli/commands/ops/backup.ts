@@ -1,0 +1,65 @@
+/**
+ * `vivarium backup`, `verify` and `restore`.
+ * After: ../../migration/backup.ts, ../../migration/restore.ts. docs/backup-and-recovery.md.
+ */
+import { command } from '../../command.js'
+import { directoryFlags } from '../../migration/import-flags.js'
+import { jsonFlag, serverFlags } from '../../server-flags.js'
+
+const operands = [{ name: 'FILE', kind: 'file' }] as const
+const KEY = 'The key comes from --key-file, or else from VIVARIUM_BACKUP_KEY_FILE or VIVARIUM_BACKUP_KEY.'
+const exitCodes = { 65: 'the backup is truncated or damaged, or the file is none', 77: 'the key is wrong or missing' }
+
+export const keyFlag = { 'key-file': { value: 'FILE', kind: 'file', help: 'the key of the backup' } } as const
+
+export const restoreFlags = {
+  'data-dir': { value: 'DIR', kind: 'file', required: true, help: 'the new data directory' },
+  ensemble: { value: 'NAME', required: true, help: 'the name of the new ensemble' },
+  id: directoryFlags.id,
+  after: { value: 'ZXID', help: 'begins beyond this zxid or fencing token, too' },
+  ...keyFlag,
+  ...jsonFlag,
+} as const
+
+export const backup = command({
+  name: 'backup',
+  summary: 'saves a consistent copy of a running peer',
+  details: `The client needs every permission on /, and must be allowed to read every znode.
+FILE is replaced only by a complete backup; - is standard output. With a key it is encrypted.
+${KEY}`,
+  operands,
+  flags: { ...keyFlag, ...serverFlags },
+  outsideShell: true,
+  examples: [
+    'vivarium backup shop.backup --key-file backup.key',
+    'vivarium backup - --server app1:2181 | gzip > shop.gz',
+  ],
+  hints: { NO_AUTH: '--auth-file gives an identity, such as that of superDigest' },
+  run: async call => (await import('../../migration/backup.js')).backup(call),
+})
+
+export const verify = command({
+  name: 'verify',
+  summary: 'checks every byte and every znode of a backup',
+  details: `FILE may be - for standard input.\n${KEY}`,
+  operands,
+  flags: { ...keyFlag, ...jsonFlag },
+  examples: ['vivarium verify shop.backup --key-file backup.key'],
+  exitCodes,
+  hints: { BACKUP_KEY_WRONG: KEY },
+  run: async call => (await import('../../migration/backup.js')).verify(call),
+})
+
+export const restore = command({
+  name: 'restore',
+  summary: 'begins a new ensemble from a backup',
+  details: `It makes the data directory of one member. Start the others with empty directories.
+Sessions, ephemeral znodes and the member list are left out. FILE may be - for standard input.
+${KEY}`,
+  operands,
+  flags: restoreFlags,
+  examples: ['vivarium restore shop.backup --key-file backup.key --data-dir ./data/1 --ensemble shop-2'],
+  exitCodes,
+  hints: { BACKUP_KEY_WRONG: KEY },
+  run: async call => (await import('../../migration/restore.js')).restore(call),
+})

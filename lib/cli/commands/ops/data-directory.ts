@@ -1,0 +1,73 @@
+/**
+ * `vivarium inspect`, `fsck` and `recover`: the commands for the data directory of a stopped peer.
+ * After: the files of these names in the folder above. docs/backup-and-recovery.md.
+ */
+import { hasCode } from '../../../model/errors.js'
+import { command } from '../../command.js'
+import { TRY_AGAIN, USAGE } from '../../exit-codes.js'
+
+const operands = [{ name: 'DIRECTORY', kind: 'file' }] as const
+const usage = { [USAGE]: 'wrong arguments, or no data directory' }
+
+export const inspect = command({
+  name: 'inspect',
+  summary: 'shows what the directory holds',
+  operands,
+  flags: { log: { help: 'shows every transaction too' } },
+  examples: ['vivarium inspect ./data/1 --log'],
+  exitCodes: { 1: 'a peer would refuse the directory', ...usage },
+  exitCodeOf: error => (hasCode(error, 'BAD_ARGUMENTS') ? USAGE : 1),
+  async run({ operands: [directory], flags: { log = false }, out }) {
+    exitOnSignals()
+    const { inspect } = await import('../../offline/inspect.js')
+    for await (const line of inspect(directory!, { log })) out.line(line)
+  },
+})
+
+export const fsck = command({
+  name: 'fsck',
+  summary: 'checks the directory, and changes nothing',
+  operands,
+  flags: {},
+  examples: ['vivarium fsck ./data/1'],
+  exitCodes: {
+    0: 'sound',
+    1: 'a start or the other members repair it',
+    2: 'damaged',
+    ...usage,
+    [TRY_AGAIN]: 'not checked: in use or unreadable',
+  },
+  exitCodeOf: error => (hasCode(error, 'BAD_ARGUMENTS') ? USAGE : TRY_AGAIN),
+  async run({ operands: [directory], out }) {
+    exitOnSignals()
+    const { fsck } = await import('../../offline/fsck.js')
+    const { verdict, lines } = await fsck(directory!)
+    for (const line of lines) out.line(line)
+    return { sound: 0, mendable: 1, damaged: 2 }[verdict]
+  },
+})
+
+export const recover = command({
+  name: 'recover',
+  summary: 'begins a new ensemble from it, after a majority was lost for ever',
+  operands,
+  flags: {
+    'accept-loss-after': { value: 'ZXID', required: true, help: 'the "last intact" of fsck' },
+    ensemble: { value: 'NAME', required: true, help: 'the name of the new ensemble' },
+    yes: { help: 'does it; otherwise the command only says what it would do' },
+  },
+  examples: ['vivarium recover ./data/1 --accept-loss-after 0x20000000c --ensemble shop-2 --yes'],
+  exitCodes: { 1: 'refused' },
+  exitCodeOf: () => 1,
+  async run({ operands: [directory], flags, out }) {
+    exitOnSignals()
+    const { recover } = await import('../../offline/recover.js')
+    const options = { acceptLossAfter: flags['accept-loss-after']!, ensemble: flags.ensemble!, yes: flags.yes === true }
+    for await (const line of recover(directory!, options)) out.line(line)
+  },
+})
+
+/** process.exit() removes the temporary folders. The default action of a signal does not. */
+function exitOnSignals(): void {
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.once(signal, () => process.exit(1))
+}

@@ -1,0 +1,27 @@
+/** `vivarium export`. After: migration/ensemble-reader.ts, migration/export-file.ts. docs/zookeeper.md. */
+import { command, OPTIONAL_PATH } from '../../command.js'
+import { serverFlags } from '../../server-flags.js'
+
+export const exportTree = command({
+  name: 'export',
+  summary: 'writes a subtree as lines of JSON, for import',
+  details:
+    'The export has the data, the ACL and the Stat of each znode. Ephemeral znodes are left out.\n' +
+    'Without FILE, or with -, it goes to standard output. FILE is replaced only by a complete export.',
+  operands: [OPTIONAL_PATH, { name: 'FILE', kind: 'file', optional: true }],
+  flags: { 'no-acl': { help: 'leaves ACLs out' }, ...serverFlags },
+  examples: ['vivarium export /app app.jsonl', 'vivarium export / --server zk1:2181 | gzip > all.jsonl.gz'],
+  async run(call) {
+    const { out, signal } = call
+    const [path = call.workingPath ?? '/', file = '-'] = call.operands
+    const { copyFromEnsemble } = await import('../../migration/ensemble-reader.js')
+    const { exportLines } = await import('../../migration/export-file.js')
+    const { printLines, saveLines } = await import('../../migration/export-output.js')
+    const copy = await copyFromEnsemble(await call.connect(), path, { acls: !call.flags['no-acl'], signal })
+    for (const message of copy.notes) out.remark({ kind: 'note', message }, message)
+    if (file === '-') return printLines(exportLines(copy), out, signal)
+    await saveLines(exportLines(copy), file, signal)
+    const znodes = copy.znodes.size
+    out.result({ path, file, znodes }, `exported ${path} to ${file}; znodes: ${znodes}`)
+  },
+})

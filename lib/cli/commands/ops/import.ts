@@ -1,0 +1,54 @@
+/** `vivarium import`. After: import-source.ts reads a copy, and import-targets.ts writes it. docs/zookeeper.md. */
+import { validatePath } from '../../../model/tree/path.js'
+import { command, refuse } from '../../command.js'
+import {
+  directoryFlags,
+  ensembleFlags,
+  type ImportCall,
+  importFlags,
+  refuseFlags,
+} from '../../migration/import-flags.js'
+import { connectionFlags } from '../../server-flags.js'
+
+export const importTree = command({
+  name: 'import',
+  summary: "copies znodes from an export, ZooKeeper's files or a running ensemble",
+  details:
+    "SOURCE is a file of export, - for standard input, ZooKeeper's dataDir, or one snapshot.\n" +
+    'The target is the running ensemble at --server, or a new --data-dir, which also keeps versions and zxids.\n' +
+    'Without --yes nothing is written. With it, every znode is read back and compared.',
+  operands: [{ name: 'SOURCE', kind: 'file', optional: true }],
+  flags: importFlags,
+  examples: [
+    'vivarium import app.jsonl',
+    'vivarium import app.jsonl --to /staging/app --yes',
+    'vivarium import /var/lib/zookeeper --data-dir ./data/1 --id 1 --yes',
+    'vivarium import --from zk1:2181,zk2:2181 --path /app --server app1:2181 --yes',
+  ],
+  exitCodes: { 1: 'the check has found a difference', 3: 'znodes differ in the target, and --overwrite is missing' },
+  hints: { NO_AUTH: '--auth gives an identity for the target, and --from-auth for the source' },
+  async run(call) {
+    checkFlags(call)
+    const { withSource } = await import('../../migration/import-source.js')
+    const { intoDirectory, intoEnsemble } = await import('../../migration/import-targets.js')
+    const dataDir = call.flags['data-dir']
+    return withSource(call, source =>
+      dataDir === undefined ? intoEnsemble(call, source) : intoDirectory(call, source, dataDir),
+    )
+  },
+})
+
+function checkFlags(call: ImportCall): void {
+  const { flags, operands } = call
+  if ('from' in flags === operands.length > 0) refuse('name one source: SOURCE, or a running ensemble with --from')
+  if (flags.yes && flags['dry-run']) refuse('--yes and --dry-run exclude each other')
+  if (flags['data-dir'] === '') refuse('--data-dir is empty')
+  const { timeout: _, ...ofServer } = connectionFlags
+  if ('data-dir' in flags)
+    refuseFlags(call, { ...ensembleFlags, ...ofServer }, 'is for a running target, not for --data-dir')
+  else refuseFlags(call, directoryFlags, 'needs --data-dir')
+  for (const name of ['path', 'to'] as const) {
+    const invalid = validatePath(flags[name] ?? '/')
+    if (invalid !== undefined) refuse(`--${name} ${JSON.stringify(flags[name])} is no path of a znode: ${invalid}`)
+  }
+}

@@ -1,0 +1,146 @@
+/**
+ * `vivarium serve FILE`: a peer in the foreground, from a ZooKeeper configuration file.
+ *
+ * - The command ends when the peer ends. A signal closes the peer gracefully.
+ * - The data lie in the folder `vivarium` of dataDir, beside `myid`. ZooKeeper's own files there are not touched.
+ * Before: main.ts. After: peer.ts, transports/tcp.
+ */
+import { existsSync, mkdirSync, readFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { tcp } from '../../../../transports/tcp/index.js'
+import type { AuditListener } from '../../../host/clients/audit.js'
+import { type PeerOptions, resolvePeerOptions } from '../../../host/options/peer-options.js'
+import { hasCode, ZooKeeperError } from '../../../model/errors.js'
+import { Peer } from '../../../peer.js'
+import { consoleLogger, type Logger } from '../../../platform/logger.js'
+import { reasonIn } from '../../../zookeeper/server/limits/rare-warnings.js'
+import { hostAndPort } from '../../../zookeeper/server/listening.js'
+import { contentsOf, settingsOf } from '../../../zookeeper/server/tls/tls-settings.js'
+import { NO_TLS } from '../../zoo-cfg/cfg-tls.js'
+import { inFile, textOf } from '../../zoo-cfg/properties.js'
+import { MEMORY, readZooCfg, type ZooCfg } from '../../zoo-cfg/zoo-cfg.js'
+
+export interface ServeOptions {
+  readonly say: (line: string) => void
+  readonly logger?: Logger
+  /** Closes the peer. */
+  readonly signal: AbortSignal
+}
+
+/** Resolves when the peer has closed. Rejects if it cannot start, or has failed. */
+export async function serve(file: string, { say, logger = consoleLogger(), signal }: ServeOptions): Promise<void> {
+  const cfg = inFile(file, () => readZooCfg(textIn(file), myidIn, textIn))
+  for (const warning of cfg.warnings) logger.warn(`${file}: ${warning}`)
+  const audited = cfg.audit ? { audit: auditTo(logger), auditWrites: true } : {}
+  const options = await withUsableTls({ ...optionsOf(cfg), ...audited, logger, signal }, logger)
+  const peer = await Peer.open(options).catch(error => {
+    // The signal has come while the peer waited to join.
+    if (!hasCode(error, 'ABORTED')) throw error
+  })
+  if (peer === undefined) return
+  try {
+    say(described(peer, cfg))
+    await ended(peer, signal)
+  } finally {
+    await peer.close()
+  }
+}
+
+/** A plain port serves even if the stores cannot be used, as in cfg-tls.ts. */
+async function withUsableTls(options: PeerOptions, logger: Logger): Promise<PeerOptions> {
+  if (typeof options.clientPort !== 'object') return options
+  const { tls, ...plain } = options.clientPort
+  if (tls === undefined || plain.port === undefined) return options
+  const resolved = resolvePeerOptions(options).clientPort!.tls!
+  try {
+    settingsOf(resolved, await contentsOf(resolved))
+    return options
+  } catch (error) {
+    logger.error(`${NO_TLS}: ${reasonIn(error)}`)
+    return { ...options, clientPort: plain }
+  }
+}
+
+function myidIn(dataDir: string): string | undefined {
+  const path = join(dataDir, 'myid')
+  return existsSync(path) ? textIn(path) : undefined
+}
+
+function optionsOf(cfg: ZooCfg): PeerOptions {
+  const { id, options, dataDir, quorum, secretFile, insecure } = cfg
+  const transport =
+    quorum === undefined
+      ? {}
+      : {
+          transport: tcp({
+            ...quorum,
+            ...(secretFile === undefined ? {} : { secret: bytesOf(secretFile).toString().trim() }),
+            insecure,
+          }),
+        }
+  return {
+    ...options,
+    ...transport,
+    ...(id !== undefined && { id }),
+    dataDir: dataDir === MEMORY ? MEMORY : placeOf(dataDir),
+  }
+}
+
+/** Logs each event as one line, with values that a log can print. */
+function auditTo(logger: Logger): AuditListener {
+  return ({ session, identities, zxid, time: _, ...event }) => {
+    const user = identities.map(({ scheme, user }) => `${scheme}:${user}`).join(',')
+    logger.info('audit', { ...event, session: hexOf(session), user, zxid: hexOf(zxid) })
+  }
+}
+
+function hexOf(number: bigint | undefined): string | undefined {
+  return number === undefined ? undefined : `0x${number.toString(16)}`
+}
+
+function placeOf(dataDir: string): string {
+  mkdirSync(dataDir, { recursive: true })
+  return join(resolve(dataDir), 'vivarium')
+}
+
+function described(peer: Peer, { quorum, options }: ZooCfg): string {
+  const { clientPort, secureClientPort } = peer
+  const path = typeof options.clientPort === 'object' ? options.clientPort.path : undefined
+  const places = [
+    clientPort && `clients at ${hostAndPort(clientPort)}`,
+    secureClientPort && `TLS clients at ${hostAndPort(secureClientPort)}`,
+    path && `local clients at unix:${path}`,
+  ]
+  const clients = places.filter(place => place !== undefined).join(', ') || 'no client port'
+  const others = quorum === undefined ? 'standalone' : `peers at ${hostAndPort(quorum)}`
+  return `peer ${peer.id}: ${clients}, ${others}`
+}
+
+/** Resolves when the peer has ended or `signal` aborts. Rejects with the error of a failed peer. */
+async function ended(peer: Peer, signal: AbortSignal): Promise<void> {
+  await new Promise<void>((resolve, reject) => {
+    const stop = () => resolve()
+    if (signal.aborted) return stop()
+    signal.addEventListener('abort', stop, { once: true })
+    peer.status$.subscribe({
+      complete: () => {
+        signal.removeEventListener('abort', stop)
+        const { error } = peer.status
+        if (error === undefined) resolve()
+        else reject(error)
+      },
+    })
+  })
+}
+
+function textIn(file: string): string {
+  return textOf(bytesOf(file))
+}
+
+function bytesOf(file: string): Buffer {
+  try {
+    return readFileSync(file)
+  } catch (error) {
+    throw new ZooKeeperError('BAD_OPTIONS', `${file} cannot be read: ${(error as Error).message}`, { cause: error })
+  }
+}

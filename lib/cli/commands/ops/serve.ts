@@ -1,0 +1,20 @@
+/** `vivarium serve`. After: run-server.ts runs the peer. docs/zoo-cfg.md. */
+import { command } from '../../command.js'
+import { listenForStop } from '../../stop-signal.js'
+
+export const serve = command({
+  name: 'serve',
+  summary: 'runs a peer from a ZooKeeper configuration file (zoo.cfg) until SIGTERM',
+  operands: [{ name: 'FILE', kind: 'file' }],
+  flags: {},
+  examples: ['vivarium serve /etc/zookeeper/conf/zoo.cfg'],
+  exitCodes: { 0: 'ended by a signal', 1: 'the peer cannot start, or has failed' },
+  exitCodeOf: () => 1,
+  async run({ operands: [file] }) {
+    // Standard output is the log of the peer. A log that cannot be written is no failure of the peer.
+    const say = (line: string): void => console.log(line)
+    const { signal } = listenForStop(say, 'peer')
+    const { serve } = await import('./run-server.js')
+    await serve(file!, { say, signal })
+  },
+})

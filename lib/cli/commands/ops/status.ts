@@ -1,0 +1,113 @@
+/**
+ * `vivarium status`: the role, epoch, zxid and lag of each member.
+ * After: zookeeper/client/member-status.ts asks one server.
+ */
+import { readUpgrade } from '../../../host/members/confirm-upgrade.js'
+import { describeUpgrade } from '../../../host/status/upgrade-report.js'
+import { connect } from '../../../zookeeper/client/connect.js'
+import type { ConnectOptions } from '../../../zookeeper/client/connect-options.js'
+import { formatServer, parseConnectString, type Server } from '../../../zookeeper/client/connect-string.js'
+import { askServer, clientAddresses, isAt, lagOf, type MemberStatus } from '../../../zookeeper/client/member-status.js'
+import { type Call, command } from '../../command.js'
+import { UNAVAILABLE } from '../../exit-codes.js'
+import { aligned, hex } from '../../output.js'
+import { serverFlags } from '../../server-flags.js'
+
+const HEADINGS = ['SERVER', 'ROLE', 'EPOCH', 'ZXID', 'LAG', 'ZNODES', 'CONNECTIONS', '']
+
+const leads = ({ role }: MemberStatus): boolean => role === 'leader' || role === 'standalone'
+const serves = (member: MemberStatus): boolean => leads(member) || ['follower', 'observer'].includes(member.role)
+
+export const status = command({
+  name: 'status',
+  summary: 'prints the role, epoch, zxid and lag of each member',
+  details: `It asks every address of --server, and the other members if /zookeeper/config has their client ports.
+LAG is the number of transactions that a member is behind the leader.
+A last line on standard error names the members that may run an older release.`,
+  operands: [],
+  flags: serverFlags,
+  examples: ['vivarium status --server zk1,zk2,zk3', 'vivarium status --json | jq .lag'],
+  exitCodes: { 0: 'all of them serve', 1: 'some serve', [UNAVAILABLE]: 'none serves' },
+  async run(call) {
+    const members = await survey(call)
+    call.signal.throwIfAborted()
+    const [leader] = members.filter(leads).sort((a, b) => b.epoch! - a.epoch!)
+    const rows = members.map(member => ({ ...member, lag: lagOf(member, leader) }))
+    const cells = rows.map(({ server, role, epoch, zxid, lag, znodes, connections, problem = '' }) =>
+      [server, role, epoch, zxid, lag, znodes, connections, problem].map(cell =>
+        typeof cell === 'bigint' ? hex(cell) : `${cell ?? '-'}`,
+      ),
+    )
+    if (call.out.isJson) for (const row of rows) call.out.result(row)
+    else call.out.line(aligned([HEADINGS, ...cells]).join('\n'))
+    await showUpgrade(call, members)
+    if (!call.out.isJson) for (const line of leader?.autopilot ?? []) call.out.line(`autopilot: ${line}`)
+    if (members.every(serves)) return 0
+    return members.some(serves) ? 1 : UNAVAILABLE
+  },
+})
+
+async function survey({ connection, out, signal }: Call<typeof serverFlags>): Promise<MemberStatus[]> {
+  const { server, options } = connection()
+  const { systemPorts } = await import('../../../zookeeper/client/system-dependencies.js')
+  const { resolveConnectOptions } = await import('../../../zookeeper/client/connect-options.js')
+  const { servers, tls, connectTimeoutMs } = resolveConnectOptions(server, options).wire
+  const asking = { ports: systemPorts(tls), timeoutMs: connectTimeoutMs, signal }
+  const ask = (servers: readonly Server[]) => Promise.all(servers.map(server => askServer(server, asking)))
+
+  const first = await ask(servers)
+  const serving = servers.filter((_, index) => first[index]!.some(serves))
+  if (serving.length === 0) return first.flat()
+
+  const members: (string | undefined)[] = await listedMembers(serving, { ...options, signal }).catch((error: Error) => {
+    out.warn(`the ensemble may have more members: ${error.message}`)
+    return []
+  })
+  const given = first.flat()
+  const listed = members.filter(address => address !== undefined)
+  const others = listed.filter(address => !given.some(member => isAt(member, address)))
+  const askAt = async (addresses: string[]) =>
+    (await ask(addresses.flatMap(address => parseConnectString(address).servers))).flat()
+  // If no given server is listed and none is missing, they are the members behind tunnels.
+  const lacksSome = members.length > given.length || (others.length > 0 && others.length < listed.length)
+  if (lacksSome && listed.length === members.length) return askAt(listed)
+  if (members.length > given.length + others.length)
+    out.warn(`the ensemble has ${members.length} members; name them all in --server to see the others`)
+  // The session was a transaction of the present epoch. Before the first one, a zxid shows an earlier epoch.
+  const [second, found] = await Promise.all([ask(serving), askAt(lacksSome ? others : [])])
+  return servers.flatMap((server, index) => second[serving.indexOf(server)] ?? first[index]!).concat(found)
+}
+
+/** Asks the servers in turn, since one of an older release has no answer. */
+async function showUpgrade(
+  { connection, out, signal }: Call<typeof serverFlags>,
+  members: readonly MemberStatus[],
+): Promise<void> {
+  const asked = members.filter(
+    member => serves(member) && member.role !== 'standalone' && member.version?.includes('vivarium'),
+  )
+  const { openConnection } = await import('../../../zookeeper/client/open-connection.js')
+  for (const { server } of asked) {
+    // A name may stand for several members. The address in brackets picks one, and TLS still checks the name.
+    const [, name = server, address] = /^(\S+) \((\S+)\)$/.exec(server) ?? []
+    const ports = address === undefined ? {} : { resolve: async () => [address] }
+    const report = await openConnection(name, { ...connection().options, signal }, ports)
+      .then(zk => readUpgrade(zk, { signal }).finally(() => zk.close()))
+      // The table is complete without this answer.
+      .catch(() => signal.throwIfAborted())
+    if (report === undefined) continue
+    if (report.heldBackBy.some(({ protocol = 0 }) => protocol < report.protocol))
+      out.remark({ kind: 'upgrade', ...report }, describeUpgrade(report))
+    return
+  }
+}
+
+async function listedMembers(servers: readonly Server[], options: ConnectOptions): Promise<(string | undefined)[]> {
+  const zk = await connect(servers.map(formatServer).join(), options)
+  try {
+    const { value } = await zk.get('/zookeeper/config', { signal: options.signal })
+    return clientAddresses(new TextDecoder().decode(value), options.tls !== undefined)
+  } finally {
+    await zk.close()
+  }
+}

@@ -1,0 +1,79 @@
+/**
+ * Writes and reads the backup file that a command names, with the key of its flag or its environment.
+ * Before: ops/backup.ts, restore.ts. After: backup/take-backup.ts, backup/read-backup.ts.
+ */
+import { createReadStream, existsSync, statSync } from 'node:fs'
+import { addAbortSignal } from 'node:stream'
+import type { BackupSummary } from '../../host/backup/backup-check.js'
+import { secretOf } from '../../host/backup/backup-key.js'
+import { readBackup } from '../../host/backup/read-backup.js'
+import { takeBackup } from '../../host/backup/take-backup.js'
+import { ZooKeeperError } from '../../model/errors.js'
+import type { Znode } from '../../model/tree/znode.js'
+import { type Call, refuse } from '../command.js'
+import type { keyFlag } from '../commands/ops/backup.js'
+import { isTerminal, readInput, unreadable } from '../input.js'
+import { hex, type Output } from '../output.js'
+import { saveFile } from './export-output.js'
+
+type BackupCall = Call<typeof keyFlag>
+
+export async function backup(call: BackupCall): Promise<void> {
+  const { out, signal } = call
+  const file = call.operands[0]!
+  if (file === '-' && isTerminal(out.stdout)) refuse('a backup is binary. Name a file, or redirect the output')
+  const secret = await secretFor(call)
+  const zk = await call.connect()
+  let summary!: BackupSummary
+  async function* bytes(): AsyncGenerator<Uint8Array> {
+    summary = yield* takeBackup(zk, secret, signal)
+  }
+  await (file === '-' ? print(bytes(), out) : saveFile(bytes(), file, signal))
+  out[file === '-' ? 'remark' : 'result']({ kind: 'saved', ...summary }, `saved: ${describe(summary)}`)
+}
+
+export async function verify(call: BackupCall): Promise<void> {
+  const summary = await readNamedBackup(call)
+  call.out.result({ kind: 'intact', ...summary }, `intact: ${describe(summary)}`)
+}
+
+/** @param collected gets every znode */
+export async function readNamedBackup(call: BackupCall, collected?: Map<string, Znode>): Promise<BackupSummary> {
+  const file = call.operands[0]!
+  const secret = await secretFor(call)
+  const stream = addAbortSignal(call.signal, file === '-' ? call.stdin : createReadStream(file))
+  return readBackup(stream, secret, collected).catch(error => {
+    throw error instanceof ZooKeeperError ? error : unreadable(file, error)
+  })
+}
+
+export function describe({ ensemble, zxid, takenAt, znodes, bytes, encrypted }: BackupSummary): string {
+  const origin = `the ensemble ${JSON.stringify(ensemble)} at ${hex(zxid)}, ${new Date(takenAt).toISOString()}`
+  return `${origin}; znodes: ${znodes}, bytes: ${bytes}, ${encrypted ? 'encrypted' : 'not encrypted'}`
+}
+
+/** An empty variable is refused like any short key: a secret that did not arrive must not give a plain backup. */
+async function secretFor(call: BackupCall): Promise<Uint8Array | undefined> {
+  const { VIVARIUM_BACKUP_KEY: key, VIVARIUM_BACKUP_KEY_FILE: keyFile } = call.env
+  const file = call.flags['key-file'] ?? keyFile
+  if (file === undefined) return key === undefined ? undefined : secretOf(key)
+  if (!('key-file' in call.flags) && key !== undefined)
+    refuse('VIVARIUM_BACKUP_KEY and VIVARIUM_BACKUP_KEY_FILE are both set. Unset one')
+  if (placeOf(file) === placeOf(call.operands[0]!)) refuse(`${file} cannot be both the key and the backup`)
+  return secretOf(await readInput(call, file))
+}
+
+function placeOf(file: string): string {
+  const stats = existsSync(file) ? statSync(file, { bigint: true }) : undefined
+  return stats?.isFile() ? `${stats.dev}:${stats.ino}` : file
+}
+
+/** A reader that leaves early is a failure here, unlike for commands that print text. */
+async function print(bytes: AsyncIterable<Uint8Array>, out: Output): Promise<void> {
+  for await (const piece of bytes) {
+    out.bytes(piece)
+    await out.drained().catch((cause: Error) => {
+      throw new ZooKeeperError('STORAGE_FAILED', cause.message, { cause })
+    })
+  }
+}

@@ -1,0 +1,113 @@
+/**
+ * Compares a copy with a running ensemble, and lists the writes that bring the copy into it. It only reads.
+ * A znode that is already as in the copy needs no write, so an interrupted import can be run again.
+ * Before: cli/migration/import-targets.ts. After: preflight-check.ts, ensemble-writer.ts.
+ */
+import type { Client } from '../../client/client.js'
+import { ZooKeeperError } from '../../model/errors.js'
+import { parentOf } from '../../model/tree/path.js'
+import type { Znode } from '../../model/tree/znode.js'
+import { sameZxid, ZERO } from '../../model/zxid.js'
+import { type ReadingOptions, readSubtree } from './ensemble-reader.js'
+import {
+  ancestorsOf,
+  BLANK_ZNODE,
+  hasSystemZnodes,
+  isWithin,
+  noteOn,
+  type TreeCopy,
+  withoutSystemZnodes,
+  type Znodes,
+} from './tree-copy.js'
+import { sameAcl, sameData, showsAcl } from './znode-comparison.js'
+
+export interface PlanOptions extends ReadingOptions {
+  /** Deletes the znodes below the root that the copy does not have. Ephemerals and `/zookeeper` stay. */
+  readonly prune: boolean
+  /** A sequence counter that is further behind stays as it is. Each step is a create and a delete. */
+  readonly counterGapMax: number
+}
+
+export interface Write {
+  readonly path: string
+  readonly znode: Znode
+}
+
+export interface Overwrite extends Write {
+  /** The version, or for an ACL the aversion, that the plan has seen. */
+  readonly version: number
+}
+
+export interface EnsemblePlan {
+  /** The copy, as far as this ensemble can take it. */
+  readonly copy: TreeCopy
+  /** Children first. With the znodes of the target. */
+  readonly deletes: readonly Write[]
+  /** Parents first. */
+  readonly creates: readonly Write[]
+  readonly sets: readonly Overwrite[]
+  readonly setAcls: readonly Overwrite[]
+  /** Sequence counters to raise, so that new sequential znodes sort after all earlier ones. */
+  readonly raises: readonly (Write & { readonly by: number })[]
+  readonly notes: readonly string[]
+}
+
+/** Rejects with NO_AUTH, or with NODE_EXISTS if the target has an ephemeral at a path of the copy. */
+export async function planImport(zk: Client, whole: TreeCopy, options: PlanOptions): Promise<EnsemblePlan> {
+  await zk.sync()
+  const includes = (path: string) => options.prune || whole.znodes.has(path)
+  const { znodes: present } = await readSubtree(zk, whole.root, options, includes)
+  const copy = hasSystemZnodes(present) ? whole : withoutSystemZnodes(whole)
+  const creates: Write[] = []
+  const sets: Overwrite[] = []
+  const setAcls: Overwrite[] = []
+  for (const path of ancestorsOf(copy.root))
+    if ((await zk.exists(path)) === undefined) creates.push({ path, znode: BLANK_ZNODE })
+  for (const [path, znode] of copy.znodes) {
+    const old = present.get(path)
+    if (old === undefined) creates.push({ path, znode })
+    else if (old.owner !== undefined)
+      throw new ZooKeeperError('NODE_EXISTS', `${path} is ephemeral in the target. End its session first`, { path })
+    else if (!isUntouched(znode)) {
+      if (!sameData(path, old, znode)) sets.push({ path, znode, version: old.version })
+      if (!showsAcl(old.acl, znode.acl)) setAcls.push({ path, znode, version: old.aversion })
+    }
+  }
+  const gaps = counterGaps(copy.znodes, present, creates)
+  const tooWide = gaps.filter(({ by }) => by > options.counterGapMax).map(({ path, by }) => `${path} (by ${by})`)
+  const warning = 'sequence numbers will repeat, since counters are behind by more than --counter-gap-max'
+  return {
+    copy,
+    deletes: options.prune ? surplus(copy.znodes, present) : [],
+    creates,
+    sets,
+    setAcls,
+    raises: gaps.filter(({ by }) => by <= options.counterGapMax),
+    notes: [...copy.notes, ...noteOn(warning, tooWide)],
+  }
+}
+
+/** A znode such as `/` that is as the server made it. It must not replace the data or the ACL of the target. */
+export function isUntouched({ czxid, data, acl }: Znode): boolean {
+  return sameZxid(czxid, ZERO) && data?.length === 0 && sameAcl(acl, BLANK_ZNODE.acl)
+}
+
+function counterGaps(wanted: Znodes, present: Znodes, creates: readonly Write[]): EnsemblePlan['raises'] {
+  const created = new Map<string, number>()
+  for (const { path } of creates) if (path !== '/') created.set(parentOf(path), (created.get(parentOf(path)) ?? 0) + 1)
+  return [...wanted].flatMap(([path, znode]) => {
+    const by = znode.cversion - (present.get(path)?.cversion ?? 0) - (created.get(path) ?? 0)
+    return by > 0 ? { path, znode, by } : []
+  })
+}
+
+function surplus(wanted: Znodes, present: Znodes): Write[] {
+  const deletes: Write[] = []
+  const parentsInUse = new Set<string>()
+  for (const [path, znode] of [...present].reverse()) {
+    const stays = wanted.has(path) || parentsInUse.has(path) || znode.owner !== undefined
+    if (stays || isWithin(path, '/zookeeper')) parentsInUse.add(parentOf(path))
+    else deletes.push({ path, znode })
+  }
+  return deletes
+}

@@ -1,0 +1,119 @@
+/**
+ * Reads a subtree from a running ensemble, of vivarium or of Apache ZooKeeper.
+ * - A znode that the client may not read fails the whole copy. Nothing is skipped silently.
+ * - The protocol has no atomic read of a subtree. The copy names the znodes that changed while it was made.
+ * - The protocol shows containers and TTL znodes as persistent ones.
+ * Before: cli/migration/import-source.ts, cli/commands/ops/export.ts, ensemble-plan.ts. After: client/client.ts.
+ */
+import type { Client } from '../../client/client.js'
+import { AclTable } from '../../core/tree/acl-table.js'
+import { CONFIG_PATH } from '../../core/tree/digest.js'
+import { hasCode, ZooKeeperError } from '../../model/errors.js'
+import { sessionIdFromBigint } from '../../model/ids.js'
+import { MEMBERS_PATH } from '../../model/members/member-list.js'
+import { OPEN_ACL_UNSAFE } from '../../model/tree/acl.js'
+import { joinPath } from '../../model/tree/path.js'
+import type { Znode } from '../../model/tree/znode.js'
+import { keepData } from '../../model/tree/znode-data.js'
+import { isAfter, later, type Zxid, zxidFromBigint } from '../../model/zxid.js'
+import { pipelined } from './pipelined.js'
+import { hasSystemZnodes, noteOn, type TreeCopy } from './tree-copy.js'
+import { isMasked } from './znode-comparison.js'
+
+export interface ReadingOptions {
+  /** False: ACLs are not read, and every znode counts as open. */
+  readonly acls: boolean
+  readonly signal: AbortSignal | undefined
+}
+
+/**
+ * @example const copy = await copyFromEnsemble(zk, '/app', { acls: true, signal })
+ * Rejects with NO_NODE, NO_AUTH, or another error of a read.
+ */
+export async function copyFromEnsemble(zk: Client, root: string, options: ReadingOptions): Promise<TreeCopy> {
+  const began = await lastZxid(zk, root)
+  const { znodes, vanished: changed } = await readSubtree(zk, root, options)
+  if (hasSystemZnodes(znodes) || root === '/zookeeper')
+    for (const own of [CONFIG_PATH, MEMBERS_PATH]) znodes.delete(own)
+  const ephemerals: string[] = []
+  for (const [path, { owner, acl, mzxid, pzxid }] of znodes) {
+    if (owner !== undefined) ephemerals.push(path)
+    else if (isMasked(acl)) throw hiddenAcl(path)
+    else if (isAfter(later(mzxid, pzxid), began)) changed.push(path)
+  }
+  for (const path of ephemerals) znodes.delete(path)
+  if (!znodes.has(root)) throw new ZooKeeperError('NO_NODE', `${root} does not exist, or is ephemeral`, { path: root })
+  const zxid = await lastZxid(zk, root)
+  const notes = [
+    ...noteOn('ephemeral znodes are left out', ephemerals),
+    ...noteOn('the copy is not of one moment, since znodes changed while it was read', changed),
+  ]
+  return { root, znodes, zxid, epoch: zxid.epoch, notes }
+}
+
+/**
+ * The znodes at and below `root`, ephemerals too, sorted by path. `vanished` has the paths that were not found.
+ * @param includes false leaves out a znode below `root`, with its subtree
+ */
+export async function readSubtree(
+  zk: Client,
+  root: string,
+  options: ReadingOptions,
+  includes = (_path: string) => true,
+): Promise<{ znodes: Map<string, Znode>; vanished: string[] }> {
+  const found: [string, Znode][] = []
+  const vanished: string[] = []
+  const acls = options.acls ? new AclTable() : undefined
+  for (let level = [root]; level.length > 0; ) {
+    const below: string[] = []
+    await pipelined(level, options, async path => {
+      try {
+        const { znode, children } = await readZnode(zk, path, acls)
+        found.push([path, znode])
+        for (const name of children) below.push(joinPath(path, name))
+      } catch (error) {
+        if (!hasCode(error, 'NO_NODE')) throw error
+        vanished.push(path)
+      }
+    })
+    level = below.filter(includes)
+  }
+  return { znodes: new Map(found.sort(([a], [b]) => (a < b ? -1 : 1))), vanished }
+}
+
+/** A read-only server has no leader to sync with. Its own state has to do. */
+async function lastZxid(zk: Client, root: string): Promise<Zxid> {
+  await zk.sync().catch(error => {
+    if (!hasCode(error, 'NOT_READ_ONLY')) throw error
+  })
+  return zxidFromBigint((await zk.get(root)).zxid)
+}
+
+async function readZnode(zk: Client, path: string, acls: AclTable | undefined) {
+  // The Stat is read last, so that it shows a change of the children since they were listed.
+  const [children, acl, { value, stat }] = await Promise.all([
+    zk.getChildren(path),
+    acls === undefined ? OPEN_ACL_UNSAFE : zk.getAcl(path).then(({ acl }) => acls.intern(acl)),
+    zk.get(path),
+  ])
+  const znode: Znode = {
+    data: keepData(value ?? null),
+    acl,
+    czxid: zxidFromBigint(stat.czxid),
+    mzxid: zxidFromBigint(stat.mzxid),
+    pzxid: zxidFromBigint(stat.pzxid),
+    ctime: stat.ctime,
+    mtime: stat.mtime,
+    version: stat.version,
+    // A client sees creates plus deletes. The sequence counter is the number of creates.
+    cversion: (stat.cversion + stat.numChildren) >>> 1,
+    aversion: stat.aversion,
+    owner: stat.ephemeralOwner === 0n ? undefined : sessionIdFromBigint(stat.ephemeralOwner),
+  }
+  return { znode, children }
+}
+
+function hiddenAcl(path: string): ZooKeeperError {
+  const why = `the server hides the password hashes in the ACL of ${path}`
+  return new ZooKeeperError('NO_AUTH', `${why}. Use an identity with ADMIN, or leave ACLs out with --no-acl`, { path })
+}

@@ -1,0 +1,58 @@
+/** Writes an export to standard output, and an export or a backup to a file. Used by ops/export.ts, backup.ts. */
+import { randomUUID } from 'node:crypto'
+import { existsSync } from 'node:fs'
+import { realpath, rename, rm, stat, writeFile } from 'node:fs/promises'
+import { dirname } from 'node:path'
+import { ZooKeeperError } from '../../model/errors.js'
+import { syncDirectory } from '../../storage/level/directory/durable-file.js'
+import type { Output } from '../output.js'
+
+const BLOCK_LENGTH = 64 * 1024
+
+export async function printLines(lines: Iterable<string>, out: Output, signal: AbortSignal): Promise<void> {
+  for (const block of blocksOf(lines)) {
+    signal.throwIfAborted()
+    out.line(block.trimEnd())
+    await out.drained()
+  }
+}
+
+export function saveLines(lines: Iterable<string>, file: string, signal: AbortSignal): Promise<void> {
+  return saveFile(blocksOf(lines), file, signal)
+}
+
+/** Replaces the file in one step. It is private, since it may hold secrets. Rejects with STORAGE_FAILED. */
+export async function saveFile(
+  content: Iterable<string> | AsyncIterable<Uint8Array>,
+  file: string,
+  signal: AbortSignal,
+): Promise<void> {
+  try {
+    const exists = existsSync(file)
+    // A rename would replace a pipe or a device, and not write to it.
+    if (exists && !(await stat(file)).isFile()) return await writeFile(file, content, { signal })
+    const target = exists ? await realpath(file) : file
+    const temporary = `${target}.${randomUUID()}.tmp`
+    try {
+      await writeFile(temporary, content, { flag: 'wx', mode: 0o600, flush: true, signal })
+      await rename(temporary, target)
+      await syncDirectory(dirname(target))
+    } finally {
+      await rm(temporary, { force: true })
+    }
+  } catch (cause) {
+    if (cause instanceof ZooKeeperError) throw cause
+    throw new ZooKeeperError('STORAGE_FAILED', `${file} cannot be written: ${(cause as Error).message}`, { cause })
+  }
+}
+
+function* blocksOf(lines: Iterable<string>): Generator<string> {
+  let block = ''
+  for (const line of lines) {
+    block += `${line}\n`
+    if (block.length < BLOCK_LENGTH) continue
+    yield block
+    block = ''
+  }
+  if (block !== '') yield block
+}

@@ -1,0 +1,62 @@
+/** The flags of `vivarium import`, by the source or target that they belong to. Used by ops/import.ts. */
+import { MAX_PEER_ID } from '../../model/ids.js'
+import { type Call, type Flag, type Flags, refuse } from '../command.js'
+import { connectionFlags, serverFlags } from '../server-flags.js'
+
+export const DEFAULT_COUNTER_GAP_MAX = 1_000_000
+
+export const logFlags = {
+  'log-dir': { value: 'DIR', kind: 'file', help: "ZooKeeper's dataLogDir (SOURCE)" },
+  until: { value: 'ZXID', help: "the last txn to take from ZooKeeper's logs (all)" },
+} as const satisfies Flags
+
+export const digestFlag = {
+  'ignore-digest': { help: 'accepts a tree without the digest that ZooKeeper recorded' },
+} as const satisfies Flags
+
+export const FROM = 'from-'
+
+/** The source of a copy has credentials of its own. Those of the target are never sent to it. */
+export const fromFlags: Flags = Object.fromEntries(
+  Object.entries<Flag>(connectionFlags)
+    .filter(([name]) => /^(tls|auth|sasl)/.test(name))
+    .map(([name, flag]) => [`${FROM}${name}`, { ...flag, help: `--${name} for the source` }]),
+)
+
+export const directoryFlags = {
+  id: { value: 'N', range: [1, MAX_PEER_ID], help: 'the id of the peer that gets --data-dir (its file myid, or 1)' },
+  ensemble: { value: 'NAME', help: "the name of that peer's ensemble (vivarium)" },
+} as const satisfies Flags
+
+export const ensembleFlags = {
+  overwrite: { help: 'replaces data and ACLs that differ in the target' },
+  prune: { help: 'deletes znodes of the subtree that the source does not have' },
+  'counter-gap-max': {
+    value: 'N',
+    range: [0, 2 ** 31 - 1],
+    help: `raises a sequence counter only if it is at most N behind (${DEFAULT_COUNTER_GAP_MAX})`,
+  },
+} as const satisfies Flags
+
+export const importFlags = {
+  yes: { help: 'writes; without it the import is a dry run' },
+  'dry-run': { help: 'only shows what would be written (the default)' },
+  from: { value: 'LIST', help: 'copies from this running ensemble, in place of SOURCE' },
+  'data-dir': { value: 'DIR', kind: 'file', help: 'makes a new data directory, in place of writing to --server' },
+  path: { value: 'PATH', help: 'takes only this subtree of the source (all)' },
+  to: { value: 'PATH', kind: 'znode', help: 'puts the subtree here (its path in the source)' },
+  'no-acl': { help: 'leaves ACLs out: new znodes are open to every client' },
+  ...ensembleFlags,
+  ...directoryFlags,
+  ...logFlags,
+  ...digestFlag,
+  ...(fromFlags as object),
+  ...serverFlags,
+} as const satisfies Flags
+
+export type ImportCall = Call<typeof importFlags>
+
+/** A flag without an effect is refused, since the operator relies on it. */
+export function refuseFlags(call: ImportCall, flags: Flags, why: string): void {
+  for (const name of Object.keys(flags)) if (name in call.flags) refuse(`--${name} ${why}`)
+}

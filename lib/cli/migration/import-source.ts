@@ -1,0 +1,82 @@
+/**
+ * Reads the source of `vivarium import`, whole, before anything is written.
+ * Before: ops/import.ts. After: migration/.
+ */
+import { createReadStream } from 'node:fs'
+import { stat } from 'node:fs/promises'
+import { addAbortSignal } from 'node:stream'
+import { buffer } from 'node:stream/consumers'
+import { connect } from '../../zookeeper/client/connect.js'
+import { MAGIC } from '../../zookeeper/jute/snapshot-records.js'
+import { refuse } from '../command.js'
+import { connectionOf } from '../connection.js'
+import { unreadable } from '../input.js'
+import { copyFromEnsemble } from './ensemble-reader.js'
+import { readExport } from './export-file.js'
+import { parseZxid } from './export-line.js'
+import { digestFlag, FROM, fromFlags, type ImportCall, logFlags, refuseFlags } from './import-flags.js'
+import { subtreeOf, type TreeCopy, withOpenAcls } from './tree-copy.js'
+import { differingPaths } from './znode-comparison.js'
+import { readDataDir, readLoneSnapshot } from './zookeeper/data-dir.js'
+import { snapshotZxid } from './zookeeper/data-files.js'
+
+export interface Source {
+  readonly copy: TreeCopy
+  /** Reads a running ensemble again, and resolves with the paths that have changed since the copy. */
+  changes(): Promise<readonly string[]>
+}
+
+/** Sorting and comparing a large tree blocks the event loop for seconds. */
+const PATIENT_SESSION = { sessionTimeoutMs: 40_000, onExpiry: 'renew' } as const
+const NEEDS_FILES = "needs ZooKeeper's dataDir as SOURCE"
+const LIFETIMES_LOST = 'containers and TTL znodes become persistent: a running ensemble does not show which they are'
+
+export async function withSource<T>(call: ImportCall, use: (source: Source) => Promise<T>): Promise<T> {
+  const { from, path, to, 'no-acl': noAcl } = call.flags
+  if (from === undefined) {
+    refuseFlags(call, fromFlags, 'needs --from')
+    const name = call.operands[0]!
+    const whole = await readFiles(call, name).catch(error => {
+      throw error instanceof Error && 'syscall' in error ? unreadable(name, error) : error
+    })
+    const copy = subtreeOf(whole, path, to)
+    return use({ copy: noAcl ? withOpenAcls(copy) : copy, changes: async () => [] })
+  }
+  refuseFlags(call, { ...logFlags, ...digestFlag }, NEEDS_FILES)
+  const zk = await connect(from, { ...sourceOptions(call), ...PATIENT_SESSION, signal: call.signal })
+  try {
+    const read = () => copyFromEnsemble(zk, path ?? '/', { acls: !noAcl, signal: call.signal })
+    const first = await read()
+    const copy = subtreeOf({ ...first, notes: [...first.notes, LIFETIMES_LOST] }, path, to)
+    return await use({ copy, changes: async () => differingPaths(first.znodes, (await read()).znodes) })
+  } finally {
+    await zk.close()
+  }
+}
+
+function sourceOptions({ flags }: ImportCall) {
+  const own = Object.entries(flags).filter(([name]) => name in fromFlags || name === 'timeout')
+  return connectionOf(Object.fromEntries(own.map(([name, value]) => [name.replace(FROM, ''), value])), {}).options
+}
+
+async function readFiles(call: ImportCall, name: string): Promise<TreeCopy> {
+  const { 'log-dir': logDir, 'ignore-digest': ignoreDigest } = call.flags
+  const kind = name === '-' ? undefined : await stat(name)
+  if (kind?.isDirectory()) return readDataDir(name, { logDir, ignoreDigest, until: untilOf(call) })
+  refuseFlags(call, logFlags, NEEDS_FILES)
+  if (kind?.isFile() && (await isSnapshot(name))) return readLoneSnapshot(name, { ignoreDigest })
+  refuseFlags(call, digestFlag, NEEDS_FILES)
+  if (kind === undefined) return readExport(addAbortSignal(call.signal, call.stdin), 'standard input')
+  return readExport(createReadStream(name, { signal: call.signal }), name)
+}
+
+function untilOf({ flags: { until } }: ImportCall) {
+  if (until === undefined) return undefined
+  return parseZxid(until) ?? refuse(`--until ${JSON.stringify(until)} is no zxid, like 0x20000000c`)
+}
+
+/** A snapshot from the AdminServer can have any name. */
+async function isSnapshot(file: string): Promise<boolean> {
+  const start = await buffer(createReadStream(file, { end: 3 }))
+  return snapshotZxid(file) !== undefined || (start.length === 4 && start.readInt32BE() === MAGIC)
+}

@@ -1,0 +1,82 @@
+/**
+ * Writes the copy of `vivarium import` to its target, and reports. A dry run makes every check that needs no write.
+ * Before: import-source.ts. After: migration/ensemble-plan.ts, migration/new-directory.ts.
+ */
+
+import { ZooKeeperError } from '../../model/errors.js'
+import { formatZxid } from '../../model/zxid.js'
+import { checkLimits, directoryTarget, unwritable } from './directory-target.js'
+import { type EnsemblePlan, planImport } from './ensemble-plan.js'
+import { performPlan } from './ensemble-writer.js'
+import { DEFAULT_COUNTER_GAP_MAX, type ImportCall } from './import-flags.js'
+import type { Source } from './import-source.js'
+import { writeNewDirectory } from './new-directory.js'
+import { rehearse } from './preflight-check.js'
+import { listed, type TreeCopy } from './tree-copy.js'
+
+const DIFFERS = 1
+const SOURCE_CHANGED = 'the source has changed since it was read. Stop its clients, and import again'
+
+/** Resolves with the exit code. */
+export async function intoEnsemble(call: ImportCall, source: Source): Promise<number> {
+  const { flags, signal } = call
+  const counterGapMax = flags['counter-gap-max'] ?? DEFAULT_COUNTER_GAP_MAX
+  const options = { acls: !flags['no-acl'], prune: flags.prune === true, counterGapMax, signal }
+  const zk = await call.connect({ onExpiry: 'renew' })
+  const plan = await planImport(zk, source.copy, options)
+  showPlan(call, plan)
+  const differing = [...new Set([...plan.sets, ...plan.setAcls].map(({ path }) => path))]
+  if (differing.length > 0 && !flags.overwrite) {
+    const why = `the target has other data or ACLs at ${listed(differing)}. Nothing is written without --overwrite`
+    throw new ZooKeeperError('NODE_EXISTS', why, { path: differing[0] })
+  }
+  await rehearse(zk, plan, signal)
+  if (!flags.yes) return finish(call, plan.copy)
+  const wrong = await performPlan(zk, plan, options).catch(error => {
+    note(call, ['the import is incomplete. The same command with --overwrite continues it'])
+    throw error
+  })
+  if (wrong.length > 0) return differ(call, 'the target differs from the source after the import', wrong)
+  const changed = await source.changes()
+  return changed.length > 0 ? differ(call, SOURCE_CHANGED, changed) : finish(call, plan.copy)
+}
+
+/** Resolves with the exit code. */
+export async function intoDirectory(call: ImportCall, { copy, changes }: Source, dataDir: string): Promise<number> {
+  const target = await directoryTarget(dataDir, call.flags)
+  note(call, [...copy.notes, ...checkLimits(copy)])
+  const zxid = formatZxid(copy.zxid)
+  const text = `${dataDir}: peer ${target.peer} begins the ensemble ${JSON.stringify(target.ensemble)} after ${zxid}`
+  call.out.result({ kind: 'plan', ...target, zxid }, text)
+  if (!call.flags.yes) return finish(call, copy)
+  const changed = await changes()
+  if (changed.length > 0) return differ(call, SOURCE_CHANGED, changed)
+  await writeNewDirectory(copy, target, call.signal).catch(unwritable(dataDir))
+  return finish(call, copy)
+}
+
+function showPlan(call: ImportCall, { deletes, sets, creates, raises, setAcls, notes }: EnsemblePlan): void {
+  const writes = Object.entries({ delete: deletes, set: sets, create: creates, counter: raises, acl: setAcls })
+  if (!call.flags.yes)
+    for (const [kind, list] of writes) for (const { path } of list) call.out.result({ kind, path }, `${kind} ${path}`)
+  note(call, notes)
+  const counts = writes.map(([kind, list]) => [kind, list.length] as const)
+  const text = counts.map(([kind, count]) => `${kind} ${count}`).join(', ')
+  call.out.result({ kind: 'plan', ...Object.fromEntries(counts) }, `plan: ${text}`)
+}
+
+function note({ out }: ImportCall, messages: readonly string[]): void {
+  for (const message of messages) out.remark({ kind: 'note', message }, message)
+}
+
+function differ({ out }: ImportCall, message: string, paths: readonly string[]): number {
+  out.remark({ kind: 'difference', message, paths }, `${message}: ${listed(paths)}`)
+  return DIFFERS
+}
+
+function finish({ out, flags }: ImportCall, { znodes: { size } }: TreeCopy): number {
+  const counted = `${size} ${size === 1 ? 'znode' : 'znodes'}`
+  if (flags.yes) out.result({ kind: 'imported', znodes: size }, `imported and checked ${counted}`)
+  else out.result({ kind: 'dry-run', znodes: size }, `dry run: nothing has been changed. --yes imports ${counted}`)
+  return 0
+}

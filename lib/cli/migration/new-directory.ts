@@ -1,0 +1,122 @@
+/**
+ * Makes the data directory of a new ensemble's first member. Every field of every Stat stays as it was in the source.
+ * - The data are built under a temporary name, read back, compared, and then renamed. No peer starts from half of them.
+ * - They go into `vivarium` below the directory. `Peer.open` and `vivarium serve` both find them there.
+ * - The member is the origin of its ensemble, so empty members take its data (Z29). Its epochs follow the source's.
+ * Before: cli/migration/import-targets.ts, cli/migration/restore.ts. After: storage/level/level-storage.ts.
+ */
+import { existsSync } from 'node:fs'
+import { mkdir, mkdtemp, readdir, rename, rm } from 'node:fs/promises'
+import path from 'node:path'
+import { Replica } from '../../core/replica.js'
+import { ZooKeeperError } from '../../model/errors.js'
+import type { PeerId } from '../../model/ids.js'
+import { EMPTY_DIGEST } from '../../model/tree/digest.js'
+import type { ReplicaImage } from '../../model/tree/replica-image.js'
+import type { Znode } from '../../model/tree/znode.js'
+import { later, zxid } from '../../model/zxid.js'
+import { syncDirectory } from '../../storage/level/directory/durable-file.js'
+import { FIRST_START, RECOVERING } from '../../storage/level/directory/own-directory.js'
+import { LevelStorage } from '../../storage/level/level-storage.js'
+import { chunksOf } from '../../storage/memory/memory-snapshot.js'
+import {
+  ancestorsOf,
+  BLANK_ZNODE,
+  forgetMembers,
+  isQuotaUsage,
+  listed,
+  type TreeCopy,
+  type Znodes,
+} from './tree-copy.js'
+import { differingPaths } from './znode-comparison.js'
+
+export interface NewDirectory {
+  readonly dataDir: string
+  readonly ensemble: string
+  readonly peer: PeerId
+}
+
+const BELOW = 'vivarium'
+/** A peer looks for its data below the directory only if the directory has none of these. */
+const NAMES_OF_A_PEER = ['identity', FIRST_START, RECOVERING, 'log', 'tree', 'mark']
+
+/** Rejects with BAD_ARGUMENTS if a peer has used `dataDir`. Other files may be there, such as ZooKeeper's own. */
+export async function requireUnused(dataDir: string): Promise<void> {
+  const namesIn = async (folder: string) => (existsSync(folder) ? readdir(folder) : [])
+  const used = (await namesIn(dataDir)).filter(name => NAMES_OF_A_PEER.includes(name))
+  if ((await namesIn(path.join(dataDir, BELOW))).length > 0) used.push(BELOW)
+  if (used.length === 0) return
+  const remedy = 'Name a new directory, or move this one away. Only import can also write to a running ensemble'
+  throw new ZooKeeperError('BAD_ARGUMENTS', `${dataDir} may hold the data of a peer (${listed(used)}). ${remedy}`)
+}
+
+/**
+ * @example await writeNewDirectory(copy, { dataDir: './data/1', ensemble: 'shop', peer: 1 as PeerId })
+ * Rejects with BAD_ARGUMENTS, STORAGE_FAILED, or the reason of `signal`. The directory then has no new data.
+ */
+export async function writeNewDirectory(copy: TreeCopy, target: NewDirectory, signal?: AbortSignal): Promise<void> {
+  await requireUnused(target.dataDir)
+  await mkdir(target.dataDir, { recursive: true, mode: 0o700 })
+  const dataDir = await mkdtemp(path.join(target.dataDir, 'importing-'))
+  try {
+    const state = stateOf(copy)
+    await fill(new LevelStorage({ ...target, dataDir }), state, copy.epoch)
+    await check(new LevelStorage({ ...target, dataDir }), state.znodes)
+    signal?.throwIfAborted()
+    await rename(dataDir, path.join(target.dataDir, BELOW))
+    await syncDirectory(target.dataDir)
+    await syncDirectory(path.dirname(path.resolve(target.dataDir)))
+  } finally {
+    await rm(dataDir, { recursive: true, force: true })
+  }
+}
+
+interface State extends Pick<ReplicaImage, 'zxid' | 'time' | 'digest'> {
+  readonly znodes: Znodes
+}
+
+function stateOf(copy: TreeCopy): State {
+  const znodes = new Map<string, Znode>(copy.znodes)
+  for (const ancestor of ancestorsOf(copy.root)) znodes.set(ancestor, { ...BLANK_ZNODE, cversion: 1 })
+  forgetMembers(znodes)
+  // A store at the zxid 0 counts as empty. The time stays 0: a wrong clock of the source must not date later txns.
+  const position = { zxid: later(copy.zxid, zxid(0, 1)), time: 0 }
+  const replica = Replica.from({ ...position, digest: EMPTY_DIGEST, nodes: znodes, sessions: [] })
+  // The source's usage of a quota is fuzzy, and includes the ephemerals. Reporting the znode as new counts it again.
+  for (const usage of [...znodes.keys()].filter(isQuotaUsage)) {
+    replica.tree.quotas.created(usage, 0)
+    znodes.set(usage, replica.tree.get(usage)!)
+  }
+  return { ...position, digest: replica.digest, znodes }
+}
+
+async function fill(storage: LevelStorage, { znodes, ...header }: State, epoch: number): Promise<void> {
+  await storage.open()
+  try {
+    await installTree(storage, header, chunksOf([...znodes], []))
+    await storage.saveEpochs({ accepted: epoch, current: 0, origin: true })
+  } finally {
+    await storage.close()
+  }
+}
+
+/** Writes a tree as peers send a snapshot: it is read back and verified before it counts. */
+export async function installTree(
+  storage: LevelStorage,
+  header: Omit<State, 'znodes'>,
+  chunks: AsyncIterable<Uint8Array>,
+): Promise<void> {
+  const installer = await storage.installSnapshot(header)
+  for await (const chunk of chunks) await installer.write(chunk)
+  await installer.finish()
+}
+
+async function check(storage: LevelStorage, znodes: Znodes): Promise<void> {
+  const { nodes } = (await storage.open()).image
+  try {
+    const wrong = differingPaths(znodes, new Map(nodes))
+    if (wrong.length > 0) throw new ZooKeeperError('STORAGE_FAILED', `znodes read back differently: ${listed(wrong)}`)
+  } finally {
+    await storage.close()
+  }
+}

@@ -1,0 +1,40 @@
+/**
+ * The tree with which a backup begins a new ensemble.
+ * - Ephemeral znodes are deleted, as if their sessions had ended.
+ * - Its zxid is beyond those that the old ensemble gave out after the backup, so fencing tokens do not go back.
+ * Before: read-backup.ts. After: migration/new-directory.ts, which leaves out the logged member list.
+ */
+import { DataTree } from '../../core/tree/data-tree.js'
+import type { BackupSummary } from '../../host/backup/backup-check.js'
+import { ZooKeeperError } from '../../model/errors.js'
+import { ZERO, type Zxid, zxid, zxidFromBigint } from '../../model/zxid.js'
+import type { TreeCopy, Znodes } from './tree-copy.js'
+
+/** For clocks that differ, and for a burst of elections. */
+const EPOCHS_SKIPPED_MIN = 1000
+/** Five years of seconds. A clock that stood at 1970 must not use up the epochs. */
+const AGE_SECONDS_MAX = 5 * 365 * 86_400
+/** ZooKeeper's clients compare zxids as signed numbers. This leaves them a hundred million elections. */
+const EPOCH_MAX = 0x7800_0000
+
+/**
+ * Skips one epoch for each second since the backup. An ensemble holds fewer elections than that, and a later restore
+ * of the same backup begins beyond an earlier one.
+ * @param now milliseconds since 1970
+ * @param after a zxid that is known to have been given out
+ * @throws BAD_ARGUMENTS if no epoch is left
+ */
+export function restoredZxid(backup: Pick<BackupSummary, 'zxid' | 'takenAt'>, now: number, after = ZERO): Zxid {
+  const seconds = Math.min(AGE_SECONDS_MAX, Math.max(0, Math.ceil((now - backup.takenAt) / 1000)))
+  const epoch = Math.max(zxidFromBigint(backup.zxid).epoch + seconds, after.epoch) + EPOCHS_SKIPPED_MIN
+  if (epoch <= EPOCH_MAX) return zxid(epoch, 1)
+  throw new ZooKeeperError('BAD_ARGUMENTS', `the new ensemble would begin in epoch ${epoch}; the last is ${EPOCH_MAX}`)
+}
+
+export function restoredTree(znodes: Znodes, at: Zxid): TreeCopy {
+  const tree = new DataTree(znodes)
+  const ephemerals = [...tree.ephemerals.owners()].flatMap(owner => [...tree.ephemerals.of(owner)])
+  for (const path of ephemerals) tree.delete(path, at)
+  const notes = ephemerals.length === 0 ? [] : [`ephemeral znodes that are left out: ${ephemerals.length}`]
+  return { root: '/', znodes: new Map(tree.entries()), zxid: at, epoch: at.epoch, notes }
+}

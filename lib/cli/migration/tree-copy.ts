@@ -1,0 +1,100 @@
+/**
+ * A subtree on its way from one place to another. Every source of a move returns one, and every target takes one.
+ * - A znode comes after its parent.
+ * - It has no ephemeral znodes, since sessions do not move, and no list of the old members.
+ * Sources: zookeeper/data-dir.ts, ensemble-reader.ts, export-file.ts. Targets: new-directory.ts, ensemble-plan.ts.
+ */
+import { CONFIG_PATH } from '../../core/tree/digest.js'
+import { systemZnode } from '../../core/tree/system-znodes.js'
+import { ZooKeeperError } from '../../model/errors.js'
+import { MEMBERS_PATH } from '../../model/members/member-list.js'
+import { OPEN_ACL_UNSAFE } from '../../model/tree/acl.js'
+import { joinPath, nameOf, parentOf } from '../../model/tree/path.js'
+import type { Znode } from '../../model/tree/znode.js'
+import { sameZxid, ZERO, type Zxid } from '../../model/zxid.js'
+
+export type Znodes = ReadonlyMap<string, Znode>
+
+export interface TreeCopy {
+  readonly root: string
+  /** By absolute path. */
+  readonly znodes: Znodes
+  /** The last txn of the source. No znode has a later zxid. */
+  readonly zxid: Zxid
+  /** The highest epoch of the source. A leader that wrote nothing leaves it above the epoch of `zxid`. */
+  readonly epoch: number
+  /** What the operator should know about this copy. */
+  readonly notes: readonly string[]
+}
+
+/** Empty and open, with all counters at 0. */
+export const BLANK_ZNODE: Znode = systemZnode('/')
+
+export function isWithin(path: string, root: string): boolean {
+  return root === '/' || path === root || path.startsWith(`${root}/`)
+}
+
+/** @example ancestorsOf('/a/b') // ['/', '/a'] */
+export function ancestorsOf(path: string): string[] {
+  return path === '/' ? [] : [...ancestorsOf(parentOf(path)), parentOf(path)]
+}
+
+/** False below a chroot, where `/zookeeper` is absent or belongs to an application. */
+export function hasSystemZnodes(znodes: Znodes): boolean {
+  const system = znodes.get('/zookeeper')
+  return system !== undefined && sameZxid(system.czxid, ZERO)
+}
+
+/** A new ensemble has other members. The ACL of `/zookeeper/config` stays: it says which clients may change them. */
+export function forgetMembers(znodes: Map<string, Znode>): void {
+  const config = znodes.get(CONFIG_PATH)
+  if (config !== undefined)
+    znodes.set(CONFIG_PATH, { ...systemZnode(CONFIG_PATH), acl: config.acl, aversion: config.aversion })
+  znodes.delete(MEMBERS_PATH)
+}
+
+/** The servers write the data of such a znode themselves. */
+export function isQuotaUsage(path: string): boolean {
+  return path.startsWith('/zookeeper/quota/') && nameOf(path) === 'zookeeper_stats'
+}
+
+/**
+ * The subtree at `from`, moved to `to`.
+ * @throws NO_NODE if the copy does not have `from`
+ */
+export function subtreeOf(copy: TreeCopy, from = copy.root, to = from): TreeCopy {
+  if (from === copy.root && to === from) return copy
+  const { znodes: all, notes } = withoutSystemZnodes(copy)
+  if (!all.has(from)) throw new ZooKeeperError('NO_NODE', `the source has no ${from} to import`, { path: from })
+  const prefixLength = joinPath(from, '').length
+  const znodes = new Map<string, Znode>()
+  for (const [path, znode] of all)
+    if (isWithin(path, from)) znodes.set(path === from ? to : joinPath(to, path.slice(prefixLength)), znode)
+  return { ...copy, root: to, znodes, notes }
+}
+
+export function withoutSystemZnodes(copy: TreeCopy): TreeCopy {
+  if (!hasSystemZnodes(copy.znodes)) return copy
+  const znodes = new Map([...copy.znodes].filter(([path]) => !isWithin(path, '/zookeeper')))
+  const lost = [...copy.znodes.keys()].some(isQuotaUsage) ? ['quotas are left out: they move only from / to /'] : []
+  return { ...copy, znodes, notes: [...copy.notes, ...lost] }
+}
+
+export function withOpenAcls(copy: TreeCopy): TreeCopy {
+  const znodes = new Map<string, Znode>()
+  for (const [path, znode] of copy.znodes) znodes.set(path, { ...znode, acl: OPEN_ACL_UNSAFE })
+  return { ...copy, znodes }
+}
+
+const LISTED_MAX = 5
+
+/** @example listed(['/a', '/b', '/c', '/d', '/e', '/f']) // '/a, /b, /c, /d, /e and 1 more' */
+export function listed(items: readonly string[]): string {
+  const more = items.length - LISTED_MAX
+  return `${items.slice(0, LISTED_MAX).join(', ')}${more > 0 ? ` and ${more} more` : ''}`
+}
+
+/** One note that lists `items`, or none if there are none. */
+export function noteOn(what: string, items: readonly string[]): string[] {
+  return items.length === 0 ? [] : [`${what}: ${listed(items)}`]
+}

@@ -1,0 +1,70 @@
+/**
+ * Replays ZooKeeper's logs on a snapshot. It never skips a txn: damage and gaps between zxids end the import.
+ * Before: data-dir.ts. After: log-file.ts, fuzzy-tree.ts. ZooKeeper: FileTxnSnapLog.fastForwardFromEdits.
+ */
+
+import { hasCode, ZooKeeperError } from '../../../model/errors.js'
+import type { Digest } from '../../../model/tree/digest.js'
+import { formatZxid, isAfter, isAtMost, type Zxid, zxidToBigint } from '../../../model/zxid.js'
+import type { DataFile } from './data-files.js'
+import { FuzzyTree } from './fuzzy-tree.js'
+import { recordsOf } from './log-file.js'
+import { decodeTxn } from './logged-txn.js'
+import type { Snapshot } from './snapshot-reader.js'
+
+export interface Replayed {
+  /** The last txn that was applied. */
+  zxid: Zxid
+  txns: number
+  /** The digest that ZooKeeper's tree had then. */
+  digest: Digest | undefined
+  readonly notes: string[]
+}
+
+/**
+ * Applies the txns after `after` to the znodes of `snapshot`, in place.
+ * @param until the last txn to apply. @default all
+ * @throws DATA_CORRUPT
+ */
+export function replay(snapshot: Snapshot, after: Zxid, logs: readonly DataFile[], until?: Zxid): Replayed {
+  const tree = new FuzzyTree(snapshot.znodes)
+  const done: Replayed = { zxid: after, txns: 0, digest: snapshot.digest, notes: [] }
+  const isFinished = () => until !== undefined && isAtMost(until, done.zxid)
+  const first = logs.findLastIndex(log => zxidToBigint(log.zxid) <= zxidToBigint(after) + 1n)
+  for (const { file } of logs.slice(Math.max(first, 0))) {
+    if (isFinished()) break
+    const onTornTail = (offset: number) => done.notes.push(`${file}: the unfinished txn at byte ${offset} is left out`)
+    try {
+      for (const bytes of recordsOf(file, onTornTail)) {
+        const txn = decodeTxn(bytes)
+        if (isAtMost(txn.zxid, done.zxid)) continue
+        if (until !== undefined && isAfter(txn.zxid, until)) return done
+        if (!follows(txn.zxid, done.zxid))
+          throw lossAfter(done.zxid, `txns are missing before ${formatZxid(txn.zxid)} of ${file}`)
+        tree.apply(txn)
+        done.zxid = txn.zxid
+        done.txns++
+        if (txn.digest !== undefined || txn.changes.length > 0) done.digest = txn.digest
+        if (isFinished()) break
+      }
+    } catch (error) {
+      throw lossAfter(done.zxid, damageOf(file, error))
+    }
+  }
+  return done
+}
+
+function follows(next: Zxid, last: Zxid): boolean {
+  return (next.epoch > last.epoch && next.counter === 1) || zxidToBigint(next) === zxidToBigint(last) + 1n
+}
+
+/** Describes the error of a decoder. Throws every other error. */
+export function damageOf(file: string, error: unknown): string {
+  if (!hasCode(error, 'PROTOCOL_ERROR')) throw error
+  return `${file} cannot be read: ${(error as Error).message.replace('PROTOCOL_ERROR: ', '')}`
+}
+
+export function lossAfter(intact: Zxid, why: string): ZooKeeperError {
+  const remedy = `Use the directory of another server, or give up all later writes with --until ${formatZxid(intact)}`
+  return new ZooKeeperError('DATA_CORRUPT', `${why}. ${remedy}`)
+}

@@ -1,0 +1,108 @@
+/**
+ * Reads a snapshot of Apache ZooKeeper, and checks its seals.
+ *
+ *   header · sessions · ACLs · znodes · end · seal [· digest · seal] [· last zxid · seal]
+ *
+ * A snapshot is fuzzy: the server applies txns while it writes, so each znode is of another moment.
+ * Before: data-dir.ts. After: fuzzy-tree.ts. zookeeper/words/snapshot-file.ts writes the format. ZooKeeper: FileSnap.
+ */
+
+import { MEMBERS_PATH } from '../../../model/members/member-list.js'
+import { type Acl, OPEN_ACL_UNSAFE } from '../../../model/tree/acl.js'
+import type { Digest } from '../../../model/tree/digest.js'
+import type { Znode } from '../../../model/tree/znode.js'
+import { keepData } from '../../../model/tree/znode-data.js'
+import { later, sameZxid, ZERO, type Zxid } from '../../../model/zxid.js'
+import { adler32 } from '../../../zookeeper/jute/adler32.js'
+import { aclOf } from '../../../zookeeper/jute/model-values.js'
+import { JuteReader } from '../../../zookeeper/jute/reader.js'
+import { NO_SESSION } from '../../../zookeeper/jute/records.js'
+import { list, text } from '../../../zookeeper/jute/schema.js'
+import {
+  END,
+  header,
+  MAGIC,
+  nodeFields,
+  numberedAcl,
+  OPEN,
+  SEAL_BYTES,
+  timeout,
+} from '../../../zookeeper/jute/snapshot-records.js'
+import { readDecompressed } from './decompression.js'
+import { readTreeDigest } from './tree-digest.js'
+
+/** Stands for an ACL that was first used after the snapshot had listed the ACLs. The log has it. */
+export const UNLISTED_ACL: Acl = Object.freeze([])
+
+export interface Snapshot {
+  readonly znodes: Map<string, Znode>
+  /** The latest txn of which the snapshot has a trace. */
+  readonly reaches: Zxid
+  /** The digest of the server's tree at the end of the snapshot. */
+  readonly digest: Digest | undefined
+}
+
+const LAST_ZXID_BYTES = 8 + SEAL_BYTES
+
+/** Rejects with DATA_TOO_LARGE, or with PROTOCOL_ERROR for a damaged or unfinished file. */
+export async function readSnapshot(file: string): Promise<Snapshot> {
+  const bytes = await readDecompressed(file)
+  const reader = new JuteReader(bytes)
+  const readSeal = sealReader(bytes, reader)
+  if (header.read(reader).magic !== MAGIC) reader.fail('no header of a snapshot')
+  list(timeout).read(reader)
+  const znodes = readZnodes(reader)
+  readSeal()
+  let reaches = ZERO
+  for (const { mzxid, pzxid } of znodes.values()) reaches = later(reaches, later(mzxid, pzxid))
+  let digest: Digest | undefined
+  // A server can be told to omit either part, and only their lengths tell them apart.
+  if (reader.remaining > LAST_ZXID_BYTES) {
+    const at = reader.zxid()
+    const value = readTreeDigest(reader)
+    readSeal()
+    if (!sameZxid(at, ZERO)) digest = value
+    reaches = later(reaches, at)
+  }
+  if (reader.remaining > 0) {
+    reaches = later(reaches, reader.zxid())
+    readSeal()
+  }
+  return { znodes, reaches, digest }
+}
+
+function readZnodes(reader: JuteReader): Map<string, Znode> {
+  const acls = new Map<number, Acl>([[OPEN, OPEN_ACL_UNSAFE]])
+  for (const { number, acl } of list(numberedAcl).read(reader)) acls.set(number, aclOf(acl))
+  const znodes = new Map<string, Znode>()
+  for (let path = text.read(reader); path !== END; path = text.read(reader)) {
+    const { data, acl, czxid, mzxid, pzxid, ephemeralOwner, ...numbers } = nodeFields.read(reader)
+    // Its mzxid is the version of the member list, which need not be a txn.
+    if (path === '/zookeeper/config') continue
+    // A snapshot that vivarium has written for ZooKeeper may have it.
+    if (path === MEMBERS_PATH) continue
+    znodes.set(path || '/', {
+      data: keepData(data),
+      acl: acls.get(acl) ?? UNLISTED_ACL,
+      czxid,
+      // Most znodes have three equal zxids. One object for them saves memory.
+      mzxid: sameZxid(mzxid, czxid) ? czxid : mzxid,
+      pzxid: sameZxid(pzxid, czxid) ? czxid : pzxid,
+      ...numbers,
+      owner: ephemeralOwner === NO_SESSION ? undefined : ephemeralOwner,
+    })
+  }
+  return znodes
+}
+
+/** A seal is the checksum of all bytes before it. */
+function sealReader(bytes: Buffer, reader: JuteReader): () => void {
+  let summed = 0
+  let checksum: number | undefined
+  return () => {
+    const end = bytes.length - reader.remaining
+    checksum = adler32(bytes.subarray(summed, end), checksum)
+    summed = end
+    if (reader.long() !== checksum || reader.text() !== END) reader.fail('a wrong checksum')
+  }
+}

@@ -1,0 +1,151 @@
+/**
+ * Collects what can be known of a stopped peer's directory without changing it. fsck and recover decide by the result.
+ *
+ * Before: fsck.ts, recover.ts. After: examiner.ts for the databases, storage/level for the files.
+ */
+import { join, relative } from 'node:path'
+import { hasCode, ZooKeeperError } from '../../model/errors.js'
+import { sameZxid, ZERO, type Zxid } from '../../model/zxid.js'
+import { openOriginalOf } from '../../storage/level/directory/directory-owner.js'
+import { decodeIdentity } from '../../storage/level/directory/identity.js'
+import { RECOVERING } from '../../storage/level/directory/own-directory.js'
+import { reasonOf } from '../../storage/level/leveldb/fail-stop.js'
+import { checkTables, type DamagedFile } from '../../storage/level/leveldb/table-check.js'
+import { decodeMark } from '../../storage/level/log/durable-watermark.js'
+import type { OfflineDirectory } from '../../storage/level/offline/offline-directory.js'
+import type { StorageIdentity } from '../../storage/storage.js'
+import type { ExaminedLog, ExaminedTree, Examiner, Unreadable } from './examiner.js'
+
+export type FileFault = { readonly fault: string; readonly tooNew?: true }
+export type Mark = NonNullable<ReturnType<typeof decodeMark>>
+
+/** A log and the tree that belongs to it. */
+export interface DataSet {
+  /** Where in the directory. */
+  readonly log: readonly string[]
+  readonly tree: readonly string[]
+  readonly examinedLog: ExaminedLog | Unreadable
+  readonly examinedTree: ExaminedTree | Unreadable
+  /** Damaged files of LevelDB. A start refuses a database that has one, even if its entries can be read. */
+  readonly damagedFiles: readonly DamagedFile[]
+  /**
+   * Databases whose last MANIFEST record names a table that a power cut has lost. A start takes that record back, and
+   * so does this examination.
+   */
+  readonly tornEdits: readonly string[]
+  /** Undefined if no state is complete. */
+  readonly lastIntact: LastIntact | undefined
+}
+
+/** The last transaction whose state is provably complete. */
+export interface LastIntact {
+  readonly zxid: Zxid
+  /** What the log continues: the tree at its checkpoint, or an empty tree if the log has the first transaction. */
+  readonly from: 'checkpoint' | 'empty tree'
+}
+
+export interface Examination {
+  readonly names: readonly string[]
+  readonly identity: StorageIdentity | FileFault
+  readonly owner: string | undefined
+  /** The open directory that this one is a copy of. */
+  readonly original: string | undefined
+  readonly mark: Mark | FileFault
+  readonly data: DataSet
+  /** Present while the member is being repaired. `data` is then what the repair has received. */
+  readonly damaged: { readonly reason: string | undefined; readonly ready: boolean; readonly data: DataSet } | undefined
+}
+
+/** Rejects with BAD_ARGUMENTS if this is not a data directory. */
+export async function examine(directory: OfflineDirectory, examiner: Examiner): Promise<Examination> {
+  const names = await directory.list()
+  if (!['identity', 'log', 'tree', 'mark', 'first-start', RECOVERING].some(name => names.includes(name))) {
+    throw new ZooKeeperError('BAD_ARGUMENTS', `${directory.location} is not the data directory of a peer`)
+  }
+  const identity = await fileOf(directory, 'identity', bytes => decodeIdentity(bytes, 'identity'))
+  const incarnation = 'fault' in identity ? undefined : identity.incarnation
+  const mark = await fileOf(directory, 'mark', bytes => decodeMark(bytes) ?? { fault: 'both halves are damaged' })
+  const data = await examineSet(directory, examiner, { log: ['log'], tree: ['tree'] }, incarnation)
+  const owner = (await directory.read('owner'))?.toString('utf8')
+  const common = { names, identity, owner, original: await openOriginalOf(directory.location), mark, data }
+  if (!names.includes('damaged')) return { ...common, damaged: undefined }
+  const aside = await directory.list('damaged')
+  const ready = aside.includes('ready')
+  // Until it is ready, what has not been moved is still in its place.
+  const placeOf = (name: string) => (ready || aside.includes(name) ? ['damaged', name] : [name])
+  const places = { log: placeOf('log'), tree: placeOf('tree') }
+  const reason = (await directory.read('damaged', 'reason'))?.toString('utf8')
+  const set = await examineSet(directory, examiner, places, incarnation)
+  return { ...common, damaged: { reason, ready, data: set } }
+}
+
+async function examineSet(
+  directory: OfflineDirectory,
+  examiner: Examiner,
+  { log, tree }: Pick<DataSet, 'log' | 'tree'>,
+  incarnation: string | undefined,
+): Promise<DataSet> {
+  const files: LevelFiles = { damaged: [], tornEdits: [] }
+  const examinedTree = await withCopy(directory, tree, files, copy =>
+    examiner.examine({ name: 'tree', copy, incarnation }),
+  )
+  const says = 'checkpoint' in examinedTree ? examinedTree.checkpoint : undefined
+  const examinedLog = await withCopy(directory, log, files, copy =>
+    examiner.examine({ name: 'log', copy, incarnation, tree: says }),
+  )
+  const { damaged: damagedFiles, tornEdits } = files
+  const lastIntact = lastIntactOf(examinedLog, examinedTree)
+  return { log, tree, examinedLog, examinedTree, damagedFiles, tornEdits, lastIntact }
+}
+
+interface LevelFiles {
+  readonly damaged: DamagedFile[]
+  readonly tornEdits: string[]
+}
+
+async function withCopy<T>(
+  directory: OfflineDirectory,
+  place: readonly string[],
+  files: LevelFiles,
+  work: (copy: string) => Promise<T>,
+): Promise<T | Unreadable> {
+  const names = await directory.list(...place)
+  if (names.length === 0) return { unreadable: 'missing' }
+  if (!names.includes('CURRENT')) return { unreadable: 'its file CURRENT is missing' }
+  const { copy, tornEdit } = await directory.copyOf(...place)
+  try {
+    const damaged = await checkTables(copy)
+    files.damaged.push(...damaged.map(({ file, why }) => ({ file: join(...place, relative(copy, file)), why })))
+    if (tornEdit) files.tornEdits.push(place.join('/'))
+    return await work(copy)
+  } finally {
+    await directory.discard(copy)
+  }
+}
+
+function lastIntactOf(log: ExaminedLog | Unreadable, tree: ExaminedTree | Unreadable): LastIntact | undefined {
+  const ownLog = 'unreadable' in log || log.label === "another directory's" ? undefined : log
+  if ('checkpoint' in tree && tree.whole && tree.label !== "another directory's") {
+    // A fault before the checkpoint does not matter: the tree has those transactions.
+    const run = ownLog?.runs.find(({ hasCheckpoint }) => hasCheckpoint)
+    return { zxid: run?.to ?? tree.checkpoint!.zxid, from: 'checkpoint' }
+  }
+  const first = ownLog?.runs[0]
+  if (first === undefined || !sameZxid(first.from, ZERO) || sameZxid(first.to, ZERO)) return undefined
+  return { zxid: first.to, from: 'empty tree' }
+}
+
+async function fileOf<T>(
+  directory: OfflineDirectory,
+  name: string,
+  decode: (bytes: Buffer) => T | FileFault,
+): Promise<T | FileFault> {
+  const bytes = await directory.read(name)
+  if (bytes === undefined) return { fault: 'missing' }
+  try {
+    return decode(bytes)
+  } catch (error) {
+    if (!(error instanceof ZooKeeperError)) throw error
+    return { fault: reasonOf(error), ...(hasCode(error, 'DATA_TOO_NEW') ? { tooNew: true } : {}) }
+  }
+}

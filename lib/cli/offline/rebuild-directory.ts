@@ -1,0 +1,128 @@
+/**
+ * Builds a data directory from another one: the state of its checkpoint, or none, and the log after it up to a zxid.
+ *
+ * - The store itself writes it, as if a leader had sent a snapshot and then the log. Nothing here knows the format.
+ * - The other directory is read from copies.
+ * Before: recover.ts. After: storage/level/offline/replacement.ts puts it in its place.
+ */
+import { applyTxn } from '../../core/operations/apply-txn.js'
+import { Replica } from '../../core/replica.js'
+import { ZooKeeperError } from '../../model/errors.js'
+import { MEMBERS_PATH } from '../../model/members/member-list.js'
+import type { Epochs } from '../../model/messages/log-summary.js'
+import type { Proposal } from '../../model/messages/proposal.js'
+import type { ReplicaImage } from '../../model/tree/replica-image.js'
+import { formatZxid, sameZxid, ZERO, type Zxid } from '../../model/zxid.js'
+import type { LevelStorage } from '../../storage/level/level-storage.js'
+import { type Database, openDatabase } from '../../storage/level/leveldb/database.js'
+import { readRun } from '../../storage/level/offline/log-examination.js'
+import type { OfflineDirectory } from '../../storage/level/offline/offline-directory.js'
+import { TreeStore } from '../../storage/level/tree/tree-store.js'
+import { chunksOf } from '../../storage/memory/memory-snapshot.js'
+import type { StorageIdentity } from '../../storage/storage.js'
+import { installTree } from '../migration/new-directory.js'
+import { forgetMembers } from '../migration/tree-copy.js'
+import type { DataSet } from './examination.js'
+
+const APPEND_BYTES = 256 * 1024
+const APPEND_ENTRIES = 1000
+
+/** Fills `storage`, which is new. Resolves with the identity of the new data. */
+export async function build(
+  storage: LevelStorage,
+  taken: OfflineDirectory,
+  set: DataSet,
+  epochs: Epochs,
+): Promise<StorageIdentity> {
+  const { examinedLog, examinedTree, lastIntact } = set
+  const checkpoint = 'checkpoint' in examinedTree ? examinedTree.checkpoint : undefined
+  const { identity } = await storage.open()
+  try {
+    let after = ZERO
+    if (lastIntact!.from === 'checkpoint') {
+      after = checkpoint!.zxid
+      if (!sameZxid(after, ZERO)) await withDatabase(taken, set.tree, tree => carryTree(tree, storage))
+    }
+    const generation = checkpoint?.generation ?? ('generation' in examinedLog ? examinedLog.generation : undefined)
+    if (generation !== undefined && !sameZxid(after, lastIntact!.zxid)) {
+      await withDatabase(taken, set.log, async log => {
+        for await (const batch of batchesOf(readRun(log, generation, after, lastIntact!.zxid)))
+          await storage.append(batch)
+      })
+    }
+    await storage.saveEpochs(epochs)
+  } finally {
+    await storage.close()
+  }
+  return identity
+}
+
+async function withDatabase<T>(
+  taken: OfflineDirectory,
+  place: readonly string[],
+  work: (database: Database) => Promise<T>,
+): Promise<T> {
+  const { copy } = await taken.copyOf(...place)
+  const database = await openDatabase(copy, false)
+  try {
+    return await work(database)
+  } finally {
+    await database.close()
+    await taken.discard(copy)
+  }
+}
+
+async function carryTree(database: Database, storage: LevelStorage): Promise<void> {
+  const { header, chunks, close } = (await TreeStore.open(database)).freeze()
+  try {
+    await installTree(storage, header, chunks)
+  } finally {
+    await close()
+  }
+}
+
+/** Joins groups into fewer and larger ones, since each append is an fsync. */
+async function* batchesOf(groups: AsyncIterable<readonly Proposal[]>): AsyncGenerator<readonly Proposal[]> {
+  let batch: Proposal[] = []
+  let bytes = 0
+  for await (const group of groups) {
+    batch.push(...group)
+    for (const { record } of group) bytes += record?.length ?? 0
+    if (bytes < APPEND_BYTES && batch.length < APPEND_ENTRIES) continue
+    yield batch
+    batch = []
+    bytes = 0
+  }
+  if (batch.length > 0) yield batch
+}
+
+/**
+ * Opens the result as a peer does. Checks every checksum, the chain and the digest, and applies the log to its end.
+ * A logged member list would make the new ensemble wait for the lost members. The state without it then replaces both
+ * tree and log.
+ */
+export async function finish(storage: LevelStorage, last: Zxid): Promise<void> {
+  const { image, suffix } = await storage.open()
+  try {
+    const { digest } = image
+    const replica = Replica.from(image)
+    const whole = replica.hasDigest(digest)
+    for (const proposal of suffix) applyTxn(replica, proposal)
+    if (!whole || !sameZxid(replica.zxid, last)) {
+      throw new ZooKeeperError(
+        'INTERNAL',
+        `what was made ends at ${formatZxid(replica.zxid)}, not at ${formatZxid(last)}`,
+      )
+    }
+    if (replica.tree.has(MEMBERS_PATH)) await installWithoutMembers(storage, replica.image())
+  } finally {
+    await storage.close()
+  }
+}
+
+function installWithoutMembers(storage: LevelStorage, image: ReplicaImage): Promise<void> {
+  const nodes = new Map(image.nodes)
+  forgetMembers(nodes)
+  const { zxid, time, digest } = Replica.from({ ...image, nodes })
+  return installTree(storage, { zxid, time, digest }, chunksOf([...nodes], [...image.sessions]))
+}

@@ -1,0 +1,58 @@
+/**
+ * What the Tab key can make of an unfinished word: a command, a flag, one of its values, or a znode.
+ * Before: commands/completion.ts for bash, zsh and fish; shell.ts. After: parse.ts.
+ */
+import type { Command, WordKind } from '../command.js'
+import { commandsNamed, flagsOf, operandAt, split } from '../parse.js'
+
+/** A person is waiting for the answer. */
+export const COMPLETION_TIMEOUT_MS = 2000
+
+export interface Candidates {
+  /** Whole words. Each begins with the unfinished one. */
+  readonly words: readonly string[]
+  /** The name of a file fits too. */
+  readonly takesFile: boolean
+}
+
+/** @param parent as it was typed, up to its last slash */
+type ChildrenOf = (parent: string) => Promise<readonly string[]>
+
+/** @example await candidatesFor(['get'], '--j', commands, childrenOf) // { words: ['--json'], takesFile: false } */
+export async function candidatesFor(
+  before: readonly string[],
+  unfinished: string,
+  commands: readonly Command[],
+  childrenOf: ChildrenOf,
+): Promise<Candidates> {
+  const kinds = kindsAfter(before, unfinished, commands)
+  const words = [
+    ...kinds.flatMap(kind => (typeof kind === 'object' ? kind : [])),
+    ...(kinds.includes('command') ? commands.map(({ name }) => name) : []),
+    // An error has no place in a half-typed line. The command reports it when it runs.
+    ...(kinds.includes('znode') ? await znodes(unfinished, parent => childrenOf(parent).catch(() => [])) : []),
+  ]
+  const fitting = words.filter(word => word.startsWith(unfinished) && !/\p{Cc}/u.test(word))
+  return { words: [...new Set(fitting)].sort(), takesFile: kinds.includes('file') }
+}
+
+function kindsAfter(before: readonly string[], word: string, commands: readonly Command[]): (WordKind | undefined)[] {
+  const forms = commandsNamed(before, commands)
+  const possible = forms.length > 0 ? forms : commands
+  const { name, operands, flags, program } = split(before, possible)
+  const known = flagsOf(possible)
+  if (program !== undefined) return ['file']
+  const last = flags.at(-1)
+  const open = last?.value === undefined ? known.get(last?.name ?? '') : undefined
+  if (open?.value !== undefined) return [open.kind]
+  if (name === undefined) return [word.startsWith('-') ? ['--help', '--version'] : 'command']
+  if (word.startsWith('-')) return [[...flagsOf(forms).keys()].map(flag => `--${flag}`)]
+  return forms.map(form => operandAt(form, operands.length)?.kind ?? (form.runsProgram && ['--']))
+}
+
+/** A single match comes with its children, so that only a znode without children ends the word. */
+async function znodes(word: string, childrenOf: ChildrenOf): Promise<string[]> {
+  const below = async (parent: string): Promise<string[]> => (await childrenOf(parent)).map(name => parent + name)
+  const matches = (await below(word.slice(0, word.lastIndexOf('/') + 1))).filter(path => path.startsWith(word))
+  return matches.length === 1 ? [...matches, ...(await below(`${matches[0]}/`))] : matches
+}

@@ -1,0 +1,150 @@
+/**
+ * `vivarium shell`: runs line after line in one session, from a terminal or from a script.
+ * Before: commands/shell.ts. After: run.ts, with the table of shell-commands.ts.
+ */
+import { posix } from 'node:path'
+import { type CompleterResult, createInterface } from 'node:readline'
+import { skip } from 'rxjs'
+import type { Client } from '../../client/client.js'
+import { ZooKeeperError } from '../../model/errors.js'
+import { type Call, type CommandTable, commandsOf, refuse } from '../command.js'
+import { exitCodeOf } from '../exit-codes.js'
+import { isTerminal } from '../input.js'
+import { report, run } from '../run.js'
+import type { serverFlags } from '../server-flags.js'
+import { Stop } from '../stop-signal.js'
+import { COMPLETION_TIMEOUT_MS, candidatesFor } from './completions.js'
+import { type ShellState, shellTable } from './shell-commands.js'
+import { HISTORY_LINES, ShellHistory } from './shell-history.js'
+import { scan, typedAs, wordsOf } from './words.js'
+
+type ShellCall = Call<typeof serverFlags>
+
+export class Shell {
+  readonly #call: ShellCall
+  readonly #zk: Client
+  readonly #state: ShellState = { workingPath: '/', hasEnded: false }
+  readonly #table: CommandTable
+  /** Stops the reading of lines, at a signal and when the client has ended. */
+  readonly #ending = new AbortController()
+  /** Of the command that runs. */
+  #stop: Stop | undefined
+
+  constructor(call: ShellCall, zk: Client) {
+    this.#call = call
+    this.#zk = zk
+    this.#table = shellTable(call.table, this.#state)
+  }
+
+  /** Resolves with the exit code. */
+  async run(): Promise<number> {
+    const { stdin, signal, out } = this.#call
+    const isTyped = isTerminal(stdin)
+    signal.addEventListener('abort', () => {
+      this.#stop?.tell(signal.reason)
+      this.#ending.abort()
+    })
+    signal.throwIfAborted()
+    this.#zk.session$.pipe(skip(1)).subscribe({
+      next: () => out.warn('the session has expired with its ephemeral znodes; this is a new one'),
+      complete: () => this.#ending.abort(),
+    })
+    let number = 0
+    for await (const line of isTyped ? this.#typedLines() : this.#scriptLines()) {
+      number += 1
+      const exitCode = await this.#perform(line)
+      if (this.#state.hasEnded || signal.aborted) break
+      if (isTyped || exitCode === 0) continue
+      out.remark({ kind: 'failed', line: number, exitCode }, `the script ends at line ${number}`)
+      return exitCode
+    }
+    signal.throwIfAborted()
+    if (this.#ending.signal.aborted) throw new ZooKeeperError('CLOSED', 'the server has ended the session of the shell')
+    return 0
+  }
+
+  async #perform(line: string): Promise<number> {
+    const { out, env, connect, connection } = this.#call
+    const stop = new Stop()
+    this.#stop = stop
+    try {
+      const words = wordsOf(line)
+      if (words.length === 0) return 0
+      return await run(words, this.#table, {
+        get stdin() {
+          return refuse('the shell reads standard input itself; give an argument or a file')
+        },
+        stdout: out.stdout,
+        stderr: out.stderr,
+        env,
+        listen: () => stop,
+        shell: { connect, connection, workingPath: this.#state.workingPath, isJson: out.isJson },
+      })
+    } catch (error) {
+      report(error, out)
+      return exitCodeOf(error)
+    } finally {
+      this.#stop = undefined
+    }
+  }
+
+  async *#scriptLines(): AsyncGenerator<string> {
+    const input = this.#call.stdin
+    const { signal } = this.#ending
+    try {
+      for await (const line of createInterface({ input, signal, crlfDelay: Number.POSITIVE_INFINITY }))
+        yield line.replace(/^\uFEFF/, '')
+    } finally {
+      // An open pipe would keep the process alive.
+      input.destroy()
+    }
+  }
+
+  async *#typedLines(): AsyncGenerator<string> {
+    const { stdin, out, env } = this.#call
+    const { signal } = this.#ending
+    const history = new ShellHistory(env, message => out.warn(message))
+    const editor = createInterface({
+      input: stdin,
+      output: out.stderr,
+      signal,
+      history: history.load(),
+      historySize: HISTORY_LINES,
+      completer: (line: string, done: (error: Error | null, result?: CompleterResult) => void) =>
+        void this.#complete(line).then(result => done(null, result), done),
+    })
+    let isOpen = true
+    const prompt = (): void => {
+      editor.setPrompt(`vivarium ${this.#state.workingPath}> `)
+      if (isOpen) editor.prompt(true)
+    }
+    editor.on('close', () => (isOpen = false)).on('SIGCONT', prompt)
+    editor.on('SIGINT', () => {
+      if (this.#stop !== undefined) return this.#stop.tell('SIGINT')
+      // Empties the line: to its end, then back to its beginning.
+      for (const name of ['e', 'u']) editor.write(null, { ctrl: true, name })
+    })
+    try {
+      out.remark({ kind: 'connected' }, 'Connected. "help" lists the commands, Tab completes, Ctrl-D ends.')
+      prompt()
+      for await (const line of editor) {
+        history.add(line)
+        yield line
+        prompt()
+      }
+      out.stderr.write('\n')
+    } finally {
+      editor.close()
+    }
+  }
+
+  async #complete(line: string): Promise<CompleterResult> {
+    const { words: before, last = '', lastAt, quote } = scan(line)
+    const { words } = await candidatesFor(before, last, commandsOf(this.#table), parent =>
+      this.#zk.getChildren(posix.resolve(this.#state.workingPath, parent), { timeout: COMPLETION_TIMEOUT_MS }),
+    )
+    const typed = line.slice(lastAt)
+    const end = words.length === 1 ? `${quote ?? ''} ` : ''
+    return [words.map(word => typed + typedAs(word.slice(last.length), quote) + end), typed]
+  }
+}

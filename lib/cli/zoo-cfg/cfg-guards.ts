@@ -1,0 +1,46 @@
+/**
+ * Keys that keep clients or peers out in ZooKeeper and have no equal here.
+ * Ignoring one would let strangers in, so each is a complaint. Remove the line to do without it.
+ * Before: zoo-cfg.ts.
+ */
+import { standardSchemes } from '../../platform/auth/authenticator.js'
+import { JAAS_FILE } from './cfg-sasl.js'
+import type { CfgValues } from './cfg-values.js'
+
+export function judgeClientGuards(values: CfgValues): void {
+  if (values.flag('DigestAuthenticationProvider.enabled') === false)
+    values.complaints.push('DigestAuthenticationProvider.enabled: every peer knows digest')
+}
+
+/** A client must authenticate by one of these schemes before its first request. Undefined if it need not. */
+export function enforcedSchemes(values: CfgValues): readonly string[] | undefined {
+  const listed = values.list('enforce.auth.schemes')
+  const onlySasl = values.flag('sessionRequireClientSASLAuth') === true
+  if (values.flag('enforce.auth.enabled') !== true && !onlySasl) return undefined
+  const schemes = onlySasl ? ['sasl'] : listed
+  if (schemes?.includes('sasl') && !values.raw(JAAS_FILE))
+    values.complaints.push(`SASL is required, but has no users; name the JAAS file by a line ${JAAS_FILE}=FILE`)
+  if (schemes === undefined) values.complaints.push('enforce.auth.schemes is missing')
+  const known = standardSchemes().map(({ name }) => name)
+  for (const scheme of schemes ?? [])
+    if (!known.includes(scheme)) values.complaints.push(`enforce.auth.schemes: there is no scheme ${scheme} here`)
+  return schemes
+}
+
+/** `skipACL=yes` gets a warning, since such a line is easily overlooked. */
+export function skipsAcl(values: CfgValues): boolean | undefined {
+  const skips = values.onlyOnBy('skipACL', 'yes')
+  if (skips) values.warnings.push('skipACL: every client may do everything')
+  return skips
+}
+
+/** For a peer that other members may dial. */
+export function judgePeerGuards(values: CfgValues, secretFile: string | undefined): void {
+  if (values.strictFlag('sslQuorum') === true)
+    values.complaints.push(
+      'sslQuorum: peers that are run from a file speak no TLS, and authenticate by vivarium.secretFile',
+    )
+  for (const key of ['quorum.auth.serverRequireSasl', 'quorum.auth.learnerRequireSasl'] as const)
+    if (values.strictFlag(key) === true && secretFile === undefined)
+      values.complaints.push(`${key}: there is no SASL between peers; they authenticate by vivarium.secretFile`)
+}

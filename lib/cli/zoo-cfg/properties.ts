@@ -1,0 +1,90 @@
+/**
+ * A text file of Java's properties, as `zoo.cfg` and its dynamic file are.
+ *
+ * - Lines, separators, escapes and comments are those of `java.util.Properties.load`. The last of equal keys counts.
+ * - Keys and values are trimmed, as ZooKeeper trims them.
+ * - `textOf` also takes files as editors save them: with a byte order mark, as UTF-8, UTF-16 or ISO 8859-1.
+ * Before: run-server.ts, zoo-cfg.ts.
+ */
+import { hasCode, ZooKeeperError } from '../../model/errors.js'
+
+/**
+ * @example readProperties('dataDir = /var/donn\\u00e9es') // Map { 'dataDir' → '/var/données' }
+ * @throws BAD_OPTIONS for a `\u` without four hexadecimal digits, as Java does
+ */
+export function readProperties(text: string): Map<string, string> {
+  const properties = new Map<string, string>()
+  for (const line of logicalLines(text)) {
+    const [, key = '', value = ''] = /^((?:\\.|[^\\=: \t\f])*)[ \t\f]*[=:]?[ \t\f]*(.*)$/s.exec(line) ?? []
+    properties.set(trimmed(unescaped(key, key)), trimmed(unescaped(value, key)))
+  }
+  return properties
+}
+
+/** The text of a file. Bytes that are not valid in the encoding of its byte order mark, or UTF-8, are ISO 8859-1. */
+export function textOf(bytes: Uint8Array): string {
+  try {
+    // Without `ignoreBOM`, TextDecoder leaves the byte order mark out of the text.
+    return new TextDecoder(encodingOf(bytes), { fatal: true }).decode(bytes)
+  } catch {
+    return Buffer.from(bytes).toString('latin1')
+  }
+}
+
+/** Puts the name of the file into a BAD_OPTIONS error that `read` throws. */
+export function inFile<T>(file: string, read: () => T): T {
+  try {
+    return read()
+  } catch (error) {
+    if (!hasCode(error, 'BAD_OPTIONS')) throw error
+    const complaint = (error as Error).message.replace('BAD_OPTIONS: ', '')
+    throw new ZooKeeperError('BAD_OPTIONS', `${file}: ${complaint}`, { cause: error })
+  }
+}
+
+function encodingOf([first, second]: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
+  if (first === 0xff && second === 0xfe) return 'utf-16le'
+  return first === 0xfe && second === 0xff ? 'utf-16be' : 'utf-8'
+}
+
+/** A backslash at the end of a line joins the next line to it. A comment is one line; a joined line is no comment. */
+function* logicalLines(text: string): Generator<string> {
+  let begun: string | undefined
+  for (const line of text.split(/\r\n|\n|\r/)) {
+    const stripped = line.replace(/^[ \t\f]+/, '')
+    if (begun === undefined && /^(?:[#!]|$)/.test(stripped)) continue
+    const joined: string = (begun ?? '') + stripped
+    const isOpen = backslashesAtEnd(stripped) % 2 === 1
+    begun = isOpen ? joined.slice(0, -1) : undefined
+    if (!isOpen) yield joined
+  }
+  if (begun !== undefined && begun !== '') yield begun
+}
+
+function backslashesAtEnd(line: string): number {
+  let at = line.length
+  while (line[at - 1] === '\\') at -= 1
+  return line.length - at
+}
+
+const ESCAPES: ReadonlyMap<string, string> = new Map([
+  ['n', '\n'],
+  ['t', '\t'],
+  ['r', '\r'],
+  ['f', '\f'],
+])
+
+/** @param key names the line in an error; its value may be a secret */
+function unescaped(text: string, key: string): string {
+  return text.replace(/\\(?:u([0-9a-fA-F]{4})|(.))/gs, (_, unit: string | undefined, other: string) => {
+    if (unit !== undefined) return String.fromCharCode(Number.parseInt(unit, 16))
+    if (other !== 'u') return ESCAPES.get(other) ?? other
+    const hint = 'write \\\\ for a backslash'
+    throw new ZooKeeperError('BAD_OPTIONS', `${key}: \\u must be followed by four hexadecimal digits; ${hint}`)
+  })
+}
+
+/** Java's `String.trim`: no-break spaces stay. */
+function trimmed(text: string): string {
+  return text.replace(/^[\0- ]+|[\0- ]+$/g, '')
+}

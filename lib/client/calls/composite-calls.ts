@@ -1,0 +1,125 @@
+/**
+ * Calls that send several requests: creating with parents, upsert, deleting and walking a subtree. None is atomic.
+ *
+ * - All steps of a call share its deadline and signal, so every loop ends.
+ * - Other clients may change the tree between two steps. If a step is refused for that reason, the call reads again.
+ * Before: client.ts. After: requests.ts.
+ */
+import { type ErrorCode, hasCode, ZooKeeperError } from '../../model/errors.js'
+import { joinPath, parentOf } from '../../model/tree/path.js'
+import type { CallScope } from '../session/session.js'
+import type { Stat } from '../values/stat.js'
+import type { Bytes, Requests } from './requests.js'
+import type { Created, CreateStepOptions } from './transaction.js'
+
+const DELETES_AT_ONCE = 100
+
+/** Creates a znode and every missing ancestor. The ancestors are persistent, without data, and have the same ACL. */
+export async function createWithParents(
+  requests: Requests,
+  path: string,
+  data: Uint8Array | null,
+  options: CreateStepOptions,
+  scope: CallScope,
+): Promise<string> {
+  for (;;) {
+    const created = await except('NO_NODE', requests.create(path, data, options, scope, finalPath))
+    if (created !== undefined) return created
+    // Upwards, because the client may lack the permission to create the ancestors that exist.
+    const parent = parentOf(requests.serverPath(path))
+    await except('NODE_EXISTS', createWithParents(requests.whole, parent, null, { acl: options.acl }, scope))
+  }
+}
+
+/** Sets a znode's data, or creates the znode if it is missing. */
+export async function upsert(
+  requests: Requests,
+  path: string,
+  data: Uint8Array | null,
+  scope: CallScope,
+): Promise<Stat> {
+  for (;;) {
+    const stat = await except('NO_NODE', requests.set(path, data, undefined, scope))
+    if (stat !== undefined) return stat
+    const created = await except(
+      'NODE_EXISTS',
+      requests.create(path, data, {}, scope, made => made.stat),
+    )
+    if (created !== undefined) return created
+  }
+}
+
+/** Deletes the descendants, deepest first, then the znode. Repeats if children appeared meanwhile. */
+export async function deleteSubtree(
+  requests: Requests,
+  path: string,
+  version: number | undefined,
+  scope: CallScope,
+): Promise<void> {
+  if (version !== undefined && version !== -1) {
+    const { stat } = await requests.get(path, scope, same)
+    if (stat.version !== version) throw new ZooKeeperError('BAD_VERSION', `delete ${path}`, { path })
+  }
+  for (;;) {
+    const deleted = except(
+      'NOT_EMPTY',
+      requests.delete(path, version, scope).then(() => true),
+    )
+    if ((await deleted) === true) return
+    const below: string[] = []
+    for await (const found of walkPaths(requests, path, scope)) if (found !== path) below.push(found)
+    below.reverse()
+    for (let first = 0; first < below.length; first += DELETES_AT_ONCE) {
+      const some = below.slice(first, first + DELETES_AT_ONCE)
+      // Sent together, they still take effect in this order.
+      await Promise.all(
+        some.map(found => except('NOT_EMPTY', except('NO_NODE', requests.delete(found, undefined, scope)))),
+      )
+    }
+  }
+}
+
+/**
+ * Yields every znode of a subtree: parents before their children, siblings by name.
+ * A znode that is deleted meanwhile is left out.
+ */
+export async function* walkSubtree(
+  requests: Requests,
+  root: string,
+  scope: () => CallScope,
+): AsyncGenerator<{ readonly path: string; readonly bytes: Bytes }> {
+  const ahead = [root]
+  for (let path = ahead.pop(); path !== undefined; path = ahead.pop()) {
+    const both = scope()
+    const read = requests.get(path, both, same)
+    const [bytes, children] = await Promise.all([
+      path === root ? read : except('NO_NODE', read),
+      except('NO_NODE', requests.children(path, both)),
+    ])
+    if (bytes === undefined) continue
+    yield { path, bytes }
+    for (const child of (children ?? []).reverse()) ahead.push(joinPath(path, child))
+  }
+}
+
+async function* walkPaths(requests: Requests, root: string, scope: CallScope): AsyncGenerator<string> {
+  const ahead = [root]
+  for (let path = ahead.pop(); path !== undefined; path = ahead.pop()) {
+    yield path
+    const children = await except('NO_NODE', requests.children(path, scope))
+    for (const child of (children ?? []).reverse()) ahead.push(joinPath(path, child))
+  }
+}
+
+/** Undefined (or `instead`) in place of one expected refusal. */
+async function except<R, I = undefined>(code: ErrorCode, call: Promise<R>, instead?: I): Promise<R | I | undefined> {
+  try {
+    return await call
+  } catch (error) {
+    if (hasCode(error, code)) return instead
+    throw error
+  }
+}
+
+const finalPath = (created: Created): string => created.path
+const same = (bytes: Bytes): Bytes => bytes

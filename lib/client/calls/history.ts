@@ -1,0 +1,198 @@
+/**
+ * The past of znodes: `history`, `getAt`, `diff` and `restoreAt`. The connected peer answers, as far as it keeps history.
+ * - These reads do not wait for the session's other calls. `restoreAt` is a write like any other.
+ * - Data that do not decode are reported with their state, and do not fail the call.
+ * Before: client.ts. After: znode-history.ts, requests.ts.
+ */
+import { hasCode, ZooKeeperError } from '../../model/errors.js'
+import { sessionIdToBigint } from '../../model/ids.js'
+import type { MultiStep } from '../../model/messages/request.js'
+import { CONTAINER_MARK, isMark, sessionOf, ttlOf } from '../../model/tree/owner.js'
+import { parentOf } from '../../model/tree/path.js'
+import { formatZxid, type Zxid, zxidFromBigint, zxidToBigint } from '../../model/zxid.js'
+import type { ChannelHistory, PastZnode, ZnodeDifference } from '../channel/znode-history.js'
+import type { CallScope } from '../session/session.js'
+import type { Chroot } from '../values/chroot.js'
+import { badArguments, type CallOptions } from '../values/client-options.js'
+import { type Codec, decodeValue } from '../values/codec.js'
+import type { Stat } from '../values/stat.js'
+import type { Requests } from './requests.js'
+import type { CreateStepOptions } from './transaction.js'
+
+/** The Stat of a past state. Nothing is kept of its children. */
+export type PastStat = Omit<Stat, 'pzxid' | 'cversion' | 'numChildren'>
+
+/** A state that a znode had. */
+export interface PastData<T> {
+  /** Undefined for a znode without data, and for data that do not decode. */
+  readonly value: T | undefined
+  readonly stat: PastStat
+  /** Why the data do not decode. */
+  readonly invalid?: ZooKeeperError
+}
+
+/** How a znode differs between two moments. */
+export interface ZnodeDiff<T> {
+  /** `aclChanged`: its data were not set. */
+  readonly kind: 'created' | 'changed' | 'aclChanged' | 'deleted'
+  readonly path: string
+  /** Undefined if it did not exist. */
+  readonly before: PastData<T> | undefined
+  readonly after: PastData<T> | undefined
+}
+
+/** What one transaction did to a znode. */
+export interface ZnodeChange<T> extends ZnodeDiff<T> {
+  readonly zxid: bigint
+  /** The leader's wall clock in milliseconds. */
+  readonly time: number
+  /** The session that asked for it, or that has ended; 0n for a znode whose time was over. */
+  readonly session: bigint
+}
+
+export interface HistoryOptions extends CallOptions {
+  /** The most changes to return, from 1 to 10,000. @default 100 */
+  readonly limit?: number | undefined
+}
+
+export interface RestoreOptions extends CallOptions {
+  /** Also everything below the path. @default false */
+  readonly recursive?: boolean | undefined
+}
+
+const LIMIT = 100
+const LIMIT_MAX = 10_000
+const ZXID_MAX = 2n ** 64n - 1n
+
+export class PastReader<T> {
+  readonly #history: ChannelHistory
+  readonly #requests: Requests
+  readonly #codec: Codec<T>
+  readonly #chroot: Chroot
+
+  constructor(history: ChannelHistory, requests: Requests, codec: Codec<T>, chroot: Chroot) {
+    this.#history = history
+    this.#requests = requests
+    this.#codec = codec
+    this.#chroot = chroot
+  }
+
+  async changes(path: string, { limit = LIMIT }: HistoryOptions): Promise<ZnodeChange<T>[]> {
+    if (!Number.isInteger(limit) || limit < 1 || limit > LIMIT_MAX)
+      throw badArguments(`history: limit must be a whole number from 1 to ${LIMIT_MAX}`, path)
+    const found = await this.#history.changes(this.#requests.path(path), limit)
+    return found.map(({ zxid, time, session, ...states }) => ({
+      ...this.#diff(states),
+      zxid: zxidToBigint(zxid),
+      time,
+      session: session === undefined ? 0n : sessionIdToBigint(session),
+    }))
+  }
+
+  async at(path: string, zxid: bigint): Promise<PastData<T> | undefined> {
+    const found = await this.#history.at(this.#requests.path(path), checkedZxid('getAt', zxid))
+    return found && this.#data(path, found)
+  }
+
+  async diff(from: bigint, to: bigint, path: string): Promise<ZnodeDiff<T>[]> {
+    const [first, last] = [checkedZxid('diff', from), checkedZxid('diff', to)]
+    if (from > to) throw badArguments('diff: the first zxid must not be later than the second', path)
+    const found = await this.#history.differences(this.#requests.path(path), first, last)
+    return found.map(each => this.#diff(each))
+  }
+
+  /** All in one multi, each step with the version that was compared. */
+  async restore(path: string, zxid: bigint, recursive: boolean, scope: CallScope): Promise<string[]> {
+    const server = this.#requests.path(path)
+    const then = checkedZxid('restoreAt', zxid)
+    const differences = await this.#history.differences(server, then, undefined)
+    const isGone = differences.some(each => each.path === server && this.#restoring(each)?.kind === 'create')
+    const ancestors = isGone ? await this.#missingAncestors(path, then, scope) : []
+    const found = [...ancestors, ...differences.filter(each => recursive || each.path === server)]
+    const steps: (readonly [string, MultiStep])[] = []
+    for (const each of found) {
+      const step = this.#restoring(each)
+      if (step === undefined) continue
+      // Parents are created before their children, and deleted after them.
+      if (step.kind === 'delete') steps.unshift([this.#chroot.toClient(each.path), step])
+      else steps.push([this.#chroot.toClient(each.path), step])
+    }
+    const paths = steps.map(([changed]) => changed)
+    const multi = steps.map(([, step]) => step)
+    try {
+      if (multi.length > 0) await this.#requests.multi(multi, paths, scope)
+    } catch (error) {
+      throw hasCode(error, 'NOT_EMPTY') ? keptByChildren(error as ZooKeeperError, then, recursive) : error
+    }
+    return paths
+  }
+
+  /** With their states of then, the highest first. An empty parent in their place would lose the ACL. */
+  async #missingAncestors(path: string, then: Zxid, scope: CallScope): Promise<ZnodeDifference[]> {
+    const missing: ZnodeDifference[] = []
+    const whole = this.#requests.whole
+    for (let at = parentOf(this.#chroot.toServer(path)); !(await whole.exists(at, scope)); at = parentOf(at)) {
+      if (at.length < this.#chroot.prefix.length) {
+        const why = 'the parent of the chroot is missing. Restore with a client without that chroot'
+        throw new ZooKeeperError('NO_NODE', `restoreAt ${path}: ${why}`, { path })
+      }
+      missing.unshift({ path: at, before: await this.#history.at(at, then), after: undefined })
+    }
+    return missing.filter(({ before }) => before !== undefined)
+  }
+
+  #restoring({ path: server, before, after }: ZnodeDifference): MultiStep | undefined {
+    // Ephemerals belong to sessions, not to the past.
+    if (sessionOf(before?.owner) !== undefined || sessionOf(after?.owner) !== undefined) return undefined
+    const path = this.#chroot.toClient(server)
+    if (before === undefined) return this.#requests.deleteStep(path, after!.version)
+    if (after === undefined) return this.#requests.createStep(path, before.data, kindOf(before))
+    return sameBytes(before.data, after.data) ? undefined : this.#requests.setStep(path, before.data, after.version)
+  }
+
+  #diff({ path: server, before, after }: ZnodeDifference): ZnodeDiff<T> {
+    const path = this.#chroot.toClient(server)
+    const isSet = before?.mzxid.epoch !== after?.mzxid.epoch || before?.mzxid.counter !== after?.mzxid.counter
+    const kind = before === undefined ? 'created' : after === undefined ? 'deleted' : isSet ? 'changed' : 'aclChanged'
+    return { kind, path, before: before && this.#data(path, before), after: after && this.#data(path, after) }
+  }
+
+  #data(path: string, past: PastZnode): PastData<T> {
+    const { data, czxid, mzxid, ctime, mtime, version, aversion } = past
+    const owner = sessionOf(past.owner)
+    const stat = {
+      ...{ czxid: zxidToBigint(czxid), mzxid: zxidToBigint(mzxid), ctime, mtime, version, aversion },
+      ephemeralOwner: owner === undefined ? 0n : sessionIdToBigint(owner),
+      dataLength: data?.length ?? 0,
+    }
+    try {
+      return { value: decodeValue(this.#codec, data, path), stat }
+    } catch (error) {
+      return { value: undefined, stat, invalid: error as ZooKeeperError }
+    }
+  }
+}
+
+function keptByChildren({ path, index }: ZooKeeperError, then: Zxid, recursive: boolean): ZooKeeperError {
+  const remedy = recursive
+    ? 'They are ephemeral, unreadable for this client, or just created. Delete them first'
+    : 'With recursive: true, they are deleted too'
+  const message = `restoreAt: ${path} did not exist at ${formatZxid(then)}, and has children now. ${remedy}`
+  return new ZooKeeperError('NOT_EMPTY', message, { path, index })
+}
+
+function kindOf({ owner, acl }: PastZnode): CreateStepOptions {
+  if (!isMark(owner)) return { acl }
+  return owner === CONTAINER_MARK ? { container: true, acl } : { ttl: ttlOf(owner), acl }
+}
+
+function sameBytes(a: Uint8Array | null, b: Uint8Array | null): boolean {
+  if (a === null || b === null) return a === b
+  return a.length === b.length && a.every((byte, at) => byte === b[at])
+}
+
+function checkedZxid(call: string, zxid: bigint): Zxid {
+  if (typeof zxid !== 'bigint' || zxid < 0n || zxid > ZXID_MAX)
+    throw badArguments(`${call}: a zxid is a bigint, such as the mzxid of a Stat`)
+  return zxidFromBigint(zxid)
+}

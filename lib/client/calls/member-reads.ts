@@ -1,0 +1,49 @@
+/**
+ * The committed member list, as a client reads it. vivarium has a logged list in full in its own znode. Otherwise, and
+ * on Apache ZooKeeper, the text of `/zookeeper/config` has it. A chroot has no effect here.
+ * Before: client.ts, reconfigure.ts. After: session.ts, streams.ts.
+ */
+import { combineLatest, distinctUntilChanged, map, type Observable } from 'rxjs'
+import { type MemberList, shownList } from '../../model/members/member-entries.js'
+import { isLoggedList, type LoggedList, MEMBERS_PATH, parseAs } from '../../model/members/member-list.js'
+import { readConfigText } from '../../model/members/server-lines.js'
+import { replyError } from '../session/reply-error.js'
+import type { CallScope, Session } from '../session/session.js'
+import { AwaitableStream } from '../streams/awaitable-stream.js'
+import type { Streams } from '../streams/streams.js'
+import { raw } from '../values/codec.js'
+
+export const CONFIG_PATH = '/zookeeper/config'
+const PATHS = [MEMBERS_PATH, CONFIG_PATH]
+
+type Data = Uint8Array | null | undefined
+
+export async function readList(session: Session, scope: CallScope): Promise<LoggedList> {
+  const reads = PATHS.map(path =>
+    session.request({ kind: 'getData', path, watch: false }, path, scope, ({ response }): Data => {
+      if (response.kind === 'error' && response.code !== 'NO_NODE') throw replyError(response, 'getData', path)
+      return response.kind === 'data' ? response.data : undefined
+    }),
+  )
+  return listIn(await Promise.all(reads))
+}
+
+export function observeList(session: Session, streams: Streams): Observable<MemberList> {
+  const lists = combineLatest(PATHS.map(path => streams.data(path, raw, path))).pipe(
+    map(states => shownList(listIn(states.map(({ value }) => value)))),
+    distinctUntilChanged(isSameList),
+  )
+  return new AwaitableStream(lists, () => session.end)
+}
+
+export function isSameList(one: MemberList, other: MemberList): boolean {
+  return one.version === other.version && JSON.stringify(one.members) === JSON.stringify(other.members)
+}
+
+export function textIn(data: Data): string {
+  return new TextDecoder().decode(data ?? undefined)
+}
+
+function listIn([logged, config]: readonly Data[]): LoggedList {
+  return parseAs(isLoggedList, textIn(logged)) ?? readConfigText(textIn(config))
+}

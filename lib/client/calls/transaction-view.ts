@@ -1,0 +1,179 @@
+/**
+ * What the function of `transact` gets: reads that are remembered, and writes that wait for the end.
+ *
+ * - Each znode is read once. The function sees its own writes on top.
+ * - A read becomes a check of what it returned: the data, the list of children, or whether there is a znode.
+ * - Nothing is written before `steps` go out as one multi.
+ * Before: the application. After: transact.ts.
+ */
+import { hasCode } from '../../model/errors.js'
+import type { MultiStep } from '../../model/messages/request.js'
+import { nameOf, parentOf } from '../../model/tree/path.js'
+import type { CallScope } from '../session/session.js'
+import { badArguments, checkCallOptions, isCodec } from '../values/client-options.js'
+import { type Codec, decodeValue, encodeValue } from '../values/codec.js'
+import type { Requests } from './requests.js'
+import type { CreateStepOptions } from './transaction.js'
+
+/** The options of `view.create`. The path of a sequential znode is not known before the end, so there are none. */
+export type CreateInTransaction = Omit<CreateStepOptions, 'sequential'>
+
+const createNames = new Set(['ephemeral', 'container', 'ttl', 'acl'])
+
+/** A value as bytes. Undefined if there is no znode. */
+type Data = { readonly bytes: Uint8Array | null } | undefined
+export interface Step {
+  readonly path: string
+  readonly step: MultiStep
+}
+
+/** The reads and writes of one run of the function. */
+export class ReadsAndWrites {
+  readonly requests: Requests
+  readonly checks: Step[] = []
+  readonly writes: Step[] = []
+  /** The function has ended. What it reads or writes now would have no effect. */
+  over = false
+  readonly #scope: CallScope
+  readonly #data = new Map<string, Promise<Data>>()
+  readonly #present = new Map<string, Promise<boolean>>()
+  readonly #children = new Map<string, Promise<readonly string[]>>()
+  readonly #written = new Map<string, Data>()
+
+  constructor(requests: Requests, scope: CallScope) {
+    this.requests = requests
+    this.#scope = scope
+  }
+
+  async data(path: string): Promise<Data> {
+    if (this.#written.has(path)) return this.#written.get(path)
+    return once(this.#data, path, async () => {
+      const read = this.requests.get(path, this.#scope, ({ data, stat }) => ({ bytes: data, zxid: stat.mzxid }))
+      const found = await unlessMissing(read)
+      this.#check(path, this.requests.unchangedStep(path, found === undefined ? 'absence' : 'data', found?.zxid))
+      return found
+    })
+  }
+
+  async exists(path: string): Promise<boolean> {
+    if (this.#written.has(path)) return this.#written.get(path) !== undefined
+    return once(this.#present, path, async () => {
+      const there = (await this.requests.exists(path, this.#scope)) !== undefined
+      this.#check(path, there ? this.requests.checkStep(path) : this.requests.unchangedStep(path, 'absence'))
+      return there
+    })
+  }
+
+  async children(path: string): Promise<string[]> {
+    const names = await once(this.#children, path, async () => {
+      const read = this.requests.listing(path, this.#scope, (names, stat) => ({ names, zxid: stat.pzxid }))
+      const found = await unlessMissing(read)
+      this.#check(path, this.requests.unchangedStep(path, found === undefined ? 'absence' : 'children', found?.zxid))
+      return found?.names ?? []
+    })
+    const now = new Set(names)
+    for (const [written, data] of this.#written) {
+      if (written === '/' || parentOf(written) !== path) continue
+      if (data === undefined) now.delete(nameOf(written))
+      else now.add(nameOf(written))
+    }
+    return [...now].sort()
+  }
+
+  write(path: string, step: MultiStep, data: Data): void {
+    this.writes.push({ path, step })
+    this.#written.set(path, data)
+  }
+
+  #check(path: string, step: MultiStep): void {
+    if (!this.over) this.checks.push({ path, step })
+  }
+}
+
+/**
+ * The tree as one transaction sees it. Its writes take effect together at the end, if nothing that it has read has
+ * changed until then.
+ */
+export class TransactionView<T> {
+  readonly #done: ReadsAndWrites
+  readonly #codec: Codec<T>
+
+  /** Internal: `transact` makes it. */
+  constructor(done: ReadsAndWrites, codec: Codec<T>) {
+    this.#done = done
+    this.#codec = codec
+  }
+
+  /** A znode's value. Undefined for a missing znode, and for one without data. @example await view.get('/stock') */
+  async get(path: string): Promise<T | undefined> {
+    const data = await this.#open().data(path)
+    return data && decodeValue(this.#codec, data.bytes, path)
+  }
+
+  /** Whether there is a znode. @example if (!(await view.exists('/stock'))) view.create('/stock', 0) */
+  async exists(path: string): Promise<boolean> {
+    return this.#open().exists(path)
+  }
+
+  /** The sorted names of a znode's children. None for a missing znode. @example await view.getChildren('/jobs') */
+  async getChildren(path: string): Promise<string[]> {
+    return this.#open().children(path)
+  }
+
+  /**
+   * Creates a znode at the end. `transact` rejects with NODE_EXISTS if there is one, with NO_NODE without a parent.
+   *
+   * @example view.create('/jobs/one', job, { ephemeral: true })
+   */
+  create(path: string, value?: T, options: CreateInTransaction = {}): void {
+    checkCallOptions(options, createNames)
+    const bytes = this.#encoded(path, value)
+    this.#open().write(path, this.#done.requests.createStep(path, bytes, options), { bytes })
+  }
+
+  /** Sets a value at the end. `transact` rejects with NO_NODE if there is no znode. @example view.set('/stock', 3) */
+  set(path: string, value: T | undefined): void {
+    const bytes = this.#encoded(path, value)
+    this.#open().write(path, this.#done.requests.setStep(path, bytes), { bytes })
+  }
+
+  /** Deletes a znode at the end. `transact` rejects with NO_NODE or NOT_EMPTY. @example view.delete('/jobs/one') */
+  delete(path: string): void {
+    this.#open().write(path, this.#done.requests.deleteStep(path), undefined)
+  }
+
+  /** The same transaction with another codec. @example view.withCodec(withSchema(json, Limits)).set('/limits', limits) */
+  withCodec<U>(codec: Codec<U>): TransactionView<U> {
+    if (!isCodec(codec)) throw badArguments('withCodec: a codec must have a name, encode and decode')
+    return new TransactionView(this.#done, codec)
+  }
+
+  #encoded(path: string, value: T | undefined): Uint8Array | null {
+    if (typeof path !== 'string') throw badArguments('a path must be a string')
+    return encodeValue(this.#codec, value, path)
+  }
+
+  #open(): ReadsAndWrites {
+    if (this.#done.over) throw badArguments('transact: the function has ended; an await may be missing in it')
+    return this.#done
+  }
+}
+
+/** All reads of a path in one transaction get the same answer. */
+function once<R>(known: Map<string, Promise<R>>, path: string, read: () => Promise<R>): Promise<R> {
+  let answer = known.get(path)
+  if (answer === undefined) {
+    answer = read()
+    known.set(path, answer)
+  }
+  return answer
+}
+
+async function unlessMissing<R>(read: Promise<R>): Promise<R | undefined> {
+  try {
+    return await read
+  } catch (error) {
+    if (hasCode(error, 'NO_NODE')) return undefined
+    throw error
+  }
+}

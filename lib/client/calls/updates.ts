@@ -1,0 +1,136 @@
+/**
+ * Read-modify-write: reads a value, lets the application make the new one, and writes it if the version is the same.
+ *
+ * - Updates of one znode by clients of one process take turns (update-locks.ts), so they do not conflict.
+ * - After a conflict with another process, an update waits for a random time before it reads again.
+ * - A change that takes long gives up its turn, so the other updates need not wait for it.
+ * - Every wait ends with the call: at its deadline, by its signal, or with the session.
+ * Before: client.ts, transact.ts. After: requests.ts, session.ts.
+ */
+import { hasCode, ZooKeeperError } from '../../model/errors.js'
+import type { Channel, ClientClock } from '../channel/channel.js'
+import type { ClientRandom } from '../channel/retry.js'
+import { type UpdateTurn, UpdateTurns } from '../channel/update-locks.js'
+import type { CallScope, Session } from '../session/session.js'
+import { isThenable } from '../values/schema.js'
+import type { Stat } from '../values/stat.js'
+import type { Bytes, Requests } from './requests.js'
+
+/**
+ * How long an asynchronous change keeps its turn. The time doubles after each conflict, so that a slow change succeeds
+ * too.
+ */
+const PATIENCE_MS = 100
+/**
+ * The back-off after a conflict is at most the duration of the attempt times a factor. The factor doubles with each
+ * conflict, up to this one.
+ */
+const ROUNDS_MAX = 16
+
+/** `lostAt`: the server's path of the znode that another client has changed meanwhile. */
+export type Attempt<R> = { readonly result: R } | { readonly lostAt: string }
+
+const NO_TURN: UpdateTurn = { begins: undefined, pass: () => undefined }
+
+/** Returns the new data for the current data. */
+export type Change = (current: Bytes) => Uint8Array | null | PromiseLike<Uint8Array | null>
+
+export class Updates {
+  readonly #session: Session
+  readonly #clock: ClientClock
+  readonly #turns: UpdateTurns
+  readonly #random: ClientRandom
+
+  constructor(session: Session, { clock, updateTurns }: Channel, random: ClientRandom) {
+    this.#session = session
+    this.#clock = clock
+    this.#turns = updateTurns ?? new UpdateTurns()
+    this.#random = random
+  }
+
+  /**
+   * Resolves with the Stat of the write. Rejects with what `change` throws.
+   * Rejects with BAD_VERSION if the znode's version is −1, because a write with −1 matches every version.
+   */
+  update(requests: Requests, path: string, change: Change, scope: CallScope): Promise<Stat> {
+    const line = requests.path(path)
+    return this.compete(line, path, scope, async patiently => {
+      const current = await requests.get(path, scope, bytes => bytes)
+      const { version } = current.stat
+      // −1 means "any" in a request: a set would overwrite whatever is there.
+      if (version === -1) throw new ZooKeeperError('BAD_VERSION', `${path} cannot be updated by version`, { path })
+      const made = change(current)
+      const data = isThenable(made) ? await patiently(made) : made
+      const stat = await unlessDefeated(requests.set(path, data, version, scope))
+      return stat === undefined ? { lostAt: line } : { result: stat }
+    })
+  }
+
+  /**
+   * Repeats `attempt` until it has a result. `line` is the znode whose turn the first attempt waits for, if any. Each
+   * later attempt waits for the turn of the znode at which the one before has lost.
+   */
+  async compete<R>(
+    line: string | undefined,
+    path: string | undefined,
+    scope: CallScope,
+    attempt: (patiently: <V>(made: PromiseLike<V>) => Promise<V>) => Promise<Attempt<R>>,
+  ): Promise<R> {
+    let next = line
+    for (let defeats = 0; ; defeats++) {
+      const { end } = this.#session
+      if (end !== undefined) throw end
+      const turn = next === undefined ? NO_TURN : this.#turns.take(next)
+      try {
+        if (turn.begins !== undefined) await this.#session.within(turn.begins, path, scope)
+        const began = this.#clock.now()
+        const ended = await attempt(made => this.#patiently(made, turn, defeats, path, scope))
+        if ('result' in ended) return ended.result
+        next = ended.lostAt
+        await this.#backOff(this.#clock.now() - began, defeats, path, scope)
+      } finally {
+        turn.pass()
+      }
+    }
+  }
+
+  /** Waits for the application. If that takes long, the next update begins meanwhile. */
+  async #patiently<R>(
+    made: PromiseLike<R>,
+    turn: UpdateTurn,
+    defeats: number,
+    path: string | undefined,
+    scope: CallScope,
+  ): Promise<R> {
+    const cancel = this.#clock.schedule(PATIENCE_MS * 2 ** Math.min(defeats, 10), turn.pass)
+    try {
+      return await this.#session.within(made, path, scope)
+    } finally {
+      cancel()
+    }
+  }
+
+  async #backOff(attemptMs: number, defeats: number, path: string | undefined, scope: CallScope): Promise<void> {
+    const longest = attemptMs * Math.min(2 ** defeats, ROUNDS_MAX)
+    const ms = (longest * this.#random.uint32()) / 2 ** 32
+    if (ms < 1) return
+    let cancel = (): void => undefined
+    const over = new Promise<void>(resolve => {
+      cancel = this.#clock.schedule(ms, resolve)
+    })
+    try {
+      await this.#session.within(over, path, scope)
+    } finally {
+      cancel()
+    }
+  }
+}
+
+async function unlessDefeated(set: Promise<Stat>): Promise<Stat | undefined> {
+  try {
+    return await set
+  } catch (error) {
+    if (hasCode(error, 'BAD_VERSION')) return undefined
+    throw error
+  }
+}

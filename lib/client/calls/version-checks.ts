@@ -1,0 +1,86 @@
+/**
+ * The checks of `transact` for Apache ZooKeeper, whose `multi` compares only versions.
+ *
+ * - All reads are compared by zxid first, at one moment. For a transaction that writes nothing, that is all.
+ * - The steps made here cover the round trip from then to the commit. They miss only a znode that is deleted and
+ *   created again within it, and has the same version again.
+ * - They leave no znode behind, but watches report those that they create and delete.
+ * Before: transact.ts.
+ */
+import { ZooKeeperError } from '../../model/errors.js'
+import type { CheckRequest, MultiStep } from '../../model/messages/request.js'
+import type { ChildrenResponse, DataResponse } from '../../model/messages/response.js'
+import { joinPath, parentOf } from '../../model/tree/path.js'
+import { sameZxid } from '../../model/zxid.js'
+import type { CallScope } from '../session/session.js'
+import type { Requests } from './requests.js'
+
+type Found = DataResponse | ChildrenResponse | undefined
+
+const PROBE = '.transact-'
+
+export class VersionChecks {
+  readonly #requests: Requests
+  readonly #scope: CallScope
+
+  constructor(requests: Requests, scope: CallScope) {
+    this.#requests = requests.whole
+    this.#scope = scope
+  }
+
+  /** For each check, the steps that stand for it. Undefined for a check that fails already. */
+  async stepsFor(checks: readonly CheckRequest[], writes: readonly MultiStep[]): Promise<(MultiStep[] | undefined)[]> {
+    const [, found] = await Promise.all([this.#requests.sync('/', this.#scope), this.#read(checks)])
+    return Promise.all(
+      checks.map(async (check, at) => {
+        const znode = found[at]
+        if (!holds(check, znode)) return undefined
+        if (writes.length === 0) return []
+        if (znode === undefined) return this.#absent(check.path, writes)
+        if (znode.kind === 'children') return this.#sameChildren(check.path, znode)
+        return [this.#requests.checkStep(check.path, check.read && znode.stat.version)]
+      }),
+    )
+  }
+
+  async #read(checks: readonly CheckRequest[]): Promise<Found[]> {
+    const ops = checks.map(
+      ({ path, read }) => ({ kind: read?.of === 'children' ? 'getChildren' : 'get', path }) as const,
+    )
+    const results = await this.#requests.multiRead(ops, this.#scope, (_, result) => result)
+    return results.map(result => {
+      if (!(result instanceof ZooKeeperError)) return result
+      if (result.code === 'NO_NODE') return undefined
+      throw result
+    })
+  }
+
+  /** Only a missing znode can be created. If the transaction creates it anyway, that is the check. */
+  async #absent(path: string, writes: readonly MultiStep[]): Promise<MultiStep[]> {
+    if (writes.find(step => step.path === path)?.kind === 'create') return []
+    const parent = await this.#requests.exists(parentOf(path), this.#scope)
+    if (parent === undefined) return this.#absent(parentOf(path), [])
+    if (parent.ephemeralOwner !== 0n) return [this.#requests.checkStep(parentOf(path))]
+    return [this.#requests.createStep(path, null, {}), this.#requests.deleteStep(path)]
+  }
+
+  /**
+   * No child is gone if each exists. None is new if a sequential child gets the expected number, which is the number of
+   * children ever created. `cversion` counts their creations and their deletions.
+   */
+  #sameChildren(path: string, { children, stat }: ChildrenResponse): MultiStep[] {
+    const requests = this.#requests
+    if (stat.ephemeralOwner !== undefined) return [requests.checkStep(path)]
+    const number = String(((stat.cversion + stat.numChildren) >>> 0) / 2).padStart(10, '0')
+    return [
+      ...children.map(name => requests.checkStep(joinPath(path, name))),
+      requests.createStep(joinPath(path, PROBE), null, { sequential: true }),
+      requests.deleteStep(joinPath(path, PROBE + number)),
+    ]
+  }
+}
+
+function holds({ read }: CheckRequest, znode: Found): boolean {
+  if (znode === undefined || read?.of === 'absence') return znode === undefined && read?.of === 'absence'
+  return read === undefined || sameZxid(read.zxid, read.of === 'data' ? znode.stat.mzxid : znode.stat.pzxid)
+}

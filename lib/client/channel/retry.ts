@@ -1,0 +1,37 @@
+/**
+ * Decides which failures are retried, and after which back-off.
+ *
+ * - Jitter spreads the clients of a lost peer, so that they do not all reconnect at once.
+ * - Randomness comes from the injected source, time from the channel's clock.
+ * - Only what took no effect or is safe to repeat is retried: attaching, watching, and reading for a stream. A call of
+ *   the application is never retried.
+ */
+import type { ErrorCode } from '../../model/errors.js'
+
+/** A source of uniformly distributed uint32. The Random of the host and of the simulation fit. */
+export interface ClientRandom {
+  uint32(): number
+}
+
+const FIRST_MS = 20
+const LONGEST_MS = 2000
+
+/** The back-off before attempt `attempt` (0, 1, …). It doubles from 20 ms up to 2 s. Its upper half is random. */
+export function backOffMs(attempt: number, random: ClientRandom): number {
+  const bound = Math.min(LONGEST_MS, FIRST_MS * 2 ** Math.min(attempt, 10))
+  return bound / 2 + (bound / 2) * (random.uint32() / 2 ** 32)
+}
+
+const transient: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
+  'CONNECTION_LOSS',
+  'OPERATION_TIMEOUT',
+  'REQUEST_TIMEOUT',
+  'SESSION_MOVED',
+  'THROTTLED_OP',
+  'OVERLOADED',
+])
+
+/** True if the same read may succeed a little later. */
+export function isTransient(code: ErrorCode): boolean {
+  return transient.has(code)
+}

@@ -1,0 +1,25 @@
+/**
+ * The callbacks of `Channel.onStopped`: those of clients that are between two attachments.
+ * A client may hear that it has lost its attachment only after the replica has stopped. Its callback is called too.
+ * Before: host/clients/local-channel.ts, thread/thread-channels.ts. After: reconnector.ts.
+ */
+export class StopListeners {
+  readonly #callbacks = new Set<() => void>()
+  #hasStopped = false
+
+  /** Never calls back before it returns. Returns a function that removes the callback. */
+  readonly add = (callback: () => void): (() => void) => {
+    this.#callbacks.add(callback)
+    if (this.#hasStopped) queueMicrotask(() => this.#call(callback))
+    return () => void this.#callbacks.delete(callback)
+  }
+
+  notify(): void {
+    this.#hasStopped = true
+    for (const callback of [...this.#callbacks]) this.#call(callback)
+  }
+
+  #call(callback: () => void): void {
+    if (this.#callbacks.delete(callback)) callback()
+  }
+}

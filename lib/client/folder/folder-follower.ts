@@ -1,0 +1,98 @@
+/**
+ * Runs a pass whenever the folder or the subtree has changed, until it is told to end.
+ *
+ * - Watchers make it fast. A regular look finds what they miss, as on network volumes.
+ * - A pass that fails is reported once and repeated after a second. Only the end of the client ends the sync.
+ * Before: run-sync.ts. After: folder-sync.ts, folder-watchers.ts.
+ */
+import type { Client } from '../client.js'
+import { type FolderPass, problemOf } from './folder-pass.js'
+import type { FolderSide } from './folder-side.js'
+import type { FolderSync } from './folder-sync.js'
+import { FolderWatchers } from './folder-watchers.js'
+import type { Pauses } from './pauses.js'
+
+/** The folder is listed this often, even if no watcher reports a change. */
+const LOOK_MS = 1000
+/** After a listing that took long, the pause is longer too, so that looking takes 5 % of the time at most. */
+const PAUSE_PER_LISTING = 20
+const NOTHING: FolderPass = { changes: [], problems: [], kept: [] }
+
+export class FolderFollower {
+  readonly #sync: FolderSync
+  readonly #files: FolderSide
+  readonly #pauses: Pauses
+  readonly #report: (pass: FolderPass) => void
+  #isTreeChanged = false
+  #told = ''
+
+  constructor(sync: FolderSync, files: FolderSide, pauses: Pauses, report: (pass: FolderPass) => void) {
+    this.#sync = sync
+    this.#files = files
+    this.#pauses = pauses
+    this.#report = report
+  }
+
+  /** Resolves with the last pass when `signal` aborts. Rejects with the error that ends the client. */
+  async run(client: Client<unknown>, watchedPath: string | undefined, signal: AbortSignal | undefined) {
+    const watchers = new FolderWatchers(this.#files.root, () => this.#pauses.wake())
+    const treeChanged = (): void => {
+      this.#isTreeChanged = true
+      this.#pauses.wake()
+    }
+    const events = watchedPath === undefined ? undefined : client.events$(watchedPath, { recursive: true })
+    // After an error, the next pass rejects for the same reason.
+    const subscription = events?.subscribe({ next: treeChanged, error: treeChanged })
+    let last = NOTHING
+    try {
+      while (signal?.aborted !== true) {
+        this.#isTreeChanged = false
+        const pass = await this.#passOrProblem(client, signal)
+        if (pass === undefined) break
+        last = pass
+        this.#tell(pass)
+        await this.#nextChange(watchers, signal)
+      }
+      return last
+    } finally {
+      subscription?.unsubscribe()
+      watchers.close()
+    }
+  }
+
+  /** Undefined if `signal` has ended it. */
+  async #passOrProblem(client: Client<unknown>, signal: AbortSignal | undefined): Promise<FolderPass | undefined> {
+    try {
+      return await this.#sync.pass()
+    } catch (error) {
+      if (signal?.aborted === true) return undefined
+      if (hasEnded(client)) throw error
+      this.#sync.state = undefined
+      return { ...NOTHING, problems: [problemOf(error, this.#files.root)] }
+    }
+  }
+
+  #tell(pass: FolderPass): void {
+    const remarks = JSON.stringify([pass.problems, pass.kept])
+    if (pass.changes.length > 0 || remarks !== this.#told) this.#report(pass)
+    this.#told = remarks
+  }
+
+  async #nextChange(watchers: FolderWatchers, signal: AbortSignal | undefined): Promise<void> {
+    const { state } = this.#sync
+    while (signal?.aborted !== true && !this.#isTreeChanged) {
+      const began = this.#pauses.now()
+      const listing = await this.#files.list().catch(() => undefined)
+      if (listing !== undefined) watchers.follow(listing.folders)
+      if (state !== undefined && listing?.state !== state) return
+      await this.#pauses.takeUntilWoken(Math.max(LOOK_MS, PAUSE_PER_LISTING * (this.#pauses.now() - began)))
+      if (state === undefined) return
+    }
+  }
+}
+
+function hasEnded(client: Client<unknown>): boolean {
+  let isFinal = false
+  client.state$.subscribe(state => (isFinal = state === 'closed' || state === 'expired')).unsubscribe()
+  return isFinal
+}

@@ -1,0 +1,91 @@
+/**
+ * Lists the configuration files of a folder, and follows links: Kubernetes mounts each file of a ConfigMap as a link,
+ * and deployments often switch a link to the next release.
+ *
+ * - Two listings with the same `state` have the same files with the same content.
+ * - What cannot be read is listed with its reason, so that it is never taken for deleted.
+ * Before: folder-side.ts. After: file-names.ts.
+ */
+import type { BigIntStats } from 'node:fs'
+import { readdir, stat } from 'node:fs/promises'
+import { join } from 'node:path'
+import { validatePath } from '../../model/tree/path.js'
+import { FileFault } from './file-fault.js'
+import { formatOf, isConfigurationFolder } from './file-names.js'
+
+/** More than that is no configuration, but a folder given by mistake, or links that lead in circles. */
+const ENTRIES_MAX = 100_000
+
+export interface Listing {
+  /** Changes whenever a file or folder is added, removed or written. */
+  readonly state: string
+  /** Folders by their path below the root: `''`, `gateway`. The value is the identity on disk. */
+  readonly folders: ReadonlyMap<string, string>
+  /** Files by their path below the root: `gateway/limits.json`. The value changes whenever the file is written. */
+  readonly files: ReadonlyMap<string, string>
+  /** Files and folders that cannot be used, with the reason. */
+  readonly unreadable: ReadonlyMap<string, string>
+}
+
+/**
+ * Lists a folder and all below it, in the order of names.
+ *
+ * @example [...(await listFolder('./config')).files.keys()] // ['gateway/limits.json', 'logging.json']
+ * @throws the error of Node.js when the folder itself is missing or cannot be read
+ */
+export async function listFolder(root: string): Promise<Listing> {
+  const folders = new Map<string, string>()
+  const files = new Map<string, string>()
+  const unreadable = new Map<string, string>()
+
+  const enter = async (path: string, stats: BigIntStats, above: readonly string[]): Promise<void> => {
+    const place = `${stats.dev}:${stats.ino}`
+    if (above.includes(place)) return // a link to a folder that it lies in
+    const names = (await readdir(join(root, path))).sort()
+    folders.set(path, place)
+    const found = await Promise.all(names.map(name => look(join(root, path, name), name)))
+    for (const [index, entry] of found.entries()) {
+      if (entry === undefined) continue
+      if (folders.size + files.size >= ENTRIES_MAX) throw new FileFault(`more than ${ENTRIES_MAX} files and folders`)
+      const inner = path === '' ? names[index]! : `${path}/${names[index]}`
+      if (typeof entry === 'string') unreadable.set(inner, entry)
+      else if (!entry.isDirectory()) files.set(inner, markOf(entry))
+      else await enter(inner, entry, [...above, place]).catch(error => failed(inner, error))
+    }
+  }
+  const failed = (path: string, error: unknown): void => {
+    if (error instanceof FileFault) throw error
+    if (!isMissing(error)) unreadable.set(path, reasonOf(error))
+  }
+
+  await enter('', await stat(root, { bigint: true }), [])
+  const state = [...folders, ...files, ...unreadable].map(entry => entry.join(' ')).join('\n')
+  return { state, folders, files, unreadable }
+}
+
+/** Undefined if the entry is no configuration, a text if it cannot be used. */
+async function look(location: string, name: string): Promise<BigIntStats | string | undefined> {
+  if (formatOf(name) === undefined && !isConfigurationFolder(name)) return undefined
+  try {
+    const found = await stat(location, { bigint: true })
+    if (found.isDirectory() ? !isConfigurationFolder(name) : formatOf(name) === undefined) return undefined
+    const wrong = validatePath(`/${name}`)
+    if (wrong !== undefined) return `no znode can have this name: ${wrong}`
+    return found.isDirectory() || found.isFile() ? found : 'neither a file nor a folder'
+  } catch (error) {
+    return isMissing(error) ? undefined : reasonOf(error)
+  }
+}
+
+export function markOf(stats: BigIntStats): string {
+  return `${stats.dev}:${stats.ino} ${stats.size} ${stats.mtimeNs} ${stats.ctimeNs}`
+}
+
+/** Deleted since its folder was read, or a link that leads nowhere. */
+export function isMissing(error: unknown): boolean {
+  return (error as NodeJS.ErrnoException).code === 'ENOENT'
+}
+
+function reasonOf(error: unknown): string {
+  return (error as Error).message
+}

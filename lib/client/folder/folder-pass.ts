@@ -1,0 +1,48 @@
+/** What one pass of a sync has done, or would do. Before: folder-sync.ts makes it. After: the application. */
+import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
+import { FileFault } from './file-fault.js'
+
+export interface FolderChange {
+  readonly kind: 'created' | 'changed' | 'deleted'
+  /** The znode. */
+  readonly path: string
+  readonly file: string
+  /** The value that is replaced. Undefined if there was none, or if it was no JSON. */
+  readonly before: unknown
+  /** Undefined if deleted. */
+  readonly after: unknown
+  /** It replaces a change that another program has made in the target since the last pass. */
+  readonly overwrites: boolean
+}
+
+/** A file, znode or folder that could not be used. It has changed nothing. */
+export interface FolderProblem {
+  /** FILE_INVALID, FOLDER_UNREADABLE or SOURCE_EMPTY; otherwise the code with which the ensemble refused the write. */
+  readonly code: ErrorCode
+  /** Begins with the file, or with the znode if its data are at fault. */
+  readonly message: string
+  readonly file: string
+  /** Counted from 1. Undefined if the fault has no place. */
+  readonly line: number | undefined
+  readonly column: number | undefined
+}
+
+export interface FolderPass {
+  readonly changes: readonly FolderChange[]
+  readonly problems: readonly FolderProblem[]
+  /** Changes of another program in the target that stay until the source changes too: znodes, or files. */
+  readonly kept: readonly string[]
+}
+
+export function problemOf(error: unknown, file: string, subject = file): FolderProblem {
+  const { line, column } = error instanceof FileFault ? error : { line: undefined, column: undefined }
+  const isOurs = error instanceof ZooKeeperError
+  const text = error instanceof Error ? error.message : String(error)
+  return {
+    code: isOurs ? error.code : 'FILE_INVALID',
+    message: isOurs && text.includes(subject) ? text : `${subject}: ${text}`,
+    file,
+    line,
+    column,
+  }
+}

@@ -1,0 +1,174 @@
+/**
+ * One pass of a sync: reads both sides, plans, and brings the target to the state of the source.
+ *
+ * - A file or znode that cannot be used changes nothing. The others are synced.
+ * - If the target changes between reading and writing, the pass begins again.
+ * - An empty source changes nothing unless that is allowed: it may be a volume that is not mounted.
+ * Before: run-sync.ts, folder-follower.ts. After: sync-plan.ts, folder-side.ts, tree-side.ts.
+ */
+import { join } from 'node:path'
+import { hasCode, ZooKeeperError } from '../../model/errors.js'
+import { isMissing } from './folder-listing.js'
+import { type FolderPass, type FolderProblem, problemOf } from './folder-pass.js'
+import { type FolderContent, type FolderSide, TargetChanged } from './folder-side.js'
+import { type Contents, type PlannedChange, planSync, type SyncPlan } from './sync-plan.js'
+import type { TreeContent, TreeSide } from './tree-side.js'
+
+const CONFLICTS_MAX = 20
+const REFUSALS_MAX = 100
+const conflicts = ['BAD_VERSION', 'NODE_EXISTS', 'NO_NODE', 'NOT_EMPTY'] as const
+
+/** As a target, a missing folder is made with its first file. */
+const NO_FOLDER: FolderContent = {
+  listing: { state: '', folders: new Map(), files: new Map(), unreadable: new Map() },
+  contents: new Map(),
+  faults: new Map(),
+}
+
+export interface FolderSyncOptions {
+  readonly direction: 'toTree' | 'toFolder'
+  readonly dryRun: boolean
+  readonly allowEmpty: boolean
+  readonly signal: AbortSignal | undefined
+}
+
+export class FolderSync {
+  readonly #files: FolderSide
+  readonly #tree: TreeSide
+  readonly #options: FolderSyncOptions
+  /** What both sides had after the last pass. */
+  #agreed: Map<string, string | undefined> | undefined
+  /** Changes of this pass and of failed ones before. Some may have taken effect. */
+  readonly #attempted = new Map<string, PlannedChange>()
+  /** The state of the folder in the last pass. */
+  state: string | undefined
+
+  constructor(files: FolderSide, tree: TreeSide, options: FolderSyncOptions) {
+    this.#files = files
+    this.#tree = tree
+    this.#options = options
+  }
+
+  async pass(): Promise<FolderPass> {
+    for (let attempt = 1; ; attempt++) {
+      const folder = await this.#readFolder()
+      const tree = await this.#tree.read(this.#options.signal)
+      try {
+        const done = await this.#bringOver(folder, tree)
+        this.state = folder.listing.state
+        return done
+      } catch (error) {
+        const isConflict = error instanceof TargetChanged || conflicts.some(code => hasCode(error, code))
+        if (!isConflict || attempt === CONFLICTS_MAX) throw error
+      }
+    }
+  }
+
+  async #readFolder(): Promise<FolderContent> {
+    try {
+      return await this.#files.read()
+    } catch (error) {
+      if (this.#options.direction === 'toFolder' && isMissing(error)) return NO_FOLDER
+      throw new ZooKeeperError('FOLDER_UNREADABLE', `${this.#files.root}: ${(error as Error).message}`, {
+        cause: error,
+      })
+    }
+  }
+
+  async #bringOver(folder: FolderContent, tree: TreeContent): Promise<FolderPass> {
+    const isToTree = this.#options.direction === 'toTree'
+    const [from, to] = isToTree ? [folder, tree] : [tree, folder]
+    this.#refuseEmpty(from.contents, to.contents)
+    const problems = new Map([...from.faults].map(([name, fault]) => [name, this.#problem(name, fault)]))
+    const source = new Map(from.contents)
+    const refuse = (name: string, error: unknown): void => {
+      source.set(name, undefined)
+      problems.set(name, this.#problem(name, error, isToTree))
+    }
+    const plan = isToTree ? await this.#writeTree(source, tree, refuse) : await this.#writeFiles(source, folder, refuse)
+    return {
+      changes: this.#changesOf(plan).map(change => this.#told(change)),
+      problems: [...problems.values()],
+      kept: plan.kept.map(name => (isToTree ? this.#tree.pathOf(name) : join(this.#files.root, name))),
+    }
+  }
+
+  #refuseEmpty(source: Contents, target: Contents): void {
+    if (this.#options.allowEmpty || source.size > 0 || target.size === 0) return
+    const { root: folder } = this.#files
+    const [empty, full] = this.#options.direction === 'toTree' ? [folder, this.#tree.root] : [this.#tree.root, folder]
+    const why = `${empty} has no configuration, and ${full} has ${target.size} files of it`
+    throw new ZooKeeperError('SOURCE_EMPTY', `${why}; allowEmpty (--allow-empty) would delete them`)
+  }
+
+  async #writeTree(source: Contents, tree: TreeContent, refuse: (name: string, error: unknown) => void) {
+    for (let refusals = 0; ; refusals++) {
+      const plan = planSync(source, tree.contents, this.#agreed)
+      if (this.#options.dryRun) return plan
+      this.#attempt(plan)
+      try {
+        await this.#tree.write(plan.changes, tree, this.#options.signal)
+        this.#agree(plan)
+        return plan
+      } catch (error) {
+        const { path } = error as { path?: string }
+        const isConflict = conflicts.some(code => hasCode(error, code))
+        if (path === undefined || path === this.#tree.root || isConflict || refusals === REFUSALS_MAX) throw error
+        refuse(this.#tree.nameOf(path), error)
+      }
+    }
+  }
+
+  async #writeFiles(source: Contents, folder: FolderContent, refuse: (name: string, error: unknown) => void) {
+    const plan = planSync(source, folder.contents, this.#agreed)
+    if (this.#options.dryRun) return plan
+    this.#attempt(plan)
+    const done: PlannedChange[] = []
+    for (const change of plan.changes) {
+      try {
+        await this.#files.write(change, folder.listing)
+        done.push(change)
+      } catch (error) {
+        if (error instanceof TargetChanged) throw error
+        refuse(change.name, error)
+      }
+    }
+    const written = { ...plan, changes: done }
+    this.#agree(written)
+    return written
+  }
+
+  #attempt({ changes }: SyncPlan): void {
+    for (const change of changes) this.#attempted.set(change.name, change)
+  }
+
+  #agree({ changes, equal }: SyncPlan): void {
+    this.#agreed ??= new Map()
+    for (const { name, json } of changes) {
+      if (json === undefined) this.#agreed.delete(name)
+      else this.#agreed.set(name, json)
+    }
+    for (const [name, json] of equal) this.#agreed.set(name, json)
+  }
+
+  /** The changes of this pass, and those of failed ones that turn out to have taken effect. */
+  #changesOf({ changes, equal }: SyncPlan): PlannedChange[] {
+    for (const { name } of changes) this.#attempted.delete(name)
+    const late = [...this.#attempted.values()].filter(
+      ({ name, json }) => json !== undefined && equal.get(name) === json,
+    )
+    this.#attempted.clear()
+    return [...late, ...changes]
+  }
+
+  #problem(name: string, error: unknown, isOfTree = this.#options.direction === 'toFolder'): FolderProblem {
+    const file = join(this.#files.root, name)
+    return problemOf(error, file, isOfTree ? this.#tree.pathOf(name) : file)
+  }
+
+  #told({ kind, name, json, before, overwrites }: PlannedChange) {
+    const parsed = (json: string | undefined): unknown => (json === undefined ? undefined : JSON.parse(json))
+    const place = { path: this.#tree.pathOf(name), file: join(this.#files.root, name) }
+    return { kind, ...place, before: parsed(before), after: parsed(json), overwrites }
+  }
+}

@@ -1,0 +1,49 @@
+/**
+ * The function `syncFolder`, as an application imports it. The first call loads the rest. docs/configuration-files.md has
+ * the rules of a sync.
+ * Before: the application. After: run-sync.ts.
+ */
+
+import type { Acl } from '../../model/tree/acl.js'
+import type { Client } from '../client.js'
+import type { FolderPass } from './folder-pass.js'
+
+export interface SyncFolderOptions {
+  /** Which side is brought to the state of the other one. @default 'toTree' */
+  readonly direction?: 'toTree' | 'toFolder' | undefined
+  /** Ends after one pass. @default false: goes on until `signal` aborts */
+  readonly once?: boolean | undefined
+  /** Only finds out what one pass would change. @default false */
+  readonly dryRun?: boolean | undefined
+  /** Lets an empty source empty the target. @default false, as the source may be a volume that is not mounted */
+  readonly allowEmpty?: boolean | undefined
+  /** The folder is read when it has not changed for this many ms, 1 to 60,000. @default 50 */
+  readonly settleMs?: number | undefined
+  /** The ACL of new znodes. @default every client has all rights */
+  readonly acl?: Acl | undefined
+  /** Ends the sync. */
+  readonly signal?: AbortSignal | undefined
+  /** Gets the first pass, and then each that has changed something or has other problems than the one before. */
+  readonly report?: ((pass: FolderPass) => void) | undefined
+}
+
+/**
+ * Brings the subtree at `path` to the state of `folder`, and keeps it there until `signal` aborts. Resolves with the
+ * last pass. Each JSON, YAML, TOML and `.env` file becomes a znode of the same name, with its value as JSON.
+ *
+ * Rejects with BAD_ARGUMENTS, and with the error that ends the client. With `once` or `dryRun` also with
+ * FOLDER_UNREADABLE, SOURCE_EMPTY, ABORTED and the codes of `multi`; without them, `report` gets these as problems.
+ *
+ * @example const { changes, problems } = await syncFolder(zk, './config', '/config', { dryRun: true })
+ * @example await lead(zk, '/config-writer', ({ signal }) => syncFolder(zk, './config', '/config', { signal }))
+ */
+export async function syncFolder(
+  // biome-ignore lint/suspicious/noExplicitAny: znodes hold JSON, whatever the codec of the client
+  client: Client<any>,
+  folder: string,
+  path: string,
+  options: SyncFolderOptions = {},
+): Promise<FolderPass> {
+  const { runSync } = await import('./run-sync.js')
+  return runSync(client, folder, path, options)
+}

@@ -1,0 +1,147 @@
+/**
+ * The subtree of a sync: reads its configuration znodes, and writes all changes of a pass in one transaction.
+ *
+ * - Only znodes with the name of a configuration file are read, changed or deleted, and the folders above them.
+ * - Every step checks the version that was read. So nothing is lost that another client writes meanwhile.
+ * - Changes that do not fit into one request are written in several, folders and new values first.
+ * Before: folder-sync.ts. After: the client.
+ */
+
+import { hasCode } from '../../model/errors.js'
+import type { Acl } from '../../model/tree/acl.js'
+import { joinPath, nameOf, parentOf } from '../../model/tree/path.js'
+import { type MultiOp, op } from '../calls/transaction.js'
+import type { Client } from '../client.js'
+import { raw } from '../values/codec.js'
+import type { Stat } from '../values/stat.js'
+import { formatOf, isConfigurationFolder } from './file-names.js'
+import { textOf } from './file-text.js'
+import { parseJson } from './strict-json.js'
+import type { Contents, PlannedChange } from './sync-plan.js'
+
+interface Found {
+  readonly bytes: Uint8Array | undefined
+  readonly stat: Stat
+}
+
+export interface TreeContent {
+  readonly znodes: ReadonlyMap<string, Found>
+  readonly contents: Contents
+  readonly faults: ReadonlyMap<string, Error>
+}
+
+const encoder = new TextEncoder()
+
+export class TreeSide {
+  readonly root: string
+  readonly #client: Client<Uint8Array>
+  readonly #acl: Acl | undefined
+
+  // biome-ignore lint/suspicious/noExplicitAny: the codec of the client does not matter here
+  constructor(client: Client<any>, root: string, acl: Acl | undefined) {
+    this.#client = client.withCodec(raw)
+    this.root = root
+    this.#acl = acl
+  }
+
+  pathOf(name: string): string {
+    return joinPath(this.root, name)
+  }
+
+  /** The name of a znode below the root. The name of the root is empty. */
+  nameOf(path: string): string {
+    return path.slice(this.root.length + 1)
+  }
+
+  async read(signal: AbortSignal | undefined): Promise<TreeContent> {
+    const znodes = new Map<string, Found>()
+    const contents = new Map<string, string | undefined>()
+    const faults = new Map<string, Error>()
+    try {
+      for await (const { path, value, stat } of this.#client.walk(this.root, { signal })) {
+        znodes.set(path, { bytes: value, stat })
+        const name = this.nameOf(path)
+        if (value === undefined || stat.ephemeralOwner !== 0n || !isConfiguration(name)) continue
+        try {
+          contents.set(name, JSON.stringify(parseJson(textOf(value))))
+        } catch (error) {
+          contents.set(name, undefined)
+          faults.set(name, error as Error)
+        }
+      }
+    } catch (error) {
+      if (!hasCode(error, 'NO_NODE')) throw error
+    }
+    return { znodes, contents, faults }
+  }
+
+  /**
+   * Writes the changes. Rejects with BAD_VERSION, NODE_EXISTS, NO_NODE or NOT_EMPTY if the subtree is not as `found` has
+   * it. Other errors have the path of the znode that cannot be written, if it is one.
+   */
+  async write(changes: readonly PlannedChange[], found: TreeContent, signal: AbortSignal | undefined): Promise<void> {
+    if (changes.length === 0) return
+    if (!found.znodes.has(this.root))
+      await this.#client.create(this.root, undefined, { parents: true, ifMissing: true, acl: this.#acl, signal })
+    await this.#send(this.#stepsOf(changes, found.znodes), signal)
+  }
+
+  async #send(steps: readonly MultiOp<Uint8Array>[], signal: AbortSignal | undefined): Promise<void> {
+    try {
+      await this.#client.multi(steps, { signal })
+    } catch (error) {
+      const isTogether = hasCode(error, 'DATA_TOO_LARGE') && (error as { path?: string }).path === undefined
+      if (!isTogether || steps.length < 2) throw error
+      const half = steps.length >> 1
+      await this.#send(steps.slice(0, half), signal)
+      await this.#send(steps.slice(half), signal)
+    }
+  }
+
+  #stepsOf(changes: readonly PlannedChange[], znodes: ReadonlyMap<string, Found>): MultiOp<Uint8Array>[] {
+    const steps: MultiOp<Uint8Array>[] = []
+    const children = new Map<string, number>([[this.root, 0]])
+    const isThere = (path: string): boolean => children.has(path)
+    const add = (path: string): void => {
+      children.set(path, 0)
+      children.set(parentOf(path), (children.get(parentOf(path)) ?? 0) + 1)
+    }
+    for (const path of znodes.keys()) if (path !== this.root) add(path)
+
+    const create = (path: string, data?: Uint8Array): void => {
+      if (!isThere(parentOf(path))) create(parentOf(path))
+      steps.push(op.create(path, data, { acl: this.#acl }))
+      add(path)
+    }
+    for (const { name, json } of changes) {
+      if (json === undefined) continue
+      const path = this.pathOf(name)
+      const data = encoder.encode(json)
+      if (isThere(path)) steps.push(op.set(path, data, { version: znodes.get(path)?.stat.version }))
+      else create(path, data)
+    }
+
+    // Deepest first. A znode with children that are no configuration stays, without its value.
+    const remove = (path: string): void => {
+      const version = znodes.get(path)?.stat.version
+      steps.push(op.delete(path, { version }))
+      children.delete(path)
+      const above = parentOf(path)
+      children.set(above, children.get(above)! - 1)
+      const isEmptied = children.get(above) === 0 && above !== this.root && znodes.get(above)?.bytes === undefined
+      if (isEmptied) remove(above)
+    }
+    for (const { name, json } of changes.toReversed()) {
+      if (json !== undefined) continue
+      const path = this.pathOf(name)
+      if (children.get(path) === 0) remove(path)
+      else steps.push(op.set(path, undefined, { version: znodes.get(path)?.stat.version }))
+    }
+    return steps
+  }
+}
+
+function isConfiguration(name: string): boolean {
+  const folders = name.split('/').slice(0, -1)
+  return formatOf(nameOf(`/${name}`)) !== undefined && folders.every(isConfigurationFolder)
+}

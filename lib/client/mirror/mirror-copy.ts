@@ -1,0 +1,122 @@
+/**
+ * The decoded copy of a subtree behind a mirror.
+ *
+ * - It changes by whole transactions, so each state of it is the subtree at one zxid.
+ * - Names are relative to the top znode, whose own name is ''.
+ * - Data that do not decode or do not fit their schema leave the last valid value in place.
+ * Before: a feed (subtree-feed.ts) calls it. After: mirror.ts shows it.
+ */
+import { ZooKeeperError } from '../../model/errors.js'
+import { sameZxid, ZERO, type Zxid } from '../../model/zxid.js'
+import type { DecodedZnodes, SharedMirrors } from '../channel/shared-mirrors.js'
+import type { CommittedTransaction, FollowedZnode } from '../channel/subtree-feed.js'
+import type { Chroot } from '../values/chroot.js'
+import { type Codec, decodeValue } from '../values/codec.js'
+import { deepFreeze } from '../values/frozen.js'
+import { type Stat, toStat } from '../values/stat.js'
+import { VersionedMap } from './versioned-map.js'
+
+/** A znode as a mirror has it. */
+export interface MirroredZnode<T> {
+  /** Frozen. Undefined for a znode without data. */
+  readonly value: T | undefined
+  /** What children or an ACL change in it shows with the next value. */
+  readonly stat: Stat
+  /** Why its present data are no value. `value` is then the last valid one, if there was one. Absent for valid data. */
+  readonly invalid?: ZooKeeperError
+}
+type Changes<T> = Map<string, MirroredZnode<T> | undefined>
+
+export class MirrorCopy<T> implements DecodedZnodes {
+  readonly znodes = new VersionedMap<MirroredZnode<T>>()
+  zxid: Zxid = ZERO
+  /** Replaced whenever it changes. */
+  invalid: ReadonlyMap<string, ZooKeeperError> = new Map()
+  readonly #root: string
+  readonly #codec: Codec<T>
+  readonly #chroot: Chroot
+  readonly #others: SharedMirrors
+  /** Ends the sharing with other mirrors. */
+  readonly leave: () => void
+
+  /** @param root the replica's path of the top znode. */
+  constructor(root: string, codec: Codec<T>, chroot: Chroot, others: SharedMirrors) {
+    this.#root = root
+    this.#codec = codec
+    this.#chroot = chroot
+    this.#others = others
+    this.leave = others.add(codec, this)
+  }
+
+  versionOf(path: string, stat: Stat): MirroredZnode<T> | undefined {
+    const isInside = path === this.#root || this.#root === '/' || path.startsWith(`${this.#root}/`)
+    const znode = isInside ? this.znodes.present.get(this.#nameOf(path)) : undefined
+    return znode !== undefined && znode.invalid === undefined && isSameVersion(znode.stat, stat) ? znode : undefined
+  }
+
+  /** Takes a whole subtree. Returns the names whose znodes have changed. */
+  replace(zxid: Zxid, znodes: ReadonlyMap<string, FollowedZnode>): ReadonlySet<string> {
+    const changes: Changes<T> = new Map()
+    const missing = new Set(this.znodes.present.keys())
+    for (const [path, { data, stat: found }] of znodes) {
+      const name = this.#nameOf(path)
+      const stat = toStat(found)
+      missing.delete(name)
+      const known = this.znodes.present.get(name)
+      if (known === undefined || !isSameVersion(known.stat, stat))
+        changes.set(name, this.#decoded(name, path, data, stat, changes))
+    }
+    for (const name of missing) changes.set(name, undefined)
+    return this.#apply(zxid, changes)
+  }
+
+  /** Takes transactions, in order. Returns the names whose znodes have changed. */
+  follow(transactions: readonly CommittedTransaction[]): ReadonlySet<string> {
+    const changes: Changes<T> = new Map()
+    for (const transaction of transactions) {
+      for (const { path, data, stat } of transaction.changes) {
+        const name = this.#nameOf(path)
+        // Without a Stat, the znode is gone after the transaction, also if this change has created it.
+        if (stat === undefined) changes.set(name, undefined)
+        else changes.set(name, this.#decoded(name, path, data ?? null, toStat(stat), changes))
+      }
+    }
+    return this.#apply(transactions.at(-1)?.zxid ?? this.zxid, changes)
+  }
+
+  #apply(zxid: Zxid, changes: Changes<T>): ReadonlySet<string> {
+    if (changes.size === 0 && sameZxid(zxid, this.zxid)) return new Set()
+    this.zxid = zxid
+    this.znodes.change(changes)
+    const invalid = new Map(this.invalid)
+    let isOther = false
+    for (const [name, znode] of changes) {
+      if (znode?.invalid !== undefined) invalid.set(name, znode.invalid)
+      else if (!invalid.delete(name)) continue
+      isOther = true
+    }
+    if (isOther) this.invalid = invalid
+    return new Set(changes.keys())
+  }
+
+  #decoded(name: string, path: string, data: Uint8Array | null, stat: Stat, changes: Changes<T>): MirroredZnode<T> {
+    const shared = this.#others.find(this.#codec, path, stat)
+    if (shared !== undefined) return { value: shared.value as T | undefined, stat }
+    try {
+      return { value: deepFreeze(decodeValue(this.#codec, data, this.#chroot.toClient(path))), stat }
+    } catch (error) {
+      if (!(error instanceof ZooKeeperError)) throw error
+      const last = changes.has(name) ? changes.get(name) : this.znodes.present.get(name)
+      return { value: last?.value, stat, invalid: error }
+    }
+  }
+
+  #nameOf(path: string): string {
+    if (path === this.#root) return ''
+    return path.slice(this.#root === '/' ? 1 : this.#root.length + 1)
+  }
+}
+
+function isSameVersion(a: Stat, b: Stat): boolean {
+  return a.mzxid === b.mzxid && a.czxid === b.czxid
+}

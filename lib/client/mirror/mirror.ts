@@ -1,0 +1,239 @@
+/**
+ * A live copy of a subtree, for reads that cost no more than a variable.
+ *
+ * - Every state is the subtree at one zxid. Changes arrive as whole transactions.
+ * - Values are frozen, and decoded once for all mirrors of the process.
+ * - After its end, a mirror keeps its last values and says `stale`.
+ * Before: client.ts opens it. After: subtree-feed.ts, mirror-copy.ts; subscribers.ts has the subscribers.
+ */
+import { Observable } from 'rxjs'
+import type { ZooKeeperError } from '../../model/errors.js'
+import { zxidToBigint } from '../../model/zxid.js'
+import type { SubtreeFeedReceiver } from '../channel/subtree-feed.js'
+import type { ClientPorts } from '../session/client-internals.js'
+import { endedBy } from '../session/session-end.js'
+import { AwaitableStream } from '../streams/awaitable-stream.js'
+import { badArguments } from '../values/client-options.js'
+import type { MirrorCopy, MirroredZnode } from './mirror-copy.js'
+import { MirrorSnapshot } from './mirror-snapshot.js'
+import { Audience } from './subscribers.js'
+
+/**
+ * `loading`: the subtree is not complete yet, and every name is missing. `live`: the mirror follows the tree. `stale`:
+ * the peer is cut off from a working ensemble, or the mirror has ended. There may be newer values.
+ */
+export type MirrorState = 'loading' | 'live' | 'stale'
+
+/**
+ * A live copy of a subtree. Names are relative: `gateway` for `/config/gateway`, and '' for `/config` itself.
+ *
+ * @example
+ * const config = await zk.mirror('/config', { codec: json })
+ * server.on('request', () => config.get('gateway').retries)
+ * config.value$('gateway').subscribe(gateway => console.log(gateway))
+ */
+export class Mirror<T> implements AsyncDisposable {
+  /** The path of the top znode, as the client sees it. */
+  readonly path: string
+  /**
+   * Resolves when the subtree is complete. Rejects if the mirror ends before.
+   *
+   * @example const config = await zk.mirror('/config', { wait: false }); await config.ready
+   */
+  readonly ready: Promise<void>
+  readonly #copy: MirrorCopy<T>
+  readonly #znodes: ReadonlyMap<string, MirroredZnode<T>>
+  readonly #ports: Pick<ClientPorts, 'clock' | 'warn'>
+  readonly #stop: () => void
+  readonly #values = new Map<string, Audience<T | undefined>>()
+  readonly #states: Audience<MirrorState>
+  readonly #snapshots: Audience<MirrorSnapshot<T>>
+  readonly #invalids: Audience<ReadonlyMap<string, ZooKeeperError>>
+  #snapshot: MirrorSnapshot<T> | undefined
+  #isLoaded = false
+  #isStale = false
+  #end: ZooKeeperError | undefined
+  #becameReady!: () => void
+  #failed!: (error: ZooKeeperError) => void
+
+  /** Internal: mirrors come from `client.mirror(…)`. @param follow begins to call the receiver, and returns its stop. */
+  constructor(
+    path: string,
+    copy: MirrorCopy<T>,
+    ports: Pick<ClientPorts, 'clock' | 'warn'>,
+    follow: (receiver: SubtreeFeedReceiver) => () => void,
+  ) {
+    this.path = path
+    this.#copy = copy
+    this.#znodes = copy.znodes.present
+    this.#ports = ports
+    const loaded = <V>(read: () => V) =>
+      new Audience(ports.clock, () => (this.#isLoaded ? { value: read() } : undefined))
+    this.#states = new Audience(ports.clock, () => ({ value: this.state }))
+    this.#snapshots = loaded(() => this.snapshot())
+    this.#invalids = loaded(() => copy.invalid)
+    this.ready = new Promise((resolve, reject) => {
+      this.#becameReady = resolve
+      this.#failed = reject
+    })
+    this.ready.catch(() => undefined)
+    this.#stop = follow({
+      snapshot: (zxid, znodes) => {
+        this.#isLoaded = true
+        this.#changed(copy.replace(zxid, znodes))
+        this.#becameReady()
+      },
+      transactions: list => this.#changed(copy.follow(list)),
+      stale: stale => {
+        this.#isStale = stale
+        this.#states.changed()
+      },
+      ended: error => this.#finish(error),
+    })
+    if (this.#end !== undefined) this.#stop()
+  }
+
+  /**
+   * The value of a znode now, undefined if there is none. Costs what the look-up of a `Map` costs.
+   * Throws BAD_ARGUMENTS for a name that begins or ends with a slash.
+   *
+   * @example const { retries } = config.get('gateway')
+   */
+  get(name = ''): T | undefined {
+    const znode = this.#znodes.get(name)
+    return znode === undefined ? this.#missing(name) : znode.value
+  }
+
+  /** Whether the znode exists, with or without a value. @example if (config.has('beta')) … */
+  has(name: string): boolean {
+    return this.znode(name) !== undefined
+  }
+
+  /** The value, the Stat, and why the data are invalid if they are. @example config.znode('gateway')?.stat.version */
+  znode(name: string): MirroredZnode<T> | undefined {
+    return this.#znodes.get(name) ?? this.#missing(name)
+  }
+
+  /**
+   * The names and values of all znodes below the top one, sorted by name. They are of one moment, also if the loop waits.
+   *
+   * @example for (const [name, value] of config.entries()) console.log(name, value)
+   */
+  entries(): Generator<[string, T | undefined], undefined> {
+    return this.snapshot().entries()
+  }
+
+  /** The present state as a map that never changes. Copies nothing. @example const flags = config.snapshot() */
+  snapshot(): MirrorSnapshot<T> {
+    this.#snapshot ??= new MirrorSnapshot(zxidToBigint(this.#copy.zxid), this.#copy.znodes.snapshot())
+    return this.#snapshot
+  }
+
+  /** @example if (config.state === 'stale') … */
+  get state(): MirrorState {
+    if (!this.#isLoaded) return 'loading'
+    return this.#isStale || this.#end !== undefined ? 'stale' : 'live'
+  }
+
+  /** The state now and whenever it changes. @example config.state$.subscribe(console.log) */
+  get state$(): Observable<MirrorState> {
+    return this.#stream(() => this.#states)
+  }
+
+  /**
+   * A value now and whenever it changes; undefined while the znode is missing. All subscribers get the same object.
+   * Ten thousand of them cost one decoding, and are told in slices.
+   *
+   * @example config.value$('gateway').subscribe(gateway => pool.resize(gateway.connections))
+   */
+  value$(name = ''): Observable<T | undefined> {
+    checkName(name)
+    const audience = (): Audience<T | undefined> => {
+      let known = this.#values.get(name)
+      if (known === undefined) {
+        known = new Audience(this.#ports.clock, () => (this.#isLoaded ? { value: this.get(name) } : undefined))
+        this.#values.set(name, known)
+      }
+      return known
+    }
+    return this.#stream(audience, left => {
+      if (this.#values.get(name) === left) this.#values.delete(name)
+    })
+  }
+
+  /** The whole mirror now and after every change. @example config.snapshot$.subscribe(flags => send([...flags])) */
+  get snapshot$(): Observable<MirrorSnapshot<T>> {
+    return this.#stream(() => this.#snapshots)
+  }
+
+  /**
+   * The znodes whose present data do not decode or do not fit their schema, by name, now and whenever that changes. The
+   * mirror keeps their last valid values. The peer's logger gets a warning for each.
+   *
+   * @example config.invalid$.subscribe(invalid => alert.set(invalid.size > 0))
+   */
+  get invalid$(): Observable<ReadonlyMap<string, ZooKeeperError>> {
+    return this.#stream(() => this.#invalids)
+  }
+
+  /** Stops following. Streams complete, and the last values stay. The client goes on. @example await config.close() */
+  async close(): Promise<void> {
+    this.#finish(undefined)
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
+
+  #changed(names: ReadonlySet<string>): void {
+    this.#snapshot = undefined
+    const { invalid } = this.#copy
+    for (const name of names) {
+      const error = invalid.get(name)
+      if (error !== undefined)
+        this.#ports.warn('a mirror keeps the last valid value of a znode', { error: error.message })
+    }
+    for (const name of names) this.#values.get(name)?.changed()
+    this.#invalids.changed()
+    if (this.#snapshots.size > 0) this.#snapshots.changed()
+    this.#states.changed()
+  }
+
+  #finish(error: ZooKeeperError | undefined): void {
+    if (this.#end !== undefined) return
+    this.#end = error ?? endedBy('CLOSED')
+    // Undefined while the source ends inside `follow`.
+    this.#stop?.()
+    this.#copy.leave()
+    this.#failed(this.#end)
+    this.#states.changed()
+    for (const audience of [...this.#values.values(), this.#states, this.#snapshots, this.#invalids])
+      audience.end(error)
+  }
+
+  #stream<V>(audience: () => Audience<V>, emptied?: (audience: Audience<V>) => void): Observable<V> {
+    const source = new Observable<V>(subscriber => {
+      if (this.#end !== undefined) {
+        subscriber.error(this.#end)
+        return undefined
+      }
+      const joined = audience()
+      const leave = joined.join(subscriber)
+      return () => {
+        leave()
+        if (joined.size === 0) emptied?.(joined)
+      }
+    })
+    return new AwaitableStream(source, () => this.#end)
+  }
+
+  #missing(name: string): undefined {
+    checkName(name)
+    return undefined
+  }
+}
+
+function checkName(name: string): void {
+  if (typeof name !== 'string' || name.startsWith('/') || name.endsWith('/'))
+    throw badArguments(`a mirror has relative names, such as 'gateway' or 'gateway/retries', and not ${String(name)}`)
+}

@@ -1,0 +1,65 @@
+/**
+ * Opens a mirror for a client: its options, its source, its end with the client, and the wait until it is complete.
+ * Before: client.ts. After: mirror.ts, streams.ts.
+ */
+import { ZooKeeperError } from '../../model/errors.js'
+import type { SharedMirrors } from '../channel/shared-mirrors.js'
+import type { SubtreeFeedReceiver } from '../channel/subtree-feed.js'
+import type { ClientPorts } from '../session/client-internals.js'
+import type { CallScope, Session } from '../session/session.js'
+import type { Streams } from '../streams/streams.js'
+import type { Chroot } from '../values/chroot.js'
+import { badArguments, type CallOptions, isCodec } from '../values/client-options.js'
+import type { Codec } from '../values/codec.js'
+import { Mirror } from './mirror.js'
+import { MirrorCopy } from './mirror-copy.js'
+
+/** `signal` and `timeout` hold until the mirror is complete. */
+export interface MirrorOptions<T> extends CallOptions {
+  /** @default the client's */
+  readonly codec?: Codec<T> | undefined
+  /**
+   * False resolves at once, in the state `loading`. So a service can start while the ensemble does not.
+   * @default true: resolves when the subtree is complete
+   */
+  readonly wait?: boolean | undefined
+}
+
+export interface MirrorParts {
+  readonly session: Session
+  readonly streams: Streams
+  readonly ports: ClientPorts
+  readonly mirrors: SharedMirrors
+}
+
+/** @param server the replica's path of the top znode. */
+export async function openMirror<T>(
+  { session, streams, ports, mirrors }: MirrorParts,
+  at: { readonly path: string; readonly server: string; readonly chroot: Chroot },
+  codec: Codec<T>,
+  wait: boolean | undefined,
+  scope: CallScope,
+): Promise<Mirror<T>> {
+  if (!isCodec(codec)) throw badArguments('mirror: a codec must have a name, encode and decode', at.path)
+  if (wait !== undefined && typeof wait !== 'boolean') throw badArguments('mirror: wait must be true or false', at.path)
+  if (session.end !== undefined) throw session.end
+  const follow = (receiver: SubtreeFeedReceiver): (() => void) => {
+    const stop = streams.follow(at.server, { presentOnly: true }, receiver)
+    const ended = (): void => receiver.ended(session.end?.code === 'CLOSED' ? undefined : session.end)
+    const client = session.held.session$.subscribe({ complete: ended })
+    return () => {
+      client.unsubscribe()
+      stop()
+    }
+  }
+  const mirror = new Mirror(at.path, new MirrorCopy(at.server, codec, at.chroot, mirrors), ports, follow)
+  if (wait === false) return mirror
+  try {
+    await session.within(mirror.ready, at.path, scope)
+    return mirror
+  } catch (error) {
+    await mirror.close()
+    if (!(error instanceof ZooKeeperError) || error.code !== 'CONNECTION_LOSS') throw error
+    throw new ZooKeeperError(error.code, `the mirror of ${at.path} was not complete within its timeout`, at)
+  }
+}

@@ -1,0 +1,26 @@
+/**
+ * The identities that the application has added, with their proofs. They belong to the client: every attachment gets
+ * them before anything else, also that of a new session.
+ * Used by session.ts.
+ */
+import type { AuthRequest } from '../../model/messages/request.js'
+
+export class AddedIdentities {
+  #proofs: readonly AuthRequest[] = []
+
+  get all(): readonly AuthRequest[] {
+    return this.#proofs
+  }
+
+  add(proof: AuthRequest): void {
+    if (!this.#proofs.some(each => isSame(each, proof))) this.#proofs = [...this.#proofs, proof]
+  }
+
+  remove(proof: AuthRequest): void {
+    this.#proofs = this.#proofs.filter(each => each !== proof)
+  }
+}
+
+function isSame(a: AuthRequest, b: AuthRequest): boolean {
+  return a.scheme === b.scheme && a.auth.length === b.auth.length && a.auth.every((byte, at) => byte === b.auth[at])
+}

@@ -1,0 +1,140 @@
+/**
+ * Holds back the answer to a write or a `sync` until the client's watched feeds have caught up with it (W14).
+ *
+ * - Feeds get events, and the answers to their own reads, at once.
+ * - The session gets everything in the order of the channel, so all that follows a held answer waits too (C2, W1).
+ * - When the attachment ends, feeds become stale and nothing is held any longer.
+ * Before: a Channel without feeds of its own. After: live-attachment.ts, watched-feed.ts.
+ */
+import type { ErrorCode } from '../../model/errors.js'
+import type { ClientRequest } from '../../model/messages/request.js'
+import type { ResponseAt } from '../../model/messages/response.js'
+import type {
+  AttachOptions,
+  Channel,
+  ChannelAttachment,
+  ChannelEvent,
+  ChannelReceiver,
+  ClientClock,
+} from '../channel/channel.js'
+
+export interface GatedFeed {
+  covers(path: string): boolean
+  noticed(event: ChannelEvent): void
+  /** Returns a function that says whether the receiver has everything that the feed has noticed so far. */
+  mark(): () => boolean
+  suspended(lost: boolean): void
+}
+
+export type EarlyAnswer = (answer: ResponseAt | ErrorCode) => void
+
+interface Held {
+  readonly tell: () => void
+  marks: readonly (() => boolean)[]
+}
+
+const NO_MARKS: Held['marks'] = []
+
+export class FeedGate {
+  readonly clock: ClientClock
+  readonly feeds = new Set<GatedFeed>()
+  /** The reads of feeds. */
+  readonly early = new WeakMap<ClientRequest, EarlyAnswer>()
+  readonly #channel: Channel
+  readonly #held: Held[] = []
+  /** The microtasks of a held delivery may still run. */
+  #isOpening = false
+
+  constructor(channel: Channel) {
+    this.#channel = channel
+    this.clock = channel.clock
+  }
+
+  attach(options: AttachOptions, receiver: ChannelReceiver): ChannelAttachment {
+    const sent = new Map<number, ClientRequest>()
+    const answered = (cxid: number, answer: ResponseAt | ErrorCode): Held['marks'] => {
+      const request = sent.get(cxid)
+      if (request === undefined) return NO_MARKS
+      sent.delete(cxid)
+      const early = this.early.get(request)
+      early?.(answer)
+      return early ? NO_MARKS : [...this.feeds].filter(feed => concerns(request, feed)).map(feed => feed.mark())
+    }
+    const attachment = this.#channel.attach(options, {
+      attached: session => this.#pass(() => receiver.attached(session)),
+      reply: (cxid, zxid, response) => {
+        if (sent.size === 0 && this.#isOpen) receiver.reply(cxid, zxid, response)
+        else this.#pass(() => receiver.reply(cxid, zxid, response), answered(cxid, { zxid, response }))
+      },
+      failed: (cxid, code, outcome) => this.#pass(() => receiver.failed(cxid, code, outcome), answered(cxid, code)),
+      event: event => {
+        for (const feed of this.feeds) if (feed.covers(event.path)) feed.noticed(event)
+        this.#pass(() => receiver.event(event))
+      },
+      serving: serving => this.#pass(() => receiver.serving(serving)),
+      closing: () => this.#pass(() => receiver.closing?.()),
+      detached: (code, taken) => {
+        this.#giveUp()
+        this.#pass(() => receiver.detached(code, taken))
+      },
+    })
+    return {
+      send: (cxid, request) => {
+        if (this.feeds.size > 0) sent.set(cxid, request)
+        attachment.send(cxid, request)
+      },
+      heldUntil: attachment.heldUntil?.bind(attachment),
+      lookUp: request => (this.#isOpen ? attachment.lookUp?.(request) : undefined),
+      detach: () => {
+        this.#giveUp()
+        attachment.detach()
+      },
+    }
+  }
+
+  /** A feed has moved on or ended. Between two held deliveries all microtasks run, as on a channel. */
+  open(): void {
+    if (!this.#isOpening && this.#held.length > 0) this.#releaseSoon()
+  }
+
+  get #isOpen(): boolean {
+    return this.#held.length === 0 && !this.#isOpening
+  }
+
+  #releaseSoon(): void {
+    this.#isOpening = true
+    queueMicrotask(() => process.nextTick(() => this.#release()))
+  }
+
+  #release(): void {
+    this.#isOpening = false
+    if (this.#held[0]?.marks.every(isReached => isReached()) !== true) return
+    this.#releaseSoon()
+    this.#held.shift()!.tell()
+  }
+
+  #pass(tell: () => void, marks = NO_MARKS): void {
+    if (this.#isOpen && marks.every(isReached => isReached())) tell()
+    else this.#held.push({ tell, marks })
+  }
+
+  #giveUp(): void {
+    if (this.#held.length === 0) return
+    for (const feed of this.feeds) feed.suspended(true)
+    for (const held of this.#held) held.marks = NO_MARKS
+    this.open()
+  }
+}
+
+function concerns(request: ClientRequest, feed: GatedFeed): boolean {
+  switch (request.kind) {
+    case 'multi':
+      return request.steps.some(step => concerns(step, feed))
+    case 'create':
+    case 'setData':
+    case 'delete':
+      return feed.covers(request.path)
+    default:
+      return request.kind === 'sync'
+  }
+}

@@ -1,0 +1,89 @@
+/**
+ * One attachment as its session sees it.
+ *
+ * - After `leave` or `detached` the session hears nothing more of it.
+ * - It knows how long the session is held, whether its channel tells that or not.
+ * Before: reconnector.ts. After: a Channel.
+ */
+import { leaseMs } from '../../model/clock-drift.js'
+import type { ClientRequest, LookUpRequest } from '../../model/messages/request.js'
+import type { ResponseAt } from '../../model/messages/response.js'
+import type { AttachOptions, Channel, ChannelAttachment, ChannelReceiver, ClientClock } from '../channel/channel.js'
+
+export class LiveAttachment {
+  readonly #attachment: ChannelAttachment
+  readonly #answered: AnsweredRequests
+  #live = true
+
+  constructor(channel: Pick<Channel, 'attach' | 'clock'>, options: AttachOptions, receiver: ChannelReceiver) {
+    this.#answered = new AnsweredRequests(channel.clock)
+    const only =
+      <A extends unknown[]>(act: (...args: A) => void) =>
+      (...args: A): void => {
+        if (this.#live) act(...args)
+      }
+    this.#attachment = channel.attach(options, {
+      attached: only(session => {
+        this.#answered.answered(0)
+        receiver.attached(session)
+      }),
+      reply: only((cxid, zxid, response) => {
+        this.#answered.answered(cxid)
+        receiver.reply(cxid, zxid, response)
+      }),
+      failed: only((cxid, code, outcome) => receiver.failed(cxid, code, outcome)),
+      event: only(event => receiver.event(event)),
+      serving: only(serving => receiver.serving(serving)),
+      closing: only(() => receiver.closing?.()),
+      detached: only((code, taken) => {
+        this.#live = false
+        receiver.detached(code, taken)
+      }),
+    })
+  }
+
+  send(cxid: number, request: ClientRequest): void {
+    this.#answered.sent(cxid)
+    // A copy, because the verifier overwrites the bytes.
+    const sent = request.kind === 'auth' ? { ...request, auth: request.auth.slice() } : request
+    this.#attachment.send(cxid, sent)
+  }
+
+  lookUp(request: LookUpRequest): ResponseAt | undefined {
+    return this.#live ? this.#attachment.lookUp?.(request) : undefined
+  }
+
+  leave(): void {
+    this.#live = false
+    this.#attachment.detach()
+  }
+
+  /** See `ChannelAttachment.heldUntil`. */
+  heldUntil(timeoutMs: number): number {
+    return this.#attachment.heldUntil?.() ?? this.#answered.lastSentAt + leaseMs(timeoutMs)
+  }
+}
+
+/** An answer proves that the replica heard of the session no earlier than when the request was sent. */
+class AnsweredRequests {
+  readonly #clock: ClientClock
+  /** One request without an answer, at first the one for the attachment. Others are not followed meanwhile. */
+  #followed: { readonly cxid: number; readonly sentAt: number } | undefined
+  /** When a request was sent that has been answered. */
+  lastSentAt = Number.NEGATIVE_INFINITY
+
+  constructor(clock: ClientClock) {
+    this.#clock = clock
+    this.sent(0)
+  }
+
+  sent(cxid: number): void {
+    this.#followed ??= { cxid, sentAt: this.#clock.now() }
+  }
+
+  answered(cxid: number): void {
+    if (this.#followed === undefined || cxid < this.#followed.cxid) return
+    this.lastSentAt = this.#followed.sentAt
+    this.#followed = undefined
+  }
+}

@@ -1,0 +1,249 @@
+/**
+ * The calls of one session without an answer: first waiting, then sent.
+ *
+ * - Calls are sent in the order in which they were made. Each settles exactly once.
+ * - An abandoned call (timeout, abort) keeps its place until its late answer arrives, so the others stay in order (C2).
+ * - The number of calls and their bytes of data are limited, waiting and sent together (R2).
+ * - This class has no clock: the caller passes the time.
+ * Before: session.ts.
+ */
+
+import { type ErrorCode, type Outcome, ZooKeeperError } from '../../model/errors.js'
+import type { ClientRequest } from '../../model/messages/request.js'
+import type { ResponseAt } from '../../model/messages/response.js'
+import { IDENTITIES_MAX, IDENTITY_BYTES_MAX } from '../../model/tree/acl.js'
+import { type Linked, LinkedQueue } from './linked-queue.js'
+import { whyEnded } from './session-end.js'
+
+export interface PendingCall {
+  readonly request: ClientRequest
+  /** The path for error messages, as the application knows it. */
+  readonly path?: string | undefined
+  /** The time limit, on the caller's clock. @default never */
+  readonly deadline?: number
+  /** Neither may throw. */
+  readonly answered: (answer: ResponseAt) => void
+  readonly failed: (error: ZooKeeperError) => void
+  /**
+   * A request of the client itself. It does not count towards the limits: the number of streams bounds these requests.
+   */
+  readonly internal?: boolean
+  /**
+   * If the attachment ends, the call is sent again on the next one and does not fail. Only for requests that are safe
+   * to repeat.
+   */
+  readonly repeat?: boolean
+}
+
+export interface PendingLimits {
+  /** The most calls, waiting and sent. */
+  readonly calls: number
+  /** The most calls sent. The others wait here, so that one client does not fill the queues of its peer. */
+  readonly inFlight: number
+  readonly bytes: number
+}
+
+interface Entry extends Linked<Entry> {
+  readonly call: PendingCall
+  readonly bytes: number
+  cxid: number | undefined
+  settled: boolean
+}
+
+/** The error messages of refusals that come as a code alone. */
+const whyRefused: ReadonlyMap<ErrorCode, string> = new Map<ErrorCode, string>([
+  ['CONNECTION_LOSS', 'the connection was lost before it was answered'],
+  ['SESSION_EXPIRED', whyEnded('SESSION_EXPIRED')],
+  ['UNIMPLEMENTED', 'the version of the server does not have this request'],
+  ['DATA_TOO_LARGE', 'with its paths and ACLs, the request is longer than the server takes'],
+  ['STORAGE_LOW', "this peer's disk, or the leader's, is low"],
+  ['OVERLOADED', 'the peer has as many calls without an answer as it takes (`outstandingMax`)'],
+  ['ANSWER_TOO_LARGE', 'its answer would be longer than the `answerBytesMax` of the peer; ask for less at once'],
+  [
+    'IDENTITY_LIMIT',
+    `a client has at most ${IDENTITIES_MAX} identities, with ${IDENTITY_BYTES_MAX} bytes of names; it keeps those it has`,
+  ],
+])
+
+export type Abandon = (code: ErrorCode, message: string, cause?: unknown) => void
+
+export class PendingCalls {
+  readonly #limits: PendingLimits
+  readonly #waiting = new LinkedQueue<Entry>()
+  /** In the order of their numbers. */
+  readonly #sent = new LinkedQueue<Entry>()
+  #calls = 0
+  #bytes = 0
+  #lastCxid = 0
+  #taken: number | undefined
+
+  constructor(limits: PendingLimits) {
+    this.#limits = limits
+  }
+
+  get count(): number {
+    return this.#waiting.size + this.#sent.size
+  }
+
+  /** Appends a call to the queue. Returns a function that abandons it. Throws OVERLOADED at a limit. */
+  add(call: PendingCall): Abandon {
+    const bytes = dataBytes(call.request)
+    if (call.internal !== true) {
+      if (this.#calls >= this.#limits.calls || this.#bytes + bytes > this.#limits.bytes) {
+        throw new ZooKeeperError(
+          'OVERLOADED',
+          `${this.#calls} calls with ${this.#bytes} bytes already wait for an answer: await some before you make more`,
+        )
+      }
+      this.#calls += 1
+      this.#bytes += bytes
+    }
+    const entry = entryOf(call, bytes, undefined)
+    this.#waiting.push(entry)
+    return (code, message, cause) => this.#abandon(entry, code, message, cause)
+  }
+
+  /** Fails every call whose deadline has passed. Returns the earliest remaining deadline, or Infinity. */
+  expire(now: number): number {
+    for (const entry of this.#all())
+      if (deadlineOf(entry) <= now)
+        this.#abandon(entry, 'CONNECTION_LOSS', `${entry.cxid ? 'no answer' : 'not sent'} within its timeout`)
+    return this.#all().reduce((earliest, entry) => Math.min(earliest, deadlineOf(entry)), Number.POSITIVE_INFINITY)
+  }
+
+  /** Restarts the request numbers at 1 for a new attachment. */
+  restart(): void {
+    this.#lastCxid = 0
+    this.#taken = undefined
+  }
+
+  /** Sends the waiting calls in order, up to the limit of calls in flight. */
+  sendWaiting(send: (cxid: number, request: ClientRequest) => void): void {
+    while (this.#waiting.size > 0 && this.#sent.size < this.#limits.inFlight) {
+      const entry = this.#waiting.first!
+      entry.cxid = ++this.#lastCxid
+      this.#sent.push(entry)
+      send(entry.cxid, entry.call.request)
+    }
+  }
+
+  /** Sends a call before all waiting ones: the first requests of a new attachment, and the client's own reads. */
+  sendFirst(call: PendingCall, send: (cxid: number, request: ClientRequest) => void): void {
+    this.#sent.push(entryOf(call, 0, ++this.#lastCxid))
+    send(this.#lastCxid, call.request)
+  }
+
+  answered(cxid: number, answer: ResponseAt): void {
+    const entry = this.#sentAs(cxid)
+    if (entry === undefined) return
+    this.#forget(entry)
+    if (entry.settled) return
+    entry.settled = true
+    entry.call.answered(answer)
+  }
+
+  failed(cxid: number, code: ErrorCode, outcome: Outcome): void {
+    const entry = this.#sentAs(cxid)
+    if (entry === undefined) return
+    if (code === 'SESSION_EXPIRED' && entry.call.repeat === true && !entry.settled) {
+      this.#waitAgain(entry)
+      return
+    }
+    this.#forget(entry)
+    this.#fail(entry, code, whyRefused.get(code) ?? 'refused without an answer', outcome)
+  }
+
+  /** The attachment ends, and the peer has taken no request after this one. Undefined if it does not say. */
+  takenUpTo(cxid: number | undefined): void {
+    this.#taken = cxid
+  }
+
+  /** The attachment has ended. Sent calls fail, or wait again if they are safe to repeat. */
+  lost(code: ErrorCode, message: string): void {
+    const sent = this.#sent.items()
+    const again = sent.filter(entry => entry.call.repeat === true && !entry.settled)
+    for (const entry of again) this.#waitAgain(entry)
+    for (const entry of sent) {
+      if (again.includes(entry)) continue
+      this.#forget(entry)
+      this.#fail(entry, code, message, this.#outcomeOf(entry))
+    }
+  }
+
+  /** The session has ended, and another one may follow. Waiting calls fail, unless they are safe to repeat. */
+  endWaiting(code: ErrorCode, message: string): void {
+    for (const entry of this.#waiting.items()) {
+      if (entry.call.repeat === true) continue
+      this.#forget(entry)
+      this.#fail(entry, code, message, 'not-applied')
+    }
+  }
+
+  /** The session has ended. All remaining calls fail. */
+  end(code: ErrorCode, message: string): void {
+    for (const entry of this.#all()) {
+      this.#forget(entry)
+      this.#fail(entry, code, message, this.#outcomeOf(entry))
+    }
+  }
+
+  #all(): Entry[] {
+    return this.#sent.items().concat(this.#waiting.items())
+  }
+
+  /** An answer is for the first call, and a refusal mostly for the last. So the search begins at the nearer end. */
+  #sentAs(cxid: number): Entry | undefined {
+    const { first, last } = this.#sent
+    if (first === undefined) return undefined
+    const forwards = cxid - first.cxid! <= last!.cxid! - cxid
+    let entry = forwards ? first : last
+    while (entry !== undefined && entry.cxid !== cxid) entry = forwards ? entry.next : entry.previous
+    return entry
+  }
+
+  #outcomeOf({ cxid }: Entry): Outcome {
+    const isTaken = cxid !== undefined && (this.#taken === undefined || cxid <= this.#taken)
+    return isTaken ? 'unknown' : 'not-applied'
+  }
+
+  #waitAgain(entry: Entry): void {
+    entry.cxid = undefined
+    this.#waiting.push(entry)
+  }
+
+  #abandon(entry: Entry, code: ErrorCode, message: string, cause?: unknown): void {
+    if (entry.settled) return
+    if (entry.cxid === undefined) this.#forget(entry)
+    this.#fail(entry, code, message, this.#outcomeOf(entry), cause)
+  }
+
+  #fail(entry: Entry, code: ErrorCode, message: string, outcome: Outcome, cause?: unknown): void {
+    if (entry.settled) return
+    entry.settled = true
+    const { path, request, failed } = entry.call
+    const what = path === undefined ? request.kind : `${request.kind} ${path}`
+    failed(new ZooKeeperError(code, `${what}: ${message}`, { path, outcome, cause }))
+  }
+
+  #forget(entry: Entry): void {
+    entry.queue?.remove(entry)
+    if (entry.call.internal === true) return
+    this.#calls -= 1
+    this.#bytes -= entry.bytes
+  }
+}
+
+function entryOf(call: PendingCall, bytes: number, cxid: number | undefined): Entry {
+  return { call, bytes, cxid, settled: false, queue: undefined, previous: undefined, next: undefined }
+}
+
+function deadlineOf({ call, settled }: Entry): number {
+  return (settled ? undefined : call.deadline) ?? Number.POSITIVE_INFINITY
+}
+
+function dataBytes(request: ClientRequest): number {
+  if (request.kind === 'create' || request.kind === 'setData') return request.data?.length ?? 0
+  if (request.kind === 'auth') return request.auth.length
+  if (request.kind === 'multi') return request.steps.reduce((sum, step) => sum + dataBytes(step), 0)
+  return 0
+}

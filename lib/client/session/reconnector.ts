@@ -1,0 +1,285 @@
+/**
+ * The attachments of one client, one after the other: attaches, attaches again after a lost connection, and with
+ * `onExpiry: 'renew'` opens the next session after one that has expired.
+ *
+ * - A call is sent only while attached, after the identities and watches of the client.
+ * - Only the channel knows the deadline that the leader confirmed. It reports expiry, or leaves that deadline behind.
+ * - `lastZxidSeen` never falls, also over sessions. Only ordinary answers change it (C3).
+ * Before: session.ts. After: live-attachment.ts, former-session.ts. ZooKeeper: sessions, client behaviour.
+ */
+import type { ErrorCode } from '../../model/errors.js'
+import { type SessionId, sessionIdToBigint } from '../../model/ids.js'
+import type { ClientRequest, LookUpRequest } from '../../model/messages/request.js'
+import type { ResponseAt } from '../../model/messages/response.js'
+import { later, ZERO, type Zxid } from '../../model/zxid.js'
+import type { Channel } from '../channel/channel.js'
+import { isTransient } from '../channel/retry.js'
+import { AddedIdentities } from './added-identities.js'
+import { FeedGate } from './feed-gate.js'
+import { closeFormer } from './former-session.js'
+import { LiveAttachment } from './live-attachment.js'
+import { type PendingCall, PendingCalls } from './pending-calls.js'
+import type { ClientState, SessionInfo, SessionListener, SessionOptions } from './session.js'
+import { isFinal, whyEnded } from './session-end.js'
+
+/** What the attachments need of their session. */
+export interface AttachmentsOwner {
+  listener(): SessionListener | undefined
+  retryLater(attempt: number, callback: () => void): () => void
+  changed(state: ClientState): void
+  /** The client is attached. @param until tells how long the session is held. */
+  held(until: () => number): void
+  /** The session has expired, and the next one follows. */
+  expired(): void
+  /** The replica is about to close. */
+  close(): void
+  /** No attachment follows. */
+  ended(code: ErrorCode): void
+}
+
+interface Identity {
+  readonly session: SessionId
+  readonly password: Uint8Array
+  readonly timeoutMs: number
+}
+
+export class Attachments {
+  readonly pending: PendingCalls
+  readonly identities = new AddedIdentities()
+  readonly gate: FeedGate
+  attached = false
+  serving = true
+  /** The application has called `close()`. */
+  closing = false
+  /** How many sessions have expired and were renewed. */
+  renewals = 0
+  lastZxidSeen: Zxid = ZERO
+  lastLoss: ErrorCode | undefined
+  readonly #channel: Channel
+  readonly #options: SessionOptions
+  readonly #owner: AttachmentsOwner
+  #attachment: LiveAttachment | undefined
+  #attempt = 0
+  #beganAt = 0
+  /** The present session, or the last one. */
+  #identity: Identity | undefined
+  /** The client has a session, as far as it knows. */
+  #exists = false
+  /** The ensemble may still have the session that has expired for the client. */
+  #hasFormer = false
+  #isOver = false
+  #cancelBackOff: (() => void) | undefined
+  #cancelLapse: (() => void) | undefined
+
+  constructor(channel: Channel, options: SessionOptions, owner: AttachmentsOwner) {
+    this.#channel = channel
+    this.#options = options
+    this.#owner = owner
+    this.gate = new FeedGate(channel)
+    this.pending = new PendingCalls({
+      calls: options.pendingCallsMax,
+      bytes: options.pendingBytesMax,
+      inFlight: options.inFlightMax,
+    })
+  }
+
+  get info(): SessionInfo {
+    return {
+      id: this.#identity === undefined ? 0n : sessionIdToBigint(this.#identity.session),
+      timeoutMs: this.#identity?.timeoutMs ?? this.#options.sessionTimeoutMs,
+    }
+  }
+
+  /** There is no session to close, none on its way, and no call that waits for one. */
+  get isIdle(): boolean {
+    const isAttaching = this.#attachment !== undefined && !this.#hasFormer
+    return !this.#exists && !isAttaching && this.pending.count === 0
+  }
+
+  /** Sends the calls that wait. */
+  flush(): void {
+    if (this.attached) this.pending.sendWaiting(this.#send)
+  }
+
+  /** Sends a call before those that wait. Only while attached. */
+  ask(call: PendingCall): void {
+    this.pending.sendFirst(call, this.#send)
+  }
+
+  lookUp(request: LookUpRequest): ResponseAt | undefined {
+    const found = this.attached ? this.#attachment!.lookUp(request) : undefined
+    if (found !== undefined) this.lastZxidSeen = later(this.lastZxidSeen, found.zxid)
+    return found
+  }
+
+  end(): void {
+    this.#isOver = true
+    this.#cancelLapse?.()
+    this.#cancelBackOff?.()
+    this.#attachment?.leave()
+    this.#attachment = undefined
+    this.attached = false
+  }
+
+  attach(): void {
+    this.#cancelBackOff?.()
+    this.serving = true
+    const { session, password } = this.#identity ?? {}
+    const options = {
+      timeoutMs: this.#options.sessionTimeoutMs,
+      resume: this.#exists || this.#hasFormer ? { session: session!, password: password! } : undefined,
+      lastZxidSeen: this.lastZxidSeen,
+    }
+    if (this.#hasFormer) {
+      const former = { ...options, timeoutMs: this.info.timeoutMs }
+      this.#attachment = closeFormer(this.#channel, former, this.identities.all, code => this.#onFormerClosed(code))
+      return
+    }
+    this.#attachment = new LiveAttachment(
+      this.#channel.followSubtree === undefined ? this.gate : this.#channel,
+      options,
+      {
+        attached: identity => this.#onAttached(identity),
+        reply: (cxid, zxid, response) => {
+          this.lastZxidSeen = later(this.lastZxidSeen, zxid)
+          this.pending.answered(cxid, { zxid, response })
+          this.flush()
+        },
+        failed: (cxid, code, outcome) => {
+          if (code === 'SESSION_EXPIRED') this.#onExpired()
+          this.pending.failed(cxid, code, outcome)
+          this.flush()
+        },
+        event: event => this.#owner.listener()?.event(event),
+        serving: serving => this.#onServing(serving),
+        closing: () => this.#owner.close(),
+        detached: (code, taken) => this.#onDetached(code, taken),
+      },
+    )
+  }
+
+  /** A replica that stops ends the back-off. Its refusal then ends the client, and no timer outlives the peer (R3). */
+  #attachLater(): void {
+    const cancelTimer = this.#owner.retryLater(this.#attempt++, () => this.attach())
+    const cancelWait = this.#channel.onStopped?.(() => this.attach())
+    this.#cancelBackOff = () => {
+      this.#cancelBackOff = undefined
+      cancelTimer()
+      cancelWait?.()
+    }
+  }
+
+  #onAttached(identity: Identity): void {
+    const attachment = this.#attachment!
+    const isNew = !this.#exists
+    this.#cancelLapse?.()
+    this.#identity = identity
+    this.#exists = true
+    this.attached = true
+    if (isNew) this.#beganAt = this.#channel.clock.now()
+    // A session that is renewed has to last before the back-off begins anew.
+    if (!isNew || this.renewals === 0) this.#attempt = 0
+    this.pending.restart()
+    for (const proof of this.identities.all) this.#greet(proof)
+    if (!this.closing) {
+      for (const request of this.#owner.listener()?.greeting(this.lastZxidSeen) ?? []) this.#greet(request)
+    }
+    this.flush()
+    if (this.#isOver) return
+    this.#owner.held(() => attachment.heldUntil(identity.timeoutMs))
+    this.#owner.changed(this.serving ? 'connected' : 'suspended')
+    if (!this.closing) this.#owner.listener()?.resumed()
+  }
+
+  /**
+   * Sends an identity or a batch of watches, which an attachment must have. If it is refused, the session leaves this
+   * attachment and tries a new one.
+   * A final code such as AUTH_FAILED would come back on every attachment. The channel then ends this one, and the
+   * session with it.
+   */
+  #greet(request: ClientRequest): void {
+    const refused = ({ code }: { readonly code: ErrorCode }): void => {
+      if (!this.attached || this.#isOver || isFinal(code)) return
+      this.#attachment?.leave()
+      this.#onDetached('CONNECTION_LOSS')
+    }
+    const answered = ({ response }: ResponseAt): void => {
+      if (response.kind === 'error') refused(response)
+    }
+    this.ask({ request, answered, failed: refused, internal: true })
+  }
+
+  #onServing(serving: boolean): void {
+    if (this.serving === serving) return
+    this.serving = serving
+    if (!this.attached) return
+    this.#owner.changed(serving ? 'connected' : 'suspended')
+    if (this.closing) return
+    if (serving) this.#owner.listener()?.resumed()
+    else this.#owner.listener()?.suspended()
+  }
+
+  #onDetached(code: ErrorCode, taken?: number): void {
+    this.pending.takenUpTo(taken)
+    if (this.attached && code === 'CONNECTION_LOSS') this.#lapseAt(this.#attachment!.heldUntil(this.info.timeoutMs))
+    this.#attachment = undefined
+    this.attached = false
+    const isRenewed = code === 'SESSION_EXPIRED' && this.#renews
+    if (!isRenewed && (isFinal(code) || code === 'CLOSED')) {
+      this.#owner.ended(code)
+      return
+    }
+    this.lastLoss = code
+    if (isRenewed) this.#onExpired()
+    this.#owner.changed('connecting')
+    if (isRenewed) this.pending.lost(code, whyEnded(code))
+    else this.pending.lost('CONNECTION_LOSS', 'the connection was lost before it was answered')
+    if (!this.closing) this.#owner.listener()?.suspended()
+    if (!this.#isOver) this.#attachLater()
+  }
+
+  /** Without a leader, the next attachment gets no answer. The session still has to end in time (C16). */
+  #lapseAt(heldUntil: number): void {
+    const { expiresWithLease, clock } = this.#channel
+    if (expiresWithLease !== true || heldUntil === Number.NEGATIVE_INFINITY) return
+    this.#cancelLapse = clock.schedule(Math.max(0, heldUntil - clock.now()), () => {
+      this.#cancelBackOff?.()
+      this.#attachment?.leave()
+      this.#onDetached('SESSION_EXPIRED')
+    })
+  }
+
+  #onFormerClosed(code: ErrorCode | undefined): void {
+    this.#attachment = undefined
+    if (code !== undefined && isTransient(code)) {
+      this.lastLoss = code
+      this.#attachLater()
+      return
+    }
+    // The former session may go on, and the next one would be refused too.
+    if (code !== undefined && code !== 'SESSION_EXPIRED' && isFinal(code)) return this.#owner.ended(code)
+    this.#hasFormer = false
+    this.attach()
+  }
+
+  /**
+   * The session has expired. The channel first fails the requests under way, each with its outcome, and then ends the
+   * attachment. What is asked from now on belongs to the next session.
+   */
+  #onExpired(): void {
+    this.attached = false
+    this.#cancelLapse?.()
+    if (!this.#exists || !this.#renews) return
+    this.#exists = false
+    this.#hasFormer = true
+    this.renewals++
+    if (this.#channel.clock.now() - this.#beganAt >= this.info.timeoutMs) this.#attempt = 0
+    this.#owner.expired()
+  }
+
+  get #renews(): boolean {
+    return this.#options.onExpiry === 'renew' && !this.closing
+  }
+
+  readonly #send = (cxid: number, request: ClientRequest): void => this.#attachment!.send(cxid, request)
+}

@@ -1,0 +1,26 @@
+/** Turns an error answer into the error that the application sees. */
+import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
+import type { MultiStep } from '../../model/messages/request.js'
+import type { ErrorResponse, Response } from '../../model/messages/response.js'
+
+export function replyError(response: ErrorResponse, what: string, path: string | undefined): ZooKeeperError {
+  return new ZooKeeperError(response.code, path === undefined ? what : `${what} ${path}`, { path })
+}
+
+/** The error for an answer whose kind does not fit the request. The channel is at fault. */
+export function unexpectedReply(kind: string, what: string): ZooKeeperError {
+  return new ZooKeeperError('PROTOCOL_ERROR', `${what} was answered with ${kind}`, { outcome: 'unknown' })
+}
+
+/** The error of the step that made a multi fail. Steps before it have OK, steps after it RUNTIME_INCONSISTENCY. */
+export function failedStep(
+  results: readonly Response[],
+  steps: readonly MultiStep[],
+  paths: readonly string[],
+): ZooKeeperError {
+  const codes = results.map((result): ErrorCode => (result.kind === 'error' ? result.code : 'OK'))
+  const index = codes.findIndex(code => code !== 'OK')
+  const code = codes[index] ?? 'RUNTIME_INCONSISTENCY'
+  const message = `multi: step ${index} (${steps[index]?.kind} ${paths[index]}) failed, so no step took effect`
+  return new ZooKeeperError(code, message, { path: paths[index], index })
+}

@@ -1,0 +1,166 @@
+/**
+ * The calls of the application as promises. Each settles by its answer, its deadline, its signal or the end of its
+ * session, and never goes on with the next session (C16).
+ * Before: session.ts. After: pending-calls.ts, reconnector.ts.
+ */
+import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
+import { type AuthRequest, type ClientRequest, isLookUp } from '../../model/messages/request.js'
+import type { ResponseAt } from '../../model/messages/response.js'
+import type { Zxid } from '../../model/zxid.js'
+import { onAbort } from '../../platform/abort-listeners.js'
+import type { TracedCall } from '../../platform/tracing/call-spans.js'
+import type { ClientClock } from '../channel/channel.js'
+import { AwaitedWork } from './awaited-work.js'
+import type { PendingCalls } from './pending-calls.js'
+import type { Attachments } from './reconnector.js'
+import { endedBy, whyEnded } from './session-end.js'
+import { DeadlineTimer, type SessionTimers } from './session-timers.js'
+
+/** What holds for a call from its beginning to its end. All its steps share it. */
+export interface CallScope {
+  readonly signal: AbortSignal | undefined
+  /** On the channel's clock. */
+  readonly deadline: number
+  /** Which session of the client it belongs to, counted from 0. */
+  readonly session: number
+  /** Throws if the answer, of a replica at this zxid, is not new enough. Such a read always takes its turn. */
+  readonly accept?: (zxid: Zxid) => void
+  /** Only while the tracing channel has a subscriber. */
+  readonly span: TracedCall | undefined
+}
+
+export class SessionCalls {
+  readonly #attachments: Attachments
+  readonly #pending: PendingCalls
+  readonly #clock: ClientClock
+  readonly #deadlines: DeadlineTimer
+  readonly #awaited: AwaitedWork
+  readonly #end: () => ZooKeeperError | undefined
+
+  /** @param end says why the client takes no more calls. */
+  constructor(
+    attachments: Attachments,
+    timers: SessionTimers,
+    clock: ClientClock,
+    end: () => ZooKeeperError | undefined,
+  ) {
+    this.#attachments = attachments
+    this.#pending = attachments.pending
+    this.#clock = clock
+    this.#deadlines = new DeadlineTimer(timers, clock, now => this.#pending.expire(now))
+    this.#awaited = new AwaitedWork(timers, clock)
+    this.#end = end
+  }
+
+  request<R>(
+    request: ClientRequest,
+    path: string | undefined,
+    scope: CallScope,
+    read: (answer: ResponseAt) => R,
+    repeat: boolean,
+  ): Promise<R> {
+    const found = this.lookUp(request, scope)
+    if (found !== undefined) {
+      scope.span?.answered(found.zxid)
+      return settled(found, read)
+    }
+    return new Promise<R>((resolve, reject) => {
+      const end = this.#endOf(scope)
+      if (end !== undefined) throw end
+      const over = this.#isOver(scope)
+      if (over !== undefined)
+        throw new ZooKeeperError(over, 'before it was sent', { path, cause: scope.signal?.reason })
+      const { signal, deadline } = scope
+      let unlisten: (() => void) | undefined
+      const aborted = (): void => abandon('ABORTED', 'aborted by its signal', signal?.reason)
+      const settled = (): void => {
+        unlisten?.()
+        waited?.()
+      }
+      const abandon = this.#pending.add({
+        request,
+        path,
+        deadline,
+        repeat,
+        answered: answer => {
+          settled()
+          scope.span?.answered(answer.zxid)
+          try {
+            scope.accept?.(answer.zxid)
+            resolve(read(answer))
+          } catch (error) {
+            reject(error)
+          }
+        },
+        failed: error => {
+          settled()
+          reject(error)
+        },
+      })
+      const waited = this.#clock.waiting?.()
+      unlisten = signal && onAbort(signal, aborted)
+      this.#deadlines.watch(deadline)
+      this.#attachments.flush()
+    })
+  }
+
+  /**
+   * The answer to a look-up that waits for nothing: all earlier calls have settled (C2). A call with a signal is sent,
+   * because the signal may abort right after the call.
+   */
+  lookUp(request: ClientRequest, scope: CallScope): ResponseAt | undefined {
+    if (this.#pending.count > 0 || !isLookUp(request) || scope.accept !== undefined) return undefined
+    if (scope.signal !== undefined || this.#endOf(scope) !== undefined) return undefined
+    return this.#attachments.lookUp(request)
+  }
+
+  authenticate(request: AuthRequest, scope: CallScope): Promise<void> {
+    const remember = (): void => this.#attachments.identities.add(request)
+    // Remember it before the answer: an attachment that begins meanwhile must send it before the calls after this one.
+    remember()
+    // Safe to resend: authenticating twice adds nothing.
+    const call = this.request(request, undefined, scope, remember, true)
+    call.catch((error: ZooKeeperError) => {
+      // Forget an identity that was not added. The next attachment would be refused because of it.
+      if (error.outcome === 'not-applied') this.#attachments.identities.remove(request)
+    })
+    return call
+  }
+
+  /** Waits for the application in the middle of a call, within the deadline and signal of that call. */
+  within<R>(work: PromiseLike<R>, path: string | undefined, scope: CallScope): Promise<R> {
+    const end = this.#endOf(scope)
+    if (end === undefined) return this.#awaited.within(work, path, scope)
+    // The work may fail for the same reason.
+    work.then(undefined, () => undefined)
+    return Promise.reject(end)
+  }
+
+  /** The session has expired, and the client goes on with the next one. */
+  expired(): void {
+    const why = whyEnded('SESSION_EXPIRED')
+    this.#awaited.end('SESSION_EXPIRED', why)
+    this.#pending.endWaiting('SESSION_EXPIRED', why)
+  }
+
+  /** The client has ended. */
+  end(code: ErrorCode): void {
+    this.#deadlines.end()
+    this.#awaited.end(code, whyEnded(code))
+    this.#pending.end(code, whyEnded(code))
+  }
+
+  /** Why a call cannot go on, whatever its own limits say. */
+  #endOf({ session }: CallScope): ZooKeeperError | undefined {
+    return this.#end() ?? (session === this.#attachments.renewals ? undefined : endedBy('SESSION_EXPIRED'))
+  }
+
+  #isOver(scope: CallScope): ErrorCode | undefined {
+    if (scope.signal?.aborted === true) return 'ABORTED'
+    return scope.deadline <= this.#clock.now() ? 'CONNECTION_LOSS' : undefined
+  }
+}
+
+async function settled<R>(answer: ResponseAt, read: (answer: ResponseAt) => R): Promise<R> {
+  return read(answer)
+}

@@ -1,0 +1,23 @@
+/** The ways in which a session ends: closed by the application, or by one of a few final codes. Used by session.ts. */
+import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
+
+/** The final codes and their messages. */
+const ends = {
+  SESSION_EXPIRED: 'the session has expired',
+  AUTH_FAILED: 'the ensemble refused an identity of the client',
+  SESSION_CLOSED_REQUIRE_SASL_AUTH: 'the client must authenticate before it asks for anything',
+} as const
+export type FinalCode = keyof typeof ends
+
+export function isFinal(code: ErrorCode): code is FinalCode {
+  return Object.hasOwn(ends, code)
+}
+
+export function whyEnded(code: ErrorCode): string {
+  return isFinal(code) ? ends[code] : 'the client is closed'
+}
+
+/** Returns a new error each time, so that its stack shows where it occurred. */
+export function endedBy(code: ErrorCode): ZooKeeperError {
+  return new ZooKeeperError(isFinal(code) ? code : 'CLOSED', whyEnded(code))
+}

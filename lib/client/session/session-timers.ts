@@ -1,0 +1,73 @@
+/**
+ * The timers of one session, on its channel's clock. When the session ends, no timer is left (R3). Used by session.ts.
+ */
+import type { ClientClock } from '../channel/channel.js'
+
+export class SessionTimers {
+  readonly #clock: ClientClock
+  readonly #running = new Set<() => void>()
+
+  constructor(clock: ClientClock) {
+    this.#clock = clock
+  }
+
+  /** Returns a function that cancels the timer. */
+  schedule(afterMs: number, callback: () => void): () => void {
+    const stop = this.#clock.schedule(afterMs, () => {
+      this.#running.delete(cancel)
+      callback()
+    })
+    const cancel = (): void => {
+      stop()
+      this.#running.delete(cancel)
+    }
+    this.#running.add(cancel)
+    return cancel
+  }
+
+  scheduleAt(deadline: number, callback: () => void): () => void {
+    return this.schedule(deadline - this.#clock.now(), callback)
+  }
+
+  cancelAll(): void {
+    for (const cancel of [...this.#running]) cancel()
+  }
+}
+
+/** The shortest interval between two checks of the deadlines. */
+const LOOK_EVERY_MS = 5
+
+/** One timer for the deadlines of all calls. It is set to the earliest. */
+export class DeadlineTimer {
+  readonly #timers: SessionTimers
+  readonly #clock: ClientClock
+  readonly #expire: (now: number) => number
+  #at = Number.POSITIVE_INFINITY
+  #cancel = (): void => undefined
+  #ended = false
+
+  /** @param expire fails the calls that are due, and returns the earliest remaining deadline, or Infinity. */
+  constructor(timers: SessionTimers, clock: ClientClock, expire: (now: number) => number) {
+    this.#timers = timers
+    this.#clock = clock
+    this.#expire = expire
+  }
+
+  watch(deadline: number): void {
+    if (deadline >= this.#at || this.#ended) return
+    this.#cancel()
+    this.#at = deadline
+    this.#cancel = this.#timers.scheduleAt(deadline, () => {
+      this.#at = Number.POSITIVE_INFINITY
+      const now = this.#clock.now()
+      const next = this.#expire(now)
+      if (next !== Number.POSITIVE_INFINITY) this.watch(Math.max(next, now + LOOK_EVERY_MS))
+    })
+  }
+
+  /** The session has ended. Cancels the timer for good. */
+  end(): void {
+    this.#ended = true
+    this.#cancel()
+  }
+}

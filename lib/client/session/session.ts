@@ -1,0 +1,287 @@
+/**
+ * The session of a client over one channel, as the rest of the client sees it: its opening, its state and its end.
+ * After `close()` no timer, attachment or pending call is left (R3).
+ * Before: requests.ts, observe.ts, watches.ts. After: session-calls.ts, reconnector.ts, held-sessions.ts.
+ */
+
+import { BehaviorSubject, defer, type Observable, of } from 'rxjs'
+import { hasCode, ZooKeeperError } from '../../model/errors.js'
+import type { AuthRequest, Request } from '../../model/messages/request.js'
+import type { ResponseAt } from '../../model/messages/response.js'
+import type { WatchEvent } from '../../model/messages/watch-event.js'
+import type { Zxid } from '../../model/zxid.js'
+import type { TracedCall } from '../../platform/tracing/call-spans.js'
+import type { Channel } from '../channel/channel.js'
+import { backOffMs, type ClientRandom } from '../channel/retry.js'
+import type { ChannelHistory } from '../channel/znode-history.js'
+import type { FeedGate } from './feed-gate.js'
+import { HeldSessions } from './held-sessions.js'
+import type { PendingCall } from './pending-calls.js'
+import { Attachments } from './reconnector.js'
+import { type CallScope, SessionCalls } from './session-calls.js'
+import { endedBy } from './session-end.js'
+import { SessionTimers } from './session-timers.js'
+import { withTraceContext } from './traced-calls.js'
+
+export type { CallScope }
+
+/**
+ * `connecting`: not attached, and calls wait. `connected`: the peer is part of a working ensemble. `suspended`: it is
+ * not, so calls wait, or reads may be stale. `expired` and `closed` are final. A client with `onExpiry: 'renew'` is
+ * never `expired`, but `connecting` until it has the next session.
+ */
+export type ClientState = 'connecting' | 'connected' | 'suspended' | 'expired' | 'closed'
+
+export interface SessionInfo {
+  /** As in `stat.ephemeralOwner`. */
+  readonly id: bigint
+  /** The timeout that the ensemble has set. */
+  readonly timeoutMs: number
+}
+
+/** Gets the events of the session. The watches implement it. None of these methods may throw. */
+export interface SessionListener {
+  /** The requests that a new attachment must get before any other. */
+  greeting(since: Zxid): readonly Request[]
+  /**
+   * The session is attached and its watches are registered, or the replica serves again. Earlier reads may be outdated.
+   */
+  resumed(): void
+  /** The session is cut off. Known states may become stale. */
+  suspended(): void
+  event(event: WatchEvent): void
+  /** The session has ended, with an error, or with undefined if the application closed it. */
+  ended(error: ZooKeeperError | undefined): void
+}
+
+export interface SessionOptions {
+  readonly sessionTimeoutMs: number
+  readonly timeoutMs: number
+  /** @default timeoutMs */
+  readonly openTimeoutMs?: number
+  readonly pendingCallsMax: number
+  readonly pendingBytesMax: number
+  readonly inFlightMax: number
+  readonly onExpiry: 'end' | 'renew'
+}
+
+export class Session {
+  readonly channel: Channel
+  readonly #options: SessionOptions
+  readonly #random: ClientRandom
+  readonly #state = new BehaviorSubject<ClientState>('connecting')
+  readonly #timers: SessionTimers
+  readonly #held: HeldSessions
+  readonly #attachments: Attachments
+  readonly #calls: SessionCalls
+  #listener: SessionListener | undefined
+  #end: ZooKeeperError | undefined
+  #closed: Promise<void> | undefined
+
+  constructor(channel: Channel, options: SessionOptions, random: ClientRandom) {
+    this.channel = channel
+    this.#options = options
+    this.#random = random
+    this.#timers = new SessionTimers(channel.clock)
+    this.#held = new HeldSessions(channel.clock)
+    this.#attachments = new Attachments(channel, options, {
+      listener: () => this.#listener,
+      retryLater: (attempt, callback) => this.retryLater(attempt, callback),
+      changed: state => this.#setState(state),
+      held: until => this.#held.attached(this.info, until),
+      expired: () => this.#expired(),
+      close: () => void this.close(),
+      ended: code => this.#finish(endedBy(code)),
+    })
+    this.#calls = new SessionCalls(this.#attachments, this.#timers, channel.clock, () => this.end)
+  }
+
+  /** Begins to attach. Resolves when attached, and rejects if that fails for good. */
+  async open(listener: SessionListener, scope: CallScope): Promise<void> {
+    const withinMs = this.#options.openTimeoutMs ?? this.#options.timeoutMs
+    this.#listener = listener
+    const opened = this.#held.next(scope)
+    if (scope.signal?.aborted !== true) this.#attachments.attach()
+    try {
+      await opened
+    } catch (error) {
+      if (this.#end !== undefined || this.#attachments.closing) throw error
+      const isAborted = hasCode(error, 'ABORTED')
+      const message = isAborted
+        ? 'aborted by its signal'
+        : `no session within ${withinMs} ms: ${this.channel.obstacle?.() ?? 'the peer has no working ensemble'}`
+      const loss = this.#attachments.lastLoss && new ZooKeeperError(this.#attachments.lastLoss, 'could not attach')
+      const cause = isAborted ? scope.signal?.reason : loss
+      const failure = new ZooKeeperError(isAborted ? 'ABORTED' : 'CONNECTION_LOSS', `opening a client: ${message}`, {
+        cause,
+      })
+      this.#finish(failure)
+      throw failure
+    }
+  }
+
+  get state$(): Observable<ClientState> {
+    // A completed BehaviorSubject does not emit its last value.
+    return defer(() => (this.#state.value === 'closed' ? of<ClientState>('closed') : this.#state))
+  }
+
+  /** The present session, or the last one while there is none. */
+  get info(): SessionInfo {
+    return this.#attachments.info
+  }
+
+  /** The present session, for code that relies on it. */
+  get held(): Pick<HeldSessions, 'present' | 'next' | 'session$'> {
+    return this.#held
+  }
+
+  /** Throws UNIMPLEMENTED if the replica keeps no history. */
+  get history(): ChannelHistory {
+    const { history } = this.channel
+    if (history !== undefined) return history
+    const why = 'this connection has no history of znodes. A peer in this process keeps one with its option historyKept'
+    throw new ZooKeeperError('UNIMPLEMENTED', why)
+  }
+
+  get gate(): FeedGate {
+    return this.#attachments.gate
+  }
+
+  get dataBytesMax(): number {
+    return this.channel.dataBytesMax
+  }
+
+  /** True if a request would be sent at once. */
+  get attached(): boolean {
+    return this.#attachments.attached
+  }
+
+  /** The newest zxid that this session has seen. No later answer is older. */
+  get lastZxidSeen(): Zxid {
+    return this.#attachments.lastZxidSeen
+  }
+
+  /** True if the attached replica is part of a working ensemble. */
+  get current(): boolean {
+    return this.#attachments.attached && this.#attachments.serving
+  }
+
+  /** A new error that says why the session takes no more requests. Undefined while it does. */
+  get end(): ZooKeeperError | undefined {
+    if (this.#end !== undefined) return endedBy(this.#end.code)
+    return this.#attachments.closing ? endedBy('CLOSED') : undefined
+  }
+
+  /** What holds for a call that begins now. */
+  scope(signal: AbortSignal | undefined, timeoutMs: number | undefined, span?: TracedCall): CallScope {
+    const deadline = this.channel.clock.now() + (timeoutMs ?? this.#options.timeoutMs)
+    return { signal, deadline, session: this.#attachments.renewals, span }
+  }
+
+  /**
+   * Sends a request and settles with the result of `read` in the turn of the answer. So an awaited answer is seen
+   * before a later event.
+   * Rejects with CONNECTION_LOSS at the deadline and with ABORTED by the signal. Both errors have the outcome.
+   */
+  request<R>(
+    request: Request,
+    path: string | undefined,
+    scope: CallScope,
+    read: (answer: ResponseAt) => R,
+  ): Promise<R> {
+    const sent = scope.span === undefined ? request : withTraceContext(request, scope.span, this.dataBytesMax)
+    return this.#calls.request(sent, path, scope, read, false)
+  }
+
+  /**
+   * Adds the identity that `request` proves. It holds for all later calls and on every later attachment. If the session
+   * expires meanwhile, the call goes on with the next one.
+   */
+  authenticate(request: AuthRequest, scope: CallScope): Promise<void> {
+    return this.#calls.authenticate(request, scope)
+  }
+
+  /** Learns how far the replica is, if that takes no turn. */
+  glance(scope: CallScope): void {
+    this.#calls.lookUp({ kind: 'exists', path: '/', watch: false }, scope)
+  }
+
+  /** Waits for the application in the middle of a call, within the deadline and signal of that call. */
+  within<R>(work: PromiseLike<R>, path: string | undefined, scope: CallScope): Promise<R> {
+    return this.#calls.within(work, path, scope)
+  }
+
+  /**
+   * Sends a request of the client itself, before the waiting calls. Only while attached.
+   * It has no time limit: it gets an answer, or fails when the attachment ends.
+   */
+  ask(request: Request, answered: (answer: ResponseAt) => void, failed: (error: ZooKeeperError) => void): void {
+    this.#attachments.ask({ request, answered, failed, internal: true })
+  }
+
+  /**
+   * Calls back after the back-off of this attempt, unless the session ends first. Returns a function that cancels it.
+   */
+  retryLater(attempt: number, callback: () => void): () => void {
+    return this.#timers.schedule(backOffMs(attempt, this.#random), callback)
+  }
+
+  /**
+   * Ends the session after the earlier calls were answered. Never rejects. If the ensemble does not confirm, the
+   * session expires there.
+   */
+  close(): Promise<void> {
+    this.#attachments.closing = true
+    this.#closed ??= new Promise<void>(resolve => {
+      if (this.#end !== undefined || this.#attachments.isIdle) {
+        this.#finish(this.#end ?? endedBy('CLOSED'))
+        resolve()
+        return
+      }
+      this.#held.over(endedBy('CLOSED'))
+      this.#listener?.ended(undefined)
+      const over = this.channel.clock.waiting?.()
+      const finish = (): void => {
+        over?.()
+        cancel()
+        this.#finish(endedBy('CLOSED'))
+        resolve()
+      }
+      const call: PendingCall = {
+        request: { kind: 'closeSession' },
+        answered: finish,
+        failed: finish,
+        internal: true,
+        repeat: true,
+      }
+      const cancel = this.#timers.schedule(Math.min(this.#options.timeoutMs, this.info.timeoutMs), finish)
+      this.#attachments.pending.add(call)
+      this.#attachments.flush()
+    })
+    return this.#closed
+  }
+
+  #expired(): void {
+    this.#held.ended(endedBy('SESSION_EXPIRED'))
+    this.#calls.expired()
+    this.#setState('connecting')
+    this.#listener?.suspended()
+  }
+
+  /** Ends the session, from every state that is not final. */
+  #finish(end: ZooKeeperError): void {
+    this.#end ??= end
+    this.#attachments.end()
+    this.#timers.cancelAll()
+    this.#held.over(endedBy(this.#end.code))
+    this.#calls.end(this.#end.code)
+    const orderly = this.#attachments.closing || end.code === 'CLOSED'
+    this.#listener?.ended(orderly ? undefined : this.#end)
+    this.#setState(this.#end.code === 'SESSION_EXPIRED' && !this.#attachments.closing ? 'expired' : 'closed')
+    if (this.#state.value === 'closed') this.#state.complete()
+  }
+
+  #setState(state: ClientState): void {
+    if (this.#state.value !== state) this.#state.next(state)
+  }
+}

@@ -1,0 +1,174 @@
+/**
+ * One typed object out of defaults, the tree and the environment, made again after every change of the tree.
+ *
+ * - It is always valid. While the sources do not fit the schema, the last valid object stays as a whole. So no reader
+ *   gets a mixture that nobody has written.
+ * - Objects are frozen, and parts that have not changed stay the same objects.
+ * Before: settings.ts. After: given.ts, fitting.ts, secrets.ts.
+ */
+import { distinctUntilChanged, map, Observable } from 'rxjs'
+import { ZooKeeperError } from '../../model/errors.js'
+import type { Mirror, MirrorState } from '../mirror/mirror.js'
+import { Audience } from '../mirror/subscribers.js'
+import type { ClientPorts } from '../session/client-internals.js'
+import { AwaitableStream } from '../streams/awaitable-stream.js'
+import { badArguments } from '../values/client-options.js'
+import { deepFreeze } from '../values/frozen.js'
+import { invalidData, type StandardSchema } from '../values/schema.js'
+import { type Explanation, explain } from './explanation.js'
+import { fitTogether } from './fitting.js'
+import { Given } from './given.js'
+import { withSameParts } from './plain-object.js'
+import type { Secrets } from './secrets.js'
+import { type Content, putTree } from './tree-source.js'
+
+export interface SettingsParts<T> {
+  readonly path: string
+  readonly schema: StandardSchema<T>
+  readonly secrets: Secrets
+  readonly mirror: Mirror<Content>
+  readonly ports: Pick<ClientPorts, 'clock' | 'warn'>
+  readonly putDefaults: (given: Given) => void
+  readonly putEnvironment: (given: Given) => void
+}
+
+/**
+ * Settings that are always valid and always current.
+ *
+ * @example
+ * const gateway = await settings(zk, '/config/gateway', { defaults: { retries: 2, timeoutMs: 1500 }, env: 'GATEWAY' })
+ * fetchWithRetries(url, gateway.value.retries)
+ * gateway.select(({ timeoutMs }) => timeoutMs).subscribe(timeoutMs => client.setTimeout(timeoutMs))
+ */
+export class Settings<T> implements AsyncDisposable {
+  readonly #parts: SettingsParts<T>
+  readonly #values: Audience<T>
+  readonly #problems: Audience<ZooKeeperError | undefined>
+  #valid: { readonly value: T; readonly given: Given }
+  #invalid: ZooKeeperError | undefined
+  #end: { readonly error: ZooKeeperError | undefined } | undefined
+
+  /** Internal: call `settings(…)`. Throws INVALID_DATA if the first sources do not fit. */
+  constructor(parts: SettingsParts<T>) {
+    const { mirror, ports } = parts
+    this.#parts = parts
+    this.#valid = this.#made()
+    const unknown = parts.secrets.unmatched(this.#valid.given.parts().map(([path]) => path))
+    if (unknown.length > 0)
+      ports.warn('secrets names settings that have no value; a misspelt name hides nothing', { secrets: unknown })
+    this.#values = new Audience(ports.clock, () => ({ value: this.value }))
+    this.#problems = new Audience(ports.clock, () => ({ value: this.#invalid }))
+    mirror.snapshot$.subscribe({
+      next: () => this.#changed(),
+      error: error => this.#finish(error),
+      complete: () => this.#finish(undefined),
+    })
+  }
+
+  /** The present settings, frozen. @example gateway.value.retries */
+  get value(): T {
+    return this.#valid.value
+  }
+
+  /** The settings now and after every change. @example gateway.value$.subscribe(console.log) */
+  get value$(): Observable<T> {
+    return this.#stream(this.#values)
+  }
+
+  /**
+   * A part of the settings now, and whenever that part changes. Throws BAD_ARGUMENTS without a function.
+   *
+   * @example gateway.select(({ tls }) => tls).subscribe(tls => server.setSecureContext(tls))
+   */
+  select<R>(choose: (value: T) => R): Observable<R> {
+    if (typeof choose !== 'function') throw badArguments('select takes a function, such as s => s.retries')
+    return this.value$.pipe(map(choose), distinctUntilChanged())
+  }
+
+  /**
+   * Where each value came from, and since when. Secrets are not shown.
+   *
+   * @example console.table(gateway.explain())
+   */
+  explain(): Explanation[] {
+    return explain(this.#valid.value, this.#valid.given, this.#parts.secrets)
+  }
+
+  /**
+   * Why the present sources are not valid, now and whenever that changes; undefined while they are. The last valid
+   * settings stay meanwhile, and the peer's logger gets a warning.
+   *
+   * @example gateway.invalid$.subscribe(error => alert.set(error !== undefined))
+   */
+  get invalid$(): Observable<ZooKeeperError | undefined> {
+    return this.#stream(this.#problems)
+  }
+
+  /** As `Mirror.state$`. @example gateway.state$.subscribe(console.log) */
+  get state$(): Observable<MirrorState> {
+    return this.#parts.mirror.state$
+  }
+
+  /** Stops following the tree. Streams complete, and the last settings stay. @example await gateway.close() */
+  close(): Promise<void> {
+    return this.#parts.mirror.close()
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close()
+  }
+
+  #changed(): void {
+    try {
+      const { value, given } = this.#made()
+      this.#valid = { value: deepFreeze(withSameParts(this.#valid.value, value) as T), given }
+      this.#invalid = undefined
+    } catch (error) {
+      this.#invalid = error as ZooKeeperError
+      const { message } = this.#invalid
+      this.#parts.ports.warn('settings are not valid, and the last valid ones stay', { error: message })
+    }
+    this.#values.changed()
+    this.#problems.changed()
+  }
+
+  /** Throws INVALID_DATA, and CODEC_ERROR if the schema itself fails. */
+  #made(): { readonly value: T; readonly given: Given } {
+    const { path, schema, secrets, mirror, putDefaults, putEnvironment } = this.#parts
+    const given = new Given()
+    putDefaults(given)
+    const wrong = putTree(given, mirror.snapshot(), path)
+    putEnvironment(given)
+    if (wrong.length > 0) throw invalidData(wrong, path)
+    let result: ReturnType<typeof fitTogether<T>>
+    try {
+      result = fitTogether(given, schema)
+    } catch (error) {
+      // The error may quote a secret.
+      const cause = secrets.any ? undefined : error
+      throw new ZooKeeperError('CODEC_ERROR', `the schema of the settings of ${path} fails`, { path, cause })
+    }
+    if (result.issues === undefined) return { value: deepFreeze(result.value), given }
+    const issues = secrets.hide(result.issues, given).map(({ path, message }) => {
+      const at = given.part(path.map(String))?.origin.at
+      return { path, message: at === undefined ? message : `${message} (from ${at})` }
+    })
+    throw invalidData(issues, path)
+  }
+
+  #finish(error: ZooKeeperError | undefined): void {
+    this.#end = { error }
+    this.#values.end(error)
+    this.#problems.end(error)
+  }
+
+  #stream<V>(audience: Audience<V>): Observable<V> {
+    const closed = (): ZooKeeperError => this.#end?.error ?? new ZooKeeperError('CLOSED', 'the settings are closed')
+    const source = new Observable<V>(subscriber => {
+      if (this.#end === undefined) return audience.join(subscriber)
+      subscriber.error(closed())
+      return undefined
+    })
+    return new AwaitableStream(source, () => (this.#end === undefined ? undefined : closed()))
+  }
+}

@@ -1,0 +1,62 @@
+/**
+ * Keeps marked settings out of everything that people read: `explain()`, errors and warnings.
+ *
+ * - A mark covers everything below its name. A mark inside a list covers the whole list.
+ * - Some schema libraries quote the value in a message. A message with the beginning of a secret is replaced.
+ * Before: live-settings.ts.
+ */
+import type { SchemaIssue } from '../../model/errors.js'
+import type { Given } from './given.js'
+
+export const HIDDEN = '[secret]'
+/** A message may have cut off the rest of the value. */
+const BEGINNING = 4
+
+export class Secrets {
+  readonly #names: readonly string[]
+
+  constructor(names: readonly string[]) {
+    this.#names = [...names]
+  }
+
+  get any(): boolean {
+    return this.#names.length > 0
+  }
+
+  has(path: readonly PropertyKey[]): boolean {
+    return this.#names.some(name => overlaps(name, path))
+  }
+
+  /** The marks that cover none of these paths. */
+  unmatched(paths: readonly (readonly string[])[]): string[] {
+    return this.#names.filter(name => !paths.some(path => overlaps(name, path)))
+  }
+
+  /** Issues that tell no secret. */
+  hide(issues: readonly SchemaIssue[], given: Given): SchemaIssue[] {
+    if (!this.any) return [...issues]
+    const secrets = given.parts().flatMap(([path, { value }]) => (this.has(path) ? textsOf(value) : []))
+    const beginnings = secrets.flatMap(text => [text.slice(0, BEGINNING), JSON.stringify(text).slice(1, BEGINNING + 1)])
+    const isTold = ({ path, message }: SchemaIssue): boolean =>
+      this.has(path) || beginnings.some(beginning => beginning !== '' && message.includes(beginning))
+    return issues.map(issue => (isTold(issue) ? { path: issue.path, message: `does not fit ${HIDDEN}` } : issue))
+  }
+}
+
+/** Whether the mark is at the path, above it or below it. */
+function overlaps(mark: string, path: readonly PropertyKey[]): boolean {
+  const name = `${path.map(String).join('.')}.`
+  return name.startsWith(`${mark}.`) || mark.startsWith(name)
+}
+
+/** All texts and numbers in a value. */
+function textsOf(value: unknown): string[] {
+  const texts: string[] = []
+  const todo = [value]
+  while (todo.length > 0) {
+    const each = todo.pop()
+    if (typeof each === 'object' && each !== null) todo.push(...Object.keys(each), ...Object.values(each))
+    else if (each !== undefined && each !== null) texts.push(String(each))
+  }
+  return texts
+}

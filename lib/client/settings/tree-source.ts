@@ -1,0 +1,71 @@
+/**
+ * The settings that the tree has: one JSON object in a znode, a subtree of small znodes, or both.
+ *
+ * - `/config/gateway/tls/port` is the setting `tls.port`.
+ * - A small znode has JSON or plain text, as other tools write it.
+ * - The codec never fails. It returns what is wrong, without a part of the data, which may be secret.
+ * Before: a mirror. After: given.ts.
+ */
+
+import type { SchemaIssue } from '../../model/errors.js'
+import { joinPath } from '../../model/tree/path.js'
+import type { MirrorSnapshot } from '../mirror/mirror-snapshot.js'
+import type { Codec } from '../values/codec.js'
+import type { Given, Origin } from './given.js'
+import { isPlainObject } from './plain-object.js'
+
+/** The content of a znode, which can be read in one way or two. */
+export type Content =
+  | { readonly value: unknown; readonly otherwise?: readonly unknown[]; readonly wrong?: undefined }
+  | { readonly wrong: string }
+
+export const jsonOrText: Codec<Content> = contentOf('JSON or text', bytes => {
+  const text = new TextDecoder('utf-8', { fatal: true }).decode(bytes)
+  if (text === '') return { value: undefined }
+  try {
+    const value: unknown = JSON.parse(text)
+    return typeof value === 'string' ? { value } : { value, otherwise: [text] }
+  } catch {
+    return { value: text }
+  }
+})
+
+/** Content that one codec reads. */
+export function contentBy(codec: Codec<unknown>): Codec<Content> {
+  return contentOf(codec.name, bytes => ({ value: codec.decode(bytes) }))
+}
+
+function contentOf(name: string, read: (bytes: Uint8Array) => Content): Codec<Content> {
+  const decode = (bytes: Uint8Array): Content => {
+    try {
+      return read(bytes)
+    } catch {
+      return { wrong: `is not ${name}` }
+    }
+  }
+  const encode = (): never => {
+    throw new TypeError('settings are only read')
+  }
+  return { name, encode, decode }
+}
+
+/** Puts all settings of the tree. Returns what is wrong with the znodes. */
+export function putTree(given: Given, tree: MirrorSnapshot<Content>, path: string): SchemaIssue[] {
+  const issues: SchemaIssue[] = []
+  for (const name of ['', ...tree.keys()]) {
+    const znode = tree.znode(name)
+    const content = znode?.value
+    if (znode === undefined || content === undefined) continue
+    const names = name === '' ? [] : name.split('/')
+    const at = name === '' ? path : joinPath(path, name)
+    const origin: Origin = { from: 'znode', at, sinceMs: znode.stat.mtime }
+    const wrong = content.wrong ?? (name === '' && !isObject(content.value) ? 'has no object' : undefined)
+    if (wrong !== undefined) issues.push({ path: names, message: `the znode ${at} ${wrong}` })
+    else if (content.wrong === undefined) given.put(names, content.value, origin, content.otherwise)
+  }
+  return issues
+}
+
+function isObject(value: unknown): boolean {
+  return value === undefined || isPlainObject(value)
+}

@@ -1,0 +1,51 @@
+/**
+ * An observable that tells `firstValueFrom` why no value will come.
+ *
+ * - `close()` completes a stream. A promise that still waits for a value would then reject with RxJS's EmptyError.
+ * - With this stream, and all that is piped from it, the promise rejects with the session's end instead: CLOSED.
+ * - All other subscribers see an ordinary observable.
+ * Before: streams.ts. After: the application.
+ */
+import { EmptyError, Observable, Subscriber, type Subscription, throwIfEmpty } from 'rxjs'
+import type { ZooKeeperError } from '../../model/errors.js'
+
+export class AwaitableStream<T> extends Observable<T> {
+  readonly #source: Observable<T>
+  readonly #end: () => ZooKeeperError | undefined
+
+  /** @param end returns why the session has ended, or undefined while it lives. */
+  constructor(source: Observable<T>, end: () => ZooKeeperError | undefined) {
+    super(subscriber => source.subscribe(subscriber))
+    this.#source = source
+    this.#end = end
+  }
+
+  /** Operators get the plain source, because `share` subscribes in the same way as `firstValueFrom`. */
+  override pipe(...operators: readonly unknown[]): never {
+    const piped = (this.#source.pipe as (...operators: readonly unknown[]) => unknown)(...operators)
+    const isPlain = piped instanceof Observable && Object.getPrototypeOf(piped) === Observable.prototype
+    return (isPlain ? new AwaitableStream(piped, this.#end) : piped) as never
+  }
+
+  override subscribe(...observer: readonly unknown[]): Subscription {
+    if (!isPromise(observer[0]))
+      return (super.subscribe as (...observer: readonly unknown[]) => Subscription)(...observer)
+    return this.#source.pipe(throwIfEmpty(() => this.#end() ?? new EmptyError())).subscribe(observer[0])
+  }
+
+  /** Resolves when the stream completes, with or without a value. */
+  override forEach(next: (value: T) => void): Promise<void> {
+    return this.#source.forEach(next)
+  }
+}
+
+/**
+ * True for the subscriber of `firstValueFrom`, which handles errors itself.
+ * Applications pass functions or an observer. Operators pass a subscriber that leads to another one.
+ * RxJS has no public way to tell them apart. If its fields change, promises reject with EmptyError again.
+ */
+function isPromise(observer: unknown): observer is Subscriber<unknown> {
+  if (!(observer instanceof Subscriber)) return false
+  const { destination } = observer as unknown as { destination?: { partialObserver?: { error?: unknown } } }
+  return typeof destination?.partialObserver?.error === 'function'
+}

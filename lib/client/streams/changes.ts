@@ -1,0 +1,220 @@
+/**
+ * The change feed of a subtree: one snapshot, then every committed transaction that changes it.
+ *
+ * - In order, none missing, none twice. Where that cannot be kept, `resynchronised` says so.
+ * - Each record has a token from which a later feed goes on, also in another process.
+ * - Data that do not decode are reported with their change, and do not end the feed.
+ * Before: streams.ts. After: the channel's subtree feed, or watched-feed.ts.
+ */
+import { ZooKeeperError } from '../../model/errors.js'
+import { type SessionId, sessionIdToBigint } from '../../model/ids.js'
+import { isAfter, type Zxid, zxidToBigint } from '../../model/zxid.js'
+import type { Channel } from '../channel/channel.js'
+import type { CommittedChange, CommittedTransaction, FollowedZnode } from '../channel/subtree-feed.js'
+import type { Session } from '../session/session.js'
+import type { Chroot } from '../values/chroot.js'
+import { badArguments } from '../values/client-options.js'
+import { type Codec, decodeValue, raw } from '../values/codec.js'
+import { pooledRaw } from '../values/pooled-bytes.js'
+import { type Stat, toStat } from '../values/stat.js'
+import type { StreamSink } from './observe.js'
+import { invalidToken, type Position, ResumeTokens } from './resume-token.js'
+
+/** Options of `changes$`. */
+export interface ChangesOptions {
+  /** The `token` of the last record that was processed. @default begins with a snapshot */
+  readonly since?: string | undefined
+  /** False for the znode alone, without those below it. @default true */
+  readonly recursive?: boolean | undefined
+}
+interface FeedRecord {
+  /** The transaction, or the last one that the snapshot contains. */
+  readonly zxid: bigint
+  /** Pass it as `since` to go on after this record. Any text column or file can keep it. */
+  readonly token: string
+}
+/** A znode in a snapshot. `invalid` says why its data do not decode. */
+export interface FeedZnode<T> {
+  readonly value: T | undefined
+  readonly stat: Stat
+  readonly invalid?: ZooKeeperError
+}
+/** The whole subtree at one moment. The first record without `since`. */
+export interface SnapshotRecord<T> extends FeedRecord {
+  readonly type: 'snapshot'
+  readonly znodes: ReadonlyMap<string, FeedZnode<T>>
+}
+/** What one transaction has changed in the subtree. The steps of a `multi` come together, in their order. */
+export interface TransactionRecord<T> extends FeedRecord {
+  readonly type: 'transaction'
+  /** The leader's wall clock in milliseconds. */
+  readonly time: number
+  /** The session that asked for it, or that has ended; 0n for znodes whose time was over. */
+  readonly session: bigint
+  readonly changes: readonly FeedChange<T>[]
+}
+/**
+ * Transactions are missing before this record: the log does not reach back, or a snapshot has replaced the replica.
+ * A client of `connect` gets every change so, because a watch tells no transactions.
+ * `znodes` is the whole subtree now. A znode that you have and that is not there was deleted meanwhile.
+ */
+export interface ResynchronisedRecord<T> extends FeedRecord {
+  readonly type: 'resynchronised'
+  readonly znodes: ReadonlyMap<string, FeedZnode<T>>
+  /** The paths in `znodes` that were created or set after the last record, sorted. */
+  readonly changed: readonly string[]
+}
+export interface FeedChange<T> {
+  readonly kind: 'created' | 'changed' | 'deleted'
+  readonly path: string
+  /** Undefined for a deleted znode, one without data, and data that do not decode. */
+  readonly value: T | undefined
+  /** The value before. Absent for `created`, and where it is not known: the log does not reach back to it. */
+  readonly previous?: T | undefined
+  /** Why the data do not decode. */
+  readonly invalid?: ZooKeeperError
+}
+/** What `changes$` emits. */
+export type ChangeRecord<T> = SnapshotRecord<T> | TransactionRecord<T> | ResynchronisedRecord<T>
+
+export interface FeedPlace<T> {
+  /** The replica's path. */
+  readonly path: string
+  readonly codec: Codec<T>
+  readonly chroot: Chroot
+}
+
+/** Throws BAD_ARGUMENTS and INVALID_TOKEN. */
+export function positionOf({ since, recursive = true }: ChangesOptions, path: string): Position | undefined {
+  if (since === undefined) return undefined
+  if (typeof since !== 'string') throw badArguments('changes$: since must be the token of a record', path)
+  return new ResumeTokens(path, recursive).read(since)
+}
+
+/** Begins a feed. Returns a function that ends it. */
+export function followChanges<T>(
+  session: Session,
+  followSubtree: NonNullable<Channel['followSubtree']>,
+  { path, codec, chroot }: FeedPlace<T>,
+  options: ChangesOptions,
+  sink: StreamSink<ChangeRecord<T>>,
+): () => void {
+  const { recursive = true } = options
+  const since = positionOf(options, path)
+  const tokens = new ResumeTokens(path, recursive)
+  const values = new FeedValues(codec, chroot)
+  let last = since?.zxid
+  const stop = followSubtree(
+    path,
+    { since: last, sinceTime: since?.time || undefined, recursive },
+    {
+      snapshot(zxid, znodes, why, time = 0) {
+        const former = last
+        last = zxid
+        const record = { zxid: zxidToBigint(zxid), token: tokens.make({ zxid, time }), znodes: values.znodes(znodes) }
+        if (why === 'begin') return sink.next({ type: 'snapshot', ...record })
+        const isNew = ({ stat }: FollowedZnode) => former === undefined || isAfter(stat.mzxid, former)
+        const changed = [...znodes].filter(([, znode]) => isNew(znode)).map(([each]) => chroot.toClient(each))
+        sink.next({ type: 'resynchronised', ...record, changed: changed.sort() })
+      },
+      transactions(list) {
+        for (const transaction of list) {
+          last = transaction.zxid
+          sink.next(values.record(transaction, tokens.make(transaction)))
+        }
+      },
+      stale: () => undefined,
+      ended: error => (error === undefined ? sink.complete() : sink.error(error)),
+    },
+  )
+  const ends = session.state$.subscribe(state => {
+    if (state !== 'closed' && state !== 'expired') return
+    const end = session.end
+    const hasExpiredInClose = state === 'closed' && end?.code === 'SESSION_EXPIRED'
+    if (end === undefined || end.code === 'CLOSED' || hasExpiredInClose) sink.complete()
+    else sink.error(end)
+  })
+  const cancel = since && refuseFuture(session, since.zxid, () => sink.error(invalidToken(FUTURE, path)))
+  return () => {
+    cancel?.()
+    ends.unsubscribe()
+    stop()
+  }
+}
+
+const FUTURE = 'the ensemble has not come that far. It is of another one, or of one that was restored from a backup'
+
+/** A replica may lag behind the token. After a `sync` it has everything that exists. */
+function refuseFuture(session: Session, since: Zxid, refused: () => void): () => void {
+  let isOver = false
+  let cancel = (): void => undefined
+  const ask = (attempt: number): void => {
+    if (isOver || !isAfter(since, session.lastZxidSeen)) return
+    const answered = (zxid: Zxid): void => {
+      if (!isOver && isAfter(since, zxid)) refused()
+    }
+    const scope = session.scope(undefined, undefined)
+    session
+      .request({ kind: 'sync', path: '/' }, undefined, scope, ({ zxid }) => zxid)
+      .then(answered, () => {
+        if (!isOver && session.end === undefined) cancel = session.retryLater(attempt, () => ask(attempt + 1))
+      })
+  }
+  ask(0)
+  return () => {
+    isOver = true
+    cancel()
+  }
+}
+
+class FeedValues<T> {
+  readonly #codec: Codec<T>
+  readonly #chroot: Chroot
+  /** The session of the last transaction, which is often that of the next one. */
+  #author: { readonly id: SessionId | undefined; readonly shown: bigint } = { id: undefined, shown: 0n }
+
+  constructor(codec: Codec<T>, chroot: Chroot) {
+    this.#codec = (codec as Codec<unknown>) === raw ? (pooledRaw() as Codec<T>) : codec
+    this.#chroot = chroot
+  }
+
+  znodes(znodes: ReadonlyMap<string, FollowedZnode>): ReadonlyMap<string, FeedZnode<T>> {
+    const shown = new Map<string, FeedZnode<T>>()
+    for (const [serverPath, { data, stat }] of znodes) {
+      const path = this.#chroot.toClient(serverPath)
+      shown.set(path, { ...this.#decoded(data, path), stat: toStat(stat) })
+    }
+    return shown
+  }
+
+  record({ zxid, time, session, changes }: CommittedTransaction, token: string): TransactionRecord<T> {
+    if (session !== this.#author.id)
+      this.#author = { id: session, shown: session === undefined ? 0n : sessionIdToBigint(session) }
+    return {
+      type: 'transaction',
+      zxid: zxidToBigint(zxid),
+      time,
+      session: this.#author.shown,
+      changes: changes.map(change => this.#change(change)),
+      token,
+    }
+  }
+
+  #change({ kind, path: serverPath, data, previous }: CommittedChange): FeedChange<T> {
+    const path = this.#chroot.toClient(serverPath)
+    const { value, invalid } = this.#decoded(data ?? null, path)
+    const before = previous === undefined ? undefined : this.#decoded(previous, path)
+    const isKnown = before !== undefined && before.invalid === undefined
+    const change = isKnown ? { kind, path, value, previous: before.value } : { kind, path, value }
+    return invalid === undefined ? change : { ...change, invalid }
+  }
+
+  #decoded(data: Uint8Array | null, path: string): { value: T | undefined; invalid?: ZooKeeperError } {
+    try {
+      return { value: decodeValue(this.#codec, data, path) }
+    } catch (error) {
+      if (!(error instanceof ZooKeeperError)) throw error
+      return { value: undefined, invalid: error }
+    }
+  }
+}

@@ -1,0 +1,258 @@
+/**
+ * Streams of one znode's states: the present state, then every newer one, read after each event of a persistent watch.
+ *
+ * - A stream has at most one read under way. If anything happens meanwhile, one more follows. So the last state is
+ *   never lost, a burst of changes costs at most two reads, and nothing is buffered.
+ * - States never go back. An equal state is repeated only if `stale` changed.
+ * - A stream ends by unsubscribe, `close()` or a typed error.
+ * Before: watches.ts. After: client.ts decodes. subtree.ts has the stream of a subtree.
+ */
+import { defer, Observable, throwError } from 'rxjs'
+import { ZooKeeperError } from '../../model/errors.js'
+import type { Request } from '../../model/messages/request.js'
+import type { Response } from '../../model/messages/response.js'
+import { isAfter, type Zxid } from '../../model/zxid.js'
+import { isTransient } from '../channel/retry.js'
+import { replyError } from '../session/reply-error.js'
+import type { Session } from '../session/session.js'
+import { type StateSink, type StateSource, sharedState } from './shared-state.js'
+import type { Watches, WatchObserver } from './watches.js'
+
+/** A state as a replica reported it. */
+export interface Observed<S> {
+  readonly state: S
+  /** The last transaction that the answering replica had applied. */
+  readonly zxid: Zxid
+  readonly stale: boolean
+}
+
+/** One observable part of a znode. */
+export interface Aspect<S> {
+  readonly name: string
+  request(path: string): Request
+  /** The state in an answer, or undefined if it has none. NO_NODE is passed here too. */
+  read(response: Response): S | undefined
+  /** The age of `next` relative to `last`. */
+  compare(last: S, next: S): 'older' | 'same' | 'newer'
+  concerns(event: 'created' | 'deleted' | 'dataChanged' | 'childrenChanged'): boolean
+}
+
+/** The shared streams of one session, by aspect and path. */
+export class Observations {
+  readonly #session: Session
+  readonly #watches: Watches
+  readonly #streams = new Map<string, Observable<unknown>>()
+
+  constructor(session: Session, watches: Watches) {
+    this.#session = session
+    this.#watches = watches
+  }
+
+  /**
+   * Returns one source for all subscribers to the same aspect and path. It lives from the first subscriber to the last.
+   */
+  observe<S>(path: string, aspect: Aspect<S>): Observable<Observed<S>> {
+    return this.shared(`${aspect.name} ${path}`, sink => {
+      const stream = new ZnodeStream(this.#session, path, aspect, sink)
+      const stop = this.#watches.observe(path, 'persistent', stream)
+      return {
+        current: () => stream.current(),
+        stop: () => {
+          stream.stop()
+          stop()
+        },
+      }
+    })
+  }
+
+  /** Starts a separate stream for each subscriber. A subscription after the session's end fails. */
+  started<V>(start: (sink: StreamSink<V>) => () => void): Observable<V> {
+    return defer(() => {
+      const end = this.#session.end
+      return end === undefined ? new Observable<V>(subscriber => start(subscriber)) : throwError(() => end)
+    })
+  }
+
+  /**
+   * Returns the stream of this key, which `start` makes on the first subscription. A subscription after the session's
+   * end fails.
+   */
+  shared<V>(key: string, start: (sink: StateSink<V>) => StateSource<V>): Observable<V> {
+    return defer(() => {
+      const end = this.#session.end
+      if (end !== undefined) return throwError(() => end)
+      const known = this.#streams.get(key) as Observable<V> | undefined
+      if (known !== undefined) return known
+      const stream = sharedState(start, () => this.#streams.delete(key))
+      this.#streams.set(key, stream)
+      return stream
+    })
+  }
+}
+
+/** The receiver of a stream that is not shared. */
+export interface StreamSink<V> {
+  next(value: V): void
+  error(error: ZooKeeperError): void
+  complete(): void
+}
+
+/** Repeats one read whenever it is asked to, never twice at a time. Requests during a read cause one more. */
+export class ConflatedRead {
+  readonly #session: Session
+  readonly #request: Request
+  readonly #answered: (response: Response, zxid: Zxid) => void
+  readonly #refused: (error: ZooKeeperError) => void
+  #reading = false
+  #again = false
+  #due = false
+  #attempt = 0
+  #stopped = false
+  #cancelRetry = (): void => undefined
+
+  constructor(
+    session: Session,
+    request: Request,
+    answered: (response: Response, zxid: Zxid) => void,
+    refused: (error: ZooKeeperError) => void,
+  ) {
+    this.#session = session
+    this.#request = request
+    this.#answered = answered
+    this.#refused = refused
+  }
+
+  /** True if there may be a change that was not read. */
+  get due(): boolean {
+    return this.#due
+  }
+
+  read(): void {
+    this.#due = true
+    if (this.#stopped || !this.#session.attached) return
+    if (this.#reading) {
+      this.#again = true
+      return
+    }
+    this.#cancelRetry()
+    this.#reading = true
+    this.#again = false
+    this.#session.ask(
+      this.#request,
+      ({ response, zxid }) => {
+        this.#reading = false
+        if (this.#stopped) return
+        if (response.kind === 'error' && isTransient(response.code)) {
+          this.#retry()
+          return
+        }
+        this.#attempt = 0
+        this.#due = this.#again
+        this.#answered(response, zxid)
+        if (this.#again) this.read()
+      },
+      error => {
+        this.#reading = false
+        if (this.#stopped || !this.#session.attached) return
+        if (isTransient(error.code)) this.#retry()
+        else this.#refused(error)
+      },
+    )
+  }
+
+  stop(): void {
+    this.#stopped = true
+    this.#cancelRetry()
+  }
+
+  #retry(): void {
+    this.#cancelRetry()
+    this.#cancelRetry = this.#session.retryLater(this.#attempt++, () => this.read())
+  }
+}
+
+class ZnodeStream<S> implements WatchObserver {
+  readonly #session: Session
+  readonly #aspect: Aspect<S>
+  readonly #path: string
+  readonly #sink: StateSink<Observed<S>>
+  readonly #read: ConflatedRead
+  #last: Observed<S> | undefined
+  /** False while the peer refuses the watch: changes are not reported then. */
+  #watched = true
+
+  constructor(session: Session, path: string, aspect: Aspect<S>, sink: StateSink<Observed<S>>) {
+    this.#session = session
+    this.#path = path
+    this.#aspect = aspect
+    this.#sink = sink
+    this.#read = new ConflatedRead(
+      session,
+      aspect.request(path),
+      (response, zxid) => this.#answered(response, zxid),
+      error => sink.error(error),
+    )
+  }
+
+  event(event: { readonly type: 'created' | 'deleted' | 'dataChanged' | 'childrenChanged' }): void {
+    if (this.#aspect.concerns(event.type)) this.#read.read()
+  }
+
+  resumed(): void {
+    this.#watched = true
+    this.#read.read()
+  }
+
+  suspended(lost: boolean): void {
+    if (lost && this.#session.attached) this.#watched = false
+    if (this.#last === undefined || this.#last.stale) return
+    this.#last = { ...this.#last, stale: true }
+    this.#sink.mark(this.#last)
+  }
+
+  /**
+   * The last state, if it is still current.
+   * While connected: if the session has seen a later transaction, the znode is read again. A watch does not report
+   * changes that the session may not read (W7).
+   * While cut off: the last state is current if no event followed it (W1).
+   */
+  current(): Observed<S> | undefined {
+    const last = this.#last
+    if (last === undefined || this.#read.due) return undefined
+    if (!isAfter(this.#session.lastZxidSeen, last.zxid)) return last
+    if (!this.#session.current) return this.#watched ? last : undefined
+    this.#read.read()
+    return undefined
+  }
+
+  ended(error: ZooKeeperError | undefined): void {
+    this.#read.stop()
+    if (error === undefined) this.#sink.complete()
+    else this.#sink.error(error)
+  }
+
+  stop(): void {
+    this.#read.stop()
+  }
+
+  #answered(response: Response, zxid: Zxid): void {
+    const state = this.#aspect.read(response)
+    if (state === undefined) {
+      this.#read.stop()
+      this.#sink.error(
+        response.kind === 'error'
+          ? replyError(response, this.#aspect.name, this.#path)
+          : new ZooKeeperError('PROTOCOL_ERROR', `${this.#aspect.name} was answered with ${response.kind}`),
+      )
+      return
+    }
+    const stale = !this.#session.current
+    const last = this.#last
+    const order = last === undefined ? 'newer' : this.#aspect.compare(last.state, state)
+    if (order !== 'older') this.#last = { state, zxid, stale }
+    // An answer is at least as new as what the session had seen before it (C3). So it covers all newcomers so far.
+    const { newcomers } = this.#sink
+    if (order === 'newer' || (order === 'same' && last?.stale !== stale)) this.#sink.next(this.#last!, newcomers)
+    else this.#sink.confirm(this.#last!, newcomers)
+  }
+}

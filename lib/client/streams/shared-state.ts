@@ -1,0 +1,108 @@
+/**
+ * Shares one source of states among all its subscribers. It lives from the first subscriber to the last.
+ *
+ * - A subscriber's first state is at least as new as what its session had seen when it subscribed (C4, C5).
+ * - If the last state is new enough, the subscriber gets it at once. Otherwise it gets the next one read.
+ * - A subscriber causes no read of its own.
+ * Before: observe.ts and subtree.ts read. After: streams.ts decodes.
+ */
+import { Observable, type Subscriber } from 'rxjs'
+import type { ZooKeeperError } from '../../model/errors.js'
+
+/** Takes what a source reads. Newcomers are subscribers without a state. */
+export interface StateSink<V> {
+  /** Counts all newcomers so far. A read that covers `n` of them is new enough for the first `n`. */
+  readonly newcomers: number
+  /** A new state, for all but the newcomers that it does not cover. */
+  next(state: V, covered: number): void
+  /** The last state, read again. Only the covered newcomers need it. */
+  confirm(state: V, covered: number): void
+  /** The last state with another `stale`. Newcomers do not get it, since there may be a newer state. */
+  mark(state: V): void
+  error(error: ZooKeeperError): void
+  /** The client was closed. */
+  complete(): void
+}
+
+export interface StateSource<V> {
+  /** The last state if it is as new as what the session has seen. Otherwise undefined, and another read follows. */
+  current(): V | undefined
+  stop(): void
+}
+
+/** @param ended is called when the source has ended. The next subscriber needs a new one. */
+export function sharedState<V>(start: (sink: StateSink<V>) => StateSource<V>, ended: () => void): Observable<V> {
+  const shared = new SharedState(start, ended)
+  return new Observable(subscriber => shared.join(subscriber))
+}
+
+class SharedState<V> implements StateSink<V> {
+  readonly #start: (sink: StateSink<V>) => StateSource<V>
+  readonly #ended: () => void
+  /** Subscribers that have the last state. */
+  readonly #told = new Set<Subscriber<V>>()
+  /** Newcomers by their number. */
+  readonly #waiting = new Map<number, Subscriber<V>>()
+  #source: StateSource<V> | undefined
+  #over = false
+  newcomers = 0
+
+  constructor(start: (sink: StateSink<V>) => StateSource<V>, ended: () => void) {
+    this.#start = start
+    this.#ended = ended
+  }
+
+  join(subscriber: Subscriber<V>): () => void {
+    const number = ++this.newcomers
+    const state = this.#source?.current()
+    if (state !== undefined) this.#welcome(subscriber, state)
+    else this.#waiting.set(number, subscriber)
+    this.#source ??= this.#start(this)
+    if (this.#over) this.#source.stop()
+    return () => {
+      this.#waiting.delete(number)
+      this.#told.delete(subscriber)
+      if (this.#told.size === 0 && this.#waiting.size === 0) this.#end()
+    }
+  }
+
+  next(state: V, covered: number): void {
+    this.mark(state)
+    this.confirm(state, covered)
+  }
+
+  confirm(state: V, covered: number): void {
+    for (const [number, subscriber] of this.#waiting) {
+      if (number > covered) return
+      this.#waiting.delete(number)
+      this.#welcome(subscriber, state)
+    }
+  }
+
+  mark(state: V): void {
+    for (const subscriber of [...this.#told]) subscriber.next(state)
+  }
+
+  error(error: ZooKeeperError): void {
+    this.#end()
+    for (const subscriber of [...this.#told, ...this.#waiting.values()]) subscriber.error(error)
+  }
+
+  complete(): void {
+    this.#end()
+    for (const subscriber of [...this.#told, ...this.#waiting.values()]) subscriber.complete()
+  }
+
+  #welcome(subscriber: Subscriber<V>, state: V): void {
+    // Before `next`, which may close the client.
+    this.#told.add(subscriber)
+    subscriber.next(state)
+  }
+
+  #end(): void {
+    if (this.#over) return
+    this.#over = true
+    this.#ended()
+    this.#source?.stop()
+  }
+}

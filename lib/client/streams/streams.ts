@@ -1,0 +1,203 @@
+/**
+ * The observables of a client. Streams of bytes are shared, then decoded for each subscriber, with the client's paths.
+ *
+ * - Each subscriber gets its own copy of a value.
+ * - A value that does not decode ends only the streams with that codec (CODEC_ERROR), or is reported in their states.
+ * Before: observe.ts, subtree.ts, watches.ts. After: client.ts.
+ */
+import { defer, map, type Observable } from 'rxjs'
+import type { ZooKeeperError } from '../../model/errors.js'
+import { type Zxid, zxidToBigint } from '../../model/zxid.js'
+import type { FollowOptions, SubtreeFeedReceiver } from '../channel/subtree-feed.js'
+import type { Session } from '../session/session.js'
+import type { Chroot } from '../values/chroot.js'
+import { type Codec, decodeState } from '../values/codec.js'
+import { type Stat, toStat } from '../values/stat.js'
+import { AwaitableStream } from './awaitable-stream.js'
+import { type ChangeRecord, type ChangesOptions, type FeedPlace, followChanges } from './changes.js'
+import type { Observations, Observed, StreamSink } from './observe.js'
+import { childrenAspect, dataAspect, existsAspect } from './projections.js'
+import { Resubscriptions } from './resubscriptions.js'
+import { type SubtreeEntries, type SubtreeEntry, SubtreeStream } from './subtree.js'
+import { WatchedFeed } from './watched-feed.js'
+import type { Watches } from './watches.js'
+
+/** What every state has. */
+export interface StateOrigin {
+  /** The last transaction that the answering replica had applied. */
+  readonly zxid: bigint
+  /** True while the client is cut off from a working ensemble. There may be a newer state. */
+  readonly stale: boolean
+}
+/** What states with values have if the codec reports invalid data, as those of `withSchema` do. */
+export interface Validity {
+  /** Why the present data are no value. `value` is undefined meanwhile. Absent for valid data. */
+  readonly invalid?: ZooKeeperError | undefined
+}
+/** What `data$` emits. `value` is undefined for a missing znode, for one without data, and for invalid data. */
+export type DataState<T> = StateOrigin &
+  Validity &
+  (
+    | { readonly exists: true; readonly value: T | undefined; readonly stat: Stat }
+    | { readonly exists: false; readonly value: undefined; readonly stat: undefined }
+  )
+/** What `exists$` emits. */
+export type ExistsState = StateOrigin &
+  ({ readonly exists: true; readonly stat: Stat } | { readonly exists: false; readonly stat: undefined })
+/** What `children$` emits: sorted names, none for a missing znode. */
+export type ChildrenState = StateOrigin &
+  (
+    | { readonly exists: true; readonly children: readonly string[]; readonly stat: Stat }
+    | { readonly exists: false; readonly children: readonly string[]; readonly stat: undefined }
+  )
+export interface SubtreeZnode<T> extends Validity {
+  readonly value: T | undefined
+  readonly stat: Stat
+}
+/** What `subtree$` emits: every znode by its path, the top one included. Empty for a missing znode. */
+export interface SubtreeState<T> extends StateOrigin {
+  readonly znodes: ReadonlyMap<string, SubtreeZnode<T>>
+}
+
+/**
+ * What `events$` emits. `zxid` is the transaction's, undefined if it is not known. `gap`: the client was cut off, and
+ * events may be missing. Code that keeps a state of its own must read again.
+ */
+export interface ZnodeEvent {
+  readonly type: 'created' | 'deleted' | 'dataChanged' | 'childrenChanged' | 'gap'
+  readonly path: string
+  readonly zxid: bigint | undefined
+}
+
+/** The streams of one session. Paths are the replica's. The caller passes its chroot. */
+export class Streams {
+  readonly #session: Session
+  readonly #watches: Watches
+  readonly #observations: Observations
+  readonly #resubscriptions: Resubscriptions
+
+  constructor(session: Session, watches: Watches, observations: Observations) {
+    this.#session = session
+    this.#watches = watches
+    this.#observations = observations
+    this.#resubscriptions = new Resubscriptions(session)
+  }
+
+  data<T>(path: string, codec: Codec<T>, shownPath: string): Observable<DataState<T>> {
+    const states = this.#observations.observe(path, dataAspect).pipe(
+      map(({ state, zxid, stale }): DataState<T> => {
+        if (!state.exists) return { exists: false, value: undefined, stat: undefined, ...origin(zxid, stale) }
+        return {
+          exists: true,
+          ...decodeState(codec, state.data, shownPath),
+          stat: toStat(state.stat),
+          ...origin(zxid, stale),
+        }
+      }),
+    )
+    return this.#shown(`data$ ${path}`, states)
+  }
+
+  exists(path: string): Observable<ExistsState> {
+    const states = this.#observations.observe(path, existsAspect).pipe(
+      map(({ state, zxid, stale }): ExistsState => {
+        if (!state.exists) return { exists: false, stat: undefined, ...origin(zxid, stale) }
+        return { exists: true, stat: toStat(state.stat), ...origin(zxid, stale) }
+      }),
+    )
+    return this.#shown(`exists$ ${path}`, states)
+  }
+
+  children(path: string): Observable<ChildrenState> {
+    const states = this.#observations.observe(path, childrenAspect).pipe(
+      map(({ state, zxid, stale }): ChildrenState => {
+        if (!state.exists) return { exists: false, children: [], stat: undefined, ...origin(zxid, stale) }
+        return { exists: true, children: [...state.children], stat: toStat(state.stat), ...origin(zxid, stale) }
+      }),
+    )
+    return this.#shown(`children$ ${path}`, states)
+  }
+
+  /** The feed of the channel, or else one out of a watch. Returns a function that stops it. */
+  follow(path: string, options: FollowOptions, receiver: SubtreeFeedReceiver): () => void {
+    const { channel } = this.#session
+    if (channel.followSubtree !== undefined) return channel.followSubtree(path, options, receiver)
+    const feed = new WatchedFeed(this.#session, this.#watches, path, options, receiver)
+    return () => feed.stop()
+  }
+
+  /** The data of a subtree, shared by all that observe it. */
+  #subtreeEntries(path: string): Observable<Observed<SubtreeEntries>> {
+    return this.#observations.shared<Observed<SubtreeEntries>>(`subtree$ ${path}`, sink => {
+      const stream = new SubtreeStream(this.#session, path, sink)
+      const stop = this.#watches.observe(path, 'persistentRecursive', stream)
+      return {
+        current: () => stream.current(),
+        stop: () => {
+          stream.stop()
+          stop()
+        },
+      }
+    })
+  }
+
+  subtree<T>(path: string, codec: Codec<T>, chroot: Chroot): Observable<SubtreeState<T>> {
+    const shared = this.#subtreeEntries(path)
+    const states = defer(() => {
+      // An unchanged entry is decoded once per subscriber, not once per emission.
+      const decoded = new WeakMap<SubtreeEntry, SubtreeZnode<T>>()
+      return shared.pipe(
+        map(({ state, zxid, stale }): SubtreeState<T> => {
+          const znodes = new Map<string, SubtreeZnode<T>>()
+          for (const [serverPath, entry] of state) {
+            const shown = chroot.toClient(serverPath)
+            let znode = decoded.get(entry)
+            if (znode === undefined) {
+              znode = { ...decodeState(codec, entry.data, shown), stat: toStat(entry.stat) }
+              decoded.set(entry, znode)
+            }
+            znodes.set(shown, znode)
+          }
+          return { znodes, ...origin(zxid, stale) }
+        }),
+      )
+    })
+    return this.#shown(`subtree$ ${path}`, states)
+  }
+
+  events(path: string, recursive: boolean, chroot: Chroot): Observable<ZnodeEvent> {
+    const mode = recursive ? 'persistentRecursive' : 'persistent'
+    const events = this.#observations.started<ZnodeEvent>((sink: StreamSink<ZnodeEvent>) => {
+      let cut = false
+      return this.#watches.observe(path, mode, {
+        event: ({ type, path, zxid }) =>
+          sink.next({ type, path: chroot.toClient(path), zxid: zxid && zxidToBigint(zxid) }),
+        resumed: () => {
+          if (cut) sink.next({ type: 'gap', path: chroot.toClient(path), zxid: undefined })
+          cut = false
+        },
+        suspended: lost => {
+          cut ||= lost
+        },
+        ended: error => (error === undefined ? sink.complete() : sink.error(error)),
+      })
+    })
+    return this.#shown(`events$ ${mode} ${path}`, events)
+  }
+
+  changes<T>(place: FeedPlace<T>, options: ChangesOptions): Observable<ChangeRecord<T>> {
+    const records = this.#observations.started<ChangeRecord<T>>(sink =>
+      followChanges(this.#session, this.follow.bind(this), place, options, sink),
+    )
+    return this.#shown(`changes$ ${place.path}`, records)
+  }
+
+  /** Paces renewed subscriptions, and tells `firstValueFrom` why no value will come. */
+  #shown<V>(name: string, source: Observable<V>): Observable<V> {
+    return new AwaitableStream(this.#resubscriptions.paced(name, source), () => this.#session.end)
+  }
+}
+
+function origin(zxid: Zxid, stale: boolean): StateOrigin {
+  return { zxid: zxidToBigint(zxid), stale }
+}

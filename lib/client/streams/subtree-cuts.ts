@@ -1,0 +1,146 @@
+/**
+ * Finds states of a subtree at one zxid, from events and single reads. No request reads a whole subtree.
+ *
+ * An event comes before every answer that reflects its change (W1). So at each answer, all that was read is current,
+ * except the znodes with an event since: the dirty ones. Reads go in rounds, and a round ends in a cut.
+ * - Without a dirty znode, what was read is the state at that answer.
+ * - If the next round reads the dirty ones before they change again, it completes the state at the cut.
+ * - Znodes that keep changing are read together at the end of a round, so that they are not dirty at its cut.
+ * Before: watched-feed.ts.
+ */
+
+import type { ReadStep, Request } from '../../model/messages/request.js'
+import type { Response } from '../../model/messages/response.js'
+import { joinPath } from '../../model/tree/path.js'
+import { isAfter, later, ZERO, type Zxid } from '../../model/zxid.js'
+import type { ChannelEvent } from '../channel/channel.js'
+import type { FollowedZnode } from '../channel/subtree-feed.js'
+
+const UNDER_WAY_MAX = 256
+const TOGETHER_MAX = 1000
+/** After so many rounds without a state, znodes are read together. */
+const ROUNDS_APART = 2
+/** After so many, the writers are too fast. What was read is told as it is, so that the receiver keeps up. */
+const ROUNDS_MAX = 8
+
+export interface Cut {
+  readonly zxid: Zxid
+  /** How many events had come. */
+  readonly events: number
+}
+
+export interface CutPorts {
+  /** A znode that is missing or unreadable is an error answer. So is a `multiRead` that is too large. */
+  read(request: Request, answered: (response: Response, zxid: Zxid) => void): void
+  /**
+   * @param znodes those read since the last call; undefined if missing.
+   * @param isExact false if some of them may be newer than the cut.
+   */
+  found(cut: Cut, znodes: ReadonlyMap<string, FollowedZnode | undefined>, isExact: boolean): void
+}
+
+export class SubtreeCuts {
+  events = 0
+  readonly #ports: CutPorts
+  /** With the zxid from which an answer has the change. */
+  readonly #dirty = new Map<string, Zxid>()
+  #znodes = new Map<string, FollowedZnode | undefined>()
+  #todo: ReadStep[] = []
+  /** The end of this round. */
+  #together: ReadStep[] = []
+  #endsTogether = false
+  #underWay = 0
+  #isReading = false
+  /** The end of the round before, if this one began right then. */
+  #cut: Cut | undefined
+  /** This round has read a znode that is newer than the cut. */
+  #isPastCut = false
+  #rounds = 0
+  /** Of the last single read. */
+  #zxid = ZERO
+
+  constructor(ports: CutPorts) {
+    this.#ports = ports
+  }
+
+  /** Reads the whole subtree. Its watch must be registered. */
+  begin(root: string, recursive: boolean): void {
+    this.#isReading = true
+    this.#todo = recursive ? [dataOf(root), childrenOf(root)] : [dataOf(root)]
+    this.#readOn()
+  }
+
+  noticed({ path, readAt = ZERO }: ChannelEvent): void {
+    this.events++
+    this.#dirty.set(path, readAt)
+    // More events of the same transaction may follow, so this moment is no cut.
+    if (!this.#isReading) this.#nextRound(undefined)
+  }
+
+  #nextRound(cut: Cut | undefined): void {
+    this.#isReading = this.#dirty.size > 0
+    if (!this.#isReading) return
+    this.#cut = cut
+    this.#todo = [...this.#dirty.keys()].map(dataOf)
+    this.#endsTogether = this.#rounds >= ROUNDS_APART && this.#znodes.size + this.#dirty.size <= TOGETHER_MAX
+    if (this.#endsTogether) this.#together = [...new Set([...this.#znodes.keys(), ...this.#dirty.keys()])].map(dataOf)
+    // Dirty by a later reading than the cut: see `ChannelEvent`.
+    this.#isPastCut = [...this.#dirty.values()].some(from => isAfter(from, cut?.zxid ?? ZERO))
+    this.#dirty.clear()
+    this.#readOn()
+  }
+
+  #readOn(): void {
+    while (this.#underWay < UNDER_WAY_MAX && this.#todo.length > 0) {
+      const step = this.#todo.pop()!
+      this.#underWay++
+      this.#ports.read(step, (response, zxid) => this.#answered(step, response, zxid))
+    }
+    if (this.#todo.length > 0 || this.#together.length === 0) return
+    const steps = this.#together.splice(0)
+    this.#ports.read({ kind: 'multiRead', steps }, (response, zxid) => {
+      if (response.kind === 'multiRead')
+        for (const [at, result] of response.results.entries()) this.#take(steps[at]!.path, result, zxid)
+      this.#endRound(later(zxid, this.#zxid))
+    })
+  }
+
+  #answered({ kind, path }: ReadStep, response: Response, zxid: Zxid): void {
+    this.#underWay--
+    this.#zxid = zxid
+    if (kind === 'getData') this.#take(path, response, zxid)
+    else if (response.kind === 'children')
+      for (const name of response.children)
+        this.#todo.push(dataOf(joinPath(path, name)), childrenOf(joinPath(path, name)))
+    this.#readOn()
+    if (this.#underWay > 0) return
+    this.#rounds++
+    if (this.#dirty.size > 0 && this.#cut !== undefined && (!this.#isPastCut || this.#rounds >= ROUNDS_MAX))
+      this.#found(this.#cut, !this.#isPastCut)
+    if (!this.#endsTogether) this.#endRound(zxid)
+  }
+
+  #take(path: string, response: Response, zxid: Zxid): void {
+    this.#znodes.set(path, response.kind === 'data' ? response : undefined)
+    const from = this.#dirty.get(path)
+    if (from === undefined) return
+    this.#isPastCut = true
+    if (!isAfter(from, zxid)) this.#dirty.delete(path)
+  }
+
+  #endRound(zxid: Zxid): void {
+    const cut = { zxid, events: this.events }
+    if (this.#dirty.size === 0) this.#found(cut, true)
+    this.#nextRound(cut)
+  }
+
+  #found(cut: Cut, isExact: boolean): void {
+    const znodes = this.#znodes
+    this.#znodes = new Map()
+    this.#rounds = 0
+    this.#ports.found(cut, znodes, isExact)
+  }
+}
+
+const dataOf = (path: string): ReadStep => ({ kind: 'getData', path, watch: false })
+const childrenOf = (path: string): ReadStep => ({ kind: 'getChildren', path, watch: false })

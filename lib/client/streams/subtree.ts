@@ -1,0 +1,214 @@
+/**
+ * The stream of a whole subtree: a map from path to data, kept current by one recursive persistent watch.
+ *
+ * - The watch is registered before the first read, so every later change is reported.
+ * - Reads go in rounds: the whole subtree at first and after every gap, otherwise the changed znodes. A round has at
+ *   most one emission. Changes during a round are read in the next, so the last emission is the final state.
+ * - The number of reads under way is limited.
+ * - The entries of one emission may have different, neighbouring zxids: no request reads a whole subtree.
+ * Before: watches.ts, observe.ts (sharing). After: client.ts decodes.
+ */
+import { ZooKeeperError } from '../../model/errors.js'
+import type { Request } from '../../model/messages/request.js'
+import type { Response } from '../../model/messages/response.js'
+import type { WatchEvent } from '../../model/messages/watch-event.js'
+import { joinPath } from '../../model/tree/path.js'
+import type { Stat } from '../../model/tree/stat.js'
+import { isAfter, later, sameZxid, ZERO, type Zxid } from '../../model/zxid.js'
+import { isTransient } from '../channel/retry.js'
+import { replyError } from '../session/reply-error.js'
+import type { Session } from '../session/session.js'
+import type { Observed } from './observe.js'
+import type { StateSink, StateSource } from './shared-state.js'
+import type { WatchObserver } from './watches.js'
+
+export interface SubtreeEntry {
+  readonly data: Uint8Array | null
+  readonly stat: Stat
+}
+export type SubtreeEntries = ReadonlyMap<string, SubtreeEntry>
+
+const READS_MAX = 32
+
+/** One pass over the paths to read. It ends when nothing is left to read. */
+interface Round {
+  readonly todo: Request[]
+  readonly entries: Map<string, SubtreeEntry>
+  /** True if the round reads the whole subtree. A znode that it does not find is gone. */
+  readonly whole: boolean
+  /** How many newcomers had subscribed before the round began. */
+  readonly covered: number
+  underWay: number
+  changed: boolean
+  zxid: Zxid
+}
+
+export class SubtreeStream implements WatchObserver, StateSource<Observed<SubtreeEntries>> {
+  readonly #session: Session
+  readonly #root: string
+  readonly #sink: StateSink<Observed<SubtreeEntries>>
+  readonly #dirty = new Set<string>()
+  /** True until the whole subtree has been read. Single changes are not read before that. */
+  #incomplete = true
+  /** False while the peer refuses the watch: changes are not reported then. */
+  #watched = true
+  #round: Round | undefined
+  #last: Observed<SubtreeEntries> | undefined
+  #attempt = 0
+  #cancelRetry = (): void => undefined
+
+  constructor(session: Session, root: string, sink: StateSink<Observed<SubtreeEntries>>) {
+    this.#session = session
+    this.#root = root
+    this.#sink = sink
+  }
+
+  event(event: WatchEvent): void {
+    this.#dirty.add(event.path)
+    if (this.#round === undefined && !this.#incomplete) this.#readDirty()
+  }
+
+  resumed(): void {
+    this.#cancelRetry()
+    this.#dirty.clear()
+    this.#incomplete = true
+    this.#watched = true
+    this.#start({ ...this.#begun(), todo: reads(this.#root), entries: new Map(), whole: true, changed: true })
+  }
+
+  suspended(lost: boolean): void {
+    if (lost && this.#session.attached) this.#watched = false
+    if (this.#last === undefined || this.#last.stale) return
+    this.#last = { ...this.#last, stale: true }
+    this.#sink.mark(this.#last)
+  }
+
+  /**
+   * The last state, without another read: a whole subtree is too much to read for one subscriber.
+   * It is current, because an event arrives before every answer that reflects its change (W1).
+   */
+  current(): Observed<SubtreeEntries> | undefined {
+    if (this.#last === undefined || this.#behind) return undefined
+    this.#last = { ...this.#last, zxid: later(this.#last.zxid, this.#session.lastZxidSeen) }
+    return this.#last
+  }
+
+  ended(error: ZooKeeperError | undefined): void {
+    this.stop()
+    if (error === undefined) this.#sink.complete()
+    else this.#sink.error(error)
+  }
+
+  stop(): void {
+    this.#cancelRetry()
+    this.#round = undefined
+    this.#dirty.clear()
+  }
+
+  /** True if there may be a change that no finished round has read. */
+  get #behind(): boolean {
+    return this.#incomplete || !this.#watched || this.#round !== undefined || this.#dirty.size > 0
+  }
+
+  #readDirty(): void {
+    const todo: Request[] = [...this.#dirty].map(path => ({ kind: 'getData', path, watch: false }))
+    this.#dirty.clear()
+    const entries = new Map(this.#last?.state)
+    this.#start({ ...this.#begun(), todo, entries, whole: false, changed: false })
+  }
+
+  #begun(): Pick<Round, 'covered' | 'underWay' | 'zxid'> {
+    return { covered: this.#sink.newcomers, underWay: 0, zxid: this.#last?.zxid ?? ZERO }
+  }
+
+  #start(round: Round): void {
+    this.#round = round
+    this.#readOn(round)
+  }
+
+  #readOn(round: Round): void {
+    while (round === this.#round && round.underWay < READS_MAX) {
+      const request = round.todo.pop()
+      if (request === undefined) break
+      round.underWay += 1
+      this.#session.ask(
+        request,
+        ({ response, zxid }) => {
+          if (round !== this.#round) return
+          round.underWay -= 1
+          round.zxid = later(round.zxid, zxid)
+          this.#answered(round, request, response)
+          this.#readOn(round)
+        },
+        error => {
+          if (round === this.#round) this.#failed(error)
+        },
+      )
+    }
+    if (round === this.#round && round.underWay === 0) this.#finish(round)
+  }
+
+  #answered(round: Round, request: Request, response: Response): void {
+    const path = (request as { readonly path: string }).path
+    if (response.kind === 'data') {
+      const known = round.entries.get(path)
+      if (known !== undefined && !isAfter(response.stat.mzxid, known.stat.mzxid)) return
+      round.entries.set(path, { data: response.data, stat: response.stat })
+      round.changed = true
+    } else if (response.kind === 'children') {
+      for (const child of response.children) round.todo.push(...reads(joinPath(path, child)))
+    } else if (response.kind === 'error' && response.code === 'NO_NODE') {
+      if (request.kind === 'getData' && round.entries.delete(path)) round.changed = true
+    } else if (response.kind === 'error') {
+      this.#failed(replyError(response, 'subtree$', path))
+    } else {
+      this.#failed(new ZooKeeperError('PROTOCOL_ERROR', `subtree$ was answered with ${response.kind}`))
+    }
+  }
+
+  #finish(round: Round): void {
+    this.#round = undefined
+    this.#attempt = 0
+    const stale = !this.#session.current
+    const changed = round.whole ? !sameEntries(this.#last?.state, round.entries) : round.changed
+    const isNews = changed || this.#last?.stale !== stale
+    this.#incomplete &&= !round.whole
+    const covered = this.#behind ? round.covered : this.#sink.newcomers
+    this.#last = { state: changed ? round.entries : this.#last!.state, zxid: round.zxid, stale }
+    if (isNews) this.#sink.next(this.#last, covered)
+    else this.#sink.confirm(this.#last, covered)
+    if (this.#round === undefined && this.#dirty.size > 0) this.#readDirty()
+  }
+
+  /** A failed read ends its round. The whole subtree is read again, after a reconnect by `resumed`. */
+  #failed(error: ZooKeeperError): void {
+    this.#round = undefined
+    this.#incomplete = true
+    if (!this.#session.attached) return
+    if (!isTransient(error.code)) {
+      this.#sink.error(error)
+      return
+    }
+    this.#cancelRetry()
+    this.#cancelRetry = this.#session.retryLater(this.#attempt++, () => {
+      if (this.#session.attached) this.resumed()
+    })
+  }
+}
+
+/** `before` is undefined if nothing was read yet. */
+function sameEntries(before: SubtreeEntries | undefined, now: SubtreeEntries): boolean {
+  if (before?.size !== now.size) return false
+  for (const [path, { stat }] of now) {
+    const known = before.get(path)?.stat
+    if (known === undefined || !sameZxid(known.mzxid, stat.mzxid) || !sameZxid(known.czxid, stat.czxid)) return false
+  }
+  return true
+}
+
+function reads(path: string): Request[] {
+  return [
+    { kind: 'getData', path, watch: false },
+    { kind: 'getChildren', path, watch: false },
+  ]
+}

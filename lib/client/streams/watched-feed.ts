@@ -1,0 +1,171 @@
+/**
+ * The feed of a subtree where the channel has none: out of a watch and reads.
+ *
+ * - A watch tells no values, so transactions are conflated. Each state is told as a snapshot that is `resynchronised`.
+ *   A receiver that keeps only the present gets the difference, as one transaction.
+ * - A state is the subtree at one zxid, or the feed is stale.
+ * - Znodes that the client may not read are left out.
+ * Before: streams.ts. After: subtree-cuts.ts, feed-gate.ts, watches.ts.
+ */
+import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
+import type { Request } from '../../model/messages/request.js'
+import { errorResponse, type Response } from '../../model/messages/response.js'
+import { isAfter, sameZxid, ZERO, type Zxid } from '../../model/zxid.js'
+import type { ChannelEvent } from '../channel/channel.js'
+import { isTransient } from '../channel/retry.js'
+import type { CommittedChange, FollowedZnode, FollowOptions, SubtreeFeedReceiver } from '../channel/subtree-feed.js'
+import type { GatedFeed } from '../session/feed-gate.js'
+import type { Session } from '../session/session.js'
+import { isFinal } from '../session/session-end.js'
+import { type Cut, SubtreeCuts } from './subtree-cuts.js'
+import type { Watches, WatchObserver } from './watches.js'
+
+type Read = ReadonlyMap<string, FollowedZnode | undefined>
+
+const NOTHING_TOLD = -1
+const ignore = (): void => undefined
+
+export class WatchedFeed implements WatchObserver, GatedFeed {
+  readonly #session: Session
+  readonly #root: string
+  readonly #options: FollowOptions
+  readonly #receiver: SubtreeFeedReceiver
+  readonly #unwatch: () => void
+  /** What the receiver has. Undefined before the first snapshot. */
+  #znodes: Map<string, FollowedZnode> | undefined
+  /** Undefined while there is no watch. Each new one begins with the whole subtree. */
+  #cuts: SubtreeCuts | undefined
+  /** How many events of `#cuts` the receiver has. */
+  #told = NOTHING_TOLD
+  #isStale = false
+  #attempt = 0
+  #cancelRetry = ignore
+
+  constructor(session: Session, watches: Watches, root: string, options: FollowOptions, receiver: SubtreeFeedReceiver) {
+    this.#session = session
+    this.#root = root
+    this.#options = options
+    this.#receiver = receiver
+    session.gate.feeds.add(this)
+    this.#unwatch = watches.observe(root, options.recursive === false ? 'persistent' : 'persistentRecursive', this)
+  }
+
+  stop(): void {
+    this.#session.gate.feeds.delete(this)
+    this.#pause()
+    this.#unwatch()
+  }
+
+  covers(path: string): boolean {
+    const root = this.#root
+    return path === root || (this.#options.recursive !== false && (root === '/' || path.startsWith(`${root}/`)))
+  }
+
+  noticed(event: ChannelEvent): void {
+    if (event.type !== 'childrenChanged') this.#cuts?.noticed(event)
+  }
+
+  mark(): () => boolean {
+    const cuts = this.#cuts
+    if (cuts === undefined) return () => true
+    const { events } = cuts
+    return () => this.#cuts !== cuts || this.#told >= events
+  }
+
+  /** The gate has told of it already. */
+  event(): void {}
+
+  resumed(): void {
+    this.#pause()
+    const cuts: SubtreeCuts = new SubtreeCuts({
+      read: (request, answered) => this.#read(cuts, request, answered),
+      found: (cut, znodes, isExact) => this.#found(cut, znodes, isExact),
+    })
+    this.#cuts = cuts
+    this.#told = NOTHING_TOLD
+    const { since = ZERO, recursive = true } = this.#options
+    if (isAfter(since, this.#session.lastZxidSeen)) this.#read(cuts, { kind: 'sync', path: '/' }, ignore)
+    cuts.begin(this.#root, recursive)
+  }
+
+  suspended(lost: boolean): void {
+    if (lost) this.#pause()
+    this.#stale(true)
+  }
+
+  ended(error: ZooKeeperError | undefined): void {
+    this.stop()
+    this.#receiver.ended(error)
+  }
+
+  #pause(): void {
+    this.#cuts = undefined
+    this.#cancelRetry()
+    this.#session.gate.open()
+  }
+
+  #read(cuts: SubtreeCuts, request: Request, answered: (response: Response, zxid: Zxid) => void): void {
+    if (this.#cuts !== cuts || !this.#session.attached) return
+    this.#session.gate.early.set(request, answer => {
+      if (this.#cuts !== cuts) return
+      const isOptional = request.kind === 'multiRead'
+      if (typeof answer === 'string')
+        return isOptional ? answered(errorResponse('BAD_ARGUMENTS'), ZERO) : this.#failed(answer)
+      const { response, zxid } = answer
+      const isFailure = response.kind === 'error' && response.code !== 'NO_NODE' && response.code !== 'NO_AUTH'
+      if (isFailure && !isOptional) this.#failed(response.code)
+      else answered(response, zxid)
+    })
+    this.#session.ask(request, ignore, ignore)
+  }
+
+  /** After a final code the session ends the feed, or resumes it with the next session. */
+  #failed(code: ErrorCode): void {
+    if (!isTransient(code) && !isFinal(code) && code !== 'NOT_READ_ONLY')
+      return this.ended(new ZooKeeperError(code, `reading the subtree ${this.#root}`))
+    this.#pause()
+    this.#cancelRetry = this.#session.retryLater(this.#attempt++, () => {
+      if (this.#session.attached) this.resumed()
+    })
+    this.#stale(true)
+  }
+
+  #found({ zxid, events }: Cut, read: Read, isExact: boolean): void {
+    const { since, presentOnly } = this.#options
+    // The ensemble has not come that far. changes.ts refuses such a token.
+    if (since !== undefined && isAfter(since, zxid)) return this.#pause()
+    const isFirst = this.#znodes === undefined
+    this.#znodes ??= new Map()
+    const changes = apply(this.#znodes, read, this.#told === NOTHING_TOLD)
+    this.#told = events
+    this.#attempt = 0
+    const isStale = !isExact || !this.#session.current
+    if (isStale) this.#stale(true)
+    if (this.#cuts === undefined) return
+    if (isFirst || (changes.length > 0 && presentOnly !== true))
+      this.#receiver.snapshot(zxid, this.#znodes, isFirst && since === undefined ? 'begin' : 'resynchronised')
+    else if (changes.length > 0) this.#receiver.transactions([{ zxid, time: 0, session: undefined, changes }])
+    if (this.#cuts !== undefined) this.#stale(isStale)
+    this.#session.gate.open()
+  }
+
+  #stale(isStale: boolean): void {
+    if (this.#isStale === isStale) return
+    this.#isStale = isStale
+    this.#receiver.stale(isStale)
+  }
+}
+
+/** Brings `znodes` up to date. @param isWhole a znode that was not read is gone. */
+function apply(znodes: Map<string, FollowedZnode>, read: Read, isWhole: boolean): CommittedChange[] {
+  const changes: CommittedChange[] = []
+  for (const path of isWhole ? new Set([...znodes.keys(), ...read.keys()]) : read.keys()) {
+    const [before, now] = [znodes.get(path), read.get(path)]
+    if (before === now || (before && now && sameZxid(before.stat.mzxid, now.stat.mzxid))) continue
+    const kind = now === undefined ? 'deleted' : before === undefined ? 'created' : 'changed'
+    changes.push({ kind, path, data: now?.data, previous: before?.data, stat: now?.stat })
+    if (now === undefined) znodes.delete(path)
+    else znodes.set(path, now)
+  }
+  return changes
+}

@@ -1,0 +1,213 @@
+/**
+ * The watches of one session: one persistent watch per path and mode, shared by all its observers.
+ *
+ * - The first observer of a path registers the watch. The last one removes it, and retries if refused (W9, W10).
+ * - A watch is registered once per attachment, before its znode is read. So no change is missed.
+ * - A new attachment gets all watches before any call. Then every observer reads again, because a persistent watch does
+ *   not report what happened meanwhile.
+ * - A subscriber that throws does not affect the others.
+ * Before: session.ts. After: observe.ts, subtree.ts. ZooKeeper: watches; ZOOKEEPER-1416 (persistent watches).
+ */
+import type { ErrorCode, ZooKeeperError } from '../../model/errors.js'
+import type { AddWatchMode, Request, SetWatchesRequest } from '../../model/messages/request.js'
+import type { WatchEvent } from '../../model/messages/watch-event.js'
+import type { Zxid } from '../../model/zxid.js'
+import { isTransient } from '../channel/retry.js'
+import { replyError } from '../session/reply-error.js'
+import type { Session, SessionListener } from '../session/session.js'
+
+/** None of these may throw. */
+export interface WatchObserver {
+  event(event: WatchEvent): void
+  /** The watch is registered, or the replica is current again. The observer must read. */
+  resumed(): void
+  /** No events until `resumed`. `lost`: the watch itself is gone, so events will be missing. */
+  suspended(lost: boolean): void
+  /** The watch has ended, with a typed error, or with undefined if the client was closed. */
+  ended(error: ZooKeeperError | undefined): void
+}
+
+interface Watch {
+  readonly path: string
+  readonly mode: AddWatchMode
+  readonly observers: Set<WatchObserver>
+  attempt: number
+  cancelRetry: () => void
+}
+
+/** ZooKeeper's limit for the paths in one setWatches request, in UTF-16 units. */
+const BATCH_PATHS_MAX = 128 * 1024
+
+export class Watches implements SessionListener {
+  readonly #session: Session
+  readonly #watches: Readonly<Record<AddWatchMode, Map<string, Watch>>> = {
+    persistent: new Map(),
+    persistentRecursive: new Map(),
+  }
+
+  /** Cancels the retry of each removal that was refused temporarily. */
+  readonly #removals: Readonly<Record<AddWatchMode, Map<string, () => void>>> = {
+    persistent: new Map(),
+    persistentRecursive: new Map(),
+  }
+
+  constructor(session: Session) {
+    this.#session = session
+  }
+
+  /** The number of watches that the session has registered. */
+  get count(): number {
+    return this.#watches.persistent.size + this.#watches.persistentRecursive.size
+  }
+
+  /**
+   * Observes a path. `resumed` is called at once if the session is attached. Returns a function that stops observing.
+   */
+  observe(path: string, mode: AddWatchMode, observer: WatchObserver): () => void {
+    const watches = this.#watches[mode]
+    let watch = watches.get(path)
+    if (watch === undefined) {
+      watch = { path, mode, observers: new Set(), attempt: 0, cancelRetry: () => undefined }
+      watches.set(path, watch)
+      this.#register(watch)
+    }
+    const observed = watch
+    observed.observers.add(observer)
+    if (this.#session.attached) observer.resumed()
+    return () => {
+      if (!observed.observers.delete(observer) || observed.observers.size > 0 || watches.get(path) !== observed) return
+      watches.delete(path)
+      observed.cancelRetry()
+      this.#deregister(path, mode)
+    }
+  }
+
+  greeting(since: Zxid): readonly Request[] {
+    const batches: SetWatchesRequest[] = []
+    let persistent: string[] = []
+    let persistentRecursive: string[] = []
+    let size = 0
+    const sizeMax = Math.min(BATCH_PATHS_MAX, this.#session.channel.watchPathsMax ?? BATCH_PATHS_MAX)
+    const close = (): void => {
+      if (size === 0) return
+      batches.push({ kind: 'setWatches', since, data: [], exist: [], child: [], persistent, persistentRecursive })
+      persistent = []
+      persistentRecursive = []
+      size = 0
+    }
+    for (const { path, mode, cancelRetry } of this.#all()) {
+      cancelRetry()
+      if (size + path.length > sizeMax) close()
+      if (mode === 'persistent') persistent.push(path)
+      else persistentRecursive.push(path)
+      size += path.length
+    }
+    close()
+    return batches
+  }
+
+  resumed(): void {
+    for (const watch of this.#all()) for (const observer of [...watch.observers]) observer.resumed()
+  }
+
+  suspended(): void {
+    for (const watch of this.#all()) this.#suspend(watch, !this.#session.attached)
+  }
+
+  event(event: WatchEvent): void {
+    const watch = this.#watches.persistent.get(event.path)
+    if (watch !== undefined) for (const observer of [...watch.observers]) observer.event(event)
+    if (event.type === 'childrenChanged' || this.#watches.persistentRecursive.size === 0) return
+    for (const path of selfAndAncestors(event.path)) {
+      const recursive = this.#watches.persistentRecursive.get(path)
+      if (recursive !== undefined) for (const observer of [...recursive.observers]) observer.event(event)
+    }
+  }
+
+  ended(error: ZooKeeperError | undefined): void {
+    for (const watch of this.#all()) this.#endWatch(watch, error)
+  }
+
+  #all(): Watch[] {
+    return [...this.#watches.persistent.values(), ...this.#watches.persistentRecursive.values()]
+  }
+
+  #endWatch(watch: Watch, error: ZooKeeperError | undefined): void {
+    this.#watches[watch.mode].delete(watch.path)
+    watch.cancelRetry()
+    const observers = [...watch.observers]
+    watch.observers.clear()
+    for (const observer of observers) observer.ended(error)
+  }
+
+  #suspend(watch: Watch, lost: boolean): void {
+    for (const observer of [...watch.observers]) observer.suspended(lost)
+  }
+
+  /** Registers a watch. While not attached it does nothing: `greeting` registers the watch on the next attachment. */
+  #register(watch: Watch): void {
+    if (!this.#session.attached) return
+    this.#session.ask(
+      { kind: 'addWatch', path: watch.path, mode: watch.mode },
+      ({ response }) => {
+        watch.attempt = 0
+        if (response.kind === 'error') this.#refused(watch, replyError(response, 'addWatch', watch.path))
+      },
+      error => this.#refused(watch, error),
+    )
+  }
+
+  /**
+   * Removes a watch. Retries until the peer has removed it, the attachment has ended, or the path is observed again.
+   * The next attachment does not get the watch (W9).
+   */
+  #deregister(path: string, mode: AddWatchMode, attempt = 0): void {
+    const retries = this.#removals[mode]
+    const cancelRetry = (): void => {
+      retries.get(path)?.()
+      retries.delete(path)
+    }
+    cancelRetry()
+    if (!this.#session.attached || this.#watches[mode].has(path)) return
+    const refused = ({ code }: { readonly code: ErrorCode }): void => {
+      if (!this.#session.attached || !isTransient(code)) return
+      cancelRetry()
+      retries.set(
+        path,
+        this.#session.retryLater(attempt, () => this.#deregister(path, mode, attempt + 1)),
+      )
+    }
+    this.#session.ask(
+      { kind: 'removeWatches', path, type: mode },
+      ({ response }) => {
+        if (response.kind === 'error') refused(response)
+      },
+      refused,
+    )
+  }
+
+  #refused(watch: Watch, error: ZooKeeperError): void {
+    if (!this.#session.attached || this.#watches[watch.mode].get(watch.path) !== watch) return
+    if (!isTransient(error.code)) {
+      this.#endWatch(watch, error)
+      return
+    }
+    this.#suspend(watch, true)
+    watch.cancelRetry()
+    watch.cancelRetry = this.#session.retryLater(watch.attempt++, () => {
+      // Otherwise `greeting` registers it on the next attachment, and every observer is resumed then.
+      if (!this.#session.attached) return
+      this.#register(watch)
+      for (const observer of [...watch.observers]) observer.resumed()
+    })
+  }
+}
+
+function* selfAndAncestors(path: string): Generator<string> {
+  let current = path
+  while (current !== '/') {
+    yield current
+    current = current.slice(0, Math.max(1, current.lastIndexOf('/')))
+  }
+  yield '/'
+}

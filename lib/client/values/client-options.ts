@@ -1,0 +1,153 @@
+/**
+ * The options of a client and of its calls, and their checks.
+ * All errors in a client's options are reported in one BAD_OPTIONS. An error in a call's options is BAD_ARGUMENTS.
+ */
+
+import { ZooKeeperError } from '../../model/errors.js'
+import { isIdentities, isInt32 } from '../../model/messages/request-check.js'
+import type { Identities } from '../../model/tree/acl.js'
+import { validatePath } from '../../model/tree/path.js'
+import { type Codec, raw } from './codec.js'
+
+/** Options of `peer.client`. */
+export interface ClientOptions<T = Uint8Array> {
+  /** How values become bytes. @default raw (Uint8Array) */
+  readonly codec?: Codec<T> | undefined
+  /**
+   * The wanted session timeout in ms. The ensemble clamps it to its own limits, 4 to 40 s by default.
+   * @default 10_000
+   */
+  readonly sessionTimeoutMs?: number | undefined
+  /**
+   * What follows when the session expires. `end`: the client has ended, and every call and stream with it. `renew`: the
+   * client opens the next session by itself. Calls under way reject with SESSION_EXPIRED, later ones wait, and streams
+   * go on. Ephemeral znodes are gone: `session$` tells when to put them back.
+   * @default 'end'
+   */
+  readonly onExpiry?: 'end' | 'renew' | undefined
+  /** The time limit in ms of each call that has none of its own, and of opening and closing. @default 30_000 */
+  readonly timeout?: number | undefined
+  /** The path that this client sees as `/`. It is not created. @default '/' */
+  readonly chroot?: string | undefined
+  /** The most calls without an answer. One more is refused with OVERLOADED. @default 65_536 */
+  readonly pendingCallsMax?: number | undefined
+  /** The most bytes of data in those calls together. @default 67_108_864 (64 MiB) */
+  readonly pendingBytesMax?: number | undefined
+  /** The most calls that are sent and not answered. The others wait in the client, in order. @default 1000 */
+  readonly inFlightMax?: number | undefined
+  /**
+   * The identities of the client. ACLs are checked for them, and `addAuth` adds to them.
+   * @default all rights, as scheme `super`
+   */
+  readonly identities?: Identities | undefined
+  /** Aborts opening. */
+  readonly signal?: AbortSignal | undefined
+}
+
+/** Options of every call. */
+export interface CallOptions {
+  /** Aborts the call, which rejects with ABORTED at once. */
+  readonly signal?: AbortSignal | undefined
+  /** In ms. After it the call rejects with CONNECTION_LOSS. @default the client's `timeout` */
+  readonly timeout?: number | undefined
+}
+
+export interface ResolvedOptions<T> {
+  readonly codec: Codec<T>
+  readonly sessionTimeoutMs: number
+  readonly onExpiry: 'end' | 'renew'
+  readonly timeoutMs: number
+  readonly chroot: string
+  readonly pendingCallsMax: number
+  readonly pendingBytesMax: number
+  readonly inFlightMax: number
+  readonly identities: Identities | undefined
+  readonly signal: AbortSignal | undefined
+}
+
+const TIMER_MS_MAX = 2 ** 31 - 1
+const known = new Set([
+  'codec',
+  'sessionTimeoutMs',
+  'onExpiry',
+  'timeout',
+  'chroot',
+  'pendingCallsMax',
+  'pendingBytesMax',
+  'inFlightMax',
+  'identities',
+  'signal',
+])
+
+/** @param complaints about options that the caller has checked itself. */
+export function resolveClientOptions<T>(options: ClientOptions<T>, complaints: string[] = []): ResolvedOptions<T> {
+  if (typeof options !== 'object' || options === null)
+    throw new ZooKeeperError('BAD_OPTIONS', 'options must be an object')
+  const given = options as { readonly [name: string]: unknown }
+  for (const name of Object.keys(options)) if (!known.has(name)) complaints.push(`${name}: there is no such option`)
+  const whole = (name: string, byDefault: number): number => {
+    const value = given[name] ?? byDefault
+    if (typeof value === 'number' && Number.isInteger(value) && value >= 1 && value <= TIMER_MS_MAX) return value
+    complaints.push(`${name}: must be a whole number from 1 to ${TIMER_MS_MAX}`)
+    return byDefault
+  }
+  const resolved: ResolvedOptions<T> = {
+    codec: options.codec ?? (raw as unknown as Codec<T>),
+    sessionTimeoutMs: whole('sessionTimeoutMs', 10_000),
+    onExpiry: options.onExpiry ?? 'end',
+    timeoutMs: whole('timeout', 30_000),
+    chroot: options.chroot ?? '/',
+    pendingCallsMax: whole('pendingCallsMax', 65_536),
+    pendingBytesMax: whole('pendingBytesMax', 64 * 1024 * 1024),
+    inFlightMax: whole('inFlightMax', 1000),
+    identities: options.identities,
+    signal: options.signal,
+  }
+  if (!isCodec(resolved.codec)) complaints.push('codec: must have a name, encode and decode')
+  if (resolved.onExpiry !== 'end' && resolved.onExpiry !== 'renew')
+    complaints.push("onExpiry: must be 'end' or 'renew'")
+  const wrongPath = typeof resolved.chroot === 'string' ? validatePath(resolved.chroot) : 'not a string'
+  if (wrongPath !== undefined) complaints.push(`chroot: ${wrongPath}`)
+  if (options.identities !== undefined && !isIdentities(options.identities))
+    complaints.push('identities: must be an array of { scheme, id }')
+  if (!isSignal(resolved.signal)) complaints.push('signal: must be an AbortSignal')
+  if (complaints.length > 0) throw new ZooKeeperError('BAD_OPTIONS', complaints.join('; '))
+  return resolved
+}
+
+/** Names of the options of every call. */
+export const callNames: ReadonlySet<string> = new Set(['signal', 'timeout'])
+/** Names of the options of every read. */
+export const readNames: ReadonlySet<string> = new Set([...callNames, 'atLeast', 'fresh'])
+/** Options that are true or false. */
+const flags = new Set(['fresh', 'ephemeral', 'sequential', 'parents', 'ifMissing', 'upsert', 'recursive', 'ifExists'])
+
+/** Refuses unknown options of a call, and wrong values of those that all calls have. */
+export function checkCallOptions(options: object, names: ReadonlySet<string>): void {
+  if (typeof options !== 'object' || options === null) throw badArguments('options must be an object')
+  for (const name of Object.keys(options)) {
+    const value = (options as Record<string, unknown>)[name]
+    if (!names.has(name)) throw badArguments(`there is no option ${name}`)
+    if (flags.has(name) && value !== undefined && typeof value !== 'boolean')
+      throw badArguments(`${name} must be true or false`)
+  }
+  const { timeout, version, signal } = options as CallOptions & { readonly version?: number }
+  if (timeout !== undefined && !(typeof timeout === 'number' && timeout > 0 && timeout <= TIMER_MS_MAX))
+    throw badArguments(`timeout must be from 1 to ${TIMER_MS_MAX} ms`)
+  if (version !== undefined && !isInt32(version)) throw badArguments('version must be a signed 32-bit number')
+  if (!isSignal(signal)) throw badArguments('signal must be an AbortSignal')
+}
+
+/** `path` may be any value; the error has it only if it is a string. */
+export function badArguments(message: string, path?: string): ZooKeeperError {
+  return new ZooKeeperError('BAD_ARGUMENTS', message, { path: typeof path === 'string' ? path : undefined })
+}
+
+export function isCodec(value: unknown): value is Codec<unknown> {
+  const codec = value as Partial<Codec<unknown>> | null | undefined
+  return typeof codec?.encode === 'function' && typeof codec.decode === 'function' && typeof codec.name === 'string'
+}
+
+function isSignal(value: unknown): boolean {
+  return value === undefined || value instanceof AbortSignal
+}

@@ -1,0 +1,142 @@
+/**
+ * Converts an application's values to the bytes of a znode and back.
+ *
+ * - `undefined` means a znode without data. No codec sees it.
+ * - If a codec throws, the call fails with CODEC_ERROR. If `encode` throws, nothing is sent.
+ * - An application never gets bytes that a replica keeps.
+ * Before: client.ts. compose.ts makes the cbor codec with `makeCodec`, because the client knows no encoder.
+ */
+import { hasCode, type SchemaIssue, ZooKeeperError } from '../../model/errors.js'
+import { invalidData, isThenable } from './schema.js'
+
+/**
+ * Two pure functions. Nothing may change the bytes that `encode` has returned. `decode` must neither keep nor change
+ * its bytes, as they may be the replica's own: copy what you keep, or use `makeCodec`, which copies.
+ */
+export interface Codec<T> {
+  /** Error messages name it. */
+  readonly name: string
+  encode(value: T): Uint8Array
+  decode(bytes: Uint8Array): T
+  /**
+   * What a state stream does with data that do not decode: if true, it reports them as `invalid` and goes on. Otherwise
+   * it ends with the error. @default false
+   */
+  readonly reportsInvalid?: boolean | undefined
+}
+
+/**
+ * Makes a codec of two functions. `decode` gets a copy of the bytes, so it may return views of them.
+ *
+ * @example const cbor = makeCodec('cbor', encodeCbor, decodeCbor)
+ * @throws BAD_OPTIONS if the name is no string, or one of the others no function
+ */
+export function makeCodec<T>(
+  name: string,
+  encode: (value: T) => Uint8Array,
+  decode: (bytes: Uint8Array) => T,
+): Codec<T> {
+  if (typeof name !== 'string' || typeof encode !== 'function' || typeof decode !== 'function') {
+    throw new ZooKeeperError('BAD_OPTIONS', 'makeCodec takes a name and two functions: makeCodec(name, encode, decode)')
+  }
+  return Object.freeze({ name, encode, decode: (bytes: Uint8Array) => decode(new Uint8Array(bytes)) })
+}
+
+const encoder = new TextEncoder()
+const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
+
+/** Bytes, copied in both directions. The default of a client. */
+export const raw: Codec<Uint8Array> = Object.freeze({
+  name: 'raw',
+  encode(value: Uint8Array) {
+    if (!(value instanceof Uint8Array)) throw new TypeError('not a Uint8Array')
+    return new Uint8Array(value)
+  },
+  decode: (bytes: Uint8Array) => new Uint8Array(bytes),
+})
+
+/** Strings as UTF-8. Invalid UTF-8 is a CODEC_ERROR. */
+export const text: Codec<string> = Object.freeze({
+  name: 'text',
+  encode(value: string) {
+    if (typeof value !== 'string') throw new TypeError('not a string')
+    return encoder.encode(value)
+  },
+  decode: decodeUtf8,
+})
+
+/**
+ * Values as JSON. `json as Codec<MyType>` names their type, which is not checked.
+ */
+// biome-ignore lint/suspicious/noExplicitAny: what JSON holds is known to the application alone
+export const json: Codec<any> = Object.freeze({
+  name: 'json',
+  encode(value: unknown) {
+    const encoded: string | undefined = JSON.stringify(value)
+    if (encoded === undefined) throw new TypeError('JSON has no such value')
+    return encoder.encode(encoded)
+  },
+  // A znode may have zero bytes, which is not JSON: `/`, and znodes that other clients create without a value.
+  decode: (bytes: Uint8Array): unknown => (bytes.length === 0 ? undefined : JSON.parse(decodeUtf8(bytes))),
+})
+
+/** The bytes of a value, checked. */
+export function encodeValue<T>(codec: Codec<T>, value: T | undefined, path: string): Uint8Array | null {
+  if (value === undefined) return null
+  if (isThenable(value))
+    throw new ZooKeeperError('CODEC_ERROR', `the value for ${path} is a promise: await it`, { path })
+  try {
+    const bytes: unknown = codec.encode(value)
+    if (bytes instanceof Uint8Array) return bytes
+  } catch (cause) {
+    if (isInvalid(cause)) throw invalidData(cause.issues, path)
+    const why = cause instanceof Error ? `: ${cause.message}` : ''
+    throw new ZooKeeperError('CODEC_ERROR', `the ${codec.name} codec cannot encode the value for ${path}${why}`, {
+      path,
+      cause,
+    })
+  }
+  throw new ZooKeeperError('CODEC_ERROR', `the ${codec.name} codec did not return a Uint8Array for ${path}`, { path })
+}
+
+/** The value of a znode's bytes. */
+export function decodeValue<T>(codec: Codec<T>, data: Uint8Array | null, path: string): T | undefined {
+  if (data === null) return undefined
+  try {
+    return codec.decode(data)
+  } catch (cause) {
+    if (isInvalid(cause)) throw invalidData(cause.issues, path)
+    throw new ZooKeeperError('CODEC_ERROR', `the data of ${path} is not what the ${codec.name} codec can decode`, {
+      path,
+      cause,
+    })
+  }
+}
+
+/** The value of a znode's bytes for a stream. `invalid` is there only if the codec reports invalid data. */
+export function decodeState<T>(
+  codec: Codec<T>,
+  data: Uint8Array | null,
+  path: string,
+): { readonly value: T | undefined; readonly invalid?: ZooKeeperError } {
+  try {
+    return { value: decodeValue(codec, data, path) }
+  } catch (error) {
+    if (codec.reportsInvalid !== true || !(error instanceof ZooKeeperError)) throw error
+    return { value: undefined, invalid: error }
+  }
+}
+
+/** Like `decodeValue`, for data that the channel has given away. `raw` copies them only if they share a buffer. */
+export function decodeOwnValue<T>(codec: Codec<T>, data: Uint8Array | null, path: string): T | undefined {
+  const isAlone = data !== null && data.length > 0 && data.length === data.buffer.byteLength
+  return isAlone && (codec as Codec<unknown>) === raw ? (data as T) : decodeValue(codec, data, path)
+}
+
+function isInvalid(cause: unknown): cause is ZooKeeperError & { readonly issues: readonly SchemaIssue[] } {
+  return hasCode(cause, 'INVALID_DATA') && Array.isArray((cause as ZooKeeperError).issues)
+}
+
+function decodeUtf8(bytes: Uint8Array): string {
+  return decoder.decode(bytes)
+}

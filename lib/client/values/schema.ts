@@ -1,0 +1,106 @@
+/**
+ * Codecs that check values by a schema of zod, valibot, arktype or any other library with the Standard Schema
+ * interface (https://standardschema.dev).
+ *
+ * - A written value is checked as readers will get it: encoded, decoded, then validated. So what is accepted can be
+ *   read, and the schema never sees an object of the application.
+ * - The znode has the value as it was given. What a schema transforms, it transforms when the value is read.
+ * Before: the application. After: codec.ts, whose errors name the path.
+ */
+import { type SchemaIssue, ZooKeeperError } from '../../model/errors.js'
+import type { Codec } from './codec.js'
+
+/**
+ * The part of the Standard Schema interface, version 1, that a codec uses. Declared here because it is all that its
+ * package has, and the interface never changes within a version.
+ */
+export interface StandardSchema<Output> {
+  readonly '~standard': {
+    readonly version: 1
+    readonly vendor: string
+    readonly validate: (value: unknown) => SchemaResult<Output> | Promise<SchemaResult<Output>>
+  }
+}
+type SchemaResult<Output> =
+  | { readonly value: Output; readonly issues?: undefined }
+  | { readonly issues: readonly StandardIssue[] }
+interface StandardIssue {
+  readonly message: string
+  readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined
+}
+
+/** The most issues that a message tells. `error.issues` has all. */
+const TOLD_MAX = 5
+
+/**
+ * A codec whose values fit a schema. The value that a client reads is the schema's output.
+ *
+ * - A write of an invalid value rejects with INVALID_DATA, with `error.issues`, and nothing is sent.
+ * - A read of invalid data rejects in the same way. A state stream reports them as `invalid` and goes on.
+ * - A schema with asynchronous checks is refused with CODEC_ERROR, because a codec is synchronous.
+ *
+ * @example const limits = zk.at('/limits', withSchema(json, z.object({ requests: z.number().int() })))
+ * @throws BAD_OPTIONS if one of the two is not what it should be
+ */
+export function withSchema<T>(codec: Codec<unknown>, schema: StandardSchema<T>): Codec<T> {
+  if (typeof codec?.encode !== 'function' || typeof codec.decode !== 'function')
+    throw new ZooKeeperError('BAD_OPTIONS', 'withSchema takes a codec, such as json, and a schema')
+  checkSchema('withSchema', schema)
+  const decode = (bytes: Uint8Array): T => {
+    const value = codec.decode(bytes)
+    // No value, as in a znode without data.
+    if (value === undefined) return value as T
+    const result = validate(schema, value)
+    if (result.issues !== undefined) throw invalidData(result.issues)
+    return result.value
+  }
+  return Object.freeze({
+    name: codec.name,
+    reportsInvalid: true,
+    encode(value: T) {
+      const bytes = codec.encode(value)
+      decode(bytes)
+      return bytes
+    },
+    decode,
+  })
+}
+
+/** @throws BAD_OPTIONS if it is none */
+export function checkSchema(call: string, schema: StandardSchema<unknown>): void {
+  const standard = schema?.['~standard']
+  if (standard?.version !== 1 || typeof standard.validate !== 'function')
+    throw new ZooKeeperError('BAD_OPTIONS', `${call}: the schema has no Standard Schema interface of version 1`)
+}
+
+/** The schema's output for a value, or why the value does not fit. Throws a TypeError if the schema is asynchronous. */
+export function validate<T>(
+  schema: StandardSchema<T>,
+  value: unknown,
+): { readonly value: T; readonly issues?: undefined } | { readonly issues: readonly SchemaIssue[] } {
+  const standard = schema['~standard']
+  const result = standard.validate(value)
+  if (isThenable(result)) {
+    result.then(undefined, () => undefined)
+    throw new TypeError(`the ${standard.vendor} schema answers with a promise: a check is asynchronous, or throws`)
+  }
+  return result.issues === undefined ? result : { issues: result.issues.map(plainIssue) }
+}
+
+/** The error for a value with these issues, at `path` if it is known. */
+export function invalidData(issues: readonly SchemaIssue[], path?: string): ZooKeeperError {
+  const told = issues.slice(0, TOLD_MAX).map(issue => [issue.path.map(String).join('.'), issue.message])
+  const why = told.map(([at, message]) => (at === '' ? message : `${at}: ${message}`)).join('; ')
+  const more = issues.length > TOLD_MAX ? `; and ${issues.length - TOLD_MAX} more` : ''
+  const what = path === undefined ? 'the value' : `the value of ${path}`
+  return new ZooKeeperError('INVALID_DATA', `${what} does not fit its schema: ${why}${more}`, { path, issues })
+}
+
+function plainIssue({ message, path = [] }: StandardIssue): SchemaIssue {
+  return { path: path.map(step => (typeof step === 'object' ? step.key : step)), message }
+}
+
+/** True if an application's value is a promise. */
+export function isThenable<T>(value: T | PromiseLike<T>): value is PromiseLike<T> {
+  return typeof (value as PromiseLike<T> | undefined)?.then === 'function'
+}

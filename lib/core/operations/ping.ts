@@ -1,6 +1,0 @@
-/** ping: answered in its turn. The pipeline touches the session when the request arrives. */
-import type { PingRequest } from '../../model/request.js'
-import { DONE } from '../../model/response.js'
-import type { ReadOperation } from './operation.js'
-
-export const ping: ReadOperation<PingRequest> = { kind: 'read', answer: () => DONE }

@@ -1,0 +1,26 @@
+/**
+ * exists: answers the Stat or NO_NODE. Both set the watch; on a missing znode it reports the creation.
+ * Needs READ on the znode itself (ZOOKEEPER-2590). A refused request sets no watch.
+ */
+
+import type { ExistsRequest } from '../../../model/messages/request.js'
+import { errorResponse, type Response } from '../../../model/messages/response.js'
+import { Permission } from '../../../model/tree/acl.js'
+import { NO_NODE, type ReadContext, type ReadOperation } from '../operation.js'
+
+export const exists: ReadOperation<ExistsRequest> = { kind: 'read', answer: answerExists }
+
+function answerExists(
+  { path, watch }: ExistsRequest,
+  { replica: { tree }, access, identities, watches }: ReadContext,
+): Response {
+  if (path.includes('\0')) return errorResponse('BAD_ARGUMENTS')
+  const znode = tree.get(path)
+  if (znode === undefined) {
+    if (watch) watches.watchExist(path)
+    return NO_NODE
+  }
+  if (!access.permits(znode.acl, identities, Permission.READ)) return errorResponse('NO_AUTH')
+  if (watch) watches.watchData(path)
+  return { kind: 'stat', stat: tree.statOf(path, znode) }
+}

@@ -1,0 +1,25 @@
+/** getChildren: answers the names, in no promised order, and the parent's Stat. Sets the watch only on success. */
+
+import type { GetChildrenRequest } from '../../../model/messages/request.js'
+import { errorResponse, type ReadStepResponse } from '../../../model/messages/response.js'
+import { Permission } from '../../../model/tree/acl.js'
+import { ANSWER_TOO_LARGE, type Answer, NO_NODE, type ReadContext, type ReadOperation } from '../operation.js'
+import { TEXT_BYTES_MIN, textsBytes } from './answer-size.js'
+
+export const getChildren: ReadOperation<GetChildrenRequest> = { kind: 'read', answer: answerGetChildren }
+
+export function answerGetChildren(
+  request: GetChildrenRequest,
+  { replica, access, identities, watches, answerBytesMax }: ReadContext,
+): Answer<ReadStepResponse> {
+  const { path, watch } = request
+  const { tree } = replica
+  const znode = tree.get(path)
+  if (znode === undefined) return NO_NODE
+  if (!access.permits(znode.acl, identities, Permission.READ)) return errorResponse('NO_AUTH')
+  // Many names take long to make, so their number is judged first.
+  if (tree.childCount(path) * TEXT_BYTES_MIN > answerBytesMax) return ANSWER_TOO_LARGE
+  if (textsBytes(tree.childrenOf(path), answerBytesMax) > answerBytesMax) return ANSWER_TOO_LARGE
+  if (watch) watches.watchChild(path)
+  return { kind: 'children', children: [...tree.childrenOf(path)], stat: tree.statOf(path, znode) }
+}

@@ -1,0 +1,37 @@
+/**
+ * check: makes a multi depend on a znode's version or, with −1, on its existence. Needs READ.
+ * With a ReadMark, it depends on what a transaction has read: the data, the list of children, or that it is missing.
+ * A znode that was deleted and created again has the same versions, and other zxids.
+ * Outside a multi it is refused: it has no result, and in ZooKeeper it corrupted the order (ZOOKEEPER-2623).
+ */
+
+import type { CheckRequest } from '../../../model/messages/request.js'
+import { DONE } from '../../../model/messages/response.js'
+import type { CheckTxn, ErrorTxn } from '../../../model/messages/txn.js'
+import { Permission } from '../../../model/tree/acl.js'
+import { validatePath } from '../../../model/tree/path.js'
+import { sameZxid } from '../../../model/zxid.js'
+import { type AppliedOperation, errorTxn, type PrepareContext } from '../operation.js'
+import { versionMatches } from './versions.js'
+
+export const check: AppliedOperation<CheckRequest, CheckTxn> = {
+  kind: 'write',
+  needsSpace: false,
+  prepare: () => errorTxn('UNIMPLEMENTED'),
+  apply: () => DONE,
+}
+
+export function prepareCheckStep(request: CheckRequest, context: PrepareContext): CheckTxn | ErrorTxn {
+  const { access, overlay, sessions, requester } = context
+  const { path, version, read } = request
+  if (!sessions.speaksFor(requester)) return errorTxn('SESSION_EXPIRED')
+  if (validatePath(path) !== undefined) return errorTxn('BAD_ARGUMENTS')
+  const node = overlay.state(path)
+  if (read?.of === 'absence') return node === undefined ? { kind: 'check', path, version } : errorTxn('BAD_VERSION')
+  if (node === undefined) return errorTxn(read === undefined ? 'NO_NODE' : 'BAD_VERSION')
+  if (!access.permits(node.acl, requester.identities, Permission.READ)) return errorTxn('NO_AUTH')
+  if (!versionMatches(version, node.version)) return errorTxn('BAD_VERSION')
+  if (read !== undefined && !sameZxid(read.zxid, read.of === 'data' ? node.mzxid : node.pzxid))
+    return errorTxn('BAD_VERSION')
+  return { kind: 'check', path, version }
+}

@@ -1,0 +1,88 @@
+/**
+ * The txn that puts a member list into the log. quorum/member-lists.ts says what it means for the quorums.
+ * - Every such txn writes the znode with the list. The first txn of a change also writes `/zookeeper/config`.
+ * Before: reconfig.ts for a client, leader/prepare.ts for the leader itself.
+ */
+
+import { MAX_PEER_ID, type PeerId } from '../../../model/ids.js'
+import { electorateOf, type Member, sameElectorate } from '../../../model/members/ensemble-config.js'
+import { bytesOfList, type LoggedList, MEMBERS_PATH } from '../../../model/members/member-list.js'
+import { DONE, type Response } from '../../../model/messages/response.js'
+import type { ReconfigTxn } from '../../../model/messages/txn.js'
+import { READ_ACL_UNSAFE } from '../../../model/tree/acl.js'
+import { parentOf } from '../../../model/tree/path.js'
+import { sameZxid, ZERO, type Zxid } from '../../../model/zxid.js'
+import { configText } from '../../quorum/config-text.js'
+import { CONFIG_PATH } from '../../tree/digest.js'
+import type { TreeOverlay } from '../../tree/tree-overlay.js'
+import type { ApplyContext, LeaderMembers } from '../operation.js'
+import { applyCreate } from './create.js'
+import { applySetData } from './set-data.js'
+import { nextVersion } from './versions.js'
+
+const READ_ONLY = { acl: READ_ACL_UNSAFE, owner: undefined }
+/** The version of `/zookeeper/config`, as in ZooKeeper. */
+const CONFIG_VERSION = -1
+
+interface ListPlace {
+  readonly overlay: TreeOverlay
+  readonly zxid: Zxid
+}
+
+/** Begins a change. If the voters stay the same, it is the whole change. */
+export function beginChange(leader: LeaderMembers, members: readonly Member[], place: ListPlace): ReconfigTxn {
+  const { list: before } = leader
+  const added = members.filter(({ id }) => !before.members.some(each => each.id === id))
+  const list: LoggedList = {
+    version: place.zxid,
+    members,
+    ...(sameElectorate(electorateOf(before), electorateOf({ members })) ? {} : { former: before.members }),
+    lastId: added.map(({ id }) => id).reduce(laterId, before.lastId ?? before.members.at(-1)!.id),
+    founding: before.founding ?? leader.newFounding(),
+  }
+  place.overlay.dataSet(CONFIG_PATH, configData(list).length, CONFIG_VERSION, place.zxid)
+  return listTxn(list, before.version, place)
+}
+
+/** Ids go round. A member that returns must not set the round back: the next ids belong to others that may return. */
+function laterId(last: PeerId, id: PeerId): PeerId {
+  return (id - last + MAX_PEER_ID) % MAX_PEER_ID <= MAX_PEER_ID / 2 ? id : last
+}
+
+/** Ends a change of voters, whose first txn is committed. */
+export function endChange({ former: _, ...list }: LoggedList, place: ListPlace): ReconfigTxn {
+  return listTxn(list, list.version, place)
+}
+
+export function endsChange({ list, follows }: ReconfigTxn): boolean {
+  return sameZxid(list.version, follows)
+}
+
+export function configData(list: LoggedList): Uint8Array {
+  return new TextEncoder().encode(configText(list))
+}
+
+function listTxn(list: LoggedList, follows: Zxid, { overlay, zxid }: ListPlace): ReconfigTxn {
+  const dataLength = bytesOfList(list).length
+  const stored = overlay.state(MEMBERS_PATH)
+  if (stored === undefined) {
+    const { cversion } = overlay.state(parentOf(MEMBERS_PATH))!
+    overlay.created(MEMBERS_PATH, { ...READ_ONLY, dataLength }, (cversion + 1) | 0, zxid)
+  } else overlay.dataSet(MEMBERS_PATH, dataLength, nextVersion(stored.version), zxid)
+  return { kind: 'reconfig', list, replaces: stored?.mzxid ?? ZERO, follows }
+}
+
+export function applyList(txn: ReconfigTxn, context: ApplyContext): Response {
+  const { tree } = context.replica
+  const { list, replaces, follows } = txn
+  const written = { path: MEMBERS_PATH, data: bytesOfList(list) }
+  const stored = tree.get(MEMBERS_PATH)
+  if (stored === undefined) {
+    const parentCversion = (tree.get(parentOf(MEMBERS_PATH))!.cversion + 1) | 0
+    applyCreate({ kind: 'create', ...written, ...READ_ONLY, parentCversion }, context)
+  } else applySetData({ kind: 'setData', ...written, version: nextVersion(stored.version), replaces }, context)
+  if (endsChange(txn)) return DONE
+  const data = configData(list)
+  applySetData({ kind: 'setData', path: CONFIG_PATH, data, version: CONFIG_VERSION, replaces: follows }, context)
+  return { kind: 'data', data, stat: tree.stat(CONFIG_PATH)! }
+}

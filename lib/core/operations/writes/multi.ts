@@ -1,0 +1,85 @@
+/**
+ * multi: all steps or none, under one zxid and one time. Each step sees the steps before it (C9). A multi without steps
+ * succeeds.
+ * If a step fails, the multi becomes a list of error txns, and the pending state stays exactly as it was.
+ * - Steps before the failing one get OK.
+ * - Steps after it get RUNTIME_INCONSISTENCY.
+ * ZooKeeper: PrepRequestProcessor, OpCode.multi.
+ */
+import { unreachable } from '../../../model/invariant.js'
+import type { MultiRequest, MultiStep } from '../../../model/messages/request.js'
+import { ACL_GROWTH_MAX, aclGrowth } from '../../../model/messages/request-check.js'
+import { DONE, errorResponse, type MultiResponse, type StepResponse } from '../../../model/messages/response.js'
+import type { ErrorTxn, MultiTxn, StepTxn } from '../../../model/messages/txn.js'
+import { type AppliedOperation, type ApplyContext, errorTxn, type PrepareContext, readableTxn } from '../operation.js'
+import { prepareCheckStep } from './check.js'
+import { applyCreate, prepareCreate } from './create.js'
+import { applyDelete, prepareDelete } from './delete.js'
+import { applySetData, prepareSetData } from './set-data.js'
+
+export const multi: AppliedOperation<MultiRequest, MultiTxn> = {
+  kind: 'write',
+  needsSpace: false,
+  prepare: prepareMulti,
+  apply: applyMulti,
+}
+
+function prepareMulti({ steps }: MultiRequest, context: PrepareContext): MultiTxn {
+  const prepared: StepTxn[] = []
+  let bytesLeft = context.limits.dataBytesMax
+  let growthLeft = ACL_GROWTH_MAX
+  for (const step of steps) {
+    const limits = { ...context.limits, dataBytesMax: bytesLeft, aclGrowthMax: growthLeft }
+    const txn = readableTxn(prepareStep(step, { ...context, limits }), limits)
+    if (txn.kind === 'error') {
+      context.overlay.rollback()
+      return { kind: 'multi', steps: failedSteps(steps.length, prepared.length, txn) }
+    }
+    if (step.kind === 'create' && txn.kind === 'create') growthLeft -= aclGrowth(step.acl, txn.acl)
+    if ('data' in txn) bytesLeft -= txn.data?.length ?? 0
+    prepared.push(txn)
+  }
+  return { kind: 'multi', steps: prepared }
+}
+
+function applyMulti(txn: MultiTxn, context: ApplyContext): MultiResponse {
+  const results = txn.steps.map(step => applyStep(step, context))
+  return { kind: 'multi', failed: txn.steps[0]?.kind === 'error', results }
+}
+
+function prepareStep(step: MultiStep, context: PrepareContext): StepTxn {
+  switch (step.kind) {
+    case 'create':
+      return prepareCreate(step, context)
+    case 'delete':
+      return prepareDelete(step, context)
+    case 'setData':
+      return prepareSetData(step, context)
+    case 'check':
+      return prepareCheckStep(step, context)
+  }
+}
+
+function applyStep(txn: StepTxn, context: ApplyContext): StepResponse {
+  switch (txn.kind) {
+    case 'create':
+      return applyCreate(txn, context)
+    case 'delete':
+      return applyDelete(txn, context)
+    case 'setData':
+      return applySetData(txn, context)
+    case 'check':
+      return DONE
+    case 'error':
+      return errorResponse(txn.code)
+    default:
+      return unreachable(txn)
+  }
+}
+
+function failedSteps(count: number, failing: number, failure: ErrorTxn): ErrorTxn[] {
+  return Array.from({ length: count }, (_, at) => {
+    if (at === failing) return failure
+    return errorTxn(at < failing ? 'OK' : 'RUNTIME_INCONSISTENCY')
+  })
+}

@@ -1,0 +1,179 @@
+/**
+ * The leader's stations for a write: check the session's owner, check the request against the pending state, propose.
+ * There is one instance per leadership.
+ * - Requests are prepared in the order of arrival.
+ * - A session's requests are taken from one peer only, the one where it was last created or revalidated (S6).
+ * - Every request taken here gets a zxid, even if it fails (C7). A refusal is sent at once, in the order of the link.
+ * Before: a local client's request, or forward.ts of a learner. After: zab/leader-broadcast.ts.
+ */
+import type { RefusalCode } from '../../../model/errors.js'
+import type { PeerId, SessionId } from '../../../model/ids.js'
+import type { ForwardedRequest } from '../../../model/messages/messages.js'
+import { PROTOCOL_LOWEST, txnSince } from '../../../model/messages/peer-protocol.js'
+import type { ReapRequest, WriteRequest } from '../../../model/messages/request.js'
+import type { Txn } from '../../../model/messages/txn.js'
+import type { SessionRecord } from '../../../model/tree/session-record.js'
+import type { Zxid } from '../../../model/zxid.js'
+import type { Audited } from '../../audited.js'
+import type { Now } from '../../input.js'
+import type { LeaderMembers, Requester } from '../../operations/operation.js'
+import { Preparation } from '../../operations/preparation.js'
+import { beginChange, endChange } from '../../operations/writes/list-txn.js'
+import type { ProtocolOptions } from '../../protocol-options.js'
+import type { Replica } from '../../replica.js'
+import type { Access } from '../../tree/access.js'
+import { auditedWrite } from '../audit-rules.js'
+import { needsSpace } from '../needs-space.js'
+import { RareReport } from '../rare-report.js'
+import { TxnClock } from './txn-clock.js'
+
+export type ForwardedWrite = ForwardedRequest & { readonly request: WriteRequest }
+
+export interface Proposer {
+  /** Undefined when this epoch has no zxid left; the leadership ends then. */
+  nextZxid(): Zxid | undefined
+  propose(place: Zxid, session: SessionId, cxid: number, time: number, txn: ReturnType<Preparation['prepare']>): void
+  report(level: 'info' | 'warn', message: string): void
+  audit(event: Audited): void
+}
+
+export interface PrepareSetup {
+  readonly proposer: Proposer
+  readonly replica: Replica
+  readonly options: ProtocolOptions
+  readonly access: Access
+  readonly members: LeaderMembers
+  readonly storageLow: () => boolean
+  /** The protocol that every member understands. Txns contain nothing newer. */
+  readonly lowestProtocol: () => number
+}
+
+/** The session of the leader's own requests, in place of a client's. */
+const NO_SESSION = '0000000000000000' as SessionId
+
+export class PrepareStation {
+  readonly #proposer: Proposer
+  readonly #preparation: Preparation
+  readonly #replica: Replica
+  readonly #owners = new Map<SessionId, PeerId>()
+  /** Sessions whose createSession is not applied on this replica yet. */
+  readonly #opening = new Map<SessionId, SessionRecord>()
+  readonly #clock: TxnClock
+  readonly #overQuota: RareReport
+  readonly #storageLow: () => boolean
+  readonly #auditWrites: boolean
+
+  constructor(setup: PrepareSetup, now: Now) {
+    const { proposer, replica, options, access, lowestProtocol } = setup
+    this.#proposer = proposer
+    this.#replica = replica
+    this.#storageLow = setup.storageLow
+    this.#auditWrites = options.auditWrites
+    const { dataBytesMax, extendedTypesEnabled, enforceQuota, standaloneEnabled } = options
+    // A reconfig may remove the older member, so it has a rule of its own: `mayLog`.
+    const isReadable = (txn: Txn) =>
+      txnSince(txn) <= PROTOCOL_LOWEST || txn.kind === 'reconfig' || txnSince(txn) <= lowestProtocol()
+    const members = options.reconfigEnabled ? setup.members : undefined
+    const limits = { dataBytesMax, extendedTypesEnabled, isReadable, enforceQuota, members, standaloneEnabled }
+    this.#preparation = new Preparation(replica, access, limits)
+    this.#overQuota = new RareReport(proposer.report.bind(proposer))
+    this.#clock = new TxnClock(replica.time, now, proposer.report.bind(proposer))
+  }
+
+  /** Proposes the request. Returns a code if it is refused without a zxid. */
+  take(from: PeerId, request: ForwardedWrite, now: Now): RefusalCode | undefined {
+    const { session } = request
+    if (request.request.kind === 'createSession') {
+      this.#owners.set(session, from)
+      this.#opening.set(session, request.request)
+    }
+    const code = this.refusal(from, request)
+    if (code !== undefined) return code
+    const { identities, local } = request
+    this.#propose(request.cxid, request.request, { session, identities, local }, now)
+    return undefined
+  }
+
+  /** Why this request gets no zxid. */
+  refusal(from: PeerId, { session, request }: ForwardedRequest): RefusalCode | undefined {
+    if (!this.ownedBy(from, session)) return 'SESSION_MOVED'
+    return this.#storageLow() && needsSpace(request) ? 'STORAGE_LOW' : undefined
+  }
+
+  /** The leader's own request, for a session that has expired. */
+  close(session: SessionId, now: Now): void {
+    this.#propose(0, { kind: 'closeSession' }, { session, identities: [] }, now)
+  }
+
+  /** The leader's own request, for a znode that is out of use. */
+  reap(request: ReapRequest, now: Now): void {
+    this.#propose(0, request, { session: NO_SESSION, identities: [] }, now)
+  }
+
+  /** The leader's own txn: the first member list of an ensemble, or the end of a change of voters. */
+  logList(members: LeaderMembers, now: Now): void {
+    const zxid = this.#proposer.nextZxid()
+    if (zxid === undefined) return
+    const { list } = members
+    const place = { overlay: this.#preparation.overlay, zxid }
+    const txn = list.former === undefined ? beginChange(members, list.members, place) : endChange(list, place)
+    this.#proposer.propose(zxid, NO_SESSION, 0, this.#clock.next(now), txn)
+  }
+
+  /** After a change of leader a session has no owner. The first peer that sends a request of it becomes the owner. */
+  ownedBy(peer: PeerId, session: SessionId): boolean {
+    const owner = this.#owners.get(session)
+    // A session that has ended or never existed gets no entry (R2). Its requests fail when they are prepared.
+    if (owner === undefined && this.session(session) !== undefined) this.#owners.set(session, peer)
+    return owner === undefined || owner === peer
+  }
+
+  moved(session: SessionId, to: PeerId): void {
+    this.#owners.set(session, to)
+  }
+
+  /**
+   * Includes sessions that are not applied here yet. The leader's replica may lag behind others, because it sometimes
+   * waits for its own disk (Z22, Z30).
+   */
+  session(session: SessionId): SessionRecord | undefined {
+    return this.#replica.sessions.get(session) ?? this.#opening.get(session)
+  }
+
+  /** The session's closeSession is proposed, but not applied yet. */
+  isEnding(session: SessionId): boolean {
+    return this.session(session) !== undefined && !this.#preparation.sessions.isLive(session)
+  }
+
+  committed(zxid: Zxid): void {
+    this.#preparation.committed(zxid)
+  }
+
+  opened(session: SessionId): void {
+    this.#opening.delete(session)
+  }
+
+  closed(session: SessionId): void {
+    this.#owners.delete(session)
+  }
+
+  /** In the order in which they will be deleted. */
+  #ephemeralsOf(session: SessionId): readonly string[] {
+    return this.#preparation.overlay.ephemeralsOf(session).sort()
+  }
+
+  #propose(cxid: number, request: WriteRequest, requester: Requester, now: Now): void {
+    const { session } = requester
+    const place = this.#proposer.nextZxid()
+    if (place === undefined) return
+    const time = this.#clock.next(now)
+    const ending = this.#preparation.sessions.isLive(session) ? (cxid === 0 ? 'expired' : 'closed') : undefined
+    const report = (message: string) => this.#overQuota.tell(message, now.monotonic)
+    const all = this.#auditWrites
+    const ephemerals = all && ending !== undefined && request.kind === 'closeSession' ? this.#ephemeralsOf(session) : []
+    const txn = this.#preparation.prepare(request, requester, { zxid: place, time, report })
+    for (const audited of auditedWrite(request, requester, place, txn, { ending, ephemerals, all }))
+      this.#proposer.audit(audited)
+    this.#proposer.propose(place, session, cxid, time, txn)
+  }
+}

@@ -1,0 +1,83 @@
+/**
+ * Finds unused containers and TTL znodes for the leader to delete.
+ * - It looks once per interval, only at the paths of `tree.mortal`, in slices, and deletes at most so many a minute.
+ * - A container is unused when it had children and has none, or never had any for `containerNeverUsedMs`.
+ * - A TTL znode is unused when it has no children and its data are older than its TTL, by this peer's monotonic clock
+ *   (tree/lifetime-ages.ts).
+ * - Each deletion is checked again when it is prepared, against the state after all earlier proposals.
+ * Before: leader/leader-requests.ts asks in every step. After: writes/reap.ts. ZooKeeper: ContainerManager.
+ */
+
+import type { ReapRequest } from '../../../model/messages/request.js'
+import { CONTAINER_MARK, isMark, ttlOf } from '../../../model/tree/owner.js'
+import type { ProtocolOptions } from '../../protocol-options.js'
+import type { DataTree } from '../../tree/data-tree.js'
+import type { LifetimeAges } from '../../tree/lifetime-ages.js'
+
+export type ReaperOptions = Pick<
+  ProtocolOptions,
+  'containerCheckIntervalMs' | 'containerMaxPerMinute' | 'containerNeverUsedMs'
+>
+
+const MINUTE_MS = 60_000
+/** The time between two slices of one look. */
+const PAUSE_MS = 100
+/** The number of paths in one slice. */
+const SLICE = 1000
+
+export class Reaper {
+  readonly #tree: DataTree
+  readonly #ages: LifetimeAges
+  readonly #options: ReaperOptions
+  readonly #pauseMs: number
+  readonly #reapedPerSlice: number
+  /** The paths that this look has not reached. The set may change meanwhile. */
+  #ahead: Iterator<string> | undefined
+  #lookedAt: number
+  #nextAt: number
+
+  constructor(tree: DataTree, ages: LifetimeAges, options: ReaperOptions, now: number) {
+    this.#tree = tree
+    this.#ages = ages
+    this.#options = options
+    const { containerMaxPerMinute, containerCheckIntervalMs } = options
+    this.#pauseMs = Math.max(PAUSE_MS, Math.ceil(MINUTE_MS / containerMaxPerMinute))
+    this.#reapedPerSlice = Math.max(1, Math.floor((this.#pauseMs * containerMaxPerMinute) / MINUTE_MS))
+    this.#lookedAt = now
+    this.#nextAt = now + containerCheckIntervalMs
+  }
+
+  /** Each path once per look. The caller proposes the deletions. */
+  due(now: number): readonly ReapRequest[] {
+    if (now < this.nextAt) return []
+    if (this.#ahead === undefined) {
+      this.#ahead = this.#tree.mortal.values()
+      this.#lookedAt = now
+    }
+    const found: ReapRequest[] = []
+    for (let seen = 0; seen < SLICE && found.length < this.#reapedPerSlice; seen++) {
+      const next = this.#ahead.next()
+      if (next.done) {
+        this.#ahead = undefined
+        this.#nextAt = Math.max(this.#lookedAt + this.#options.containerCheckIntervalMs, now + this.#pauseMs)
+        return found
+      }
+      const mzxid = this.#outOfUse(next.value, now)
+      if (mzxid !== undefined) found.push({ kind: 'reap', path: next.value, mzxid })
+    }
+    this.#nextAt = now + this.#pauseMs
+    return found
+  }
+
+  get nextAt(): number {
+    return this.#tree.mortal.size === 0 && this.#ahead === undefined ? Number.POSITIVE_INFINITY : this.#nextAt
+  }
+
+  #outOfUse(path: string, now: number): ReapRequest['mzxid'] | undefined {
+    const znode = this.#tree.get(path)
+    if (znode === undefined || !isMark(znode.owner) || this.#tree.childCount(path) > 0) return undefined
+    if (znode.owner === CONTAINER_MARK && znode.cversion > 0) return znode.mzxid
+    const limitMs = znode.owner === CONTAINER_MARK ? this.#options.containerNeverUsedMs : ttlOf(znode.owner)
+    return limitMs > 0 && this.#ages.ageOf(path, znode, now) > limitMs ? znode.mzxid : undefined
+  }
+}

@@ -1,0 +1,297 @@
+/**
+ * The stations of a request at the peer that its client is attached to: admit, submit, await, answer.
+ * - A client's requests are submitted and answered in order (C2).
+ * - A watch event leaves before any answer that reflects its change (W1).
+ * Before: request-pipeline.ts. The clients' sessions: attachments.ts.
+ * Between submit and await: leader-requests.ts on a leader, forward.ts on a learner.
+ */
+
+import type { ErrorCode, ReplyCode } from '../../model/errors.js'
+import type { Refused, Synced } from '../../model/messages/messages.js'
+import type { Proposal } from '../../model/messages/proposal.js'
+import type { ForwardableRequest, LookUpRequest, ReadRequest, Request } from '../../model/messages/request.js'
+import { DONE, errorResponse, type Response } from '../../model/messages/response.js'
+import type { Identities } from '../../model/tree/acl.js'
+import type { TreeChange } from '../../model/tree/tree-change.js'
+import { isAfter, isAtMost, ZERO, type Zxid } from '../../model/zxid.js'
+import type { Now } from '../input.js'
+import type { Applied } from '../operations/apply-txn.js'
+import type { Answer } from '../operations/operation.js'
+import { isRead } from '../operations/operations.js'
+import { answerRead } from '../operations/reads/answer-read.js'
+import type { Outbox } from '../outbox.js'
+import type { ProtocolOptions } from '../protocol-options.js'
+import type { Replica } from '../replica.js'
+import type { Access } from '../tree/access.js'
+import type { WatchRegistry } from '../watch/watch-registry.js'
+import type { Attachments } from './attachments.js'
+import { auditedRead, denied } from './audit-rules.js'
+import type { AttachedClient, ClientTable, Outstanding } from './clients.js'
+import { refusedEagerly } from './eager-acl-check.js'
+import { eventReaders } from './event-readers.js'
+import { keepsSession } from './keeps-session.js'
+import { needsSpace } from './needs-space.js'
+import { isRefusedReadOnly } from './read-only.js'
+
+export interface StationsSetup {
+  readonly options: ProtocolOptions
+  readonly access: Access
+  readonly outbox: Outbox
+  /** The replica of this moment: a snapshot replaces it. */
+  readonly replica: () => Replica
+  readonly storageLow: () => boolean
+}
+
+/**
+ * The stations by the role of this peer:
+ *
+ * | role      | write, sync                                               | read                  |
+ * | --------- | --------------------------------------------------------- | --------------------- |
+ * | leading   | admit → prepare → propose → await commit → apply → answer | admit → turn → answer |
+ * | following | admit → forward → await commit → apply → answer           | admit → turn → answer |
+ * | observing | admit → forward → await commit → apply → answer           | admit → turn → answer |
+ * | looking   | admit, and wait                                           | admit, and wait       |
+ */
+export class RequestStations {
+  readonly #setup: StationsSetup
+  readonly #clients: ClientTable
+  readonly #watches: WatchRegistry
+  readonly #attachments: Attachments
+
+  constructor(setup: StationsSetup, clients: ClientTable, watches: WatchRegistry, attachments: Attachments) {
+    this.#setup = setup
+    this.#clients = clients
+    this.#watches = watches
+    this.#attachments = attachments
+  }
+
+  // --- admit
+
+  /** A read is answered in the same step if its client waits for nothing. Every other request is queued. */
+  admit(client: AttachedClient, cxid: number, request: Request, now: Now): void {
+    this.#attachments.heard(client, now)
+    const atOnce = client.idle && client.attached && this.#attachments.serves(client) && isRead(request)
+    if (!atOnce && this.#isOneTooMany(client, request)) return this.#refuseOneTooMany(client, cxid, now)
+    if (request.kind === 'authenticated') client.authenticate(request.identities)
+    if (atOnce) return this.#read(client, cxid, request, client.identities)
+    const upgrade = this.#attachments.local.upgrade(client, request)
+    const entry = this.#clients.push(client, cxid, request)
+    if (client.readOnly && isRefusedReadOnly(request, isRead(request))) entry.refusal = 'NOT_READ_ONLY'
+    if (this.#setup.storageLow() && needsSpace(request)) entry.refusal = 'STORAGE_LOW'
+    // Both are queued by now, since a leader may detach its client inside `submit`.
+    if (upgrade !== undefined) this.#submit(client, upgrade, now)
+    if (client.attached && !isRead(request)) this.#submit(client, entry, now)
+    this.answerTurn(client, now)
+  }
+
+  #isOneTooMany({ attachment }: AttachedClient, request: Request): boolean {
+    return this.#clients.outstanding >= this.#setup.options.outstandingMax && !keepsSession(request, attachment)
+  }
+
+  /**
+   * Refuses a request past `outstandingMax`. A client on the wire gets the refusal in its turn, or it would have to
+   * close its connection. Its port bounds how many refusals wait.
+   */
+  #refuseOneTooMany(client: AttachedClient, cxid: number, now: Now): void {
+    if (client.attachment.embedded) return this.#fail(client, cxid, 'OVERLOADED')
+    this.#clients.push(client, cxid, { kind: 'ping' }).refusal = 'THROTTLED_OP'
+    this.answerTurn(client, now)
+  }
+
+  // --- submit
+
+  /** Submits all requests of a client that may go to the leader. Without a session, that is its createSession. */
+  submitAll(client: AttachedClient, now: Now): void {
+    if (client.attached) {
+      for (const entry of client.outstanding()) if (!isRead(entry.request)) this.#submit(client, entry, now)
+    } else if (client.first !== undefined) this.#submit(client, client.first, now)
+  }
+
+  /** Requests under way have ended, so clients that waited for that go on. */
+  goOn(now: Now): void {
+    const { underWay } = this.#clients
+    const { underWayBytesMax } = this.#setup.options
+    for (let next = underWay.next(underWayBytesMax); next !== undefined; next = underWay.next(underWayBytesMax))
+      this.submitAll(next, now)
+  }
+
+  #submit(client: AttachedClient, entry: Outstanding, now: Now): void {
+    const { submission } = this.#attachments
+    // A leader refuses its own client in the same step (session moved). Nothing more of that client is submitted then.
+    if (client.gone || submission === undefined || entry.submitted || client.pendingSync !== undefined) return
+    // A leader alone answers a sync inside `submit`, and with it those behind it, which the caller still has in its list.
+    if (entry.refusal !== undefined || entry.syncedAt !== undefined || isClosingLocally(entry)) return
+    // After a stall, reads wait for the leader's confirmation. A write must not be applied before such a read (C2).
+    if (this.#attachments.confirmation.open && client.first !== undefined && isRead(client.first.request)) return
+    const request = entry.request as ForwardableRequest
+    if (!submission.understands(request, entry.local)) {
+      entry.refusal = 'UNIMPLEMENTED'
+      return
+    }
+    if (this.#attachments.isAskedAbout(client) || this.#refuseEagerly(client, entry)) return
+    if (!this.#clients.underWay.begins(client, entry, this.#setup.options.underWayBytesMax)) return
+    entry.submitted = true
+    if (entry.cxid === 0) this.#attachments.sessionAsked(client, now)
+    if (entry.request.kind === 'sync') client.syncSubmitted(entry)
+    const { session } = client
+    const { cxid, identities } = entry
+    const forwarded = entry.local
+      ? ({ kind: 'request', session, cxid, identities, local: true, request } as const)
+      : ({ kind: 'request', session, cxid, identities, request } as const)
+    submission.submit(forwarded, now)
+  }
+
+  /**
+   * True if this peer refuses the request. The answer comes in its turn, with zxid 0, since the request has no place in
+   * the order.
+   */
+  #refuseEagerly({ session }: AttachedClient, entry: Outstanding): boolean {
+    const { options, access, replica, outbox } = this.#setup
+    if (!options.eagerAclCheck) return false
+    const { request, identities } = entry
+    const refusal = refusedEagerly(request, identities, replica().tree, access)
+    if (refusal === undefined) return false
+    entry.refusal = refusal
+    entry.refusedEagerly = true
+    if (refusal === 'NO_AUTH') outbox.audit(denied(request, { session, identities, zxid: undefined }))
+    return true
+  }
+
+  // --- await
+
+  /** One txn has been applied here. Notifies the watches first, then answers the client that requested it. */
+  applied(proposal: Proposal, { response, changes, closedSession }: Applied, now: Now): void {
+    if (changes.length > 0 && this.#watches.size > 0) this.#notify(changes, proposal.zxid)
+    const client = this.#clients.ofSession(proposal.session)
+    if (client !== undefined && isAfter(proposal.zxid, client.after)) {
+      const { first } = client
+      if (first?.submitted && first.cxid === proposal.cxid) {
+        if (first.cxid !== 0) {
+          this.#clients.shift(client)
+          this.#reply(client, first.cxid, response)
+        } else if (proposal.txn.kind === 'createSession') this.#sessionCreated(client, now)
+        this.answerTurn(client, now, true)
+      } else if (client.attached && proposal.cxid !== 0 && closedSession === undefined) {
+        // Another attachment, at another peer, uses this session (S6), so this client is detached. A new leader does
+        // not know of the move. It could take a request from here after later ones of the same client (C2).
+        this.#attachments.detach(client, 'SESSION_MOVED')
+      }
+    }
+    if (closedSession !== undefined)
+      this.#attachments.sessionClosed(closedSession, proposal.cxid === 0 ? 'SESSION_EXPIRED' : 'CLOSED')
+    for (const waiting of this.#clients.syncing) this.answerTurn(waiting, now)
+    this.goOn(now)
+  }
+
+  #notify(changes: readonly TreeChange[], zxid: Zxid): void {
+    const { access, replica } = this.#setup
+    const mayRead = eventReaders(access, replica().tree, changes, id => this.#clients.get(id)?.identities)
+    this.#watches.fire(changes, zxid, mayRead)
+  }
+
+  #sessionCreated(client: AttachedClient, now: Now): void {
+    this.#clients.shift(client)
+    if (!client.attached) this.#attachments.attached(client, now.monotonic)
+    this.submitAll(client, now)
+  }
+
+  /** The leader has proved that it leads. The sync is answered when `zxid` is applied here. */
+  synced({ session, cxid, zxid }: Synced, now: Now): void {
+    const client = this.#clients.ofSession(session)
+    const entry = client?.outstanding().find(each => each.cxid === cxid && each.request.kind === 'sync')
+    if (client === undefined || entry === undefined) return
+    client.syncAnswered(entry, zxid)
+    this.#clients.syncing.add(client)
+    this.answerTurn(client, now)
+    this.goOn(now)
+  }
+
+  refused(message: Refused, now: Now): void {
+    this.#refuse(message, now)
+    this.goOn(now)
+  }
+
+  #refuse({ session, cxid, code }: Refused, now: Now): void {
+    const client = this.#clients.ofSession(session)
+    if (client === undefined) return
+    if (code === 'SESSION_MOVED') return this.#attachments.detach(client, 'SESSION_MOVED')
+    const entry = client.outstanding().find(each => each.cxid === cxid)
+    if (entry === undefined || !entry.submitted) return
+    entry.refusal = code
+    this.answerTurn(client, now)
+  }
+
+  // --- answer
+
+  /**
+   * Answers the client's requests whose turn has come: reads behind the last write, syncs whose zxid is applied,
+   * refusals.
+   * @param behindApplied a write of this client was just applied. The reads right behind it are answered even without a
+   * leader, since they must not see the next write of their session. That write must be first when its txn is applied,
+   * or it would seem lost and be submitted twice.
+   */
+  answerTurn(client: AttachedClient, now: Now, behindApplied = false): void {
+    for (let first = client.first; first !== undefined && !client.gone; first = client.first) {
+      const { request, identities, syncedAt, refusal, refusedEagerly, cxid } = first
+      if (refusal !== undefined) {
+        if (!client.attached) return
+        this.#clients.shift(client)
+        if (refusedEagerly) this.#reply(client, cxid, errorResponse(refusal as ReplyCode), ZERO)
+        else if (refusal !== 'STORAGE_LOW') this.#reply(client, cxid, errorResponse(refusal))
+        else this.#fail(client, cxid, refusal)
+        if (client.pendingSync === first) client.pendingSync = undefined
+      } else if (isRead(request)) {
+        if ((!this.#attachments.serves(client) && !behindApplied) || !client.attached) return
+        this.#clients.shift(client)
+        this.#read(client, cxid, request, identities)
+      } else if (request.kind === 'sync' && syncedAt !== undefined && isAtMost(syncedAt, this.#setup.replica().zxid)) {
+        this.#clients.shift(client)
+        this.#reply(client, cxid, DONE)
+        if (client.syncEnds(first)) this.submitAll(client, now)
+      } else if (isClosingLocally(first) && client.attached && this.#attachments.serves(client)) {
+        this.#clients.shift(client)
+        this.#reply(client, cxid, DONE)
+        this.#attachments.local.close(client)
+      } else return
+    }
+    this.#clients.syncing.delete(client)
+  }
+
+  /** The answer to a look-up without a watch, if its client waits for nothing. It changes nothing. */
+  lookUp(client: AttachedClient, request: LookUpRequest): Response | undefined {
+    const isFree = client.attachment.embedded && !client.local && client.idle && client.attached
+    if (!isFree || request.watch || !this.#attachments.serves(client)) return undefined
+    const response = this.#answer(client, request, client.identities)
+    // Denials are audited, in a step.
+    return response === 'ANSWER_TOO_LARGE' || response.kind === 'error' ? undefined : response
+  }
+
+  #read(client: AttachedClient, cxid: number, request: ReadRequest, identities: Identities): void {
+    const response = this.#answer(client, request, identities)
+    if (response === 'ANSWER_TOO_LARGE') return this.#fail(client, cxid, response)
+    const { session } = client
+    for (const event of auditedRead(request, { session, identities }, response)) this.#setup.outbox.audit(event)
+    this.#reply(client, cxid, response)
+  }
+
+  #answer({ client, session }: AttachedClient, request: ReadRequest, identities: Identities): Answer {
+    const watches = this.#watches.forClient(client)
+    const { access, replica, options } = this.#setup
+    const { answerBytesMax } = options
+    return answerRead(request, { replica: replica(), access, session, identities, watches, answerBytesMax })
+  }
+
+  #reply({ client }: AttachedClient, cxid: number, response: Response, zxid = this.#setup.replica().zxid): void {
+    this.#setup.outbox.put({ kind: 'reply', client, cxid, zxid, response })
+  }
+
+  /** This peer refuses the request, so it is not applied. */
+  #fail({ client }: AttachedClient, cxid: number, code: ErrorCode): void {
+    this.#setup.outbox.put({ kind: 'fail', client, cxid, code, outcome: 'not-applied' })
+  }
+}
+
+/** No other peer knows a local session, so it is closed here, in its turn. */
+function isClosingLocally({ request, local }: Outstanding): boolean {
+  return local && request.kind === 'closeSession'
+}

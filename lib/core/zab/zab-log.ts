@@ -1,0 +1,292 @@
+/**
+ * This peer's log as the core sees it: where it begins and ends, and how much of it is durable, committed and applied.
+ * Always holds:
+ * - base ≤ applied ≤ committed ≤ last. The log on disk may be behind `applied`, by the tail in memory at most (Z22).
+ * - Each entry's `previous` is the entry before it (Z14, Z22).
+ * - All proposals after `applied` or `durable` are in memory, and a bounded tail before, for learners nearly in sync.
+ * - The entries themselves are in storage/. The summary by epochs is enough to plan a synchronisation (sync-plan.ts).
+ */
+
+import type { OperationNumber } from '../../model/ids.js'
+import { invariant } from '../../model/invariant.js'
+import type { LoggedList } from '../../model/members/member-list.js'
+import type { EpochRange, HistorySummary } from '../../model/messages/log-summary.js'
+import type { Proposal } from '../../model/messages/proposal.js'
+import type { Txn } from '../../model/messages/txn.js'
+import {
+  compareZxid,
+  earlier,
+  formatZxid,
+  isAfter,
+  isAtMost,
+  later,
+  sameZxid,
+  type Zxid,
+  zxid,
+} from '../../model/zxid.js'
+
+/**
+ * So many applied proposals stay in memory, for a learner that is nearly in sync. With many more, V8 treats all
+ * proposals as long-lived, and collects them at a higher cost.
+ */
+const TAIL_USUAL = 64
+/** Limits of the tail while a learner catches up, or this peer's disk is behind. */
+const TAIL_MAX = 1024
+const TAIL_BYTES_MAX = 16 * 1024 * 1024
+
+interface HistoryState extends HistorySummary {
+  readonly last: Zxid
+  readonly durable: Zxid
+  readonly committed: Zxid
+  readonly applied: Zxid
+  /** The proposals that are not applied. */
+  readonly tail: readonly Proposal[]
+}
+
+export class History {
+  /** Set while a learner reads the log from the disk, so that memory has what was applied meanwhile. */
+  keepsLongTail = false
+  #base: Zxid
+  #ranges: EpochRange[]
+  #last: Zxid
+  #durable: Zxid
+  #committed: Zxid
+  #applied: Zxid
+  /** Entries before and after `applied`, contiguous up to `last`. The first `#head` of them are dropped. */
+  #tail: Proposal[]
+  #head = 0
+  /** The log as it was, while a snapshot is being received. */
+  #before: HistoryState | undefined
+  #installing: OperationNumber | undefined
+  /** Bytes of the applied entries that are kept, and of the dropped entries that the array still holds. */
+  #tailBytes = 0
+  #droppedBytes = 0
+  /** Index in #tail of the first entry that is not applied. */
+  #next: number
+  #lists: LoggedList[]
+
+  constructor(summary: HistorySummary, applied: Zxid, suffix: readonly Proposal[]) {
+    this.#base = summary.base
+    this.#ranges = [...summary.ranges]
+    this.#tail = [...suffix]
+    this.#next = 0
+    this.#lists = listsIn(suffix)
+    this.#applied = applied
+    this.#last = suffix.at(-1)?.zxid ?? applied
+    this.#durable = this.#last
+    this.#committed = applied
+    const first = suffix[0]
+    invariant(first === undefined || sameZxid(first.previous, applied), 'the log continues the checkpoint (Z14)')
+  }
+
+  get last(): Zxid {
+    return this.#last
+  }
+  get durable(): Zxid {
+    return this.#durable
+  }
+  get committed(): Zxid {
+    return this.#committed
+  }
+  get applied(): Zxid {
+    return this.#applied
+  }
+  get summary(): HistorySummary {
+    return { base: this.#base, ranges: this.#ranges }
+  }
+  /** The member lists of the entries that are not applied, in order. */
+  get lists(): readonly LoggedList[] {
+    return this.#lists
+  }
+
+  append(proposal: Proposal): void {
+    if (!sameZxid(proposal.previous, this.#last))
+      invariant(false, `Z14: ${formatZxid(proposal.zxid)} does not follow ${formatZxid(this.#last)}`)
+    const { epoch, counter } = proposal.zxid
+    const range = this.#ranges.at(-1)
+    if (range !== undefined && range.epoch === epoch) {
+      this.#ranges[this.#ranges.length - 1] = { epoch, first: range.first, last: counter }
+    } else {
+      this.#ranges.push({ epoch, first: counter, last: counter })
+    }
+    this.#tail.push(proposal)
+    if (proposal.txn.kind === 'reconfig') this.#lists.push(proposal.txn.list)
+    this.#last = proposal.zxid
+  }
+
+  /** Everything up to `zxid` is on this peer's disk. */
+  logged(zxid: Zxid): void {
+    this.#durable = later(this.#durable, earlier(zxid, this.#last))
+  }
+
+  /** Everything up to `zxid` is committed; only ever moves forward. */
+  commit(zxid: Zxid): void {
+    this.#committed = later(this.#committed, zxid)
+  }
+
+  /**
+   * The next proposal that is committed. Undefined when there is none, or when nothing in the full tail is durable yet.
+   * So a disk that is too slow slows its peer down, and does not fill the memory (Z22).
+   */
+  nextToApply(): Proposal | undefined {
+    const proposal = this.#tail[this.#next]
+    if (proposal === undefined || isAfter(proposal.zxid, this.#committed)) return undefined
+    const isFull = this.#next - this.#head >= TAIL_MAX || this.#tailBytes >= TAIL_BYTES_MAX
+    return isFull && !this.#mayForget ? undefined : proposal
+  }
+
+  /** A learner reads from the disk what memory does not have, so the oldest entry stays until it is durable. */
+  get #mayForget(): boolean {
+    return isAtMost(this.#tail[this.#head]!.zxid, this.#durable)
+  }
+
+  markApplied(proposal: Proposal): void {
+    invariant(sameZxid(proposal.previous, this.#applied), 'Z8: proposals are applied in order, each once')
+    this.#applied = proposal.zxid
+    this.#next += 1
+    if (proposal.txn.kind === 'reconfig') this.#lists.shift()
+    this.#tailBytes += bytesOf(proposal.txn)
+    const kept = this.keepsLongTail ? TAIL_MAX : TAIL_USUAL
+    while ((this.#next - this.#head > kept || this.#tailBytes > TAIL_BYTES_MAX) && this.#mayForget) {
+      const bytes = bytesOf(this.#tail[this.#head]!.txn)
+      this.#tailBytes -= bytes
+      this.#droppedBytes += bytes
+      this.#head += 1
+      if (2 * this.#head >= this.#tail.length || this.#droppedBytes > TAIL_BYTES_MAX) {
+        this.#tail = this.#tail.slice(this.#head)
+        this.#next -= this.#head
+        this.#head = 0
+        this.#droppedBytes = 0
+      }
+    }
+  }
+
+  /** Proposals that are logged or being logged, and not applied. */
+  unapplied(): readonly Proposal[] {
+    return this.#tail.slice(this.#next)
+  }
+
+  /** The proposals after `zxid`. Undefined when some of them are not in memory and must be read from the log. */
+  after(zxid: Zxid): readonly Proposal[] | undefined {
+    if (sameZxid(zxid, this.#last)) return []
+    let low = this.#head
+    let high = this.#tail.length
+    while (low < high) {
+      const middle = (low + high) >>> 1
+      if (isAfter(this.#tail[middle]!.zxid, zxid)) high = middle
+      else low = middle + 1
+    }
+    const first = this.#tail[low]
+    if (first === undefined || !sameZxid(first.previous, zxid)) return undefined
+    return this.#tail.slice(low)
+  }
+
+  /** Whether this log has this entry, or begins right after it. A zxid always stands for the same entry (Z6). */
+  contains(zxid: Zxid): boolean {
+    if (sameZxid(zxid, this.#base)) return true
+    const range = this.#ranges.find(each => each.epoch === zxid.epoch)
+    return range !== undefined && zxid.counter >= range.first && zxid.counter <= range.last && isAfter(zxid, this.#base)
+  }
+
+  /** Removes the entries after `after`. The caller has checked that none of them is applied. */
+  truncate(after: Zxid): void {
+    invariant(isAtMost(this.#applied, after), 'Z20: an applied entry is never truncated')
+    invariant(this.contains(after), 'Z19: a log is cut only at an entry it has')
+    while (this.#tail.length > this.#next && isAfter(this.#tail.at(-1)!.zxid, after)) this.#tail.pop()
+    this.#lists = listsIn(this.unapplied())
+    this.#ranges = this.#ranges
+      .filter(range => compareZxid({ epoch: range.epoch, counter: range.first }, after) <= 0)
+      .map(range => (range.epoch === after.epoch ? { ...range, last: Math.min(range.last, after.counter) } : range))
+    this.#last = after
+    this.#durable = earlier(this.#durable, after)
+    this.#committed = earlier(this.#committed, after)
+  }
+
+  /**
+   * The last entry that is not later than `after`. The base counts as an entry. Undefined when the log begins later.
+   */
+  lastAtMost(after: Zxid): Zxid | undefined {
+    if (isAfter(this.#base, after)) return undefined
+    let last = this.#base
+    for (const { epoch, first, last: end } of this.#ranges) {
+      if (compareZxid({ epoch, counter: first }, after) > 0) break
+      last = epoch === after.epoch ? zxid(epoch, Math.min(end, after.counter)) : zxid(epoch, end)
+    }
+    return last
+  }
+
+  /** A snapshot is being received. The log starts again after it, but is not durable while `installing` is true. */
+  beginSnapshot(at: Zxid, op: OperationNumber): void {
+    invariant(this.#before === undefined, 'one snapshot at a time')
+    const before = {
+      base: this.#base,
+      ranges: this.#ranges,
+      last: this.#last,
+      durable: this.#durable,
+      tail: this.unapplied(),
+    }
+    this.#before = { ...before, committed: this.#committed, applied: this.#applied }
+    this.#installing = op
+    this.#reset({ base: at, ranges: [], last: at, durable: at, committed: at, applied: at, tail: [] })
+  }
+
+  get installing(): boolean {
+    return this.#before !== undefined
+  }
+
+  /** False when `op` is another operation. */
+  snapshotInstalled(op: OperationNumber): boolean {
+    if (this.#before === undefined || op !== this.#installing) return false
+    this.#before = undefined
+    return true
+  }
+
+  /** The snapshot did not arrive completely. The log is again what it was before. */
+  snapshotAborted(op: OperationNumber): boolean {
+    if (this.#before === undefined || op !== this.#installing) return false
+    this.#reset(this.#before)
+    this.#before = undefined
+    return true
+  }
+
+  #reset(state: HistoryState): void {
+    this.#base = state.base
+    this.#ranges = [...state.ranges]
+    this.#last = state.last
+    this.#durable = state.durable
+    this.#committed = state.committed
+    this.#applied = state.applied
+    this.#tail = [...state.tail]
+    this.#lists = listsIn(state.tail)
+    this.#head = 0
+    this.#next = 0
+    this.#tailBytes = 0
+    this.#droppedBytes = 0
+  }
+
+  /** The disk has dropped history up to `base`. The log to which an aborted snapshot goes back is trimmed too. */
+  trim(base: Zxid): void {
+    if (this.#before !== undefined) this.#before = { ...this.#before, ...trimmed(this.#before, base) }
+    const { base: begin, ranges } = trimmed(this.summary, base)
+    this.#base = begin
+    this.#ranges = [...ranges]
+  }
+}
+
+function listsIn(proposals: readonly Proposal[]): LoggedList[] {
+  return proposals.flatMap(({ txn }) => (txn.kind === 'reconfig' ? txn.list : []))
+}
+
+function trimmed(summary: HistorySummary, base: Zxid): HistorySummary {
+  if (!isAfter(base, summary.base)) return summary
+  const ranges = summary.ranges
+    .filter(range => compareZxid({ epoch: range.epoch, counter: range.last }, base) > 0)
+    .map(({ epoch, first, last }) => ({ epoch, first: epoch === base.epoch ? base.counter + 1 : first, last }))
+  return { base, ranges }
+}
+
+/** The size of a txn, by its data alone. */
+function bytesOf(txn: Txn): number {
+  if (txn.kind === 'multi') return txn.steps.reduce((sum, step) => sum + bytesOf(step), 0)
+  return 'data' in txn && txn.data !== null ? txn.data.byteLength : 0
+}

@@ -1,0 +1,109 @@
+/**
+ * Checks that the records of a backup are one whole tree. It keeps only the ancestors of the present path.
+ * - Paths are valid and rise, and each znode has a parent that is not ephemeral.
+ * - The znodes add up to the digest that the peer had in memory.
+ * Before: take-backup.ts while a backup is written, read-backup.ts when it is read.
+ */
+
+import { isCounted, TreeDigest } from '../../core/tree/digest.js'
+import { SYSTEM_PATHS, systemZnode } from '../../core/tree/system-znodes.js'
+import { SnapshotChunkReader } from '../../model/codec/snapshot-chunk.js'
+import { decodeStoredZnode, SharedParts } from '../../model/codec/tree-codec.js'
+import { pathState } from '../../model/crc32.js'
+import { hasCode } from '../../model/errors.js'
+import { addDigests, type StateDigest, sameDigest } from '../../model/tree/digest.js'
+import { sessionOf } from '../../model/tree/owner.js'
+import { parentOf, validatePath } from '../../model/tree/path.js'
+import type { StoredZnode, Znode } from '../../model/tree/znode.js'
+import { sameZxid, ZERO, zxidToBigint } from '../../model/zxid.js'
+import { damaged } from './backup-frames.js'
+import type { BackupHead, BackupRecord } from './backup-records.js'
+
+/** What a backup holds. */
+export interface BackupSummary {
+  /** The name of the ensemble that it was taken from. */
+  readonly ensemble: string
+  /** The last transaction in it. */
+  readonly zxid: bigint
+  /** Milliseconds since 1970, by the clock of the peer. */
+  readonly takenAt: number
+  /** Without `/`, `/zookeeper` and what is below that. Ephemeral znodes count. */
+  readonly znodes: number
+  /** The size of the file. */
+  readonly bytes: number
+  readonly encrypted: boolean
+}
+
+const FROM_THE_START: ReadonlySet<string> = new Set(SYSTEM_PATHS)
+const TIME_MAX = 8.64e15
+
+export class BackupCheck {
+  /** Set when the end has been checked. */
+  contents: Omit<BackupSummary, 'bytes' | 'encrypted'> | undefined
+  readonly #collected: Map<string, Znode> | undefined
+  readonly #shared = new SharedParts()
+  readonly #digest = new TreeDigest()
+  /** Paths that the last one begins with. `/a-b` lies between `/a` and `/a/b`, so these are more than its ancestors. */
+  readonly #beginnings: string[] = []
+  #last = ''
+  #head: BackupHead | undefined
+  #znodes = 0
+
+  /** @param collected gets every znode */
+  constructor(collected?: Map<string, Znode>) {
+    this.#collected = collected
+    // A checkpoint leaves out the system znodes that never changed.
+    for (const path of SYSTEM_PATHS.filter(isCounted)) this.#digest.add(path, systemZnode(path))
+  }
+
+  /** Throws BACKUP_DAMAGED or DATA_TOO_NEW. */
+  take(record: BackupRecord): void {
+    const isInPlace = this.contents === undefined && (record.kind === 'head') === (this.#head === undefined)
+    if (!isInPlace || record.kind === 'failure') throw damaged(`a record "${record.kind}" is out of place`)
+    if (record.kind === 'head') this.#head = record
+    else if (record.kind === 'end') this.#finish(record.digest)
+    else this.#takeChunk(record.chunk)
+  }
+
+  #takeChunk(chunk: Uint8Array): void {
+    try {
+      for (const entry = new SnapshotChunkReader(chunk); entry.next(); ) {
+        const path = entry.key()
+        this.#takeZnode(
+          path,
+          decodeStoredZnode(entry.frame, entry.valueStart, entry.valueEnd, pathState(path), this.#shared),
+        )
+      }
+    } catch (error) {
+      throw hasCode(error, 'DATA_CORRUPT') ? damaged(`a znode cannot be read (${(error as Error).message})`) : error
+    }
+  }
+
+  #takeZnode(path: string, znode: StoredZnode): void {
+    const beginnings = this.#beginnings
+    while (!path.startsWith(beginnings.at(-1) ?? '')) beginnings.pop()
+    if (validatePath(path) !== undefined || path <= this.#last || !this.#hasParent(path))
+      throw damaged(`the znode ${JSON.stringify(path)} is out of place`)
+    this.#last = path
+    if (sessionOf(znode.owner) === undefined) beginnings.push(path)
+    if (FROM_THE_START.has(path)) this.#digest.subtract(path, systemZnode(path))
+    else if (isCounted(path)) this.#znodes += 1
+    this.#digest.add(path, znode)
+    this.#collected?.set(path, znode)
+  }
+
+  #hasParent(path: string): boolean {
+    return path === '/' || this.#beginnings.lastIndexOf(parentOf(path)) >= 0 || FROM_THE_START.has(parentOf(path))
+  }
+
+  #finish(expected: StateDigest): void {
+    const { stat, acl, system } = this.#digest
+    const { ensemble, zxid, takenAt } = this.#head!
+    // A store has no digest before its first txn.
+    const isBlank = sameZxid(zxid, ZERO) && this.#last === ''
+    if (!isBlank && !sameDigest({ ...addDigests(stat.value, acl.value), system: system.value }, expected))
+      throw damaged('its znodes do not have the digest of the tree that it was taken from')
+    if (takenAt > TIME_MAX) throw damaged(`its time ${takenAt} is no date`)
+    this.contents = { ensemble, zxid: zxidToBigint(zxid), takenAt, znodes: this.#znodes }
+  }
+}

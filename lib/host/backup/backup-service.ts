@@ -1,0 +1,124 @@
+/**
+ * The backups that clients are reading from this peer. Each is a new checkpoint, frozen while it is read.
+ * - The peer makes one record ahead of its client, each in a turn of the event loop of its own.
+ * - A read waits for a short time only, since the client's heartbeats wait behind it.
+ * - A checkpoint is released when its client has finished, has left, or has been idle for too long.
+ * Before: host/clients/peer-reads.ts. After: checkpoint-records.ts. take-backup.ts is the client.
+ */
+import type { Access } from '../../core/tree/access.js'
+import type { Identities } from '../../model/tree/acl.js'
+import type { Clock } from '../../platform/clock.js'
+import type { Logger } from '../../platform/logger.js'
+import type { SnapshotReader } from '../../storage/storage.js'
+import { type BackupFailure, type BackupRecord, encodeBackupRecord } from './backup-records.js'
+import { checkpointRecords } from './checkpoint-records.js'
+
+export interface BackupCaller {
+  readonly identities: Identities
+  /** Undefined inside the process. */
+  readonly address: string | undefined
+}
+
+export interface BackupPorts {
+  readonly ensemble: string
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly access: Access
+  /** Whether the client has every permission on the root. */
+  permits(caller: BackupCaller): boolean
+  /** A checkpoint of this moment or a later one. */
+  checkpoint(): Promise<SnapshotReader>
+}
+
+interface Transfer {
+  readonly isRemote: boolean
+  readonly records: AsyncGenerator<BackupRecord, void>
+  /** The number of `next`. */
+  index: number
+  next: Promise<BackupRecord>
+  cancelIdle?: () => void
+}
+
+/** For the application, and as many for the client port: its clients cannot keep the application from a backup. */
+const TRANSFERS_MAX = 2
+const WAIT_MS_MAX = 50
+const IDLE_MS_MAX = 300_000
+const INTERRUPTED = failure(
+  'CONNECTION_LOSS',
+  `the backup has lost its peer, or was not read for ${IDLE_MS_MAX} ms. Take it again`,
+)
+
+export class BackupService {
+  readonly #ports: BackupPorts
+  readonly #transfers = new Map<object, Transfer>()
+
+  constructor(ports: BackupPorts) {
+    this.#ports = ports
+  }
+
+  /** The record with this number, or no bytes if it is not made yet. Number 0 begins a backup. Never rejects. */
+  async read(client: object, index: number, caller: BackupCaller): Promise<Uint8Array> {
+    const refusal = index === 0 && !this.#transfers.has(client) ? this.#begin(client, caller) : undefined
+    const record = refusal ?? (await this.#take(client, index))
+    if (record?.kind === 'end' || record?.kind === 'failure') this.end(client)
+    return record === undefined ? new Uint8Array(0) : encodeBackupRecord(record)
+  }
+
+  /** Idempotent. */
+  end(client: object): void {
+    const transfer = this.#transfers.get(client)
+    this.#transfers.delete(client)
+    transfer?.cancelIdle?.()
+    transfer?.records.return().catch(error => this.#ports.logger.warn('a backup cannot release its data', { error }))
+  }
+
+  #begin(client: object, caller: BackupCaller): BackupFailure | undefined {
+    if (!this.#ports.permits(caller)) return failure('NO_AUTH', 'a backup needs every permission on /')
+    const isRemote = caller.address !== undefined
+    if ([...this.#transfers.values()].filter(other => other.isRemote === isRemote).length >= TRANSFERS_MAX)
+      return failure('OVERLOADED', `${TRANSFERS_MAX} backups of this peer are under way. Try again later`)
+    const records = this.#records(caller)
+    this.#transfers.set(client, { isRemote, records, index: 0, next: this.#make(records) })
+    return undefined
+  }
+
+  async #take(client: object, index: number): Promise<BackupRecord | undefined> {
+    const { clock } = this.#ports
+    const transfer = this.#transfers.get(client)
+    if (transfer?.index !== index) return INTERRUPTED
+    transfer.cancelIdle?.()
+    transfer.cancelIdle = clock.schedule(IDLE_MS_MAX, () => this.end(client))
+    const record = await new Promise<BackupRecord | undefined>(resolve => {
+      const cancel = clock.schedule(WAIT_MS_MAX, () => resolve(undefined))
+      void transfer.next.then(resolve).then(cancel)
+    })
+    if (record === undefined) return undefined
+    transfer.index += 1
+    transfer.next = this.#make(transfer.records)
+    return record
+  }
+
+  async #make(records: Transfer['records']): Promise<BackupRecord> {
+    await new Promise<void>(resolve => this.#ports.clock.afterLoop(resolve))
+    try {
+      return (await records.next()).value ?? INTERRUPTED
+    } catch (error) {
+      return failure('STORAGE_FAILED', `the peer cannot read its data: ${(error as Error).message}`)
+    }
+  }
+
+  async *#records({ identities }: BackupCaller): Transfer['records'] {
+    const { ensemble, clock, access } = this.#ports
+    const checkpoint = await this.#ports.checkpoint()
+    try {
+      yield { kind: 'head', ensemble, zxid: checkpoint.zxid, takenAt: Math.max(0, Math.floor(clock.wall())) }
+      yield* checkpointRecords(checkpoint, access, identities)
+    } finally {
+      await checkpoint.close()
+    }
+  }
+}
+
+function failure(code: BackupFailure['code'], why: string): BackupFailure {
+  return { kind: 'failure', code, why }
+}

@@ -1,0 +1,66 @@
+/**
+ * Reads a backup file to its last byte, and verifies all of it. It holds one frame at a time.
+ * Before: cli/migration/backup.ts, cli/migration/restore.ts. After: backup-header.ts, backup-frames.ts, backup-check.ts.
+ */
+import type { Znode } from '../../model/tree/znode.js'
+import { BackupCheck, type BackupSummary } from './backup-check.js'
+import { damaged, PREFIX_BYTES, truncated } from './backup-frames.js'
+import { HEADER_BYTES, openHeader } from './backup-header.js'
+import { decodeBackupRecord } from './backup-records.js'
+
+/**
+ * @param collected gets every znode. They count only if the promise resolves.
+ * Rejects with FILE_INVALID, BACKUP_TRUNCATED, BACKUP_DAMAGED, BACKUP_KEY_WRONG, DATA_TOO_NEW, or as `source` does.
+ */
+export async function readBackup(
+  source: AsyncIterable<Uint8Array>,
+  secret: Uint8Array | undefined,
+  collected?: Map<string, Znode>,
+): Promise<BackupSummary> {
+  const pieces = source[Symbol.asyncIterator]()
+  try {
+    const input = new Input(pieces)
+    const frames = await openHeader(await input.upTo(HEADER_BYTES), secret)
+    const check = new BackupCheck(collected)
+    while (check.contents === undefined) {
+      const body = await input.exactly(frames.lengthIn(await input.exactly(PREFIX_BYTES)))
+      check.take(decodeBackupRecord(frames.open(body)))
+    }
+    if ((await input.upTo(1)).length > 0) throw damaged(`other bytes follow its end at byte ${frames.bytes}`)
+    return { ...check.contents, bytes: frames.bytes, encrypted: secret !== undefined }
+  } finally {
+    await pieces.return?.()
+  }
+}
+
+class Input {
+  readonly #pieces: AsyncIterator<Uint8Array>
+  #rest: Uint8Array = new Uint8Array(0)
+  #position = 0
+
+  constructor(pieces: AsyncIterator<Uint8Array>) {
+    this.#pieces = pieces
+  }
+
+  async exactly(length: number): Promise<Buffer> {
+    const bytes = await this.upTo(length)
+    if (bytes.length < length) throw truncated(this.#position)
+    return bytes
+  }
+
+  /** Fewer bytes only at the end of the file. */
+  async upTo(length: number): Promise<Buffer> {
+    const bytes = Buffer.alloc(length)
+    for (let filled = 0; ; ) {
+      const part = this.#rest.subarray(0, length - filled)
+      bytes.set(part, filled)
+      filled += part.length
+      this.#position += part.length
+      this.#rest = this.#rest.subarray(part.length)
+      if (filled === length) return bytes
+      const { done, value } = await this.#pieces.next()
+      if (done) return bytes.subarray(0, filled)
+      this.#rest = value
+    }
+  }
+}

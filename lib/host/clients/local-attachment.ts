@@ -1,0 +1,238 @@
+/**
+ * One client of a peer, attached without a socket. It has one FIFO queue of deliveries (deliveries.ts).
+ *
+ * - Its receiver is never called inside a turn of the peer, nor after `detached` or `detach`.
+ * - Authentications are verified here. The core gets the identities, in order with the other requests.
+ * Before: local-channel.ts. After: inputs request, clientDetached.
+ */
+
+import type { ChannelAttachment, ChannelReceiver, ClientClock } from '../../client/channel/channel.js'
+import type { Effect } from '../../core/effect.js'
+import type { Input } from '../../core/input.js'
+import type { RareReport } from '../../core/pipeline/rare-report.js'
+import type { ErrorCode } from '../../model/errors.js'
+import type { ClientId, SessionId } from '../../model/ids.js'
+import { type AuthRequest, type ClientRequest, isLookUp, type LookUpRequest } from '../../model/messages/request.js'
+import { requestRefusal } from '../../model/messages/request-check.js'
+import type { ResponseAt } from '../../model/messages/response.js'
+import type { Identities } from '../../model/tree/acl.js'
+import type { ConnectionInfo } from '../../platform/auth/auth-scheme.js'
+import type { Authenticator } from '../../platform/auth/authenticator.js'
+import { Deliveries } from '../../platform/deliveries.js'
+import type { Logger } from '../../platform/logger.js'
+import type { SubtreeFeeds } from '../feeds/subtree-feeds.js'
+import type { ZnodePast } from '../feeds/znode-history.js'
+import type { Audit } from './audit.js'
+import { type PeerReadPorts, PeerReads, peerPathOf } from './peer-reads.js'
+import { provedIdentities } from './proved-identities.js'
+
+export type ClientEffect = Extract<Effect, { readonly kind: 'attached' | 'reply' | 'fail' | 'notify' | 'detachClient' }>
+export type Serving = { readonly kind: 'serving'; readonly serving: boolean; readonly confirming: boolean }
+export type Item = ClientEffect | Serving | { readonly kind: 'closing' }
+
+export interface LocalChannelPorts {
+  /** False when the inbox is full. */
+  readonly offer: (input: Input) => boolean
+  readonly push: (input: Input) => void
+  readonly clock: ClientClock
+  /** The end of the core's lease on the session of an embedded client. Undefined if this peer does not hold it. */
+  readonly heldUntil: (session: SessionId) => number | undefined
+  /** Answers a look-up of an embedded client at once. Undefined if it has to take its turn. */
+  readonly lookUp: (client: ClientId, request: LookUpRequest) => ResponseAt | undefined
+  readonly followSubtree: SubtreeFeeds['follow']
+  /** Undefined without `historyKept`. */
+  readonly past?: Pick<ZnodePast, 'of'> | undefined
+  readonly peerReads: PeerReadPorts
+  readonly logger: Logger
+  readonly dataBytesMax: number
+  readonly audit: Pick<Audit, 'authenticated'>
+  readonly authenticator: Pick<Authenticator, 'authenticate'>
+  /** A client outside this process needs an identity of one of these schemes. */
+  readonly enforceAuthSchemes: readonly string[]
+}
+
+/** What every attachment has in common. */
+export interface AttachmentPorts extends LocalChannelPorts {
+  readonly refusals: RareReport
+}
+
+/** Whom an attachment belongs to. */
+export interface Caller extends ConnectionInfo {
+  readonly identities: Identities
+  readonly embedded: boolean
+}
+
+export class LocalAttachment implements ChannelAttachment {
+  readonly #client: ClientId
+  readonly #receiver: ChannelReceiver
+  readonly #ports: AttachmentPorts
+  readonly #caller: Caller
+  readonly #left: () => void
+  readonly #deliveries: Deliveries<Item>
+  /** Of a client outside this process, only its own requests keep the session alive. */
+  readonly heldUntil: (() => number) | undefined
+  /** All identities of the client so far. */
+  #identities: Identities
+  #session: SessionId | undefined
+  /** Authentications that had one identity too many. */
+  #tooMuch: Set<number> | undefined
+  /** Requests that the core has not answered. */
+  #underWay = 0
+  /** The client is being detached. Its further requests are ignored. */
+  #leaving = false
+  #peerReads: PeerReads | undefined
+
+  constructor(client: ClientId, receiver: ChannelReceiver, ports: AttachmentPorts, caller: Caller, left: () => void) {
+    this.#client = client
+    this.#receiver = receiver
+    this.#ports = ports
+    this.#caller = caller
+    this.#left = left
+    this.#identities = caller.identities
+    this.heldUntil = caller.embedded ? () => this.#heldUntil() : undefined
+    this.#deliveries = new Deliveries<Item>(
+      item => this.#tell(item),
+      error => {
+        // Only this client is lost. The peer and the other clients are not affected.
+        ports.logger.error('a client callback threw while handling an event; its attachment is closed', { error })
+        this.detach()
+      },
+    )
+  }
+
+  get embedded(): boolean {
+    return this.#caller.embedded
+  }
+
+  send(cxid: number, request: ClientRequest): void {
+    if (this.#deliveries.ended || this.#leaving) return
+    if (this.#peerReads?.held !== undefined) return void this.#peerReads.held.push([cxid, request])
+    if (request?.kind === 'auth') return this.#authenticate(cxid, request)
+    if (!this.#mayAsk) return this.#refuse(cxid, 'SESSION_CLOSED_REQUIRE_SASL_AUTH')
+    const client = this.#client
+    const refusal = requestRefusal(request, this.#ports.dataBytesMax)
+    if (refusal !== undefined) return this.#fail(cxid, refusal)
+    const peerPath = peerPathOf(request)
+    if (peerPath !== undefined) return this.#askPeer(cxid, peerPath)
+    const found = isLookUp(request) ? this.#found(request) : undefined
+    if (found !== undefined) this.#deliveries.push({ kind: 'reply', client, cxid, ...found })
+    else if (!this.#offer({ kind: 'request', client, cxid, request })) this.#fail(cxid, 'OVERLOADED')
+  }
+
+  lookUp(request: LookUpRequest): ResponseAt | undefined {
+    const isFree = this.#deliveries.idle && !this.#leaving
+    return isFree && peerPathOf(request) === undefined ? this.#found(request) : undefined
+  }
+
+  #askPeer(cxid: number, path: string): void {
+    this.#peerReads ??= new PeerReads(this.#ports.peerReads, (...held) => this.send(...held))
+    void this.#peerReads.begin(cxid, path, { identities: this.#identities, address: this.#caller.address })
+  }
+
+  /** The answer to a look-up that needs no turn of the peer. It comes behind what is not yet delivered (W1, C2). */
+  #found(request: LookUpRequest): ResponseAt | undefined {
+    const isNext = this.#caller.embedded && this.#underWay === 0
+    return isNext ? this.#ports.lookUp(this.#client, request) : undefined
+  }
+
+  #offer(input: Input): boolean {
+    const taken = this.#ports.offer(input)
+    if (taken) this.#underWay++
+    return taken
+  }
+
+  #fail(cxid: number, code: ErrorCode): void {
+    this.#deliveries.push({ kind: 'fail', client: this.#client, cxid, code, outcome: 'not-applied' })
+  }
+
+  detach(): void {
+    if (this.#deliveries.ended) return
+    this.#deliveries.end()
+    this.#peerReads?.end()
+    if (!this.#leaving) this.#left()
+  }
+
+  #heldUntil(): number {
+    const until = this.#session === undefined ? undefined : this.#ports.heldUntil(this.#session)
+    return until ?? Number.NEGATIVE_INFINITY
+  }
+
+  /** Verifies the request here. The proven identities enter the core as `authenticated`, in order with the others. */
+  #authenticate(cxid: number, request: AuthRequest): void {
+    const { authenticator, audit } = this.#ports
+    const { address } = this.#caller
+    const proved = provedIdentities(authenticator, request, this.#identities, this.#caller)
+    if (proved === 'AUTH_FAILED') {
+      audit.authenticated(proved, this.#session, this.#identities, address)
+      return this.#refuse(cxid, proved)
+    }
+    const isTooMuch = proved === 'IDENTITY_LIMIT'
+    const identities = isTooMuch ? [] : proved.identities
+    const client = this.#client
+    // Past the limit, the request adds no identity and fails in its turn. The client keeps the identities that it has.
+    if (!this.#offer({ kind: 'request', client, cxid, request: { kind: 'authenticated', identities } }))
+      return this.#fail(cxid, 'OVERLOADED')
+    if (isTooMuch) {
+      this.#tooMuch ??= new Set()
+      this.#tooMuch.add(cxid)
+      this.#ports.refusals.tell('a client has too many identities: one more was refused', this.#ports.clock.now())
+    } else this.#identities = proved.all
+    audit.authenticated(isTooMuch ? proved : 'OK', this.#session, this.#identities, address)
+  }
+
+  /** Whether it has an identity that `enforceAuthSchemes` wants. If not, its first request but `auth` detaches it. */
+  get #mayAsk(): boolean {
+    const { enforceAuthSchemes } = this.#ports
+    if (enforceAuthSchemes.length === 0 || this.#caller.embedded) return true
+    return this.#identities.some(({ scheme }) => enforceAuthSchemes.includes(scheme))
+  }
+
+  /** Fails a request and detaches the client. Its earlier requests may still take effect, but get no answer. */
+  #refuse(cxid: number, code: 'AUTH_FAILED' | 'SESSION_CLOSED_REQUIRE_SASL_AUTH'): void {
+    this.#leaving = true
+    this.#fail(cxid, code)
+    this.#deliveries.push({ kind: 'detachClient', client: this.#client, code })
+    this.#left()
+  }
+
+  deliver(item: Item): void {
+    if (item.kind === 'attached') this.#session = item.session
+    else if (item.kind === 'reply' || item.kind === 'fail') this.#underWay--
+    this.#deliveries.push(item)
+  }
+
+  #tell(item: Item): void {
+    switch (item.kind) {
+      case 'reply':
+        if (this.#tooMuch?.delete(item.cxid)) this.#receiver.failed(item.cxid, 'IDENTITY_LIMIT', 'not-applied')
+        else this.#receiver.reply(item.cxid, item.zxid, this.#peerReads?.take(item.cxid) ?? item.response)
+        return
+      case 'notify':
+        this.#receiver.event(item.event)
+        return
+      case 'fail':
+        this.#peerReads?.take(item.cxid)
+        this.#receiver.failed(item.cxid, item.code, item.outcome)
+        return
+      case 'attached':
+        this.#receiver.attached({
+          session: item.session,
+          password: item.password,
+          timeoutMs: item.timeoutMs,
+          readOnly: item.readOnly,
+        })
+        return
+      case 'serving':
+        this.#receiver.serving(item.serving, item.confirming)
+        return
+      case 'closing':
+        this.#receiver.closing?.()
+        return
+      case 'detachClient':
+        this.#deliveries.end()
+        this.#peerReads?.end()
+        this.#receiver.detached(item.code, item.taken)
+        return
+    }
+  }
+}

@@ -1,0 +1,145 @@
+/**
+ * Attaches clients to the core of a peer in this process, without a socket.
+ * Before: client/client.ts; perform.ts brings the effects. After: local-attachment.ts, and the input clientAttached.
+ */
+
+import type { AttachOptions, Channel, ChannelAttachment, ChannelReceiver } from '../../client/channel/channel.js'
+import { SharedMirrors } from '../../client/channel/shared-mirrors.js'
+import { StopListeners } from '../../client/channel/stop-listeners.js'
+import { UpdateTurns } from '../../client/channel/update-locks.js'
+import { RareReport } from '../../core/pipeline/rare-report.js'
+import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
+import { type ClientId, isSessionId } from '../../model/ids.js'
+import { type Identities, TRUSTED } from '../../model/tree/acl.js'
+import { isZxid } from '../../model/zxid.js'
+import type { ConnectionInfo } from '../../platform/auth/auth-scheme.js'
+import { ipIdentities } from '../../platform/auth/ip.js'
+import { DepartingClients } from './departing-clients.js'
+import {
+  type AttachmentPorts,
+  type Caller,
+  type ClientEffect,
+  LocalAttachment,
+  type LocalChannelPorts,
+  type Serving,
+} from './local-attachment.js'
+
+/** The client of a channel. By default it is the application itself. */
+export interface ChannelOptions {
+  /** @default TRUSTED without an address; else the address as scheme `ip`, and the certificate as `x509` */
+  readonly identities?: Identities | undefined
+  /** The remote address of the socket that the client uses. */
+  readonly address?: string | undefined
+  readonly proved?: ConnectionInfo['proved']
+  readonly embedded?: boolean
+}
+
+export class LocalChannels {
+  readonly #ports: AttachmentPorts
+  readonly #attachments = new Map<ClientId, LocalAttachment>()
+  readonly #updateTurns = new UpdateTurns()
+  readonly #mirrors = new SharedMirrors()
+  readonly #departing: DepartingClients
+  readonly #stopListeners = new StopListeners()
+  #lastClient = 0
+  #serving: Serving = { kind: 'serving', serving: false, confirming: false }
+  #closed = false
+
+  constructor(ports: LocalChannelPorts) {
+    this.#departing = new DepartingClients(ports.clock)
+    this.#ports = { ...ports, refusals: new RareReport((level, message) => ports.logger[level](message)) }
+  }
+
+  get size(): number {
+    return this.#attachments.size
+  }
+
+  channel({ identities, address, proved, embedded = true }: ChannelOptions = {}): Channel {
+    const caller = (): Caller => ({
+      address,
+      proved,
+      embedded,
+      identities:
+        identities?.map(({ scheme, id }) => ({ scheme, id })) ??
+        (address === undefined ? TRUSTED : [...ipIdentities(address), ...(proved?.x509 ?? [])]),
+    })
+    return {
+      dataBytesMax: this.#ports.dataBytesMax,
+      clock: this.#ports.clock,
+      warn: (message, fields) => this.#ports.logger.warn(message, fields),
+      updateTurns: this.#updateTurns,
+      mirrors: this.#mirrors,
+      attach: (options, receiver) => this.#attach(options, receiver, caller()),
+      onStopped: this.#stopListeners.add,
+      expiresWithLease: true,
+      followSubtree: (path, options, receiver) =>
+        this.#ports.followSubtree(path, options, receiver, caller().identities),
+      history: this.#ports.past?.of(caller().identities),
+    }
+  }
+
+  /** Queues an effect for its client. Drops it if the client has left. */
+  perform(effect: ClientEffect): void {
+    const attachment = this.#attachments.get(effect.client)
+    if (attachment === undefined) return
+    if (effect.kind === 'detachClient') this.#remove(effect.client)
+    attachment.deliver(effect)
+  }
+
+  serving(serving: boolean, confirming = false): void {
+    if (serving === this.#serving.serving && confirming === this.#serving.confirming) return
+    this.#serving = { kind: 'serving', serving, confirming }
+    for (const attachment of this.#attachments.values()) attachment.deliver(this.#serving)
+  }
+
+  /** Asks the embedded clients to end their sessions. Resolves with the ms until they have left, `limitMs` at most. */
+  endSessions(limitMs: number): Promise<number> {
+    const { serving, confirming } = this.#serving
+    const clients = serving || confirming ? [...this.#attachments].filter(([, { embedded }]) => embedded) : []
+    for (const [, attachment] of clients) attachment.deliver({ kind: 'closing' })
+    const ids = clients.map(([client]) => client)
+    return this.#departing.wait(ids, limitMs)
+  }
+
+  #remove(client: ClientId): boolean {
+    this.#departing.left(client)
+    return this.#attachments.delete(client)
+  }
+
+  /** The peer has stopped. Detaches all clients, and from now on each one that attaches. */
+  close(code: ErrorCode): void {
+    this.#closed = true
+    this.serving(false)
+    for (const client of [...this.#attachments.keys()]) this.perform({ kind: 'detachClient', client, code })
+    this.#stopListeners.notify()
+  }
+
+  #attach(options: AttachOptions, receiver: ChannelReceiver, caller: Caller): ChannelAttachment {
+    if (!isSound(options)) throw new ZooKeeperError('BAD_ARGUMENTS', 'wrong options for a session')
+    this.#lastClient++
+    const client = this.#lastClient as ClientId
+    const attachment = new LocalAttachment(client, receiver, this.#ports, caller, () => {
+      if (this.#remove(client)) this.#ports.push({ kind: 'clientDetached', client })
+    })
+    if (this.#closed) {
+      attachment.deliver({ kind: 'detachClient', client, code: 'CLOSED' })
+      return attachment
+    }
+    this.#attachments.set(client, attachment)
+    attachment.deliver(this.#serving)
+    const { timeoutMs, resume, lastZxidSeen, readOnly } = options
+    const { identities, embedded } = caller
+    this.#ports.push({
+      kind: 'clientAttached',
+      client,
+      attachment: { timeoutMs, resume, lastZxidSeen, identities, embedded, ...(readOnly === true ? { readOnly } : {}) },
+    })
+    return attachment
+  }
+}
+
+/** The timeout and the session go to the leader, so both must have an encoding. */
+function isSound({ timeoutMs, resume, lastZxidSeen }: AttachOptions): boolean {
+  if (!Number.isSafeInteger(timeoutMs) || !isZxid(lastZxidSeen)) return false
+  return resume === undefined || (isSessionId(resume.session) && resume.password instanceof Uint8Array)
+}

@@ -1,0 +1,108 @@
+/**
+ * Reads the replica of this peer synchronously. Data is decoded once, however often it is looked up.
+ *
+ * - There is no session order, and the replica may lag behind the leader. `zxid` tells how far it is.
+ * - The result of a look-up is a value. Later writes change only `numChildren` and `cversion` of its `stat`.
+ * - A snapshot replaces the whole replica, so each look-up gets it anew.
+ * Before: Peer.view. After: core/replica.ts.
+ */
+import { type Stat, toStat } from '../../client/values/stat.js'
+import type { DataTree } from '../../core/tree/data-tree.js'
+import { sumOfDigest } from '../../model/tree/digest.js'
+import type { Znode } from '../../model/tree/znode.js'
+import { bytesOfData } from '../../model/tree/znode-data.js'
+import { zxidToBigint } from '../../model/zxid.js'
+import type { SteppedCore } from '../stepped-core.js'
+
+/** A znode at the moment of the look-up. */
+export interface ViewedZnode {
+  /** Shared by all look-ups of this value, and perhaps the replica's own. Do not change them. */
+  readonly data: Uint8Array | null
+  /** Made at each access. `numChildren` and `cversion` are those of that moment. */
+  readonly stat: Stat
+}
+
+export interface ReplicaView {
+  /** The last transaction that this replica has applied. */
+  readonly zxid: bigint
+  /** A checksum of 64 bits over the whole state. Replicas at the same zxid have the same one. */
+  readonly digest: bigint
+  /** @example peer.view.get('/config')?.data */
+  get(path: string): ViewedZnode | undefined
+  exists(path: string): boolean
+  /** Sorted names; undefined when there is no such znode. */
+  children(path: string): readonly string[] | undefined
+}
+
+export class LocalView implements ReplicaView {
+  readonly #core: Pick<SteppedCore, 'replica'>
+  readonly #decoded = new DecodedData()
+
+  constructor(core: Pick<SteppedCore, 'replica'>) {
+    this.#core = core
+  }
+
+  get zxid(): bigint {
+    return zxidToBigint(this.#core.replica.zxid)
+  }
+
+  get digest(): bigint {
+    const { high, low } = sumOfDigest(this.#core.replica.digest)
+    return (BigInt(high) << 32n) | BigInt(low)
+  }
+
+  get(path: string): ViewedZnode | undefined {
+    const tree = this.#core.replica.tree
+    const znode = tree.get(path)
+    return znode === undefined ? undefined : new LookedUp(tree, path, znode, this.#decoded)
+  }
+
+  exists(path: string): boolean {
+    return this.#core.replica.tree.has(path)
+  }
+
+  children(path: string): readonly string[] | undefined {
+    const tree = this.#core.replica.tree
+    return tree.has(path) ? [...tree.childrenOf(path)].sort() : undefined
+  }
+}
+
+class LookedUp implements ViewedZnode {
+  readonly #tree: DataTree
+  readonly #path: string
+  readonly #znode: Znode
+  readonly #decoded: DecodedData
+
+  constructor(tree: DataTree, path: string, znode: Znode, decoded: DecodedData) {
+    this.#tree = tree
+    this.#path = path
+    this.#znode = znode
+    this.#decoded = decoded
+  }
+
+  get data(): Uint8Array | null {
+    const { data } = this.#znode
+    return typeof data === 'string' ? this.#decoded.bytesOf(this.#path, data) : data
+  }
+
+  get stat(): Stat {
+    return toStat(this.#tree.statOf(this.#path, this.#znode))
+  }
+}
+
+/** Some 2 MiB with the longest strings (znode-data.ts). */
+const DECODED_MAX = 4096
+
+/** The bytes of the strings that were read last, by path. It is emptied when it is full. */
+class DecodedData {
+  readonly #entries = new Map<string, { readonly data: string; readonly bytes: Uint8Array | null }>()
+
+  bytesOf(path: string, data: string): Uint8Array | null {
+    const known = this.#entries.get(path)
+    if (known?.data === data) return known.bytes
+    const bytes = bytesOfData(data)
+    if (this.#entries.size >= DECODED_MAX) this.#entries.clear()
+    this.#entries.set(path, { data, bytes })
+    return bytes
+  }
+}

@@ -1,0 +1,133 @@
+/**
+ * Reads committed transactions of a subtree from the log of this peer, for a receiver that was away.
+ *
+ * - Only what is applied is read: a log may end with entries that are never committed.
+ * - The entry `since` must be the one that the receiver knows. A log without it belongs to another ensemble.
+ * - Where the log has lost something, the reader says so and does not go on.
+ * Before: subtree-feeds.ts. After: storage `readHistory`, logged-values.ts.
+ */
+import type { CommittedChange, CommittedTransaction } from '../../client/channel/subtree-feed.js'
+import { hasCode } from '../../model/errors.js'
+import type { HistorySummary } from '../../model/messages/log-summary.js'
+import type { Proposal } from '../../model/messages/proposal.js'
+import { isAfter, sameZxid, type Zxid } from '../../model/zxid.js'
+import type { Storage } from '../../storage/storage.js'
+import { entryBefore, LoggedValues, reachesBack, type Wanted } from './logged-values.js'
+import { type Follower, transactionOf } from './subscription.js'
+import { loggedChanges } from './txn-changes.js'
+
+export interface LogReplayPorts {
+  readonly storage: Pick<Storage, 'readHistory'>
+  readonly log: () => HistorySummary
+  /** The last txn that this replica has applied. */
+  readonly applied: () => Zxid
+  /** Resolves after the next group commit (the log may have grown), or when the log has stopped. */
+  readonly logGrown: () => Promise<void>
+  /** Calls back after I/O and timers. */
+  readonly afterLoop: (callback: () => void) => void
+}
+
+/** `joined`: the follower is live. `gone`: transactions are missing. `foreign`: `since` is of another ensemble. */
+export type ReplayEnd = 'joined' | 'gone' | 'foreign'
+
+export class LogReplay {
+  readonly #ports: LogReplayPorts
+  readonly #follower: Follower
+  readonly #joins: () => boolean
+  readonly #values: LoggedValues
+
+  /** @param joins whether the follower goes on without the log. It is asked after each batch. */
+  constructor(ports: LogReplayPorts, follower: Follower, since: Zxid, joins: () => boolean) {
+    this.#ports = ports
+    this.#follower = follower
+    this.#joins = joins
+    this.#values = new LoggedValues(ports.storage, ports.log, path => follower.covers(path), since)
+  }
+
+  /** Undefined if the follower has left meanwhile. */
+  async run(since: Zxid): Promise<ReplayEnd | undefined> {
+    const { log, logGrown } = this.#ports
+    if (!reachesBack(log(), since)) return 'gone'
+    try {
+      if (!(await this.#knows(since))) return 'foreign'
+      for (let at = since; ; ) {
+        // Requested before reading. Otherwise a group commit during the reading would be missed.
+        const grown = logGrown()
+        const reached = await this.#read(at)
+        if (typeof reached !== 'object') return reached
+        if (sameZxid(reached, at)) await grown
+        if (this.#isOver) return undefined
+        at = reached
+      }
+    } catch (error) {
+      if (hasCode(error, 'HISTORY_PURGED')) return 'gone'
+      throw error
+    }
+  }
+
+  get #isOver(): boolean {
+    return this.#follower.phase !== 'reading'
+  }
+
+  /** Reads to the end of what is applied and durable. */
+  async #read(after: Zxid): Promise<Zxid | ReplayEnd | undefined> {
+    let at = after
+    if (this.#joins()) return 'joined'
+    try {
+      for await (const batch of this.#ports.storage.readHistory(after)) {
+        const applied = this.#ports.applied()
+        const end = batch.findIndex(({ zxid }) => isAfter(zxid, applied))
+        const entries = end < 0 ? batch : batch.slice(0, end)
+        const list = await this.#transactions(entries)
+        if (this.#isOver) return undefined
+        if (list === undefined) return 'gone'
+        at = entries.at(-1)?.zxid ?? at
+        this.#follower.replayed(list, at)
+        await new Promise<void>(resolve => this.#ports.afterLoop(resolve))
+        if (this.#isOver) return undefined
+        if (this.#joins()) return 'joined'
+        if (end >= 0) return at
+      }
+    } catch (error) {
+      // Entries that were not committed were cut off and replaced. Those up to `at` are committed.
+      if (!hasCode(error, 'HISTORY_CONFLICT')) throw error
+    }
+    return at
+  }
+
+  /** Undefined if the log does not say what a txn has deleted. */
+  async #transactions(entries: readonly Proposal[]): Promise<readonly CommittedTransaction[] | undefined> {
+    const list: CommittedTransaction[] = []
+    const wanted: Wanted[] = []
+    for (const entry of entries) {
+      const logged = loggedChanges(entry.txn)
+      if (logged === undefined) return undefined
+      const changes: CommittedChange[] = []
+      for (const { kind, path, data, replaces } of logged) {
+        if (!this.#follower.covers(path)) continue
+        const version = replaces && this.#values.version(path, replaces)
+        const change = { kind, path, data, previous: version?.data, stat: undefined }
+        if (replaces !== undefined && version === undefined) wanted.push({ path, replaces, change })
+        if (data !== undefined) this.#values.written(path, entry.zxid, data)
+        changes.push(change)
+      }
+      if (changes.length > 0) list.push(transactionOf(entry, changes))
+    }
+    if (wanted.length > 0) await this.#values.find(wanted)
+    return list
+  }
+
+  /** Whether the log has the entry that the receiver knows. At the very beginning of the log nothing can be compared. */
+  async #knows(since: Zxid): Promise<boolean> {
+    const log = this.#ports.log()
+    if (sameZxid(log.base, since)) return true
+    const before = entryBefore(log, since)
+    if (before === undefined) return false
+    const { sinceTime } = this.#follower
+    if (sinceTime === undefined) return true
+    for await (const [entry] of this.#ports.storage.readHistory(before))
+      return entry !== undefined && sameZxid(entry.zxid, since) && entry.time === sinceTime
+    // It is applied, but not on this disk yet: it cannot be compared.
+    return true
+  }
+}

@@ -1,0 +1,47 @@
+/**
+ * The txns that were applied last, for followers that come from the log: it ends a little before the present.
+ * - It has every txn after `from` that touches the tree.
+ * - It is bounded. A follower that is too far behind reads on.
+ * Before: subtree-feeds.ts.
+ */
+import type { Proposal } from '../../model/messages/proposal.js'
+import type { TouchedZnode } from '../../model/tree/touched-znode.js'
+import { isAfter, type Zxid } from '../../model/zxid.js'
+
+/** More than a peer may have applied before its own disk has it (core/zab/zab-log.ts). */
+const TXNS_MAX = 8192
+const BYTES_MAX = 64 * 1024 * 1024
+
+export interface AppliedTxn {
+  readonly proposal: Proposal
+  readonly touched: readonly TouchedZnode[]
+}
+
+export class RecentTxns {
+  #from: Zxid
+  #txns: AppliedTxn[] = []
+  #bytes = 0
+
+  constructor(from: Zxid) {
+    this.#from = from
+  }
+
+  push(txn: AppliedTxn): void {
+    this.#txns.push(txn)
+    this.#bytes += bytesOf(txn)
+    if (this.#txns.length <= TXNS_MAX && this.#bytes <= BYTES_MAX) return
+    const dropped = this.#txns.splice(0, Math.ceil(this.#txns.length / 2))
+    this.#from = dropped.at(-1)!.proposal.zxid
+    for (const each of dropped) this.#bytes -= bytesOf(each)
+  }
+
+  /** The txns after `at`. Undefined if some of them are gone. */
+  after(at: Zxid): readonly AppliedTxn[] | undefined {
+    if (isAfter(this.#from, at)) return undefined
+    return this.#txns.filter(({ proposal }) => isAfter(proposal.zxid, at))
+  }
+}
+
+function bytesOf({ touched }: AppliedTxn): number {
+  return touched.reduce((sum, { before, after }) => sum + (before?.data?.length ?? 0) + (after?.data?.length ?? 0), 0)
+}

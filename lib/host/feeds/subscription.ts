@@ -1,0 +1,159 @@
+/**
+ * One receiver that follows a subtree, with how far it has come.
+ *
+ * - It gets the changes of one txn together, and those of one turn in one call.
+ * - After `end` it is not called any more. One that throws is ended, and harms no other.
+ * Before: subtree-feeds.ts.
+ */
+import type {
+  CommittedChange,
+  CommittedTransaction,
+  FollowedZnode,
+  FollowOptions,
+  SubtreeFeedReceiver,
+} from '../../client/channel/subtree-feed.js'
+import type { Replica } from '../../core/replica.js'
+import type { DataTree } from '../../core/tree/data-tree.js'
+import type { ZooKeeperError } from '../../model/errors.js'
+import type { SessionId } from '../../model/ids.js'
+import type { Proposal } from '../../model/messages/proposal.js'
+import type { Acl } from '../../model/tree/acl.js'
+import { joinPath } from '../../model/tree/path.js'
+import type { Znode } from '../../model/tree/znode.js'
+import { bytesOfData } from '../../model/tree/znode-data.js'
+import { isAfter, type Zxid } from '../../model/zxid.js'
+
+/** The session of the leader's own requests (core/pipeline/leader/prepare.ts). */
+const NO_SESSION = '0000000000000000' as SessionId
+
+/** `waiting`: for the core, or for a txn that this replica has not applied. `reading`: the log. */
+export type FollowerPhase = 'waiting' | 'reading' | 'live' | 'ended'
+
+export class Follower {
+  phase: FollowerPhase = 'waiting'
+  /** Before it is live: everything up to here was told. Undefined before a first snapshot. */
+  at: Zxid | undefined
+  readonly path: string
+  readonly recursive: boolean
+  /** The time of the txn `since`, if the receiver knows it. */
+  readonly sinceTime: number | undefined
+  /** Undefined if the client may read everything. */
+  readonly mayRead: ((acl: Acl) => boolean) | undefined
+  readonly #receiver: SubtreeFeedReceiver
+  readonly #failed: (error: unknown) => void
+  readonly #below: string
+  #queue: CommittedTransaction[] = []
+  #changes: CommittedChange[] = []
+  #zxid: Zxid | undefined
+
+  constructor(
+    path: string,
+    { since, sinceTime, recursive = true }: FollowOptions,
+    receiver: SubtreeFeedReceiver,
+    mayRead: ((acl: Acl) => boolean) | undefined,
+    failed: (error: unknown) => void,
+  ) {
+    this.path = path
+    this.at = since
+    this.sinceTime = sinceTime
+    this.recursive = recursive
+    this.mayRead = mayRead
+    this.#receiver = receiver
+    this.#failed = failed
+    this.#below = path === '/' ? '/' : `${path}/`
+  }
+
+  covers(path: string): boolean {
+    // V8's `startsWith` compares character by character, which is slower than this.
+    return path === this.path || (this.recursive && path.slice(0, this.#below.length) === this.#below)
+  }
+
+  /** Queues a change. Those of one txn follow one another. */
+  take(change: CommittedChange, proposal: Proposal): void {
+    if (this.#zxid !== proposal.zxid) {
+      this.#zxid = proposal.zxid
+      this.#changes = []
+      this.#queue.push(transactionOf(proposal, this.#changes))
+    }
+    this.#changes.push(change)
+  }
+
+  /** Tells what was read from the log up to `at`. */
+  replayed(list: readonly CommittedTransaction[], at: Zxid): void {
+    this.at = at
+    if (list.length > 0) this.#tell(() => this.#receiver.transactions(list))
+  }
+
+  /** Tells what is queued. */
+  flush(): void {
+    if (this.#queue.length === 0) return
+    const list = this.#queue
+    this.#queue = []
+    this.#zxid = undefined
+    this.#tell(() => this.#receiver.transactions(list))
+  }
+
+  /** Tells the whole subtree as it is now. What is queued is part of it. */
+  snapshot({ tree, zxid, time }: Pick<Replica, 'tree' | 'zxid' | 'time'>, why: 'begin' | 'resynchronised'): void {
+    this.#queue = []
+    this.#zxid = undefined
+    const znodes = new Map<string, FollowedZnode>()
+    for (const [path, znode] of this.#present(tree)) {
+      if (this.mayRead?.(znode.acl) ?? true)
+        znodes.set(path, { data: bytesOfData(znode.data), stat: tree.statOf(path, znode) })
+    }
+    this.#tell(() => this.#receiver.snapshot(zxid, znodes, why, time))
+  }
+
+  /**
+   * Whether nothing in the subtree has changed after `at`. A deletion shows in the parent, or in the nearest ancestor
+   * that is left.
+   */
+  isQuiet(tree: DataTree, at: Zxid): boolean {
+    if (!tree.has(this.path)) {
+      let ancestor = this.path
+      while (!tree.has(ancestor)) ancestor = ancestor.slice(0, ancestor.lastIndexOf('/')) || '/'
+      return !isAfter(tree.get(ancestor)!.pzxid, at)
+    }
+    for (const [, { czxid, mzxid, pzxid }] of this.#present(tree))
+      if (isAfter(czxid, at) || isAfter(mzxid, at) || (this.recursive && isAfter(pzxid, at))) return false
+    return true
+  }
+
+  stale(stale: boolean): void {
+    this.#tell(() => this.#receiver.stale(stale))
+  }
+
+  end(error?: ZooKeeperError): void {
+    this.#tell(() => this.#receiver.ended(error))
+    this.phase = 'ended'
+  }
+
+  /** Parents before children. */
+  *#present(tree: DataTree): Iterable<readonly [string, Znode]> {
+    const ahead = [this.path]
+    for (let path = ahead.pop(); path !== undefined; path = ahead.pop()) {
+      const znode = tree.get(path)
+      if (znode === undefined) return
+      yield [path, znode]
+      if (this.recursive) for (const name of tree.childrenOf(path)) ahead.push(joinPath(path, name))
+    }
+  }
+
+  #tell(call: () => void): void {
+    if (this.phase === 'ended') return
+    try {
+      call()
+    } catch (error) {
+      this.phase = 'ended'
+      this.#failed(error)
+    }
+  }
+}
+
+export function transactionOf(
+  { zxid, time, session }: Proposal,
+  changes: readonly CommittedChange[],
+): CommittedTransaction {
+  return { zxid, time, session: session === NO_SESSION ? undefined : session, changes }
+}

@@ -1,0 +1,98 @@
+/**
+ * The changes of a txn, as followers of the tree get them.
+ *
+ * - A multi has one change for each of its steps, in their order. Checks and failed steps are none.
+ * - `seenBy` is for clients that may not read everything. A znode that an ACL shows or hides is created or deleted for
+ *   them.
+ * Before: the effect `applied`, and the log (log-replay.ts). After: subtree-feeds.ts.
+ */
+import type { CommittedChange } from '../../client/channel/subtree-feed.js'
+import { configData, endsChange } from '../../core/operations/writes/list-txn.js'
+import { CONFIG_PATH } from '../../core/tree/digest.js'
+import { bytesOfList, MEMBERS_PATH } from '../../model/members/member-list.js'
+import type { ReconfigTxn, StepTxn, Txn } from '../../model/messages/txn.js'
+import type { Acl } from '../../model/tree/acl.js'
+import { type Stat, statFrom } from '../../model/tree/stat.js'
+import type { TouchedZnode } from '../../model/tree/touched-znode.js'
+import type { Znode } from '../../model/tree/znode.js'
+import { bytesOfData } from '../../model/tree/znode-data.js'
+import { sameZxid, ZERO, type Zxid } from '../../model/zxid.js'
+
+/** A change as the log has it: it names the version that it replaces, not its data. */
+export interface LoggedChange {
+  readonly kind: CommittedChange['kind']
+  readonly path: string
+  /** Undefined for `deleted`. */
+  readonly data: Uint8Array | null | undefined
+  /** The mzxid of the version before. Undefined for `created`. */
+  readonly replaces: Zxid | undefined
+}
+
+/** Undefined if the log does not say what the txn has deleted. */
+export function loggedChanges(txn: Txn): readonly LoggedChange[] | undefined {
+  if (txn.kind === 'closeSession') return txn.deletes?.map(deletion)
+  if (txn.kind === 'reconfig') return listChanges(txn)
+  return txn.kind === 'multi' ? txn.steps.flatMap(stepChanges) : stepChanges(txn)
+}
+
+function stepChanges(step: Txn | StepTxn): readonly LoggedChange[] {
+  if (step.kind === 'setData') return [{ kind: 'changed', path: step.path, data: step.data, replaces: step.replaces }]
+  if (step.kind === 'create') return [{ kind: 'created', path: step.path, data: step.data, replaces: undefined }]
+  return step.kind === 'delete' ? [deletion(step)] : []
+}
+
+function listChanges(txn: ReconfigTxn): readonly LoggedChange[] {
+  const replaces = sameZxid(txn.replaces, ZERO) ? undefined : txn.replaces
+  const kind = replaces === undefined ? 'created' : 'changed'
+  const list = { kind, path: MEMBERS_PATH, data: bytesOfList(txn.list), replaces } as const
+  if (endsChange(txn)) return [list]
+  return [list, { kind: 'changed', path: CONFIG_PATH, data: configData(txn.list), replaces: txn.follows }]
+}
+
+function deletion({ path, replaces }: { readonly path: string; readonly replaces: Zxid }): LoggedChange {
+  return { kind: 'deleted', path, data: undefined, replaces }
+}
+
+/** The changes of a txn that was just applied, each with the data before it. */
+export function appliedChanges(txn: Txn, touched: readonly TouchedZnode[]): readonly CommittedChange[] {
+  if (txn.kind === 'closeSession') return touched.map(({ path, before }) => change(path, before, undefined, undefined))
+  if (txn.kind !== 'multi' && touched.length === 1) {
+    const only = touched[0]!
+    return txn.kind === 'setAcl' ? [] : [change(only.path, only.before, only.after, statAfter(only))]
+  }
+  const stats = new Map(touched.map(each => [each.path, statAfter(each)]))
+  const data = new Map(touched.map(({ path, before }) => [path, before && bytesOfData(before.data)]))
+  return loggedChanges(txn)!.map(({ kind, path, data: written }) => {
+    const previous = data.get(path)
+    data.set(path, written)
+    return { kind, path, data: written, previous, stat: kind === 'deleted' ? undefined : stats.get(path) }
+  })
+}
+
+/** The same for a client that may read some znodes only: one change for each znode that it sees or has seen. */
+export function seenBy(mayRead: (acl: Acl) => boolean, touched: readonly TouchedZnode[]): readonly CommittedChange[] {
+  const changes: CommittedChange[] = []
+  for (const each of touched) {
+    const { path, before, after } = each
+    const former = before && mayRead(before.acl) ? before : undefined
+    const present = after && mayRead(after.acl) ? after : undefined
+    if (former === undefined && present === undefined) continue
+    if (former !== undefined && present !== undefined && sameZxid(former.mzxid, present.mzxid)) continue
+    changes.push(change(path, former, present, present && statAfter(each)))
+  }
+  return changes
+}
+
+function statAfter({ after, numChildren }: TouchedZnode): Stat | undefined {
+  return after && statFrom(after, numChildren)
+}
+
+function change(
+  path: string,
+  before: Znode | undefined,
+  after: Znode | undefined,
+  stat: CommittedChange['stat'],
+): CommittedChange {
+  const kind = after === undefined ? 'deleted' : before === undefined ? 'created' : 'changed'
+  return { kind, path, data: after && bytesOfData(after.data), previous: before && bytesOfData(before.data), stat }
+}

@@ -1,0 +1,85 @@
+/**
+ * A member's answers to inquiries. It adds an applicant by a reconfiguration that names the version of the list, so
+ * two members never give out the same id. The applicant repeats what is refused.
+ * Before: host/links/links.ts, entry-keeper.ts. After: entries.ts, host/members/member-changes.ts.
+ */
+
+import { hasCode } from '../../model/errors.js'
+import { MAX_PEER_ID } from '../../model/ids.js'
+import { sameZxid, ZERO } from '../../model/zxid.js'
+import { submitChange } from '../members/member-changes.js'
+import type { ResolvedPeerOptions } from '../options/peer-options.js'
+import type { PeerHost } from '../peer-host.js'
+import { isServing } from '../status/status-report.js'
+import { entryFor, entryOf, isCurrent, isForeign } from './entries.js'
+import { answerOn, EXCHANGE_MS } from './exchange.js'
+import { type Answer, type Applicant, type Inquiry, type MemberStanding, refused } from './messages.js'
+
+export class Admission {
+  readonly #host: PeerHost
+  readonly #options: ResolvedPeerOptions
+  readonly #founders: MemberStanding['founders']
+  #isBusy = false
+
+  constructor(host: PeerHost, options: ResolvedPeerOptions, founders?: MemberStanding['founders']) {
+    this.#host = host
+    this.#options = options
+    this.#founders = founders
+  }
+
+  open(): void {
+    const respond = (inquiry: Inquiry) => this.#answer(inquiry)
+    this.#host.parts.links.answerInquiries(connection => answerOn(connection, this.#options, respond))
+  }
+
+  /** Never rejects. */
+  async admit(applicant: Applicant): Promise<Answer> {
+    if (!isServing(this.#host)) return refused('it has no quorum')
+    if (this.#isBusy) return refused('it is admitting another peer')
+    this.#isBusy = true
+    const answer = await this.#enter(applicant).catch(error =>
+      refused(hasCode(error, 'BAD_VERSION') ? 'another change of the members came first' : error),
+    )
+    this.#isBusy = false
+    return answer
+  }
+
+  async #answer(inquiry: Inquiry): Promise<Answer> {
+    if (inquiry.kind !== 'admit') return this.#standing()
+    if (!isForeign(this.#host.core.status.appliedList, inquiry.founding)) return this.admit(inquiry.from)
+    return refused('it belongs to another ensemble of the same name')
+  }
+
+  #standing(): MemberStanding {
+    const { appliedList, epoch } = this.#host.core.status
+    const { committed } = this.#host.parts.links.known
+    return {
+      kind: 'member',
+      id: this.#options.id,
+      list: committed ?? appliedList,
+      serving: isServing(this.#host),
+      founders: committed === undefined && epoch === 0 ? this.#founders : undefined,
+    }
+  }
+
+  async #enter(applicant: Applicant): Promise<Answer> {
+    let list = this.#host.core.status.appliedList
+    const { version } = list
+    const entry = entryFor(list, applicant)
+    const limit = { timeout: EXCHANGE_MS }
+    if (entry === 'full') return refused(`all ${MAX_PEER_ID} ids are taken: remove members that are gone`)
+    if (entry === 'displaced') {
+      // The applicant gives up its data on this answer. An empty change proves that the list is the present one.
+      await submitChange(this.#host, this.#options, { version }, limit)
+      return { kind: 'displaced' }
+    }
+    const { id, address } = entry
+    if (!this.#options.transport!.understands(address)) return refused(`${address} is no address of its transport`)
+    const present = entryOf(list, applicant)
+    if (sameZxid(version, ZERO) || !isCurrent(present, applicant)) {
+      list = await submitChange(this.#host, this.#options, { join: [entry], version }, limit)
+      if (present === undefined) this.#host.logger.info('admitted a member', { member: id, address })
+    }
+    return { kind: 'admitted', seat: { id, list } }
+  }
+}

@@ -1,0 +1,50 @@
+/**
+ * Decides the founders: single-decree Paxos (Lamport, "Paxos Made Simple") in which a quorum is a proposer's whole view.
+ * - Peers that will not be founders vote too. So six peers that expect three cannot form two ensembles.
+ * - If two views have one directory in common, both ballots decide the same founders, or one fails.
+ * - A proposer that crashes holds nothing: a higher ballot takes over its plan.
+ * Before: joining-peer.ts. After: join-state.ts is the acceptor.
+ */
+import { compareBallots } from './join-state.js'
+import type { Ask, Ballot, Founder, Pledges, Question } from './messages.js'
+import type { View } from './probe.js'
+
+export class FoundingBallot {
+  readonly #ask: Ask
+  readonly #acceptors: View['newcomers']
+  readonly #ballot: Ballot
+
+  /** @param acceptors with the proposer, whose incarnation is `by`. */
+  constructor(ask: Ask, acceptors: View['newcomers'], by: string) {
+    this.#ask = ask
+    this.#acceptors = acceptors
+    this.#ballot = { round: 1 + Math.max(...acceptors.map(({ pledges }) => pledges.promised?.round ?? 0)), by }
+  }
+
+  /** Resolves with the founders, which may be those of an earlier ballot. Undefined if an acceptor does not agree. */
+  async decide(wanted: readonly Founder[], signal: AbortSignal): Promise<readonly Founder[] | undefined> {
+    const ballot = this.#ballot
+    const promises = await this.#askAll({ kind: 'prepare', ballot }, signal)
+    if (!promises.every(({ promised }) => this.#isOwn(promised))) return undefined
+    const earlier = promises
+      .flatMap(({ accepted }) => accepted ?? [])
+      .sort((a, b) => compareBallots(a.ballot, b.ballot))
+    const founders = earlier.at(-1)?.founders ?? wanted
+    const votes = await this.#askAll({ kind: 'accept', plan: { ballot, founders } }, signal)
+    return votes.every(({ accepted }) => this.#isOwn(accepted?.ballot)) ? founders : undefined
+  }
+
+  /** Another directory at the address of an acceptor does not count for it. */
+  #askAll(question: Question, signal: AbortSignal): Promise<Pledges[]> {
+    return Promise.all(
+      this.#acceptors.map(async ({ at, self }) => {
+        const answer = await this.#ask(at, question, signal)
+        return answer.kind === 'newcomer' && answer.self.incarnation === self.incarnation ? answer.pledges : {}
+      }),
+    )
+  }
+
+  #isOwn(ballot: Ballot | undefined): boolean {
+    return ballot !== undefined && compareBallots(ballot, this.#ballot) === 0
+  }
+}

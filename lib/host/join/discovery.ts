@@ -1,0 +1,49 @@
+/**
+ * Turns the option `join` into addresses, anew at each call.
+ * A name that fails does not hide the addresses of the other seeds. It is reported, so that no peer founds meanwhile.
+ * Before: joining-peer.ts, entry-keeper.ts, host/links/links.ts. After: the application's function, transports/tcp/.
+ */
+
+import { aborted, within } from '../../platform/waits.js'
+import { complaintAboutSeeds, nameIn, SEEDS_MAX, type SeedName } from '../options/join-options.js'
+import type { ResolvedPeerOptions } from '../options/peer-options.js'
+import { reasonOf } from './messages.js'
+
+/** The port to DNS. Resolves with addresses of the transport, and settles when the signal aborts. */
+export type LookUp = (name: SeedName, signal: AbortSignal) => Promise<readonly string[]>
+
+export interface Discovered {
+  readonly addresses: readonly string[]
+  /** Why addresses may be missing. */
+  readonly trouble?: string | undefined
+}
+
+/** Never rejects. */
+export type Discover = (signal: AbortSignal) => Promise<Discovered>
+
+const DISCOVERY_MS = 10_000
+
+export function discoverer({ join, clock, transport }: ResolvedPeerOptions, lookUp: LookUp): Discover {
+  const find = join?.find
+  if (find === undefined) return async () => ({ addresses: [] })
+  const discover: Discover = async signal => {
+    const seeds = await Promise.race([find(signal), aborted(signal).then(() => [])])
+    let trouble = signal.aborted ? `no answer within ${DISCOVERY_MS} ms` : complaintAboutSeeds(seeds, transport!)
+    if (trouble !== undefined) return { addresses: [], trouble }
+    const addresses = new Set<string>()
+    for (const result of await Promise.allSettled(seeds.map(seed => addressesOf(seed, lookUp, signal)))) {
+      if (result.status === 'rejected') trouble ??= reasonOf(result.reason)
+      else for (const address of result.value) addresses.add(address)
+    }
+    if (addresses.size === 0) trouble ??= 'it has found no address'
+    if (addresses.size > SEEDS_MAX) trouble ??= `it has found more than ${SEEDS_MAX} addresses`
+    return { addresses: [...addresses].slice(0, SEEDS_MAX), trouble }
+  }
+  return signal =>
+    within(clock, DISCOVERY_MS, signal, discover).catch(error => ({ addresses: [], trouble: reasonOf(error) }))
+}
+
+async function addressesOf(seed: string, lookUp: LookUp, signal: AbortSignal): Promise<readonly string[]> {
+  const name = nameIn(seed)
+  return name === undefined ? [seed] : lookUp(name, signal)
+}

@@ -1,0 +1,52 @@
+/**
+ * The entry that an applicant gets in the list of members. Pure functions.
+ * - A directory has one entry, however often it applies. It keeps its role, weight and group. The leader
+ *   corrects addresses.
+ * - A new entry is a standby observer. Ids go round, so that a freed one is reused as late as possible.
+ * Used by admission.ts and entry-keeper.ts.
+ */
+
+import { MAX_PEER_ID, type PeerId } from '../../model/ids.js'
+import type { Member } from '../../model/members/ensemble-config.js'
+import type { LoggedList } from '../../model/members/member-list.js'
+import type { Applicant } from './messages.js'
+
+const STATED = ['incarnation', 'zone', 'clientAddress', 'secureClientAddress'] as const
+
+/** An entry from a fixed list has no incarnation, and is known by its id. */
+export function entryOf(
+  { members }: LoggedList,
+  { id, incarnation }: Pick<Applicant, 'id' | 'incarnation'>,
+): Member | undefined {
+  if (id === undefined) return members.find(each => each.incarnation === incarnation)
+  return members.find(each => each.id === id && (each.incarnation ?? incarnation) === incarnation)
+}
+
+export function isCurrent(entry: Member | undefined, applicant: Applicant): boolean {
+  if (entry === undefined || entry.leaving) return false
+  return STATED.every(name => applicant[name] === undefined || applicant[name] === entry[name])
+}
+
+/** 'displaced': another directory has the applicant's id. 'full': no id is free. */
+export function entryFor(list: LoggedList, applicant: Applicant): Member | 'displaced' | 'full' {
+  const present = entryOf(list, applicant)
+  if (present !== undefined) {
+    const { leaving: _, ...kept } = present
+    return { ...kept, ...applicant, id: present.id, address: present.address }
+  }
+  if (list.members.some(each => each.id === applicant.id)) return 'displaced'
+  const id = applicant.id ?? nextId(list)
+  return id === undefined ? 'full' : { ...applicant, id, role: 'observer', standby: true }
+}
+
+/** Whether data of this founding are from another ensemble than the list. */
+export function isForeign(list: LoggedList, founding: string | undefined): boolean {
+  return founding !== undefined && list.founding !== undefined && founding !== list.founding
+}
+
+function nextId({ members, former = [], lastId }: LoggedList): PeerId | undefined {
+  const taken = new Set<number>([...members, ...former].map(({ id }) => id))
+  const last = lastId ?? Math.max(...taken)
+  const round = Array.from({ length: MAX_PEER_ID }, (_, step) => (((last + step) % MAX_PEER_ID) + 1) as PeerId)
+  return round.find(id => !taken.has(id))
+}

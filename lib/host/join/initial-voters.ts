@@ -1,0 +1,66 @@
+/**
+ * Whether a view allows a new ensemble, and which peers found it. Pure functions.
+ * Before: joining-peer.ts. After: ballot.ts.
+ */
+import type { PeerId } from '../../model/ids.js'
+import { ZERO } from '../../model/zxid.js'
+import type { Founder, NewcomerStanding, Seat } from './messages.js'
+import type { View } from './probe.js'
+
+const NAMED_MAX = 5
+
+/** Why an ensemble may exist although no member of a started one has answered. */
+export function doubtIn({ newcomers, silent }: View): string | undefined {
+  const witness = newcomers.find(({ pledges }) => pledges.witness)
+  const unheard = silent.length === 0 ? undefined : `no answer from ${named(silent)}`
+  if (witness === undefined) return unheard
+  return `the ensemble exists, as ${witness.self.address} has seen, but ${unheard ?? 'join finds no member'}`
+}
+
+/** Why these peers cannot found an ensemble of `expect` voters. */
+export function obstacleAmong(newcomers: readonly NewcomerStanding[], expect: number): string | undefined {
+  const candidates = candidatesAmong(newcomers)
+  const other = candidates.find(each => each.expect !== expect)
+  if (other !== undefined) return `bootstrap expects ${expect} here, but ${other.expect} at ${other.self.address}`
+  const restored = candidates.filter(isRestored).map(({ self }) => self.address)
+  if (restored.length > 1) return `${named(restored)} have restored data: keep one, and start the others empty`
+  const addresses = candidates.map(({ self }) => self.address).sort()
+  const shared = addresses.find((address, index) => address === addresses[index + 1])
+  if (shared !== undefined) return `two peers advertise ${shared}: give each its own address`
+  if (candidates.length < expect) return `bootstrap expects ${expect} peers, and has found ${named(addresses)}`
+  return undefined
+}
+
+/** Takes a restored directory first, with its id. Then it takes a peer of the zone that has the fewest founders. */
+export function chooseFounders(newcomers: readonly NewcomerStanding[], expect: number): readonly Founder[] {
+  const left = candidatesAmong(newcomers)
+  const founders: Founder[] = []
+  const rank = (each: NewcomerStanding) =>
+    isRestored(each) ? -1 : founders.filter(({ zone }) => zone === each.self.zone).length
+  let free = 1
+  while (founders.length < expect) {
+    const { self, volatile } = left.sort((one, other) => rank(one) - rank(other)).shift()!
+    while (founders.some(({ id }) => id === free)) free++
+    founders.push({ ...self, id: self.id ?? (free as PeerId), volatile })
+  }
+  return founders
+}
+
+export function seatAmong(founders: readonly Founder[], id: PeerId): Seat {
+  const members = founders.map(({ volatile: _, ...entry }) => ({ ...entry, role: 'participant' as const }))
+  members.sort((one, other) => one.id - other.id)
+  return { id, list: { version: ZERO, members } }
+}
+
+export function named(texts: readonly string[]): string {
+  const more = texts.length > NAMED_MAX ? ` and ${texts.length - NAMED_MAX} more` : ''
+  return `${texts.slice(0, NAMED_MAX).join(', ')}${more}`
+}
+
+function candidatesAmong(newcomers: readonly NewcomerStanding[]): NewcomerStanding[] {
+  return newcomers.filter(({ expect }) => expect !== undefined)
+}
+
+function isRestored({ self }: NewcomerStanding): boolean {
+  return self.id !== undefined
+}

@@ -1,0 +1,70 @@
+/**
+ * The transport of a peer that listens before it has an id. It answers inquiries until the host listens, which then
+ * gets all new connections. The listening port stays open in between.
+ * Before: open-joining.ts. After: exchange.ts, host/links/links.ts.
+ */
+import { encodeRefusal } from '../../platform/transport/handshake.js'
+import type { Connection, ConnectionHandlers, Transport } from '../../platform/transport/transport.js'
+import { answerOn, EXCHANGE_MS, type ExchangePorts, isHead, type Respond } from './exchange.js'
+
+export class Reception implements Transport {
+  readonly #ports: ExchangePorts
+  readonly #transport: Transport
+  #listeners: Parameters<Transport['listen']> | undefined
+
+  constructor(ports: ExchangePorts) {
+    this.#ports = ports
+    this.#transport = ports.transport!
+  }
+
+  get address(): string {
+    return this.#transport.address
+  }
+
+  answerWith(respond: Respond): Promise<void> {
+    return this.listen(connection => this.#receive(connection, respond))
+  }
+
+  /** A second call replaces the listeners. */
+  async listen(...listeners: Parameters<Transport['listen']>): Promise<void> {
+    const listens = this.#listeners !== undefined
+    this.#listeners = listeners
+    if (listens) return
+    await this.#transport.listen(
+      connection => this.#listeners![0](connection),
+      refused => this.#listeners![1]?.(refused),
+    )
+  }
+
+  understands(address: string): boolean {
+    return this.#transport.understands(address)
+  }
+
+  dial(...target: Parameters<Transport['dial']>): Promise<Connection> {
+    return this.#transport.dial(...target)
+  }
+
+  close(): Promise<void> {
+    return this.#transport.close()
+  }
+
+  #receive(connection: Connection, respond: Respond): void {
+    const cancelDeadline = this.#ports.clock.schedule(EXCHANGE_MS, () => connection.destroy())
+    let inquiry: ConnectionHandlers | undefined
+    connection.start({
+      frame: bytes => {
+        if (inquiry !== undefined) inquiry.frame(bytes)
+        else if (isHead(bytes)) inquiry = answerOn(connection, this.#ports, respond)
+        else {
+          connection.send([encodeRefusal({ code: 'CLOSED', reason: 'the peer at this address has not joined yet' })])
+          connection.close()
+        }
+      },
+      closed: error => {
+        cancelDeadline()
+        inquiry?.closed(error)
+      },
+      drained() {},
+    })
+  }
+}

@@ -1,0 +1,71 @@
+/**
+ * What a directory remembers of joining: its incarnation, its pledges, and at last its seat. docs/format.md "Notes".
+ * - `value` shows a change only when it is on disk, so no peer hears of a pledge that a crash could take back.
+ * - Changes happen one at a time. After a failed one, all others fail.
+ * Before: find-membership.ts, joining-peer.ts. After: storage/home.ts.
+ */
+import type { Home } from '../../storage/home.js'
+import type { Ballot, Plan, Pledges, Seat } from './messages.js'
+
+export interface Noted {
+  readonly ensemble: string
+  readonly incarnation: string
+  readonly pledges: Pledges
+  readonly seat?: Seat
+}
+
+export class JoinNote {
+  readonly #home: Pick<Home, 'saveNote'>
+  #value: Noted
+  #last: Promise<void> = Promise.resolve()
+
+  constructor(home: Pick<Home, 'saveNote'>, value: Noted) {
+    this.#home = home
+    this.#value = value
+  }
+
+  get value(): Noted {
+    return this.#value
+  }
+
+  promise(ballot: Ballot): Promise<void> {
+    return this.#change(pledges => (isOpenTo(ballot, pledges) ? { pledges: { ...pledges, promised: ballot } } : {}))
+  }
+
+  accept(plan: Plan): Promise<void> {
+    const { ballot } = plan
+    return this.#change(pledges => (isOpenTo(ballot, pledges) ? { pledges: { promised: ballot, accepted: plan } } : {}))
+  }
+
+  /** From now on this directory takes part in no ballot. */
+  learn(fact: Pick<Pledges, 'chosen' | 'witness'>): Promise<void> {
+    return this.#change(pledges => ({ pledges: { ...pledges, ...fact } }))
+  }
+
+  sit(seat: Seat, incarnation = this.#value.incarnation): Promise<void> {
+    return this.#change(() => ({ seat, incarnation }))
+  }
+
+  /** Waits for the changes under way. Rejects if one has failed. */
+  saved(): Promise<void> {
+    return this.#last
+  }
+
+  #change(change: (pledges: Pledges) => Partial<Noted>): Promise<void> {
+    this.#last = this.#last.then(async () => {
+      const value = { ...this.#value, ...change(this.#value.pledges) }
+      const text = JSON.stringify(value)
+      if (text !== JSON.stringify(this.#value)) await this.#home.saveNote('join', text)
+      this.#value = value
+    })
+    return this.#last
+  }
+}
+
+export function compareBallots(one: Ballot, other: Ballot): number {
+  return one.round - other.round || Number(one.by > other.by) - Number(one.by < other.by)
+}
+
+function isOpenTo(ballot: Ballot, { promised, chosen, witness }: Pledges): boolean {
+  return !witness && chosen === undefined && (promised === undefined || compareBallots(ballot, promised) >= 0)
+}

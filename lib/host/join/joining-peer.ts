@@ -1,0 +1,148 @@
+/**
+ * A peer without a seat. In each attempt it surveys the peers that it can find, and joins, founds or waits.
+ * - A directory that has seen the ensemble never founds one, and keeps the peers that ask it from founding.
+ * - It founds only with `bootstrap`, when discovery works and every address of its view has answered.
+ * Before: find-membership.ts. After: probe.ts, initial-voters.ts, ballot.ts; admission.ts answers at a member.
+ */
+
+import { ZooKeeperError } from '../../model/errors.js'
+import type { ResolvedPeerOptions } from '../options/peer-options.js'
+import { FoundingBallot } from './ballot.js'
+import type { Discover } from './discovery.js'
+import { type EarlierData, seatInFixedList } from './earlier-data.js'
+import { asker } from './exchange.js'
+import { chooseFounders, doubtIn, named, obstacleAmong, seatAmong } from './initial-voters.js'
+import type { JoinNote } from './join-state.js'
+import { Acquaintances } from './known-addresses.js'
+import { type Answer, type Applicant, type Founder, type Question, type Seat, whyNot } from './messages.js'
+import { applicantOf } from './peer-description.js'
+import { Survey, type View } from './probe.js'
+
+export interface NewcomerPorts {
+  readonly options: ResolvedPeerOptions
+  readonly discover: Discover
+  readonly note: JoinNote
+  readonly volatile: boolean
+  readonly data: EarlierData | undefined
+}
+
+/** What the peer waits for. Undefined when it has its seat, or when its data can get none. */
+type Wait = string | undefined
+
+/** How long a view must stay the same before a ballot. Peers that start together find each other meanwhile. */
+const SETTLE_MS = 1000
+
+export class Newcomer {
+  readonly #ports: NewcomerPorts
+  readonly #known: Acquaintances
+  readonly #survey: Survey
+  #settling = { peers: '', since: 0 }
+
+  constructor(ports: NewcomerPorts) {
+    const { options } = ports
+    const ask = asker(options, () => this.#self)
+    this.#ports = ports
+    this.#known = new Acquaintances(options.clock)
+    // Behind NAT a peer may not reach its own address.
+    this.#survey = new Survey(options.clock, (address, question, signal) =>
+      address === this.#self.address ? this.answer(question, this.#self) : ask(address, question, signal),
+    )
+  }
+
+  get #self(): Applicant {
+    const { options, note, data } = this.#ports
+    return applicantOf(options, { id: data?.id, incarnation: note.value.incarnation })
+  }
+
+  async answer(question: Question, from: Applicant): Promise<Answer> {
+    const { options, note, volatile } = this.#ports
+    if (options.transport!.understands(from.address)) this.#known.meet(from.address)
+    if (question.kind === 'prepare') await note.promise(question.ballot)
+    if (question.kind === 'accept') await note.accept(question.plan)
+    const [{ expect }, { pledges }] = [options.join!, note.value]
+    return { kind: 'newcomer', self: this.#self, volatile, expect, knows: this.#known.addresses, pledges }
+  }
+
+  async attempt(signal: AbortSignal): Promise<Wait> {
+    const { discover, data } = this.#ports
+    const { addresses, trouble } = await discover(signal)
+    if (trouble === undefined) this.#known.forgetOld()
+    for (const address of addresses) this.#known.meet(address)
+    const view = await this.#survey.of([this.#self.address], signal)
+    if (data !== undefined && !data.epochs.origin) return this.#resume(data, view)
+    if (view.members.some(({ founders }) => founders === undefined)) return this.#enter(view, signal)
+    const doubt = trouble === undefined ? doubtIn(view) : `join has failed: ${trouble}`
+    const seated = view.members[0]?.founders
+    if (seated !== undefined) await this.#ports.note.learn({ chosen: seated })
+    const chosen = seated ?? view.newcomers.find(({ pledges }) => pledges.chosen)?.pledges.chosen
+    if (chosen !== undefined) return this.#follow(chosen, doubt)
+    return doubt ?? this.#found(view, signal)
+  }
+
+  async #resume(data: EarlierData, view: View): Promise<Wait> {
+    const seat = seatInFixedList(data, view)
+    if (seat !== undefined) return typeof seat === 'string' ? seat : this.#sit(seat)
+    // No other peer has the data of a lone voter.
+    if ((data.epochs.electorates?.at(-1)?.length ?? 1) === 1) throw foreignData(view.members[0]!.at)
+    return view.members.some(({ serving }) => serving) ? undefined : 'the members do not list it, and have no quorum'
+  }
+
+  async #enter({ members }: View, signal: AbortSignal): Promise<Wait> {
+    const { note, data } = this.#ports
+    const member = members.find(({ serving }) => serving) ?? members[0]!
+    if (data !== undefined) throw foreignData(member.at)
+    // This also saves the incarnation, by which the ensemble recognises a repeated request.
+    await note.learn({ witness: true })
+    if (!member.serving) return `the ensemble exists, but has no quorum at ${named(members.map(({ at }) => at))}`
+    const answer = await this.#survey.ask(member.at, { kind: 'admit' }, signal)
+    return answer.kind === 'admitted' ? this.#sit(answer.seat) : `${member.at} has not admitted it: ${whyNot(answer)}`
+  }
+
+  async #found({ newcomers }: View, signal: AbortSignal): Promise<Wait> {
+    const { options, note } = this.#ports
+    const { expect, find } = options.join!
+    if (expect === undefined) return 'join finds no member, and without bootstrap this peer founds no ensemble'
+    const obstacle = obstacleAmong(newcomers, expect)
+    if (obstacle !== undefined) return obstacle
+    const [peers, now] = [newcomers.map(({ self }) => self.incarnation).join(), options.clock.now()]
+    if (peers !== this.#settling.peers) this.#settling = { peers, since: now }
+    const wanted = chooseFounders(newcomers, expect)
+    // One proposer avoids duels. Safety does not depend on it.
+    const { incarnation, address } = wanted[0]!
+    const waits = `${address} is to propose the founders`
+    if (incarnation !== this.#self.incarnation) return waits
+    if (find !== undefined && now - this.#settling.since < SETTLE_MS) return waits
+    const chosen = await new FoundingBallot(this.#survey.ask, newcomers, incarnation).decide(wanted, signal)
+    if (chosen === undefined) return 'not all peers have agreed on the founders'
+    await note.learn({ chosen })
+    return this.#follow(chosen, undefined)
+  }
+
+  /**
+   * The first election needs every founder. One without a disk cannot move, so it has ended if this peer has its
+   * address. This peer then takes its place, like a voter with a wiped disk (Z29).
+   */
+  async #follow(chosen: readonly Founder[], doubt: string | undefined): Promise<Wait> {
+    const { incarnation, address } = this.#self
+    const mayInherit = doubt === undefined && this.#ports.volatile
+    const own =
+      chosen.find(founder => founder.incarnation === incarnation) ??
+      chosen.find(founder => mayInherit && founder.volatile && founder.address === address)
+    if (own === undefined) return doubt ?? `the founders must all start: ${named(chosen.map(each => each.address))}`
+    await this.#ports.note.learn({ chosen })
+    return this.#sit(seatAmong(chosen, own.id), own.incarnation)
+  }
+
+  async #sit(seat: Seat, incarnation?: string): Promise<Wait> {
+    await this.#ports.note.sit(seat, incarnation)
+    return undefined
+  }
+}
+
+export function foreignData(member: string): ZooKeeperError {
+  return new ZooKeeperError(
+    'ENSEMBLE_MISMATCH',
+    `the data directory is not from the ensemble at ${member}, which has the same name. ` +
+      'Start with an empty directory to join it, or stop that ensemble to keep these data',
+  )
+}

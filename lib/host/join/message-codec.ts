@@ -1,0 +1,115 @@
+/**
+ * Inquiries and answers as JSON. docs/format.md "Inquiries".
+ * - Each field is checked. Unknown fields are dropped, so a later release can add some.
+ * - No text has control characters, because texts are logged.
+ * Used by exchange.ts.
+ */
+
+import { ZooKeeperError } from '../../model/errors.js'
+import { isPeerId } from '../../model/ids.js'
+import { isLoggedList } from '../../model/members/member-list.js'
+import { isRecord } from '../../platform/option-checks.js'
+import { ADDRESS_LENGTH_MAX, SEEDS_MAX } from '../options/join-options.js'
+import type { Answer, Inquiry } from './messages.js'
+
+/** Returns the checked value, or throws. */
+type Read = (value: unknown, name: string) => unknown
+type Fields = Readonly<Record<string, Read>>
+
+const MESSAGE_BYTES_MAX = 1024 * 1024
+
+function when(fits: (value: unknown) => boolean): Read {
+  return (value, name) => {
+    if (!fits(value)) throw new Error(`${name} is invalid`)
+    return value
+  }
+}
+
+function optional(read: Read): Read {
+  return (value, name) => (value === undefined ? undefined : read(value, name))
+}
+
+function listOf(read: Read, min: number, max: number): Read {
+  const whole = when(value => Array.isArray(value) && value.length >= min && value.length <= max)
+  return (value, name) => (whole(value, name) as unknown[]).map(each => read(each, name))
+}
+
+function record(fields: Fields): Read {
+  return (value, name) => {
+    const given = when(isRecord)(value, name) as Record<string, unknown>
+    const entries = Object.entries(fields).map(([field, read]) => [field, read(given[field], field)])
+    return Object.fromEntries(entries.filter(([, each]) => each !== undefined))
+  }
+}
+
+const text = (max: number) =>
+  when(value => typeof value === 'string' && value.length <= max && /^\P{Cc}+$/u.test(value))
+const count = when(value => Number.isSafeInteger(value) && (value as number) > 0)
+const flag = when(value => typeof value === 'boolean')
+const id = when(isPeerId)
+const incarnation = when(value => typeof value === 'string' && /^[0-9a-f]{32}$/.test(value))
+const address = text(ADDRESS_LENGTH_MAX)
+const applicant = {
+  incarnation,
+  address,
+  id: optional(id),
+  zone: optional(text(255)),
+  clientAddress: optional(address),
+  secureClientAddress: optional(address),
+}
+const founders = listOf(record({ ...applicant, id, volatile: flag }), 1, 7)
+const ballot = record({ round: count, by: incarnation })
+const plan = record({ ballot, founders })
+const seat = { id, list: when(isLoggedList) }
+const sender = { ensemble: when(value => typeof value === 'string'), from: record(applicant) }
+
+const inquiries: Record<Inquiry['kind'], Fields> = {
+  survey: sender,
+  prepare: { ...sender, ballot },
+  accept: { ...sender, plan },
+  admit: { ...sender, founding: optional(text(255)) },
+}
+
+const answers: Record<Answer['kind'], Fields> = {
+  newcomer: {
+    self: record(applicant),
+    volatile: flag,
+    expect: optional(count),
+    knows: listOf(address, 0, SEEDS_MAX + 1),
+    pledges: record({
+      promised: optional(ballot),
+      accepted: optional(plan),
+      chosen: optional(founders),
+      witness: optional(flag),
+    }),
+  },
+  member: { ...seat, serving: flag, founders: optional(founders) },
+  admitted: { seat: record(seat) },
+  displaced: {},
+  refused: { reason: text(1000) },
+}
+
+export function encodeJoinMessage(message: Inquiry | Answer): Uint8Array {
+  return new TextEncoder().encode(JSON.stringify(message))
+}
+
+/** Throws PROTOCOL_ERROR. */
+export function decodeInquiry(bytes: Uint8Array): Inquiry {
+  return decode(bytes, inquiries, 'inquiry') as Inquiry
+}
+
+/** Throws PROTOCOL_ERROR. */
+export function decodeAnswer(bytes: Uint8Array): Answer {
+  return decode(bytes, answers, 'answer') as Answer
+}
+
+function decode(bytes: Uint8Array, kinds: Readonly<Record<string, Fields>>, what: string): unknown {
+  try {
+    if (bytes.length > MESSAGE_BYTES_MAX) throw new Error(`it has more than ${MESSAGE_BYTES_MAX} bytes`)
+    const message = JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes))
+    const kind = when(value => typeof value === 'string' && Object.hasOwn(kinds, value))
+    return record({ kind, ...kinds[kind(message?.kind, 'kind') as string] })(message, what)
+  } catch (cause) {
+    throw new ZooKeeperError('PROTOCOL_ERROR', `malformed ${what}: ${(cause as Error).message}`)
+  }
+}

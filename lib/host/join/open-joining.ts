@@ -1,0 +1,75 @@
+/**
+ * Opens a peer that has `join` or `bootstrap`: finds its seat, and opens an ordinary peer with that id and list.
+ * If that fails, directory and transport are released.
+ * Before: compose.ts, testing/virtual/virtual-peer.ts. After: find-membership.ts, admission.ts, entry-keeper.ts.
+ */
+
+import { sameZxid, ZERO } from '../../model/zxid.js'
+import { guardLogger } from '../../platform/logger.js'
+import type { Home } from '../../storage/home.js'
+import { takeTransport } from '../links/taken-transports.js'
+import type { ResolvedPeerOptions } from '../options/peer-options.js'
+import type { LocalPeer } from '../running-peer.js'
+import { Admission } from './admission.js'
+import { discoverer, type LookUp } from './discovery.js'
+import { EntryKeeper } from './entry-keeper.js'
+import { SeatSearch } from './find-membership.js'
+import { Reception } from './join-listener.js'
+import { applicantOf } from './peer-description.js'
+
+export interface JoinPorts {
+  readonly home: () => Promise<Home>
+  readonly lookUp: LookUp
+  /** Opens a peer whose options have an id and a list. */
+  readonly open: (options: ResolvedPeerOptions) => Promise<LocalPeer>
+}
+
+/** Also for a peer with `members` and `reconfigEnabled`, which admits newcomers. */
+export async function openJoining(given: ResolvedPeerOptions, ports: JoinPorts): Promise<LocalPeer> {
+  const discover = discoverer(given, ports.lookUp)
+  const ending = new AbortController()
+  const { signal } = ending
+  const seeds = given.join && (async () => (await discover(signal)).addresses)
+  const open = async (options: ResolvedPeerOptions): Promise<LocalPeer> => {
+    const peer = await ports.open({ ...options, seeds }).catch(error => {
+      ending.abort()
+      throw error
+    })
+    const look = () => peer.host.lifecycle.state !== 'running' && ending.abort()
+    peer.host.onChange(look)
+    look()
+    return peer
+  }
+  if (given.join === undefined || given.join.isListed) {
+    const peer = await open(given)
+    new Admission(peer.host, given).open()
+    return peer
+  }
+
+  takeTransport(given.transport)
+  const reception = new Reception(given)
+  let loggerFailure: unknown
+  const logger = guardLogger(given.logger, {}, error => {
+    loggerFailure = error
+  })
+  try {
+    const home = await ports.home()
+    const search = new SeatSearch({ options: given, home, reception, discover, logger })
+    const { incarnation, pledges, seat } = await search.run()
+    const { id, list } = seat
+    const storage = home.storage(id, incarnation)
+    const options = { ...given, id, config: list, storage, transport: reception }
+    const peer = await open(options)
+    const { host } = peer
+    host.loggerFailure ??= loggerFailure
+    const founders = sameZxid(list.version, ZERO) ? pledges.chosen : undefined
+    const admission = new Admission(host, options, founders)
+    admission.open()
+    const self = applicantOf(options, { id, incarnation }, peer.addresses())
+    new EntryKeeper({ host, options, admission, discover, self, signal }).start()
+    return peer
+  } catch (error) {
+    await reception.close()
+    throw error
+  }
+}

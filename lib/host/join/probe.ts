@@ -1,0 +1,63 @@
+/**
+ * Asks addresses for their standing, then the addresses that those peers know, and so on.
+ * It ends when all have answered or failed, or at the first member that serves.
+ * Before: joining-peer.ts, entry-keeper.ts, find-membership.ts. After: exchange.ts.
+ */
+import type { Clock } from '../../platform/clock.js'
+import { within } from '../../platform/waits.js'
+import { SEEDS_MAX } from '../options/join-options.js'
+import { type Ask, type MemberStanding, type NewcomerStanding, whyNot } from './messages.js'
+
+export type Found<Standing> = Standing & { readonly at: string }
+
+export interface View {
+  /** One for each directory, under however many addresses it has answered. In ascending order of incarnation. */
+  readonly newcomers: readonly Found<NewcomerStanding>[]
+  readonly members: readonly Found<MemberStanding>[]
+  /** Each address without a standing, with the reason. */
+  readonly silent: readonly string[]
+}
+
+export class Survey {
+  readonly #clock: Clock
+  readonly ask: Ask
+
+  constructor(clock: Clock, ask: Ask) {
+    this.#clock = clock
+    this.ask = ask
+  }
+
+  of(addresses: readonly string[], outer: AbortSignal): Promise<View> {
+    return within(this.#clock, undefined, outer, async signal => {
+      const asked = new Set<string>()
+      const newcomers = new Map<string, Found<NewcomerStanding>>()
+      const members: Found<MemberStanding>[] = []
+      const silent = new Set<string>()
+      await new Promise<unknown>((end, fail) => {
+        const visit = async (at: string): Promise<unknown> => {
+          if (asked.has(at)) return
+          if (asked.size >= SEEDS_MAX) return silent.add(`the addresses beyond the limit of ${SEEDS_MAX}`)
+          asked.add(at)
+          const answer = await this.ask(at, { kind: 'survey' }, signal)
+          if (answer.kind === 'newcomer') {
+            newcomers.set(answer.self.incarnation, { ...answer, at })
+            return Promise.all([answer.self.address, ...answer.knows].map(visit))
+          }
+          if (answer.kind !== 'member') return silent.add(`${at} (${whyNot(answer)})`)
+          members.push({ ...answer, at })
+          return answer.serving ? end(at) : Promise.all(answer.list.members.map(({ address }) => visit(address)))
+        }
+        Promise.all(addresses.map(visit)).then(end, fail)
+      })
+      return {
+        newcomers: [...newcomers.keys()].sort().map(incarnation => newcomers.get(incarnation)!),
+        members: members.toSorted((one, other) => one.id - other.id),
+        silent: [...silent].sort(),
+      }
+    })
+  }
+
+  async servingMember(addresses: readonly string[], signal: AbortSignal): Promise<Found<MemberStanding> | undefined> {
+    return (await this.of(addresses, signal)).members.find(({ serving }) => serving)
+  }
+}

@@ -1,0 +1,71 @@
+/**
+ * Which addresses a peer dials, and how soon.
+ *
+ * - With a fixed list, the larger id of a pair dials the listed address, and nothing else is dialled.
+ * - Otherwise a member without a link is dialled at each address that is known for it, side by side. The smaller id
+ *   waits a little, so that two dials seldom cross.
+ * - A peer that is no member is not dialled, except by a peer that searches for its ensemble.
+ * Before: known-members.ts, seeds.ts. After: dialers.ts keeps a dialer for each target.
+ */
+import type { PeerId } from '../../model/ids.js'
+import type { ResolvedPeerOptions } from '../options/peer-options.js'
+import type { KnownMembers } from './known-members.js'
+import type { Link } from './link.js'
+import { canDial } from './own-address.js'
+
+export interface DialTarget {
+  /** The member that is expected there. Undefined if any peer may answer. */
+  readonly peer: PeerId | undefined
+  /** False while the member has a link. The target stays, and with it the back-off of its dialer. */
+  readonly wanted: boolean
+  /** The shortest pause before an attempt. */
+  readonly waitMs: number
+}
+
+const SMALLER_WAITS_MS = 250
+/** Longer than the longest pause of redial.ts: the other peer may be of a release that refuses the smaller id. */
+const SMALLER_WAITS_UNLOGGED_MS = 1500
+const ADDRESSES_PER_MEMBER_MAX = 6
+
+/** By address. */
+export function dialTargets(
+  options: Pick<ResolvedPeerOptions, 'id' | 'config' | 'transport'>,
+  known: KnownMembers,
+  links: readonly Link[],
+  seeds: readonly string[],
+): ReadonlyMap<string, DialTarget> {
+  const { id, config } = options
+  const linked = new Set(links.map(({ peer }) => peer))
+  if (known.isFixed) {
+    const smaller = config.members.filter(member => member.id < id)
+    return new Map(smaller.map(({ id: peer, address }) => [address, { peer, wanted: !linked.has(peer), waitMs: 0 }]))
+  }
+  const targets = new Map<string, DialTarget>()
+  const taken = new Set([known.own.address, ...links.map(({ address }) => address)])
+  const hearsay = links.flatMap(({ roster }) => roster?.moved ?? [])
+  const patience = known.committed === undefined ? SMALLER_WAITS_UNLOGGED_MS : SMALLER_WAITS_MS
+  for (const [peer, entries] of known.entries) {
+    if (peer === id) continue
+    const places = [
+      known.lastSeen(peer),
+      ...entries,
+      config.members.find(member => member.id === peer),
+      ...hearsay.filter(each => each.peer === peer),
+    ]
+    const addresses = new Set(places.flatMap(each => (each && canDial(options, each.address) ? [each.address] : [])))
+    const waitMs = peer > id && known.entries.has(id) ? patience : 0
+    for (const address of [...addresses].slice(0, ADDRESSES_PER_MEMBER_MAX)) {
+      const wanted = !linked.has(peer) && !taken.has(address)
+      if (!targets.get(address)?.wanted) targets.set(address, { peer, wanted, waitMs })
+    }
+  }
+  const given = known.status.serving ? [] : config.members.filter(member => member.id !== id)
+  for (const address of [...given.map(member => member.address), ...seeds]) {
+    const target = targets.get(address)
+    // A linked member that has not said where it is counts as being at its listed address.
+    const isCovered = target?.wanted || links.some(link => link.peer === target?.peer && link.address === undefined)
+    if (!isCovered && !taken.has(address) && canDial(options, address))
+      targets.set(address, { peer: undefined, wanted: true, waitMs: SMALLER_WAITS_MS })
+  }
+  return targets
+}

@@ -1,0 +1,185 @@
+/**
+ * The members as far as this peer knows them: by its options, by its log, and by what other peers have told it.
+ *
+ * - `committed` only moves to newer versions. Once there is one, the list of the options names no member.
+ * - A peer with a fixed list writes no note.
+ * Before: recovery.ts, the core's status, membership-views.ts. After: links.ts follows it; member-metadata.ts keeps it.
+ */
+import type { PeerStatus } from '../../core/peer-status.js'
+import type { PeerId } from '../../model/ids.js'
+import type { Member } from '../../model/members/ensemble-config.js'
+import { compareLists, type LoggedList } from '../../model/members/member-list.js'
+import { formatZxid, isAfter, sameZxid, ZERO } from '../../model/zxid.js'
+import type { Logger } from '../../platform/logger.js'
+import { memberLines } from '../../platform/transport/member-lines.js'
+import type { Whereabouts } from '../../platform/transport/membership-view.js'
+import type { Storage } from '../../storage/storage.js'
+import type { ResolvedPeerOptions } from '../options/peer-options.js'
+import { type Sighting, sighted } from './last-seen-addresses.js'
+import { type MembersNote, MembersNoteWriter } from './member-metadata.js'
+import { isListedByHand, isWildcard, OwnAddress } from './own-address.js'
+
+/** What a peer knows of the members when it starts. */
+export interface RecoveredMembers {
+  readonly incarnation: string
+  /** The peer has taken part in an ensemble. */
+  readonly hasHistory: boolean
+  /** The last list in the log, committed or not. */
+  readonly logged?: LoggedList | undefined
+  readonly committed?: LoggedList | undefined
+  readonly note?: MembersNote | undefined
+}
+
+export interface KnownMembersPorts {
+  readonly options: Pick<ResolvedPeerOptions, 'id' | 'config' | 'transport' | 'protocol'>
+  readonly members: RecoveredMembers
+  readonly storage: Pick<Storage, 'saveNote'>
+  readonly logger: Logger
+  /** Another peer has told of a committed list, and this peer knew of none. */
+  readonly listCommitted: () => void
+}
+
+export type ListStatus = Pick<PeerStatus, 'list' | 'appliedList' | 'serving' | 'epoch' | 'role'>
+
+export class KnownMembers {
+  readonly #ports: KnownMembersPorts
+  readonly #writer: MembersNoteWriter
+  readonly #seen: Map<PeerId, Sighting>
+  #committed: LoggedList | undefined
+  #status: ListStatus
+  #own: OwnAddress | undefined
+  #entries = new Map<PeerId, readonly Member[]>()
+  #hasServed = false
+  #hasWarned = false
+
+  constructor(ports: KnownMembersPorts) {
+    this.#ports = ports
+    const { committed, note, logged = ports.options.config } = ports.members
+    this.#writer = new MembersNoteWriter(ports.storage, ports.logger, note)
+    this.#seen = new Map(note?.seen.map(each => [each.peer, each]))
+    this.#committed = committed
+    this.#status = { list: logged, appliedList: logged, serving: false, epoch: 0, role: 'looking' }
+    this.#index()
+  }
+
+  /** The newest committed list. Undefined while this peer knows of none. */
+  get committed(): LoggedList | undefined {
+    return this.#committed
+  }
+
+  get status(): ListStatus {
+    return this.#status
+  }
+
+  /** The entries of each peer in all lists that count, those of newer lists first. */
+  get entries(): ReadonlyMap<PeerId, readonly Member[]> {
+    return this.#entries
+  }
+
+  /** Valid once the transport listens. */
+  get own(): OwnAddress {
+    this.#own ??= new OwnAddress(this.#ports.options, this.#ports.members.note?.own)
+    return this.#own
+  }
+
+  /** The list is that of the options, and this peer will not change it. */
+  get isFixed(): boolean {
+    return this.#committed === undefined && !this.#ports.options.protocol.reconfigEnabled
+  }
+
+  /** The id of this peer belongs to another data directory. */
+  get displaced(): boolean {
+    return !this.allows(this.#ports.options.id, this.#ports.members.incarnation)
+  }
+
+  /** False if the committed list, and a later one in the log, have this id for other data directories only. */
+  allows(peer: PeerId, incarnation: string): boolean {
+    const base = this.#committed ?? this.#ports.options.config
+    const lists = isAfter(this.#status.list.version, base.version) ? [base, this.#status.list] : [base]
+    const entries = lists.flatMap(entriesIn).filter(({ id }) => id === peer)
+    return entries.length === 0 || entries.some(entry => (entry.incarnation ?? incarnation) === incarnation)
+  }
+
+  /** By the newest list that has this peer. */
+  listedAddress(peer: PeerId): string | undefined {
+    return this.#entries.get(peer)?.[0]?.address
+  }
+
+  lastSeen(peer: PeerId): Sighting | undefined {
+    return this.#seen.get(peer)
+  }
+
+  /** Takes the core's status. True if links may have to change. */
+  follow(status: ListStatus): boolean {
+    const { list, appliedList, serving, role } = this.#status
+    this.#status = status
+    this.#hasServed ||= serving
+    const isSame = compareLists(list, status.list) === 0 && compareLists(appliedList, status.appliedList) === 0
+    const isNews = this.#adopt(status.appliedList) || !isSame
+    if (isNews) this.#index()
+    const isPresent = status.serving && this.#committed && sameZxid(status.list.version, this.#committed.version)
+    if (isPresent) this.own.listedAt(this.listedAddress(this.#ports.options.id))
+    return isNews || (!this.isFixed && (serving !== status.serving || role !== status.role))
+  }
+
+  /** Takes a committed list of this ensemble from another peer. */
+  hear(list: LoggedList): void {
+    if (this.#committed === undefined) this.#ports.listCommitted()
+    if (this.#adopt(list)) this.#index()
+  }
+
+  /** Saves what has changed. @param linked where the linked peers are */
+  remember(linked: readonly Whereabouts[]): void {
+    if (this.isFixed) return
+    for (const each of linked)
+      this.#seen.set(each.peer, sighted(each, this.#seen.get(each.peer), this.listedAddress(each.peer)))
+    const { incarnation } = this.#ports.members
+    this.#writer.save({ incarnation, list: this.#committed, own: this.own.history, seen: [...this.#seen.values()] })
+  }
+
+  saved(): Promise<void> {
+    return this.#writer.settled()
+  }
+
+  #adopt(list: LoggedList): boolean {
+    if (newestOf(this.#committed, list) === this.#committed) return false
+    this.#committed = list
+    return true
+  }
+
+  #index(): void {
+    const logged = [this.#status.list, this.#status.appliedList].filter(({ version }) => !sameZxid(version, ZERO))
+    const lists = [this.#committed ?? this.#ports.options.config, ...logged]
+    this.#entries = new Map()
+    for (const entry of lists.sort((one, other) => compareLists(other, one)).flatMap(entriesIn))
+      this.#entries.set(entry.id, [...(this.#entries.get(entry.id) ?? []), entry])
+    if (this.#committed !== undefined && !this.#hasServed) this.#warnIfOverruled(this.#committed)
+  }
+
+  #warnIfOverruled(list: LoggedList): void {
+    const { options, logger } = this.#ports
+    if (this.#hasWarned || !isListedByHand(options)) return
+    const listed = (id: PeerId) => list.members.find(member => member.id === id)?.address ?? ''
+    const members = options.config.members.map(each =>
+      isWildcard(each.address) ? { ...each, address: listed(each.id) } : each,
+    )
+    const lines = memberLines(list).join('; ')
+    if (lines === memberLines({ version: ZERO, members }).join('; ')) return
+    this.#hasWarned = true
+    logger.warn('the list of members in the options differs from the logged one, and the logged one counts', {
+      version: formatZxid(list.version),
+      members: lines,
+    })
+  }
+}
+
+/** The first of the newest. A list of version zero is not logged, and does not count. */
+export function newestOf(...lists: readonly (LoggedList | undefined)[]): LoggedList | undefined {
+  const logged = lists.filter((list): list is LoggedList => list !== undefined && !sameZxid(list.version, ZERO))
+  return logged.sort((one, other) => compareLists(other, one))[0]
+}
+
+/** With those of the former list, while a change is under way. */
+export function entriesIn({ members, former = [] }: LoggedList): readonly Member[] {
+  return [...members, ...former]
+}

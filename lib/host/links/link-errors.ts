@@ -1,0 +1,101 @@
+/**
+ * Reasons for which two peers have no link, and the comparisons behind them. Both sides log the same text.
+ * Used by link-handshake.ts, link-maker.ts, membership-views.ts and link-causes.ts.
+ */
+
+import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
+import type { HealthCode } from '../../model/health-causes.js'
+import type { PeerId } from '../../model/ids.js'
+import type { EnsembleConfig } from '../../model/members/ensemble-config.js'
+import { encodeRefusal, refusalCodeOf } from '../../platform/transport/handshake.js'
+import type { Connection } from '../../platform/transport/transport.js'
+import { isListedByHand, isWildcard } from './own-address.js'
+
+export interface Complaint {
+  readonly code: ErrorCode
+  readonly message: string
+  /** The other side comes to the same result when it gets this side's roster. */
+  readonly isInList?: boolean
+}
+
+/** The two peers have another connection, or a peer has dialled itself. Neither side reports this code. */
+export const SURPLUS: Complaint = { code: 'CLOSED', message: 'this connection is not needed' }
+
+/** The message of an error begins with its code. A complaint has the code in a field of its own. */
+export function complaintOf(error: unknown, otherwise: ErrorCode): Complaint {
+  if (!(error instanceof ZooKeeperError))
+    return { code: otherwise, message: error instanceof Error ? error.message : String(error) }
+  return { code: error.code, message: error.message.slice(error.code.length + 2) }
+}
+
+/** The first match counts. The reasons come as text, also from the other side and from earlier releases. */
+const troubleCodes: readonly (readonly [RegExp, HealthCode])[] = [
+  [/MEMBERS_MISMATCH/, 'wrong-list'],
+  [/DUPLICATE_PEER/, 'duplicate-id'],
+  [/(?:the|no) certificate |the TLS handshake failed/, 'wrong-certificate'],
+  [/ is silent| within \d+ ms| was aborted|ETIMEDOUT|EHOSTUNREACH|ENETUNREACH|send queue is full/, 'member-silent'],
+  [/ shared secret/, 'wrong-secret'],
+  [/HANDSHAKE_REFUSED|ENSEMBLE_MISMATCH|PROTOCOL_ERROR|OVERLOADED/, 'link-refused'],
+]
+
+/** The cause behind the `trouble` of a member without a link. */
+export function codeOfTrouble(trouble = ''): HealthCode {
+  return troubleCodes.find(([words]) => words.test(trouble))?.[1] ?? 'member-down'
+}
+
+export function refusalOf({ code, message }: Complaint): Uint8Array {
+  return encodeRefusal({ code: refusalCodeOf(code), reason: message })
+}
+
+export function differentLists(id: PeerId, peer: PeerId): Complaint {
+  return { code: 'MEMBERS_MISMATCH', message: `peers ${id} and ${peer} have different lists of members` }
+}
+
+export function tooOld(other: string): Complaint {
+  return { code: 'PROTOCOL_ERROR', message: `a list of members that changes needs a later release: upgrade ${other}` }
+}
+
+export function wrongName(peer: PeerId, address = 'no address'): Complaint {
+  return { code: 'HANDSHAKE_REFUSED', message: `the certificate does not speak for peer ${peer} (${address})` }
+}
+
+export function displaced(peer: PeerId): Complaint {
+  const advice = 'Start that peer with an empty directory and the option join, or remove the member first'
+  return {
+    code: 'DUPLICATE_PEER',
+    message: `the id ${peer} belongs to a member with another data directory. ${advice}`,
+    isInList: true,
+  }
+}
+
+export function superseded(peer: PeerId): Complaint {
+  const what = `another data directory has taken the place of this peer ${peer}, at another address`
+  return { code: 'DUPLICATE_PEER', message: `${what}. Stop the old peer and delete its directory` }
+}
+
+/**
+ * The members as two peers compare them. A peer with a wildcard as its own address does not know where the others dial
+ * it. It assumes the same of the other peer, so both leave out their two addresses. Everything else must be equal, and
+ * so must the addresses of all other members. Founders compare their data directories in place of addresses.
+ */
+export function compared(config: EnsembleConfig, id: PeerId, other: PeerId): EnsembleConfig {
+  if (!isListedByHand({ config }))
+    return { ...config, members: config.members.map(each => ({ ...each, address: each.incarnation ?? each.address })) }
+  const own = config.members.find(member => member.id === id)
+  if (own === undefined || !isWildcard(own.address)) return config
+  const members = config.members.map(each => (each.id === id || each.id === other ? { ...each, address: '' } : each))
+  return { ...config, members }
+}
+
+/** Whether the other side has proven the host of this address. True if the transport proves no names. */
+export function provesHost({ identity }: Pick<Connection, 'identity'>, address: string): boolean {
+  if (identity === undefined) return true
+  const host = hostOf(address)
+  return host !== undefined && identity.includes(host)
+}
+
+/** The host of an address, spelled as in the `identity` of a connection. */
+export function hostOf(address: string): string | undefined {
+  const rest = address.slice(address.indexOf('://') + 3)
+  return URL.canParse(`http://${rest}`) ? new URL(`http://${rest}`).hostname.replace(/^\[|\]$/g, '') : undefined
+}

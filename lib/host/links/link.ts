@@ -1,0 +1,183 @@
+/**
+ * One established connection to a peer, from the end of the handshake to its close. Only this class turns messages into
+ * frames.
+ *
+ * - Nothing is sent after close.
+ * - A send queue over its limit closes the link. The peer catches up later (R2, L4).
+ * - The connection is paused while there is a reason for it.
+ * Before: links.ts makes it. After: transport.
+ */
+import { encodeMessage } from '../../model/codec/message-codec.js'
+import type { LinkId, PeerId } from '../../model/ids.js'
+import type { Notification, PeerMessage } from '../../model/messages/messages.js'
+import type { Roster } from '../../platform/transport/membership-view.js'
+import type { Connection } from '../../platform/transport/transport.js'
+import { provesHost } from './link-errors.js'
+
+export interface LinkOptions {
+  readonly id: LinkId
+  readonly peer: PeerId
+  readonly incarnation: string
+  readonly protocol: number
+  /** Of the other end. @default protocol */
+  readonly protocolHighest?: number
+  readonly openedAt: number
+  readonly queueBytesMax: number
+}
+
+export type PauseReason = 'congestion' | 'snapshot'
+
+export class Link {
+  readonly id: LinkId
+  readonly peer: PeerId
+  readonly incarnation: string
+  readonly openedAt: number
+  readonly protocolHighest: number
+  /** The last roster of the other end. Undefined between peers with a fixed list. */
+  roster: Roster | undefined
+  /** The news in the last roster of this end, as `newsKey` of links.ts has them. */
+  told: string | undefined
+  /** When this end last sent its notification again (peer-probe.ts). */
+  repeatedAt = Number.NEGATIVE_INFINITY
+  readonly #connection: Connection
+  readonly #protocol: number
+  readonly #queueBytesMax: number
+  readonly #pauses = new Set<PauseReason>()
+  #drained: (() => void)[] = []
+  #open = true
+  /** A frame has come since the last call of `silentMs`. A flag costs less than a look at the clock for each frame. */
+  #isHeard = false
+  #hasAnswered = false
+  #isAsked = false
+  #silentSince: number
+  #notification: Notification | undefined
+
+  constructor(connection: Connection, options: LinkOptions) {
+    const { id, peer, incarnation, protocol, protocolHighest = protocol, openedAt, queueBytesMax } = options
+    this.protocolHighest = protocolHighest
+    this.#connection = connection
+    this.id = id
+    this.peer = peer
+    this.incarnation = incarnation
+    this.openedAt = openedAt
+    this.#silentSince = openedAt
+    this.#protocol = protocol
+    this.#queueBytesMax = queueBytesMax
+  }
+
+  get remote(): string {
+    return this.#connection.remote
+  }
+
+  get identity(): readonly string[] | undefined {
+    return this.#connection.identity
+  }
+
+  /** Where the other end says that it listens. With TLS, its certificate must name that host. */
+  get address(): string | undefined {
+    const address = this.roster?.address
+    return address !== undefined && provesHost(this, address) ? address : undefined
+  }
+
+  get open(): boolean {
+    return this.#open
+  }
+
+  /**
+   * Leaves out what the other end does not know: see model/messages/peer-protocol.ts.
+   * False when a stream should wait for `drained`.
+   */
+  send(message: PeerMessage): boolean {
+    if (!this.#open) return true
+    if (message.kind === 'notification') this.#notification = message
+    const parts = encodeMessage(message, this.#protocol)
+    return parts === undefined || this.#connection.send(parts)
+  }
+
+  /** Sends a roster or a refusal. */
+  sendFrame(frame: Uint8Array): void {
+    if (this.#open) this.#connection.send([frame])
+  }
+
+  heard(): void {
+    this.#isHeard = true
+    this.#hasAnswered = true
+  }
+
+  /** Followers send each other nothing unasked, so other silence during an earlier role of this peer does not count. */
+  roleChanged(): void {
+    if (this.owesAnswer) return
+    this.#isAsked = false
+    this.#isHeard = true
+    this.#hasAnswered = false
+  }
+
+  repeatNotification(now: number): void {
+    this.repeatedAt = now
+    if (this.#notification !== undefined) this.send(this.#notification)
+  }
+
+  /** Asks for a sign of life. The silence counts from the first question that has no answer. */
+  ask(now: number): void {
+    if (!this.owesAnswer) this.#silentSince = now
+    this.#isAsked = true
+    this.#hasAnswered = false
+    this.repeatNotification(now)
+  }
+
+  get owesAnswer(): boolean {
+    return this.#isAsked && !this.#hasAnswered
+  }
+
+  /** Whether a frame has come during the present role, and since the last question. */
+  get hasAnswered(): boolean {
+    return this.#hasAnswered
+  }
+
+  /** For how long no frame has come, at least. It is as exact as calls are frequent. A paused link is not silent. */
+  silentMs(now: number): number {
+    if (this.#isHeard || this.#pauses.size > 0) this.#silentSince = now
+    this.#isHeard = false
+    return now - this.#silentSince
+  }
+
+  get overfull(): boolean {
+    return this.#connection.bufferedBytes > this.#queueBytesMax
+  }
+
+  /** Resolves when the send buffer has emptied enough, or the link has closed. */
+  drained(): Promise<void> {
+    if (!this.#open) return Promise.resolve()
+    return new Promise(resolve => this.#drained.push(resolve))
+  }
+
+  onDrained(): void {
+    const waiting = this.#drained
+    this.#drained = []
+    for (const resolve of waiting) resolve()
+  }
+
+  pause(reason: PauseReason): void {
+    if (!this.#open) return
+    if (this.#pauses.size === 0) this.#connection.pause()
+    this.#pauses.add(reason)
+  }
+
+  resume(reason: PauseReason): void {
+    if (this.#pauses.delete(reason) && this.#pauses.size === 0 && this.#open) this.#connection.resume()
+  }
+
+  /** Closes after the queued messages are sent. The `closed` of the connection follows. */
+  close(): void {
+    this.#connection.close()
+  }
+
+  destroy(): void {
+    this.#connection.destroy()
+  }
+
+  onClosed(): void {
+    this.#open = false
+    this.onDrained()
+  }
+}

@@ -1,0 +1,267 @@
+/**
+ * Keeps one live link to each other member, and follows the list of members as it changes.
+ * - A peer has at most one live link, and link numbers are never reused.
+ * - `linked` comes after both handshakes. `unlinked` comes exactly once, after the last message of the link.
+ * - Each linked peer gets this peer's roster when it changes, unless the list is fixed.
+ * - Snapshot chunks go to the store, never to the core.
+ * Before: link-maker.ts, known-members.ts. After: inputs linked, message, unlinked.
+ */
+import { decodeMessage } from '../../model/codec/message-codec.js'
+import type { LinkId, PeerId } from '../../model/ids.js'
+import type { PeerMessage } from '../../model/messages/messages.js'
+import { isRefusal, refusalIn } from '../../platform/transport/handshake.js'
+import { decodeRoster, encodeRoster, isRoster, type Roster } from '../../platform/transport/membership-view.js'
+import type { Connection, ConnectionHandlers } from '../../platform/transport/transport.js'
+import type { ResolvedPeerOptions } from '../options/peer-options.js'
+import { KnownMembers, type KnownMembersPorts, type ListStatus } from './known-members.js'
+import { Link } from './link.js'
+import { type Complaint, refusalOf } from './link-errors.js'
+import type { Greeting, InquiryHandler } from './link-handshake.js'
+import { LinkMaker, type LinkMakerPorts } from './link-maker.js'
+import { Rosters } from './membership-views.js'
+import { type LinkState, Neighbours } from './neighbours.js'
+import type { Move } from './own-address.js'
+
+export interface LinksPorts extends KnownMembersPorts {
+  readonly options: LinkMakerPorts['options'] & Pick<ResolvedPeerOptions, 'linkQueueBytesMax'>
+  /** For the hello. It differs in each copy of a data directory. */
+  readonly incarnation: string
+  readonly linked: (peer: PeerId, link: LinkId, protocol: number) => void
+  readonly unlinked: (peer: PeerId, link: LinkId) => void
+  readonly message: (link: LinkId, message: PeerMessage) => void
+  readonly snapshots: {
+    readonly begin: (link: LinkId) => void
+    readonly chunk: (link: LinkId, bytes: Uint8Array) => boolean
+    readonly end: (link: LinkId) => boolean
+  }
+  /** What `state` shows has changed. */
+  readonly changed: () => void
+}
+
+export class Links {
+  readonly known: KnownMembers
+  readonly #ports: LinksPorts
+  readonly #links = new Map<LinkId, Link>()
+  readonly #neighbours: Neighbours
+  readonly #rosters: Rosters
+  readonly #maker: LinkMaker
+  #lastLink = 0
+  #paused = false
+  #role: ListStatus['role'] | undefined
+  #listening = false
+  #closed = false
+
+  constructor(ports: LinksPorts) {
+    this.#ports = ports
+    this.known = new KnownMembers(ports)
+    this.#neighbours = new Neighbours(ports, this.known)
+    this.#rosters = new Rosters(ports, this.known, this.#links)
+    this.#maker = new LinkMaker({
+      ...ports,
+      known: this.known,
+      rosters: this.#rosters,
+      neighbours: this.#neighbours,
+      established: (connection, greeting) => this.#establish(connection, greeting),
+      review: () => this.#review(),
+    })
+  }
+
+  /** Of each other member, and of each linked peer that is no member. */
+  get state(): readonly LinkState[] {
+    return this.#neighbours.state
+  }
+
+  /** Undefined without a link. */
+  silenceOf(peer: PeerId): Pick<Link, 'silentMs' | 'hasAnswered' | 'owesAnswer'> | undefined {
+    return this.#neighbours.linkTo(peer)
+  }
+
+  get all(): readonly Link[] {
+    return [...this.#links.values()]
+  }
+
+  /** Of this peer and the linked ones. */
+  get moves(): ReadonlyMap<PeerId, Move> {
+    return this.#rosters.moves
+  }
+
+  async start(): Promise<void> {
+    const { transport } = this.#ports.options
+    if (transport !== undefined) await this.#maker.listen(transport)
+    this.#listening = true
+    this.#review()
+  }
+
+  /** Takes the core's status, which has the lists of its log. */
+  follow(status: ListStatus): void {
+    if (status.role !== this.#role) for (const link of this.#links.values()) link.roleChanged()
+    this.#role = status.role
+    if (this.known.follow(status)) this.#review()
+  }
+
+  /** `answer` gets each incoming connection that begins with the inquiry of a newcomer. */
+  answerInquiries(answer: InquiryHandler): void {
+    this.#maker.inquiries = answer
+  }
+
+  /** Sends a message of the core. Drops it if the link is gone. */
+  send(link: LinkId, message: PeerMessage): void {
+    this.stream(link, message)
+  }
+
+  /** `send` for a stream. False means that the stream must wait for `drained`. */
+  stream(id: LinkId, message: PeerMessage): boolean {
+    const link = this.#links.get(id)
+    if (link === undefined) return true
+    const roomLeft = link.send(message)
+    if (link.overfull) this.#drop(link, 'its send queue is full', 'destroy')
+    return roomLeft
+  }
+
+  drained(link: LinkId): Promise<void> {
+    return this.#links.get(link)?.drained() ?? Promise.resolve()
+  }
+
+  disconnect(id: LinkId, reason: string): void {
+    const link = this.#links.get(id)
+    if (link !== undefined) this.#drop(link, reason, 'close')
+  }
+
+  pause(link: LinkId): void {
+    this.#links.get(link)?.pause('snapshot')
+  }
+
+  resume(link: LinkId): void {
+    this.#links.get(link)?.resume('snapshot')
+  }
+
+  /** Pauses or resumes all links. They pause while this peer cannot keep up. */
+  setPaused(paused: boolean): void {
+    if (paused === this.#paused) return
+    this.#paused = paused
+    for (const link of this.#links.values()) {
+      if (paused) link.pause('congestion')
+      else link.resume('congestion')
+    }
+  }
+
+  async close(): Promise<void> {
+    this.#closed = true
+    this.#maker.close()
+    for (const link of [...this.#links.values()]) this.#end(link, 'this peer closes', 'close')
+    await Promise.all([this.#ports.options.transport?.close(), this.known.saved()])
+  }
+
+  /** Brings links, dials, the note and the other peers up to date with what this peer knows. */
+  #review(): void {
+    if (!this.#listening || this.#closed) return
+    if (this.#rosters.required) {
+      for (const link of [...this.#links.values()]) this.#refuse(link, this.#rosters.outdated(link))
+      const news = newsKey(this.#rosters.news)
+      for (const link of this.#links.values()) {
+        if (link.told !== news) link.sendFrame(encodeRoster(this.#rosters.to(link.peer)))
+        link.told = news
+        if (link.overfull) this.#end(link, 'its send queue is full', 'destroy')
+      }
+    }
+    this.#neighbours.follow()
+    this.known.remember(this.#rosters.whereabouts)
+    this.#maker.follow([...this.#links.values()])
+  }
+
+  #establish(connection: Connection, { hello, protocol, roster, sent }: Greeting): ConnectionHandlers {
+    const { clock, linkQueueBytesMax } = this.#ports.options
+    const old = this.#neighbours.linkTo(hello.peer)
+    if (old !== undefined) {
+      this.#end(old, 'replaced by a newer connection', 'destroy')
+      this.#neighbours.replaced(hello.peer, clock.now())
+    }
+    const id = ++this.#lastLink as LinkId
+    const link = new Link(connection, {
+      ...hello,
+      id,
+      protocol,
+      openedAt: clock.now(),
+      queueBytesMax: linkQueueBytesMax,
+    })
+    link.roster = roster
+    link.told = sent && newsKey(sent)
+    this.#neighbours.linked(link)
+    this.#links.set(link.id, link)
+    if (this.#paused) link.pause('congestion')
+    this.#ports.logger.debug('linked', { to: link.peer, remote: link.remote })
+    this.#ports.linked(link.peer, link.id, protocol)
+    this.#review()
+    this.#ports.changed()
+    return {
+      frame: bytes => this.#frame(link, bytes),
+      drained: () => link.onDrained(),
+      closed: error => this.#drop(link, error?.message ?? 'the other side closed it', 'destroy'),
+    }
+  }
+
+  #frame(link: Link, bytes: Uint8Array): void {
+    if (!link.open) return
+    link.heard()
+    let message: PeerMessage | Roster
+    try {
+      message = isRoster(bytes) ? decodeRoster(bytes) : decodeMessage(bytes)
+    } catch (error) {
+      // The other side may still refuse after this one has agreed.
+      const reason = isRefusal(bytes) ? refusalIn(bytes) : error instanceof Error ? error.message : String(error)
+      this.#drop(link, reason, 'destroy')
+      return
+    }
+    if (!('kind' in message)) return this.#onRoster(link, message)
+    switch (message.kind) {
+      case 'snapshotChunk':
+        if (!this.#ports.snapshots.chunk(link.id, message.bytes))
+          this.#drop(link, 'a snapshot chunk out of place', 'destroy')
+        return
+      case 'snapshotEnd':
+        if (!this.#ports.snapshots.end(link.id)) this.#drop(link, 'a snapshot end out of place', 'destroy')
+        return
+      case 'snapshotBegin':
+        this.#ports.snapshots.begin(link.id)
+        break
+    }
+    this.#ports.message(link.id, message)
+  }
+
+  #onRoster(link: Link, roster: Roster): void {
+    link.roster = roster
+    this.#refuse(link, this.#rosters.take(link.peer, roster, link))
+    this.#review()
+    this.#ports.changed()
+  }
+
+  /** Ends the link if there is a complaint, and tells the other side why. */
+  #refuse(link: Link, complaint: Complaint | undefined): void {
+    if (complaint === undefined) return
+    link.sendFrame(refusalOf(complaint))
+    this.#end(link, `${complaint.code}: ${complaint.message}`, 'close', 'warn')
+  }
+
+  #drop(link: Link, reason: string, how: 'close' | 'destroy'): void {
+    if (!link.open) return
+    this.#end(link, reason, how)
+    this.#review()
+  }
+
+  /** The only way a link ends. */
+  #end(link: Link, reason: string, how: 'close' | 'destroy', level: 'debug' | 'warn' = 'debug'): void {
+    if (!link.open) return
+    link.onClosed()
+    this.#links.delete(link.id)
+    if (how === 'close') link.close()
+    else link.destroy()
+    this.#neighbours.unlinked(link.peer, reason, level)
+    this.#ports.unlinked(link.peer, link.id)
+    this.#maker.linkEnded(link)
+  }
+}
+
+/** Equal for two rosters of this peer that say the same. */
+function newsKey({ list, left, moved }: Pick<Roster, 'list' | 'left' | 'moved'>): string {
+  return JSON.stringify([list?.version, list?.former === undefined, left, moved])
+}

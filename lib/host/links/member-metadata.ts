@@ -1,0 +1,74 @@
+/**
+ * What a peer remembers of the members beside its log: the storage's note `members`. docs/format.md "Notes".
+ *
+ * - No promise rests on it. A peer that has lost it is like one that never heard the news.
+ * - One write is under way at a time, and the newest state is written last.
+ * Before: recovery.ts reads it, known-members.ts writes it. After: storage.
+ */
+import { hasCode } from '../../model/errors.js'
+import type { LoggedList } from '../../model/members/member-list.js'
+import type { Logger } from '../../platform/logger.js'
+import type { Storage } from '../../storage/storage.js'
+import type { Sighting } from './last-seen-addresses.js'
+import type { AddressHistory } from './own-address.js'
+
+export interface MembersNote {
+  /** Of the directory that wrote it. */
+  readonly incarnation: string
+  /** The newest committed list. */
+  readonly list?: LoggedList | undefined
+  readonly own: AddressHistory
+  readonly seen: readonly Sighting[]
+}
+
+/** A damaged note counts as none, and adds to `warnings`. */
+export async function readMembersNote(
+  storage: Pick<Storage, 'readNote'>,
+  warnings: string[] = [],
+): Promise<MembersNote | undefined> {
+  try {
+    const text = await storage.readNote?.('members')
+    return text === undefined ? undefined : JSON.parse(text)
+  } catch (error) {
+    if (!hasCode(error, 'DATA_CORRUPT')) throw error
+    warnings.push(`${(error as Error).message}. This peer looks for the members of its log and its options`)
+    return undefined
+  }
+}
+
+export class MembersNoteWriter {
+  readonly #storage: Pick<Storage, 'saveNote'>
+  readonly #logger: Logger
+  #saved: string | undefined
+  #wanted: string | undefined
+  #writing: Promise<void> = Promise.resolve()
+
+  constructor(storage: Pick<Storage, 'saveNote'>, logger: Logger, saved: MembersNote | undefined) {
+    this.#storage = storage
+    this.#logger = logger
+    this.#saved = JSON.stringify(saved)
+  }
+
+  save(note: MembersNote): void {
+    if (this.#wanted === undefined) this.#writing = this.#writing.then(() => this.#write())
+    this.#wanted = JSON.stringify(note)
+  }
+
+  /** Resolves when the last `save` has succeeded or failed. */
+  settled(): Promise<void> {
+    return this.#writing
+  }
+
+  async #write(): Promise<void> {
+    const text = this.#wanted!
+    this.#wanted = undefined
+    if (text === this.#saved) return
+    try {
+      await this.#storage.saveNote?.('members', text)
+      this.#saved = text
+    } catch (error) {
+      this.#saved = undefined
+      this.#logger.warn('the known members were not saved: after a restart this peer may dial old addresses', { error })
+    }
+  }
+}

@@ -1,0 +1,123 @@
+/**
+ * The other peers as this one sees them: each member, and each guest. A guest is a linked peer that is no member.
+ *
+ * - A peer that leaves the list stays as a guest while its link lives, so it learns of its removal.
+ * - The same trouble is logged once, since a peer that is down is dialled for hours.
+ * - Only a refusal is a warning. health-log.ts reports a member that is down or silent, at one peer.
+ * Before: known-members.ts. Used by links.ts and link-maker.ts.
+ */
+import { causeFields } from '../../model/health-causes.js'
+import type { PeerId } from '../../model/ids.js'
+import type { Logger } from '../../platform/logger.js'
+import { TWINS, TwinAlarm } from './duplicate-detector.js'
+import type { KnownMembers } from './known-members.js'
+import type { Link } from './link.js'
+import { codeOfTrouble } from './link-errors.js'
+
+/** The link with one peer, as operators see it. */
+export interface LinkState {
+  readonly peer: PeerId
+  readonly connected: boolean
+  /** Why there is no link, or why the last attempt failed. */
+  readonly trouble: string | undefined
+  /** Where that peer says it is. Without a link, where the list has it. */
+  readonly address: string | undefined
+  /** The highest version of the peer protocol that it speaks. Undefined until it has had a link in this run. */
+  readonly protocolHighest: number | undefined
+}
+
+export interface NeighboursPorts {
+  readonly options: { readonly id: PeerId }
+  readonly logger: Logger
+  /** What `state` shows has changed. */
+  readonly changed: () => void
+}
+
+class Neighbour {
+  readonly twins = new TwinAlarm()
+  link: Link | undefined
+  protocolHighest: number | undefined
+  /** Since the last link, the newest last. */
+  troubles: readonly string[] = []
+}
+
+/** A peer is dialled at several addresses, each with a trouble of its own. */
+const TROUBLES_KEPT = 16
+
+export class Neighbours {
+  readonly #ports: NeighboursPorts
+  readonly #known: KnownMembers
+  readonly #all = new Map<PeerId, Neighbour>()
+
+  constructor(ports: NeighboursPorts, known: KnownMembers) {
+    this.#ports = ports
+    this.#known = known
+    this.follow()
+  }
+
+  get state(): readonly LinkState[] {
+    return [...this.#all].map(([peer, { link, troubles, protocolHighest }]) => ({
+      peer,
+      connected: link !== undefined,
+      trouble: link === undefined ? troubles.at(-1) : undefined,
+      address: link?.address ?? this.#known.listedAddress(peer),
+      protocolHighest,
+    }))
+  }
+
+  get guests(): number {
+    return [...this.#all.keys()].filter(peer => !this.#known.entries.has(peer)).length
+  }
+
+  has(peer: PeerId): boolean {
+    return this.#all.has(peer)
+  }
+
+  linkTo(peer: PeerId): Link | undefined {
+    return this.#all.get(peer)?.link
+  }
+
+  /** Adds new members, and forgets former ones that have no link. */
+  follow(): void {
+    const { entries } = this.#known
+    for (const peer of entries.keys()) if (peer !== this.#ports.options.id) this.#of(peer)
+    for (const [peer, { link }] of this.#all) if (link === undefined && !entries.has(peer)) this.#all.delete(peer)
+  }
+
+  linked(link: Link): void {
+    const neighbour = this.#of(link.peer)
+    neighbour.link = link
+    neighbour.protocolHighest = link.protocolHighest
+    neighbour.troubles = []
+  }
+
+  unlinked(peer: PeerId, reason: string, level: 'debug' | 'warn'): void {
+    this.#of(peer).link = undefined
+    this.trouble(peer, reason, level)
+  }
+
+  /** A new connection has replaced the live link of this peer. */
+  replaced(peer: PeerId, now: number): void {
+    if (this.#of(peer).twins.replaced(now))
+      this.#ports.logger.warn('a peer runs twice', { member: peer, why: TWINS, ...causeFields('duplicate-id') })
+  }
+
+  trouble(peer: PeerId, why: string, level: 'debug' | 'warn', remote?: string): void {
+    const neighbour = this.#all.get(peer)
+    if (neighbour === undefined || neighbour.troubles.at(-1) === why) return
+    const others = neighbour.troubles.filter(each => each !== why)
+    if (this.#known.isFixed || others.length === neighbour.troubles.length) {
+      const code = codeOfTrouble(why)
+      const isRefusal = level === 'warn' && code !== 'member-down' && code !== 'member-silent'
+      const fields = { to: peer, why, ...(remote !== undefined && { remote }), ...(isRefusal && causeFields(code)) }
+      this.#ports.logger[isRefusal ? 'warn' : 'debug']('no link', fields)
+    }
+    neighbour.troubles = [...others, why].slice(-TROUBLES_KEPT)
+    this.#ports.changed()
+  }
+
+  #of(peer: PeerId): Neighbour {
+    if (!this.#all.has(peer)) this.#all.set(peer, new Neighbour())
+    return this.#all.get(peer)!
+  }
+}

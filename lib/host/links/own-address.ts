@@ -1,0 +1,74 @@
+/**
+ * Where other peers dial this one, and which addresses it has left.
+ *
+ * - A peer asks for a new address in its entry only in place of one that it has left. So an address that an operator
+ *   has set stays: the name of a proxy, or the place to which the peer is about to move.
+ * - It forgets the addresses that it has left when its entry has the present one.
+ * Before: known-members.ts. After: membership-views.ts tells the others; address-corrections.ts acts on it at the leader.
+ */
+import { sameZxid, ZERO } from '../../model/zxid.js'
+import type { ResolvedPeerOptions } from '../options/peer-options.js'
+
+export interface AddressHistory {
+  /** This peer's addresses since its entry was last right, oldest first. */
+  readonly held: readonly string[]
+  /** Its address in the option `members`, if the transport has ever had the same. */
+  readonly direct?: string | undefined
+}
+
+/** Where a peer is, and where it was. */
+export type Move = Pick<OwnAddress, 'address' | 'left'>
+
+const LEFT_MAX = 16
+const WILDCARD = /^\w+:\/\/(0\.0\.0\.0|\[::\]):\d+$/
+/** The address of a peer without the option `members`. */
+const ALONE = 'memory://alone'
+
+export function isWildcard(address: string): boolean {
+  return WILDCARD.test(address)
+}
+
+export function canDial({ transport }: Pick<ResolvedPeerOptions, 'transport'>, address: string): boolean {
+  return transport !== undefined && !isWildcard(address) && transport.understands(address)
+}
+
+/** Whether `config` comes from the option `members`. Otherwise the peer got it when it joined or founded. */
+export function isListedByHand({ config }: Pick<ResolvedPeerOptions, 'config'>): boolean {
+  return sameZxid(config.version, ZERO) && config.members.some(({ incarnation }) => incarnation === undefined)
+}
+
+export class OwnAddress {
+  /** Undefined if this peer knows only a wildcard, or has no transport. */
+  readonly address: string | undefined
+  readonly #direct: string | undefined
+  #left: readonly string[]
+
+  /** The transport must listen. */
+  constructor(options: Pick<ResolvedPeerOptions, 'id' | 'config' | 'transport'>, history: AddressHistory | undefined) {
+    const given = options.config.members.find(({ id }) => id === options.id)?.address
+    const listening = options.transport?.address
+    const isDirect = given === listening || given === history?.direct
+    this.#direct = isDirect ? given : undefined
+    // An address in `members` that the transport never had is a name for it, or a proxy before it.
+    const choices = isListedByHand(options) && !isDirect && given !== ALONE ? [given, listening] : [listening]
+    this.address = choices.find(each => each !== undefined && canDial(options, each))
+    const held = history?.held ?? (given === undefined ? [] : [given])
+    // The entry most likely has the oldest.
+    this.#left = held
+      .filter(each => each !== this.address)
+      .filter((_, index, all) => index === 0 || index > all.length - LEFT_MAX)
+  }
+
+  get left(): readonly string[] {
+    return this.#left
+  }
+
+  get history(): AddressHistory {
+    return { held: this.address === undefined ? this.#left : [...this.#left, this.address], direct: this.#direct }
+  }
+
+  /** The present list has this peer at `address`. */
+  listedAt(address: string | undefined): void {
+    if (address === this.address) this.#left = []
+  }
+}

@@ -1,0 +1,16 @@
+/**
+ * A transport serves one peer, once. A second peer is refused before it could close the transport of the first.
+ * Used by open-peer.ts and thread/node/open-thread.ts.
+ */
+import { ZooKeeperError } from '../../model/errors.js'
+import type { Transport } from '../../platform/transport/transport.js'
+
+const taken = new WeakSet<Transport>()
+
+/** Throws BAD_OPTIONS if the transport has had a peer. */
+export function takeTransport(transport: Transport | undefined): void {
+  if (transport === undefined) return
+  if (taken.has(transport))
+    throw new ZooKeeperError('BAD_OPTIONS', 'transport belongs to another peer: make one for each')
+  taken.add(transport)
+}

@@ -1,0 +1,156 @@
+/**
+ * Decides when a checkpoint is due, and runs it beside the log. It is due after a volume of log, so its cost follows
+ * the amount of change.
+ *
+ * - A quiet peer takes it after less log, since a start after a crash applies all that follows the checkpoint.
+ * - One checkpoint runs at a time. A checkpoint and the installation of a snapshot never overlap.
+ * - A failed checkpoint is a storage failure.
+ * Before: log-writer.ts (the log has grown), perform.ts (effect `checkpoint`). After: storage.checkpoint, input
+ * `checkpointed`.
+ */
+import type { Effect } from '../../core/effect.js'
+import type { Input } from '../../core/input.js'
+import { ZooKeeperError } from '../../model/errors.js'
+import type { HistoryPiece } from '../../model/tree/history-piece.js'
+import type { Clock } from '../../platform/clock.js'
+import type { Storage } from '../../storage/storage.js'
+import type { ZnodePast } from '../feeds/znode-history.js'
+import { storageFailed } from './storage-failure.js'
+
+type CheckpointEffect = Extract<Effect, { readonly kind: 'checkpoint' }>
+
+/** A peer is quiet if its log grows by less than this share of `logBytes` in QUIET_MS. */
+const QUIET_GROWTH = 1 / 256
+const QUIET_MS = 1000
+/** The share of `logBytes` after which a quiet peer takes a checkpoint. */
+const QUIET_DUE = 1 / 16
+
+export interface CheckpointerPorts {
+  readonly clock: Pick<Clock, 'schedule'>
+  readonly storage: Pick<Storage, 'checkpoint' | 'logBytesSinceCheckpoint'>
+  readonly input: (input: Input) => void
+  /** Bytes of log after which a checkpoint is due. */
+  readonly logBytes: number
+  /** Undefined without `historyKept`. */
+  readonly past?: Pick<ZnodePast, 'take' | 'written'> | undefined
+}
+
+/** A caller that waits until a checkpoint is durable. */
+interface Waiting {
+  readonly resolve: () => void
+  readonly reject: (error: ZooKeeperError) => void
+}
+
+export class Checkpointer {
+  readonly #ports: CheckpointerPorts
+  #queue: {
+    readonly effect: CheckpointEffect
+    readonly replaced: readonly HistoryPiece[] | undefined
+    readonly awaited: readonly Waiting[]
+  }[] = []
+  /** Callers that wait for the next checkpoint that the core asks for. */
+  #awaited: Waiting[] = []
+  #underWay: Promise<void> | undefined
+  #stopped = false
+  /** The volume of log at the last request to the core. Undefined after a checkpoint. */
+  #askedAt: number | undefined
+  #cancelWatch: (() => void) | undefined
+
+  constructor(ports: CheckpointerPorts) {
+    this.#ports = ports
+  }
+
+  /**
+   * Called after each group commit, and when the peer serves. The core may be unable to begin a checkpoint. It is asked
+   * again after as much log once more.
+   */
+  review(): void {
+    this.#review(Number.NEGATIVE_INFINITY)
+  }
+
+  /**
+   * Resolves when the present state, or a slightly later one, is durable. If the core is receiving a snapshot, this
+   * waits for its next checkpoint. Rejects with CLOSED when the peer stops.
+   */
+  take(): Promise<void> {
+    return new Promise((resolve, reject) => {
+      if (this.#stopped) return reject(stopped())
+      this.#awaited.push({ resolve, reject })
+      this.#ports.input({ kind: 'checkpointDue' })
+    })
+  }
+
+  submit(effect: CheckpointEffect): void {
+    if (this.#stopped) return
+    this.#queue.push({ effect, replaced: this.#ports.past?.take(), awaited: this.#awaited })
+    this.#awaited = []
+    this.#underWay ??= this.#run()
+  }
+
+  /** Resolves when no checkpoint is under way. */
+  async settled(): Promise<void> {
+    await this.#underWay
+  }
+
+  async stop(): Promise<void> {
+    this.#stopped = true
+    this.#cancelWatch?.()
+    this.#giveUp()
+    await this.#underWay
+  }
+
+  /** @param bytesBefore the volume of log QUIET_MS ago */
+  #review(bytesBefore: number): void {
+    if (this.#stopped || this.#underWay !== undefined) return
+    const { storage, logBytes } = this.#ports
+    const bytes = storage.logBytesSinceCheckpoint()
+    const grown = bytes - (this.#askedAt ?? 0)
+    if (grown < logBytes * QUIET_DUE) return
+    const isQuiet = bytes >= bytesBefore && bytes - bytesBefore < logBytes * QUIET_GROWTH
+    if (grown >= logBytes || isQuiet) {
+      this.#askedAt = bytes
+      this.#ports.input({ kind: 'checkpointDue' })
+    } else this.#cancelWatch ??= this.#watch(bytes)
+  }
+
+  #watch(bytes: number): () => void {
+    return this.#ports.clock.schedule(QUIET_MS, () => {
+      this.#cancelWatch = undefined
+      this.#review(bytes)
+    })
+  }
+
+  async #run(): Promise<void> {
+    try {
+      for (let next = this.#queue[0]; next !== undefined; next = this.#queue[0]) {
+        const { op, changes } = next.effect
+        const { base } = await this.#ports.storage.checkpoint({ ...changes, replaced: next.replaced })
+        this.#ports.past?.written()
+        this.#askedAt = undefined
+        if (this.#stopped) return
+        this.#queue.shift()
+        this.#ports.input({ kind: 'checkpointed', op, zxid: changes.zxid, base })
+        for (const { resolve } of next.awaited) resolve()
+      }
+    } catch (error) {
+      if (!this.#stopped) this.#ports.input(storageFailed(error))
+      this.#stopped = true
+      this.#giveUp()
+    } finally {
+      this.#underWay = undefined
+    }
+    // The log may have grown meanwhile, and be quiet from now on.
+    this.review()
+  }
+
+  #giveUp(): void {
+    const awaited = [...this.#queue.flatMap(each => each.awaited), ...this.#awaited]
+    this.#queue = []
+    this.#awaited = []
+    for (const { reject } of awaited) reject(stopped())
+  }
+}
+
+function stopped(): ZooKeeperError {
+  return new ZooKeeperError('CLOSED', 'the peer stops, and takes no checkpoint')
+}

@@ -1,0 +1,111 @@
+/**
+ * Measures the free space of the disk once a second. Below the watermark the core refuses writes (STORAGE_LOW), since a
+ * full disk stops the peer.
+ *
+ * - One measurement runs at a time. Nothing is reported after stop().
+ * - A failed measurement changes nothing and is logged once.
+ * - Writes resume at a tenth above the watermark, so that one temporary file does not toggle the state.
+ * Before: storage.freeBytes; a store without it is not measured. After: input `storageSpace`, status, health.
+ */
+import type { Input } from '../../core/input.js'
+import { causeFields } from '../../model/health-causes.js'
+import type { Clock } from '../../platform/clock.js'
+import type { Logger } from '../../platform/logger.js'
+
+export const DISK_LOOK_MS = 1000
+const RECOVERY_FACTOR = 1.1
+/** The default watermark: this, or FREE_SHARE_MIN of a small volume. */
+const FREE_BYTES_MIN = 256 * 1024 * 1024
+const FREE_SHARE_MIN = 0.1
+
+export interface DiskSpacePorts {
+  /** Undefined for a store that has no disk. */
+  readonly freeBytes: (() => Promise<number>) | undefined
+  /** Undefined for a store that does not know it. The volume then counts as a large one. */
+  readonly volumeBytes?: (() => Promise<number>) | undefined
+  readonly clock: Pick<Clock, 'schedule'>
+  readonly logger: Logger
+  readonly input: (input: Input) => void
+  readonly changed: () => void
+  /** The watermark. 0 turns the measuring off. Undefined is the default, by the size of the volume. */
+  readonly freeBytesMin: number | undefined
+}
+
+export class DiskSpace {
+  readonly #ports: DiskSpacePorts
+  #low = false
+  #freeBytes: number | undefined
+  #freeBytesMin: number
+  #failing = false
+  #stopped = false
+  #cancelTimer: (() => void) | undefined
+  #looking: Promise<void> = Promise.resolve()
+
+  constructor(ports: DiskSpacePorts) {
+    this.#ports = ports
+    this.#freeBytesMin = ports.freeBytesMin ?? FREE_BYTES_MIN
+  }
+
+  /** Whether the disk is low, and writes are refused. */
+  get low(): boolean {
+    return this.#low
+  }
+  /** At the last measurement. Undefined if there was none. */
+  get freeBytes(): number | undefined {
+    return this.#freeBytes
+  }
+
+  /** The watermark at the last measurement. */
+  get freeBytesMin(): number {
+    return this.#freeBytesMin
+  }
+
+  /** Measures at once. Resolves after that. */
+  async start(): Promise<void> {
+    if (this.#ports.freeBytes === undefined || this.#ports.freeBytesMin === 0) return
+    await this.#look()
+  }
+
+  async stop(): Promise<void> {
+    this.#stopped = true
+    this.#cancelTimer?.()
+    await this.#looking
+  }
+
+  #look(): Promise<void> {
+    this.#looking = this.#measure().then(() => {
+      if (this.#stopped) return
+      this.#cancelTimer = this.#ports.clock.schedule(DISK_LOOK_MS, () => void this.#look())
+    })
+    return this.#looking
+  }
+
+  async #measure(): Promise<void> {
+    const { freeBytes, freeBytesMin, volumeBytes, logger } = this.#ports
+    try {
+      const free = await freeBytes!()
+      // Each time, since a volume can grow.
+      const volume = freeBytesMin === undefined ? await volumeBytes?.() : undefined
+      if (this.#stopped) return
+      if (volume !== undefined) this.#freeBytesMin = Math.min(FREE_BYTES_MIN, Math.floor(volume * FREE_SHARE_MIN))
+      this.#failing = false
+      this.#freeBytes = free
+      this.#judge(free < this.#freeBytesMin * (this.#low ? RECOVERY_FACTOR : 1))
+    } catch (error) {
+      if (!this.#stopped && !this.#failing) logger.warn('the free space of the disk cannot be measured', { error })
+      this.#failing = true
+    }
+  }
+
+  #judge(low: boolean): void {
+    if (low === this.#low) return
+    this.#low = low
+    const { logger, input, changed } = this.#ports
+    const fields = { freeBytes: this.#freeBytes, diskFreeBytesMin: this.#freeBytesMin }
+    const refused = 'the disk is low: writes are refused (STORAGE_LOW) until there is room again'
+    if (low) logger.error(refused, { ...fields, ...causeFields('disk-full') })
+    else logger.info('the disk has room again: writes are taken', { ...fields, resolved: 'disk-full' })
+    input({ kind: 'storageSpace', low })
+    changed()
+  }
+}

@@ -1,0 +1,127 @@
+/**
+ * Streams the log, or the last checkpoint and then the log, to a learner: effects sendHistory and sendSnapshot.
+ *
+ * - Memory never holds more than the buffer of the connection: the stream waits for `drained`. It ends with its link.
+ * - A voter's stream goes on to the end of the durable log. An observer's stream never passes `upTo`.
+ * - At the end the core gets the last zxid sent. It joins the learner to the broadcast in that same step.
+ * Before: perform.ts. After: links.ts; input syncStreamEnded.
+ */
+import type { Effect } from '../../core/effect.js'
+import type { Input } from '../../core/input.js'
+import { hasCode } from '../../model/errors.js'
+import type { LinkId } from '../../model/ids.js'
+import type { PeerMessage } from '../../model/messages/messages.js'
+import { isAfter, isAtMost, type Zxid } from '../../model/zxid.js'
+import type { Storage } from '../../storage/storage.js'
+import { storageFailed } from './storage-failure.js'
+
+type HistoryEffect = Extract<Effect, { readonly kind: 'sendHistory' }>
+type SnapshotEffect = Extract<Effect, { readonly kind: 'sendSnapshot' }>
+
+export interface HistorySenderPorts {
+  readonly storage: Pick<Storage, 'readHistory' | 'readSnapshot'>
+  /** False when the caller should wait for `drained`. */
+  readonly send: (link: LinkId, message: PeerMessage) => boolean
+  /** Resolves when the link takes more, or has closed. */
+  readonly drained: (link: LinkId) => Promise<void>
+  /** Resolves after the next group commit (the log may have grown), or when the log has stopped. */
+  readonly logGrown: () => Promise<void>
+  readonly disconnect: (link: LinkId, reason: string) => void
+  readonly input: (input: Input) => void
+}
+
+export class HistorySender {
+  readonly #ports: HistorySenderPorts
+  readonly #streaming = new Set<LinkId>()
+  readonly #running = new Set<Promise<void>>()
+
+  constructor(ports: HistorySenderPorts) {
+    this.#ports = ports
+  }
+
+  sendHistory(effect: HistoryEffect): void {
+    this.#start(effect.link, () => this.#history(effect, effect.after))
+  }
+
+  sendSnapshot(effect: SnapshotEffect): void {
+    this.#start(effect.link, async () => {
+      const base = await this.#snapshot(effect.link)
+      return base === undefined ? undefined : this.#history(effect, base)
+    })
+  }
+
+  /** The stream to this link, if there is one, ends before its next message. */
+  linkClosed(link: LinkId): void {
+    this.#streaming.delete(link)
+  }
+
+  /** Resolves when no stream reads from the store any more. */
+  async close(): Promise<void> {
+    this.#streaming.clear()
+    await Promise.all(this.#running)
+  }
+
+  #start(link: LinkId, stream: () => Promise<Zxid | undefined>): void {
+    this.#streaming.add(link)
+    const run = this.#run(link, stream).finally(() => this.#running.delete(run))
+    this.#running.add(run)
+  }
+
+  async #run(link: LinkId, stream: () => Promise<Zxid | undefined>): Promise<void> {
+    try {
+      const zxid = await stream()
+      if (zxid !== undefined && this.#streaming.delete(link)) this.#ports.input({ kind: 'syncStreamEnded', link, zxid })
+    } catch (error) {
+      const wanted = this.#streaming.delete(link)
+      // The history was purged or cut while a slow learner read it. The learner reconnects and gets the present
+      // history.
+      if (hasCode(error, 'HISTORY_PURGED') || hasCode(error, 'HISTORY_CONFLICT')) {
+        if (wanted) this.#ports.disconnect(link, 'the history it was reading is gone')
+        return
+      }
+      this.#ports.input(storageFailed(error))
+    }
+  }
+
+  /** Resolves with the snapshot's zxid; undefined when the link has closed meanwhile. */
+  async #snapshot(link: LinkId): Promise<Zxid | undefined> {
+    const reader = await this.#ports.storage.readSnapshot()
+    try {
+      const { zxid, time, digest } = reader
+      if (!(await this.#send(link, { kind: 'snapshotBegin', zxid, time, digest }))) return undefined
+      for await (const bytes of reader.chunks) {
+        if (!(await this.#send(link, { kind: 'snapshotChunk', bytes }))) return undefined
+      }
+      return (await this.#send(link, { kind: 'snapshotEnd' })) ? zxid : undefined
+    } finally {
+      await reader.close()
+    }
+  }
+
+  async #history({ link, upTo, as }: Omit<HistoryEffect, 'kind' | 'after'>, after: Zxid): Promise<Zxid | undefined> {
+    let reached = after
+    for (;;) {
+      // Requested before reading. Otherwise a group commit during the reading would be missed.
+      const grown = this.#ports.logGrown()
+      for await (const batch of this.#ports.storage.readHistory(reached)) {
+        for (const proposal of batch) {
+          if (as === 'inform' && isAfter(proposal.zxid, upTo)) return reached
+          if (!(await this.#send(link, { kind: as, proposal }))) return undefined
+          reached = proposal.zxid
+        }
+      }
+      if (isAtMost(upTo, reached)) return reached
+      // The log is not durable up to `upTo` yet. `grown` resolves when it has grown, or has failed.
+      if (!this.#streaming.has(link)) return undefined
+      await grown
+      if (!this.#streaming.has(link)) return undefined
+    }
+  }
+
+  /** False when the link has closed, which ends the stream. */
+  async #send(link: LinkId, message: PeerMessage): Promise<boolean> {
+    if (!this.#streaming.has(link)) return false
+    if (!this.#ports.send(link, message)) await this.#ports.drained(link)
+    return this.#streaming.has(link)
+  }
+}

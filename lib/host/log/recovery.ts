@@ -1,0 +1,98 @@
+/**
+ * Recovers the data that the core starts with.
+ *
+ * - A directory of another peer or another ensemble is refused before anything is promised on its behalf.
+ * - Damaged data are set aside if other voters have what is lost (D3). Otherwise they are refused.
+ * - The options' list of members counts only where the peer knows of no logged one.
+ * Before: open-peer.ts. After: the core's initial state.
+ */
+import { describeListChange, waitsForFormer } from '../../core/quorum/list-change.js'
+import { hasCode, ZooKeeperError } from '../../model/errors.js'
+import { votersOf } from '../../model/members/ensemble-config.js'
+import { type LoggedList, MEMBERS_PATH } from '../../model/members/member-list.js'
+import type { Recovered, Storage } from '../../storage/storage.js'
+import { entriesIn, newestOf, type RecoveredMembers } from '../links/known-members.js'
+import { readMembersNote } from '../links/member-metadata.js'
+import type { ResolvedPeerOptions } from '../options/peer-options.js'
+
+type RecoveryOptions = Pick<ResolvedPeerOptions, 'id' | 'ensemble' | 'config' | 'transport'>
+
+export interface RecoveredPeer extends Recovered {
+  readonly members: RecoveredMembers
+}
+
+export async function recover(storage: Storage, options: RecoveryOptions): Promise<RecoveredPeer> {
+  const recovered = await storage.open().then(
+    found => withMembers(found, storage, options),
+    (error: unknown) => repair(storage, options, error),
+  )
+  if (recovered.damage !== undefined && !hasOtherVoters(options, recovered.members.committed)) {
+    throw new ZooKeeperError(
+      'DATA_CORRUPT',
+      `the data were found damaged (${recovered.damage.reason}) and no other voter is there to repair them`,
+    )
+  }
+  const { ensemble, peer } = recovered.identity
+  if (ensemble !== options.ensemble) {
+    throw new ZooKeeperError(
+      'ENSEMBLE_MISMATCH',
+      `the data directory belongs to the ensemble '${ensemble}', not to '${options.ensemble}'`,
+    )
+  }
+  if (peer !== options.id) {
+    throw new ZooKeeperError(
+      'ENSEMBLE_MISMATCH',
+      `the data directory belongs to peer ${peer}, not to peer ${options.id}: two peers must never share one, ` +
+        'and a peer must not change its id',
+    )
+  }
+  requireOthers(recovered, options)
+  return recovered
+}
+
+/**
+ * One voter alone does not serve what several voters have committed. It may have missed the last writes, and nothing
+ * would show that.
+ */
+function requireOthers({ epochs, image, members }: RecoveredPeer, { id, config }: RecoveryOptions): void {
+  const voters = votersOf(config)
+  if (voters.size > 1 || !voters.has(id) || newestOf(members.logged, members.committed) !== undefined) return
+  const wait = waitsForFormer(epochs.electorates ?? [], voters, voters)
+  if (wait === undefined) return
+  for (const [path] of image.nodes) if (path === MEMBERS_PATH) return
+  throw new ZooKeeperError('MEMBERS_MISMATCH', describeListChange(voters, wait))
+}
+
+/** Replaces damaged data with an empty store if other voters can fill it. Otherwise throws `damage`. */
+export async function repair(storage: Storage, options: RecoveryOptions, damage: unknown): Promise<RecoveredPeer> {
+  if (!hasCode(damage, 'DATA_CORRUPT') || storage.beginRepair === undefined) throw damage
+  if (!hasOtherVoters(options, (await readMembersNote(storage))?.list)) throw damage
+  return withMembers(await storage.beginRepair(damage), storage, options)
+}
+
+function hasOtherVoters({ id, config }: RecoveryOptions, committed: LoggedList | undefined): boolean {
+  const members = entriesIn(newestOf(committed, config) ?? config)
+  return [...votersOf({ members })].some(voter => voter !== id)
+}
+
+/** Leaves out the list of the checkpoint, which the core finds without a search. */
+async function withMembers(recovered: Recovered, storage: Storage, options: RecoveryOptions): Promise<RecoveredPeer> {
+  const { identity, epochs, suffix } = recovered
+  const { incarnation } = identity
+  const warnings = [...(recovered.warnings ?? [])]
+  const found = await readMembersNote(storage, warnings)
+  const note = found?.incarnation === incarnation ? found : undefined
+  const lists = suffix.flatMap(({ txn }) => (txn.kind === 'reconfig' ? [txn.list] : []))
+  // A leader proposes a list only when the one before is committed.
+  const committed = newestOf(options.config, note?.list, lists.at(-2))
+  const members = { incarnation, hasHistory: epochs.current > 0, logged: lists.at(-1), committed, note }
+  return { ...recovered, warnings, members }
+}
+
+/** Adds the list that the core has found in the checkpoint. Throws BAD_OPTIONS if its voters cannot be reached. */
+export function withApplied(recovered: RecoveredPeer, applied: LoggedList, options: RecoveryOptions): RecoveredPeer {
+  const committed = newestOf(recovered.members.committed, applied)
+  if (options.transport === undefined && committed !== undefined && hasOtherVoters(options, committed))
+    throw new ZooKeeperError('BAD_OPTIONS', 'transport is missing: the logged list of members has other voters')
+  return { ...recovered, members: { ...recovered.members, committed } }
+}

@@ -1,0 +1,124 @@
+/**
+ * Passes the chunks of a snapshot from a link to the installer of the store. The core sees only the beginning and the
+ * end.
+ *
+ * - A link is paused while more than WINDOW_BYTES of it wait for the store (L4, R2).
+ * - If the link closes before the end, the snapshot is aborted and leaves the store as it was.
+ * Before: links.ts (chunks), log-writer.ts (effect installSnapshot, in its turn). After: storage.installSnapshot, input
+ * snapshotInstalled or snapshotAborted.
+ */
+import type { Effect } from '../../core/effect.js'
+import type { Input } from '../../core/input.js'
+import type { LinkId } from '../../model/ids.js'
+import type { Storage } from '../../storage/storage.js'
+
+type InstallEffect = Extract<Effect, { readonly kind: 'installSnapshot' }>
+
+const WINDOW_BYTES = 2 * 1024 * 1024
+
+interface Stream {
+  readonly chunks: Uint8Array[]
+  bytes: number
+  state: 'open' | 'ended' | 'broken'
+  paused: boolean
+  wake: (() => void) | undefined
+}
+
+export interface SnapshotReceiverPorts {
+  readonly storage: Pick<Storage, 'installSnapshot'>
+  /** Resolves when no checkpoint is under way: the two never overlap. */
+  readonly checkpointSettled: () => Promise<void>
+  readonly pause: (link: LinkId) => void
+  readonly resume: (link: LinkId) => void
+}
+
+export class SnapshotReceiver {
+  readonly #ports: SnapshotReceiverPorts
+  readonly #streams = new Map<LinkId, Stream>()
+
+  constructor(ports: SnapshotReceiverPorts) {
+    this.#ports = ports
+  }
+
+  /**
+   * `snapshotBegin` has arrived on this link. The chunks are kept until the effect of the core comes.
+   * A learner is offered another snapshot only when the one before is settled. So a complete one that still waits here
+   * was never asked for, and is dropped.
+   */
+  begin(link: LinkId): void {
+    this.linkClosed(link)
+    for (const [other, { state }] of this.#streams) if (state === 'ended') this.#streams.delete(other)
+    this.#streams.set(link, { chunks: [], bytes: 0, state: 'open', paused: false, wake: undefined })
+  }
+
+  /** False when no snapshot is under way on this link: a breach of the protocol. */
+  chunk(link: LinkId, bytes: Uint8Array): boolean {
+    const stream = this.#streams.get(link)
+    if (stream?.state !== 'open') return false
+    stream.chunks.push(bytes)
+    stream.bytes += bytes.byteLength
+    if (stream.bytes > WINDOW_BYTES && !stream.paused) {
+      stream.paused = true
+      this.#ports.pause(link)
+    }
+    stream.wake?.()
+    return true
+  }
+
+  end(link: LinkId): boolean {
+    const stream = this.#streams.get(link)
+    if (stream?.state !== 'open') return false
+    stream.state = 'ended'
+    stream.wake?.()
+    return true
+  }
+
+  linkClosed(link: LinkId): void {
+    const stream = this.#streams.get(link)
+    // A complete snapshot is installed even after its link has closed, now or in its turn in the queue of the log.
+    // Proposals that follow it may wait in that queue, and they fit no other history. Nothing follows a broken
+    // snapshot.
+    if (stream === undefined || stream.state === 'ended') return
+    this.#streams.delete(link)
+    stream.state = 'broken'
+    stream.wake?.()
+  }
+
+  /** Rejects only for the store's own failures. */
+  async install(effect: InstallEffect): Promise<Input> {
+    const stream = this.#streams.get(effect.link)
+    if (stream === undefined) return { kind: 'snapshotAborted', op: effect.op }
+    await this.#ports.checkpointSettled()
+    const { zxid, time, digest } = effect.begin
+    const installer = await this.#ports.storage.installSnapshot({ zxid, time, digest })
+    for (;;) {
+      const chunk = stream.chunks.shift()
+      if (chunk !== undefined) {
+        await installer.write(chunk)
+        stream.bytes -= chunk.byteLength
+        if (stream.paused && stream.bytes * 2 <= WINDOW_BYTES) {
+          stream.paused = false
+          this.#ports.resume(effect.link)
+        }
+      } else if (stream.state === 'ended') {
+        const image = await installer.finish()
+        if (this.#streams.get(effect.link) === stream) this.#streams.delete(effect.link)
+        return { kind: 'snapshotInstalled', op: effect.op, image }
+      } else if (stream.state === 'broken') {
+        await installer.abort()
+        return { kind: 'snapshotAborted', op: effect.op }
+      } else {
+        await new Promise<void>(resolve => {
+          stream.wake = resolve
+        })
+        stream.wake = undefined
+      }
+    }
+  }
+
+  /** The peer stops. Aborts what is not complete. */
+  close(): void {
+    for (const link of [...this.#streams.keys()]) this.linkClosed(link)
+    this.#streams.clear()
+  }
+}

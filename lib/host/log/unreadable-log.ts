@@ -1,0 +1,34 @@
+/**
+ * Reports unreadable history older than the checkpoint. The tree is complete, but the disk may be failing, so the
+ * operator is warned. The core learns that its log begins later. A learner that was away for longer gets a snapshot.
+ *
+ * Before: storage, at open or when a learner reads. After: the log of the application, input `historyLost`.
+ */
+import type { Input } from '../../core/input.js'
+import { causeFields } from '../../model/health-causes.js'
+import { formatZxid } from '../../model/zxid.js'
+import type { Logger } from '../../platform/logger.js'
+import type { LostHistory, Recovered, Storage } from '../../storage/storage.js'
+import type { Symptoms } from '../status/recent-events.js'
+
+export interface LostHistoryPorts {
+  readonly storage: Pick<Storage, 'onHistoryLost'>
+  readonly logger: Logger
+  readonly symptoms?: Pick<Symptoms, 'historyLost'>
+  readonly input: (input: Input) => void
+}
+
+export function watchHistory({ lostHistory }: Pick<Recovered, 'lostHistory'>, ports: LostHistoryPorts): void {
+  const tell = ({ base, reason }: LostHistory): void => {
+    ports.symptoms?.historyLost(reason)
+    ports.logger.warn(
+      'history before the checkpoint is damaged and was dropped; the tree is complete, but the disk may be failing',
+      { reason, upTo: formatZxid(base), ...causeFields('disk-damaged') },
+    )
+  }
+  if (lostHistory !== undefined) tell(lostHistory)
+  ports.storage.onHistoryLost?.(lost => {
+    tell(lost)
+    ports.input({ kind: 'historyLost', base: lost.base })
+  })
+}

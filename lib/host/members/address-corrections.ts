@@ -1,0 +1,98 @@
+/**
+ * The leader writes the new addresses of members that have moved into the list, by an ordinary reconfiguration.
+ *
+ * - Only an address that the member has left is replaced (own-address.ts, last-seen-addresses.ts).
+ * - All members change in one step, so two of them may swap their addresses.
+ * - The change names the version that it rests on, so it overwrites no other change.
+ * Before: links.ts. After: member-changes.ts.
+ */
+
+import { hasCode } from '../../model/errors.js'
+import type { PeerId } from '../../model/ids.js'
+import type { Member } from '../../model/members/ensemble-config.js'
+import { hostOf } from '../links/link-errors.js'
+import type { Move } from '../links/own-address.js'
+import type { ResolvedPeerOptions } from '../options/peer-options.js'
+import type { Endpoint, PeerHost } from '../peer-host.js'
+import { submitChange } from './member-changes.js'
+
+/** Lets members that return together be corrected together. It is also the pause after a failure. */
+const PAUSE_MS = 500
+const PAUSE_MS_MAX = 30_000
+
+export class AddressCorrections implements Endpoint {
+  readonly #host: PeerHost
+  readonly #options: ResolvedPeerOptions
+  readonly #closing = new AbortController()
+  #cancel: (() => void) | undefined
+  #underWay: Promise<void> | undefined
+  #pauseMs = PAUSE_MS
+
+  constructor(host: PeerHost, options: ResolvedPeerOptions) {
+    this.#host = host
+    this.#options = options
+  }
+
+  async open(): Promise<void> {
+    this.#host.onChange(() => this.#consider())
+    this.#consider()
+  }
+
+  async close(): Promise<void> {
+    this.#closing.abort()
+    this.#cancel?.()
+    await this.#underWay
+  }
+
+  #due(): readonly Member[] {
+    const { known, moves } = this.#host.parts.links
+    const { role, serving, list } = known.status
+    const mayChange = role === 'leading' && serving && known.committed !== undefined && list.former === undefined
+    return mayChange ? correctedEntries(list.members, moves) : []
+  }
+
+  #consider(): void {
+    if (this.#closing.signal.aborted || this.#cancel !== undefined || this.#due().length === 0) return
+    this.#cancel = this.#options.clock.schedule(this.#pauseMs, () => {
+      this.#underWay = this.#correct().then(() => {
+        this.#cancel = undefined
+        this.#consider()
+      })
+    })
+  }
+
+  async #correct(): Promise<void> {
+    const { logger, parts } = this.#host
+    const change = { join: this.#due(), version: parts.links.known.status.list.version }
+    if (change.join.length === 0) return
+    try {
+      await submitChange(this.#host, this.#options, change, { signal: this.#closing.signal })
+      this.#pauseMs = PAUSE_MS
+      for (const { id, address } of change.join) logger.info('a member has a new address', { member: id, address })
+    } catch (error) {
+      const routine = ['BAD_VERSION', 'RECONFIG_IN_PROGRESS', 'CONNECTION_LOSS', 'ABORTED', 'CLOSED'] as const
+      const isRoutine = routine.some(code => hasCode(error, code))
+      if (!isRoutine) this.#pauseMs = Math.min(PAUSE_MS_MAX, 2 * this.#pauseMs)
+      logger[isRoutine ? 'debug' : 'warn']('the new addresses of members are not in the list yet', { error })
+    }
+  }
+}
+
+/** The entries that change. */
+export function correctedEntries(members: readonly Member[], moves: ReadonlyMap<PeerId, Move>): readonly Member[] {
+  return members.flatMap(member => {
+    const { address = member.address, left = [] } = moves.get(member.id) ?? {}
+    return address !== member.address && left.includes(member.address) ? [movedTo(member, address)] : []
+  })
+}
+
+/** Client ports at the old host move along. */
+function movedTo(member: Member, address: string): Member {
+  const [from, to] = [member.address, address].map(hostOf).map(host => (host?.includes(':') ? `[${host}]` : host))
+  const moved = { ...member, address }
+  for (const field of ['clientAddress', 'secureClientAddress'] as const) {
+    const old = member[field]
+    if (from && to && old?.startsWith(`${from}:`)) moved[field] = to + old.slice(from.length)
+  }
+  return moved
+}

@@ -1,0 +1,127 @@
+/**
+ * Runs autopilot on one peer. While that peer leads, it looks at the members, decides, and submits the change.
+ *
+ * - One change is under way at a time. It is a compare-and-set, so it never undoes what an operator did meanwhile.
+ * - A change that has not left this peer is given up when its leadership ends.
+ * - Each change is logged, and so is each reason to wait when it first holds.
+ * Before: compose.ts. After: member-health.ts, decide.ts, host/members/member-changes.ts.
+ */
+
+import { hasCode } from '../../model/errors.js'
+import { sameZxid, ZERO } from '../../model/zxid.js'
+import type { ResolvedAutopilot } from '../options/autopilot-options.js'
+import type { ResolvedPeerOptions } from '../options/peer-options.js'
+import type { Endpoint, PeerHost } from '../peer-host.js'
+import type { AutopilotReport } from '../status/autopilot-report.js'
+import { decide, type Step } from './decide.js'
+import { submitChange } from './member-changes.js'
+import { Sightings } from './member-health.js'
+
+const LOOK_EVERY_MS_MAX = 250
+const DECISIONS_KEPT = 10
+const UNCONFIRMED = 'the member list is not in the log yet; peer.confirmUpgrade() puts it there'
+
+/** The time for which this peer leads in one epoch. */
+interface Term {
+  readonly epoch: number
+  readonly sightings: Sightings
+  readonly ended: AbortController
+  /** Why the last change failed, and when the next may be tried. */
+  refusal?: { readonly reason: string; readonly until: number } | undefined
+}
+
+/** Does nothing without the option `autopilot`. It ends when the host begins to close. */
+export function startAutopilot(host: PeerHost, options: ResolvedPeerOptions): Promise<void> | undefined {
+  return options.autopilot && host.openEndpoint(new Autopilot(host, options, options.autopilot))
+}
+
+class Autopilot implements Endpoint {
+  readonly #host: PeerHost
+  readonly #peer: ResolvedPeerOptions
+  readonly #options: ResolvedAutopilot
+  #report: AutopilotReport
+  #term: Term | undefined
+  #isChanging = false
+  #cancelLook: (() => void) | undefined
+  #unlisten: (() => void) | undefined
+
+  constructor(host: PeerHost, peer: ResolvedPeerOptions, options: ResolvedAutopilot) {
+    this.#host = host
+    this.#peer = peer
+    this.#options = options
+    this.#report = { voters: options.voters, failuresSurvived: undefined, waiting: [], decisions: [] }
+  }
+
+  async open(): Promise<void> {
+    this.#unlisten = this.#host.onChange(() => this.#look())
+    this.#host.autopilot = this.#report
+    this.#look()
+  }
+
+  async close(): Promise<void> {
+    this.#unlisten?.()
+    this.#unlisten = undefined
+    this.#look()
+  }
+
+  #look(): void {
+    this.#cancelLook?.()
+    const { id, clock, protocol } = this.#peer
+    const { status, leadership } = this.#host.core
+    const leads = this.#unlisten !== undefined && leadership !== undefined
+    if (!leads || this.#term?.epoch !== status.epoch) this.#endTerm()
+    if (!leads) return
+    this.#term ??= { epoch: status.epoch, sightings: new Sightings(id, protocol.tickMs), ended: new AbortController() }
+    this.#cancelLook = clock.schedule(Math.min(protocol.tickMs / 2, LOOK_EVERY_MS_MAX), () => this.#look())
+    const { list, appliedList, committed, serving } = status
+    const [term, now] = [this.#term, clock.now()]
+    const sightings = term.sightings.take({ now, members: list.members, learners: leadership.learners, committed })
+    if (!serving || this.#isChanging || !sameZxid(list.version, appliedList.version)) return
+    const { step, waiting, failuresSurvived } = decide({ list, leader: id, sightings, options: this.#options })
+    // The first logged list ends the chance to downgrade, and that step is the operator's.
+    if (sameZxid(list.version, ZERO)) {
+      this.#tell({ failuresSurvived, waiting: [UNCONFIRMED] })
+      return
+    }
+    if (step === undefined) term.refusal = undefined
+    this.#tell({ failuresSurvived, waiting: term.refusal === undefined ? waiting : [term.refusal.reason] })
+    if (step !== undefined && now >= (term.refusal?.until ?? now)) void this.#submit(step, term)
+  }
+
+  #endTerm(): void {
+    this.#term?.ended.abort()
+    this.#term = undefined
+    this.#tell({ failuresSurvived: undefined, waiting: [] })
+  }
+
+  async #submit({ change, reason }: Step, term: Term): Promise<void> {
+    const { clock, protocol } = this.#peer
+    this.#isChanging = true
+    // A leader that removes itself may never hear the answer, so the log has the reason first.
+    if (!term.refusal?.reason.endsWith(reason)) this.#host.logger.info(`autopilot ${reason}`)
+    try {
+      await submitChange(this.#host, this.#peer, change, { signal: term.ended.signal })
+      term.refusal = undefined
+      this.#tell({ decisions: [...this.#report.decisions, { at: clock.wall(), reason }].slice(-DECISIONS_KEPT) })
+    } catch (error) {
+      if (hasCode(error, 'BAD_VERSION') || hasCode(error, 'RECONFIG_IN_PROGRESS')) {
+        this.#host.logger.info('autopilot decides again: another change of the members came first')
+      } else {
+        const failure = `a change failed (${(error as Error).message}); it ${reason}`
+        term.refusal = { reason: failure, until: clock.now() + protocol.tickMs }
+      }
+    }
+    this.#isChanging = false
+    this.#look()
+  }
+
+  #tell(news: Partial<AutopilotReport>): void {
+    const report = { ...this.#report, ...news }
+    if (JSON.stringify(report) === JSON.stringify(this.#report)) return
+    for (const reason of report.waiting)
+      if (!this.#report.waiting.includes(reason)) this.#host.logger.info(`autopilot waits: ${reason}`)
+    this.#report = report
+    this.#host.autopilot = report
+    this.#host.publish()
+  }
+}

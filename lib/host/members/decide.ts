@@ -1,0 +1,63 @@
+/**
+ * The decision of autopilot, a pure function: one change of the member list with its reason, or why it waits.
+ *
+ * - The new voters have a quorum, and survive at least as many further failures as the old ones.
+ * - A swap is one change, so the list never has the voter less or more in between.
+ * - The change names the version of the list that it was made for.
+ * Before: autopilot.ts. After: rules.ts.
+ */
+
+import type { PeerId } from '../../model/ids.js'
+import type { Member } from '../../model/members/ensemble-config.js'
+import type { Zxid } from '../../model/zxid.js'
+import { type Plan, rules } from './rules.js'
+import { idsOf, named, Roster, type Situation, without } from './voter-safety.js'
+import { asStandby } from './voter-selection.js'
+
+export interface Step {
+  readonly change: { readonly join: readonly Member[]; readonly leave: readonly PeerId[]; readonly version: Zxid }
+  readonly reason: string
+}
+
+export interface Decision {
+  readonly step?: Step
+  /** Why the list is not as wanted, if there is no step. */
+  readonly waiting: readonly string[]
+  /** Before the step. */
+  readonly failuresSurvived: number
+}
+
+export function decide(situation: Situation): Decision {
+  const roster = new Roster(situation)
+  const { former, version } = situation.list
+  const survived = roster.failuresSurvived(roster.voters)
+  const failuresSurvived = Math.max(0, survived)
+  if (former !== undefined) return { failuresSurvived, waiting: ['a change of the voters is under way'] }
+  if (!roster.hasQuorum(roster.voters)) return { failuresSurvived, waiting: ['no quorum keeps up with the leader'] }
+  const waiting: string[] = []
+  for (const rule of rules) {
+    const plan = rule(roster)
+    if (plan === undefined) continue
+    if (typeof plan === 'string') waiting.push(plan)
+    else if (roster.hasQuorum(plan.voters) && roster.failuresSurvived(plan.voters) >= survived)
+      return { failuresSurvived, waiting: [], step: stepOf(roster, plan, version) }
+    else waiting.push(`${plan.why}, but too few of the other voters keep up with the leader`)
+  }
+  return { failuresSurvived, waiting }
+}
+
+function stepOf(roster: Roster, { voters, cleared = [], why }: Plan, version: Zxid): Step {
+  const promoted = without(voters, roster.voters)
+  const unseated = without(roster.voters, voters)
+  // A voter that is linked but lags may still catch up.
+  const isGone = (voter: Member) => voter.leaving || (roster.isLost(voter) && roster.seen(voter).awayMs !== undefined)
+  const removed = [...unseated.filter(isGone), ...cleared]
+  const demoted = without(unseated, removed)
+  const actions = Object.entries({ promotes: promoted, demotes: demoted, removes: removed })
+    .filter(([, members]) => members.length > 0)
+    .map(([action, members]) => `${action} ${named('member', members)}`)
+  return {
+    change: { join: [...promoted, ...demoted.map(asStandby)], leave: idsOf(removed), version },
+    reason: `${actions.join(' and ')}: ${why}`,
+  }
+}

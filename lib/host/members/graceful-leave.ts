@@ -1,0 +1,96 @@
+/**
+ * A member says goodbye, and waits until the ensemble can do without it.
+ *
+ * - With autopilot it marks itself as `leaving`, and the leader finds a successor. Without, it removes itself.
+ * - It votes until the change is complete, since that change needs a quorum of the former voters.
+ * - The last voter stays in the list.
+ * Before: running-peer.ts. After: member-changes.ts; host/members/rules.ts answers on the leader.
+ */
+import { type CallOptions, checkCallOptions } from '../../client/values/client-options.js'
+import { ZooKeeperError } from '../../model/errors.js'
+import type { PeerId } from '../../model/ids.js'
+import { votersOf } from '../../model/members/ensemble-config.js'
+import type { LoggedList } from '../../model/members/member-list.js'
+import type { ResolvedPeerOptions } from '../options/peer-options.js'
+import type { PeerHost } from '../peer-host.js'
+import type { RunningPeer } from '../running-peer.js'
+import { submitChange } from './member-changes.js'
+
+const LEAVE_NAMES = new Set(['timeout'])
+const RETRY_MS = 100
+/** The part of the time in which this peer's clients may end their sessions. */
+const CLIENTS_END_FOR = 0.25
+
+/** What `peer.leave` does. A call that is refused leaves the peer running. */
+export async function leave(peer: RunningPeer, options: ResolvedPeerOptions, call: CallOptions): Promise<void> {
+  checkCallOptions(call, LEAVE_NAMES)
+  const refusal = peer.lifecycle.refusal()
+  if (refusal !== undefined) throw refusal
+  if (!options.protocol.reconfigEnabled)
+    throw new ZooKeeperError(
+      'RECONFIG_DISABLED',
+      'leave() needs one of the options autopilot, join and reconfigEnabled',
+    )
+  try {
+    await peer.sayGoodbye(call.timeout ?? options.closeTimeoutMs)
+  } finally {
+    await peer.close()
+  }
+}
+
+/** Rejects with OPERATION_TIMEOUT, or the code with which the peer has ended. */
+export async function sayGoodbye(host: PeerHost, options: ResolvedPeerOptions, timeoutMs: number): Promise<void> {
+  const { id, clock, autopilot } = options
+  const deadline = clock.now() + timeoutMs
+  const leftMs = () => Math.ceil(deadline - clock.now())
+  let cause: unknown
+  // Once it is removed, this peer may have no leader to tell.
+  await host.parts.channels.endSessions(timeoutMs * CLIENTS_END_FOR)
+  for (let hasServed = false; ; await nextChange(host, options, Math.min(RETRY_MS, leftMs()))) {
+    const { appliedList: list, serving } = host.core.status
+    // Until it serves, the list of this peer may be from before it joined.
+    hasServed ||= serving
+    if (hasServed && mayGo(id, list)) return
+    const refusal = host.lifecycle.refusal()
+    if (refusal !== undefined) throw refusal
+    if (leftMs() <= 0) throw unanswered(host, timeoutMs, cause)
+    const own = list.members.find(member => member.id === id)
+    if (!serving || own === undefined || list.former !== undefined || (own.leaving && autopilot)) continue
+    const change = autopilot === undefined ? { leave: [id] } : { join: [{ ...own, leaving: true }] }
+    try {
+      await submitChange(host, options, { ...change, version: list.version }, { timeout: leftMs() })
+    } catch (error) {
+      // Other members may leave at the same time, and the leader may be among them.
+      if (leftMs() > 0) cause = error
+    }
+  }
+}
+
+function mayGo(id: PeerId, list: LoggedList): boolean {
+  if (list.former !== undefined) return false
+  const voters = votersOf(list)
+  const others = list.members.filter(member => member.id !== id)
+  const isLast = !others.some(other => voters.has(other.id) || other.standby || other.leaving)
+  return isLast || others.length === list.members.length
+}
+
+function nextChange(host: PeerHost, { clock }: ResolvedPeerOptions, limitMs: number): Promise<void> {
+  return new Promise(resolve => {
+    if (host.lifecycle.ended) return resolve()
+    const end = (): void => {
+      cancel()
+      unlisten()
+      resolve()
+    }
+    const cancel = clock.schedule(limitMs, end)
+    const unlisten = host.onChange(end)
+  })
+}
+
+function unanswered(host: PeerHost, timeoutMs: number, cause: unknown): ZooKeeperError {
+  const { peer, serving, leader } = host.core.status
+  const why = serving ? `its leader, peer ${leader}, has not released it` : 'it has no leader'
+  const last = cause instanceof Error ? ` (${cause.message})` : ''
+  const message = `peer ${peer} may still be a member ${timeoutMs} ms after its goodbye: ${why}${last}`
+  return new ZooKeeperError('OPERATION_TIMEOUT', message, { cause })
+}

@@ -1,0 +1,36 @@
+/**
+ * Lets a reconfig give this peer another client port, as in ZooKeeper.
+ * - That holds only if its entry in the options names the port at which it listens. Another port is a proxy's.
+ * - A member that has joined by itself states its own ports.
+ * Before: compose.ts. After: zookeeper/server/listed-port.ts.
+ */
+import type { EnsembleConfig } from '../../model/members/ensemble-config.js'
+import { hostAndPortOf } from '../../model/members/member-lines.js'
+import type { ResolvedPeerOptions } from '../options/peer-options.js'
+import type { PeerHost } from '../peer-host.js'
+
+interface Movable {
+  useListed(port: number | undefined, securePort: number | undefined): void
+}
+
+export function followListedPorts(
+  host: PeerHost,
+  { id, config, clientPort }: ResolvedPeerOptions,
+  port: Movable,
+): void {
+  const portsIn = ({ members }: EnsembleConfig) => {
+    const own = members.find(member => member.id === id && member.incarnation === undefined)
+    return [own?.clientAddress, own?.secureClientAddress].map(address => hostAndPortOf(address)?.port)
+  }
+  const listening = [clientPort?.port, clientPort?.tls?.port]
+  const mayMove = portsIn(config).map((stated, at) => stated !== undefined && stated === listening[at])
+  const follow = (): void => {
+    const { serving, appliedList } = host.core.status
+    // A peer that catches up passes through lists of the past.
+    if (!serving) return
+    const [plain, secure] = portsIn(appliedList).map((listed, at) => (mayMove[at] ? listed : undefined))
+    port.useListed(plain, secure)
+  }
+  host.onChange(follow)
+  follow()
+}

@@ -1,0 +1,70 @@
+/**
+ * Submits a change of members from a peer of any role, with all rights.
+ * Each change has a session of its own, which ends with it. All time is the peer's clock.
+ * Before: peer.ts, and the parts of a host that keep the list. After: client/calls/reconfigure.ts.
+ */
+
+import { changeMembers } from '../../client/calls/reconfigure.js'
+import type { Channel } from '../../client/channel/channel.js'
+import { Session } from '../../client/session/session.js'
+import { Watches } from '../../client/streams/watches.js'
+import { badArguments, type CallOptions, resolveClientOptions } from '../../client/values/client-options.js'
+import type { Input } from '../../core/input.js'
+import type { Member } from '../../model/members/ensemble-config.js'
+import type { LoggedList, MemberChange } from '../../model/members/member-list.js'
+import type { ResolvedPeerOptions } from '../options/peer-options.js'
+import type { PeerHost } from '../peer-host.js'
+
+type Options = Pick<ResolvedPeerOptions, 'random' | 'transport'>
+
+/**
+ * Resolves with the new list, or a later one, when the former voters are not needed any more.
+ * Rejects as `peer.reconfigure` does, by default after 30 s. It repeats no request.
+ */
+export function submitChange(
+  host: Pick<PeerHost, 'parts'>,
+  options: Options,
+  change: MemberChange,
+  call: CallOptions = {},
+): Promise<LoggedList> {
+  return submitOver(host.parts.channels.channel(), options, change, call)
+}
+
+/** The same over a channel, which may lead to another thread. */
+export async function submitOver(
+  channel: Channel,
+  { random, transport }: Options,
+  change: MemberChange,
+  { signal, timeout }: CallOptions,
+): Promise<LoggedList> {
+  const foreign = foreignEntry(change, transport)
+  if (foreign !== undefined) {
+    const why = transport && `${foreign.address} is no address of this transport, whose own is ${transport.address}`
+    throw badArguments(`reconfigure: member ${foreign.id}: ${why ?? 'this peer was opened without a transport'}`)
+  }
+  const session = new Session(channel, resolveClientOptions({ timeout: timeout && Math.ceil(timeout) }), random)
+  const scope = session.scope(signal, timeout)
+  await session.open(new Watches(session), scope)
+  // Closing takes a quorum, so the caller does not wait for it.
+  return changeMembers(session, change, scope).finally(() => void session.close())
+}
+
+/**
+ * Adds to a client's reconfig what the core does not know: this peer is standalone, or cannot dial an address. The
+ * request then fails in its turn.
+ */
+export function screened(input: Input, { transport, protocol, reconfigAsked }: ResolvedPeerOptions): Input {
+  if (input.kind !== 'request' || input.request.kind !== 'reconfig') return input
+  if (reconfigAsked && !protocol.reconfigEnabled)
+    return { ...input, request: { kind: 'invalid', code: 'UNIMPLEMENTED' } }
+  const { change = {} } = input.request
+  if (foreignEntry(change, transport) === undefined) return input
+  return { ...input, request: { kind: 'reconfig', change: { ...change, malformed: 'BAD_ARGUMENTS' } } }
+}
+
+function foreignEntry(
+  { join = [], members = join }: MemberChange,
+  transport: Options['transport'],
+): Member | undefined {
+  return members.find(({ address }) => transport?.understands(address) !== true)
+}

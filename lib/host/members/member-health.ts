@@ -1,0 +1,62 @@
+/**
+ * What one leadership has seen of each member, and for how long.
+ *
+ * - All times begin at zero with a new leader, and with a new data directory under an old id.
+ * - Only time that the leader has watched counts. Its own stall makes no member look gone for long.
+ * Before: autopilot.ts, at each look. After: voter-safety.ts.
+ */
+import type { LeadershipStatus } from '../../core/peer-status.js'
+import type { PeerId } from '../../model/ids.js'
+import type { Member } from '../../model/members/ensemble-config.js'
+import { isAfter, ZERO, type Zxid } from '../../model/zxid.js'
+
+export interface Sighting {
+  /** It follows the leader, was heard within a tick, and has logged what was committed a tick or two ago. */
+  readonly inStep: boolean
+  /** For how long `inStep` has been as it is. */
+  readonly forMs: number
+  /** For how long it has been no learner of this leader. Undefined while it is there. */
+  readonly awayMs: number | undefined
+}
+
+export interface Look {
+  readonly now: number
+  readonly members: readonly Member[]
+  readonly learners: LeadershipStatus['learners']
+  readonly committed: Zxid
+}
+
+export class Sightings {
+  readonly #leader: PeerId
+  readonly #tickMs: number
+  #seen = new Map<PeerId, Sighting & { readonly incarnation: string | undefined }>()
+  #lookedAt = 0
+  /** What every learner should have logged by now, and what it should have a tick after `at`. */
+  #mark = { due: ZERO, next: ZERO, at: Number.NEGATIVE_INFINITY }
+
+  constructor(leader: PeerId, tickMs: number) {
+    this.#leader = leader
+    this.#tickMs = tickMs
+  }
+
+  /** To be called at least twice a tick. */
+  take({ now, members, learners, committed }: Look): ReadonlyMap<PeerId, Sighting> {
+    const watchedMs = Math.min(now - this.#lookedAt, this.#tickMs)
+    this.#lookedAt = now
+    if (now - this.#mark.at >= this.#tickMs) this.#mark = { due: this.#mark.next, next: committed, at: now }
+    const earlier = this.#seen
+    this.#seen = new Map()
+    for (const { id, incarnation } of members) {
+      const learner = learners.find(({ peer }) => peer === id)
+      const isHeard = learner !== undefined && now - learner.heardAt <= this.#tickMs
+      const inStep = id === this.#leader || (isHeard && learner.inStep && !isAfter(this.#mark.due, learner.acked))
+      // A silent learner would see its removal, take it for an operator's, and never join again.
+      const isThere = inStep || learner !== undefined
+      const before = earlier.get(id)?.incarnation === incarnation ? earlier.get(id) : undefined
+      const forMs = before?.inStep === inStep ? before.forMs + watchedMs : 0
+      const awayMs = before?.awayMs === undefined ? 0 : before.awayMs + watchedMs
+      this.#seen.set(id, { incarnation, inStep, forMs, awayMs: isThere ? undefined : awayMs })
+    }
+    return this.#seen
+  }
+}

@@ -1,0 +1,110 @@
+/**
+ * The rules of autopilot, the most urgent first. Each proposes the next voters, says why it waits, or does not apply.
+ * Before: decide.ts, which takes the first proposal that is safe. After: voter-selection.ts chooses among the members.
+ */
+import type { Member } from '../../model/members/ensemble-config.js'
+import { named, type Roster, without } from './voter-safety.js'
+import { madeOdd, mostDispensable, votesInZone, withMore, withSuccessors } from './voter-selection.js'
+
+export interface Plan {
+  readonly voters: readonly Member[]
+  /** Members without a vote that leave the list. */
+  readonly cleared?: readonly Member[]
+  readonly why: string
+}
+
+/** A string says why the rule waits. */
+type Rule = (roster: Roster) => Plan | string | undefined
+
+/** How long a member that is out of step is expected back. After an election, most are for a moment. */
+const EXPECTED_MS = 1000
+
+export const rules: readonly Rule[] = [releaseVoters, releaseOthers, replace, grow, makeOdd, spread, clearStandbys]
+
+/** A process that says goodbye ends soon. So any standby that is in step will do, and without one the list shrinks. */
+function releaseVoters(roster: Roster): ReturnType<Rule> {
+  const leaving = roster.voters.filter(voter => voter.leaving)
+  if (leaving.length === 0) return undefined
+  const standbys = roster.ready.length >= leaving.length ? roster.ready : roster.standbys.filter(roster.isUp)
+  const isExpected = (member: Member) => !roster.seen(member).inStep && roster.seen(member).forMs < EXPECTED_MS
+  if (standbys.length < leaving.length && roster.standbys.some(isExpected))
+    return `${named('voter', leaving)} said goodbye, and a standby may be about to catch up`
+  let voters: readonly Member[] = withSuccessors(roster, leaving, standbys)
+  if (!voters.some(roster.isUp)) voters = [...voters, ...leaving.filter(({ id }) => id === roster.leader)]
+  const released = without(leaving, voters)
+  if (released.length === 0) return `voter ${roster.leader} said goodbye, but no other member can take over`
+  // Voters that are down would keep the rest from being a quorum.
+  while (roster.isPlain && !roster.hasQuorum(voters)) {
+    const down = mostDispensable(roster, voters)
+    if (down === undefined || isExpected(down)) break
+    voters = without(voters, [down])
+  }
+  return { voters: madeOdd(roster, voters), why: `${named('voter', released)} said goodbye` }
+}
+
+function releaseOthers({ voters, nonVoters }: Roster): ReturnType<Rule> {
+  const cleared = nonVoters.filter(member => member.leaving)
+  return cleared.length === 0 ? undefined : { voters, cleared, why: `${named('member', cleared)} said goodbye` }
+}
+
+function replace(roster: Roster): ReturnType<Rule> {
+  const { voters, ready, options } = roster
+  const down = voters.filter(voter => !roster.seen(voter).inStep)
+  // Followers reach a new leader one after the other.
+  if (down.length === 0 || roster.seen({ id: roster.leader }).forMs < EXPECTED_MS) return undefined
+  const lost = down.filter(roster.isLost)
+  const limit = `${options.replaceAfterMs} ms (replaceAfterMs)`
+  if (lost.length === 0) return `${named('voter', down)} may still return within ${limit}`
+  const why = (gone: readonly Member[]) => `${named('voter', gone)} did not follow the leader for ${limit}`
+  const replaced = lost.slice(0, ready.length)
+  if (replaced.length > 0) return { voters: withSuccessors(roster, replaced, ready), why: why(replaced) }
+  const surplus = roster.isPlain ? lost.slice(0, Math.max(0, voters.length - options.voters)) : []
+  if (surplus.length === 0) return `${why(lost)}, and no standby is ready`
+  return {
+    voters: madeOdd(roster, without(voters, surplus)),
+    why: `${why(surplus)}, and only ${options.voters} voters are wanted`,
+  }
+}
+
+function grow(roster: Roster): ReturnType<Rule> {
+  const { voters, ready, options } = roster
+  if (!roster.isPlain || voters.length === options.voters) return undefined
+  const why = `${options.voters} voters are wanted, and the list has ${voters.length}`
+  if (voters.length > options.voters) return `${why}, but fewer would survive fewer failures`
+  const choices = [7, 5, 3]
+    .filter(count => count > voters.length && count <= Math.min(options.voters, voters.length + ready.length))
+    .map(count => withMore(voters, ready, count - voters.length))
+  if (choices.length === 0) return `${why}, but too few standbys are ready for the next odd number`
+  const more = choices.find(choice => roster.survivesZone(choice) || !roster.survivesZone(voters))
+  return more === undefined
+    ? `${why}, but with the ready standbys the quorum would depend on one zone`
+    : { voters: more, why }
+}
+
+function makeOdd(roster: Roster): ReturnType<Rule> {
+  const voters = madeOdd(roster, roster.voters)
+  // A member that has just come or gone may change the choice. To a new leader, all have.
+  if (voters === roster.voters || ![...roster.voters, ...roster.standbys].every(roster.isSteady)) return undefined
+  return { voters, why: `${roster.voters.length} voters survive no more failures than ${voters.length}` }
+}
+
+function spread(roster: Roster): ReturnType<Rule> {
+  const { voters, ready } = roster
+  const crowded = mostDispensable(roster, voters)
+  if (!roster.isPlain || crowded === undefined || !voters.every(roster.isUp)) return undefined
+  const votes = votesInZone(voters, crowded)
+  const elsewhere = ready.filter(standby => standby.zone !== undefined && votesInZone(voters, standby) < votes - 1)
+  if (elsewhere.length === 0) return undefined
+  const where = crowded.zone === undefined ? 'name no zone' : `are in zone ${JSON.stringify(crowded.zone)}`
+  return { voters: withSuccessors(roster, [crowded], elsewhere), why: `${votes} of ${voters.length} voters ${where}` }
+}
+
+function clearStandbys({ voters, standbys, seen, options }: Roster): ReturnType<Rule> {
+  const cleared = standbys.filter(standby => (seen(standby).awayMs ?? 0) >= options.replaceAfterMs)
+  if (cleared.length === 0) return undefined
+  return {
+    voters,
+    cleared,
+    why: `${named('standby', cleared)} stayed away for ${options.replaceAfterMs} ms (replaceAfterMs)`,
+  }
+}

@@ -1,0 +1,92 @@
+/**
+ * The members as the leader sees them at one moment, and how safe a choice of voters among them would be.
+ *
+ * A member that has said goodbye counts as failed: its process is about to end.
+ * Before: member-health.ts. After: rules.ts and decide.ts ask it.
+ */
+import { quorumAmong } from '../../core/quorum/quorum-of.js'
+import type { PeerId } from '../../model/ids.js'
+import { type Member, votersOf } from '../../model/members/ensemble-config.js'
+import type { LoggedList } from '../../model/members/member-list.js'
+import type { ResolvedAutopilot } from '../options/autopilot-options.js'
+import type { Sighting } from './member-health.js'
+
+export interface Situation {
+  readonly list: LoggedList
+  readonly leader: PeerId
+  /** One for each member of the list. */
+  readonly sightings: ReadonlyMap<PeerId, Sighting>
+  readonly options: Omit<ResolvedAutopilot, 'leaveOnClose'>
+}
+
+export class Roster {
+  readonly options: Situation['options']
+  readonly leader: PeerId
+  readonly voters: readonly Member[]
+  readonly nonVoters: readonly Member[]
+  readonly standbys: readonly Member[]
+  /** Without weights and groups. With them, the number of voters and their places are the operator's choice. */
+  readonly isPlain: boolean
+  readonly #sightings: Situation['sightings']
+
+  constructor({ list, leader, sightings, options }: Situation) {
+    const voting = votersOf(list)
+    this.options = options
+    this.leader = leader
+    this.voters = list.members.filter(({ id }) => voting.has(id))
+    this.nonVoters = list.members.filter(({ id }) => !voting.has(id))
+    this.standbys = list.members.filter(({ role, standby, leaving }) => role === 'observer' && standby && !leaving)
+    this.isPlain = this.voters.every(({ weight = 1, group }) => weight === 1 && group === undefined)
+    this.#sightings = sightings
+  }
+
+  readonly seen = ({ id }: Pick<Member, 'id'>): Sighting => this.#sightings.get(id)!
+
+  readonly isUp = (member: Member): boolean => this.seen(member).inStep && !member.leaving
+
+  /** It has been in step, or out of step, for long enough to act on it. */
+  readonly isSteady = (member: Pick<Member, 'id'>): boolean => this.seen(member).forMs >= this.options.promoteAfterMs
+
+  readonly isLost = (member: Member): boolean =>
+    !this.seen(member).inStep && this.seen(member).forMs >= this.options.replaceAfterMs
+
+  /** The standbys that may get a vote. */
+  get ready(): readonly Member[] {
+    return this.standbys.filter(this.isUp).filter(this.isSteady)
+  }
+
+  /** Whether these voters could commit at this moment. */
+  hasQuorum(voters: readonly Member[]): boolean {
+    return quorumAmong(voters).isQuorum(idsOf(voters.filter(voter => this.seen(voter).inStep)))
+  }
+
+  /** How many more of these voters may fail, whichever they are. −1 if those that are up are no quorum. */
+  failuresSurvived(voters: readonly Member[]): number {
+    const quorum = quorumAmong(voters)
+    const up = idsOf(voters.filter(this.isUp))
+    // At most 7 vote, so there are at most 128 subsets.
+    const subsets = Array.from({ length: 2 ** up.length }, (_, bits) => up.filter((_, index) => (bits >> index) & 1))
+    return up.length - 1 - Math.max(...subsets.filter(ids => !quorum.isQuorum(ids)).map(ids => ids.length))
+  }
+
+  /** Whether a quorum of these voters is left after the loss of any one zone. */
+  survivesZone(voters: readonly Member[]): boolean {
+    const quorum = quorumAmong(voters)
+    const up = voters.filter(this.isUp)
+    return voters.every(({ zone }) => quorum.isQuorum(idsOf(up.filter(voter => voter.zone !== zone))))
+  }
+}
+
+export function idsOf(members: readonly Member[]): PeerId[] {
+  return members.map(({ id }) => id)
+}
+
+export function without(members: readonly Member[], others: readonly Member[]): Member[] {
+  return members.filter(({ id }) => !others.some(other => other.id === id))
+}
+
+/** @example named('voter', members) // 'voters 2, 3' */
+export function named(noun: string, members: readonly Member[]): string {
+  const ids = idsOf(members).sort((a, b) => a - b)
+  return `${noun}${ids.length === 1 ? '' : 's'} ${ids.join(', ')}`
+}

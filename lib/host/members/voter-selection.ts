@@ -1,0 +1,63 @@
+/**
+ * Chooses which standby gets a vote, and which voter gives one up.
+ *
+ * - Votes go to the zones with the fewest. Members without a zone count as one zone.
+ * - The leader keeps its vote, so no choice costs an election.
+ * Before: rules.ts. After: voter-safety.ts.
+ */
+import type { Member } from '../../model/members/ensemble-config.js'
+import { type Roster, without } from './voter-safety.js'
+
+export function votesInZone(voters: readonly Member[], { zone }: Member): number {
+  return voters.filter(voter => voter.zone === zone).length
+}
+
+/** `voters` and up to `count` of the standbys. */
+export function withMore(voters: readonly Member[], standbys: readonly Member[], count: number): readonly Member[] {
+  const next = least(without(standbys, voters), standby => votesInZone(voters, standby))
+  return count === 0 || next === undefined ? voters : withMore([...voters, asVoter(next)], standbys, count - 1)
+}
+
+/** Standbys take the places of `departing`, as far as there are any. A successor inherits weight and group. */
+export function withSuccessors(roster: Roster, departing: readonly Member[], standbys: readonly Member[]): Member[] {
+  const voters = without(roster.voters, departing)
+  for (const former of departing) {
+    // A group usually stands for a place, so it stays in its zone.
+    const cost = (standby: Member) =>
+      !roster.isPlain && standby.zone === former.zone ? -1 : votesInZone(voters, standby)
+    const next = least(without(standbys, voters), cost)
+    if (next !== undefined) voters.push(asVoter(next, former))
+  }
+  return voters
+}
+
+/** The voter that is missed least: the one that is down for longest, else one of the fullest zone. */
+export function mostDispensable(roster: Roster, voters: readonly Member[]): Member | undefined {
+  const others = voters.filter(({ id }) => id !== roster.leader).reverse()
+  const down = others.filter(voter => !roster.isUp(voter))
+  return least(down, voter => -roster.seen(voter).forMs) ?? least(others, voter => -votesInZone(voters, voter))
+}
+
+/** 3 voters survive as many failures as 4. Two stay two, so that two disks have each write. */
+export function madeOdd(roster: Roster, voters: readonly Member[]): readonly Member[] {
+  if (!roster.isPlain || voters.length % 2 === 1 || voters.length < 4) return voters
+  return without(voters, [mostDispensable(roster, voters)!])
+}
+
+export function asStandby({ weight: _weight, group: _group, ...member }: Member): Member {
+  return { ...member, role: 'observer', standby: true }
+}
+
+function asVoter({ standby: _, ...member }: Member, { weight, group }: Partial<Member> = {}): Member {
+  return {
+    ...member,
+    role: 'participant',
+    ...(weight !== undefined && { weight }),
+    ...(group !== undefined && { group }),
+  }
+}
+
+/** The first of the members with the least cost. */
+function least(members: readonly Member[], cost: (member: Member) => number): Member | undefined {
+  return members.toSorted((a, b) => cost(a) - cost(b))[0]
+}

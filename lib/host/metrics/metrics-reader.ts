@@ -1,0 +1,68 @@
+/**
+ * Makes the answer of `peer.metrics()`, in the application's thread: the peer's readings, its status and health, the
+ * runtime of this thread, and the leases that were lost.
+ *
+ * - Status and health are there also when the peer has failed, or its thread is silent.
+ * Before: host/peer.ts. After: peer-readings.ts, prometheus-text.ts.
+ */
+import type { LeaseLoss } from '../../client/session/client-internals.js'
+import { type Health, healthCodes, healthOf, obstacle } from '../../model/health-causes.js'
+import type { Clock } from '../../platform/clock.js'
+import type { RunningPeer } from '../running-peer.js'
+import type { StatusReport } from '../status/status-report.js'
+import type { Metrics } from './metric.js'
+import { checkMetricsOptions, type MetricsOptions } from './metrics-options.js'
+import { prometheusText } from './prometheus-text.js'
+import { metricsOf, type Reading, value } from './readings.js'
+import { RuntimeMeter } from './runtime-meter.js'
+
+type Source = Pick<RunningPeer, 'readings' | 'status' | 'reported' | 'health' | 'lifecycle' | 'onChange'>
+
+const ROLES = ['looking', 'following', 'leading', 'observing'] as const
+
+export class MetricsReader {
+  readonly #peer: Source
+  readonly #runtime: RuntimeMeter
+  readonly #leasesLost: Record<LeaseLoss, number> = { session: 0, deadline: 0, deleted: 0, unwatched: 0 }
+
+  constructor(peer: Source, clock: Pick<Clock, 'now' | 'schedule'>) {
+    this.#peer = peer
+    this.#runtime = new RuntimeMeter(clock, 'application')
+    const stopAtEnd = () => peer.lifecycle.ended && this.#runtime.stop()
+    stopAtEnd()
+    peer.onChange(stopAtEnd)
+  }
+
+  readonly leaseLost = (reason: LeaseLoss): void => {
+    this.#leasesLost[reason]++
+  }
+
+  /** Rejects only with BAD_OPTIONS. */
+  async read(options: MetricsOptions): Promise<Metrics | string> {
+    checkMetricsOptions(options, ['format', 'labels', 'zookeeperPrefix'])
+    const { format, labels = {}, zookeeperPrefix } = options
+    const ofPeer = await this.#peer.readings()
+    // Asking a silent thread for its status would block this one.
+    const standing =
+      ofPeer === undefined
+        ? standingOf({ ...this.#peer.reported(), serving: false }, healthOf([obstacle('thread-silent', '')]))
+        : standingOf(this.#peer.status(), this.#peer.health())
+    const lost = Object.entries(this.#leasesLost).map(([reason, count]) =>
+      value('vivarium_leases_lost_total', count, { reason }),
+    )
+    const metrics = metricsOf([...standing, ...lost, ...this.#runtime.read(), ...(ofPeer ?? [])], labels)
+    return format === 'prometheus' ? prometheusText(metrics, zookeeperPrefix) : metrics
+  }
+}
+
+function* standingOf(status: StatusReport, { ok, causes }: Health): Generator<Reading> {
+  yield value('vivarium_info', 1, { ensemble: status.ensemble, id: String(status.id) })
+  yield value('vivarium_healthy', ok)
+  const named = new Set(causes.map(({ code }) => code))
+  for (const cause of healthCodes) yield value('vivarium_health_cause', named.has(cause), { cause })
+  yield value('vivarium_serving', status.serving)
+  for (const role of ROLES) yield value('vivarium_role', role === status.role, { role })
+  yield value('vivarium_epoch', status.epoch)
+  for (const { id, self, connected } of status.members)
+    if (!self) yield value('vivarium_member_connected', connected, { member: String(id) })
+}

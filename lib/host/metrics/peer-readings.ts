@@ -1,0 +1,123 @@
+/**
+ * Reads a running peer, in its own thread: what its meters have counted, and the gauges of this moment.
+ *
+ * - It iterates over members, never over znodes, sessions or watches.
+ * - A figure that the disk does not give within DISK_WAIT_MS is left out.
+ * Before: host/running-peer.ts. After: metrics-reader.ts. ZooKeeper: the gauges of ZooKeeperServer and its leader.
+ */
+
+import { votersOf } from '../../model/members/ensemble-config.js'
+import type { HistorySummary } from '../../model/messages/log-summary.js'
+import type { Zxid } from '../../model/zxid.js'
+import type { Clock } from '../../platform/clock.js'
+import type { PeerHost } from '../peer-host.js'
+import { type Reading, value } from './readings.js'
+import { PatientRead } from './timed-read.js'
+
+/** What the client port counts. */
+export interface PortCounts {
+  readonly refused: number
+  readonly traffic: { readonly throttledOps: number; readonly dropped: number }
+}
+
+export interface PeerReadingsPorts {
+  readonly host: PeerHost
+  readonly clock: Pick<Clock, 'now' | 'schedule'>
+  /** Undefined without a client port. */
+  readonly port: () => PortCounts | undefined
+  /** Undefined where the system does not tell. */
+  readonly descriptors: () => Promise<{ readonly open: number; readonly max: number } | undefined>
+}
+
+const DISK_WAIT_MS = 500
+
+export class PeerReadings {
+  readonly #ports: PeerReadingsPorts
+  readonly #openedAt: number
+  readonly #files: PatientRead<Reading[]>
+
+  constructor(ports: PeerReadingsPorts) {
+    this.#ports = ports
+    this.#openedAt = ports.clock.now()
+    this.#files = new PatientRead(ports.clock, DISK_WAIT_MS, () => this.#measureFiles())
+  }
+
+  /** Never rejects. A peer that has ended gives no readings. */
+  async read(): Promise<readonly Reading[]> {
+    const { lifecycle, parts } = this.#ports.host
+    const files = lifecycle.ended ? [] : await this.#files.read()
+    if (lifecycle.ended) return []
+    return [...(files ?? []), ...this.#gauges(), ...this.#leadership(), ...(parts.meters?.read() ?? [])]
+  }
+
+  async #measureFiles(): Promise<Reading[]> {
+    const { host, descriptors } = this.#ports
+    const [sizes, files] = await Promise.all([
+      host.storageSizes().catch((error: unknown) => host.logger.debug('the size of the store is unknown', { error })),
+      descriptors(),
+    ])
+    return [
+      ...(sizes
+        ? (['tree', 'log'] as const).map(part => value('vivarium_disk_used_bytes', sizes[part], { part }))
+        : []),
+      ...(files ? [value('zk_open_file_descriptor_count', files.open)] : []),
+      ...(files ? [value('zk_max_file_descriptor_count', files.max)] : []),
+    ]
+  }
+
+  *#gauges(): Generator<Reading> {
+    const { host, clock } = this.#ports
+    const { replica, counts, status } = host.core
+    const { space } = host.parts
+    // ZooKeeper has its root under two names, and counts both.
+    yield value('zk_znode_count', replica.tree.size + 1)
+    yield value('zk_ephemerals_count', replica.tree.ephemerals.count)
+    yield value('zk_approximate_data_size', replica.tree.bytes)
+    yield value('zk_watch_count', counts.watches)
+    yield value('zk_global_sessions', replica.sessions.size)
+    yield value('zk_local_sessions', counts.localSessions)
+    yield value('zk_num_alive_connections', counts.clients)
+    yield value('zk_outstanding_requests', counts.outstanding)
+    yield value('zk_uptime', Math.floor(clock.now() - this.#openedAt))
+    yield value('zk_quorum_size', votersOf(status.appliedList).size)
+    if (space.freeBytes !== undefined) {
+      yield value('vivarium_disk_free_bytes', space.freeBytes)
+      yield value('vivarium_disk_free_min_bytes', space.freeBytesMin)
+    }
+    const port = this.#ports.port()
+    if (port === undefined) return
+    yield value('zk_connection_rejected', port.refused)
+    yield value('zk_throttled_ops', port.traffic.throttledOps)
+    yield value('zk_stale_requests_dropped', port.traffic.dropped)
+  }
+
+  *#leadership(): Generator<Reading> {
+    const { core, parts } = this.#ports.host
+    const { leadership, status } = core
+    if (leadership === undefined) return
+    const sizes = parts.proposalSizes.of(status.epoch)
+    yield value('zk_learners', leadership.learners.length)
+    yield value('zk_synced_followers', leadership.followers)
+    yield value('zk_synced_observers', leadership.observers)
+    yield value('zk_pending_syncs', leadership.pendingSyncs)
+    yield value('zk_leader_uptime', Math.floor(this.#ports.clock.now() - leadership.since))
+    yield value('zk_last_proposal_size', sizes.last)
+    yield value('zk_min_proposal_size', sizes.min)
+    yield value('zk_max_proposal_size', sizes.max)
+    const voters = votersOf(status.appliedList)
+    for (const { peer, acked } of leadership.learners)
+      if (voters.has(peer))
+        yield value('vivarium_member_lag_transactions', entriesAfter(acked, core.log), { member: String(peer) })
+  }
+}
+
+/** As far back as the log goes. */
+export function entriesAfter({ epoch, counter }: Zxid, { ranges }: Pick<HistorySummary, 'ranges'>): number {
+  let entries = 0
+  for (const range of ranges) {
+    if (range.epoch < epoch) continue
+    const first = range.epoch === epoch ? Math.max(range.first, counter + 1) : range.first
+    entries += Math.max(0, range.last - first + 1)
+  }
+  return entries
+}

@@ -1,0 +1,80 @@
+/**
+ * Counts and times the elections and synchronisations of a peer, from its changes of status.
+ *
+ * - A peer begins with an election. A synchronisation counts when it is complete.
+ * Before: host/perform.ts. After: meters.ts.
+ */
+import type { PeerStatus } from '../../core/peer-status.js'
+import { Histogram } from './histogram.js'
+import { histogram, type Reading, summary, value } from './readings.js'
+
+type Method = 'diff' | 'truncate' | 'snapshot'
+
+const PHASES: readonly PeerStatus['phase'][] = ['election', 'discovery', 'synchronization', 'broadcast']
+
+export class RoleMeter {
+  readonly #clock: { now(): number }
+  readonly #votes = new Histogram()
+  readonly #leaderless = new Histogram()
+  readonly #synchronizations = new Histogram()
+  readonly #taken = { diff: 0, truncate: 0, snapshot: 0 }
+  readonly #given = { diff: 0, snapshot: 0 }
+  #elections = 1
+  #phase: PeerStatus['phase'] = 'election'
+  #phaseSince: number
+  #leaderlessSince: number
+  #method: Method = 'diff'
+
+  constructor(clock: { now(): number }) {
+    this.#clock = clock
+    this.#phaseSince = this.#leaderlessSince = clock.now()
+  }
+
+  statusChanged({ phase, role }: Pick<PeerStatus, 'phase' | 'role'>): void {
+    // An election that ends in the step in which it began shows in no status.
+    if (phase !== 'election' && PHASES.indexOf(phase) < PHASES.indexOf(this.#phase))
+      this.statusChanged({ phase: 'election', role: 'looking' })
+    const before = this.#phase
+    if (phase === before) return
+    this.#phase = phase
+    const now = this.#clock.now()
+    if (before === 'broadcast') this.#leaderlessSince = this.#phaseSince = now
+    if (before === 'election') {
+      this.#votes.observe(now - this.#phaseSince)
+      this.#phaseSince = now
+    }
+    if (phase === 'election') {
+      this.#elections++
+      this.#phaseSince = now
+      this.#method = 'diff'
+    }
+    if (phase !== 'broadcast') return
+    this.#leaderless.observe(now - this.#leaderlessSince)
+    if (role === 'leading') return
+    this.#synchronizations.observe(now - this.#phaseSince)
+    this.#taken[this.#method]++
+  }
+
+  /** This learner needs more than the entries that it lacks. */
+  taking(method: Exclude<Method, 'diff'>): void {
+    this.#method = method
+  }
+
+  /** This leader begins to synchronise a learner. */
+  giving(method: Exclude<Method, 'truncate'>): void {
+    this.#given[method]++
+  }
+
+  *read(): Generator<Reading> {
+    yield value('vivarium_elections_total', this.#elections)
+    yield histogram('vivarium_election_duration_seconds', this.#leaderless)
+    for (const [method, count] of Object.entries(this.#taken))
+      yield value('vivarium_synchronizations_total', count, { method })
+    yield histogram('vivarium_synchronization_duration_seconds', this.#synchronizations)
+    yield value('zk_looking_count', this.#elections)
+    yield summary('zk_election_time', [this.#votes])
+    yield summary('zk_follower_sync_time', [this.#synchronizations])
+    yield value('zk_diff_count', this.#given.diff)
+    yield value('zk_snap_count', this.#given.snapshot)
+  }
+}

@@ -1,0 +1,142 @@
+/**
+ * The answer of health(): what stops a peer from serving, and what its operator should know.
+ *
+ * - A peer that does not serve gives one reason for it, and `ok` is false.
+ * - A remark leaves `ok` true: a restart would not help.
+ * - Each reason has a code of model/health-causes.ts.
+ * Before: status-report.ts, link-causes.ts, recent-events.ts. After: Peer.health, health-log.ts.
+ */
+import { describeWait } from '../../core/election/first-start.js'
+import { describeListChange } from '../../core/quorum/list-change.js'
+import { quorumOf } from '../../core/quorum/quorum-of.js'
+import { failure, type Health, type HealthCause, healthOf, obstacle, remark } from '../../model/health-causes.js'
+import type { PeerId } from '../../model/ids.js'
+import { votersOf } from '../../model/members/ensemble-config.js'
+import { displaced } from '../links/link-errors.js'
+import type { ResolvedPeerOptions } from '../options/peer-options.js'
+import type { PeerHost } from '../peer-host.js'
+import { linkCauses } from './link-causes.js'
+import { reportStatus, type StatusReport } from './status-report.js'
+
+/** A member is silent after four missed pings, but not before a busy machine could have answered. */
+const SILENT_TICKS = 2
+const SILENT_MS_MIN = 2000
+
+export function silentAfterMs({ protocol }: ResolvedPeerOptions): number {
+  return Math.max(SILENT_TICKS * protocol.tickMs, SILENT_MS_MIN)
+}
+
+export function reportHealth(host: PeerHost, options: ResolvedPeerOptions): Health {
+  const status = reportStatus(host, options)
+  const blocking = obstacleOf(status, host, options)
+  return healthOf([
+    ...(blocking === undefined ? [] : [blocking]),
+    ...remarksOnVoters(status, host, options),
+    ...remarksOnLinks(status, host, options),
+    ...remarksOnPeer(status, host, options),
+  ])
+}
+
+/** Why the peer does not serve. The first cause that holds counts. */
+function obstacleOf(status: StatusReport, host: PeerHost, options: ResolvedPeerOptions): HealthCause | undefined {
+  const { state, error, serving, diverged, role, phase, firstStart, listChange } = status
+  if (error !== undefined) return failure(error)
+  if (state === 'repairing')
+    return obstacle('disk-damaged', `damaged, waiting for a leader to repair it: ${host.damage}`)
+  if (state !== 'running') return obstacle('not-running', `the peer is ${state}`)
+  const notServing = (code: HealthCause['code'], why: string) => obstacle(code, `not serving: ${why}`)
+  if (host.parts.links.known.displaced) return notServing('duplicate-id', displaced(options.id).message)
+  if (diverged)
+    return notServing('diverged', `${role}, the replica differs from the ensemble's and waits for a snapshot`)
+  if (firstStart !== undefined) return notServing('first-start', describeWait(options.id, firstStart))
+  if (listChange !== undefined)
+    return notServing('list-change', describeListChange(votersOf(options.config), listChange))
+  // After a stall, a peer that waits for its leader's word is well.
+  if (serving || host.core.status.serving || host.core.status.confirming) return undefined
+  if (phase === 'broadcast') return notServing('catching-up', `${role}, it still applies its log`)
+  return notServing(phase === 'synchronization' ? 'catching-up' : 'no-quorum', `${role}, no established leader`)
+}
+
+function* remarksOnVoters(
+  { serving, firstStart, members, reconfiguring }: StatusReport,
+  host: PeerHost,
+  options: ResolvedPeerOptions,
+): Generator<HealthCause> {
+  const { damagedVoters, freshVoters } = host.core.status
+  const quorum = quorumOf(host.core.status.list)
+  const isLostWithout = (gone: readonly PeerId[]) =>
+    !quorum.isQuorum([...quorum.voters].filter(id => !gone.includes(id)))
+  if (damagedVoters.length > 0) {
+    const lost = isLostWithout(damagedVoters)
+    const why = lost ? 'no quorum is left without them' : 'they do not vote until they are repaired'
+    yield remark('voter-damaged', `damaged voters: ${damagedVoters.join(', ')}; ${why}`)
+  }
+  const others = freshVoters.filter(id => id !== options.id)
+  if (others.length > 0 && firstStart === undefined) {
+    const lost = !serving && isLostWithout(freshVoters)
+    const why = lost ? 'no quorum is left without them' : 'they do not count until they have it'
+    yield remark('voter-empty', `voters without a history: ${others.join(', ')}; ${why}`)
+  }
+  if (reconfiguring)
+    yield remark('reconfiguring', 'a change of members is not complete: keep the former and the new voters running')
+  if (serving && !members.some(({ self }) => self))
+    yield remark('not-member', 'this peer is no member: it follows without a vote')
+}
+
+function remarksOnLinks(status: StatusReport, host: PeerHost, options: ResolvedPeerOptions): HealthCause[] {
+  const { role, phase, leader, members } = status
+  const { notificationMaxMs } = options.protocol
+  const { links, stalls } = host.parts
+  const pingsMs = silentAfterMs(options)
+  const learners = host.core.leadership?.learners ?? []
+  // Messages wait unread while this process stands still.
+  const silentMs = (member: PeerId) =>
+    Math.min(links.silenceOf(member)?.silentMs(options.clock.now()) ?? 0, stalls.awakeMs)
+  const missesLeader = role === 'looking' || (leader !== undefined && silentMs(leader) >= pingsMs)
+  const patienceMs = (member: PeerId): number => {
+    if (missesLeader && links.silenceOf(member)?.owesAnswer) return pingsMs
+    if (role === 'looking') {
+      if (!members.some(({ id, role }) => id === member && role === 'participant')) return Number.POSITIVE_INFINITY
+      // A voter answers the first vote at once. It repeats its own ever more rarely.
+      return links.silenceOf(member)?.hasAnswered ? Math.max(pingsMs, 2 * notificationMaxMs) : pingsMs
+    }
+    // A learner that takes a snapshot may say nothing for long.
+    const owes = role === 'leading' ? learners.find(({ peer }) => peer === member)?.inStep !== false : member === leader
+    return owes && phase === 'broadcast' ? pingsMs : Number.POSITIVE_INFINITY
+  }
+  return linkCauses({ members, patienceMs, silentMs })
+}
+
+function* remarksOnPeer(
+  { state }: StatusReport,
+  host: PeerHost,
+  { watchesWarnAbove }: ResolvedPeerOptions,
+): Generator<HealthCause> {
+  const { space, commits, stalls, symptoms } = host.parts
+  if (space.low) {
+    const [free, least] = [space.freeBytes ?? 0, space.freeBytesMin].map(mebibytes)
+    const figures = `${free} MiB free, of at least ${least} (diskFreeBytesMin)`
+    yield remark('disk-full', `the disk is low, writes are refused: ${figures}`)
+  }
+  if (state === 'running') {
+    const slow = commits.cause ?? commits.stuck(stalls.awakeMs)
+    if (slow !== undefined) yield slow
+    yield* stalls.causes
+    yield* symptoms.causes
+    const { watches } = host.core.counts
+    if (watchesWarnAbove > 0 && watches > watchesWarnAbove) {
+      const figures = `${watches} at this peer, more than ${watchesWarnAbove} (watchesWarnAbove)`
+      yield remark('too-many-watches', `too many watches: ${figures}`)
+    }
+  }
+  if (host.core.status.standsAside)
+    yield remark(
+      'slow-leader',
+      "as leader its log was slower than the others': it leaves leading to others for a while",
+    )
+  if (host.loggerFailure !== undefined) yield remark('logger-failed', `the logger threw: ${String(host.loggerFailure)}`)
+}
+
+function mebibytes(bytes: number): string {
+  return (bytes / 1024 ** 2).toFixed(bytes < 10 * 1024 ** 2 ? 1 : 0)
+}

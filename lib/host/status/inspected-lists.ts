@@ -1,0 +1,105 @@
+/**
+ * The lists of sessions, ephemerals, watches and locks that a peer shows to an operator.
+ * A list has at most ROWS_MAX rows, and its search is bounded, since all clients wait meanwhile (CVE-2017-5637).
+ * Before: inspector.ts. After: core.
+ */
+
+import type { SessionId } from '../../model/ids.js'
+import {
+  bySessionWeight,
+  contenderOf,
+  type InspectedClient,
+  type InspectedSession,
+  type Inspections,
+  type OwnedPath,
+  ROWS_MAX,
+  type Rows,
+} from '../../model/messages/inspection.js'
+import type { Identity } from '../../model/tree/acl.js'
+import { parentOf } from '../../model/tree/path.js'
+import type { SteppedCore } from '../stepped-core.js'
+
+/** One search reads at most this many entries, and this many characters of their paths. */
+const ENTRIES_MAX = 100_000
+const CHARACTERS_MAX = 8 * 1024 * 1024
+/** The paths of one answer together. */
+const ANSWER_CHARACTERS_MAX = 256 * 1024
+
+export interface ListPorts {
+  readonly core: Pick<SteppedCore, 'replica' | 'attached'>
+  readonly member: number
+  readonly nameOf: (identity: Identity) => string
+  /** Whether the caller may learn of this path. */
+  readonly shows: (path: string) => boolean
+}
+
+export function listSessions({ core, member, nameOf }: ListPorts, filter: string): Inspections['sessions'] {
+  const { sessions, tree } = core.replica
+  const clients = new Map<SessionId, InspectedClient>()
+  for (const { session, embedded, identities, watchCount } of core.attached?.() ?? []) {
+    const names = identities.filter(({ scheme }) => scheme !== 'super').map(nameOf)
+    clients.set(session, { member, embedded, identities: names, watches: watchCount })
+  }
+  const ids = new Set(clients.keys())
+  for (const { session } of sessions.all()) if (ids.add(session).size > ENTRIES_MAX) break
+  const wanted = filter.replace(/^0x/, '')
+  const rows: InspectedSession[] = []
+  for (const session of ids) {
+    const client = clients.get(session)
+    if (!session.includes(wanted) && !client?.identities.some(name => name.includes(filter))) continue
+    const ephemerals = tree.ephemerals.of(session).size
+    rows.push({ session, timeoutMs: sessions.get(session)?.timeoutMs, ephemerals, client })
+  }
+  return { rows: rows.sort(bySessionWeight).slice(0, ROWS_MAX), total: rows.length, partial: ids.size > ENTRIES_MAX }
+}
+
+export function listEphemerals(ports: ListPorts, filter: string): Inspections['ephemerals'] {
+  const { session, part } = readFilter(filter)
+  return search(ephemeralsOf(ports, session), ({ path }) => path.includes(part) && ports.shows(path))
+}
+
+export function listWatches({ core, member, shows }: ListPorts, filter: string): Inspections['watches'] {
+  const { session: only, part } = readFilter(filter)
+  function* all() {
+    for (const { session, watches } of core.attached?.() ?? [])
+      if (only === undefined || session === only)
+        for (const [kind, path] of watches) yield { path, session, kind, member }
+  }
+  return search(all(), ({ path }) => path.includes(part) && shows(path))
+}
+
+export function listLines(ports: ListPorts, filter: string): Inspections['lines'] {
+  const { session, part } = readFilter(filter)
+  const seen = new Set<string>()
+  const found = search(ephemeralsOf(ports, session), ({ path }) => {
+    const line = parentOf(path)
+    if (seen.has(line) || contenderOf(path) === undefined) return false
+    seen.add(line)
+    return line.includes(part) && ports.shows(path)
+  })
+  return { ...found, rows: found.rows.map(({ path }) => parentOf(path)) }
+}
+
+function readFilter(filter: string): { readonly session: SessionId | undefined; readonly part: string } {
+  const digits = /^0x([0-9a-f]{15,16})$/.exec(filter)?.[1]
+  return { session: digits?.padStart(16, '0') as SessionId | undefined, part: digits === undefined ? filter : '' }
+}
+
+function* ephemeralsOf({ core }: ListPorts, only: SessionId | undefined): Iterable<OwnedPath> {
+  const { ephemerals } = core.replica.tree
+  for (const session of only === undefined ? ephemerals.owners() : [only])
+    for (const path of ephemerals.of(session)) yield { path, session }
+}
+
+function search<Row extends OwnedPath>(all: Iterable<Row>, matches: (row: Row) => boolean): Rows<Row> {
+  const rows: Row[] = []
+  let [total, entries, characters, answered] = [0, 0, 0, 0]
+  for (const row of all) {
+    characters += row.path.length
+    if (++entries > ENTRIES_MAX || characters > CHARACTERS_MAX) return { rows, total, partial: true }
+    if (!matches(row)) continue
+    answered += row.path.length
+    if (++total <= ROWS_MAX && answered <= ANSWER_CHARACTERS_MAX) rows.push(row)
+  }
+  return { rows, total, partial: false }
+}

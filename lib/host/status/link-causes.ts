@@ -1,0 +1,34 @@
+/**
+ * Tells from the state of the links what is wrong with the other members: down, silent, refused, or all out of reach.
+ *
+ * - A member is silent only if it owes messages: as the leader or a follower of this peer, in an election, or asked.
+ * - From here a frozen member and a cut network look alike. Only a peer that hears no member at all says `cut-off`.
+ * Before: links.ts measures the silence. After: health-report.ts.
+ */
+import { type HealthCause, remark } from '../../model/health-causes.js'
+import type { PeerId } from '../../model/ids.js'
+import { codeOfTrouble } from '../links/link-errors.js'
+import type { MemberReport } from './status-report.js'
+
+export interface LinkFacts {
+  readonly members: readonly Pick<MemberReport, 'id' | 'self' | 'connected' | 'trouble'>[]
+  /** For how long a linked member has sent nothing. */
+  readonly silentMs: (member: PeerId) => number
+  /** How long a healthy member may send nothing. Infinity for one that owes this peer no messages. */
+  readonly patienceMs: (member: PeerId) => number
+}
+
+export function linkCauses({ members, silentMs, patienceMs }: LinkFacts): HealthCause[] {
+  const others = members.filter(({ self }) => !self)
+  const causes = others.flatMap(({ id, connected, trouble }) => {
+    if (!connected)
+      return remark(codeOfTrouble(trouble), `no link with peer ${id}${trouble === undefined ? '' : `: ${trouble}`}`, id)
+    const ms = silentMs(id)
+    if (ms < patienceMs(id)) return []
+    const what = `peer ${id} has been silent for ${Math.round(ms / 1000)} s`
+    return remark('member-silent', `${what}: it is frozen or blocked, or the network loses its messages`, id)
+  })
+  const silent = causes.filter(({ code }) => code === 'member-silent')
+  if (others.length < 2 || silent.length < others.length) return causes
+  return [remark('cut-off', 'this peer is cut off: no other member answers'), ...causes]
+}

@@ -1,0 +1,139 @@
+/**
+ * The status of a peer, one plain value for its application and its operator: the core's status, the links, the
+ * lifecycle.
+ *
+ * Before: peer-host. After: Peer.status, status$, members$, and health-report.ts.
+ */
+import type { FirstStartWait, ListChangeWait, PeerPhase } from '../../core/peer-status.js'
+import type { ZooKeeperError } from '../../model/errors.js'
+import type { PeerId } from '../../model/ids.js'
+import type { MemberRole } from '../../model/members/ensemble-config.js'
+import { type MemberList, shownList } from '../../model/members/member-entries.js'
+import type { RoleName } from '../../model/messages/messages.js'
+import { sameZxid, zxidToBigint } from '../../model/zxid.js'
+import type { LifecycleState } from '../lifecycle.js'
+import type { ResolvedPeerOptions } from '../options/peer-options.js'
+import type { PeerHost } from '../peer-host.js'
+import type { AutopilotReport } from './autopilot-report.js'
+import type { CommitTimes } from './commit-watch.js'
+import type { StallTimes } from './stall-watch.js'
+import { reportUpgrade, type UpgradeReport } from './upgrade-report.js'
+
+export interface MemberReport {
+  readonly id: PeerId
+  readonly address: string
+  readonly role: MemberRole
+  /** True for this peer itself. */
+  readonly self: boolean
+  /** Whether this peer has a link with it; true for itself. */
+  readonly connected: boolean
+  /** Why there is no link. */
+  readonly trouble: string | undefined
+}
+
+export interface StatusReport {
+  readonly id: PeerId
+  readonly ensemble: string
+  /**
+   * 'repairing': the peer runs, but its data were damaged. It neither votes nor serves until a leader has brought it up
+   * to date.
+   */
+  readonly state: LifecycleState | 'repairing'
+  /** Why the peer has failed. */
+  readonly error: ZooKeeperError | undefined
+  readonly role: RoleName
+  readonly phase: PeerPhase
+  readonly leader: PeerId | undefined
+  readonly epoch: number
+  /**
+   * Whether reads are current and writes are taken. After a stall it is false until the leader has confirmed that it
+   * still leads.
+   */
+  readonly serving: boolean
+  /**
+   * Whether the replica of this peer was found to differ from the ensemble's. The peer does not serve until it has a
+   * snapshot.
+   */
+  readonly diverged: boolean
+  /** The last transaction in this peer's log, last known to be committed, last applied to its tree. */
+  readonly logged: bigint
+  readonly committed: bigint
+  readonly applied: bigint
+  /**
+   * What a voter without a history waits for while it does not serve. If the ensemble starts for the first time, that
+   * is every other voter. Undefined once the voter has taken a leader's history.
+   */
+  readonly firstStart: FirstStartWait | undefined
+  /**
+   * The members that a changed member list waits for. The list takes effect with a majority of the former voters, too.
+   * Undefined once it is in effect.
+   */
+  readonly listChange: ListChangeWait | undefined
+  /** The members of `memberList`, and the links to them. */
+  readonly members: readonly MemberReport[]
+  /** The last member list that this peer knows to be committed, or else that of its options. */
+  readonly memberList: MemberList
+  /** A change of members has begun and is not wholly in effect. The former voters may still be needed. */
+  readonly reconfiguring: boolean
+  /** Whether the upgrade to this release is confirmed, and which members hold it back. */
+  readonly upgrade: UpgradeReport
+  /** The disk has less room than `diskFreeBytesMin`: writes are refused with STORAGE_LOW. */
+  readonly storageLow: boolean
+  /** How long commits took, the longest of the last 10 s: waiting for libuv's pool, and for the disk. */
+  readonly commits: CommitTimes
+  /** When this process stood still, with its event loop blocked or suspended. */
+  readonly stalls: StallTimes
+  /** What autopilot has decided, and what it waits for. Undefined without the option `autopilot`. */
+  readonly autopilot: AutopilotReport | undefined
+  /** Attached clients of this peer. */
+  readonly clients: number
+}
+
+export function reportStatus(host: PeerHost, options: ResolvedPeerOptions): StatusReport {
+  const { role, phase, leader, epoch, diverged, repairing, logged, committed, applied } = host.core.status
+  const { firstStartWait, listChangeWait, list, appliedList } = host.core.status
+  const { state, error } = host.lifecycle
+  const alive = state === 'running' || state === 'closing'
+  return {
+    id: options.id,
+    ensemble: options.ensemble,
+    state: state === 'running' && repairing ? 'repairing' : state,
+    error,
+    role: alive ? role : 'looking',
+    phase,
+    leader: alive ? leader : undefined,
+    epoch,
+    serving: alive && isServing(host),
+    diverged,
+    logged: zxidToBigint(logged),
+    committed: zxidToBigint(committed),
+    applied: zxidToBigint(applied),
+    firstStart: alive ? firstStartWait : undefined,
+    listChange: alive ? listChangeWait : undefined,
+    members: reportMembers(host, options),
+    memberList: shownList(appliedList),
+    reconfiguring: appliedList.former !== undefined || !sameZxid(list.version, appliedList.version),
+    upgrade: reportUpgrade(options.id, host.core.status, host.parts.links.state),
+    storageLow: alive && host.parts.space.low,
+    commits: host.parts.commits.times,
+    stalls: host.parts.stalls.times,
+    autopilot: host.autopilot,
+    clients: host.parts.channels.size,
+  }
+}
+
+/** Whether reads are current. False also right after a stall, when the core has not heard of it. */
+export function isServing(host: PeerHost): boolean {
+  if (!host.parts.stalls.isUntold) return host.core.status.serving
+  host.push({ kind: 'tick' })
+  return false
+}
+
+function reportMembers(host: PeerHost, options: ResolvedPeerOptions): MemberReport[] {
+  const links = new Map(host.parts.links.state.map(link => [link.peer, link]))
+  return host.core.status.appliedList.members.map(({ id, address, role }) => {
+    const self = id === options.id
+    const link = links.get(id)
+    return { id, address, role, self, connected: self || link?.connected === true, trouble: link?.trouble }
+  })
+}

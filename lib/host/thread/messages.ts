@@ -1,0 +1,77 @@
+/**
+ * All that the application's thread and the peer's thread say to each other. Each message survives a structured clone.
+ * The application's side numbers its attachments, feeds and calls: that number is `id`.
+ * Used by mailbox.ts and both of its ends.
+ */
+import type { AttachOptions, ChannelReceiver } from '../../client/channel/channel.js'
+import type { CommittedTransaction, FollowedZnode, FollowOptions } from '../../client/channel/subtree-feed.js'
+import type { ErrorCode, Outcome } from '../../model/errors.js'
+import type { ClientRequest } from '../../model/messages/request.js'
+import type { Response } from '../../model/messages/response.js'
+import type { WatchEvent } from '../../model/messages/watch-event.js'
+import type { Identities } from '../../model/tree/acl.js'
+import type { Zxid } from '../../model/zxid.js'
+import type { LogLevel } from '../../platform/logger.js'
+import type { RelayedSpan } from '../../platform/tracing/relayed-spans.js'
+import type { AuditEvent } from '../clients/audit.js'
+import type { Addresses, CertificateChanges } from '../running-peer.js'
+import type { Packed, PackedStatus } from './packed.js'
+
+type Message<Kind extends string, Fields = unknown> = { readonly kind: Kind } & Readonly<Fields>
+type About<Kind extends string, Fields = unknown> = Message<Kind, { id: number } & Fields>
+
+/** Undefined: all rights. */
+export type Rights = Identities | undefined
+
+export type Call =
+  | Message<'history', { identities: Rights; method: 'at' | 'changes' | 'differences'; given: readonly unknown[] }>
+  | Message<'readings'>
+  | Message<'goodbye', { timeoutMs: number }>
+  | Message<'certificates', { changes: CertificateChanges }>
+
+export type ToPeer =
+  /** `now` is on the application's clock. */
+  | Message<'heartbeat', { now: number }>
+  | About<'attach', { identities: Rights; options: AttachOptions; heldUntil: SharedArrayBuffer }>
+  | About<'request', { cxid: number; request: ClientRequest }>
+  | About<'detach'>
+  | About<'follow', { identities: Rights; path: string; options: FollowOptions }>
+  | About<'unfollow'>
+  | (Call & { readonly id: number })
+  | About<'seeds', { seeds: readonly string[] }>
+  | About<'noSeeds', { why: string }>
+  | Message<'abortJoining'>
+  | Message<'close'>
+
+export type ToApplication =
+  // The calls of a `ChannelReceiver`.
+  | About<'attached', { session: Parameters<ChannelReceiver['attached']>[0] }>
+  | About<'reply', { cxid: number; zxid: Zxid; response: Response }>
+  | About<'failed', { cxid: number; code: ErrorCode; outcome: Outcome }>
+  | About<'event', { event: WatchEvent }>
+  | About<'serving', { serving: boolean; confirming: boolean | undefined }>
+  | About<'closing'>
+  | About<'detached', { code: ErrorCode; taken: number | undefined }>
+  // The calls of a `SubtreeFeedReceiver`. The znodes of a snapshot come before it, in parts.
+  | About<'znodes', { znodes: readonly (readonly [string, FollowedZnode])[] }>
+  | About<'snapshot', { zxid: Zxid; why: 'begin' | 'resynchronised'; time: number | undefined }>
+  | About<'transactions', { list: readonly CommittedTransaction[] }>
+  | About<'stale', { stale: boolean }>
+  | About<'feedEnded', { error: Packed }>
+  // The answers to a `Call`.
+  | About<'resolved', { value: unknown }>
+  | About<'rejected', { error: Packed }>
+  // A call of the function `join`, numbered by the peer's side.
+  | About<'findSeeds'>
+  | About<'endFinding'>
+  // The peer itself.
+  | Message<'log', { level: LogLevel; message: string; fields: readonly (readonly [string, Packed])[] }>
+  | Message<'span', { span: RelayedSpan }>
+  | Message<'audit', { event: AuditEvent }>
+  /** `address` is that of the transport. */
+  | Message<'opened', { status: PackedStatus; addresses: Addresses; address: string | undefined }>
+  | Message<'status', { status: PackedStatus }>
+  /** The last message. `error` is what `Peer.open` or `close()` rejects with. */
+  | Message<'ended', { error: Packed }>
+
+export type Of<Kind extends string> = Extract<ToPeer | ToApplication, { readonly kind: Kind }>

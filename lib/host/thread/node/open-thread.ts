@@ -1,0 +1,39 @@
+/**
+ * `Peer.open({ thread: true })`, in the application's thread. If it rejects, the peer's thread has ended.
+ * Before: lib/peer.ts. After: peer-worker.ts, ../threaded-peer.ts.
+ */
+import { listensAt } from '../../../../transports/blueprint.js'
+import { guardLogger } from '../../../platform/logger.js'
+import { takeTransport } from '../../links/taken-transports.js'
+import { type PeerOptions, resolvePeerOptions } from '../../options/peer-options.js'
+import { OpenedPeer } from '../../peer.js'
+import { serveJoin } from '../relayed-join.js'
+import { receiveOutput } from '../relayed-output.js'
+import { crossingOptions } from '../thread-options.js'
+import { ThreadedPeer } from '../threaded-peer.js'
+import { startWorker } from './peer-worker.js'
+
+/** @param opener the place in the application that has called `Peer.open`. */
+export async function openPeerInThread(options: PeerOptions, opener: string): Promise<OpenedPeer> {
+  const resolved = resolvePeerOptions(options)
+  const crossing = crossingOptions(options)
+  const { id, transport, audit } = resolved
+  takeTransport(transport)
+  let failure: unknown
+  const logger = guardLogger(resolved.logger, id === undefined ? {} : { peer: id }, error => {
+    failure = error
+  })
+  const thread = startWorker(crossing, opener)
+  receiveOutput(thread.mailbox, logger, audit)
+  void thread.ended.then(serveJoin(thread.mailbox, options))
+  return new Promise((resolve, reject) => {
+    thread.mailbox.on({
+      opened: opened => {
+        if (transport !== undefined) listensAt(transport, opened.address!)
+        const peer = new ThreadedPeer(thread, opened, { ...resolved, logger, loggerFailure: () => failure })
+        resolve(new OpenedPeer(peer, resolved))
+      },
+    })
+    void thread.ended.then(({ error, death }) => reject(error ?? death))
+  })
+}

@@ -1,0 +1,60 @@
+/**
+ * Starts the worker thread of a peer, and sees to its end. The thread is ended from here when its peer has released
+ * everything. Any other end is a death: an uncaught error, no memory left, `terminate()`.
+ * Before: open-thread.ts. After: worker-main.ts.
+ */
+import { MessageChannel, Worker } from 'node:worker_threads'
+import { ZooKeeperError } from '../../../model/errors.js'
+import type { WorkerSetup } from '../../../worker-main.js'
+import { ApplicationMailbox } from '../mailbox.js'
+import { unpack } from '../packed.js'
+import type { CrossingOptions } from '../thread-options.js'
+import type { PeerThread, ThreadEnd } from '../threaded-peer.js'
+import { askOver, hangUp } from './blocking-calls.js'
+import { paced } from './paced-port.js'
+import { endAtExit } from './process-exit.js'
+import { workerScript } from './worker-script.js'
+
+export function startWorker(options: CrossingOptions, opener: string): PeerThread {
+  // Not the worker's own port: modules that the process preloads into each thread may use that.
+  const [messages, calls] = [new MessageChannel(), new MessageChannel()]
+  const state = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT))
+  const worker = spawn({ options, opener, messages: messages.port2, calls: { port: calls.port2, state } })
+  const mailbox = new ApplicationMailbox(paced(messages.port1))
+  const line = { port: calls.port1, state }
+  const ask = askOver(line)
+  worker.once('exit', endAtExit(ask))
+  let end: ThreadEnd | undefined
+  let cause: unknown
+  mailbox.on({
+    ended: ({ error }) => {
+      end = { error: unpack(error) }
+      hangUp(line)
+      void worker.terminate()
+    },
+  })
+  worker.on('error', error => {
+    cause = error
+  })
+  const closed = [messages, calls].map(({ port1 }) => new Promise(resolve => port1.once('close', resolve)))
+  const ended = new Promise<number>(resolve => worker.once('exit', resolve)).then(async code => {
+    hangUp(line)
+    messages.port1.close()
+    await Promise.all(closed)
+    await new Promise<void>(resolve => setImmediate(() => mailbox.afterArrived(resolve)))
+    const why = cause instanceof Error ? cause.message : `exit code ${code}`
+    return end ?? { death: new ZooKeeperError('INTERNAL', `the peer's thread has died: ${why}`, { cause }) }
+  })
+  return { mailbox, ask, ended }
+}
+
+function spawn(workerData: WorkerSetup): Worker {
+  const { options, messages, calls } = workerData
+  const [script, name] = [workerScript(), `vivarium ${options.data.id ?? 'peer'}`]
+  try {
+    return new Worker(script, { eval: true, name, workerData, transferList: [messages, calls.port] })
+  } catch (cause) {
+    const why = `thread: true, but this process cannot start a thread: ${(cause as Error).message}`
+    throw new ZooKeeperError('BAD_OPTIONS', why, { cause })
+  }
+}

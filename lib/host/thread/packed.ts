@@ -1,0 +1,52 @@
+/**
+ * Values on their way to the other thread. A structured clone drops the class and the fields of an error, `code` among
+ * them, and throws for a function. `pack` keeps the first, and never throws.
+ * Used by messages.ts and its senders.
+ */
+
+import { ZooKeeperError } from '../../model/errors.js'
+import type { StatusReport } from '../status/status-report.js'
+
+export type Packed =
+  | { readonly value: unknown }
+  | { readonly isOurs: boolean; readonly properties: readonly (readonly [string, Packed, enumerable: boolean])[] }
+
+export type PackedStatus = Omit<StatusReport, 'error'> & { readonly error: Packed }
+
+/** Causes may form a cycle. */
+const CAUSES_MAX = 8
+
+export function pack(value: unknown, depth = 0): Packed {
+  if (!(value instanceof Error)) return { value: cloned(value) }
+  if (depth === CAUSES_MAX) return { value: String(value) }
+  const shown = Object.keys(value)
+  const names = new Set(['name', 'message', ...Object.getOwnPropertyNames(value)])
+  return {
+    isOurs: value instanceof ZooKeeperError,
+    properties: [...names].map(name => [name, pack(Reflect.get(value, name), depth + 1), shown.includes(name)]),
+  }
+}
+
+export function unpack<T = unknown>(packed: Packed): T {
+  if ('value' in packed) return packed.value as T
+  const error = packed.isOurs ? new ZooKeeperError('INTERNAL', '') : new Error()
+  for (const [name, value, enumerable] of packed.properties)
+    Object.defineProperty(error, name, { value: unpack(value), enumerable, configurable: true, writable: true })
+  return error as T
+}
+
+export function packStatus(status: StatusReport): PackedStatus {
+  return { ...status, error: pack(status.error) }
+}
+
+export function unpackStatus(status: PackedStatus): StatusReport {
+  return { ...status, error: unpack(status.error) }
+}
+
+function cloned(value: unknown): unknown {
+  try {
+    return structuredClone(value)
+  } catch {
+    return Object.prototype.toString.call(value)
+  }
+}

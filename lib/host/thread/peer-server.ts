@@ -1,0 +1,47 @@
+/**
+ * Serves a peer to the application's thread, from its opening to its end: channels, each change of status, and `close`.
+ * Before: lib/worker-main.ts. After: channel-server.ts; threaded-peer.ts is the other end.
+ */
+
+import { RuntimeMeter } from '../metrics/runtime-meter.js'
+import type { ResolvedPeerOptions } from '../options/peer-options.js'
+import type { LocalPeer } from '../running-peer.js'
+import { Backlog, backlogLimits } from './backlog.js'
+import { ChannelServer } from './channel-server.js'
+import type { PeerMailbox } from './mailbox.js'
+import { packStatus } from './packed.js'
+import { answerCall } from './promised-calls.js'
+
+/** Settles as `close()` does, when the peer has closed or failed and nothing of it is left. */
+export async function servePeer(mailbox: PeerMailbox, peer: LocalPeer, options: ResolvedPeerOptions): Promise<void> {
+  new ChannelServer(mailbox, peer.host, options)
+  mailbox.on({ certificates: ({ id, changes }) => answerCall(mailbox, id, () => peer.replaceCertificates(changes)) })
+  mailbox.on({ goodbye: ({ id, timeoutMs }) => answerCall(mailbox, id, () => peer.sayGoodbye(timeoutMs)) })
+  const runtime = new RuntimeMeter(options.clock, 'peer')
+  const readings = async () => [...(await peer.readings()), ...runtime.read()]
+  mailbox.on({ readings: ({ id }) => answerCall(mailbox, id, readings) })
+  const status = () => packStatus(peer.status())
+  const backlog = new Backlog(mailbox, backlogLimits.statuses)
+  let isOwed = false
+  const tell = (): void => {
+    isOwed = false
+    mailbox.send({ kind: 'status', status: status() })
+    backlog.add(1)
+  }
+  mailbox.send({ kind: 'opened', status: status(), addresses: peer.addresses(), address: options.transport?.address })
+  await new Promise<void>(end => {
+    const changed = (): void => {
+      if (peer.lifecycle.ended) end()
+      if (peer.lifecycle.ended || !backlog.full) tell()
+      else if (!isOwed) {
+        isOwed = true
+        mailbox.whenRead(tell)
+      }
+    }
+    mailbox.on({ close: () => end() })
+    peer.host.onChange(changed)
+    if (peer.lifecycle.ended) changed()
+  })
+  runtime.stop()
+  await peer.close()
+}

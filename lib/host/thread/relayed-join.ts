@@ -1,0 +1,63 @@
+/**
+ * The options `join` as a function and `signal`, which stay in the application's thread: both ends.
+ * Before: node/open-thread.ts. After: lib/worker-main.ts.
+ */
+import { onAbort } from '../../platform/abort-listeners.js'
+import type { FindSeeds, JoinOptions } from '../options/join-options.js'
+import type { ApplicationMailbox, PeerMailbox } from './mailbox.js'
+import { crossingCopy } from './thread-options.js'
+
+/** Returns a function to call when the peer's thread has ended. */
+export function serveJoin(mailbox: ApplicationMailbox, { join, signal }: JoinOptions): () => void {
+  const calls = new Map<number, AbortController>()
+  const end = (id: number): void => {
+    calls.get(id)?.abort()
+    calls.delete(id)
+  }
+  mailbox.on({
+    findSeeds: async ({ id }) => {
+      const call = new AbortController()
+      calls.set(id, call)
+      try {
+        mailbox.send({ kind: 'seeds', id, seeds: crossingCopy('the seeds', await (join as FindSeeds)(call.signal)) })
+      } catch (error) {
+        mailbox.send({ kind: 'noSeeds', id, why: error instanceof Error ? error.message : String(error) })
+      }
+    },
+    endFinding: ({ id }) => end(id),
+  })
+  const abort = () => mailbox.send({ kind: 'abortJoining' })
+  if (signal?.aborted) abort()
+  const unlisten = signal && onAbort(signal, abort)
+  return () => {
+    unlisten?.()
+    for (const id of calls.keys()) end(id)
+  }
+}
+
+export function relayedSignal(mailbox: PeerMailbox): AbortSignal {
+  const joining = new AbortController()
+  mailbox.on({ abortJoining: () => joining.abort() })
+  return joining.signal
+}
+
+/** The caller aborts the signal of each call in the end. */
+export function relayedFind(mailbox: PeerMailbox): FindSeeds {
+  const calls = new Map<number, { resolve(seeds: readonly string[]): void; reject(error: Error): void }>()
+  let lastId = 0
+  mailbox.on({
+    seeds: ({ id, seeds }) => calls.get(id)?.resolve(seeds),
+    noSeeds: ({ id, why }) => calls.get(id)?.reject(new Error(why)),
+  })
+  return signal =>
+    new Promise((resolve, reject) => {
+      signal.throwIfAborted()
+      const id = ++lastId
+      calls.set(id, { resolve, reject })
+      mailbox.send({ kind: 'findSeeds', id })
+      onAbort(signal, () => {
+        calls.delete(id)
+        mailbox.send({ kind: 'endFinding', id })
+      })
+    })
+}

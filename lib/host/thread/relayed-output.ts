@@ -1,0 +1,65 @@
+/**
+ * The application's `logger` and `audit` stay in its thread. The peer gets stand-ins that send each call there.
+ * What does not fit into a backlog is dropped, and an error in the log says how much.
+ * Before: lib/worker-main.ts has the stand-ins. After: node/open-thread.ts has the application's functions.
+ */
+
+import type { LogFields, Logger, LogLevel } from '../../platform/logger.js'
+import { onFinishedSpan, republish } from '../../platform/tracing/relayed-spans.js'
+import type { AuditListener } from '../clients/audit.js'
+import { Backlog, backlogLimits } from './backlog.js'
+import type { ApplicationMailbox, PeerMailbox } from './mailbox.js'
+import type { ToApplication } from './messages.js'
+import { pack, unpack } from './packed.js'
+
+export function relayedLogger(mailbox: PeerMailbox): Logger {
+  const send = bounded(mailbox, backlogLimits.logLines, 'log lines')
+  const at =
+    (level: LogLevel) =>
+    (message: string, fields: LogFields = {}) =>
+      send({ kind: 'log', level, message, fields: Object.entries(fields).map(([name, value]) => [name, pack(value)]) })
+  return { debug: at('debug'), info: at('info'), warn: at('warn'), error: at('error') }
+}
+
+export function relayedAudit(mailbox: PeerMailbox): AuditListener {
+  const send = bounded(mailbox, backlogLimits.auditEvents, 'audit events')
+  return event => send({ kind: 'audit', event })
+}
+
+/** Tracing channels belong to one thread, so the spans of a leader go to the application's. */
+export function relaySpans(mailbox: PeerMailbox): void {
+  const send = bounded(mailbox, backlogLimits.spans, 'spans')
+  onFinishedSpan(span => send({ kind: 'span', span }))
+}
+
+/** @param logger must not throw. */
+export function receiveOutput(mailbox: ApplicationMailbox, logger: Logger, audit: AuditListener | undefined): void {
+  mailbox.on({
+    log: ({ level, message, fields }) =>
+      logger[level](message, Object.fromEntries(fields.map(([name, value]) => [name, unpack(value)]))),
+    span: ({ span }) => republish(span),
+    audit: ({ event }) => {
+      try {
+        audit?.(event)
+      } catch (error) {
+        logger.error('the listener of audit events threw', { error })
+      }
+    },
+  })
+}
+
+function bounded(mailbox: PeerMailbox, limit: number, what: string): (message: ToApplication) => void {
+  const backlog = new Backlog(mailbox, limit)
+  let dropped = 0
+  const report = (): void => {
+    const message = `${dropped} ${what} were dropped: the application's thread had ${limit} unread`
+    mailbox.send({ kind: 'log', level: 'error', message, fields: [] })
+    dropped = 0
+  }
+  return message => {
+    if (!backlog.full) {
+      mailbox.send(message)
+      backlog.add(1)
+    } else if (++dropped === 1) mailbox.whenRead(report)
+  }
+}

@@ -1,0 +1,35 @@
+/**
+ * What the application reads of its peer synchronously: status, health and the view. The peer's thread answers between
+ * two turns, while the application's waits. So the answers are of this moment, and the tree exists only once.
+ * Before: threaded-peer.ts, thread-view.ts. After: node/blocking-calls.ts carries them.
+ */
+
+import type { RunningPeer } from '../running-peer.js'
+import type { Question } from '../status/inspector.js'
+import { packStatus } from './packed.js'
+
+export function answersOf(peer: RunningPeer) {
+  const { view } = peer
+  return {
+    status: () => packStatus(peer.status()),
+    health: () => peer.health(),
+    inspect: (question: Question) => peer.inspect(question),
+    zxid: () => view.zxid,
+    digest: () => view.digest,
+    exists: (path: string) => view.exists(path),
+    children: (path: string) => view.children(path),
+    get: (path: string) => {
+      const znode = view.get(path)
+      return znode && { data: znode.data && new Uint8Array(znode.data), stat: znode.stat }
+    },
+  }
+}
+
+/** `exit` ends the thread without closing its peer. */
+export type Answers = ReturnType<typeof answersOf> & { exit(): never }
+
+/** Throws CLOSED if the peer's thread has ended, and OPERATION_TIMEOUT if it does not answer. */
+export type Ask = <Name extends keyof Answers>(
+  name: Name,
+  ...given: Parameters<Answers[Name]>
+) => ReturnType<Answers[Name]>

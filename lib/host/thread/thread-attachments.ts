@@ -1,0 +1,106 @@
+/**
+ * The attachments of the application's clients to a peer in another thread.
+ *
+ * - The heartbeat runs while there is one.
+ * - A receiver that throws loses its attachment, and does not affect the others.
+ * Before: thread-channels.ts. After: served-attachment.ts, in the peer's thread.
+ */
+import type { AttachOptions, ChannelAttachment, ChannelReceiver } from '../../client/channel/channel.js'
+import type { ErrorCode } from '../../model/errors.js'
+import type { ClientRequest, MultiStep } from '../../model/messages/request.js'
+import type { Logger } from '../../platform/logger.js'
+import type { Heartbeat } from './heartbeat.js'
+import type { ApplicationMailbox } from './mailbox.js'
+import type { Rights } from './messages.js'
+import { SharedDeadline } from './shared-deadline.js'
+
+export class ThreadAttachments {
+  readonly #mailbox: ApplicationMailbox
+  readonly #heartbeat: Heartbeat
+  readonly #logger: Logger
+  readonly #receivers = new Map<number, ChannelReceiver>()
+  #lastId = 0
+  #ended = false
+
+  constructor(mailbox: ApplicationMailbox, heartbeat: Heartbeat, logger: Logger) {
+    this.#mailbox = mailbox
+    this.#heartbeat = heartbeat
+    this.#logger = logger
+    mailbox.on({
+      attached: ({ id, session }) => this.#tell(id, to => to.attached(session)),
+      reply: ({ id, cxid, zxid, response }) => this.#tell(id, to => to.reply(cxid, zxid, response)),
+      failed: ({ id, cxid, code, outcome }) => this.#tell(id, to => to.failed(cxid, code, outcome)),
+      event: ({ id, event }) => this.#tell(id, to => to.event(event)),
+      serving: ({ id, serving, confirming }) => this.#tell(id, to => to.serving(serving, confirming)),
+      closing: ({ id }) => this.#tell(id, to => to.closing?.()),
+      detached: ({ id, code, taken }) => this.#detached(id, code, taken),
+    })
+  }
+
+  attach(identities: Rights, options: AttachOptions, receiver: ChannelReceiver): ChannelAttachment {
+    const id = ++this.#lastId
+    const deadline = new SharedDeadline()
+    this.#receivers.set(id, receiver)
+    if (this.#ended) this.#mailbox.afterArrived(() => this.#detached(id, 'CLOSED'))
+    else {
+      // The peer needs a reading of this thread's clock before it can tell a deadline.
+      this.#heartbeat.beat()
+      this.#mailbox.send({ kind: 'attach', id, identities, options, heldUntil: deadline.memory })
+    }
+    return {
+      send: (cxid, request) => this.#send(id, cxid, request),
+      heldUntil: () => deadline.read(),
+      detach: () => this.#detach(id),
+    }
+  }
+
+  /** The peer's thread is gone. Requests without an answer have an unknown outcome. */
+  end(): void {
+    this.#ended = true
+    for (const id of [...this.#receivers.keys()]) this.#detached(id, 'CLOSED')
+  }
+
+  #send(id: number, cxid: number, request: ClientRequest): void {
+    if (!this.#receivers.has(id)) return
+    this.#mailbox.send({ kind: 'request', id, cxid, request: withOwnBytes(request) })
+    if (request.kind !== 'auth') return
+    // The verifier zeroes only its own copy of the secret.
+    this.#mailbox.flush()
+    request.auth.fill(0)
+  }
+
+  #detach(id: number): void {
+    if (this.#forget(id)) this.#mailbox.send({ kind: 'detach', id })
+  }
+
+  #detached(id: number, code: ErrorCode, taken?: number): void {
+    this.#tell(id, receiver => {
+      this.#forget(id)
+      receiver.detached(code, taken)
+    })
+  }
+
+  #forget(id: number): boolean {
+    const wasKnown = this.#receivers.delete(id)
+    if (this.#receivers.size === 0) this.#heartbeat.stop()
+    return wasKnown
+  }
+
+  #tell(id: number, call: (receiver: ChannelReceiver) => void): void {
+    const receiver = this.#receivers.get(id)
+    try {
+      if (receiver !== undefined) call(receiver)
+    } catch (error) {
+      this.#logger.error('a client callback threw while handling an event; its attachment is closed', { error })
+      this.#detach(id)
+    }
+  }
+}
+
+/** A clone of a view copies its whole buffer, and the tree would keep that. A codec may return a view of a pool. */
+function withOwnBytes<R extends ClientRequest | MultiStep>(request: R): R {
+  if (request.kind === 'multi') return { ...request, steps: request.steps.map(withOwnBytes) }
+  const data = 'data' in request ? request.data : undefined
+  const isView = data instanceof Uint8Array && data.byteLength < data.buffer.byteLength
+  return isView ? { ...request, data: new Uint8Array(data) } : request
+}

@@ -1,0 +1,77 @@
+/**
+ * Channels to a peer in another thread, for the application's clients. They offer all that a local channel does, except
+ * look-ups without a turn.
+ * Before: client/client.ts. After: mailbox.ts, then channel-server.ts in the peer's thread.
+ */
+import type { Channel, ClientClock } from '../../client/channel/channel.js'
+import { SharedMirrors } from '../../client/channel/shared-mirrors.js'
+import { StopListeners } from '../../client/channel/stop-listeners.js'
+import { UpdateTurns } from '../../client/channel/update-locks.js'
+import type { ChannelHistory } from '../../client/channel/znode-history.js'
+import { isIdentities } from '../../model/messages/request-check.js'
+import type { ResolvedPeerOptions } from '../options/peer-options.js'
+import { Heartbeat, heartbeatMs } from './heartbeat.js'
+import type { ApplicationMailbox } from './mailbox.js'
+import type { Rights } from './messages.js'
+import { Calls } from './promised-calls.js'
+import { ThreadAttachments } from './thread-attachments.js'
+import { ThreadFeeds } from './thread-feeds.js'
+
+export interface ThreadChannelOptions extends Pick<ResolvedPeerOptions, 'protocol' | 'historyKept' | 'logger'> {
+  /** That of the application's thread. Its origin may differ from that of the peer's. */
+  readonly clock: ClientClock
+}
+
+export class ThreadChannels {
+  readonly calls: Calls
+  readonly #options: ThreadChannelOptions
+  readonly #attachments: ThreadAttachments
+  readonly #feeds: ThreadFeeds
+  readonly #updateTurns = new UpdateTurns()
+  readonly #mirrors = new SharedMirrors()
+  readonly #stopListeners = new StopListeners()
+
+  constructor(mailbox: ApplicationMailbox, options: ThreadChannelOptions) {
+    const { clock, logger, protocol } = options
+    this.#options = options
+    this.#attachments = new ThreadAttachments(mailbox, new Heartbeat(mailbox, clock, heartbeatMs(protocol)), logger)
+    this.#feeds = new ThreadFeeds(mailbox, logger)
+    this.calls = new Calls(mailbox)
+  }
+
+  /** @param given the identities of the client. @default all rights */
+  channel(given?: Rights): Channel {
+    const { clock, logger, protocol, historyKept } = this.#options
+    // The client refuses wrong identities before it uses the channel.
+    const identities = given && (isIdentities(given) ? given.map(({ scheme, id }) => ({ scheme, id })) : [])
+    return {
+      dataBytesMax: protocol.dataBytesMax,
+      clock,
+      warn: (message, fields) => logger.warn(message, fields),
+      updateTurns: this.#updateTurns,
+      mirrors: this.#mirrors,
+      attach: (options, receiver) => this.#attachments.attach(identities, options, receiver),
+      onStopped: this.#stopListeners.add,
+      expiresWithLease: true,
+      followSubtree: (path, options, receiver) => this.#feeds.follow(identities, path, options, receiver),
+      history: historyKept && this.#history(identities),
+    }
+  }
+
+  /** The peer's thread is gone. Every client ends with CLOSED, and so does each later one. */
+  end(): void {
+    this.#attachments.end()
+    this.#stopListeners.notify()
+    this.#feeds.end()
+    this.calls.end()
+  }
+
+  #history(identities: Rights): ChannelHistory {
+    const call = { kind: 'history', identities } as const
+    return {
+      at: (...given) => this.calls.make({ ...call, method: 'at', given }),
+      changes: (...given) => this.calls.make({ ...call, method: 'changes', given }),
+      differences: (...given) => this.calls.make({ ...call, method: 'differences', given }),
+    }
+  }
+}

@@ -1,0 +1,71 @@
+/**
+ * The feeds of the application's mirrors and `changes$`, from a peer in another thread.
+ * A receiver that throws loses its feed, and does not affect the others.
+ * Before: thread-channels.ts. After: served-feed.ts, in the peer's thread.
+ */
+import type { FollowedZnode, FollowOptions, SubtreeFeedReceiver } from '../../client/channel/subtree-feed.js'
+import type { ZooKeeperError } from '../../model/errors.js'
+import type { Logger } from '../../platform/logger.js'
+import type { ApplicationMailbox } from './mailbox.js'
+import type { Rights } from './messages.js'
+import { unpack } from './packed.js'
+
+export class ThreadFeeds {
+  readonly #mailbox: ApplicationMailbox
+  readonly #logger: Logger
+  readonly #receivers = new Map<number, SubtreeFeedReceiver>()
+  /** Of the snapshot that is arriving. No other message comes between its parts. */
+  #znodes = new Map<string, FollowedZnode>()
+  #lastId = 0
+  #ended = false
+
+  constructor(mailbox: ApplicationMailbox, logger: Logger) {
+    this.#mailbox = mailbox
+    this.#logger = logger
+    mailbox.on({
+      znodes: ({ znodes }) => {
+        for (const [path, znode] of znodes) this.#znodes.set(path, znode)
+      },
+      snapshot: ({ id, zxid, why, time }) => {
+        this.#tell(id, to => to.snapshot(zxid, this.#znodes, why, time))
+        this.#znodes = new Map()
+      },
+      transactions: ({ id, list }) => this.#tell(id, to => to.transactions(list)),
+      stale: ({ id, stale }) => this.#tell(id, to => to.stale(stale)),
+      feedEnded: ({ id, error }) => this.#feedEnded(id, unpack(error)),
+    })
+  }
+
+  follow(identities: Rights, path: string, options: FollowOptions, receiver: SubtreeFeedReceiver): () => void {
+    const id = ++this.#lastId
+    this.#receivers.set(id, receiver)
+    if (this.#ended) this.#mailbox.afterArrived(() => this.#feedEnded(id, undefined))
+    else this.#mailbox.send({ kind: 'follow', id, identities, path, options })
+    return () => this.#unfollow(id)
+  }
+
+  /** The peer's thread is gone. */
+  end(): void {
+    this.#ended = true
+    for (const id of [...this.#receivers.keys()]) this.#feedEnded(id, undefined)
+  }
+
+  #feedEnded(id: number, error: ZooKeeperError | undefined): void {
+    this.#tell(id, to => to.ended(error))
+    this.#unfollow(id)
+  }
+
+  #unfollow(id: number): void {
+    if (this.#receivers.delete(id)) this.#mailbox.send({ kind: 'unfollow', id })
+  }
+
+  #tell(id: number, call: (receiver: SubtreeFeedReceiver) => void): void {
+    const receiver = this.#receivers.get(id)
+    try {
+      if (receiver !== undefined) call(receiver)
+    } catch (error) {
+      this.#logger.error('a receiver of a feed threw; its feed is ended', { error })
+      this.#unfollow(id)
+    }
+  }
+}

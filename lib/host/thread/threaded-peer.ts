@@ -1,0 +1,186 @@
+/**
+ * A peer that runs in another thread, as the application's `Peer` sees it.
+ *
+ * - `status` and `health` ask that thread. If it does not answer, they say so and never throw.
+ * - If the thread dies, the peer has failed with INTERNAL, and its clients end as those of any failed peer.
+ * - `close` resolves when the thread has ended.
+ * Before: host/peer.ts. After: thread-channels.ts; peer-server.ts is the other end.
+ */
+
+import type { Channel } from '../../client/channel/channel.js'
+import type { ZooKeeperError } from '../../model/errors.js'
+import { causeFields, failure, type Health, healthOf, obstacle, remark } from '../../model/health-causes.js'
+import type { ReplicaView } from '../clients/replica-view.js'
+import { refusalOf } from '../lifecycle.js'
+import type { Reading } from '../metrics/readings.js'
+import { PatientRead } from '../metrics/timed-read.js'
+import type { Addresses, CertificateChanges, RunningPeer } from '../running-peer.js'
+import type { Inspected, Question } from '../status/inspector.js'
+import type { StatusReport } from '../status/status-report.js'
+import type { ApplicationMailbox } from './mailbox.js'
+import type { Of, Rights } from './messages.js'
+import { unpackStatus } from './packed.js'
+import type { Ask } from './synchronous-reads.js'
+import { type ThreadChannelOptions, ThreadChannels } from './thread-channels.js'
+import { crossingCopy } from './thread-options.js'
+import { threadView } from './thread-view.js'
+
+/** `error` is what `Peer.open` or `close` rejects with. `death`: the thread has ended before its peer. */
+export interface ThreadEnd {
+  readonly error?: unknown
+  readonly death?: ZooKeeperError
+}
+
+export interface PeerThread {
+  readonly mailbox: ApplicationMailbox
+  readonly ask: Ask
+  /** Resolves when the thread has ended and its messages are handled. */
+  readonly ended: Promise<ThreadEnd>
+}
+
+export interface ThreadedPeerOptions extends ThreadChannelOptions {
+  /** What the application's logger has thrown. */
+  readonly loggerFailure: () => unknown
+}
+
+/** Below the 10 s after which Prometheus gives up a scrape. */
+const READINGS_WAIT_MS = 5000
+
+export class ThreadedPeer implements RunningPeer {
+  readonly view: ReplicaView
+  readonly #thread: PeerThread
+  readonly #options: ThreadedPeerOptions
+  readonly #channels: ThreadChannels
+  readonly #readings: PatientRead<readonly Reading[]>
+  readonly #addresses: Addresses
+  readonly #listeners = new Set<(status: StatusReport) => void>()
+  /** The last status that the listeners were told. */
+  #told: StatusReport
+  #closing: Promise<void> | undefined
+
+  constructor(thread: PeerThread, opened: Of<'opened'>, options: ThreadedPeerOptions) {
+    this.view = threadView(thread.ask)
+    this.#thread = thread
+    this.#options = options
+    this.#channels = new ThreadChannels(thread.mailbox, options)
+    // The call fails when the thread has ended, which the status tells.
+    const ask = () => this.#channels.calls.make<readonly Reading[]>({ kind: 'readings' }).catch(() => [])
+    this.#readings = new PatientRead(options.clock, READINGS_WAIT_MS, ask)
+    this.#addresses = opened.addresses
+    this.#told = unpackStatus(opened.status)
+    thread.mailbox.on({ status: ({ status }) => this.#tell(unpackStatus(status)) })
+    void thread.ended.then(({ death }) => {
+      if (death !== undefined) this.#died(death)
+      this.#channels.end()
+    })
+  }
+
+  get lifecycle(): RunningPeer['lifecycle'] {
+    const { state, error } = this.#withClosing(this.#told)
+    return {
+      ended: state === 'closed' || state === 'failed',
+      refusal: () => refusalOf(state === 'repairing' ? 'running' : state, error),
+    }
+  }
+
+  addresses(): Addresses {
+    return this.#closing !== undefined || this.lifecycle.ended ? {} : this.#addresses
+  }
+
+  channel(identities: Rights): Channel {
+    return this.#channels.channel(identities)
+  }
+
+  replaceCertificates(changes: CertificateChanges): Promise<void> {
+    return this.#channels.calls.make({ kind: 'certificates', changes: crossingCopy('certificates', changes) })
+  }
+
+  status(): StatusReport {
+    if (this.lifecycle.ended) return this.#told
+    try {
+      return this.#withClosing(unpackStatus(this.#thread.ask('status')))
+    } catch {
+      return this.#withClosing({ ...this.#told, serving: false })
+    }
+  }
+
+  reported(): StatusReport {
+    return this.#told
+  }
+
+  health(): Health {
+    const { causes } = this.#health()
+    const thrown = this.#options.loggerFailure()
+    return healthOf(
+      thrown === undefined ? causes : [...causes, remark('logger-failed', `the logger threw: ${String(thrown)}`)],
+    )
+  }
+
+  readings(): Promise<readonly Reading[] | undefined> {
+    return this.#readings.read()
+  }
+
+  inspect(question: Question): Inspected {
+    return this.#thread.ask('inspect', question)
+  }
+
+  /** Not before the listeners know: after `serving()`, `leader$` has a leader. */
+  isServing(): boolean {
+    return this.#told.serving && this.status().serving
+  }
+
+  onChange(listener: (status: StatusReport) => void): () => void {
+    this.#listeners.add(listener)
+    return () => this.#listeners.delete(listener)
+  }
+
+  sayGoodbye(timeoutMs: number): Promise<void> {
+    return this.#channels.calls.make({ kind: 'goodbye', timeoutMs })
+  }
+
+  close(): Promise<void> {
+    this.#closing ??= this.#close()
+    return this.#closing
+  }
+
+  async #close(): Promise<void> {
+    this.#thread.mailbox.send({ kind: 'close' })
+    const { error } = await this.#thread.ended
+    if (error !== undefined) throw error
+  }
+
+  #health(): Health {
+    const { state, error } = this.#withClosing(this.#told)
+    if (error !== undefined) return healthOf([failure(error)])
+    if (this.#closing !== undefined) return healthOf([obstacle('not-running', `the peer is ${state}`)])
+    try {
+      return this.#thread.ask('health')
+    } catch (silence) {
+      return healthOf([obstacle('thread-silent', `not serving: ${(silence as Error).message}`)])
+    }
+  }
+
+  /** The peer is closing from the call of `close` on, also before its thread has heard of that. */
+  #withClosing(status: StatusReport): StatusReport {
+    const runs = status.state === 'running' || status.state === 'repairing'
+    return runs && this.#closing !== undefined ? { ...status, state: 'closing' } : status
+  }
+
+  #died(error: ZooKeeperError): void {
+    const { code, message, cause } = error
+    this.#options.logger.error('this peer has failed, and stops', {
+      ...causeFields(failure(error).code),
+      code,
+      message,
+      cause,
+    })
+    const members = this.#told.members.map(member => ({ ...member, connected: member.self }))
+    const stopped = { role: 'looking', leader: undefined, serving: false, members, clients: 0 } as const
+    this.#tell({ ...this.#told, ...stopped, state: 'failed', error: this.#told.error ?? error })
+  }
+
+  #tell(status: StatusReport): void {
+    this.#told = status
+    for (const listener of [...this.#listeners]) listener(status)
+  }
+}

@@ -1,0 +1,131 @@
+/**
+ * Encodes replaced states of znodes into pieces, and finds them again. docs/format.md "Znode history".
+ * - A piece has whole txns.
+ * Before: host/feeds/znode-history.ts, and the stores. After: state-columns.ts, former-states.ts, path-filter.ts.
+ */
+import type { HistoryPiece, PieceSummary, ReplacedQuery } from '../tree/history-piece.js'
+import type { ReplacedZnode } from '../tree/replaced-znode.js'
+import { isAfter, sameZxid, ZERO, type Zxid } from '../zxid.js'
+import { asBuffer } from './cbor-reader.js'
+import { CborWriter } from './cbor-writer.js'
+import { readFormerStates } from './former-states.js'
+import { FILTER_BYTES, mayHavePath } from './path-filter.js'
+import { COLUMNS_MARK, readColumns, StateColumns } from './state-columns.js'
+
+const PIECE_CHANGES = 500
+const PIECE_BYTES = 256 * 1024
+/** Room for many pieces, so that few are moved while they grow. */
+const SLAB_BYTES = 2 * 1024 * 1024
+/** Enough for the states of one checkpoint, with the default of `checkpointLogBytes`. */
+const SPARE_SLABS_MAX = 16
+/** Filters live long. Allocated one by one, they slowed every other `malloc` of the process (measured). */
+const FILTERS_AT_ONCE = 128
+const BYTES_EACH = 64
+
+export class PieceWriter {
+  readonly #spare = new Set<ArrayBufferLike>()
+  #open = new StateColumns()
+  #writer = this.#newWriter()
+  #emptyFilters = new Uint8Array(0)
+  #full: HistoryPiece[] = []
+  /** The open piece, for the questions until the next state. */
+  #shown: HistoryPiece | undefined
+  #last: Zxid = ZERO
+  #time = 0
+  #bytes = 0
+
+  /** In the order of zxids. */
+  add(replaced: ReplacedZnode): void {
+    const { path, before, zxid, time } = replaced
+    if ((this.#open.count >= PIECE_CHANGES || this.#bytes >= PIECE_BYTES) && !sameZxid(zxid, this.#last)) this.#finish()
+    this.#open.add(replaced)
+    this.#shown = undefined
+    this.#last = zxid
+    this.#time = time
+    this.#bytes += path.length + (before?.data?.length ?? 0) + BYTES_EACH
+  }
+
+  /** Everything since the last `take`. */
+  get pieces(): readonly HistoryPiece[] {
+    if (this.#open.count === 0) return this.#full
+    this.#shown ??= this.#encodeOpen(new CborWriter(), new Uint8Array(FILTER_BYTES))
+    return [...this.#full, this.#shown]
+  }
+
+  /** Call it between two txns. Later pieces share no slab with these. */
+  take(): readonly HistoryPiece[] {
+    if (this.#open.count > 0) this.#finish()
+    const taken = this.#full
+    this.#full = []
+    this.#writer = this.#newWriter()
+    return taken
+  }
+
+  /**
+   * Lets later pieces overwrite what one `take` has returned. A new slab costs page faults, and brings the next full
+   * garbage collection nearer.
+   */
+  recycle(taken: readonly HistoryPiece[]): void {
+    for (const { states } of taken)
+      if (states.buffer.byteLength === SLAB_BYTES && this.#spare.size < SPARE_SLABS_MAX) this.#spare.add(states.buffer)
+  }
+
+  #newWriter(): CborWriter {
+    return new CborWriter(SLAB_BYTES, bytes => {
+      const [spare] = this.#spare
+      if (spare?.byteLength !== bytes) return Buffer.allocUnsafeSlow(bytes)
+      this.#spare.delete(spare)
+      return Buffer.from(spare)
+    })
+  }
+
+  #finish(): void {
+    if (this.#emptyFilters.length === 0) this.#emptyFilters = new Uint8Array(FILTERS_AT_ONCE * FILTER_BYTES)
+    this.#full.push(this.#encodeOpen(this.#writer, this.#emptyFilters.subarray(0, FILTER_BYTES)))
+    this.#emptyFilters = this.#emptyFilters.subarray(FILTER_BYTES)
+    this.#open = new StateColumns(this.#open)
+    this.#bytes = 0
+  }
+
+  #encodeOpen(writer: CborWriter, filter: Uint8Array): HistoryPiece {
+    this.#open.addPaths(filter)
+    writer.begin()
+    this.#open.write(writer)
+    return {
+      last: this.#last,
+      time: this.#time,
+      changes: this.#open.count,
+      bytes: this.#bytes,
+      filter,
+      states: writer.finish(),
+    }
+  }
+}
+
+/**
+ * The pieces that may have states for a query, in its order.
+ * @example for (const piece of piecesFor(kept, query)) yield statesIn(piece.states, query)
+ */
+export function piecesFor<Piece extends PieceSummary>(pieces: readonly Piece[], query: ReplacedQuery): Piece[] {
+  const { path, recursive, after, newestFirst } = query
+  const below = belowOf(path)
+  const found = pieces.filter(
+    ({ last, filter }) =>
+      isAfter(last, after) && (mayHavePath(filter, path) || (recursive && mayHavePath(filter, below))),
+  )
+  return newestFirst ? found.reverse() : found
+}
+
+/** The states of one piece that a query asks for, in its order. Throws DATA_CORRUPT. */
+export function statesIn(states: Uint8Array, query: ReplacedQuery): ReplacedZnode[] {
+  const below = belowOf(query.path)
+  const wanted = (path: string, zxid: Zxid) =>
+    (path === query.path || (query.recursive && path.startsWith(below))) && isAfter(zxid, query.after)
+  const read = states[0] === COLUMNS_MARK ? readColumns : readFormerStates
+  const found = read(asBuffer(states), wanted)
+  return query.newestFirst ? found.reverse() : found
+}
+
+function belowOf(path: string): string {
+  return path === '/' ? '/' : `${path}/`
+}

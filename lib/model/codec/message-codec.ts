@@ -1,0 +1,394 @@
+/**
+ * Encodes peer messages as frames: one array `[type, ...items]` each. docs/format.md "Wire" has the table.
+ *
+ * - A proposal's record and a snapshot's chunk are the last item. They are sent as a separate part, without a copy.
+ * - A decoded message contains only copies, so the frame may be reused at once.
+ * - Every fault in a frame is a PROTOCOL_ERROR. The peer closes the link that it came by.
+ * Before: host/perform.ts. After: transports/ (as parts), host/links/links.ts (as frames).
+ */
+
+import { hasCode, ZooKeeperError } from '../errors.js'
+import type { MemberRole } from '../members/ensemble-config.js'
+import type { Notification, PeerMessage, RoleName } from '../messages/messages.js'
+import { messageVersions, PROTOCOL_HIGHEST } from '../messages/peer-protocol.js'
+import type { Proposal } from '../messages/proposal.js'
+import { traceOf } from '../messages/request.js'
+import type { StateDigest } from '../tree/digest.js'
+import { asBuffer, CborReader } from './cbor-reader.js'
+import { CborWriter } from './cbor-writer.js'
+import {
+  readChoice,
+  readElectorates,
+  readIdentities,
+  readPeerId,
+  readRefusalCode,
+  readSession,
+  readSessions,
+  readStateDigest,
+  readZxid,
+  writeChoice,
+  writeElectorates,
+  writeIdentities,
+  writeRefusalCode,
+  writeSession,
+  writeSessions,
+  writeStateDigest,
+  writeZxid,
+} from './field-codec.js'
+import { decodeRecordIn, recordOf } from './record.js'
+import { readRequest, readTrace, writeRequest, writeTrace } from './request-codec.js'
+import { UnionCodec } from './union-codec.js'
+
+const roles: readonly (RoleName | 'repairing')[] = ['looking', 'following', 'leading', 'observing', 'repairing']
+const memberRoles: readonly MemberRole[] = ['participant', 'observer']
+
+const writer = new CborWriter()
+
+/**
+ * Returns parts to send one after the other as one frame. They must not be changed.
+ * @param protocol the version of the link. A message that this version does not know gives undefined.
+ */
+export function encodeMessage(message: PeerMessage): readonly Uint8Array[]
+export function encodeMessage(message: PeerMessage, protocol: number): readonly Uint8Array[] | undefined
+export function encodeMessage(message: PeerMessage, protocol: number = PROTOCOL_HIGHEST) {
+  const known = protocol < PROTOCOL_HIGHEST ? asKnownTo(protocol, message) : message
+  if (known === undefined) return undefined
+  writer.begin()
+  messages.write(writer, known)
+  return writer.finishParts()
+}
+
+/** Decodes one whole frame, without its length prefix. Throws only PROTOCOL_ERROR. */
+export function decodeMessage(frame: Uint8Array): PeerMessage {
+  try {
+    const reader = new CborReader(asBuffer(frame), 0, frame.length, 'PROTOCOL_ERROR')
+    const message = messages.read(reader)
+    reader.finish()
+    return message
+  } catch (error) {
+    if (hasCode(error, 'PROTOCOL_ERROR')) throw error
+    const why = error instanceof Error ? error.message : String(error)
+    throw new ZooKeeperError('PROTOCOL_ERROR', why, { cause: error })
+  }
+}
+
+const messages = new UnionCodec<PeerMessage>({
+  notification: {
+    type: 1,
+    items: 6,
+    added: { max: 4, of: addedToVote },
+    write(writer, message) {
+      writeChoice(writer, roles, message.role)
+      writer.uint(message.leader)
+      writeZxid(writer, message.zxid)
+      writer.uint(message.epoch)
+      writer.uint(message.round)
+      if (addedToVote(message) > 0) writer.uint(standingOf(message))
+      if (message.promised !== undefined) writer.uint(message.promised)
+      if (message.electorates) return writeElectorates(writer, message.electorates)
+      if (message.lists === undefined) return
+      writer.uint(message.lists.epoch)
+      writeElectorates(writer, message.lists.electorates)
+    },
+    read(reader, added) {
+      const role = readChoice(reader, roles)
+      const leader = readPeerId(reader)
+      const zxid = readZxid(reader)
+      const said = { kind: 'notification', role, leader, zxid, epoch: reader.uint(), round: reader.uint() } as const
+      if (added === 0) return said
+      const standing = reader.uint()
+      const ofLists = added - (standing & 8 ? 2 : 1)
+      if (standing > 15 || (standing === 0 && added === 1) || ofLists < 0 || ofLists > 2)
+        return reader.fail('unknown standing')
+      return {
+        ...said,
+        ...(standing & 1 ? { fresh: true } : {}),
+        ...(standing & 2 ? { blank: true } : {}),
+        ...(standing & 4 ? { origin: true } : {}),
+        ...(standing & 8 ? { promised: reader.uint() } : {}),
+        ...(ofLists === 1 ? { electorates: readElectorates(reader) } : {}),
+        ...(ofLists === 2 ? { lists: { epoch: reader.uint(), electorates: readElectorates(reader) } } : {}),
+      }
+    },
+  },
+  learnerInfo: {
+    type: 2,
+    items: 2,
+    write(writer, message) {
+      writeChoice(writer, memberRoles, message.role)
+      writer.uint(message.acceptedEpoch)
+    },
+    read: reader => ({ kind: 'learnerInfo', role: readChoice(reader, memberRoles), acceptedEpoch: reader.uint() }),
+  },
+  leaderInfo: {
+    type: 3,
+    items: 1,
+    write: (writer, message) => writer.uint(message.epoch),
+    read: reader => ({ kind: 'leaderInfo', epoch: reader.uint() }),
+  },
+  ackEpoch: {
+    type: 4,
+    items: 4,
+    added: { max: 1, of: message => (message.setAside ? 1 : 0) },
+    write(writer, message) {
+      writer.uint(message.currentEpoch)
+      writeZxid(writer, message.lastZxid)
+      writer.bool(message.counted)
+      if (message.setAside) writer.bool(true)
+    },
+    read(reader, added) {
+      const currentEpoch = reader.uint()
+      const lastZxid = readZxid(reader)
+      const counted = reader.bool()
+      if (added === 0) return { kind: 'ackEpoch', currentEpoch, lastZxid, counted }
+      return reader.bool()
+        ? { kind: 'ackEpoch', currentEpoch, lastZxid, counted, setAside: true }
+        : reader.fail('what is not so is left out')
+    },
+  },
+  diff: {
+    type: 5,
+    items: 2,
+    write: (writer, message) => writeZxid(writer, message.after),
+    read: reader => ({ kind: 'diff', after: readZxid(reader) }),
+  },
+  truncate: {
+    type: 6,
+    items: 2,
+    write: (writer, message) => writeZxid(writer, message.after),
+    read: reader => ({ kind: 'truncate', after: readZxid(reader) }),
+  },
+  snapshotBegin: {
+    type: 7,
+    items: 6,
+    added: { max: 2, of: ({ digest }) => systemItems(digest) },
+    write(writer, message) {
+      writeZxid(writer, message.zxid)
+      writer.uint53(message.time)
+      writeStateDigest(writer, message.digest)
+    },
+    read(reader, added) {
+      if (added === 1) return reader.fail('half a digest')
+      const [zxid, time] = [readZxid(reader), reader.uint53()]
+      return { kind: 'snapshotBegin', zxid, time, digest: readStateDigest(reader, added > 0) }
+    },
+  },
+  snapshotChunk: {
+    type: 8,
+    items: 1,
+    write: (writer, message) => writer.lastBytes(message.bytes),
+    read: reader => ({ kind: 'snapshotChunk', bytes: reader.bytes() }),
+  },
+  snapshotEnd: {
+    type: 9,
+    items: 0,
+    write() {},
+    read: () => ({ kind: 'snapshotEnd' }),
+  },
+  proposal: {
+    type: 10,
+    items: 1,
+    write: (writer, message) => writer.lastBytes(recordOf(message.proposal)),
+    read: reader => ({ kind: 'proposal', proposal: readRecord(reader) }),
+  },
+  inform: {
+    type: 11,
+    items: 1,
+    write: (writer, message) => writer.lastBytes(recordOf(message.proposal)),
+    read: reader => ({ kind: 'inform', proposal: readRecord(reader) }),
+  },
+  newLeader: {
+    type: 12,
+    items: 3,
+    added: { max: 1, of: message => (message.former ? 1 : 0) },
+    write(writer, message) {
+      writer.uint(message.epoch)
+      writeZxid(writer, message.zxid)
+      if (message.former) writeElectorates(writer, message.former)
+    },
+    read(reader, added) {
+      const said = { kind: 'newLeader', epoch: reader.uint(), zxid: readZxid(reader) } as const
+      return added === 0 ? said : { ...said, former: readElectorates(reader) }
+    },
+  },
+  ackNewLeader: {
+    type: 13,
+    items: 1,
+    write: (writer, message) => writer.uint(message.epoch),
+    read: reader => ({ kind: 'ackNewLeader', epoch: reader.uint() }),
+  },
+  upToDate: {
+    type: 14,
+    items: 2,
+    write: (writer, message) => writeZxid(writer, message.committed),
+    read: reader => ({ kind: 'upToDate', committed: readZxid(reader) }),
+  },
+  ack: {
+    type: 15,
+    items: 2,
+    write: (writer, message) => writeZxid(writer, message.zxid),
+    read: reader => ({ kind: 'ack', zxid: readZxid(reader) }),
+  },
+  commit: {
+    type: 16,
+    items: 2,
+    write: (writer, message) => writeZxid(writer, message.zxid),
+    read: reader => ({ kind: 'commit', zxid: readZxid(reader) }),
+  },
+  ping: {
+    type: 17,
+    items: 2,
+    write(writer, message) {
+      writer.uint(message.number)
+      writer.uint(message.heard)
+    },
+    read: reader => ({ kind: 'ping', number: reader.uint(), heard: reader.uint() }),
+  },
+  pong: {
+    type: 18,
+    items: 2,
+    added: { max: 6, of: ({ mark }) => (mark === undefined ? 0 : 4 + systemItems(mark.digest)) },
+    write(writer, message) {
+      writer.uint(message.number)
+      writeSessions(writer, message.touched)
+      if (message.mark === undefined) return
+      writeZxid(writer, message.mark.zxid)
+      writeStateDigest(writer, message.mark.digest)
+    },
+    read(reader, added) {
+      const number = reader.uint()
+      const touched = readSessions(reader)
+      if (added === 0) return { kind: 'pong', number, touched }
+      if (added !== 4 && added !== 6) return reader.fail('half a mark')
+      const mark = { zxid: readZxid(reader), digest: readStateDigest(reader, added === 6) }
+      return { kind: 'pong', number, touched, mark }
+    },
+  },
+  request: {
+    type: 19,
+    items: 6,
+    added: { max: 3, of: message => (message.local ? 1 : 0) + (traceOf(message.request) === undefined ? 0 : 2) },
+    write(writer, message) {
+      writeSession(writer, message.session)
+      writer.uint53(message.cxid)
+      writeIdentities(writer, message.identities)
+      writeRequest(writer, message.request)
+      if (message.local) writer.uint(1)
+      writeTrace(writer, message.request)
+    },
+    read(reader, added) {
+      const session = readSession(reader)
+      const cxid = reader.uint53()
+      const identities = readIdentities(reader)
+      const request = readRequest(reader)
+      const local = added % 2 === 0 ? {} : { local: reader.uint() === 1 || reader.fail('neither local nor not') }
+      return {
+        kind: 'request',
+        session,
+        cxid,
+        identities,
+        ...local,
+        request: added < 2 ? request : readTrace(reader, request),
+      }
+    },
+  },
+  refused: {
+    type: 20,
+    items: 5,
+    write(writer, message) {
+      writeSession(writer, message.session)
+      writer.uint53(message.cxid)
+      writeRefusalCode(writer, message.code)
+    },
+    read: reader => ({
+      kind: 'refused',
+      session: readSession(reader),
+      cxid: reader.uint53(),
+      code: readRefusalCode(reader),
+    }),
+  },
+  synced: {
+    type: 21,
+    items: 6,
+    write(writer, message) {
+      writeSession(writer, message.session)
+      writer.uint53(message.cxid)
+      writeZxid(writer, message.zxid)
+    },
+    read: reader => ({ kind: 'synced', session: readSession(reader), cxid: reader.uint53(), zxid: readZxid(reader) }),
+  },
+  revalidate: {
+    type: 22,
+    items: 3,
+    write(writer, message) {
+      writeSession(writer, message.session)
+      writer.bytes(message.password)
+    },
+    read: reader => ({ kind: 'revalidate', session: readSession(reader), password: reader.bytes() }),
+  },
+  revalidated: {
+    type: 23,
+    items: 5,
+    write(writer, message) {
+      writeSession(writer, message.session)
+      writer.bool(message.valid)
+      writeZxid(writer, message.proposed)
+    },
+    read: reader => ({
+      kind: 'revalidated',
+      session: readSession(reader),
+      valid: reader.bool(),
+      proposed: readZxid(reader),
+    }),
+  },
+  diverged: {
+    type: 24,
+    items: 3,
+    write(writer, message) {
+      writeZxid(writer, message.zxid)
+      writer.bool(message.judged)
+    },
+    read: reader => ({ kind: 'diverged', zxid: readZxid(reader), judged: reader.bool() }),
+  },
+})
+
+function systemItems({ system }: StateDigest): number {
+  return system === undefined ? 0 : 2
+}
+
+/** The type requires every kind: a new message does not compile until peer-protocol.ts has its row. */
+const versions: { readonly [K in PeerMessage['kind']]: { readonly since: number } } = messageVersions
+
+/**
+ * Returns the message without the fields that this version does not know. Undefined if it does not know the message.
+ */
+function asKnownTo(protocol: number, message: PeerMessage): PeerMessage | undefined {
+  const { since, ...fields } = versions[message.kind]
+  if (since > protocol) return undefined
+  let known = message
+  for (const [field, since] of Object.entries<number>(fields))
+    if (since > protocol) known = without(known, field.split('.'))
+  return known
+}
+
+/** Returns a copy without the field at this path, if the field exists. */
+function without<T>(value: T, [name, ...inner]: readonly string[]): T {
+  if (value === undefined || name === undefined) return value
+  const { [name]: field, ...rest } = value as Record<string, unknown>
+  return (inner.length === 0 ? rest : { ...rest, [name]: without(field, inner) }) as T
+}
+
+function standingOf({ fresh, blank, origin, promised }: Notification): number {
+  return (fresh ? 1 : 0) + (blank ? 2 : 0) + (origin ? 4 : 0) + (promised === undefined ? 0 : 8)
+}
+
+/** The number of items after the round. Any other of them needs the standing before it. */
+function addedToVote(message: Notification): number {
+  const others = (message.promised === undefined ? 0 : 1) + (message.electorates ? 1 : message.lists ? 2 : 0)
+  return others > 0 || standingOf(message) !== 0 ? 1 + others : 0
+}
+
+function readRecord(reader: CborReader): Proposal {
+  const start = reader.skipBytes()
+  return decodeRecordIn(reader.frame, start, reader.at)
+}

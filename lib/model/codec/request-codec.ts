@@ -1,0 +1,207 @@
+/**
+ * The writes and syncs that a learner forwards to its leader, as the last item of a `request` message.
+ * Only shapes are checked here. The leader checks the content in core/operations, as for its own clients.
+ */
+
+import { isMemberChange, parseExactlyAs } from '../members/member-list.js'
+import type { CreateRequest, ForwardableRequest, MultiStep, ReadMark } from '../messages/request.js'
+import { isTraceable, traceOf } from '../messages/request.js'
+import { isTraceContext } from '../messages/trace-context.js'
+import { createModeFlag, createModeFromFlag, type Lifetime } from '../tree/create-mode.js'
+import { isTtl } from '../tree/owner.js'
+import type { CborReader } from './cbor-reader.js'
+import type { CborWriter } from './cbor-writer.js'
+import {
+  readAcl,
+  readData,
+  readReplyCode,
+  readSession,
+  readZxid,
+  writeAcl,
+  writeData,
+  writeReplyCode,
+  writeSession,
+  writeZxid,
+} from './field-codec.js'
+import { type Shapes, UnionCodec } from './union-codec.js'
+
+/** By number. */
+const readParts: readonly ReadMark['of'][] = ['absence', 'data', 'children']
+
+const stepShapes: Shapes<MultiStep> = {
+  create: {
+    type: 1,
+    items: 4,
+    added: { max: 1, of: request => (request.lifetime === undefined ? 0 : 1) },
+    write(writer, request) {
+      writer.text(request.path)
+      writeData(writer, request.data)
+      writeAcl(writer, request.acl)
+      writer.uint(createModeFlag(request.mode))
+      if (request.lifetime !== undefined) writer.uint53(ttlNumber(request.lifetime))
+    },
+    read: (reader, added) => readCreate(reader, added === 1),
+  },
+  delete: {
+    type: 2,
+    items: 2,
+    write(writer, request) {
+      writer.text(request.path)
+      writer.int(request.version)
+    },
+    read: reader => ({ kind: 'delete', path: reader.text(), version: reader.int() }),
+  },
+  setData: {
+    type: 3,
+    items: 3,
+    write(writer, request) {
+      writer.text(request.path)
+      writeData(writer, request.data)
+      writer.int(request.version)
+    },
+    read: reader => ({ kind: 'setData', path: reader.text(), data: readData(reader), version: reader.int() }),
+  },
+  check: {
+    type: 5,
+    items: 2,
+    added: { max: 3, of: request => (request.read === undefined ? 0 : 3) },
+    write(writer, request) {
+      writer.text(request.path)
+      writer.int(request.version)
+      if (request.read === undefined) return
+      writer.uint(readParts.indexOf(request.read.of))
+      writeZxid(writer, request.read.zxid)
+    },
+    read(reader, added) {
+      const check = { kind: 'check', path: reader.text(), version: reader.int() } as const
+      if (added === 0) return check
+      const of = added === 3 ? readParts[reader.uint()] : undefined
+      return of === undefined
+        ? reader.fail('unknown part of a znode')
+        : { ...check, read: { of, zxid: readZxid(reader) } }
+    },
+  },
+}
+
+const steps = new UnionCodec<MultiStep>(stepShapes)
+
+/** The numbers for a container, and for a TTL out of range, which the leader refuses. */
+const CONTAINER_NUMBER = 0
+const NO_TTL_NUMBER = Number.MAX_SAFE_INTEGER
+
+function ttlNumber(lifetime: Lifetime): number {
+  if (lifetime.kind === 'container') return CONTAINER_NUMBER
+  return isTtl(lifetime.ttlMs) ? lifetime.ttlMs : NO_TTL_NUMBER
+}
+
+function readCreate(reader: CborReader, lives: boolean): CreateRequest {
+  const path = reader.text()
+  const data = readData(reader)
+  const acl = readAcl(reader)
+  const flag = reader.uint()
+  const mode = createModeFromFlag(flag)
+  if (createModeFlag(mode) !== flag) reader.fail('unknown create mode')
+  if (!lives) return { kind: 'create', path, data, acl, mode }
+  const ttlMs = reader.uint53()
+  if (ttlMs !== NO_TTL_NUMBER && ttlMs !== CONTAINER_NUMBER && !isTtl(ttlMs)) reader.fail('unknown lifetime')
+  const lifetime: Lifetime = ttlMs === CONTAINER_NUMBER ? { kind: 'container' } : { kind: 'ttl', ttlMs }
+  return { kind: 'create', path, data, acl, mode, lifetime }
+}
+
+const requests = new UnionCodec<ForwardableRequest>({
+  ...stepShapes,
+  setAcl: {
+    type: 4,
+    items: 3,
+    write(writer, request) {
+      writer.text(request.path)
+      writeAcl(writer, request.acl)
+      writer.int(request.version)
+    },
+    read: reader => ({ kind: 'setAcl', path: reader.text(), acl: readAcl(reader), version: reader.int() }),
+  },
+  createSession: {
+    type: 6,
+    items: 4,
+    write(writer, request) {
+      writeSession(writer, request.session)
+      writer.uint(request.timeoutMs)
+      writer.bytes(request.password)
+    },
+    read: reader => ({
+      kind: 'createSession',
+      session: readSession(reader),
+      timeoutMs: reader.uint(),
+      password: reader.bytes(),
+    }),
+  },
+  closeSession: {
+    type: 7,
+    items: 0,
+    write() {},
+    read: () => ({ kind: 'closeSession' }),
+  },
+  multi: {
+    type: 9,
+    items: 1,
+    write(writer, request) {
+      writer.array(request.steps.length)
+      for (const step of request.steps) steps.write(writer, step)
+    },
+    read(reader) {
+      const count = reader.array()
+      const list: MultiStep[] = []
+      for (let i = 0; i < count; i++) list.push(steps.read(reader))
+      return { kind: 'multi', steps: list }
+    },
+  },
+  reconfig: {
+    type: 11,
+    items: 0,
+    added: { max: 1, of: ({ change }) => (change === undefined ? 0 : 1) },
+    write(writer, { change }) {
+      if (change !== undefined) writer.text(JSON.stringify(change))
+    },
+    read(reader, added) {
+      if (added === 0) return { kind: 'reconfig' }
+      return {
+        kind: 'reconfig',
+        change: parseExactlyAs(isMemberChange, reader.text()) ?? reader.fail('no change of members'),
+      }
+    },
+  },
+  sync: {
+    type: 10,
+    items: 1,
+    write: (writer, request) => writer.text(request.path),
+    read: reader => ({ kind: 'sync', path: reader.text() }),
+  },
+  invalid: {
+    type: 20,
+    items: 1,
+    write: (writer, request) => writeReplyCode(writer, request.code),
+    read: reader => ({ kind: 'invalid', code: readReplyCode(reader) }),
+  },
+})
+
+export function writeRequest(writer: CborWriter, request: ForwardableRequest): void {
+  requests.write(writer, request)
+}
+
+export function readRequest(reader: CborReader): ForwardableRequest {
+  return requests.read(reader)
+}
+
+/** Writes the two items of the request's trace context, or nothing. */
+export function writeTrace(writer: CborWriter, request: ForwardableRequest): void {
+  const trace = traceOf(request)
+  if (trace === undefined) return
+  writer.text(trace.traceparent)
+  writer.text(trace.tracestate)
+}
+
+/** Returns the request with the trace context that follows. */
+export function readTrace(reader: CborReader, request: ForwardableRequest): ForwardableRequest {
+  const trace = { traceparent: reader.text(), tracestate: reader.text() }
+  return isTraceable(request) && isTraceContext(trace) ? { ...request, trace } : reader.fail('a wrong trace context')
+}

@@ -1,0 +1,116 @@
+/**
+ * The member list as the log has it, and a request to change it.
+ * - It is JSON in a txn, and in the znode at MEMBERS_PATH once that is applied. So checkpoints and snapshots have it.
+ * - Unknown fields are kept, so replicas of different releases store the same bytes.
+ * Used by core/operations/writes/reconfig.ts, core/quorum/member-lists.ts and the codecs.
+ */
+
+import { isPeerId, MAX_PEER_ID, type PeerId } from '../ids.js'
+import { compareZxid, isZxid, type Zxid } from '../zxid.js'
+import type { EnsembleConfig, Member } from './ensemble-config.js'
+
+/** Only a reconfig writes this znode. */
+export const MEMBERS_PATH = '/zookeeper/vivarium-members'
+
+export interface LoggedList extends EnsembleConfig {
+  /** The list before, while a change of voters is under way. Every decision then needs a quorum of both. */
+  readonly former?: readonly Member[]
+  /** The id after which new ones are given. It only moves forward, from 254 on to 1. */
+  readonly lastId?: PeerId
+  /** Random, made with the first list. It tells apart ensembles of one name. */
+  readonly founding?: string
+}
+
+export interface MemberChange {
+  /** Added after `leave`. An entry replaces the member with its id. */
+  readonly join?: readonly Member[]
+  readonly leave?: readonly PeerId[]
+  /** The whole list. `join` and `leave` are then ignored. */
+  readonly members?: readonly Member[]
+  /** The version that the present list must have. */
+  readonly version?: Zxid
+  /** The form in which a user has given the entries (changed-members.ts). @default they are exact, from a host */
+  readonly source?: 'options' | 'text'
+  /** The client's peer cannot use the entries. The leader answers with this code, after its earlier checks. */
+  readonly malformed?: 'BAD_ARGUMENTS' | 'MARSHALLING_ERROR'
+}
+
+/** With this, the longest list fits into a frame. */
+const MEMBER_CHARACTERS_MAX = 2048
+
+/** Negative if `one` is earlier in the log. Both lists of a change of voters have one version. */
+export function compareLists(one: LoggedList, other: LoggedList): number {
+  return compareZxid(one.version, other.version) || Number(!one.former) - Number(!other.former)
+}
+
+export function bytesOfList(list: LoggedList): Uint8Array {
+  return new TextEncoder().encode(JSON.stringify(list))
+}
+
+/** Undefined unless the text is JSON of that shape. @example parseAs(isLoggedList, text) */
+export function parseAs<T>(fits: (value: unknown) => value is T, text: string): T | undefined {
+  try {
+    const value: unknown = JSON.parse(text)
+    return fits(value) ? value : undefined
+  } catch {
+    return undefined
+  }
+}
+
+/** As `parseAs`, for records and messages. A value has one encoding there, so other white space is refused. */
+export function parseExactlyAs<T>(fits: (value: unknown) => value is T, text: string): T | undefined {
+  const value = parseAs(fits, text)
+  return JSON.stringify(value) === text ? value : undefined
+}
+
+export function isLoggedList(value: unknown): value is LoggedList {
+  const optional = { former: isMembers, lastId: isPeerId, founding: isText }
+  return hasShape(value, { version: isZxid, members: isMembers }, optional)
+}
+
+export function isMemberChange(value: unknown): value is MemberChange {
+  const lists = { join: isMembers, leave: listOf(isPeerId), members: isMembers }
+  const [source, malformed] = [oneOf('options', 'text'), oneOf('BAD_ARGUMENTS', 'MARSHALLING_ERROR')]
+  return hasShape(value, {}, { ...lists, version: isZxid, source, malformed })
+}
+
+export function isMember(value: unknown): value is Member {
+  const role = oneOf('participant', 'observer')
+  const optional = {
+    weight: isCount,
+    group: isCount,
+    zone: isText,
+    incarnation: isText,
+    clientAddress: isText,
+    secureClientAddress: isText,
+    electionPort: isCount,
+    standby: isSwitch,
+    leaving: isSwitch,
+  }
+  const fits = hasShape(value, { id: isPeerId, address: isText, role }, optional)
+  return fits && JSON.stringify(value).length <= MEMBER_CHARACTERS_MAX
+}
+
+type Check = (value: unknown) => boolean
+
+const isMembers = listOf(isMember)
+export const isText: Check = value => typeof value === 'string' && /^\P{Cc}+$/u.test(value)
+const isCount: Check = value => typeof value === 'number' && value >>> 0 === value
+const isSwitch: Check = value => typeof value === 'boolean'
+
+function oneOf(...words: readonly unknown[]): Check {
+  return value => words.includes(value)
+}
+
+export function listOf(fits: Check): Check {
+  return value => Array.isArray(value) && value.length <= MAX_PEER_ID && Array.from(value).every(fits)
+}
+
+export function hasShape(value: unknown, required: Record<string, Check>, optional: Record<string, Check>): boolean {
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) return false
+  const fields = value as Record<string, unknown>
+  return (
+    Object.entries(required).every(([name, fits]) => fits(fields[name])) &&
+    Object.entries(optional).every(([name, fits]) => fields[name] === undefined || fits(fields[name]))
+  )
+}

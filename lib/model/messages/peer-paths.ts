@@ -1,0 +1,11 @@
+/**
+ * Paths at which `getData` asks the connected peer about itself. No znode is behind them.
+ * A read needs no new opcode, so it works over every channel, and other servers answer it with NO_NODE.
+ * Answered by host/clients/peer-reads.ts. docs/format.md "Reads that a peer answers itself".
+ */
+export const PEER_PATHS = '/zookeeper/vivarium-peer/'
+/** The number of a record follows. */
+export const BACKUP_PATHS = `${PEER_PATHS}backup/`
+export const UPGRADE_PATH = `${PEER_PATHS}upgrade`
+/** A topic of inspection.ts follows, then `/` and a filter in hexadecimal UTF-8 if there is one. */
+export const INSPECT_PATHS = `${PEER_PATHS}inspect/`

@@ -1,0 +1,98 @@
+/** The answers to requests. An error is an answer too: a failed write has a zxid like any other. */
+
+import type { ReplyCode } from '../errors.js'
+import type { Acl } from '../tree/acl.js'
+import type { Stat } from '../tree/stat.js'
+import type { Zxid } from '../zxid.js'
+
+export interface CreatedResponse {
+  readonly kind: 'created'
+  /** The final path, the number of a sequential znode included. */
+  readonly path: string
+  readonly stat: Stat
+}
+export interface StatResponse {
+  readonly kind: 'stat'
+  readonly stat: Stat
+}
+export interface DataResponse {
+  readonly kind: 'data'
+  readonly data: Uint8Array | null
+  readonly stat: Stat
+}
+export interface ChildrenResponse {
+  readonly kind: 'children'
+  readonly children: readonly string[]
+  readonly stat: Stat
+}
+export interface AclResponse {
+  readonly kind: 'acl'
+  readonly acl: Acl
+  readonly stat: Stat
+}
+export interface PathsResponse {
+  readonly kind: 'paths'
+  readonly paths: readonly string[]
+}
+export interface CountResponse {
+  readonly kind: 'count'
+  readonly count: number
+}
+/** An identity of a client: its scheme, and the name that the scheme shows. */
+export interface ClientIdentity {
+  readonly scheme: string
+  readonly user: string
+}
+export interface IdentitiesResponse {
+  readonly kind: 'identities'
+  readonly identities: readonly ClientIdentity[]
+}
+/** One result per step, in order. A failed step does not affect the others. */
+export interface MultiReadResponse {
+  readonly kind: 'multiRead'
+  readonly results: readonly ReadStepResponse[]
+}
+/**
+ * One result per step, in order. In a failed multi, the steps before the failed one have OK.
+ * The failed step has its code, and those after it have RUNTIME_INCONSISTENCY.
+ */
+export interface MultiResponse {
+  readonly kind: 'multi'
+  readonly failed: boolean
+  readonly results: readonly StepResponse[]
+}
+export interface DoneResponse {
+  readonly kind: 'done'
+}
+export interface ErrorResponse {
+  readonly kind: 'error'
+  readonly code: ReplyCode
+}
+
+export type ReadStepResponse = DataResponse | ChildrenResponse | ErrorResponse
+export type StepResponse = CreatedResponse | StatResponse | DoneResponse | ErrorResponse
+export type Response =
+  | CreatedResponse
+  | StatResponse
+  | DataResponse
+  | ChildrenResponse
+  | AclResponse
+  | PathsResponse
+  | CountResponse
+  | IdentitiesResponse
+  | MultiReadResponse
+  | MultiResponse
+  | DoneResponse
+  | ErrorResponse
+
+/** An answer, with the last zxid that the replica had applied. */
+export interface ResponseAt {
+  readonly zxid: Zxid
+  readonly response: Response
+}
+
+export const DONE: DoneResponse = Object.freeze({ kind: 'done' })
+
+export function errorResponse(code: ReplyCode): ErrorResponse {
+  return { kind: 'error', code }
+}

@@ -1,0 +1,40 @@
+/**
+ * What a leader tells about a request with a trace context: when it took the request, and how that ended.
+ * Both are effects of the core. They have no data of a znode and no identity of a client.
+ * Before: core/pipeline/leader/traced-requests.ts. After: tracing/leader-spans.ts.
+ */
+import type { ErrorCode, Outcome } from '../errors.js'
+import type { PeerId, SessionId } from '../ids.js'
+import type { Zxid } from '../zxid.js'
+import type { TraceableRequest } from './request.js'
+import type { TraceContext } from './trace-context.js'
+
+/** `ok`, or the outcome of a failure. */
+export type SpanOutcome = 'ok' | Outcome
+
+export interface SpanBegan {
+  readonly kind: 'spanBegan'
+  /** Differs from that of every other open span of this peer. */
+  readonly span: number
+  readonly trace: TraceContext
+  readonly operation: TraceableRequest['kind']
+  readonly path: string | undefined
+  readonly session: SessionId
+  readonly leader: PeerId
+  readonly from: PeerId
+  /** Both in ms. */
+  readonly now: { readonly monotonic: number; readonly wall: number }
+}
+
+export interface SpanResult {
+  readonly outcome: SpanOutcome
+  readonly code?: ErrorCode | undefined
+  readonly zxid?: Zxid | undefined
+}
+
+export interface SpanEnded extends SpanResult {
+  readonly kind: 'spanEnded'
+  readonly span: number
+  /** Monotonic ms. */
+  readonly at: number
+}

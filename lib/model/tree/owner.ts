@@ -1,0 +1,43 @@
+/**
+ * The owner of a znode: 64 bits, written like a session id. ZooKeeper: `ephemeralOwner`.
+ *
+ * - It is the session of an ephemeral, or a mark that says how a container or TTL znode ends.
+ * - Snapshots, txns and digests contain the mark. Clients see such a znode without an owner.
+ * - No session id equals a mark: its top byte is a peer id, at most 254. core/session/session-ids.ts skips the id that
+ *   marks containers.
+ */
+import type { Brand, SessionId } from '../ids.js'
+
+/** The owner of a container or a TTL znode. */
+export type LifetimeMark = Brand<string, 'LifetimeMark'>
+export type Owner = SessionId | LifetimeMark
+
+export const CONTAINER_MARK = '8000000000000000' as LifetimeMark
+/** ZooKeeper's layout: 8 bits 0xFF, 16 bits for the feature (0 is a TTL), 40 bits for the TTL in milliseconds. */
+const EXTENDED = 'ff'
+const TTL_PREFIX = `${EXTENDED}0000`
+/** About 34.8 years. */
+export const TTL_MAX_MS = 2 ** 40 - 1
+
+export function isTtl(ttlMs: unknown): ttlMs is number {
+  return typeof ttlMs === 'number' && Number.isInteger(ttlMs) && ttlMs >= 1 && ttlMs <= TTL_MAX_MS
+}
+
+/** @param ttlMs one that `isTtl` accepts. */
+export function ttlMark(ttlMs: number): LifetimeMark {
+  return (TTL_PREFIX + ttlMs.toString(16).padStart(10, '0')) as LifetimeMark
+}
+
+export function isMark(owner: Owner | undefined): owner is LifetimeMark {
+  return owner !== undefined && (owner.startsWith(EXTENDED) || owner === CONTAINER_MARK)
+}
+
+/** The session that owns an ephemeral; undefined for every other znode. */
+export function sessionOf(owner: Owner | undefined): SessionId | undefined {
+  return owner === undefined || isMark(owner) ? undefined : owner
+}
+
+/** The TTL in milliseconds. The mark must not be a container's. */
+export function ttlOf(mark: LifetimeMark): number {
+  return Number.parseInt(mark.slice(TTL_PREFIX.length), 16)
+}

@@ -1,0 +1,41 @@
+/**
+ * The replicated state as storage reads and writes it: all of it (an image), or the changes since the last checkpoint.
+ */
+
+import type { SessionId } from '../ids.js'
+import type { Zxid } from '../zxid.js'
+import type { StateDigest } from './digest.js'
+import type { HistoryPiece } from './history-piece.js'
+import type { SessionRecord } from './session-record.js'
+import type { StoredZnode, Znode } from './znode.js'
+
+export interface ReplicaImage {
+  /** The last applied txn. */
+  readonly zxid: Zxid
+  /** The time of that txn. Later txns never have an earlier one. */
+  readonly time: number
+  readonly digest: StateDigest
+  /** In any order: a child may come before its parent. */
+  readonly nodes: ImageNodes
+  readonly sessions: Iterable<SessionRecord>
+}
+
+/** Each path occurs once. An array or a map is enough. */
+export interface ImageNodes extends Iterable<readonly [path: string, znode: Znode]> {
+  /** @deprecated Not called: a tree reads the nodes once, and keeps them in a form of its own. */
+  giveAway?(): Map<string, StoredZnode>
+}
+
+/**
+ * The changes, captured at a txn boundary. `undefined` means deleted.
+ * The values are immutable, so storage may encode them later in slices.
+ */
+export interface ReplicaChanges {
+  readonly zxid: Zxid
+  readonly time: number
+  readonly digest: StateDigest
+  readonly nodes: ReadonlyMap<string, Znode | undefined>
+  readonly sessions: ReadonlyMap<SessionId, SessionRecord | undefined>
+  /** What these changes have replaced, in the order of zxids. Only with `historyKept`. */
+  readonly replaced?: readonly HistoryPiece[] | undefined
+}

@@ -1,0 +1,30 @@
+import type { Zxid } from '../zxid.js'
+import type { Acl } from './acl.js'
+import type { Owner } from './owner.js'
+import type { ZnodeData } from './znode-data.js'
+
+/**
+ * One stored znode. It is replaced and never mutated, so a checkpoint or reader can keep it.
+ * Its children follow from the paths. Its data is a private copy, never a view onto a socket's or store's buffer.
+ */
+export interface Znode {
+  readonly data: ZnodeData
+  readonly acl: Acl
+  readonly czxid: Zxid
+  readonly mzxid: Zxid
+  readonly pzxid: Zxid
+  readonly ctime: number
+  readonly mtime: number
+  readonly version: number
+  /** The stored form: the number of children ever created. */
+  readonly cversion: number
+  readonly aversion: number
+  /** The session of an ephemeral, or the mark of a container or TTL znode. */
+  readonly owner: Owner | undefined
+}
+
+/** A znode in a tree. Every producer sets the properties in this order, so that all have one hidden class. */
+export interface StoredZnode extends Znode {
+  /** The CRC-32 state after path and data (`contentState`), reused when only the Stat changes. */
+  readonly content: number
+}

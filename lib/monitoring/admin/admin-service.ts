@@ -1,0 +1,78 @@
+/**
+ * Routes the requests of the admin page. Only the end of a path counts, so the page works under any prefix.
+ *
+ * - `…/` is the page and `…/-/NAME` one of its files. They hold no data and need no token.
+ * - `…/-/api/NAME` needs the token. GET reads a view, or with `live` a stream of it. POST changes a znode.
+ * Before: admin-handler.ts, cli/commands/ops/admin-server.ts. After: guard.ts, views.ts, znode-changes.ts, live-streams.ts.
+ */
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { Clock } from '../../platform/clock.js'
+import { Guard, type GuardOptions } from './guard.js'
+import { Refusal, send, sendFailure } from './http-answers.js'
+import { LiveStreams } from './live-streams.js'
+import { PageFiles } from './page-files.js'
+import { PAGE } from './page-shell.js'
+import type { Source } from './source.js'
+import { Views } from './views/views.js'
+import { changeZnode } from './znode-changes.js'
+
+export class AdminService {
+  readonly #source: Source
+  readonly #guard: Guard
+  readonly #views: Views
+  readonly #streams: LiveStreams
+  readonly #files = new PageFiles()
+
+  constructor(source: Source, options: GuardOptions, clock: Clock) {
+    this.#source = source
+    this.#guard = new Guard(options)
+    this.#views = new Views(source, options.readOnly === true, clock)
+    this.#streams = new LiveStreams(clock)
+  }
+
+  /** @param body the request's body, if a framework has read it. */
+  async handle(request: IncomingMessage, response: ServerResponse, body?: unknown): Promise<void> {
+    try {
+      this.#guard.checkPlace(request)
+      // express takes the prefix off `url`.
+      const { originalUrl: url = request.url ?? '/' } = request as { readonly originalUrl?: string }
+      const [path = ''] = url.split('?', 1)
+      const [, api, name] = /\/-\/(api\/)?([\w.-]+)$/.exec(path) ?? []
+      if (api === undefined) return await this.#sendFile(request, response, path, name)
+      this.#guard.checkToken(request)
+      const query = new URLSearchParams(url.slice(path.length))
+      if (request.method === 'POST') {
+        this.#guard.checkChange(request)
+        const changed = await changeZnode(this.#source, name!, query, request, body)
+        this.#streams.refresh()
+        return send(response, 200, 'application/json', JSON.stringify(changed))
+      }
+      if (request.method !== 'GET') throw new Refusal(405, 'BAD_METHOD', 'Only GET and POST are answered here.')
+      if (name === 'live') return this.#streams.open(response, this.#views.live(query))
+      send(response, 200, 'application/json', JSON.stringify(await this.#views.reader(name!, query)()))
+    } catch (error) {
+      sendFailure(response, error)
+    }
+  }
+
+  /** The ensemble has changed, so the streams need not wait for their next turn. */
+  refresh(): void {
+    this.#views.forget()
+    this.#streams.refresh()
+  }
+
+  /** Later requests still get what needs no session. A later stream ends after its first events. */
+  async close(): Promise<void> {
+    this.#streams.close()
+    await this.#source.close()
+  }
+
+  async #sendFile({ method }: IncomingMessage, response: ServerResponse, path: string, name?: string): Promise<void> {
+    if (method !== 'GET' && method !== 'HEAD') throw new Refusal(405, 'BAD_METHOD', 'Only GET is answered here.')
+    if (name !== undefined) return send(response, 200, ...(await this.#files.get(name)))
+    if (path.endsWith('/')) return send(response, 200, 'text/html', PAGE)
+    // The page names its files by relative URLs, which need the slash.
+    const last = path.slice(path.lastIndexOf('/') + 1)
+    send(response, 307, 'text/plain', '', { location: `./${last.replace(/[^\w.~%@+-]/g, '_')}/` })
+  }
+}

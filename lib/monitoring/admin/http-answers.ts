@@ -1,0 +1,82 @@
+/**
+ * The HTTP answers of the admin page: their headers, and the status of each error.
+ * The policy lets the page load and ask only its own origin, and forbids it to turn text into markup.
+ * Before: admin-service.ts, live-streams.ts.
+ */
+import type { OutgoingHttpHeaders, ServerResponse } from 'node:http'
+import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
+import type { Failure } from './page/answers.js'
+
+const POLICY = [
+  "default-src 'none'",
+  ...['script', 'style', 'img', 'connect'].map(kind => `${kind}-src 'self'`),
+  ...['base-uri', 'form-action', 'frame-ancestors', 'trusted-types'].map(name => `${name} 'none'`),
+  "require-trusted-types-for 'script'",
+].join('; ')
+
+export function headersFor(type: string): OutgoingHttpHeaders {
+  return {
+    'content-type': `${type}; charset=utf-8`,
+    'content-security-policy': POLICY,
+    // no-transform keeps a compressing middleware from holding events back.
+    'cache-control': 'no-store, no-transform',
+    'cross-origin-opener-policy': 'same-origin',
+    'cross-origin-resource-policy': 'same-origin',
+    // With no-referrer, some browsers send a change with the origin "null".
+    'referrer-policy': 'same-origin',
+    'x-content-type-options': 'nosniff',
+  }
+}
+
+export function send(response: ServerResponse, status: number, type: string, body: string, more = {}): void {
+  response.writeHead(status, { ...headersFor(type), 'content-length': Buffer.byteLength(body), ...more }).end(body)
+}
+
+/** A request that the page itself refuses. */
+export class Refusal extends Error {
+  readonly status: number
+  readonly code: string
+
+  constructor(status: number, code: string, message: string) {
+    super(message)
+    this.status = status
+    this.code = code
+  }
+}
+
+/** Any other code means that the ensemble cannot answer now. */
+const statuses: { readonly [Code in ErrorCode]?: number } = {
+  BAD_ARGUMENTS: 400,
+  NO_CHILDREN_FOR_EPHEMERALS: 400,
+  NO_AUTH: 403,
+  NO_NODE: 404,
+  BAD_VERSION: 409,
+  NODE_EXISTS: 409,
+  NOT_EMPTY: 409,
+  QUOTA_EXCEEDED: 409,
+  UNIMPLEMENTED: 501,
+}
+
+/** The client's message for these names only the request. */
+const refusals: { readonly [Code in ErrorCode]?: string } = {
+  NODE_EXISTS: 'A znode with this name exists already',
+  NOT_EMPTY: 'The znode has children. Delete them first',
+  NO_CHILDREN_FOR_EPHEMERALS: 'An ephemeral znode cannot have children',
+}
+
+export function failureOf(error: unknown): Failure {
+  if (error instanceof Refusal) return { code: error.code, message: error.message }
+  if (!(error instanceof ZooKeeperError)) return { code: 'INTERNAL', message: String(error) }
+  const doubt = error.outcome === 'unknown' ? ' The change may have taken effect.' : ''
+  const what = refusals[error.code] ?? error.message.replace(`${error.code}: `, '')
+  return { code: error.code, message: `${what}.${doubt}` }
+}
+
+export function sendFailure(response: ServerResponse, error: unknown): void {
+  const status =
+    error instanceof Refusal ? error.status : error instanceof ZooKeeperError ? (statuses[error.code] ?? 503) : 500
+  // The body of a refused request is not read, so its connection cannot serve another.
+  const more = response.req.complete ? {} : { connection: 'close' }
+  const challenge = status === 401 ? { 'www-authenticate': 'Bearer' } : {}
+  send(response, status, 'application/json', JSON.stringify(failureOf(error)), { ...more, ...challenge })
+}

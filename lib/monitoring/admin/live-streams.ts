@@ -1,0 +1,108 @@
+/**
+ * Server-sent events. A stream reads each of its views once a second, and sends those that have changed.
+ *
+ * - It sets no watches, so a busy tree costs no more than a quiet one.
+ * - A view that waits for the ensemble does not hold up the others.
+ * - Nothing queues for a slow reader: it gets the newest state when it has room.
+ * Before: admin-service.ts. After: page/live.ts reads the events.
+ */
+import type { ServerResponse } from 'node:http'
+import type { Clock } from '../../platform/clock.js'
+import { failureOf, headersFor, Refusal } from './http-answers.js'
+
+export const STREAMS_MAX = 32
+const TURN_MS = 1000
+/** A comment at this interval keeps proxies from closing the stream, and tells the page that the server runs. */
+const HEARTBEAT_TURNS = 3
+
+/** By the name of its event. */
+export type Readers = ReadonlyMap<string, () => Promise<unknown>>
+
+export class LiveStreams {
+  readonly #clock: Pick<Clock, 'schedule'>
+  readonly #streams = new Set<Stream>()
+  #cancel: (() => void) | undefined
+  #turns = 0
+  #closed = false
+
+  constructor(clock: Pick<Clock, 'schedule'>) {
+    this.#clock = clock
+  }
+
+  open(response: ServerResponse, readers: Readers): void {
+    if (this.#streams.size >= STREAMS_MAX)
+      throw new Refusal(503, 'OVERLOADED', `${STREAMS_MAX} pages are open already. Close one of them.`)
+    if (response.destroyed) return
+    response.writeHead(200, { ...headersFor('text/event-stream'), 'x-accel-buffering': 'no', connection: 'close' })
+    const stream = new Stream(response, readers)
+    if (this.#closed) return void stream.refresh().then(() => response.end())
+    this.#streams.add(stream)
+    response.once('close', () => this.#remove(stream))
+    this.#cancel ??= this.#clock.schedule(TURN_MS, () => this.#turn())
+    void stream.refresh()
+  }
+
+  refresh(): void {
+    for (const stream of this.#streams) void stream.refresh()
+  }
+
+  close(): void {
+    this.#closed = true
+    for (const stream of this.#streams) {
+      this.#remove(stream)
+      stream.end()
+    }
+  }
+
+  #turn(): void {
+    this.#cancel = this.#clock.schedule(TURN_MS, () => this.#turn())
+    if (++this.#turns % HEARTBEAT_TURNS === 0) for (const stream of this.#streams) stream.write(':\n\n')
+    this.refresh()
+  }
+
+  #remove(stream: Stream): void {
+    this.#streams.delete(stream)
+    if (this.#streams.size > 0) return
+    this.#cancel?.()
+    this.#cancel = undefined
+  }
+}
+
+class Stream {
+  readonly #response: ServerResponse
+  readonly #readers: Readers
+  readonly #sent = new Map<string, string>()
+  readonly #reading = new Set<string>()
+
+  constructor(response: ServerResponse, readers: Readers) {
+    this.#response = response
+    this.#readers = readers
+  }
+
+  /** Never rejects. */
+  async refresh(): Promise<void> {
+    const due = [...this.#readers].filter(([name]) => !this.#reading.has(name))
+    if (!this.#response.writableNeedDrain) await Promise.all(due.map(([name, read]) => this.#tell(name, read)))
+  }
+
+  /** False if the reader has left, or has no room. */
+  write(text: string): boolean {
+    const { writableEnded, writableNeedDrain, destroyed } = this.#response
+    if (writableEnded || writableNeedDrain || destroyed) return false
+    this.#response.write(text)
+    return true
+  }
+
+  end(): void {
+    if (this.#response.writableNeedDrain) this.#response.destroy()
+    else this.#response.end()
+  }
+
+  async #tell(name: string, read: () => Promise<unknown>): Promise<void> {
+    this.#reading.add(name)
+    // JSON has no line breaks, so no content can end an event.
+    const data = JSON.stringify(await read().catch(error => ({ failure: failureOf(error) })))
+    this.#reading.delete(name)
+    if (data !== this.#sent.get(name) && this.write(`event: ${name}\ndata: ${data}\n\n`)) this.#sent.set(name, data)
+  }
+}

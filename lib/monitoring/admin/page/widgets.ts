@@ -1,0 +1,93 @@
+/** The parts that several screens share: tables, badges, links, figures in words. After: dom.ts. */
+import type { Rows } from '../../../model/messages/inspection.js'
+import type { Failure } from './answers.js'
+import { type Content, h } from './dom.js'
+import { hrefOf, refine } from './route.js'
+
+export type Tone = 'good' | 'warn' | 'bad' | 'info' | 'plain'
+
+const TYPING_PAUSE_MS = 200
+
+export const count = (value: number | undefined): string => value?.toLocaleString('en-US') ?? '–'
+export const badge = (tone: Tone, text: string) => h('span', { class: `badge ${tone}` }, text)
+export const soft = (...content: Content[]) => h('p', { class: 'soft' }, ...content)
+export const card = (...content: Content[]) => h('section', { class: 'card stack' }, ...content)
+export const heading = (text: string) => h('h1', { tabindex: -1 }, text)
+/** Users' text. Its writing direction cannot reorder what stands around it. */
+export const typed = (text: string) => h('bdi', { class: 'name' }, text)
+export const pathLink = (path: string, text = path) => h('a', { href: hrefOf('tree', { path }) }, typed(text))
+
+export function sessionLink(session: string, screen = 'sessions', text: Content = h('code', {}, `0x${session}`)) {
+  return h('a', { href: hrefOf(screen, { filter: `0x${session}` }) }, text)
+}
+
+export function note(tone: Tone, title: string, ...content: Content[]): HTMLElement {
+  return h('div', { class: `note ${tone}` }, h('strong', {}, title), ' ', ...content)
+}
+
+export function failureNote({ code, message }: Failure): HTMLElement {
+  return note('bad', code, h('bdi', {}, message))
+}
+
+/** A pair without content is left out. */
+export function facts(pairs: readonly (readonly [string, Content])[]): HTMLElement {
+  const filled = pairs.filter(([, content]) => content !== undefined && content !== false)
+  return h('dl', { class: 'facts' }, ...filled.map(([name, content]) => [h('dt', {}, name), h('dd', {}, content)]))
+}
+
+/** A heading that begins with `#` is that of a column of numbers. */
+export function table(label: string, headings: readonly string[], rows: readonly (readonly Content[])[]): HTMLElement {
+  const style = (column: number) => ({ class: headings[column]!.startsWith('#') && 'number' })
+  const head = headings.map((text, column) => h('th', { scope: 'col', ...style(column) }, text.replace(/^#/, '')))
+  const body = rows.map(row => h('tr', {}, ...row.map((cell, column) => h('td', style(column), cell))))
+  const whole = h('table', {}, h('thead', {}, h('tr', {}, head)), h('tbody', {}, body))
+  return h('div', { class: 'scroll', role: 'group', 'aria-label': label, tabindex: 0 }, whole)
+}
+
+/** Says what a list leaves out. */
+export function remainder({ rows, total, partial }: Rows<unknown>, none: string): Content {
+  if (partial) return soft(`${count(rows.length)} of at least ${count(total)}. The search has stopped at its limit.`)
+  if (total === 0) return soft(none)
+  return total > rows.length && soft(`The first ${count(rows.length)} of ${count(total)}.`)
+}
+
+/** A field that keeps the route's `filter`. The key `/` focuses it. */
+export function filterField(label: string) {
+  const input = h('input', { type: 'search', maxlength: 1024, 'aria-label': label, placeholder: label })
+  input.spellcheck = false
+  let timer: number | undefined
+  input.addEventListener('input', () => {
+    clearTimeout(timer)
+    timer = setTimeout(() => {
+      timer = undefined
+      if (input.isConnected) refine({ filter: input.value, offset: '' })
+    }, TYPING_PAUSE_MS)
+  })
+  const go = (query: URLSearchParams): void => {
+    if (timer === undefined) input.value = query.get('filter') ?? ''
+  }
+  return { element: h('div', { class: 'finder' }, input), go }
+}
+
+export function time(at: number): HTMLElement {
+  const date = new Date(at)
+  // Swedish has the order of ISO 8601, in the browser's time zone.
+  return h('time', { datetime: date.toJSON(), title: date.toJSON() }, date.toLocaleString('sv'))
+}
+
+export function duration(ms: number): string {
+  if (ms < 1000) return `${Math.round(ms)} ms`
+  if (ms < 120_000) return `${Number((ms / 1000).toFixed(1))} s`
+  return ms < 7_200_000 ? `${Math.round(ms / 60_000)} min` : `${Math.round(ms / 3_600_000)} h`
+}
+
+export function size(bytes: number): string {
+  return bytes < 10_000 ? `${count(bytes)} B` : `${count(Math.round(bytes / 1024))} KiB`
+}
+
+/** Screen readers read what is put here. */
+export const announcer = h('div', { class: 'spoken', role: 'status' })
+
+export function announce(text: string): void {
+  announcer.textContent = text
+}

@@ -1,0 +1,107 @@
+/**
+ * The facts of the admin page from the peer of its own process, and with `servers` from the other members too.
+ * Members, sessions, watches and elections need no session, so they are shown without a quorum.
+ * Before: admin-handler.ts. After: host/status/inspector.ts, remote-members.ts.
+ */
+import type { Client } from '../../client/client.js'
+import type { OpenedPeer } from '../../host/peer.js'
+import { inspectionOf } from '../../host/status/peer-inspection.js'
+import { ZooKeeperError } from '../../model/errors.js'
+import type { InspectedMember, Inspections, RoleChange, Topic } from '../../model/messages/inspection.js'
+import { type Clock, systemClock } from '../../platform/clock.js'
+import type { AdminOptions } from './admin-handler.js'
+import { AdminService } from './admin-service.js'
+import { CALL_TIMEOUT_MS, KeptSession, type ListTopic, notPermitted, type Sighting, type Source } from './source.js'
+
+export async function servePeer(peer: OpenedPeer, options: AdminOptions & { token: string }): Promise<AdminService> {
+  const clock = systemClock()
+  const source = new PeerSource(peer, options, await othersOf(options, clock))
+  const service = new AdminService(source, options, clock)
+  source.whileOpen(
+    () => service.refresh(),
+    () => service.close(),
+  )
+  return service
+}
+
+async function othersOf({ servers, connectOptions = {} }: AdminOptions, clock: Clock): Promise<Source | undefined> {
+  if (servers === undefined) return undefined
+  const { RemoteMembers } = await import('./remote-members.js')
+  return new RemoteMembers(servers, connectOptions, clock)
+}
+
+class PeerSource implements Source {
+  readonly #peer: OpenedPeer
+  readonly #identities: AdminOptions['identities']
+  readonly #others: Source | undefined
+  readonly #session: KeptSession
+  #roles: readonly RoleChange[] = []
+  #subscription: { unsubscribe(): void } | undefined
+
+  constructor(peer: OpenedPeer, { identities }: AdminOptions, others: Source | undefined) {
+    this.#peer = peer
+    this.#identities = identities
+    this.#others = others
+    this.#session = new KeptSession(signal =>
+      peer.client({ identities, signal, timeout: CALL_TIMEOUT_MS, onExpiry: 'renew' }),
+    )
+  }
+
+  whileOpen(changed: () => void, ended: () => Promise<void>): void {
+    this.#subscription = this.#peer.status$.subscribe({ next: changed, complete: () => void ended() })
+  }
+
+  async client(): Promise<Client> {
+    const { ok, reasons } = this.#peer.health()
+    if (!ok) throw new ZooKeeperError('CONNECTION_LOSS', `this member cannot read the tree: ${reasons[0]}`)
+    return this.#session.get()
+  }
+
+  async sightings(): Promise<readonly Sighting[]> {
+    const others = (await this.#others?.sightings()) ?? []
+    const report = this.#report()
+    const own = others.find(({ id }) => id === report.id)
+    return [{ id: report.id, report, roles: report.roles, status: own?.status }, ...others.filter(each => each !== own)]
+  }
+
+  async list<T extends ListTopic>(topic: T, filter: string): Promise<readonly Inspections[T][]> {
+    const own = this.#inspect(topic, filter)
+    // The page of members shows why another member has no answer.
+    return [own, ...((await this.#others?.list(topic, filter).catch(() => [])) ?? [])]
+  }
+
+  async close(): Promise<void> {
+    this.#subscription?.unsubscribe()
+    await Promise.all([this.#session.close(), this.#others?.close()])
+  }
+
+  #inspect<T extends Topic>(topic: T, filter: string): Inspections[T] {
+    // The application itself may read the peer's status, whatever the page's identities.
+    const identities = topic === 'member' ? undefined : this.#identities
+    const answer = inspectionOf(this.#peer)({ topic, filter, identities })
+    if (answer === undefined) throw notPermitted()
+    return answer as Inspections[T]
+  }
+
+  #report(): InspectedMember {
+    try {
+      const report = this.#inspect('member', '')
+      this.#roles = report.roles
+      return report
+    } catch {
+      // The peer's thread has ended or is silent. Its health says which.
+      const { id, ensemble, state, role, epoch, applied, members } = this.#peer.status
+      return {
+        ...{ id, ensemble, state, role, epoch, serving: false, applied: `0x${applied.toString(16)}` },
+        ...{ znodes: 0, sessions: 0, clients: 0, watches: 0, roles: this.#roles },
+        causes: this.#peer.health().causes,
+        links: members.map(({ id, address, role, connected }) => ({
+          id,
+          address,
+          connected,
+          votes: role !== 'observer',
+        })),
+      }
+    }
+  }
+}

@@ -1,0 +1,115 @@
+/**
+ * The views of the admin page by name, and the parameters that they take. A view is plain data (page/answers.ts).
+ * All open pages share one round of questions to the members.
+ * Before: admin-service.ts. After: ensemble-view.ts, elections-view.ts, tree-view.ts, lock-view.ts, merged-lists.ts.
+ */
+
+import { FILTER_LENGTH_MAX, type Inspections } from '../../../model/messages/inspection.js'
+import { validatePath } from '../../../model/tree/path.js'
+import type { Clock } from '../../../platform/clock.js'
+import { Refusal } from '../http-answers.js'
+import type { Readers } from '../live-streams.js'
+import type { ListTopic, Sighting, Source } from '../source.js'
+import { ChildNames } from './child-names.js'
+import { electionsView } from './elections-view.js'
+import { ensembleView } from './ensemble-view.js'
+import { locksView } from './lock-view.js'
+import { mergedSessions, mergedWatches } from './merged-lists.js'
+import { treeView, valueView } from './tree-view.js'
+
+const SHARED_FOR_MS = 500
+
+export class Views {
+  readonly #source: Source
+  readonly #readOnly: boolean
+  readonly #clock: Pick<Clock, 'now'>
+  readonly #names: ChildNames
+  #round: { readonly sightings: Promise<readonly Sighting[]>; until: number } | undefined
+  #firstRound: Promise<unknown> | undefined
+
+  constructor(source: Source, readOnly: boolean, clock: Pick<Clock, 'now'>) {
+    this.#source = source
+    this.#readOnly = readOnly
+    this.#clock = clock
+    this.#names = new ChildNames(clock)
+  }
+
+  /** A stream has the ensemble, and the views that `view` names, with commas between them. */
+  live(query: URLSearchParams): Readers {
+    const names = ['ensemble', ...(query.get('view')?.split(',') ?? [])].filter(name => name !== '')
+    return new Map(names.map(name => [name, this.reader(name, query)]))
+  }
+
+  /** Throws at once for a wrong name or parameter. */
+  reader(name: string, query: URLSearchParams): () => Promise<unknown> {
+    const filter = query.get('filter') ?? ''
+    if (filter.length > FILTER_LENGTH_MAX) throw badParameter(`A filter has at most ${FILTER_LENGTH_MAX} characters.`)
+    const list = <T extends ListTopic>(topic: T, wanted = filter) => this.#list(topic, wanted)
+    const tree = async () => ({ zk: await this.#source.client(), names: this.#names, list })
+    switch (name) {
+      case 'ensemble':
+        return async () => ensembleView(await this.#sightings(), this.#readOnly)
+      case 'elections':
+        return async () => electionsView(await this.#sightings())
+      case 'sessions':
+        return async () => mergedSessions(await list('sessions'))
+      case 'ephemerals':
+        return async () => (await list('ephemerals'))[0]
+      case 'watches':
+        return async () => mergedWatches(await list('watches'))
+      case 'locks':
+        return async () => locksView(await tree(), filter)
+      case 'tree': {
+        const wanted = { path: pathIn(query), filter, offset: wholeNumberIn(query, 'offset') ?? 0 }
+        return async () => treeView(await tree(), wanted)
+      }
+      case 'value': {
+        const path = pathIn(query)
+        return async () => valueView(await this.#source.client(), path)
+      }
+      default:
+        throw new Refusal(404, 'NOT_FOUND', 'There is no such view.')
+    }
+  }
+
+  /** The next view asks the members anew, unless they are being asked. */
+  forget(): void {
+    if (this.#round?.until !== Number.POSITIVE_INFINITY) this.#round = undefined
+  }
+
+  async #list<T extends ListTopic>(topic: T, filter: string): Promise<readonly Inspections[T][]> {
+    // A round finds out which members can answer. A list waits only for the first: a silent member makes each slow.
+    const round = this.#sightings()
+    this.#firstRound ??= round
+    await this.#firstRound
+    return this.#source.list(topic, filter)
+  }
+
+  #sightings(): Promise<readonly Sighting[]> {
+    if (this.#round !== undefined && this.#clock.now() < this.#round.until) return this.#round.sightings
+    const round = { sightings: this.#source.sightings(), until: Number.POSITIVE_INFINITY }
+    const ended = (): void => {
+      round.until = this.#clock.now() + SHARED_FOR_MS
+    }
+    round.sightings.then(ended, ended)
+    this.#round = round
+    return round.sightings
+  }
+}
+
+export function badParameter(message: string): Refusal {
+  return new Refusal(400, 'BAD_ARGUMENTS', message)
+}
+
+export function pathIn(query: URLSearchParams): string {
+  const path = query.get('path') ?? ''
+  const complaint = validatePath(path)
+  if (complaint !== undefined) throw badParameter(`This is no path of a znode: ${complaint}.`)
+  return path
+}
+
+export function wholeNumberIn(query: URLSearchParams, name: string): number | undefined {
+  const text = query.get(name)
+  if (text !== null && !/^-?\d{1,10}$/.test(text)) throw badParameter(`${name} must be a whole number.`)
+  return text === null ? undefined : Number(text)
+}

@@ -1,0 +1,12 @@
+/** The entry point `vivarium/http`: routes to mount in `node:http`, express or fastify. */
+
+export { healthCodes } from '../model/health-causes.js'
+export { type AdminHandler, type AdminOptions, adminHandler } from './admin/admin-handler.js'
+export {
+  type HealthHandler,
+  type HealthHandlerOptions,
+  type HealthSource,
+  healthHandler,
+} from './health-handler.js'
+export { type MetricsHandler, type MetricsHandlerOptions, metricsHandler } from './metrics-handler.js'
+export { healthPaths } from './probes.js'

@@ -1,0 +1,42 @@
+/**
+ * The interface of an authentication scheme. `authenticate` turns what a client sends into identities. The rest says
+ * what these identities mean in an ACL (model/tree/id-scheme.ts).
+ *
+ * - Implementations: digest.ts, ip.ts, x509.ts, sasl.ts, and those of an application (`Peer.open({ authSchemes })`).
+ * - All peers of an ensemble have the same schemes. The peer that a client is connected to authenticates it.
+ * - The identities go with each later request of the connection.
+ * Before: authenticator.ts. After: core/tree/access.ts judges what they permit. ZooKeeper: AuthenticationProvider.
+ */
+import type { Identities, Identity } from '../../model/tree/acl.js'
+import type { IdScheme } from '../../model/tree/id-scheme.js'
+
+/** What a connection has proved without an auth packet. The client port fills it in. */
+export interface ProvedByConnection {
+  /** By its TLS handshake. */
+  x509?: Identities | undefined
+  /** By its SASL exchange. */
+  sasl?: Identities | undefined
+}
+
+/** What a peer knows of a connection. */
+export interface ConnectionInfo {
+  /**
+   * The address of the socket, never one that the client names (CVE-2024-51504). Undefined for a client in this
+   * process, `'unix'` for one at the Unix socket.
+   */
+  readonly address: string | undefined
+  readonly proved?: Readonly<ProvedByConnection> | undefined
+}
+
+export interface AuthScheme extends IdScheme {
+  /**
+   * The identities that `auth` proves. Undefined or an exception refuses the client, and its connection ends.
+   * Must be synchronous. Must not keep `auth`: it is a secret, and is zeroed afterwards.
+   */
+  authenticate(auth: Uint8Array, connection: ConnectionInfo): Identities | undefined
+}
+
+/** An operator also gets the identity `super`, which bypasses every ACL. */
+export function withSuper(identity: Identity, isOperator: boolean): Identities {
+  return isOperator ? [identity, { scheme: 'super', id: '' }] : [identity]
+}

@@ -1,0 +1,68 @@
+/**
+ * The options `clientPort.tls` and `clientPort.sasl`, as the host and the client port both know them. All are plain
+ * data. ZooKeeper's names are in brackets.
+ * After: host/options/client-tls-options.ts checks them. jute/server/ uses them.
+ */
+
+/** Text, bytes, or a file. A file is read again when it changes. */
+export type TlsSource = string | Uint8Array | { readonly file: string }
+
+/** What can be replaced while the peer runs. */
+export interface Certificates {
+  /** The private key, in PEM. */
+  readonly key?: TlsSource | undefined
+  /** Its certificate and the intermediate ones, in PEM. */
+  readonly cert?: TlsSource | undefined
+  /** In place of `key` and `cert`: a store with both, in PKCS#12 or PEM (ssl.keyStore.location). */
+  readonly pfx?: TlsSource | undefined
+  /** The password of `key` or `pfx` (ssl.keyStore.password). */
+  readonly passphrase?: TlsSource | undefined
+  /** The authorities that sign the certificates of clients, in PEM or PKCS#12 (ssl.trustStore.location). */
+  readonly ca?: TlsSource | undefined
+  /** The password of `ca` (ssl.trustStore.password). */
+  readonly caPassphrase?: TlsSource | undefined
+  /** Revocation lists, in PEM. If there is one, each authority in a client's chain needs one. */
+  readonly crl?: TlsSource | undefined
+}
+
+export const CERTIFICATE_OPTIONS = ['key', 'cert', 'pfx', 'passphrase', 'ca', 'caPassphrase', 'crl'] as const
+export const TLS_VERSIONS = ['TLSv1.2', 'TLSv1.3'] as const
+export const CLIENT_AUTH_MODES = ['need', 'want', 'none'] as const
+
+/** @example { key: { file: 'server.key' }, cert: { file: 'server.crt' }, ca: { file: 'ca.crt' } } */
+export interface ClientTlsOptions extends Certificates {
+  /** A port for TLS beside `clientPort.port`, which then stays plain (secureClientPort). @default none */
+  readonly port?: number
+  /** The interface of that port (secureClientPortAddress). @default clientPort.host */
+  readonly host?: string
+  /** `clientPort.port` takes both plain and TLS connections (client.portUnification). @default false */
+  readonly portUnification?: boolean
+  /** Whether clients must, may or cannot show a certificate (ssl.clientAuth). @default 'need' with `ca`, else 'none' */
+  readonly clientAuth?: (typeof CLIENT_AUTH_MODES)[number]
+  /** A client with this subject passes every ACL (X509AuthenticationProvider.superUser). @default none */
+  readonly superUser?: string
+  /** @default 'TLSv1.2' */
+  readonly minVersion?: (typeof TLS_VERSIONS)[number]
+  /** @default 'TLSv1.3' */
+  readonly maxVersion?: (typeof TLS_VERSIONS)[number]
+  /** Cipher suites, as in node:tls. @default those of Node.js */
+  readonly ciphers?: string
+  /** How often the files are checked for changes; 0 for never. @default 1000 */
+  readonly reloadMs?: number
+}
+
+export type ResolvedClientTls = ClientTlsOptions &
+  Required<Pick<ClientTlsOptions, 'portUnification' | 'clientAuth' | 'minVersion' | 'maxVersion' | 'reloadMs'>>
+
+/** @example { users: { billing: process.env.BILLING_PASSWORD } } */
+export interface ClientSaslOptions {
+  /** Passwords by user name, for DIGEST-MD5. A client that proves one has the identity `sasl:NAME`. */
+  readonly users: Readonly<Record<string, string>> | ReadonlyMap<string, string>
+  /** Users who pass every ACL (superUser). @default none */
+  readonly superUsers?: readonly string[]
+}
+
+export interface ResolvedClientSasl {
+  readonly users: ReadonlyMap<string, string>
+  readonly superUsers: readonly string[]
+}

@@ -1,0 +1,52 @@
+/**
+ * Time as a port. The core, the host and the client get the time and their timers only from a `Clock`. So a whole
+ * ensemble can run on virtual time (lib/testing, test/simulation).
+ *
+ * Before: peer-options.ts, which makes the default one. After: peer-host.ts stamps inputs, links back off, the client
+ * counts its timeouts.
+ */
+import { uptime } from 'node:os'
+import type { ClientClock } from '../client/channel/channel.js'
+import { type Stall, WakefulClock } from './suspend-aware-clock.js'
+
+/** The host's source of time, in milliseconds. `now` also counts while the machine sleeps. The wall clock may step. */
+export interface Clock extends ClientClock {
+  /** Milliseconds since 1970, as ctime and mtime show them; may step. */
+  wall(): number
+  /** Calls back after the event loop has had a turn for I/O and timers. */
+  afterLoop(callback: () => void): void
+  /**
+   * The longest time for which the event loop stood still since the last call, as far as `now` was read. It may still go
+   * on. A clock has one peer that calls this. Without it, the peer notices no stalls.
+   */
+  takeStall?(): Stall | undefined
+}
+
+/** setTimeout takes a signed 32-bit delay and fires at once beyond it. */
+const DELAY_MAX_MS = 0x7fffffff
+
+/** The monotonic clocks of macOS and Windows go on while the machine sleeps. */
+const sleepless = process.platform !== 'linux'
+
+/** @example const clock = systemClock(); const cancel = clock.schedule(100, () => …) */
+export function systemClock(): Clock {
+  const clock = new WakefulClock({
+    monotonic: () => performance.now(),
+    wall: () => Date.now(),
+    up: sleepless ? () => performance.now() : () => uptime() * 1000,
+    schedule(afterMs, callback) {
+      const timer = setTimeout(callback, Math.min(Math.max(0, afterMs), DELAY_MAX_MS))
+      return () => clearTimeout(timer)
+    },
+  })
+  return {
+    now: () => clock.now(),
+    wall: () => Date.now(),
+    schedule: (afterMs, callback) => clock.schedule(afterMs, callback),
+    afterLoop(callback) {
+      setImmediate(callback)
+    },
+    takeStall: () => clock.takeStall(),
+    onStall: listener => clock.onStall(listener),
+  }
+}

@@ -1,0 +1,63 @@
+/**
+ * Publishes the span of one call of a client on `vivarium:call`.
+ * - The client makes none without a subscriber.
+ * - Node's `tracePromise` is not used, because it would publish the result and the error, and so the data.
+ * Before: client/session/traced-calls.ts, and client/session/session-calls.ts with the answers. After: spans.ts.
+ */
+import { ZooKeeperError } from '../../model/errors.js'
+import { type TraceContext, traceContextOf } from '../../model/messages/trace-context.js'
+import { sameZxid, ZERO, type Zxid, zxidToBigint } from '../../model/zxid.js'
+import { type CallOperation, type CallSpan, callChannel, finish, type Open } from './spans.js'
+
+export class TracedCall {
+  /** What the subscribers of `start` have set, if it is valid. */
+  context: TraceContext | undefined
+  readonly #span: Open<CallSpan>
+  #zxid: Zxid | undefined
+
+  /** @param path may be any value, since the call has not checked it yet. */
+  constructor(operation: CallOperation, path: unknown, session: bigint) {
+    this.#span = {
+      operation,
+      path: typeof path === 'string' ? path : undefined,
+      session,
+      zxid: undefined,
+      outcome: undefined,
+      error: undefined,
+      traceparent: undefined,
+      tracestate: undefined,
+    }
+  }
+
+  /** Runs the synchronous part of the call between `start` and `end`, in the stores that are bound to `start`. */
+  begin<R>(act: () => R): R {
+    const span = this.#span
+    let result: R
+    callChannel.start.runStores(span, () => {
+      this.context = traceContextOf(span.traceparent, span.tracestate)
+      try {
+        result = act()
+      } finally {
+        callChannel.end.publish(span)
+      }
+    })
+    return result!
+  }
+
+  /** A request of the call was answered. Zero says that the answer has no place in the order. */
+  answered(zxid: Zxid): void {
+    if (!sameZxid(zxid, ZERO)) this.#zxid = zxid
+  }
+
+  succeeded(): void {
+    this.#span.zxid = this.#zxid && zxidToBigint(this.#zxid)
+    finish(callChannel, this.#span, 'ok', undefined)
+  }
+
+  /** An error of the application's own function ends a call before its write. */
+  failed(error: unknown): void {
+    const known = error instanceof ZooKeeperError ? error : undefined
+    this.#span.zxid = this.#zxid && zxidToBigint(this.#zxid)
+    finish(callChannel, this.#span, known?.outcome ?? 'not-applied', known?.code)
+  }
+}

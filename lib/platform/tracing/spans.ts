@@ -1,0 +1,107 @@
+/**
+ * The two tracing channels, and their messages. All events of one span get the same object.
+ * - A span has no data of a znode, no identity, no secret and no text of an error that could quote them.
+ * - The events are those of Node's `tracePromise`: start, end, then error if it failed, asyncStart, asyncEnd.
+ * Before: call-spans.ts, leader-spans.ts. After: the subscribers, such as opentelemetry/tracing.ts.
+ */
+import { type TracingChannel, tracingChannel } from 'node:diagnostics_channel'
+import type { ErrorCode } from '../../model/errors.js'
+import type { TraceableRequest } from '../../model/messages/request.js'
+import type { SpanOutcome } from '../../model/messages/span-events.js'
+
+/** The methods of `Client` that have a span. */
+export type CallOperation =
+  | ('create' | 'set' | 'update' | 'delete' | 'multi' | 'transact' | 'setAcl' | 'restoreAt' | 'reconfigure')
+  | ('get' | 'exists' | 'getChildren' | 'getEphemerals' | 'countDescendants' | 'multiRead' | 'getAcl' | 'walk')
+  | ('sync' | 'mirror' | 'memberList' | 'history' | 'getAt' | 'diff' | 'whoAmI' | 'addAuth')
+
+/** Stands for the error of a failed span. The original may quote a value, so only its code is kept. */
+export interface SpanError extends Error {
+  /** Undefined if the application's own function threw, as in `update`. */
+  readonly code: ErrorCode | undefined
+}
+
+interface Span {
+  /** As in `stat.ephemeralOwner`. */
+  readonly session: bigint
+  /** Set when the span is over. `ok`, or the `outcome` of the error. */
+  readonly outcome: SpanOutcome | undefined
+  /** Set when the span has failed. */
+  readonly error: SpanError | undefined
+}
+
+/**
+ * One call of a client, on the tracing channel `vivarium:call`.
+ *
+ * @example
+ * tracingChannel('vivarium:call').asyncEnd.subscribe(message => {
+ *   const { operation, path, zxid, outcome } = message as CallSpan
+ * })
+ */
+export interface CallSpan extends Span {
+  readonly operation: CallOperation
+  /** As the application gave it, without the chroot. Undefined for calls such as `multi`. */
+  readonly path: string | undefined
+  /**
+   * The zxid of the last answer: for a write its transaction, for a read the state that it saw.
+   * Undefined without an answer.
+   */
+  readonly zxid: bigint | undefined
+  /** A subscriber of `start` sets this W3C header. The call's writes and syncs then take it to the leader. */
+  traceparent: string | undefined
+  /** Goes with `traceparent`, up to 512 characters. */
+  tracestate: string | undefined
+}
+
+/**
+ * One request at the leader, from its arrival to its commit, on the tracing channel `vivarium:leader`.
+ * Only a request whose call has a `traceparent` has one.
+ *
+ * @example
+ * tracingChannel('vivarium:leader').asyncEnd.subscribe(message => {
+ *   const { traceparent, zxid, durationMs } = message as LeaderSpan
+ * })
+ */
+export interface LeaderSpan extends Span {
+  /** The request, by ZooKeeper's name. */
+  readonly operation: TraceableRequest['kind']
+  /** With the chroot. Undefined for `multi` and `reconfig`. */
+  readonly path: string | undefined
+  /** The id of this leader. */
+  readonly leader: number
+  /** The id of the peer that has the client. */
+  readonly from: number
+  /** That of the call, so it names the parent of this span. */
+  readonly traceparent: string
+  readonly tracestate: string | undefined
+  /** When the leader took the request, in ms since 1970. */
+  readonly startTime: number
+  /** Set when the span is over. */
+  readonly durationMs: number | undefined
+  /** The transaction of a write, or the last one before a sync. Undefined if the leader has not committed it. */
+  readonly zxid: bigint | undefined
+}
+
+/** A span as its publisher sees it. */
+export type Open<S> = { -readonly [K in keyof S]: S[K] }
+/** Node has `hasSubscribers` since 20.13. Its types for version 20 lack it. */
+type SpanChannel<S extends object> = TracingChannel<unknown, S> & { readonly hasSubscribers: boolean }
+
+export const callChannel = tracingChannel('vivarium:call') as SpanChannel<CallSpan>
+export const leaderChannel = tracingChannel('vivarium:leader') as SpanChannel<LeaderSpan>
+
+/** Sets the result of a span, and publishes its last events. */
+export function finish<S extends CallSpan | LeaderSpan>(
+  channel: SpanChannel<S>,
+  span: Open<S>,
+  outcome: SpanOutcome,
+  code: ErrorCode | undefined,
+): void {
+  span.outcome = outcome
+  if (outcome !== 'ok') {
+    span.error = Object.assign(new Error(`${span.operation}: ${code ?? "the application's function threw"}`), { code })
+    channel.error.publish(span)
+  }
+  channel.asyncStart.publish(span)
+  channel.asyncEnd.publish(span)
+}

@@ -1,0 +1,94 @@
+/**
+ * The network interface of a peer: ordered frames between two addresses.
+ * Implementations are in transports/. transports/README.md explains how to write one.
+ * testing/compliance/transport-checks.ts checks that an implementation follows this page.
+ *
+ * - A connection delivers frames in order and without gaps until it closes. Only the last ones may be lost.
+ * - A network failure never throws: a failed dial rejects, a failed connection closes.
+ */
+import type { ZooKeeperError } from '../../model/errors.js'
+
+export interface Transport {
+  /**
+   * Starts accepting at the address this transport was made for.
+   * Rejects with PORT_IN_USE, BAD_OPTIONS or TRANSPORT_FAILED.
+   * @param refused is told of connections that a transport with authentication has refused
+   */
+  listen(accept: (connection: Connection) => void, refused?: (connection: RefusedConnection) => void): Promise<void>
+  /** Problems in its options that do not prevent a start. The peer logs them. */
+  readonly warnings?: readonly string[]
+  /** The address that others can dial, such as `tcp://127.0.0.1:2888`. Valid once the transport listens. */
+  readonly address: string
+  /** Whether `dial` understands this address. A list of members with any other address is refused at once. */
+  understands(address: string): boolean
+  /**
+   * Makes one attempt. Names are resolved anew each time.
+   * Rejects with TRANSPORT_FAILED, with HANDSHAKE_REFUSED if the two sides do not trust each other, or with ABORTED by
+   * the signal.
+   */
+  dial(address: string, options: { readonly signal: AbortSignal }): Promise<Connection>
+  /** Stops accepting and closes all connections. Idempotent. Afterwards no timer or handle is left. */
+  close(): Promise<void>
+}
+
+/** A connection that the transport itself has refused. For logs and status only. */
+export interface RefusedConnection {
+  /** For logs: the address without its port, which differs each time. */
+  readonly remote: string
+  /** The names that the other side claims. None of them is proven. */
+  readonly names: readonly string[]
+  /** HANDSHAKE_REFUSED, with the reason. */
+  readonly error: ZooKeeperError
+}
+
+export interface ConnectionHandlers {
+  /**
+   * Receives a whole frame. The bytes may be a view onto a buffer that is reused after the call: copy what you keep.
+   */
+  frame(bytes: Uint8Array): void
+  /** Called exactly once, after the last frame. `error` says why, and is undefined if this side closed. */
+  closed(error: Error | undefined): void
+  /** `send` had returned false, and the send buffer has room again. */
+  drained(): void
+}
+
+export interface Connection {
+  /** For logs, such as `127.0.0.1:50412`. */
+  readonly remote: string
+  /**
+   * The names that the other side has proven, such as the subject alternative names of its certificate.
+   * The host compares them with the address of the member that the other side claims to be.
+   * Undefined if the transport does not authenticate.
+   */
+  readonly identity?: readonly string[] | undefined
+  /** Call this in the turn of the event loop in which you get the connection. Frames are kept until then. */
+  start(handlers: ConnectionHandlers): void
+  /**
+   * Sends a frame, without its length prefix. Its parts are sent one after the other.
+   *
+   * - The transport owns the bytes until they are sent.
+   * - All frames of one turn of the event loop leave in one write.
+   * - False: wait for `drained` before you send more.
+   * - A frame over the limit is a programmer error. After `close` frames are ignored.
+   */
+  send(parts: readonly Uint8Array[]): boolean
+  /** Bytes taken by `send` and not yet handed to the operating system. */
+  readonly bufferedBytes: number
+  /** Back-pressure: after the current frame none is delivered until `resume`. */
+  pause(): void
+  resume(): void
+  /** Closes after the frames that were sent. Idempotent. */
+  close(): void
+  /** Closes at once. Unsent frames are dropped. */
+  destroy(): void
+}
+
+/** These limits hold for every transport. */
+export const FRAME_BYTES_MAX = 4 * 1024 * 1024
+/** Limit for the first frame of a connection, before its sender is known. */
+export const FIRST_FRAME_BYTES_MAX = 4 * 1024
+/**
+ * Limit for the unsent bytes of one connection. Owners have lower limits of their own. If an owner ignores `false` and
+ * exceeds this one, the connection closes with OVERLOADED, so the process does not run out of memory.
+ */
+export const SEND_BYTES_MAX = 128 * 1024 * 1024

@@ -1,0 +1,73 @@
+/**
+ * A barrier: processes wait while its znode exists. The layout is that of Curator's DistributedBarrier and of kazoo's
+ * Barrier. The znode stays when the process that has set it ends.
+ * Before: the application. After: state-where.ts.
+ */
+import { map, type Observable } from 'rxjs'
+import { type ClientPorts, portsOf } from '../../client/session/client-internals.js'
+import type { ExistsState } from '../../client/streams/streams.js'
+import { untilDone } from '../lease/attempts.js'
+import { checkedPath } from '../lease/recipe-options.js'
+import { type WaitOptions, within } from '../lease/scope.js'
+import { stateWhere } from '../lease/state-where.js'
+import { type AnyClient, inContainers } from '../lease/znodes.js'
+
+/**
+ * @example
+ * const migration = new Barrier(zk, '/barriers/migration')
+ * await migration.set()      // in the process that migrates; later migration.remove()
+ * await migration.wait()     // in all others
+ */
+export class Barrier {
+  readonly path: string
+  readonly #zk: AnyClient
+  readonly #ports: ClientPorts
+
+  /** @param path of the znode that is the barrier. Missing ancestors become containers. */
+  constructor(zk: AnyClient, path: string) {
+    this.path = checkedPath('Barrier', path)
+    this.#zk = zk
+    this.#ports = portsOf(zk)
+  }
+
+  /** Sets the barrier. It may be set already. @example await barrier.set({ timeout: 5_000 }) */
+  set(options: WaitOptions = {}): Promise<void> {
+    return within(this.#ports, `setting ${this.path}`, options, async signal => {
+      const create = () => this.#zk.create(this.path, undefined, { ifMissing: true, signal })
+      await untilDone(this.#ports, signal, () => inContainers(this.#zk, this.path, signal, create))
+    })
+  }
+
+  /** Removes the barrier, so that all who wait go on. It may be removed already. @example await barrier.remove() */
+  remove(options: WaitOptions = {}): Promise<void> {
+    return within(this.#ports, `removing ${this.path}`, options, signal =>
+      untilDone(this.#ports, signal, () => this.#zk.delete(this.path, { ifExists: true, signal })),
+    )
+  }
+
+  /**
+   * Resolves when the barrier is removed, or at once if it is not set. A removal counts even if the barrier is set again
+   * just afterwards. Rejects with OPERATION_TIMEOUT after `timeout` ms, with ABORTED by its signal, and with
+   * SESSION_EXPIRED or CLOSED when the client has ended.
+   *
+   * @example await barrier.wait({ signal, timeout: 60_000 })
+   */
+  wait(options: WaitOptions = {}): Promise<void> {
+    return within(this.#ports, `waiting at ${this.path}`, options, async signal => {
+      // A barrier that was set before this call is seen, whichever peer it was set at.
+      await untilDone(this.#ports, signal, () => this.#zk.sync(this.path, { signal }))
+      let set: bigint | undefined
+      const removed = (state: ExistsState): boolean => {
+        if (!state.exists) return true
+        set ??= state.stat.czxid
+        return state.stat.czxid !== set
+      }
+      await stateWhere(this.#zk.exists$(this.path), removed, signal)
+    })
+  }
+
+  /** Whether the barrier is set, now and after every change. @example barrier.isSet$.subscribe(console.log) */
+  get isSet$(): Observable<boolean> {
+    return this.#zk.exists$(this.path).pipe(map(({ exists }) => exists))
+  }
+}

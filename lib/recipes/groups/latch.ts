@@ -1,0 +1,135 @@
+/**
+ * A latch: opens when a number of parts are done, and then stays open.
+ * - `<path>/part-NAME` is there for each part that is done. `<path>/open` is there once the latch is open.
+ * - The data of `<path>` are the number of parts. Every part writes them too, so two parts never count as one.
+ * - All znodes are persistent: what a process has done stays done after its end.
+ * Before: the application. After: attempts.ts, state-where.ts.
+ */
+import { map, type Observable } from 'rxjs'
+import { type MultiOp, op } from '../../client/calls/transaction.js'
+import { type ClientPorts, portsOf } from '../../client/session/client-internals.js'
+import { text } from '../../client/values/codec.js'
+import type { Stat } from '../../client/values/stat.js'
+import { hasCode, ZooKeeperError } from '../../model/errors.js'
+import { joinPath } from '../../model/tree/path.js'
+import { untilDone } from '../lease/attempts.js'
+import { uuid } from '../lease/protected-names.js'
+import { checkedPath, checkOptions } from '../lease/recipe-options.js'
+import { type WaitOptions, within } from '../lease/scope.js'
+import { stateWhere } from '../lease/state-where.js'
+import { type AnyClient, inContainers } from '../lease/znodes.js'
+
+export interface LatchOptions {
+  /** How many parts open the latch, from 1 to 100,000. All users of one latch must name the same number. */
+  readonly count: number
+}
+
+export interface PartOptions extends WaitOptions {
+  /**
+   * Names the part that is done. The same part counts once, even if another process reports it again after a crash.
+   * @default a part of its own for each call
+   */
+  readonly part?: string | undefined
+}
+
+const COUNT_MAX = 100_000
+
+/**
+ * @example
+ * const loaded = new Latch(zk, '/latches/import-7', { count: 3 })
+ * await loaded.countDown({ part: 'customers' })   // in the process that has loaded them
+ * await loaded.wait()                             // resolves when all three parts are done
+ */
+export class Latch {
+  readonly path: string
+  readonly #zk: AnyClient
+  readonly #ports: ClientPorts
+  readonly #count: number
+
+  /** @param path of the latch. It stays until somebody deletes it: `zk.delete(path, { recursive: true })`. */
+  constructor(zk: AnyClient, path: string, options: LatchOptions) {
+    this.path = checkedPath('Latch', path)
+    checkOptions(`Latch ${path}`, options, ['count'])
+    const count: unknown = options.count
+    if (typeof count !== 'number' || !Number.isInteger(count) || count < 1 || count > COUNT_MAX)
+      throw new ZooKeeperError('BAD_ARGUMENTS', `Latch ${path}: count must be a whole number from 1 to ${COUNT_MAX}`)
+    this.#zk = zk
+    this.#ports = portsOf(zk)
+    this.#count = count
+  }
+
+  /**
+   * Reports a part as done. Resolves with the number of parts that are left. Rejects as `wait` does, and with
+   * BAD_ARGUMENTS if the latch has another count. After an error with the outcome `unknown`, report the part again by
+   * its name.
+   *
+   * @example const left = await latch.countDown({ part: 'customers' })
+   */
+  countDown(options: PartOptions = {}): Promise<number> {
+    return within(
+      this.#ports,
+      `counting down ${this.path}`,
+      options,
+      async signal => {
+        const part = joinPath(this.path, `part-${options.part ?? uuid(this.#ports.random)}`)
+        if (part.lastIndexOf('/') !== this.path.length)
+          throw new ZooKeeperError('BAD_ARGUMENTS', `Latch ${this.path}: a part's name has no slash: ${options.part}`)
+        return untilDone(this.#ports, signal, () => this.#report(part, signal))
+      },
+      ['part'],
+    )
+  }
+
+  /**
+   * Resolves when all parts are done. Rejects with OPERATION_TIMEOUT after `timeout` ms, with ABORTED by its signal, and
+   * with SESSION_EXPIRED or CLOSED when the client has ended.
+   *
+   * @example await latch.wait({ signal })
+   */
+  wait(options: WaitOptions = {}): Promise<void> {
+    return within(this.#ports, `waiting for ${this.path}`, options, async signal => {
+      await stateWhere(this.#zk.exists$(joinPath(this.path, 'open')), ({ exists }) => exists, signal)
+    })
+  }
+
+  /** How many parts are left, now and after every change. @example latch.remaining$.subscribe(console.log) */
+  get remaining$(): Observable<number> {
+    return this.#zk.at(this.path, text).data$.pipe(map(({ stat }) => this.#remaining(stat)))
+  }
+
+  /** `open` is one more child than there are parts. */
+  #remaining(stat: Stat | undefined): number {
+    return Math.max(0, this.#count - (stat?.numChildren ?? 0))
+  }
+
+  async #report(part: string, signal: AbortSignal): Promise<number> {
+    const [zk, count] = [this.#zk.withCodec(text), `${this.#count}`]
+    const stat = await this.#agreed(signal)
+    const left = this.#remaining(stat)
+    if (left === 0) return 0
+    const steps: MultiOp<string>[] = [op.create(part), op.set(this.path, count, { version: stat.version })]
+    if (left === 1) steps.push(op.create(joinPath(this.path, 'open')))
+    try {
+      await zk.multi(steps, { signal })
+      return left - 1
+    } catch (error) {
+      // The part was reported before, or by an attempt without an answer.
+      if (hasCode(error, 'NODE_EXISTS') && (error as ZooKeeperError).index === 0)
+        return this.#remaining(await zk.exists(this.path, { signal }))
+      throw error
+    }
+  }
+
+  /** Creates the latch if it is missing. Rejects with BAD_ARGUMENTS if it has another count. */
+  async #agreed(signal: AbortSignal): Promise<Stat> {
+    const zk = this.#zk.withCodec(text)
+    const { value, stat } = await inContainers(zk, this.path, signal, async () => {
+      if ((await zk.exists(this.path, { signal })) === undefined)
+        await zk.create(this.path, `${this.#count}`, { ifMissing: true, signal })
+      return zk.get(this.path, { signal })
+    })
+    if (value === `${this.#count}`) return stat
+    const message = `Latch ${this.path}: it opens after ${value ?? 'no stated number of'} parts, and this client says ${this.#count}. All must agree`
+    throw new ZooKeeperError('BAD_ARGUMENTS', message, { path: this.path })
+  }
+}

@@ -1,0 +1,155 @@
+/**
+ * One member of a partition: keeps its place among the members, and leads as many shares as its quota.
+ * - It stops what is over its quota, and begins only what has no holder. So members that see different states converge.
+ * - The next holder of a share begins when the function of this one has ended.
+ * - It never runs two functions for one share, even if it has lost its place and joined again.
+ * Before: partition.ts. After: partition-view.ts, lead.ts.
+ */
+import { combineLatest, type Observable, Subject, startWith } from 'rxjs'
+import { onAbort } from '../../platform/abort-listeners.js'
+import { takePlace } from '../lease/contender.js'
+import { Lease } from '../lease/lease.js'
+import type { AnyClient } from '../lease/znodes.js'
+import { lead } from '../locks/lead.js'
+import {
+  inOrder,
+  MEMBER,
+  membersPath,
+  type PartitionView,
+  partitionView$,
+  quotaOf,
+  sharePath,
+} from './partition-view.js'
+
+export interface RunContext {
+  readonly zk: AnyClient
+  readonly path: string
+  /** What others see as the name of this member. */
+  readonly name: string
+  readonly shares$: Observable<readonly string[]>
+  readonly work: (lease: Lease, share: string) => unknown
+  readonly onShares: ((shares: readonly string[]) => void) | undefined
+}
+
+interface Task {
+  readonly stop: AbortController
+  /** The share is held, and its function runs. */
+  running: boolean
+  readonly ended: Promise<void>
+}
+
+export class PartitionRun {
+  readonly #context: RunContext
+  readonly #stop = new AbortController()
+  readonly #tasks = new Map<string, Task>()
+  readonly #changes = new Subject<void>()
+  #failure: { readonly error: unknown } | undefined
+  #reported: string | undefined
+
+  constructor(context: RunContext) {
+    this.#context = context
+  }
+
+  stop(): void {
+    this.#stop.abort()
+  }
+
+  /** Resolves when it was stopped and all functions have ended. Rejects with the first error. */
+  async run(): Promise<void> {
+    try {
+      while (!this.#stop.signal.aborted) await this.#takePart()
+    } catch (error) {
+      if (!this.#stop.signal.aborted) this.#fail(error)
+    }
+    await Promise.all([...this.#tasks.values()].map(({ ended }) => ended))
+    if (this.#failure !== undefined) throw this.#failure.error
+  }
+
+  /** Resolves when the place among the members is gone. Its shares end with it. */
+  async #takePart(): Promise<void> {
+    const { zk, path, name, shares$ } = this.#context
+    const { signal } = this.#stop
+    const place = await takePlace(zk, membersPath(path), MEMBER, name, signal)
+    const member = new Lease({ zk, ...place })
+    // The others may hold more as soon as this one has left, and begin with each share that it ends.
+    const leave = (): void => {
+      member.release().catch(error => this.#fail(error))
+    }
+    const unlisten = onAbort(signal, leave)
+    if (signal.aborted) leave()
+    const states = combineLatest([partitionView$(zk, path), shares$, this.#changes.pipe(startWith(undefined))])
+    const balancing = states.subscribe({
+      next: ([view, shares]) => this.#balance(view, shares, place.name),
+      error: error => member.signal.aborted || this.#fail(error),
+    })
+    await member.lost
+    balancing.unsubscribe()
+    unlisten()
+    for (const { stop } of this.#tasks.values()) stop.abort()
+  }
+
+  #balance({ members, holders }: PartitionView, shares: readonly string[], id: string): void {
+    const rank = members.findIndex(member => member.id === id)
+    if (rank < 0 || this.#stop.signal.aborted) return
+    const quota = quotaOf(rank, members.length, shares.length)
+    const present = new Set(shares)
+    const mine: Task[] = []
+    for (const [share, task] of this.#tasks) {
+      const overtaken = !task.running && (holders.get(share) ?? id) !== id
+      if (!present.has(share) || overtaken) task.stop.abort()
+      if (!task.stop.signal.aborted) mine.push(task)
+    }
+    for (const { stop } of mine.slice(quota)) stop.abort()
+    const free = shares.filter(share => !holders.has(share) && !this.#tasks.has(share))
+    // Members that begin at the same time begin with different shares.
+    const first = Math.floor((rank * free.length) / members.length)
+    for (const share of [...free.slice(first), ...free.slice(0, first)].slice(0, Math.max(0, quota - mine.length)))
+      this.#begin(share, id)
+    this.#report()
+  }
+
+  #begin(share: string, id: string): void {
+    const { zk, path, work } = this.#context
+    const stop = new AbortController()
+    const run = async (lease: Lease): Promise<void> => {
+      task.running = true
+      this.#report()
+      try {
+        await work(lease, share)
+        // A share whose function has returned stays with this member until it moves.
+        await lease.lost
+      } finally {
+        task.running = false
+      }
+    }
+    const ended = lead(zk, sharePath(path, share), run, { name: id, signal: stop.signal })
+      .catch(error => stop.signal.aborted || this.#fail(error))
+      .then(() => {
+        this.#tasks.delete(share)
+        this.#report()
+        this.#changes.next()
+      })
+    const task: Task = { stop, running: false, ended }
+    this.#tasks.set(share, task)
+  }
+
+  /** Tells the application what this member holds, unless something is about to begin or to end. */
+  #report(): void {
+    const tasks = [...this.#tasks]
+    if (tasks.some(([, { running, stop }]) => !running || stop.signal.aborted)) return
+    const shares = inOrder(tasks.map(([share]) => share))
+    const reported = shares.join('/')
+    if (reported === this.#reported) return
+    this.#reported = reported
+    try {
+      this.#context.onShares?.(shares)
+    } catch (error) {
+      this.#fail(error)
+    }
+  }
+
+  #fail(error: unknown): void {
+    this.#failure ??= { error }
+    this.stop()
+  }
+}

@@ -1,0 +1,127 @@
+/**
+ * Work that is split over the living members of a fleet. Each member holds its part of the shares, and when the members
+ * change, as few shares as possible move.
+ * Before: the application. After: partition-run.ts, partition-view.ts.
+ */
+import { map, type Observable, of } from 'rxjs'
+import { portsOf } from '../../client/session/client-internals.js'
+import { badArguments } from '../../client/values/client-options.js'
+import { validatePath } from '../../model/tree/path.js'
+import { onAbort } from '../../platform/abort-listeners.js'
+import type { Lease } from '../lease/lease.js'
+import { checkedPath, checkOptions, contenderName, type RecipeOptions } from '../lease/recipe-options.js'
+import { checkWait } from '../lease/scope.js'
+import type { AnyClient } from '../lease/znodes.js'
+import { PartitionRun } from './partition-run.js'
+import { inOrder, partitionView$ } from './partition-view.js'
+
+/**
+ * A number makes the shares `0`, `1` and so on. A list has their names. `childrenOf` follows the children of a znode.
+ * All members need the same.
+ */
+export type Shares = number | readonly string[] | { readonly childrenOf: string }
+
+export interface RunOptions {
+  /** Ends the membership. */
+  readonly signal?: AbortSignal | undefined
+  /**
+   * Is told which shares this member holds, after each change. The list is empty while the others have all shares, as
+   * when there are more members than shares.
+   */
+  readonly onShares?: ((shares: readonly string[]) => void) | undefined
+}
+
+export interface PartitionMember {
+  readonly name: string
+  /** When it joined, by the leader's clock. */
+  readonly since: Date
+  /** What it holds. */
+  readonly shares: readonly string[]
+}
+
+const SHARES_MAX = 1000
+
+/**
+ * @example
+ * const partition = new Partition(zk, '/partitions/orders', 16)
+ * await partition.run(async (lease, share) => {
+ *   while (!lease.signal.aborted) await handleOrders(share, { signal: lease.signal, fence: lease.fence })
+ * }, { signal })
+ */
+export class Partition {
+  readonly #zk: AnyClient
+  readonly #path: string
+  readonly #name: string
+  readonly #shares$: Observable<readonly string[]>
+
+  /** @param path of the partition. It is created when it is needed, and disappears some time after its last use. */
+  constructor(zk: AnyClient, path: string, shares: Shares, options: RecipeOptions = {}) {
+    this.#name = contenderName('Partition', path, options)
+    portsOf(zk)
+    this.#zk = zk
+    this.#path = path
+    this.#shares$ = namesOf(zk, shares)
+  }
+
+  /**
+   * Takes part until `signal` aborts. Runs `work` for each share that this member holds, with the share's lease.
+   * - When a share moves to another member, `lease.signal` aborts. The next holder begins when `work` has ended.
+   * - If `work` returns before, the share stays with this member, and `work` is not run again.
+   * - If `work` rejects before, the member gives up all its shares, and the call rejects with the error.
+   *
+   * Resolves when `signal` has aborted and all functions have ended. Rejects with CLOSED or SESSION_EXPIRED when the
+   * client has ended. With `onExpiry: 'renew'` the member joins again after an expiry.
+   */
+  async run(work: (lease: Lease, share: string) => unknown, options: RunOptions = {}): Promise<void> {
+    checkOptions('run', options, ['signal', 'onShares'])
+    const { signal, onShares } = options
+    if (typeof work !== 'function') throw badArguments('run: takes a function that works on a share', this.#path)
+    if (onShares !== undefined && typeof onShares !== 'function')
+      throw badArguments('run: onShares must be a function', this.#path)
+    checkWait(`taking part in ${this.#path}`, signal, undefined)
+    if (signal?.aborted) return
+    const context = { zk: this.#zk, path: this.#path, name: this.#name, shares$: this.#shares$, work, onShares }
+    const run = new PartitionRun(context)
+    const unlisten = signal && onAbort(signal, () => run.stop())
+    try {
+      await run.run()
+    } finally {
+      unlisten?.()
+    }
+  }
+
+  /**
+   * All members and what they hold, now and after every change.
+   *
+   * @example partition.members$.subscribe(members => console.table(members))
+   */
+  get members$(): Observable<readonly PartitionMember[]> {
+    return partitionView$(this.#zk, this.#path).pipe(
+      map(({ members, holders }) =>
+        members.map(({ id, name, since }) => {
+          const shares = [...holders].flatMap(([share, holder]) => (holder === id ? [share] : []))
+          return { name, since, shares: inOrder(shares) }
+        }),
+      ),
+    )
+  }
+}
+
+function namesOf(zk: AnyClient, shares: Shares): Observable<readonly string[]> {
+  if (typeof shares === 'number') {
+    if (!Number.isInteger(shares) || shares < 1 || shares > SHARES_MAX)
+      throw badArguments(`Partition: the number of shares must be from 1 to ${SHARES_MAX}`)
+    return of(Array.from({ length: shares }, (_, share) => `${share}`))
+  }
+  if (Array.isArray(shares)) {
+    const wrong = shares.find(name => typeof name !== 'string' || !/^[^/]+$/.test(name) || validatePath(`/${name}`))
+    if (wrong !== undefined) throw badArguments(`Partition: ${JSON.stringify(wrong)} cannot be the name of a share`)
+    if (shares.length > SHARES_MAX || new Set(shares).size < shares.length)
+      throw badArguments(`Partition: takes a list of up to ${SHARES_MAX} different names`)
+    return of([...shares])
+  }
+  const path = (shares as { readonly childrenOf: string } | null | undefined)?.childrenOf
+  if (path === undefined)
+    throw badArguments('Partition: shares must be a number, a list of names, or { childrenOf: path }')
+  return zk.children$(checkedPath('Partition', path)).pipe(map(({ children }) => children))
+}

@@ -1,0 +1,86 @@
+/**
+ * A place in a line: an ephemeral, sequential znode with a name of its own.
+ * If the answer to its creation is lost, the znode is found by that name. So it is never created twice, and never left
+ * behind.
+ * Before: wait-queue.ts. After: protected-names.ts.
+ */
+import { type ClientPorts, type HeldSession, portsOf } from '../../client/session/client-internals.js'
+import { text } from '../../client/values/codec.js'
+import type { Stat } from '../../client/values/stat.js'
+import { hasCode, ZooKeeperError } from '../../model/errors.js'
+import { joinPath, nameOf } from '../../model/tree/path.js'
+import { settledPaths, uuid } from './protected-names.js'
+import { answered, untilEnd } from './scope.js'
+import { type AnyClient, createContainers } from './znodes.js'
+
+export interface Place {
+  /** The name of the znode below its parent. */
+  readonly name: string
+  readonly path: string
+  readonly stat: Stat
+  readonly session: HeldSession
+  /** Deletes the znode. Resolves when it is gone, at the latest when its session has ended. */
+  readonly leave: () => Promise<void>
+}
+
+/**
+ * Creates a znode in `parent`, which is created as a container if it is missing. `label` stands before the number.
+ * If the session ends meanwhile, the place is taken anew with the next one. Rejects when the client has ended, or with
+ * the reason of `signal`; nothing is left of the place then.
+ */
+export async function takePlace(
+  zk: AnyClient,
+  parent: string,
+  label: string,
+  data: string,
+  signal: AbortSignal,
+): Promise<Place> {
+  const ports = portsOf(zk)
+  for (;;) {
+    const session = await ports.nextSession({ signal })
+    const prefix = `_c_${uuid(ports.random)}${label}`
+    let path: string | undefined
+    const leave = (): Promise<void> =>
+      untilEnd(session, async over => {
+        const paths = path === undefined ? await settledPaths(zk, ports, parent, prefix, over) : [path]
+        for (const own of paths) await answered(ports, over, () => zk.delete(own, { ifExists: true, signal: over }))
+      })
+    try {
+      path = await create(zk, ports, parent, prefix, data, signal)
+      const created = path
+      const stat = await answered(ports, signal, () => zk.exists(created, { signal }))
+      if (stat?.ephemeralOwner === session.id) return { name: nameOf(created), path: created, stat, session, leave }
+      // The session ended in between. A znode of the next one is given up.
+      if (stat !== undefined) await answered(ports, signal, () => zk.delete(created, { ifExists: true, signal }))
+    } catch (error) {
+      leave().catch(() => undefined)
+      if (!hasCode(error, 'SESSION_EXPIRED')) throw error
+    }
+  }
+}
+
+/** Creates the znode, or finds the one that a call without an answer has created. */
+async function create(
+  zk: AnyClient,
+  ports: ClientPorts,
+  parent: string,
+  prefix: string,
+  data: string,
+  signal: AbortSignal,
+): Promise<string> {
+  const path = joinPath(parent, prefix)
+  return answered(ports, signal, async () => {
+    try {
+      return await zk.at(path, text).create(data, { ephemeral: true, sequential: true, signal })
+    } catch (error) {
+      if (hasCode(error, 'NO_NODE')) {
+        await createContainers(zk, parent, signal)
+        throw new ZooKeeperError('CONNECTION_LOSS', `${parent}: was missing`, { cause: error })
+      }
+      if (!(error instanceof ZooKeeperError) || error.outcome !== 'unknown') throw error
+      const found = (await settledPaths(zk, ports, parent, prefix, signal))[0]
+      if (found === undefined) throw error
+      return found
+    }
+  })
+}

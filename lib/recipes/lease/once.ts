@@ -1,0 +1,84 @@
+/**
+ * A write that takes effect once, although answers may be lost. It is repeated until there is an answer.
+ * Its first step can succeed only once. So if a repetition fails there, an earlier attempt has taken effect.
+ * Before: queue.ts, queue-item.ts, queue-taker.ts, dead-letters.ts. After: client calls.
+ */
+import type { ClientPorts, HeldSession } from '../../client/session/client-internals.js'
+import { type ErrorCode, hasCode, ZooKeeperError } from '../../model/errors.js'
+import { answered, type WaitOptions, within } from './scope.js'
+
+/**
+ * Rejects with outcome `unknown` if the write may have taken effect.
+ *
+ * @param again the code of the first step when the write has taken effect before
+ */
+export async function once(
+  ports: ClientPorts,
+  signal: AbortSignal,
+  again: ErrorCode,
+  write: () => Promise<unknown>,
+): Promise<void> {
+  let unanswered = false
+  try {
+    await answered(ports, signal, async () => {
+      try {
+        await write()
+      } catch (error) {
+        if (unanswered && hasCode(error, again) && (error as ZooKeeperError).index === 0) return
+        unanswered ||= isUnknown(error)
+        throw error
+      }
+    })
+  } catch (error) {
+    throw unanswered ? inDoubt(error) : error
+  }
+}
+
+/**
+ * For a write of `once` whose first step creates an ephemeral. That ends with its session, so the next session cannot
+ * tell whether an unanswered attempt has taken effect. A repetition there rejects with SESSION_EXPIRED.
+ */
+export function inOneSession(ports: ClientPorts, write: () => Promise<unknown>): () => Promise<unknown> {
+  let unanswered: { readonly session: HeldSession | undefined } | undefined
+  return async () => {
+    if (unanswered !== undefined && (ports.session === undefined || ports.session !== unanswered.session))
+      throw new ZooKeeperError('SESSION_EXPIRED', 'the session has ended before the write was answered')
+    try {
+      return await write()
+    } catch (error) {
+      if (isUnknown(error)) unanswered = { session: ports.session }
+      throw error
+    }
+  }
+}
+
+/** Like `within`, for calls that write by `once`: the error keeps the outcome of the write. */
+export async function writeWithin<R>(
+  ports: ClientPorts,
+  what: string,
+  options: WaitOptions,
+  work: (signal: AbortSignal) => Promise<R>,
+): Promise<R> {
+  let unknown = false
+  try {
+    return await within(ports, what, options, signal =>
+      work(signal).catch(error => {
+        unknown = isUnknown(error)
+        throw error
+      }),
+    )
+  } catch (error) {
+    throw unknown ? inDoubt(error) : error
+  }
+}
+
+function isUnknown(error: unknown): boolean {
+  return error instanceof ZooKeeperError && error.outcome === 'unknown'
+}
+
+/** The same error with the outcome `unknown`. */
+export function inDoubt(error: unknown): unknown {
+  if (!(error instanceof ZooKeeperError)) return error
+  const { code, message, path, index, cause } = error
+  return new ZooKeeperError(code, message.slice(code.length + 2), { path, index, cause, outcome: 'unknown' })
+}

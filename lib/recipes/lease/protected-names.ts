@@ -1,0 +1,44 @@
+/**
+ * Names that make a znode recognisable to its creator, as Curator's protected mode does: `_c_<uuid>-lock-0000000007`.
+ * So a znode is found although the answer to its creation was lost.
+ * Before: contender.ts, permits.ts and others. After: client calls.
+ */
+
+import type { ClientRandom } from '../../client/channel/retry.js'
+import type { ClientPorts } from '../../client/session/client-internals.js'
+import { joinPath } from '../../model/tree/path.js'
+import { answered } from './scope.js'
+import { type AnyClient, childrenOf } from './znodes.js'
+
+/** A random UUID, as Curator writes it. */
+export function uuid(random: ClientRandom): string {
+  const hex = Array.from({ length: 4 }, () => random.uint32().toString(16).padStart(8, '0')).join('')
+  return [hex.slice(0, 8), hex.slice(8, 12), `4${hex.slice(13, 16)}`, `a${hex.slice(17, 20)}`, hex.slice(20)].join('-')
+}
+
+/**
+ * Like `ownPaths`, after a creation without an answer. It can still be on its way when the client is attached again.
+ * After a sync it has taken effect, or never will.
+ */
+export async function settledPaths(
+  zk: AnyClient,
+  ports: ClientPorts,
+  parent: string,
+  prefix: string,
+  signal: AbortSignal,
+): Promise<string[]> {
+  await answered(ports, signal, () => zk.sync(parent, { signal }))
+  return ownPaths(zk, ports, parent, prefix, signal)
+}
+
+/** The children of `parent` whose names begin with `prefix`. */
+export async function ownPaths(
+  zk: AnyClient,
+  ports: ClientPorts,
+  parent: string,
+  prefix: string,
+  signal: AbortSignal,
+): Promise<string[]> {
+  const names = await childrenOf(zk, ports, parent, signal)
+  return names.filter(name => name.startsWith(prefix)).map(name => joinPath(parent, name))
+}

@@ -1,0 +1,121 @@
+/**
+ * One leader in the fleet: a function that runs in one process at a time.
+ * - The line is that of a lock, so kazoo's Election and Curator's LeaderSelector contend too, or else LeaderLatch.
+ * - After a graceful stop the next leader waits until the function has ended. After a loss it does not.
+ * - One call never runs its function twice at the same time.
+ * Before: the application. After: wait-queue.ts.
+ */
+import { distinctUntilChanged, map, type Observable } from 'rxjs'
+import { portsOf } from '../../client/session/client-internals.js'
+import { hasCode, ZooKeeperError } from '../../model/errors.js'
+import { onAbort } from '../../platform/abort-listeners.js'
+import type { Lease } from '../lease/lease.js'
+import { checkedPath, contenderName, type RecipeOptions } from '../lease/recipe-options.js'
+import { checkWait } from '../lease/scope.js'
+import { type Line, waitInLine } from '../lease/wait-queue.js'
+import { type LineMember, members$ } from '../lease/wait-queue-view.js'
+import type { AnyClient } from '../lease/znodes.js'
+import { KAZOO_LOCK, LOCK } from './lock.js'
+
+/** The label of Curator's LeaderLatch. */
+const LATCH = '-latch-'
+
+export interface LeadOptions extends RecipeOptions {
+  /** Ends the leadership, or the wait for it. */
+  readonly signal?: AbortSignal | undefined
+  /**
+   * Whom this candidate can contend with: Curator's `LeaderSelector` and kazoo's `Election`, or Curator's
+   * `LeaderLatch`. All candidates of one path need the same. @default 'LeaderSelector'
+   */
+  readonly layout?: 'LeaderSelector' | 'LeaderLatch' | undefined
+}
+
+/**
+ * Waits for the leadership, then runs `work` with its lease. `work` must end soon after `lease.signal` has aborted.
+ * - It returns or throws: the leadership is given up, and the call settles with the same.
+ * - The lease is lost, such as in a partition: when `work` has ended, the call stands again, and runs it again.
+ * - `signal` aborts: so does `lease.signal`. When `work` has ended, the next candidate leads. The call resolves with
+ *   what `work` returns, and otherwise rejects with ABORTED.
+ * - The client or its peer is closed: the next candidate leads at once. The call rejects with CLOSED.
+ *
+ * Also rejects with SESSION_EXPIRED, unless the client has `onExpiry: 'renew'`, and with BAD_ARGUMENTS.
+ *
+ * @example
+ * await lead(zk, '/jobs/import', async lease => {
+ *   while (!lease.signal.aborted) await importNext({ signal: lease.signal, fence: lease.fence })
+ * }, { signal })
+ */
+export async function lead<R>(
+  zk: AnyClient,
+  path: string,
+  work: (lease: Lease) => R | Promise<R>,
+  options: LeadOptions = {},
+): Promise<R> {
+  const name = contenderName('lead', path, options, ['signal', 'layout'])
+  const { signal, layout = 'LeaderSelector' } = options
+  if (typeof work !== 'function') throw new ZooKeeperError('BAD_ARGUMENTS', 'lead: takes a function', { path })
+  if (layout !== 'LeaderSelector' && layout !== 'LeaderLatch')
+    throw new ZooKeeperError('BAD_ARGUMENTS', "lead: layout must be 'LeaderSelector' or 'LeaderLatch'", { path })
+  checkWait(`leading ${path}`, signal, undefined)
+  const line = lineAt(path, layout === 'LeaderLatch' ? LATCH : LOCK)
+  for (;;) {
+    const end = await term(zk, line, name, work, signal)
+    if (end !== 'lost') return end.value
+  }
+}
+
+/**
+ * The leader, now and after every change. Undefined while there is none. Ends as the client's own streams end.
+ *
+ * @example leader$(zk, '/jobs/import').subscribe(leader => console.log(leader?.name ?? 'nobody', 'leads'))
+ */
+export function leader$(zk: AnyClient, path: string): Observable<LineMember | undefined> {
+  portsOf(zk)
+  return members$(zk, lineAt(checkedPath('leader$', path), LOCK)).pipe(
+    map(({ holders }) => holders[0]),
+    distinctUntilChanged(),
+  )
+}
+
+function lineAt(path: string, label: string): Line {
+  return { path, label, labels: [LOCK, KAZOO_LOCK, LATCH], blocker: earlier => earlier.at(-1) }
+}
+
+/** One leadership, from the wait to the end of the function. */
+async function term<R>(
+  zk: AnyClient,
+  line: Line,
+  name: string,
+  work: (lease: Lease) => R | Promise<R>,
+  signal: AbortSignal | undefined,
+): Promise<'lost' | { readonly value: R }> {
+  let stopping = false
+  let ended = (): void => undefined
+  const end = new Promise<void>(resolve => {
+    ended = resolve
+  })
+  // Deletes the znode after a graceful stop only when the function has ended.
+  const beforeLeaving = async (): Promise<void> => (stopping ? end : undefined)
+  const lease = await waitInLine(zk, line, name, { signal, background: true }, beforeLeaving)
+  const stop = (): void => {
+    stopping = true
+    lease.release().catch(() => undefined)
+  }
+  const unlisten = signal && onAbort(signal, stop)
+  if (signal?.aborted) stop()
+  let result: { readonly value: R } | { readonly error: unknown }
+  try {
+    result = { value: await work(lease) }
+  } catch (error) {
+    result = { error }
+  }
+  unlisten?.()
+  ended()
+  // The reason, and not `aborted`: what the function could not see has not ended it.
+  const lost = hasCode(lease.signal.reason, 'LEASE_LOST')
+  await lease.release()
+  if (lost) return 'lost'
+  if ('value' in result) return result
+  if (!stopping) throw result.error
+  throw new ZooKeeperError('ABORTED', `leading ${line.path}: aborted by its signal`, { cause: signal?.reason })
+}

@@ -1,0 +1,27 @@
+/**
+ * A lock for one holder in the fleet. Fair: the first to ask is the first to get it.
+ * The layout is that of Curator's InterProcessMutex. kazoo's `Lock` takes part with
+ * `extra_lock_patterns=['-lock-']`.
+ * Before: the application. After: fair-lock.ts.
+ */
+
+import { contenderName, type RecipeOptions } from '../lease/recipe-options.js'
+import type { AnyClient } from '../lease/znodes.js'
+import { FairLock } from './fair-lock.js'
+
+/** Curator's label, and kazoo's. */
+export const LOCK = '-lock-'
+export const KAZOO_LOCK = '__lock__'
+
+/**
+ * @example
+ * await using lease = await new Lock(zk, '/locks/report').acquire({ timeout: 5_000 })
+ * await writeReport({ signal: lease.signal, fence: lease.fence })
+ */
+export class Lock extends FairLock {
+  /** @param path of the lock. It is created when it is needed, and disappears some time after its last use. */
+  constructor(zk: AnyClient, path: string, options: RecipeOptions = {}) {
+    const name = contenderName('Lock', path, options)
+    super(zk, { path, label: LOCK, labels: [LOCK, KAZOO_LOCK], blocker: earlier => earlier.at(-1) }, name)
+  }
+}

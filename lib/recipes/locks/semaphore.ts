@@ -1,0 +1,186 @@
+/**
+ * A semaphore: a number of permits for the fleet. Fair: the first to ask is the first to be served.
+ * - The layout is that of Curator's InterProcessSemaphoreV2. permits.ts has it.
+ * - One contender at a time waits for free permits, and takes all that it wants in one transaction. So two contenders
+ *   never wait for each other's permits.
+ * Before: the application. After: permits.ts, wait-queue.ts.
+ */
+import { map, type Observable } from 'rxjs'
+import { portsOf } from '../../client/session/client-internals.js'
+import { badArguments } from '../../client/values/client-options.js'
+import { hasCode, ZooKeeperError } from '../../model/errors.js'
+import { joinPath } from '../../model/tree/path.js'
+import { untilDone } from '../lease/attempts.js'
+import { takePlace } from '../lease/contender.js'
+import { holding, type Lease } from '../lease/lease.js'
+import { contenderName, type RecipeOptions } from '../lease/recipe-options.js'
+import { unlessAborted, type WaitOptions, within } from '../lease/scope.js'
+import { contendersIn, type Line, reachFront } from '../lease/wait-queue.js'
+import { type LineMember, membersBelow } from '../lease/wait-queue-view.js'
+import type { AnyClient } from '../lease/znodes.js'
+import { KAZOO_LOCK, LOCK } from './lock.js'
+import { Permits } from './permits.js'
+
+export interface SemaphoreOptions extends RecipeOptions {
+  /** How many permits the fleet has, from 1 to 10,000. All users of one semaphore must name the same number. */
+  readonly permits: number
+}
+
+export interface PermitOptions extends WaitOptions {
+  /** How many permits to take at once, at most 1000. @default 1 */
+  readonly permits?: number | undefined
+}
+
+export interface PermitMember extends LineMember {
+  /** How many permits it holds or waits for. */
+  readonly permits: number
+}
+
+const PERMITS_MAX = 10_000
+/** What fits into one transaction, also with long paths. */
+const PERMITS_AT_ONCE_MAX = 1000
+
+/**
+ * @example
+ * const downloads = new Semaphore(zk, '/limits/downloads', { permits: 10 })
+ * await using lease = await downloads.acquire({ timeout: 5_000 })
+ * await fetch(url, { signal: lease.signal })
+ */
+export class Semaphore {
+  readonly #zk: AnyClient
+  readonly #line: Line
+  readonly #name: string
+  readonly #total: number
+  readonly #permits: Permits
+
+  /** @param path of the semaphore. It is created when it is needed, and disappears some time after its last use. */
+  constructor(zk: AnyClient, path: string, options: SemaphoreOptions) {
+    this.#name = contenderName('Semaphore', path, options, ['permits'])
+    this.#total = checkedPermits(path, options.permits, PERMITS_MAX)
+    this.#zk = zk
+    const labels = [LOCK, KAZOO_LOCK]
+    this.#line = { path: joinPath(path, 'locks'), label: LOCK, labels, blocker: earlier => earlier.at(-1) }
+    this.#permits = new Permits(zk, path, this.#total)
+  }
+
+  /**
+   * Waits for permits. All of them belong to one lease.
+   * Rejects with OPERATION_TIMEOUT after `timeout` ms, with ABORTED by its signal, with BAD_ARGUMENTS if other users of
+   * this semaphore have agreed on another number of permits, and with SESSION_EXPIRED or CLOSED when the client has
+   * ended.
+   *
+   * @example await using lease = await semaphore.acquire({ permits: 2, signal })
+   */
+  async acquire(options: PermitOptions = {}): Promise<Lease> {
+    const lease = await this.#within('waiting for', options, (wanted, signal) => this.#take(wanted, signal, true))
+    return lease!
+  }
+
+  /**
+   * Waits for permits, runs `work` with the lease, and releases it. Settles with what `work` returns or throws, and otherwise
+   * rejects as `acquire` does. If the lease is lost meanwhile, `lease.signal` aborts, and `work` must end.
+   *
+   * @example await semaphore.run(lease => fetch(url, { signal: lease.signal }), { timeout: 5_000 })
+   */
+  async run<R>(work: (lease: Lease) => R | Promise<R>, options: PermitOptions = {}): Promise<R> {
+    if (typeof work !== 'function') throw badArguments('run: takes a function', this.#permits.path)
+    return holding(await this.acquire(options), work)
+  }
+
+  /**
+   * Takes permits if there are enough for this call and all that wait. Otherwise resolves with undefined, without
+   * waiting for a permit. It may do so too while a client of Curator or kazoo is being served.
+   *
+   * @example await using lease = await semaphore.tryAcquire(); if (lease === undefined) return
+   */
+  tryAcquire(options: PermitOptions = {}): Promise<Lease | undefined> {
+    return this.#within('trying', options, async (wanted, signal) => {
+      if (!(await this.#suffices(wanted, signal))) return undefined
+      return this.#take(wanted, signal, false)
+    })
+  }
+
+  /** The holders, the first one first. @example semaphore.holders$.subscribe(holders => console.log(holders.length)) */
+  get holders$(): Observable<readonly PermitMember[]> {
+    return this.#permits.holders$
+  }
+
+  /** The waiters, the next holder first. @example semaphore.waiters$.subscribe(([next]) => console.log(next?.name)) */
+  get waiters$(): Observable<readonly PermitMember[]> {
+    const { path, labels } = this.#line
+    return membersBelow(this.#zk, path).pipe(
+      map(members =>
+        contendersIn([...members.keys()], labels).map(({ name }) => ({
+          ...members.get(name)!,
+          permits: wantedBy(name),
+        })),
+      ),
+    )
+  }
+
+  #within<R>(
+    what: string,
+    options: PermitOptions,
+    work: (wanted: number, signal: AbortSignal) => Promise<R>,
+  ): Promise<R> {
+    const ports = portsOf(this.#zk)
+    return within(
+      ports,
+      `${what} ${this.#permits.path}`,
+      options,
+      signal => {
+        const most = Math.min(this.#total, PERMITS_AT_ONCE_MAX)
+        const wanted = checkedPermits(this.#permits.path, options.permits ?? 1, most)
+        return untilDone(ports, signal, () => work(wanted, signal))
+      },
+      ['permits'],
+    )
+  }
+
+  /** @param patient waits for permits; otherwise resolves with undefined if there are not enough */
+  async #take(wanted: number, signal: AbortSignal, patient: boolean): Promise<Lease | undefined> {
+    for (;;) {
+      await this.#permits.agreement(signal)
+      const place = await takePlace(this.#zk, this.#line.path, labelOf(wanted), this.#name, signal)
+      try {
+        if (!patient && !(await this.#suffices(wanted, signal, place.name))) {
+          await unlessAborted(signal, place.leave())
+          return undefined
+        }
+        const first = await reachFront(this.#zk, this.#line, place, signal)
+        const lease = first ? await this.#permits.take(place, wanted, this.#name, signal) : undefined
+        if (lease !== undefined) return lease
+        await unlessAborted(signal, place.leave())
+      } catch (error) {
+        place.leave().catch(() => undefined)
+        if (!hasCode(error, 'SESSION_EXPIRED')) throw error
+      }
+    }
+  }
+
+  /** Whether there are permits for everybody before the znode `place`, and for this call. @param place @default last */
+  async #suffices(wanted: number, signal: AbortSignal, place?: string): Promise<boolean> {
+    const { taken, locks } = await this.#permits.usage(this.#line.path, signal)
+    const contenders = contendersIn(locks, this.#line.labels)
+    const index = contenders.findIndex(({ name }) => name === place)
+    const earlier = index < 0 ? contenders : contenders.slice(0, index)
+    return earlier.reduce((sum, { name }) => sum + wantedBy(name), taken + wanted) <= this.#total
+  }
+}
+
+/** `x` is no hexadecimal digit, so the number is never taken for a part of the UUID before it. */
+function labelOf(wanted: number): string {
+  return wanted === 1 ? LOCK : `-x${wanted}${LOCK}`
+}
+
+/** How many permits this contender wants. Clients of Curator and kazoo take one at a time. */
+function wantedBy(name: string): number {
+  return Number(/-x(\d{1,4})-lock-\d{10}$/.exec(name)?.[1] ?? 1)
+}
+
+function checkedPermits(path: string, permits: unknown, most: number): number {
+  if (typeof permits === 'number' && Number.isInteger(permits) && permits >= 1 && permits <= most) return permits
+  throw new ZooKeeperError('BAD_ARGUMENTS', `Semaphore ${path}: permits must be a whole number from 1 to ${most}`, {
+    path,
+  })
+}

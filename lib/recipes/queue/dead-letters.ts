@@ -1,0 +1,100 @@
+/**
+ * The items of a queue that were given up, with the reason. They stay until the application decides.
+ * Before: queue.ts. After: once.ts.
+ */
+
+import { type MultiOp, op } from '../../client/calls/transaction.js'
+import { portsOf } from '../../client/session/client-internals.js'
+import { badArguments } from '../../client/values/client-options.js'
+import { json, raw } from '../../client/values/codec.js'
+import { ZooKeeperError } from '../../model/errors.js'
+import { once } from '../lease/once.js'
+import { answered } from '../lease/scope.js'
+import { childrenOf } from '../lease/znodes.js'
+import type { QueueContext, Why } from './queue-item.js'
+import { deliveriesOf, entryPrefix, priorityOf } from './queue-layout.js'
+
+export interface DeadLetter<T> {
+  /** The id of the item. */
+  readonly id: string
+  /** Undefined also if the client's codec cannot decode it. */
+  readonly value: T | undefined
+  readonly priority: number
+  /** The reason that its last taker gave. */
+  readonly reason: string
+  readonly deliveries: number
+  /** The last taker, as it calls itself. */
+  readonly taker: string
+  /** When it became a dead letter, by the leader's clock. */
+  readonly since: Date
+}
+
+/** How many letters are read at once, so that their values fit into an answer. */
+const LETTERS_AT_ONCE = 20
+
+/** All letters, those of the highest priority first. */
+export async function readLetters<T>({ zk, layout }: QueueContext, signal: AbortSignal): Promise<DeadLetter<T>[]> {
+  const ports = portsOf(zk)
+  const letters: DeadLetter<T>[] = []
+  const ids = await childrenOf(zk, ports, layout.dead, signal)
+  for (let first = 0; first < ids.length; first += LETTERS_AT_ONCE) {
+    const some = ids.slice(first, first + LETTERS_AT_ONCE)
+    const [reasons, items, values] = await Promise.all([
+      answered(ports, signal, () =>
+        zk.withCodec(json).multiRead(
+          some.map(id => op.get(layout.letter(id))),
+          { signal },
+        ),
+      ),
+      answered(ports, signal, () => Promise.all(some.map(id => zk.exists(layout.entry(id), { signal })))),
+      answered(ports, signal, () =>
+        zk.multiRead(
+          some.map(id => op.get(layout.entry(id))),
+          { signal },
+        ),
+      ),
+    ])
+    for (const [index, id] of some.entries()) {
+      const why = reasons[index]!
+      const item = items[index]
+      const value = values[index]!
+      // The letter was put back or discarded meanwhile.
+      if (why instanceof ZooKeeperError || item === undefined) continue
+      letters.push({
+        id,
+        value: value instanceof ZooKeeperError ? undefined : (value.value as T | undefined),
+        priority: priorityOf(id),
+        ...(why.value as Why),
+        deliveries: deliveriesOf(item),
+        since: new Date(why.stat.ctime),
+      })
+    }
+  }
+  return letters
+}
+
+/** Throws BAD_ARGUMENTS if this is no dead letter. */
+export function idOf(letter: Pick<DeadLetter<unknown>, 'id'>): string {
+  const id: unknown = letter?.id
+  if (typeof id === 'string' && id !== '' && !id.includes('/')) return id
+  throw badArguments('a dead letter has a string as its id: take one from the list of dead()')
+}
+
+/** Makes a letter an item again, the last one of its priority. Its deliveries are counted anew. */
+export async function putBack(context: QueueContext, id: string, signal: AbortSignal): Promise<void> {
+  const { zk, layout } = context
+  const { value } = await answered(portsOf(zk), signal, () => zk.withCodec(raw).get(layout.entry(id), { signal }))
+  const path = layout.entry(entryPrefix(priorityOf(id)))
+  await discard(context, id, signal, [op.create(path, value, { sequential: true })])
+}
+
+/** @param further steps of the same transaction */
+export async function discard(
+  { zk, layout }: QueueContext,
+  id: string,
+  signal: AbortSignal,
+  further: readonly MultiOp<Uint8Array>[] = [],
+): Promise<void> {
+  const steps = [op.delete(layout.letter(id)), op.delete(layout.lock(id)), op.delete(layout.entry(id)), ...further]
+  await once(portsOf(zk), signal, 'NO_NODE', () => zk.withCodec(raw).multi(steps, { signal }))
+}

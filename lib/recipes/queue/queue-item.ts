@@ -1,0 +1,206 @@
+/**
+ * An item that a taker holds. It is done, or delivered again, or becomes a dead letter.
+ * - Each of these is one transaction, which deletes the znodes of the taker too. So no item is lost or held twice.
+ * - If the lease is lost before, the item is delivered again.
+ * Before: queue-taker.ts. After: once.ts, lease.ts.
+ */
+
+import { type DeleteStep, type MultiOp, op } from '../../client/calls/transaction.js'
+import { type HeldSession, portsOf } from '../../client/session/client-internals.js'
+import { badArguments } from '../../client/values/client-options.js'
+import { json } from '../../client/values/codec.js'
+import type { Stat } from '../../client/values/stat.js'
+import { hasCode, ZooKeeperError } from '../../model/errors.js'
+import type { LeaderTime } from '../lease/leader-time.js'
+import { Lease } from '../lease/lease.js'
+import { once } from '../lease/once.js'
+import { checkOptions } from '../lease/recipe-options.js'
+import { answered, untilEnd } from '../lease/scope.js'
+import type { AnyClient } from '../lease/znodes.js'
+import { priorityOf, type QueueLayout } from './queue-layout.js'
+
+/** What the parts of one queue share. */
+export interface QueueContext {
+  readonly zk: AnyClient
+  readonly layout: QueueLayout
+  readonly time: LeaderTime
+  /** What others see as the name of this taker. */
+  readonly name: string
+  readonly deliveriesMax: number
+}
+
+export interface Delivery<T> {
+  readonly id: string
+  readonly value: T | undefined
+  readonly deliveries: number
+  /** The znode of the lease. */
+  readonly path: string
+  readonly stat: Stat
+  readonly session: HeldSession
+}
+
+export interface RetryOptions {
+  /** In ms, from now. @default 0 */
+  readonly delay?: number | undefined
+  /** Why it was not done. If the item becomes a dead letter, the letter has this reason. */
+  readonly reason?: unknown
+}
+
+/** The data of a dead letter's znode. */
+export interface Why {
+  readonly reason: string
+  readonly taker: string
+}
+
+const DELAY_MS_MAX = 10 * 365 * 24 * 3_600_000
+const REASON_LENGTH_MAX = 1000
+
+/**
+ * @example
+ * await using item = await queue.take({ signal })
+ * await store.write(item.value, { fence: item.lease.fence })
+ * await item.done()
+ */
+export class QueueItem<T> implements AsyncDisposable {
+  /** Unique in its queue. */
+  readonly id: string
+  readonly value: T | undefined
+  readonly priority: number
+  /** How often the item was delivered, this time included. Deliveries to kazoo's takers are not counted. */
+  readonly deliveries: number
+  /** The right to work on the item. When its signal aborts, the item may be with another taker. */
+  readonly lease: Lease
+  readonly #context: QueueContext
+  /** Ends the delivery in the tree. */
+  #leave: (over: AbortSignal) => Promise<void>
+
+  /** Internal: `queue.take()` returns items. */
+  constructor(context: QueueContext, { id, value, deliveries, path, stat, session }: Delivery<T>) {
+    this.#context = context
+    this.id = id
+    this.value = value
+    this.priority = priorityOf(id)
+    this.deliveries = deliveries
+    this.#leave = over => giveBack(context, id, path, over, stat)
+    const leave = (): Promise<void> => untilEnd(session, over => this.#leave(over))
+    this.lease = new Lease({ zk: context.zk, path, stat, session, leave })
+  }
+
+  /**
+   * Removes the item from the queue. Further steps take effect in the same transaction: all or nothing.
+   * Rejects with LEASE_LOST if the lease is over, and with the error of a step. The item is delivered again then, unless
+   * `error.outcome` is `unknown`: it may be done.
+   *
+   * @example await item.done([op.set('/reports/last', item.value)])
+   */
+  async done(steps: readonly MultiOp<T>[] = []): Promise<void> {
+    if (!Array.isArray(steps)) throw badArguments('done: takes a list of steps')
+    const { zk, layout } = this.#context
+    const own = [op.delete(layout.entry(this.id)), op.delete(layout.lock(this.id))]
+    try {
+      await this.#end((leave, signal) => zk.multi([leave, ...own, ...steps], { signal }))
+    } catch (error) {
+      // Not within `#end`, which tells a repetition by the index of its first step.
+      throw ofCaller(error, own.length + 1, steps)
+    }
+  }
+
+  /**
+   * Gives the item back to the queue, where it keeps its place. After its last delivery it becomes a dead letter.
+   * Rejects with LEASE_LOST if the lease is over. The item is delivered again without this call.
+   *
+   * @example await item.retry({ delay: 5_000, reason: error })
+   */
+  async retry(options: RetryOptions = {}): Promise<void> {
+    checkOptions('retry', options, ['delay', 'reason'])
+    const { delay = 0, reason } = options
+    const { zk, layout, time, deliveriesMax } = this.#context
+    checkDelay('retry', delay)
+    const { signal } = this.lease
+    signal.throwIfAborted()
+    if (this.deliveries >= deliveriesMax) return this.fail(reason ?? `not done in ${this.deliveries} deliveries`)
+    if (delay === 0) return this.lease.release()
+    const until = (await time.now(signal)).latest + delay
+    const parked = [op.delete(layout.lock(this.id)), ...layout.park(this.id, until)]
+    await this.#end((leave, signal) => zk.multi([leave, ...parked], { signal }))
+  }
+
+  /**
+   * Makes the item a dead letter. Rejects with LEASE_LOST if the lease is over.
+   *
+   * @param reason an error or a text. Its first 1000 characters are kept.
+   * @example await item.fail('no such customer')
+   */
+  async fail(reason: unknown): Promise<void> {
+    const { zk, layout, name } = this.#context
+    const text = String(reason instanceof Error ? reason.message : reason)
+    const why: Why = { reason: text.slice(0, REASON_LENGTH_MAX), taker: name }
+    const lock = layout.lock(this.id)
+    const parked = [op.delete(lock), op.create(lock), op.create(layout.letter(this.id), why)]
+    await this.#end((leave, signal) => zk.withCodec(json).multi([leave, ...parked], { signal }))
+  }
+
+  /** Gives the item back if it is still held. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.lease.release()
+  }
+
+  /** Releases the lease by a transaction whose first step is `leave`. If it fails, the item is given back. */
+  async #end(write: (leave: DeleteStep, signal: AbortSignal) => Promise<unknown>): Promise<void> {
+    const { signal, path } = this.lease
+    signal.throwIfAborted()
+    const giveBack = this.#leave
+    let failure: unknown = new ZooKeeperError('LEASE_LOST', `${path}: the session ended before there was an answer`, {
+      path,
+      outcome: 'unknown',
+    })
+    this.#leave = async over => {
+      try {
+        await once(portsOf(this.#context.zk), over, 'NO_NODE', () => write(op.delete(path), over))
+        failure = undefined
+      } catch (error) {
+        if (!over.aborted) failure = error
+        await giveBack(over)
+      }
+    }
+    await this.lease.release()
+    if (failure !== undefined) throw failure
+  }
+}
+
+/** The error of a multi whose first `own` steps the caller does not know. */
+function ofCaller(error: unknown, own: number, steps: readonly MultiOp<never>[]): unknown {
+  if (!(error instanceof ZooKeeperError) || error.index === undefined || error.index < own) return error
+  const { code, path, outcome } = error
+  const index = error.index - own
+  const what = `done: step ${index} (${steps[index]?.kind} ${path}) failed, so the item is delivered again`
+  return new ZooKeeperError(code, what, { path, index, outcome, cause: error })
+}
+
+/** Deletes the znodes of a taker. @param stat of the lease's znode, if it is known */
+export async function giveBack(
+  { zk, layout }: QueueContext,
+  id: string,
+  path: string,
+  signal: AbortSignal,
+  stat?: Stat,
+): Promise<void> {
+  const ports = portsOf(zk)
+  const lock = layout.lock(id)
+  try {
+    await once(ports, signal, 'NO_NODE', () => zk.multi([op.delete(path), op.delete(lock)], { signal }))
+  } catch (error) {
+    if (!hasCode(error, 'NO_NODE')) throw error
+    // One of them was deleted by hand. The other one goes too, but not the lock of the next taker.
+    await answered(ports, signal, () => zk.delete(path, { ifExists: true, signal }))
+    const locked = await answered(ports, signal, () => zk.exists(lock, { signal }))
+    if (locked !== undefined && locked.czxid === stat?.czxid)
+      await answered(ports, signal, () => zk.delete(lock, { ifExists: true, signal }))
+  }
+}
+
+/** Throws BAD_ARGUMENTS unless the delay is from 0 ms to ten years. */
+export function checkDelay(call: string, delay: unknown): void {
+  if (typeof delay === 'number' && delay >= 0 && delay <= DELAY_MS_MAX) return
+  throw badArguments(`${call}: delay must be from 0 to ${DELAY_MS_MAX} ms`)
+}

@@ -1,0 +1,231 @@
+/**
+ * A queue of work for a fleet. An item belongs to one taker at a time, and is delivered until it is done.
+ * - kazoo's LockingQueue works on the same queue: queue-layout.ts.
+ * - An item is put once, even if an answer is lost.
+ * Before: the application. After: queue-taker.ts, queue-item.ts, dead-letters.ts, queue-worker.ts.
+ */
+import { map, type Observable } from 'rxjs'
+import { type MultiOp, op } from '../../client/calls/transaction.js'
+import type { Client } from '../../client/client.js'
+import { portsOf } from '../../client/session/client-internals.js'
+import { badArguments } from '../../client/values/client-options.js'
+import { text } from '../../client/values/codec.js'
+import { ZooKeeperError } from '../../model/errors.js'
+import { joinPath, nameOf } from '../../model/tree/path.js'
+import { LeaderTime } from '../lease/leader-time.js'
+import { inOneSession, once, writeWithin } from '../lease/once.js'
+import { uuid } from '../lease/protected-names.js'
+import { checkOptions, contenderName, type RecipeOptions } from '../lease/recipe-options.js'
+import { answered, type WaitOptions, within } from '../lease/scope.js'
+import { type DeadLetter, discard, idOf, putBack, readLetters } from './dead-letters.js'
+import { checkDelay, type QueueContext, type QueueItem } from './queue-item.js'
+import { delayedEntry, entryPrefix, priorityOf, QueueLayout } from './queue-layout.js'
+import { QueueTaker } from './queue-taker.js'
+import { type WorkOptions, workOn } from './queue-worker.js'
+
+export interface QueueOptions extends RecipeOptions {
+  /** After so many deliveries without `done()`, an item becomes a dead letter. From 1. @default 10 */
+  readonly deliveriesMax?: number | undefined
+  /**
+   * How many items the queue may have, dead letters included, from 1 to 40,000: longer lists are too long for
+   * ZooKeeper's own clients. `put` refuses one more with QUEUE_FULL. @default 10_000
+   */
+  readonly sizeMax?: number | undefined
+}
+
+export interface PutOptions extends WaitOptions {
+  /**
+   * From 0 to 999. A lower one is delivered first. Items of one priority come in the order of their puts. While several
+   * processes take at once, they may overtake each other. @default 100, as in kazoo
+   */
+  readonly priority?: number | undefined
+  /** In ms. The item is delivered after that time. @default 0 */
+  readonly delay?: number | undefined
+}
+
+/** An item that a taker holds, as others see it. */
+export interface TakenItem {
+  readonly id: string
+  readonly priority: number
+  /** What the taker calls itself. kazoo's takers have a random id. */
+  readonly taker: string
+  /** When it was taken, by the leader's clock. */
+  readonly since: Date
+}
+
+const SIZE_MAX = 40_000
+const PRIORITY_MAX = 999
+const VALUES_MAX = 1000
+
+/**
+ * @example
+ * const mails = new Queue(zk, '/queues/mails')
+ * await mails.put({ to: 'ada@example.org' })
+ * await mails.work(async ({ value, lease }) => send(value, { signal: lease.signal }), { signal, concurrency: 4 })
+ */
+export class Queue<T> {
+  readonly #context: QueueContext
+  readonly #taker: QueueTaker<T>
+  readonly #sizeMax: number
+
+  /** @param path of the queue. It is created when it is needed, and stays. */
+  constructor(zk: Client<T>, path: string, options: QueueOptions = {}) {
+    const name = contenderName('Queue', path, options, ['deliveriesMax', 'sizeMax'])
+    const { deliveriesMax = 10, sizeMax = 10_000 } = options
+    if (!Number.isInteger(deliveriesMax) || deliveriesMax < 1)
+      throw badArguments('Queue: deliveriesMax must be a whole number from 1', path)
+    if (!Number.isInteger(sizeMax) || sizeMax < 1 || sizeMax > SIZE_MAX)
+      throw badArguments(`Queue: sizeMax must be a whole number from 1 to ${SIZE_MAX}`, path)
+    const layout = new QueueLayout(path)
+    this.#context = { zk, layout, time: new LeaderTime(zk, layout.delayed), name, deliveriesMax }
+    this.#taker = new QueueTaker(this.#context)
+    this.#sizeMax = sizeMax
+  }
+
+  /**
+   * Puts an item into the queue. Rejects with QUEUE_FULL, DATA_TOO_LARGE, CODEC_ERROR, and at its limits with
+   * OPERATION_TIMEOUT or ABORTED. If `error.outcome` is `unknown`, the item may be in the queue.
+   *
+   * @example await queue.put(job, { priority: 10, delay: 60_000 })
+   */
+  put(value: T, options: PutOptions = {}): Promise<void> {
+    return this.putAll([value], options)
+  }
+
+  /**
+   * Puts up to 1000 items into the queue, all or none. Otherwise like `put`.
+   *
+   * @example await queue.putAll(pages.map(page => ({ page })))
+   */
+  async putAll(values: readonly T[], options: PutOptions = {}): Promise<void> {
+    checkOptions('put', options, ['signal', 'timeout', 'priority', 'delay'])
+    const { priority = 100, delay = 0, ...limits } = options
+    if (!Array.isArray(values) || values.length > VALUES_MAX)
+      throw badArguments(`putAll: takes a list of up to ${VALUES_MAX} values`)
+    if (!Number.isInteger(priority) || priority < 0 || priority > PRIORITY_MAX)
+      throw badArguments(`put: priority must be a whole number from 0 to ${PRIORITY_MAX}`)
+    checkDelay('put', delay)
+    if (values.length === 0) return
+    await this.#write('putting into', limits, async signal => {
+      const { zk, layout } = this.#context
+      const ports = portsOf(zk)
+      await this.#makeRoom(values.length, signal)
+      const receipt = joinPath(layout.puts, uuid(ports.random))
+      const steps = [
+        op.create(receipt, undefined, { ephemeral: true }),
+        ...(delay === 0
+          ? values.map(value => op.create(layout.entry(entryPrefix(priority)), value, { sequential: true }))
+          : await this.#delayed(values, priority, delay, signal)),
+      ]
+      const write = inOneSession(ports, () => zk.multi(steps, { signal }))
+      try {
+        await once(ports, signal, 'NODE_EXISTS', write)
+      } finally {
+        // It is not needed any more. At the latest it ends with the session.
+        answered(ports, undefined, () => zk.delete(receipt, { ifExists: true })).catch(() => undefined)
+      }
+    })
+  }
+
+  /**
+   * Waits for an item and takes it. Rejects with OPERATION_TIMEOUT after `timeout` ms, with ABORTED by its signal, and
+   * with SESSION_EXPIRED or CLOSED when the client has ended.
+   *
+   * @example await using item = await queue.take({ signal, timeout: 5_000 })
+   */
+  take(options: WaitOptions = {}): Promise<QueueItem<T>> {
+    return this.#read('taking from', options, signal => this.#taker.take(signal))
+  }
+
+  /**
+   * Takes item after item. An item is done when `handle` has resolved. If it rejects, the item is delivered again after
+   * 1 s, and after twice as long each further time, up to a minute. In the end it becomes a dead letter.
+   * Resolves when `signal` has aborted and the items in hand are finished. Rejects when the client has ended.
+   *
+   * @example await queue.work(async ({ value, lease }) => resize(value, lease.signal), { signal, concurrency: 4 })
+   */
+  work(handle: (item: QueueItem<T>) => unknown, options: WorkOptions = {}): Promise<void> {
+    return workOn(wait => this.take(wait), handle, options)
+  }
+
+  /** How many items there are, dead letters included. @example if ((await queue.size()) > 1000) … */
+  size(options: WaitOptions = {}): Promise<number> {
+    const { zk, layout } = this.#context
+    return this.#read('counting', options, async signal => {
+      const stat = await answered(portsOf(zk), signal, () => zk.exists(layout.entries, { signal }))
+      return stat?.numChildren ?? 0
+    })
+  }
+
+  /** The items that takers hold, now and after every change. @example queue.taken$.subscribe(items => …) */
+  get taken$(): Observable<readonly TakenItem[]> {
+    const { zk, layout } = this.#context
+    const taken = zk.withCodec(text).subtree$(layout.taken)
+    return taken.pipe(
+      map(({ znodes }) =>
+        // The folder itself and the locks of parked items are not ephemeral.
+        [...znodes].flatMap(([path, { value = '', stat }]) => {
+          const id = nameOf(path)
+          const { ephemeralOwner, ctime } = stat
+          return ephemeralOwner === 0n ? [] : [{ id, priority: priorityOf(id), taker: value, since: new Date(ctime) }]
+        }),
+      ),
+    )
+  }
+
+  /** The dead letters. @example for (const { id, reason } of await queue.dead()) console.log(id, reason) */
+  dead(options: WaitOptions = {}): Promise<DeadLetter<T>[]> {
+    return this.#read('reading the dead letters of', options, signal => readLetters<T>(this.#context, signal))
+  }
+
+  /**
+   * Makes a dead letter an item again, the last one of its priority, with no deliveries.
+   * Rejects with NO_NODE if there is no such letter.
+   *
+   * @example for (const letter of await queue.dead()) await queue.putBack(letter)
+   */
+  putBack(letter: Pick<DeadLetter<T>, 'id'>, options: WaitOptions = {}): Promise<void> {
+    return this.#write('putting a dead letter back into', options, signal =>
+      putBack(this.#context, idOf(letter), signal),
+    )
+  }
+
+  /** Deletes a dead letter. Rejects with NO_NODE if there is no such letter. @example await queue.discard(letter) */
+  discard(letter: Pick<DeadLetter<T>, 'id'>, options: WaitOptions = {}): Promise<void> {
+    return this.#write('deleting a dead letter of', options, signal => discard(this.#context, idOf(letter), signal))
+  }
+
+  #read<R>(what: string, options: WaitOptions, work: (signal: AbortSignal) => Promise<R>): Promise<R> {
+    const { zk, layout } = this.#context
+    return within(portsOf(zk), `${what} ${layout.root}`, options, work)
+  }
+
+  #write<R>(what: string, options: WaitOptions, work: (signal: AbortSignal) => Promise<R>): Promise<R> {
+    const { zk, layout } = this.#context
+    return writeWithin(portsOf(zk), `${what} ${layout.root}`, options, work)
+  }
+
+  async #delayed(values: readonly T[], priority: number, delay: number, signal: AbortSignal): Promise<MultiOp<T>[]> {
+    const { zk, layout, time } = this.#context
+    const until = (await time.now(signal)).latest + delay
+    const id = uuid(portsOf(zk).random).slice(0, 8)
+    return values.flatMap((value, index) => {
+      const name = delayedEntry(priority, until, `${id}-${String(index).padStart(3, '0')}`)
+      return [...layout.park(name, until), op.create(layout.entry(name), value)]
+    })
+  }
+
+  /** Creates the queue if it is missing. Rejects with QUEUE_FULL if it has no room for more items. */
+  async #makeRoom(more: number, signal: AbortSignal): Promise<void> {
+    const { zk, layout } = this.#context
+    const ports = portsOf(zk)
+    const exists = (path: string) => answered(ports, signal, () => zk.exists(path, { signal }))
+    // kazoo creates `entries`, but not `puts`.
+    const [stat, puts] = await Promise.all([exists(layout.entries), exists(layout.puts)])
+    if (stat === undefined || puts === undefined) await layout.create(zk, ports, signal)
+    const size = stat?.numChildren ?? 0
+    if (size + more <= this.#sizeMax) return
+    const message = `${layout.root} has ${size} items, dead letters included. No room for ${more} more: sizeMax is`
+    throw new ZooKeeperError('QUEUE_FULL', `${message} ${this.#sizeMax}`, { path: layout.root })
+  }
+}

@@ -1,0 +1,53 @@
+/**
+ * When a cron expression is due. croner reads it, and loads with the first schedule.
+ * - Times are ms since 1970, and arguments. croner reads no clock here.
+ * Before: schedule.ts.
+ */
+import { badArguments } from '../../client/values/client-options.js'
+
+export interface CronTimes {
+  /** The first time after `since`. Undefined if there is none. */
+  next(since: number): number | undefined
+  /** The last time after `since` that is not after `now`. Undefined if there is none. */
+  latest(since: number, now: number): number | undefined
+}
+
+/** Kept, because a loader may need real time for a second import. Virtual time would go on meanwhile. */
+let croner: Promise<typeof import('croner')> | undefined
+
+/** Rejects with BAD_ARGUMENTS for a wrong expression or time zone, and for an expression without any time. */
+export async function cronTimes(expression: string, timeZone: string): Promise<CronTimes> {
+  if (!isTimeZone(timeZone))
+    throw badArguments(`Schedule: timeZone must be a name such as 'Europe/Berlin', not '${timeZone}'`)
+  croner ??= import('croner')
+  const { Cron } = await croner
+  const read = () => {
+    try {
+      return new Cron(expression, { timezone: timeZone, paused: true })
+    } catch (error) {
+      const why = error instanceof Error ? error.message.replace(/^\w+: /, '') : error
+      throw badArguments(`Schedule: '${expression}' is no cron expression: ${why}`)
+    }
+  }
+  const cron = read()
+  const next = (since: number) => cron.nextRun(new Date(since))?.getTime()
+  if (cron.getOnce() !== null) throw badArguments(`Schedule: '${expression}' is a date, not a cron expression`)
+  if (next(0) === undefined) throw badArguments(`Schedule: '${expression}' is never due`)
+  return {
+    next,
+    latest(since, now) {
+      const first = next(since)
+      if (first === undefined || first > now) return undefined
+      const last = cron.previousRuns(1, new Date(now + 1))[0]?.getTime() ?? first
+      return Math.max(first, last)
+    },
+  }
+}
+
+function isTimeZone(name: string): boolean {
+  try {
+    return typeof name === 'string' && Boolean(new Intl.DateTimeFormat('en', { timeZone: name }))
+  } catch {
+    return false
+  }
+}

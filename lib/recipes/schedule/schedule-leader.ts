@@ -1,0 +1,133 @@
+/**
+ * The process that runs the job of a schedule, for as long as its lease lives.
+ * - Every write has a check of the lease, so a former leader changes nothing.
+ * - A write is safe to repeat, because it holds the whole state.
+ * Before: schedule.ts. After: schedule-state.ts, leader-time.ts.
+ */
+
+import { op } from '../../client/calls/transaction.js'
+import { type ClientPorts, portsOf } from '../../client/session/client-internals.js'
+import { text } from '../../client/values/codec.js'
+import { hasCode, type ZooKeeperError } from '../../model/errors.js'
+import { joinPath } from '../../model/tree/path.js'
+import { LeaderTime } from '../lease/leader-time.js'
+import type { Lease } from '../lease/lease.js'
+import { answered, pause } from '../lease/scope.js'
+import type { AnyClient } from '../lease/znodes.js'
+import type { CronTimes } from './cron-times.js'
+import { interrupted, nextStep, type RunLimits, readState, type SavedRun, type SavedState } from './schedule-state.js'
+
+/** A run in the hands of its job. */
+export interface DueRun {
+  /** When it was due. With it a job can be safe to repeat, such as in the name of a file. */
+  readonly due: Date
+  /** 1, or more if the run was interrupted before. */
+  readonly attempt: number
+  /** The job must end soon after `lease.signal` has aborted. The lease is released when the process stops. */
+  readonly lease: Omit<Lease, 'release' | typeof Symbol.asyncDispose>
+}
+
+export type ScheduledJob = (run: DueRun) => unknown
+
+export interface ScheduleContext {
+  readonly zk: AnyClient
+  readonly path: string
+  readonly name: string
+  readonly cron: string
+  readonly timeZone: string
+  readonly times: CronTimes
+  readonly limits: RunLimits
+}
+
+/** A step of the leader's wall clock is noticed after this time at the latest. */
+const LOOK_MS = 600_000
+const ERROR_LENGTH_MAX = 1000
+
+export class ScheduleLeader {
+  readonly #context: ScheduleContext
+  readonly #ports: ClientPorts
+  readonly #state: string
+  readonly #time: LeaderTime
+
+  constructor(context: ScheduleContext) {
+    const { zk, path } = context
+    this.#context = context
+    this.#ports = portsOf(zk)
+    this.#state = joinPath(path, 'state')
+    this.#time = new LeaderTime(zk, joinPath(path, 'leader'))
+  }
+
+  /** Resolves when the lease has ended. */
+  async serve(lease: Lease, job: ScheduledJob): Promise<void> {
+    const { signal } = lease
+    const { times, limits } = this.#context
+    try {
+      let state = await this.#read(lease)
+      while (!signal.aborted) {
+        const now = await this.#now(signal)
+        const step = nextStep(state, times, now, limits)
+        if ('run' in step)
+          state = await this.#run(lease, job, state, { ...step.run, began: now, by: this.#context.name })
+        else if ('settle' in step) state = await this.#save(lease, step.settle)
+        else await pause(this.#ports, Math.min(LOOK_MS, (step.wait ?? Number.POSITIVE_INFINITY) - now), signal)
+      }
+    } catch (error) {
+      if (!signal.aborted) throw error
+    }
+  }
+
+  async #run(lease: Lease, job: ScheduledJob, before: SavedState, running: SavedRun): Promise<SavedState> {
+    const { due, attempt, began } = running
+    const { clock } = this.#ports
+    const begun = { ...(before.running?.due === due ? before : interrupted(before, began)), since: due, running }
+    await this.#save(lease, begun)
+    const start = clock.now()
+    let failure: { readonly error: string } | undefined
+    try {
+      lease.signal.throwIfAborted()
+      await job({ due: new Date(due), attempt, lease })
+    } catch (error) {
+      // After a graceful stop it is as if the run had never begun, so the next leader begins it.
+      if (lease.signal.aborted) return hasCode(lease.signal.reason, 'LEASE_LOST') ? begun : this.#save(lease, before)
+      failure = { error: String(error instanceof Error ? error.message : error).slice(0, ERROR_LENGTH_MAX) }
+    }
+    const ended = Math.round(began + clock.now() - start)
+    const last = { ...running, ended, outcome: failure ? 'failed' : 'done', ...failure } as const
+    return this.#save(lease, { ...begun, running: undefined, last })
+  }
+
+  async #now(signal: AbortSignal): Promise<number> {
+    return Math.floor((await this.#time.now(signal)).earliest)
+  }
+
+  async #read(lease: Lease): Promise<SavedState> {
+    const { zk, cron, timeZone } = this.#context
+    const { signal } = lease
+    const saved = await answered(this.#ports, signal, async () => {
+      try {
+        return readState((await zk.at(this.#state, text).get({ signal })).value)
+      } catch (error) {
+        if (hasCode(error, 'NO_NODE') || hasCode(error, 'CODEC_ERROR')) return undefined
+        throw error
+      }
+    })
+    if (saved?.cron === cron && saved.timeZone === timeZone) return saved
+    const now = await this.#now(signal)
+    return this.#save(lease, { ...interrupted({ since: 0, ...saved, cron, timeZone }, now), since: now })
+  }
+
+  /** Goes on after a graceful stop, because the znode of the lease is then still there. */
+  async #save(lease: Lease, state: SavedState): Promise<SavedState> {
+    const zk = this.#context.zk.withCodec(text)
+    const value = JSON.stringify(state)
+    await answered(this.#ports, undefined, async () => {
+      try {
+        await zk.multi([lease.check(), op.set(this.#state, value)])
+      } catch (error) {
+        if (!hasCode(error, 'NO_NODE') || (error as ZooKeeperError).index !== 1) throw error
+        await zk.multi([lease.check(), op.create(this.#state, value)])
+      }
+    })
+    return state
+  }
+}

@@ -1,0 +1,104 @@
+/**
+ * A cron job that runs once in the fleet.
+ * - The processes elect one (lead.ts). It runs the job and writes the state, with a check of its lease.
+ * - The ensemble's time decides what is due, so a wrong clock of one process does no harm.
+ * - Runs never overlap, unless a process has lost its lease and its job does not end. Fences are for that.
+ * Before: the application. After: schedule-state.ts decides the steps, schedule-leader.ts takes them.
+ */
+import { map, type Observable } from 'rxjs'
+import type { Client } from '../../client/client.js'
+import { badArguments } from '../../client/values/client-options.js'
+import { text } from '../../client/values/codec.js'
+import { hasCode } from '../../model/errors.js'
+import { joinPath } from '../../model/tree/path.js'
+import { checkOptions, contenderName, type RecipeOptions } from '../lease/recipe-options.js'
+import type { AnyClient } from '../lease/znodes.js'
+import { lead } from '../locks/lead.js'
+import { type CronTimes, cronTimes } from './cron-times.js'
+import { type ScheduledJob, ScheduleLeader } from './schedule-leader.js'
+import { readState, type ScheduleState, shownState } from './schedule-state.js'
+
+export interface ScheduleOptions extends RecipeOptions {
+  /** Where the expression's hours are meant, such as `Europe/Berlin`. @default 'UTC' */
+  readonly timeZone?: string | undefined
+  /**
+   * In ms, from 0. A run that was missed, because no process was there, begins late. After this time it is skipped.
+   * Several missed runs are one run, the latest. @default it always begins
+   */
+  readonly startWithin?: number | undefined
+  /**
+   * How often a run may begin, from 1, if its process dies or is cut off during it. A graceful stop does not count.
+   * With 1, no run is repeated after a crash. @default 3
+   */
+  readonly attempts?: number | undefined
+}
+
+/**
+ * @example
+ * const nightly = await Schedule.open(zk, '/schedules/report', '0 2 * * *', { timeZone: 'Europe/Berlin' })
+ * await nightly.run(({ due, lease }) => report(due, { signal: lease.signal, fence: lease.fence }), { signal })
+ */
+export class Schedule {
+  readonly #zk: Client<string>
+  readonly #path: string
+  readonly #leader: ScheduleLeader
+  readonly #name: string
+
+  private constructor(zk: AnyClient, path: string, name: string, leader: ScheduleLeader) {
+    if (!(leader instanceof ScheduleLeader))
+      throw badArguments('Schedule: call `await Schedule.open(…)` instead of `new Schedule(…)`')
+    this.#zk = zk.withCodec(text)
+    this.#path = path
+    this.#name = name
+    this.#leader = leader
+  }
+
+  /**
+   * Reads the expression, and writes nothing. Rejects with BAD_ARGUMENTS.
+   *
+   * @param path of the schedule. It is created when it is needed, and stays.
+   * @param cron minute, hour, day of month, month, day of week; six fields begin with the second. Also `@daily` and the
+   * like. If it changes, the new one counts from when a process with it leads.
+   */
+  static async open(zk: AnyClient, path: string, cron: string, options: ScheduleOptions = {}): Promise<Schedule> {
+    const name = contenderName('Schedule', path, options, ['timeZone', 'startWithin', 'attempts'])
+    const { timeZone = 'UTC', startWithin = Number.POSITIVE_INFINITY, attempts = 3 } = options
+    if (typeof startWithin !== 'number' || !(startWithin >= 0))
+      throw badArguments('Schedule: startWithin must be a number of ms from 0', path)
+    if (!Number.isInteger(attempts) || attempts < 1)
+      throw badArguments('Schedule: attempts must be a whole number from 1', path)
+    const times: CronTimes = await cronTimes(cron, timeZone)
+    const limits = { startWithin, attempts }
+    return new Schedule(zk, path, name, new ScheduleLeader({ zk, path, name, cron, timeZone, times, limits }))
+  }
+
+  /**
+   * Runs the job whenever it is due and this process is the one that leads. What the job throws is kept as the outcome.
+   * Resolves when `signal` has aborted and the job in hand has ended. If the job then throws, another process runs it
+   * again. Rejects when the client has ended, with SESSION_EXPIRED or CLOSED, and with NO_AUTH.
+   *
+   * @example await nightly.run(({ due }) => report(due), { signal })
+   */
+  async run(job: ScheduledJob, options: { readonly signal?: AbortSignal | undefined } = {}): Promise<void> {
+    checkOptions('run', options, ['signal'])
+    const { signal } = options
+    if (typeof job !== 'function') throw badArguments('run: takes a function', this.#path)
+    const leading = joinPath(this.#path, 'leader')
+    do {
+      try {
+        await lead(this.#zk, leading, lease => this.#leader.serve(lease, job), { name: this.#name, signal })
+      } catch (error) {
+        if (!signal?.aborted || !hasCode(error, 'ABORTED')) throw error
+      }
+    } while (!signal?.aborted)
+  }
+
+  /**
+   * The present run and the last one with its outcome, now and after every change. Ends as the client's streams end.
+   *
+   * @example nightly.state$.subscribe(({ last }) => last?.outcome === 'failed' && alert(last.error))
+   */
+  get state$(): Observable<ScheduleState> {
+    return this.#zk.data$(joinPath(this.#path, 'state')).pipe(map(({ value }) => shownState(readState(value))))
+  }
+}

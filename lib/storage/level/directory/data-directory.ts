@@ -1,0 +1,224 @@
+/**
+ * The directory of one peer: identity, mark, the databases log/ and tree/, and its owner. docs/format.md "Directory".
+ * - Once the identity file exists, everything else has been made and synced. Whatever is missing then is damage (D8).
+ * - Only an empty directory begins a first start. The identity is its last step. Until then it can begin again.
+ * - One process has the directory (directory-lock.ts).
+ * - After the first start, the files of a database are verified before LevelDB opens them.
+ */
+import { readdir, readFile, rm } from 'node:fs/promises'
+import path from 'node:path'
+import { ZooKeeperError } from '../../../model/errors.js'
+import type { StorageIdentity } from '../../storage.js'
+import {
+  type Database,
+  damagedFiles,
+  destroyDatabase,
+  openDatabase,
+  openFailure,
+  requireLabel,
+} from '../leveldb/database.js'
+import { asStorageError, levelCause } from '../leveldb/fail-stop.js'
+import { CHECKPOINT_KEY } from '../leveldb/keys.js'
+import { blankHistory } from '../leveldb/lost-blocks.js'
+import { checkTables, takeBackTornEdit } from '../leveldb/table-check.js'
+import { type CheckpointRecord, decodeCheckpoint } from '../tree/checkpoint-record.js'
+import { type DirectoryLock, isLocked, lockDirectory } from './directory-lock.js'
+import { describeOwner, inThisProcess, openOriginalOf, writeOwner } from './directory-owner.js'
+import { syncDirectory, writeAtomically, writeDurably } from './durable-file.js'
+import { decodeIdentity, encodeIdentity } from './identity.js'
+import { FIRST_START } from './own-directory.js'
+
+/** The opener of each directory that this process has open or is opening. The file `owner` is written later. */
+const openers = new Map<string, string>()
+
+export class DataDirectory {
+  readonly location: string
+  readonly log: Database
+  /** Undefined during a first start, which `complete` ends. */
+  readonly identity: StorageIdentity | undefined
+
+  readonly #lock: DirectoryLock
+  readonly #writeBufferBytes: number | undefined
+
+  private constructor(
+    location: string,
+    lock: DirectoryLock,
+    log: Database,
+    identity: StorageIdentity | undefined,
+    writeBufferBytes: number | undefined,
+  ) {
+    this.#lock = lock
+    this.#writeBufferBytes = writeBufferBytes
+    this.location = location
+    this.log = log
+    this.identity = identity
+  }
+
+  /**
+   * @param location as own-directory.ts gives it
+   * @param opener names this opener in the error that a second one gets
+   * Rejects with DATA_DIR_LOCKED, DATA_CORRUPT or DATA_TOO_NEW.
+   */
+  static async take(location: string, opener: string, writeBufferBytes?: number): Promise<DataDirectory> {
+    claim(location, opener)
+    try {
+      return await DataDirectory.#take(location, opener, writeBufferBytes)
+    } catch (error) {
+      unclaim(location)
+      throw error
+    }
+  }
+
+  static async #take(location: string, opener: string, writeBufferBytes: number | undefined): Promise<DataDirectory> {
+    if (!(await has(location, 'identity'))) await declareFirstStart(location)
+    const lock = await takeLock(location)
+    try {
+      await requireNoCopy(location)
+      await writeOwner(location, opener)
+      // Read it with the lock held: another process may have completed its first start in the meantime.
+      const file = path.join(location, 'identity')
+      const identity = (await has(location, 'identity')) ? decodeIdentity(await readFile(file), file) : undefined
+      if (identity !== undefined) await requireIntactFiles(location, identity)
+      const log = await openLog(location, identity === undefined, writeBufferBytes)
+      return new DataDirectory(location, lock, log, identity, writeBufferBytes)
+    } catch (error) {
+      await lock.release()
+      throw error
+    }
+  }
+
+  file(name: 'mark' | 'tree'): string {
+    return path.join(this.location, name)
+  }
+
+  async openTree(): Promise<Database> {
+    try {
+      return await openOrBeginAgain(this.location, 'tree', this.identity === undefined, this.#writeBufferBytes)
+    } catch (error) {
+      throw openFailure(this.file('tree'), error)
+    }
+  }
+
+  /** The last step of the first start. */
+  async complete(identity: StorageIdentity): Promise<void> {
+    await syncDirectory(this.location)
+    await writeAtomically(path.join(this.location, 'identity'), encodeIdentity(identity))
+  }
+
+  /** Removes the marker of the first start, which has ended. */
+  async settle(): Promise<void> {
+    if (await has(this.location, FIRST_START)) await rm(path.join(this.location, FIRST_START))
+  }
+
+  async release(): Promise<void> {
+    try {
+      await rm(path.join(this.location, 'owner'), { force: true })
+    } finally {
+      await this.log
+        .close()
+        .finally(() => this.#lock.release())
+        .finally(() => unclaim(this.location))
+    }
+  }
+}
+
+/** Called before the lock is taken. Throws DATA_DIR_LOCKED, with the opener, if this process has the directory. */
+export function claim(location: string, opener: string): void {
+  const other = openers.get(location)
+  if (other !== undefined) throw locked(location, inThisProcess(other))
+  openers.set(location, opener)
+}
+
+export function unclaim(location: string): void {
+  openers.delete(location)
+}
+
+export async function declareFirstStart(location: string): Promise<void> {
+  if (await has(location, FIRST_START)) return
+  await writeDurably(path.join(location, FIRST_START), Buffer.alloc(0))
+  await syncDirectory(location)
+}
+
+/** Rejects with DATA_DIR_LOCKED, which names the owner. */
+export async function takeLock(location: string): Promise<DirectoryLock> {
+  const lock = await lockDirectory(location).catch(error => {
+    throw asStorageError(`cannot lock ${location}`, error)
+  })
+  if (lock === undefined) throw await lockedByOther(location)
+  return lock
+}
+
+async function requireNoCopy(location: string): Promise<void> {
+  const original = await openOriginalOf(location)
+  if (original === undefined) return
+  throw new ZooKeeperError(
+    'DATA_DIR_LOCKED',
+    `${location} was copied while a peer had the original open (${original}). Beside the original it would lose ` +
+      `acknowledged writes. If that peer has been stopped for good, remove ${path.join(location, 'owner')} and start again.`,
+  )
+}
+
+async function requireIntactFiles(location: string, { incarnation }: StorageIdentity): Promise<void> {
+  const [log, tree] = ['log', 'tree'].map(name => path.join(location, name)) as [string, string]
+  for (const database of [log, tree]) await takeBackTornEdit(database)
+  const [inLog, inTree] = await Promise.all([checkTables(log), checkTables(tree)])
+  const damaged = [...inLog, ...inTree]
+  if (damaged.length === 0) return
+  if (inTree.length > 0) throw damagedFiles(damaged)
+  const checkpoint = await checkpointIn(tree, incarnation).catch(() => undefined)
+  // An unreadable checkpoint is not reported here: the damage of log/ comes first.
+  if (checkpoint === undefined || !(await blankHistory(inLog, checkpoint))) throw damagedFiles(damaged)
+}
+
+async function checkpointIn(tree: string, incarnation: string): Promise<CheckpointRecord> {
+  const database = await openDatabase(tree, false)
+  try {
+    await requireLabel(database, incarnation, 'tree')
+    return decodeCheckpoint(await database.get(CHECKPOINT_KEY), 'the checkpoint record')
+  } finally {
+    await database.close()
+  }
+}
+
+async function openLog(location: string, create: boolean, writeBufferBytes: number | undefined): Promise<Database> {
+  try {
+    return await openOrBeginAgain(location, 'log', create, writeBufferBytes)
+  } catch (error) {
+    // Where lock/ is missing, offline-directory.ts makes none. It then holds only the locks of log/ and tree/.
+    if (isLocked(error)) throw await lockedByOther(location, error)
+    throw openFailure(path.join(location, 'log'), error)
+  }
+}
+
+export async function lockedByOther(location: string, cause?: unknown): Promise<ZooKeeperError> {
+  return locked(location, await describeOwner(location), cause)
+}
+
+function locked(location: string, owner: string, cause?: unknown): ZooKeeperError {
+  return new ZooKeeperError('DATA_DIR_LOCKED', `${location} is open already ${owner}`, { cause })
+}
+
+/**
+ * Opens a database. LevelDB does not sync the first MANIFEST, so a power cut during the first start may leave one that
+ * LevelDB refuses. The database is then made again.
+ */
+async function openOrBeginAgain(
+  directory: string,
+  name: 'log' | 'tree',
+  create: boolean,
+  writeBufferBytes: number | undefined,
+): Promise<Database> {
+  const location = path.join(directory, name)
+  try {
+    return await openDatabase(location, create, writeBufferBytes)
+  } catch (error) {
+    const begun = create && levelCause(error)?.code === 'LEVEL_CORRUPTION' && !(await has(directory, 'identity'))
+    if (!begun) throw error
+    await destroyDatabase(location)
+    return openDatabase(location, create, writeBufferBytes)
+  }
+}
+
+async function has(location: string, name: string): Promise<boolean> {
+  return (await readdir(location)).includes(name)
+}

@@ -1,0 +1,57 @@
+/**
+ * The lock of a data directory: two locks in `lock/`, taken in this order and held together.
+ * - `held`, by file-lock.ts.
+ * - The lock of an empty LevelDB database, which keeps out earlier releases. On POSIX it belongs to the process, which
+ *   loses it by closing any descriptor of the file LOCK: after a copy of the directory, or a second attempt to lock it.
+ * The lock of log/ does not serve: LevelDB takes it as it reads the database, which table-check.ts must verify first.
+ * Before: data-directory.ts, level-parts.ts (replaceDamaged), offline-directory.ts.
+ */
+import { mkdir, rm } from 'node:fs/promises'
+import path from 'node:path'
+import { levelCause } from '../leveldb/fail-stop.js'
+import { Level } from '../leveldb/native-level.js'
+import { lockFile } from './file-lock.js'
+
+export interface DirectoryLock {
+  release(): Promise<void>
+}
+
+/** Relative to a data directory. */
+export const HELD = path.join('lock', 'held')
+
+/** Resolves with undefined while another owner has the lock. */
+export async function lockDirectory(directory: string): Promise<DirectoryLock | undefined> {
+  const location = path.join(directory, 'lock')
+  await mkdir(location, { recursive: true, mode: 0o700 })
+  const held = await lockFile(path.join(directory, HELD), true)
+  if (held === undefined) return undefined
+  try {
+    const database = await openLock(location)
+    return { release: () => database.close().finally(() => held.release()) }
+  } catch (error) {
+    await held.release()
+    if (isLocked(error)) return undefined
+    throw error
+  }
+}
+
+export function isLocked(error: unknown): boolean {
+  return levelCause(error)?.code === 'LEVEL_LOCKED'
+}
+
+async function openLock(location: string): Promise<Level> {
+  try {
+    return await openEmpty(location)
+  } catch (error) {
+    if (isLocked(error)) throw error
+    // A power cut or the disk may have damaged this database. It is empty, so make it again. The file LOCK stays.
+    await rm(path.join(location, 'CURRENT'), { force: true })
+    return openEmpty(location)
+  }
+}
+
+async function openEmpty(location: string): Promise<Level> {
+  const database = new Level(location)
+  await database.open({ createIfMissing: true, writeBufferSize: 64 * 1024, cacheSize: 0 })
+  return database
+}

@@ -1,0 +1,140 @@
+/**
+ * The file `owner` says which process has a data directory open.
+ * - The holder of the lock writes it, and removes it at close.
+ * - Error messages name the owner from it.
+ * - It reveals a copy of an open directory. Beside the original, both would acknowledge writes as one peer.
+ * - In a copy of the files, `owner` and `lock/held` are not the ones that `owner` describes.
+ * Before: data-directory.ts, which holds the lock; cli/offline/examination.ts.
+ */
+import { createHash } from 'node:crypto'
+import { readdir, readFile, readlink, stat, writeFile } from 'node:fs/promises'
+import { hostname } from 'node:os'
+import path from 'node:path'
+import { HELD } from './directory-lock.js'
+
+/** Earlier releases write only the first two fields. */
+interface Owner {
+  readonly pid: number
+  /** The place in the program that opened the directory. */
+  readonly opener: string
+  readonly directory?: string
+  readonly host?: string
+  /** Where `pid` is valid: see `systemHere`. */
+  readonly system?: string
+  /** The birth time of this file, which a copied file does not keep. '0' if the file system has none. */
+  readonly born?: string
+  /** Device and inode of the locked file. The process has the directory as long as it has this file open. */
+  readonly held?: string | undefined
+}
+
+const FILE = 'owner'
+
+/** The caller must hold the lock. */
+export async function writeOwner(directory: string, opener: string): Promise<void> {
+  const file = path.join(directory, FILE)
+  // The file must exist before its birth time can be read. One that a crash left behind keeps its birth time.
+  await writeFile(file, '', { mode: 0o600 })
+  const owner: Owner = {
+    pid: process.pid,
+    opener,
+    directory,
+    host: hostname(),
+    system: await systemHere(),
+    born: await birthOf(file),
+    held: await inodeOf(path.join(directory, HELD)),
+  }
+  await writeFile(file, JSON.stringify(owner))
+}
+
+/** For "… is open already". */
+export async function describeOwner(directory: string): Promise<string> {
+  const owner = await readOwner(directory)
+  // The owner has not written the file yet, or has just removed it.
+  return owner === undefined ? 'elsewhere' : describe(owner)
+}
+
+export function inThisProcess(opener: string): string {
+  return `in this process (pid ${process.pid}), by ${opener}`
+}
+
+/**
+ * Describes the open directory that this one is a copy of: "/data, in the process with pid 7".
+ * Undefined for a directory that was closed, for an original, and for a copy whose original is known to be closed.
+ */
+export async function openOriginalOf(directory: string): Promise<string | undefined> {
+  const owner = await readOwner(directory)
+  if (owner === undefined) return undefined
+  const held = await inodeOf(path.join(directory, HELD))
+  if (owner.held === held && owner.system === (await systemHere())) return undefined
+  const open = await isOpen(owner)
+  const isCopy =
+    owner.born !== undefined && owner.born !== '0' && owner.born !== (await birthOf(path.join(directory, FILE)))
+  if (open === false || (open === undefined && !isCopy)) return undefined
+  return `${owner.directory}, ${await describe(owner)}`
+}
+
+/**
+ * 32 hexadecimal digits that stay the same over restarts. Copying the files changes them, cloning the volume does not.
+ * The directory must have an identity.
+ */
+export async function placeOf(directory: string, incarnation: string): Promise<string> {
+  const { ino, birthtimeNs } = await stat(path.join(directory, 'identity'), { bigint: true })
+  return createHash('sha256').update(`${incarnation} ${ino} ${birthtimeNs}`).digest('hex').slice(0, 32)
+}
+
+async function readOwner(directory: string): Promise<Owner | undefined> {
+  try {
+    const owner: unknown = JSON.parse(await readFile(path.join(directory, FILE), 'utf8'))
+    return owner instanceof Object ? (owner as Owner) : undefined
+  } catch {
+    // Missing, or incomplete after a power cut, since the file is not synced.
+    return undefined
+  }
+}
+
+async function describe({ pid, opener, host, system }: Owner): Promise<string> {
+  const here = system === undefined || system === (await systemHere())
+  if (here && pid === process.pid) return inThisProcess(opener)
+  return `in the process with pid ${pid}${here ? '' : ` of ${host}`}`
+}
+
+/** Whether the owner still has its directory open. Undefined if this process cannot know. */
+async function isOpen({ pid, system, held }: Owner): Promise<boolean | undefined> {
+  if (held === undefined || system !== (await systemHere())) return undefined
+  try {
+    process.kill(pid, 0)
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ESRCH') return false
+  }
+  // Another process may have this pid now, or the process may have closed the directory.
+  const descriptors = `/proc/${pid}/fd`
+  try {
+    const files = await Promise.all((await readdir(descriptors)).map(name => inodeOf(path.join(descriptors, name))))
+    return files.includes(held)
+  } catch {
+    return undefined
+  }
+}
+
+/** Equal for two processes for which a pid means the same process: one boot of one machine, one PID namespace. */
+async function systemHere(): Promise<string> {
+  try {
+    const boot = await readFile('/proc/sys/kernel/random/boot_id', 'utf8')
+    return `${boot.trim()} ${await readlink('/proc/self/ns/pid')}`
+  } catch {
+    return hostname()
+  }
+}
+
+async function birthOf(file: string): Promise<string> {
+  return String((await stat(file, { bigint: true })).birthtimeNs)
+}
+
+async function inodeOf(file: string): Promise<string | undefined> {
+  try {
+    const { dev, ino } = await stat(file, { bigint: true })
+    return `${dev}:${ino}`
+  } catch {
+    return undefined
+  }
+}

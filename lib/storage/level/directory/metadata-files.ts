@@ -1,0 +1,46 @@
+/**
+ * Notes: small texts in files beside the databases. docs/format.md "Notes".
+ * - A note is replaced whole or not at all. Its last line is the CRC32 of its text.
+ * - It needs no open store, so a peer can have one before it has an id. A repair leaves it in place.
+ * Before: level-storage.ts.
+ */
+import { readFile } from 'node:fs/promises'
+import path from 'node:path'
+import { ZooKeeperError } from '../../../model/errors.js'
+import type { NoteName } from '../../storage.js'
+import { asStorageError } from '../leveldb/fail-stop.js'
+import { writeAtomically } from './durable-file.js'
+import { checksumOf } from './identity.js'
+import { locateData, ownDirectory } from './own-directory.js'
+
+/** Undefined if there is no such note. Rejects with DATA_CORRUPT or STORAGE_FAILED. */
+export async function readNote(dataDir: string, name: NoteName): Promise<string | undefined> {
+  try {
+    const file = fileOf(await locateData(dataDir), name)
+    const content = await readFile(file, 'utf8')
+    const text = content.slice(0, content.lastIndexOf('\ncrc32 '))
+    if (content !== withChecksum(text)) throw new ZooKeeperError('DATA_CORRUPT', `${file} is damaged`)
+    return text
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
+    throw asStorageError(`reading ${fileOf(dataDir, name)}`, error)
+  }
+}
+
+/** Creates `dataDir` if need be. Rejects with STORAGE_FAILED, or with DATA_CORRUPT if it holds other things. */
+export async function saveNote(dataDir: string, name: NoteName, text: string): Promise<void> {
+  try {
+    const { location } = await ownDirectory(dataDir, () => undefined)
+    await writeAtomically(fileOf(location, name), Buffer.from(withChecksum(text)))
+  } catch (error) {
+    throw asStorageError(`saving ${fileOf(dataDir, name)}`, error)
+  }
+}
+
+function fileOf(location: string, name: NoteName): string {
+  return path.join(location, `${name}.note`)
+}
+
+function withChecksum(text: string): string {
+  return `${text}\ncrc32 ${checksumOf(text)}\n`
+}

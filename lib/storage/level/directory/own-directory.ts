@@ -1,0 +1,140 @@
+/**
+ * Finds the directory of a peer, or creates one for its first start.
+ * - Nothing in an existing directory is changed, not even its mode, until it is known to be this peer's.
+ * - The peer's own directory is private, because it holds the passwords of sessions.
+ * - If another user owns the given directory, such as the root of a volume, the data go into a directory below it.
+ * Before: level-parts.ts, offline-directory.ts. After: data-directory.ts locks it.
+ */
+import { chmod, mkdir, readdir, readFile, realpath, stat } from 'node:fs/promises'
+import path from 'node:path'
+import { ZooKeeperError } from '../../../model/errors.js'
+import { noteNames, type StorageIdentity } from '../../storage.js'
+import { syncDirectory } from './durable-file.js'
+import { decodeIdentity } from './identity.js'
+
+const PRIVATE = 0o700
+/** The peer's directory below one that belongs to another user. */
+const BELOW = 'vivarium'
+/** Exists until a first start has finished. */
+export const FIRST_START = 'first-start'
+/** Exists while `recover` replaces the contents (replacement.ts). */
+export const RECOVERING = 'recovering'
+/** The files of metadata-files.ts. They may exist before the first start. */
+export const NOTE_FILES: readonly string[] = noteNames.flatMap(name => [`${name}.note`, `${name}.note.new`])
+
+/** What version control, desktops, file systems and storage servers put into an empty directory. */
+const LEFT_BY_TOOLS = [
+  /^\.(git|hg)?(keep|ignore|attributes)$|^\.(empty|placeholder)$/,
+  /^\.(DS_Store|localized|Trashes|fseventsd|Spotlight-V100|TemporaryItems|apdisk|_.*)$/,
+  /^(Thumbs\.db|desktop\.ini|System Volume Information|\$RECYCLE\.BIN)$/i,
+  /^\.(directory|Trash-\d+)$/,
+  /^(lost\+found|a?quota\.(user|group)|\.(snapshots?|trashcan|glusterfs|(nfs|fuse_hidden)[\da-f]+))$/,
+] as const
+
+export function isLeftByTool(name: string): boolean {
+  return LEFT_BY_TOOLS.some(pattern => pattern.test(name))
+}
+
+export interface OwnDirectory {
+  /** The canonical path. */
+  readonly location: string
+  /** For the operator. */
+  readonly warnings: readonly string[]
+}
+
+/**
+ * Creates `dataDir` if it does not exist.
+ * @param requireOwn throws for the identity of another peer
+ * Rejects with the error of `requireOwn`, with DATA_TOO_NEW, or with DATA_CORRUPT if `dataDir` holds other things.
+ */
+export async function ownDirectory(
+  dataDir: string,
+  requireOwn: (identity: StorageIdentity) => void,
+): Promise<OwnDirectory> {
+  await makeDirectory(dataDir)
+  const found = await locateData(dataDir)
+  const isEmpty = await requireOwnOrEmpty(found, requireOwn)
+  const isOurs = await makePrivate(found)
+  const location = isOurs || !isEmpty ? found : path.join(found, BELOW)
+  if (location !== found) {
+    await makeDirectory(location)
+    await makePrivate(location)
+  }
+  const mode = await openMode(location)
+  if (mode === 0) return { location, warnings: [] }
+  const warning =
+    `other users may read ${location} (mode ${mode.toString(8)}), which holds the passwords of sessions. This process ` +
+    'cannot change that: make the user it runs as the owner, with mode 700'
+  return { location, warnings: [warning] }
+}
+
+/** The directory with the data: `dataDir` or the one below it. Rejects if `dataDir` does not exist. */
+export async function locateData(dataDir: string): Promise<string> {
+  const location = await realpath(dataDir)
+  const below = path.join(location, BELOW)
+  return !(await holdsData(location)) && (await holdsData(below)) ? below : location
+}
+
+async function holdsData(location: string): Promise<boolean> {
+  const names = await namesIn(location)
+  return ['identity', FIRST_START, RECOVERING, 'log', 'tree', 'mark', ...NOTE_FILES].some(name => names.includes(name))
+}
+
+async function namesIn(location: string): Promise<readonly string[]> {
+  try {
+    return await readdir(location)
+  } catch {
+    return []
+  }
+}
+
+async function makeDirectory(location: string): Promise<void> {
+  const made = await mkdir(location, { recursive: true, mode: PRIVATE })
+  if (made !== undefined) await syncDirectory(path.dirname(path.resolve(made)))
+}
+
+/** False if the directory belongs to another user. */
+async function makePrivate(location: string): Promise<boolean> {
+  if ((await openMode(location)) === 0) return true
+  try {
+    await chmod(location, PRIVATE)
+    return true
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'EPERM') throw error
+    return false
+  }
+}
+
+/** The mode of a directory that other users can enter or read, else 0. Windows has no such bits. */
+async function openMode(location: string): Promise<number> {
+  const mode = (await stat(location)).mode & 0o7777
+  return process.platform === 'win32' || (mode & 0o077) === 0 ? 0 : mode
+}
+
+/** True if the directory has nothing of a peer in it. Throws for any other contents that are not this peer's. */
+async function requireOwnOrEmpty(location: string, requireOwn: (identity: StorageIdentity) => void): Promise<boolean> {
+  const names = await readdir(location)
+  if (names.includes('identity')) {
+    const file = path.join(location, 'identity')
+    requireOwn(decodeIdentity(await readFile(file), file))
+    return false
+  }
+  if (names.includes(FIRST_START)) return false
+  if (names.includes(RECOVERING)) {
+    throw new ZooKeeperError(
+      'DATA_CORRUPT',
+      `${location}: a recovery was begun and has not come to its end. Give the same command again: vivarium recover`,
+    )
+  }
+  // An empty directory below may be left by an interrupted first start.
+  const begun = names.includes(BELOW) && (await namesIn(path.join(location, BELOW))).length === 0
+  const own = ['owner', ...NOTE_FILES, ...(begun ? [BELOW] : [])]
+  const foreign = names.filter(name => !own.includes(name) && !isLeftByTool(name))
+  if (foreign.length === 0) return true
+  throw new ZooKeeperError(
+    'DATA_CORRUPT',
+    `${location} has no identity file but is not empty (${foreign.slice(0, 5).join(', ')}). If it is the data directory ` +
+      'of a peer, restore that file from a backup of this very directory, or move the directory away and start with an ' +
+      'empty one; if not, choose another.',
+  )
+}

@@ -1,0 +1,151 @@
+/**
+ * The past states of znodes on disk, in history/: files of pieces, and a database that is their index.
+ * - It is written before the checkpoint that it belongs to. What the checkpoint does not cover is cut at the next start,
+ *   and comes again with the log.
+ * - It belongs to one generation of the tree. It begins anew after a snapshot, a gap, a repair or damage.
+ * - A peer needs none of it, so its tables are not verified at a start.
+ * Before: level-storage.ts. After: history-files.ts, history-index.ts. The rules: ../../znode-history.ts.
+ */
+import { rm } from 'node:fs/promises'
+import path from 'node:path'
+import { piecesFor, statesIn } from '../../../model/codec/history-piece.js'
+import { ZooKeeperError } from '../../../model/errors.js'
+import type { ReplacedZnode } from '../../../model/tree/replaced-znode.js'
+import type { ReplicaChanges } from '../../../model/tree/replica-image.js'
+import { formatZxid, isAfter, later, type Zxid } from '../../../model/zxid.js'
+import { type HistoryLimits, outdated, type ReplacedQuery, type ZnodeHistory } from '../../znode-history.js'
+import { type Database, openDatabase, writeBatch } from '../leveldb/database.js'
+import { reasonOf } from '../leveldb/fail-stop.js'
+import type { CheckpointRecord } from '../tree/checkpoint-record.js'
+import { giveUpOtherFiles, readPiece, writePieces } from './history-files.js'
+import {
+  allPieces,
+  decodePiece,
+  historyLabel,
+  pieceDeletion,
+  pieceOperation,
+  rangeOperation,
+  readRange,
+  type StoredPiece,
+} from './history-index.js'
+import { formerPieces } from './history-migration.js'
+
+const NAME = 'history'
+
+type Place = Pick<CheckpointRecord, 'generation' | 'zxid'>
+
+/** Deletes what a peer with `historyKept` has left. */
+export function deleteZnodeHistory(location: string): Promise<void> {
+  return rm(path.join(location, NAME), { recursive: true, force: true })
+}
+
+export class LevelZnodeHistory implements ZnodeHistory {
+  readonly #database: Database
+  readonly #limits: HistoryLimits
+  readonly #incarnation: string
+  #since: Zxid
+  #pieces: StoredPiece[] = []
+
+  private constructor(database: Database, limits: HistoryLimits, incarnation: string, since: Zxid) {
+    this.#database = database
+    this.#limits = limits
+    this.#incarnation = incarnation
+    this.#since = since
+  }
+
+  /** @param warn is told why an unreadable history is replaced by an empty one */
+  static async open(
+    location: string,
+    incarnation: string,
+    checkpoint: Place,
+    limits: HistoryLimits,
+    warn: (message: string) => void,
+  ): Promise<LevelZnodeHistory> {
+    const place = path.join(location, NAME)
+    let database: Database | undefined
+    try {
+      database = await openDatabase(place, true)
+      const history = new LevelZnodeHistory(database, limits, incarnation, checkpoint.zxid)
+      if (!(await history.#continues(checkpoint))) await history.restart(checkpoint)
+      return history
+    } catch (error) {
+      await database?.close()
+      warn(`the history of znodes in ${place} cannot be read (${reasonOf(error)}). It begins anew`)
+    }
+    await deleteZnodeHistory(location)
+    const history = new LevelZnodeHistory(await openDatabase(place, true), limits, incarnation, checkpoint.zxid)
+    await history.restart(checkpoint)
+    return history
+  }
+
+  get since(): Zxid {
+    return this.#since
+  }
+
+  /** Called before the checkpoint is written. */
+  async add({ replaced = [], zxid, time }: ReplicaChanges): Promise<void> {
+    const added = await writePieces(this.#database.location, replaced)
+    this.#pieces = this.#pieces.concat(added)
+    const gone = this.#pieces.splice(0, outdated(this.#pieces, this.#limits, time))
+    // Readers learn first that these states are gone.
+    this.#since = later(this.#since, gone.at(-1)?.last ?? this.#since)
+    await this.#save(zxid, added, gone)
+  }
+
+  /** A snapshot has replaced the tree. */
+  async restart({ generation, zxid }: Place): Promise<void> {
+    this.#since = zxid
+    this.#pieces = []
+    await this.#database.clear()
+    const range = rangeOperation({ since: zxid, until: zxid })
+    await writeBatch(this.#database, [historyLabel(this.#incarnation, generation), range])
+    await giveUpOtherFiles(this.#database.location, [])
+  }
+
+  /** Damage ends the reading with HISTORY_PURGED. The history then begins after it. */
+  async *read(query: ReplacedQuery): AsyncIterable<readonly ReplacedZnode[]> {
+    const { location } = this.#database
+    for (const piece of piecesFor(this.#pieces, query)) {
+      const states = await readPiece(location, piece)
+      if (!isAfter(piece.last, this.#since)) continue
+      if (states === undefined) {
+        this.#since = piece.last
+        const why = `a file in ${location} is damaged, so the history of this peer begins at ${formatZxid(piece.last)}`
+        throw new ZooKeeperError('HISTORY_PURGED', why)
+      }
+      yield statesIn(states, query)
+    }
+  }
+
+  close(): Promise<void> {
+    return this.#database.close()
+  }
+
+  /** Cuts off what the checkpoint does not cover. False if this is not the history up to the checkpoint. */
+  async #continues({ generation, zxid }: Place): Promise<boolean> {
+    const label = historyLabel(this.#incarnation, generation)
+    if ((await this.#database.get(label.key))?.equals(label.value) !== true) return false
+    const range = await readRange(key => this.#database.get(key))
+    if (isAfter(zxid, range.until) || isAfter(range.since, zxid)) return false
+    this.#since = range.since
+    for await (const { pieces, deletions } of formerPieces(this.#database)) {
+      const stored = await writePieces(this.#database.location, pieces)
+      await writeBatch(this.#database, [...deletions, ...stored.map(pieceOperation)])
+    }
+    const uncovered: StoredPiece[] = []
+    for await (const [key, value] of this.#database.iterator(allPieces)) {
+      const piece = decodePiece(key, value)
+      if (isAfter(piece.last, zxid)) uncovered.push(piece)
+      else this.#pieces.push(piece)
+    }
+    await this.#save(zxid, [], uncovered)
+    return true
+  }
+
+  /** Changes the index in one batch. Then it gives up the files that the index does not name. */
+  async #save(until: Zxid, added: readonly StoredPiece[], gone: readonly StoredPiece[]): Promise<void> {
+    const range = rangeOperation({ since: this.#since, until })
+    await writeBatch(this.#database, [...added.map(pieceOperation), ...gone.map(pieceDeletion), range])
+    await giveUpOtherFiles(this.#database.location, this.#pieces)
+  }
+}

@@ -1,0 +1,193 @@
+/**
+ * One LevelDB database of the store, and the operations that all parts of the store share.
+ *
+ * LevelDB syncs only the newest of its write-ahead files. If it began a new file after an unsynced write, a later
+ * synced write does not make the earlier one durable. So every write that a later one relies on goes through putSynced
+ * or writeBatch.
+ */
+import { ZooKeeperError } from '../../../model/errors.js'
+import { asStorageError, levelCause, reasonOf } from './fail-stop.js'
+import { decodeWords, encodeWords } from './fixed-record.js'
+import { type KeyRange, LABEL_KEY } from './keys.js'
+import { Level } from './native-level.js'
+import type { DamagedFile } from './table-check.js'
+import { WriteAheadBackup } from './write-ahead-backup.js'
+import { WriteAheadNames } from './write-ahead-names.js'
+import { WriteAheadPadding } from './write-ahead-padding.js'
+
+export class Database extends Level<Buffer, Buffer> {
+  #names: WriteAheadNames | undefined
+  readonly #padding = new WriteAheadPadding(this.location)
+  /** The last write. It stays rejected once a write has failed. */
+  #writing: Promise<void> = Promise.resolve()
+
+  /** Opens it as `openDatabase` says. Called in the same turn as the constructor, after which LevelDB opens by itself. */
+  async begin(create: boolean, writeBufferSize: number, backup: WriteAheadBackup): Promise<void> {
+    await this.open({ createIfMissing: create, writeBufferSize })
+    try {
+      await backup.release()
+      this.#names = await WriteAheadNames.open(this.location, writeBufferSize, () => memoryBytesOf(this))
+      await backup.remove()
+    } catch (error) {
+      await this.close()
+      throw error
+    }
+  }
+
+  /**
+   * Runs `write`, a synced write of entries that take `room`. When this resolves, they survive a power cut.
+   * - Writes run one after another.
+   * - None runs after a failed one. LevelDB then takes its write-ahead file for longer than it is, and would confirm
+   *   writes that it cannot read again.
+   * @param entryBytes of a write of one entry, for which the write-ahead file is padded
+   */
+  durably(room: number, write: () => Promise<void>, entryBytes?: number): Promise<void> {
+    const names = this.#names
+    if (names === undefined) throw new Error('the database has not been opened')
+    this.#writing = this.#writing.then(async () => {
+      if (entryBytes !== undefined) await this.#padding.before(entryBytes, names.newest)
+      await names.around(room, write)
+    })
+    return this.#writing
+  }
+}
+
+/** The write buffers and the block cache together. */
+export function memoryBytesOf(database: object): number {
+  // The types of `level` also cover browsers and leave out `getProperty`.
+  const bytes = (database as { getProperty(name: string): string }).getProperty('leveldb.approximate-memory-usage')
+  return bytes === '' ? Number.POSITIVE_INFINITY : Number(bytes)
+}
+
+export type Operation =
+  | { readonly type: 'put'; readonly key: Buffer; readonly value: Buffer }
+  | { readonly type: 'del'; readonly key: Buffer }
+
+/** Without the encodings, `level` copies the options of each write. */
+const SYNCED = { sync: true, keyEncoding: 'buffer', valueEncoding: 'buffer' } as const
+const LABEL_VERSION = 1
+/** LevelDB's own default. */
+const WRITE_BUFFER_BYTES = 4 * 1024 * 1024
+const CLEAR_SLICE = 1000
+
+/**
+ * Opens an existing database. Only with `create`, during a first start, may LevelDB make one. Otherwise it would begin
+ * a new database over the files of an old one whose CURRENT is missing (D8).
+ * Rejects with LevelDB's own error, in which the caller recognises a lock, or with STORAGE_FAILED if LevelDB has ignored
+ * an error of the disk.
+ */
+export async function openDatabase(
+  location: string,
+  create: boolean,
+  writeBufferSize = WRITE_BUFFER_BYTES,
+): Promise<Database> {
+  const backup = await WriteAheadBackup.make(location, create)
+  const database = new Database(location, { keyEncoding: 'buffer', valueEncoding: 'buffer' })
+  await database.begin(create, writeBufferSize, backup)
+  return database
+}
+
+/** Rejects while the database is open. */
+export async function destroyDatabase(location: string): Promise<void> {
+  // The types of `level` also cover browsers and leave out `destroy`.
+  await (Level as unknown as { destroy(location: string): Promise<void> }).destroy(location)
+}
+
+export function openFailure(location: string, error: unknown): ZooKeeperError {
+  if (error instanceof ZooKeeperError) return error
+  const why = levelCause(error)?.message ?? String((error as Error).cause ?? error)
+  if (!/does not exist|no such file|corrupt/i.test(why)) return asStorageError(`cannot open ${location}`, error)
+  return new ZooKeeperError(
+    'DATA_CORRUPT',
+    `${location} is missing or damaged (${why}), though this directory has been in use. ${WHAT_TO_DO}`,
+    { cause: error },
+  )
+}
+
+/** The error for files that were found damaged before LevelDB opened them. */
+export function damagedFiles([first, ...others]: readonly DamagedFile[]): ZooKeeperError {
+  const more = others.length === 0 ? '' : `, and so are ${others.length} other files`
+  return new ZooKeeperError(
+    'DATA_CORRUPT',
+    `${first?.file} is missing or damaged (${first?.why})${more}, though this directory has been in use. ${WHAT_TO_DO}`,
+  )
+}
+
+/** The database belongs to another data directory. The identity and the epochs may be another peer's, too. */
+export class ForeignDatabase extends ZooKeeperError {}
+
+export const WHAT_TO_DO =
+  'A peer must not go on without what it has acknowledged. If a majority of the other peers is well, move the data directory away and ' +
+  'start this peer with an empty one: it receives everything from the leader. If not, keep the directory: it may hold the only copy.'
+
+/** The label names a database's data directory. It reveals a database of another directory, or an emptied one (D8). */
+export function labelOf(incarnation: string, name: 'log' | 'tree'): Operation {
+  const digits = Buffer.from(incarnation, 'hex')
+  const words = [0, 4, 8, 12].map(at => digits.readUInt32BE(at))
+  return { type: 'put', key: LABEL_KEY, value: encodeWords(LABEL_VERSION, [...words, name === 'log' ? 1 : 2]) }
+}
+
+export async function requireLabel(database: Database, incarnation: string, name: 'log' | 'tree'): Promise<void> {
+  const found = await database.get(LABEL_KEY)
+  const what = `${database.location}: its label`
+  try {
+    decodeWords(found, LABEL_VERSION, 5, what)
+  } catch (error) {
+    throw new ZooKeeperError((error as ZooKeeperError).code, `${reasonOf(error)}. ${WHAT_TO_DO}`, {
+      cause: error,
+    })
+  }
+  const wanted = labelOf(incarnation, name)
+  if (wanted.type === 'put' && !wanted.value.equals(found as Buffer)) {
+    throw new ForeignDatabase('DATA_CORRUPT', `${database.location} comes from another data directory. ${WHAT_TO_DO}`)
+  }
+}
+
+/** One synced write of one entry. */
+export function putSynced(database: Database, key: Buffer, value: Buffer): Promise<void> {
+  const bytes = key.length + value.length
+  return database.durably(WriteAheadNames.roomOf(bytes), () => database.put(key, value, SYNCED), bytes)
+}
+
+/**
+ * One atomic, synced write. An array batch blocks the event loop for 5 µs an operation, this chained batch for 0.3 µs
+ * (measured). A checkpoint has thousands of operations, and client requests wait meanwhile.
+ */
+export async function writeBatch(database: Database, operations: readonly Operation[]): Promise<void> {
+  const batch = database.batch()
+  let room = 0
+  for (const operation of operations) {
+    if (operation.type === 'put') batch.put(operation.key, operation.value)
+    else batch.del(operation.key)
+    room += WriteAheadNames.roomOf(operation.key.length + (operation.type === 'put' ? operation.value.length : 0))
+  }
+  await database.durably(room, () => batch.write(SYNCED))
+}
+
+/** Deletes in slices, so that other work never waits long. `stopped` is asked before each slice. */
+export async function clearSlowly(
+  database: Database,
+  ranges: readonly KeyRange[],
+  stopped: () => boolean,
+): Promise<void> {
+  for (const range of ranges) {
+    const keys = database.keys({ ...range, fillCache: false })
+    try {
+      while (!stopped()) {
+        const slice = await keys.nextv(CLEAR_SLICE)
+        if (slice.length === 0) break
+        await writeBatch(
+          database,
+          slice.map((key): Operation => ({ type: 'del', key })),
+        )
+      }
+    } finally {
+      await keys.close()
+    }
+  }
+}
+
+/** Lets other work run for one turn of the event loop. */
+export function yieldToOthers(): Promise<void> {
+  return new Promise(resolve => setImmediate(resolve))
+}

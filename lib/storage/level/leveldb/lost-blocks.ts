@@ -1,0 +1,52 @@
+/**
+ * Blanks damaged blocks of log/ that can hold only history from before the checkpoint. Other damage stays.
+ * LevelDB can then read the table. The scan of the log (log-scan.ts) finds the missing groups and drops that history.
+ * - All keys of such a block are groups up to the checkpoint, and another such group follows it.
+ * - So none of its groups has an entry after the checkpoint.
+ * - A block that was half blanked in a crash is still damaged, and the next start blanks it again.
+ * Before: data-directory.ts. docs/format.md "LevelDB's own files".
+ */
+import { open } from 'node:fs/promises'
+import type { CheckpointRecord } from '../tree/checkpoint-record.js'
+import { groupKey, LABEL_KEY } from './keys.js'
+import type { DamagedFile } from './table-check.js'
+import { blankBlock, type DamagedBlock } from './table-file.js'
+
+/** Blanks all damaged blocks of log/. If one may hold more than history, it changes nothing and returns false. */
+export async function blankHistory(
+  damaged: readonly DamagedFile[],
+  { generation, zxid }: Pick<CheckpointRecord, 'generation' | 'zxid'>,
+): Promise<boolean> {
+  const upTo = groupKey(generation, zxid)
+  const writes = damaged.flatMap(({ file, blocks }) =>
+    (blocks ?? [undefined]).map(block => ({
+      file,
+      offset: block?.offset ?? 0,
+      bytes: block !== undefined && isHistory(block, upTo) ? blankBlock(block) : undefined,
+    })),
+  )
+  if (writes.some(({ bytes }) => bytes === undefined)) return false
+  for (const { file, offset, bytes } of writes) {
+    const handle = await open(file, 'r+')
+    try {
+      await handle.write(bytes!, 0, bytes!.length, offset)
+      await handle.sync()
+    } finally {
+      await handle.close()
+    }
+  }
+  return true
+}
+
+/** Whether the block can hold only groups up to `upTo`. Other keys sort up to the label, or after all groups. */
+function isHistory({ before, own, next }: DamagedBlock, upTo: Buffer): boolean {
+  if (before === undefined || next === undefined) return false
+  return (
+    Buffer.compare(userKey(before), LABEL_KEY) > 0 && [own, next].every(key => Buffer.compare(userKey(key), upTo) <= 0)
+  )
+}
+
+/** The key without LevelDB's sequence number and type. */
+function userKey(key: Uint8Array): Uint8Array {
+  return key.subarray(0, Math.max(0, key.length - 8))
+}

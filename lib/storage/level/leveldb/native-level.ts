@@ -1,0 +1,36 @@
+/**
+ * Loads LevelDB at run time. Its native part lies beside its package, so a bundler must not inline the package.
+ * Before: database.ts, directory-lock.ts.
+ */
+import { createRequire } from 'node:module'
+import type * as LevelPackage from 'level'
+import { ZooKeeperError } from '../../../model/errors.js'
+
+/** In a bundle in CommonJS form `import.meta` is empty. */
+const here = (import.meta as { url?: string }).url ?? __filename
+
+/** Resolves from vivarium's own folder: some package managers hide its dependencies from the application. */
+function requireOfPackage(): NodeJS.Require {
+  const requireHere = createRequire(here)
+  try {
+    return createRequire(requireHere.resolve('vivarium/package.json'))
+  } catch {
+    return requireHere // the package has another name here
+  }
+}
+
+function load(): typeof LevelPackage {
+  try {
+    return requireOfPackage()('level') as typeof LevelPackage
+  } catch (cause) {
+    const { message } = cause as Error
+    throw new ZooKeeperError(
+      'STORAGE_FAILED',
+      `LevelDB cannot be loaded. A bundle needs the package vivarium in a node_modules folder beside or above it (${here}): ${message}`,
+      { cause },
+    )
+  }
+}
+
+export const { Level } = load()
+export type Level<K = string, V = string> = LevelPackage.Level<K, V>

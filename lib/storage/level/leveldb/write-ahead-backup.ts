@@ -1,0 +1,158 @@
+/**
+ * Keeps the write-ahead files of a database until LevelDB has read them. LevelDB takes an I/O error for the end of such
+ * a file. It goes on without the rest, and deletes the file.
+ * - Before LevelDB opens, `write-ahead-backup/` gets links to the files. LevelDB does not know this folder.
+ * - LevelDB's LOG says what it has read. If something is missing, the start is refused, and the folder stays.
+ * - A start that finds the folder gives LevelDB the files again, under new numbers. Reading them twice changes nothing:
+ *   they have the newest operations, in the same order.
+ * Before: database.ts. After: table-check.ts. Source: LevelDB db/db_impl.cc, db/log_reader.cc.
+ */
+import { copyFile, link, mkdir, readdir, readFile, rename, rm } from 'node:fs/promises'
+import path from 'node:path'
+import { ZooKeeperError } from '../../../model/errors.js'
+import { syncDirectory } from '../directory/durable-file.js'
+import { Malformed } from './byte-reader.js'
+import { viewOf } from './crc32c.js'
+import { recordsIn } from './level-records.js'
+import type { Manifest } from './manifest.js'
+import { currentManifest, numbered } from './table-check.js'
+
+export const BACKUP = 'write-ahead-backup'
+/** The folder before it is complete, and while it is being deleted. */
+const PARTIAL = `${BACKUP}.partial`
+
+export class WriteAheadBackup {
+  readonly #location: string
+  /** The names of the files that LevelDB has to read. */
+  readonly #files: readonly string[]
+
+  private constructor(location: string, files: readonly string[]) {
+    this.#location = location
+    this.#files = files
+  }
+
+  /**
+   * Called before LevelDB opens a database.
+   * Reads every file first, and rejects if one is unreadable. Nothing has been changed then, and LevelDB finds the files
+   * in the system's cache.
+   * @param create LevelDB makes the database if there is none
+   */
+  static async make(location: string, create: boolean): Promise<WriteAheadBackup> {
+    const manifest = await currentManifest(location)
+    if (manifest === undefined) {
+      // A new database has no use for the files of an old one. Otherwise LevelDB refuses to open, and deletes nothing.
+      if (create) await rm(path.join(location, BACKUP), { recursive: true, force: true })
+      return new WriteAheadBackup(location, [])
+    }
+    await rm(path.join(location, PARTIAL), { recursive: true, force: true })
+    const isThere = (await readdir(location)).includes(BACKUP) && (await putBack(location, manifest))
+    const files = (await writeAheadFilesOf(location)).filter(name => numberOf(name) >= manifest.logNumber)
+    for (const name of files) await readFile(path.join(location, name))
+    if (!isThere && files.length > 0) {
+      await linkAll(location, location, files, files)
+      // All links are durable before the folder gets its name.
+      await syncDirectory(path.join(location, PARTIAL))
+      await rename(path.join(location, PARTIAL), path.join(location, BACKUP))
+    }
+    return new WriteAheadBackup(location, files)
+  }
+
+  /**
+   * Called when LevelDB has opened, before the first write. The caller then syncs the directory and calls `remove`.
+   * Rejects with STORAGE_FAILED if LevelDB has not read everything.
+   */
+  async release(): Promise<void> {
+    if (this.#files.length === 0) return
+    // LevelDB also opens if it cannot make its LOG.
+    const missed = await readFile(path.join(this.#location, 'LOG'), 'utf8').then(
+      log => missedIn(log, this.#location, this.#files),
+      (error: Error) => error.message,
+    )
+    if (missed !== undefined) {
+      throw new ZooKeeperError(
+        'STORAGE_FAILED',
+        `LevelDB could not read all write-ahead files of ${this.#location} (${missed}). ` +
+          `They are kept in ${BACKUP}, and the next start reads them again.`,
+      )
+    }
+    await rename(path.join(this.#location, BACKUP), path.join(this.#location, PARTIAL))
+  }
+
+  async remove(): Promise<void> {
+    await rm(path.join(this.#location, PARTIAL), { recursive: true, force: true })
+  }
+}
+
+export async function writeAheadFilesOf(directory: string): Promise<string[]> {
+  return (await readdir(directory)).filter(name => name.endsWith('.log')).sort((a, b) => numberOf(a) - numberOf(b))
+}
+
+/** LevelDB names the files like 000012.log. */
+export function numberOf(name: string): number {
+  return Number.parseInt(name, 10)
+}
+
+/** What LevelDB has not read, by its own words. It does not count damaged records, which a power cut leaves behind. */
+function missedIn(log: string, location: string, files: readonly string[]): string | undefined {
+  const lines = log.replaceAll(`${location}/`, '').split('\n')
+  const error = lines
+    .map(line => /(?:Ignoring error |\(ignoring error\) .*: dropping \d+ bytes; )(?!Corruption: )(.*)/.exec(line)?.[1])
+    .find(words => words !== undefined)
+  if (error !== undefined) return error
+  const unread = files.find(name => !lines.some(line => line.endsWith(`Recovering log #${numberOf(name)}`)))
+  return unread && `${unread} was not opened`
+}
+
+/**
+ * Gives LevelDB the files of a backup that is left over.
+ * Deletes the backup and returns false if the database has been written to since, as by an earlier release.
+ */
+async function putBack(location: string, { logNumber, nextFile, lastSequence }: Manifest): Promise<boolean> {
+  const backup = path.join(location, BACKUP)
+  const kept = await writeAheadFilesOf(backup)
+  const present = (await writeAheadFilesOf(location)).filter(name => numberOf(name) >= logNumber)
+  const newest = Math.max(lastSequence, await newestOperationIn(location, present))
+  if (newest > (await newestOperationIn(backup, kept))) {
+    await rm(backup, { recursive: true })
+    return false
+  }
+  // LevelDB ignores numbers below `logNumber`. If this is interrupted, the next start uses the same names.
+  const names = kept.map((name, at) => (numberOf(name) < logNumber ? `${numbered(nextFile + at)}.log` : name))
+  await linkAll(location, backup, kept, names)
+  for (const name of names) await rename(path.join(location, PARTIAL, name), path.join(location, name))
+  await rm(path.join(location, PARTIAL), { recursive: true })
+  return true
+}
+
+/** The highest sequence number in write-ahead files; 0 without one. */
+async function newestOperationIn(directory: string, files: readonly string[]): Promise<number> {
+  let newest = 0
+  for (const name of files) {
+    try {
+      for (const { record } of recordsIn(await readFile(path.join(directory, name)))) {
+        // The sequence number of the first operation, and the number of operations.
+        const view = viewOf(record)
+        newest = Math.max(newest, Number(view.getBigUint64(0, true)) + view.getUint32(8, true) - 1)
+      }
+    } catch (error) {
+      // The records end at damage, and at the padding.
+      if (!(error instanceof Malformed)) throw error
+    }
+  }
+  return newest
+}
+
+/** Makes the folder PARTIAL in `location`, with links to `files` of `from`. Where there are no links, it has copies. */
+async function linkAll(
+  location: string,
+  from: string,
+  files: readonly string[],
+  names: readonly string[],
+): Promise<void> {
+  const partial = path.join(location, PARTIAL)
+  await mkdir(partial, { mode: 0o700 })
+  for (const [index, file] of files.entries()) {
+    const [source, target] = [path.join(from, file), path.join(partial, names[index]!)]
+    await link(source, target).catch(() => copyFile(source, target))
+  }
+}

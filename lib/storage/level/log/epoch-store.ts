@@ -1,0 +1,94 @@
+/**
+ * The accepted and the current epoch, and the voters that the current one rests on: two small records in log/.
+ * - One synced batch replaces both (Z3, D5). Zab must never find them older than it left them.
+ * - The voters' record names its epoch, so a record that an earlier release left behind is ignored.
+ */
+
+import { ZooKeeperError } from '../../../model/errors.js'
+import { isPeerId } from '../../../model/ids.js'
+import type { Electorate, Voter } from '../../../model/members/ensemble-config.js'
+import type { Epochs } from '../../../model/messages/log-summary.js'
+import { wrongWithEpochs } from '../../log-validator.js'
+import { type Database, type Operation, WHAT_TO_DO, writeBatch } from '../leveldb/database.js'
+import { reasonOf } from '../leveldb/fail-stop.js'
+import { decodeWords, encodeWords, wordsLength } from '../leveldb/fixed-record.js'
+import { EPOCHS_KEY, VOTERS_KEY } from '../leveldb/keys.js'
+
+const VERSION = 1
+const VOTERS_VERSION = 1
+/** The third word of the epochs' record, written only if `origin` is set. */
+const ORIGIN = 1
+
+export function epochsRecords(epochs: Epochs): readonly Operation[] {
+  const { accepted, current, origin, electorates } = epochs
+  const words = [accepted, current, ...(origin ? [ORIGIN] : [])]
+  const record: Operation = { type: 'put', key: EPOCHS_KEY, value: encodeWords(VERSION, words) }
+  if (electorates === undefined) return [record]
+  const lists = electorates.flatMap(each => [each.length, ...each.flatMap(wordsOf)])
+  return [record, { type: 'put', key: VOTERS_KEY, value: encodeWords(VOTERS_VERSION, [current, ...lists]) }]
+}
+
+export function saveEpochs(log: Database, epochs: Epochs): Promise<void> {
+  return writeBatch(log, epochsRecords(epochs))
+}
+
+/** The epochs as saved, not compared with the durable mark. */
+export async function readEpochs(log: Database, what: string): Promise<Epochs> {
+  const bytes = await log.get(EPOCHS_KEY)
+  const count = bytes?.length === wordsLength(3) ? 3 : 2
+  const [accepted, current, origin] = decodeWords(bytes, VERSION, count, what) as [number, number, number?]
+  if (origin !== undefined && (origin !== ORIGIN || current !== 0))
+    throw new ZooKeeperError('DATA_CORRUPT', `${what} has a third word ${origin}, with current ${current}`)
+  const electorates = await readElectorates(log, current)
+  return {
+    accepted,
+    current,
+    ...(origin === undefined ? {} : { origin: true }),
+    ...(electorates === undefined ? {} : { electorates }),
+  }
+}
+
+/**
+ * Reads the epochs and compares them with `marked`, those of the durable mark. LevelDB can lose a put without an error,
+ * and a peer with an older epoch would vote twice.
+ */
+export async function loadEpochs(log: Database, marked: Epochs): Promise<Epochs> {
+  const what = `${log.location}: the record of the epochs`
+  try {
+    const found = await readEpochs(log, what)
+    const wrong = wrongWithEpochs(found, marked)
+    if (wrong === undefined) return found
+    throw new ZooKeeperError('DATA_CORRUPT', `${what} ${wrong}`)
+  } catch (error) {
+    if (!(error instanceof ZooKeeperError) || error.code !== 'DATA_CORRUPT') throw error
+    throw new ZooKeeperError('DATA_CORRUPT', `${reasonOf(error)}. ${WHAT_TO_DO}`, { cause: error })
+  }
+}
+
+/** Undefined if there is no record, or one of another epoch. */
+async function readElectorates(log: Database, current: number): Promise<readonly Electorate[] | undefined> {
+  const bytes = await log.get(VOTERS_KEY)
+  if (bytes === undefined) return undefined
+  const what = `${log.location}: the record of the voters`
+  const [epoch, ...words] = decodeWords(bytes, VOTERS_VERSION, Math.floor((bytes.length - wordsLength(0)) / 4), what)
+  if (epoch !== current) return undefined
+  const electorates: Electorate[] = []
+  for (let at = 0; at < words.length; ) {
+    const end = at + 1 + 3 * words[at]!
+    const voters: Voter[] = []
+    for (at++; at < end; at += 3) voters.push(voterOf(words.slice(at, at + 3), what))
+    electorates.push(voters)
+  }
+  return electorates
+}
+
+/** The third word is the group plus one, or 0 for no group. */
+function wordsOf({ id, weight = 1, group }: Voter): readonly number[] {
+  return [id, weight, group === undefined ? 0 : group + 1]
+}
+
+function voterOf([id, weight, group]: readonly number[], what: string): Voter {
+  if (!isPeerId(id) || weight === undefined || group === undefined)
+    throw new ZooKeeperError('DATA_CORRUPT', `${what} names the voter ${id}`)
+  return { id, weight, ...(group === 0 ? {} : { group: group - 1 }) }
+}

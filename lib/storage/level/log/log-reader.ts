@@ -1,0 +1,118 @@
+/**
+ * Reads the log in batches, for DIFF syncs and change feeds.
+ *
+ * - A group is decoded once. What a full batch has no room for begins the next batch.
+ * - That rest is dropped if the log was cut or replaced meanwhile.
+ * - Every entry follows the one before it. Otherwise the read fails: a reader never sees a gap.
+ * Before: log-store.ts. After: log-scan.ts.
+ */
+import { recordOf } from '../../../model/codec/record.js'
+import { ZooKeeperError } from '../../../model/errors.js'
+import type { Proposal } from '../../../model/messages/proposal.js'
+import { formatZxid, isAtMost, sameZxid, type Zxid } from '../../../model/zxid.js'
+import type { Database } from '../leveldb/database.js'
+import { behind, type KeyRange, zxidOfGroupKey } from '../leveldb/keys.js'
+import { readGroup } from './log-scan.js'
+
+const BATCH_BYTES = 256 * 1024
+const BATCH_ENTRIES = 1000
+const GROUPS_PER_READ = 64
+/** A reader that goes on reads more at once: each read waits for the thread pool twice, to read and to close. */
+const READING_ON = { highWaterMarkBytes: 4 * BATCH_BYTES, fillCache: false } as const
+export const READING = { highWaterMarkBytes: BATCH_BYTES, fillCache: false } as const
+
+/** What a reader needs of its log. */
+export interface ReadableLog {
+  readonly database: Database
+  /** How often the log was cut or replaced. */
+  readonly cuts: () => number
+  /** Throws HISTORY_PURGED if the log does not have all entries after this one. */
+  readonly requireKept: (after: Zxid) => void
+  /** The groups from the one that contains `zxid`, if there is one. */
+  readonly rangeFrom: (zxid: Zxid) => Promise<KeyRange>
+  /** Drops an unreadable group and all history before it, or throws DATA_CORRUPT. */
+  readonly leaveBehind: (bad: Buffer, reason: string) => Promise<void>
+}
+
+export class HistoryReader {
+  readonly #log: ReadableLog
+  #cuts = 0
+  /** The groups that were not read yet. */
+  #range: KeyRange | undefined
+  /** Read, but not decoded. The next one is the last. */
+  #groups: [Buffer, Buffer][] = []
+  #entries: readonly Proposal[] = []
+  /** The first of `#entries` that was in no batch. */
+  #next = 0
+
+  constructor(log: ReadableLog) {
+    this.#log = log
+  }
+
+  /** The entries after `last`, where the batch before has ended. Empty at the end of the log. */
+  async batch(last: Zxid): Promise<readonly Proposal[]> {
+    const log = this.#log
+    log.requireKept(last)
+    if (this.#cuts !== log.cuts()) this.#forget()
+    const batch: Proposal[] = []
+    let bytes = 0
+    let at = last
+    let groups: ReturnType<typeof groupsIn> | undefined
+    try {
+      for (;;) {
+        const entry = this.#entries[this.#next]
+        if (entry === undefined) {
+          if (this.#groups.length === 0) {
+            const reading = this.#range === undefined ? READING : READING_ON
+            this.#range ??= await log.rangeFrom(at)
+            groups ??= groupsIn(log.database, this.#range, reading)
+            const found = await groups.nextv(GROUPS_PER_READ)
+            if (found.length === 0) break
+            this.#range = { gte: behind(found.at(-1)![0]), lt: this.#range.lt }
+            this.#groups = found.reverse()
+          }
+          await this.#decode(this.#groups.pop()!, at)
+          continue
+        }
+        if (!isAtMost(entry.zxid, at)) {
+          if (!sameZxid(entry.previous, at)) {
+            // Read after a cut, which the next call notices.
+            if (batch.length > 0) return batch
+            log.requireKept(at)
+            throw new ZooKeeperError('HISTORY_CONFLICT', `${formatZxid(at)} is no longer in the log`)
+          }
+          bytes += recordOf(entry).length
+          if (batch.length === BATCH_ENTRIES || (batch.length > 0 && bytes > BATCH_BYTES)) return batch
+          batch.push(entry)
+          at = entry.zxid
+        }
+        this.#next++
+      }
+    } finally {
+      await groups?.close()
+    }
+    if (batch.length === 0) log.requireKept(last)
+    return batch
+  }
+
+  async #decode([key, value]: [Buffer, Buffer], at: Zxid): Promise<void> {
+    const group = readGroup(zxidOfGroupKey(key), value)
+    this.#next = 0
+    this.#entries = typeof group === 'string' ? [] : group
+    if (typeof group !== 'string') return
+    await this.#log.leaveBehind(key, group)
+    this.#log.requireKept(at)
+  }
+
+  #forget(): void {
+    this.#cuts = this.#log.cuts()
+    this.#range = undefined
+    this.#groups = []
+    this.#entries = []
+    this.#next = 0
+  }
+}
+
+function groupsIn(database: Database, range: KeyRange, reading: typeof READING) {
+  return database.iterator({ ...range, ...reading })
+}

@@ -1,0 +1,95 @@
+/**
+ * Reads the log once, when the store opens: verifies each record's CRC, and the chain (D1, D3, Z14).
+ * - A torn end is cut. If an acknowledged entry is lost, opening fails.
+ * - Bad records from before the checkpoint only shorten the history. Their txns are not decoded: the tree has them.
+ * - `required` is the later of durable mark and checkpoint.
+ * Before: LogStore.open. After: log-validator.ts judges what counts.
+ */
+import { decodeGroup, decodeGroupHeaders } from '../../../model/codec/record.js'
+import { ZooKeeperError } from '../../../model/errors.js'
+import type { HistorySummary } from '../../../model/messages/log-summary.js'
+import type { Proposal, ProposalHeader } from '../../../model/messages/proposal.js'
+import { formatZxid, isAfter, isAtMost, type Zxid } from '../../../model/zxid.js'
+import { type LogBounds, LogJudge, wrongIn } from '../../log-validator.js'
+import type { LostHistory } from '../../storage.js'
+import { type Database, WHAT_TO_DO } from '../leveldb/database.js'
+import { reasonOf } from '../leveldb/fail-stop.js'
+import { groupsOf, zxidOfGroupKey } from '../leveldb/keys.js'
+import { entriesOf } from '../leveldb/reading.js'
+import { type Now, TimeSlice } from '../leveldb/time-slice.js'
+import { LogSegments } from './log-segments.js'
+
+export interface ScanRange extends LogBounds {
+  readonly generation: number
+}
+
+export interface ScannedLog {
+  readonly last: Zxid
+  readonly suffix: readonly Proposal[]
+  readonly suffixBytes: number
+  readonly history: HistorySummary
+  readonly segments: LogSegments
+  /** Keys of torn and bad groups, to be deleted in one batch with the new base. */
+  readonly cut: readonly Buffer[]
+  readonly lost: LostHistory | undefined
+}
+
+export async function scanLog(database: Database, range: ScanRange, now: Now): Promise<ScannedLog> {
+  const { generation, ...bounds } = range
+  const judge = new LogJudge(bounds)
+  const turn = new TimeSlice(now)
+  let segments = new LogSegments()
+  let suffixBytes = 0
+  const cut: Buffer[] = []
+
+  for await (const found of entriesOf(database, groupsOf(generation))) {
+    turn.begin()
+    for (const [key, value] of found) {
+      if (turn.isOver(value.length)) await turn.next()
+      const first = zxidOfGroupKey(key)
+      if (first !== undefined && isAtMost(first, bounds.base)) continue
+      const group = readNeeded(first, value, bounds.checkpoint)
+      const verdict = judge.take(first, group)
+      if (verdict === 'cut' || typeof group === 'string') {
+        cut.push(key)
+        continue
+      }
+      if (verdict === 'begins') segments = new LogSegments()
+      segments.add(group[0]!.previous, group, value.length)
+      if (isAfter(judge.last, bounds.checkpoint)) suffixBytes += value.length
+    }
+  }
+
+  const { last, suffix, history, damage, lost } = judge
+  if (damage !== undefined)
+    throw new ZooKeeperError('DATA_CORRUPT', `${database.location} is damaged: ${damage}. ${WHAT_TO_DO}`)
+  return { last, suffix, suffixBytes, history, segments, cut, lost }
+}
+
+/** The group, or what is wrong with it in itself. Throws DATA_TOO_NEW for an intact group of a later version. */
+export function readGroup(first: Zxid | undefined, value: Buffer): readonly Proposal[] | string {
+  return checked(first, value, decodeGroup)
+}
+
+/** As `readGroup`, but only the headers if the checkpoint covers the whole group. */
+function readNeeded(first: Zxid | undefined, value: Buffer, checkpoint: Zxid): readonly ProposalHeader[] | string {
+  if (first === undefined || isAfter(first, checkpoint)) return readGroup(first, value)
+  const headers = checked(first, value, decodeGroupHeaders)
+  return typeof headers === 'string' || isAtMost(headers.at(-1)!.zxid, checkpoint) ? headers : readGroup(first, value)
+}
+
+function checked<Entry extends ProposalHeader>(
+  first: Zxid | undefined,
+  value: Buffer,
+  decode: (value: Buffer) => readonly Entry[],
+): readonly Entry[] | string {
+  if (first === undefined) return 'a key of a wrong form'
+  try {
+    const group = decode(value)
+    const wrong = wrongIn(group, first, group[0]?.previous ?? first)
+    return wrong === undefined ? group : `at ${formatZxid(first)}: ${wrong}`
+  } catch (error) {
+    if (!(error instanceof ZooKeeperError) || error.code !== 'DATA_CORRUPT') throw error
+    return `at ${formatZxid(first)}: ${reasonOf(error)}`
+  }
+}

@@ -1,0 +1,82 @@
+/**
+ * Tracks the size of the log in segments of about SEGMENT_BYTES.
+ * Retention can then delete the oldest segments without reading them, and without an object per group.
+ * Segments exist only in memory. The scan of the log rebuilds them when the store opens.
+ * Before: log-store.ts, log-scan.ts. After: log-retention.ts.
+ */
+import type { ProposalHeader } from '../../../model/messages/proposal.js'
+import { isAfter, isAtMost, type Zxid } from '../../../model/zxid.js'
+import { type HistoryPins, type LogRetention, mayGo } from '../../log-retention.js'
+
+const SEGMENT_BYTES = 1024 * 1024
+const SEGMENT_ENTRIES = 1000
+
+interface Segment {
+  /** The zxid before the segment's first entry. */
+  readonly before: Zxid
+  last: Zxid
+  /** The last entry's time, as its leader stamped it. */
+  time: number
+  bytes: number
+  entries: number
+}
+
+export class LogSegments {
+  readonly #segments: Segment[] = []
+
+  /** Adds a group commit that takes `bytes` on disk. */
+  add(before: Zxid, group: readonly ProposalHeader[], bytes: number): void {
+    const { zxid: last, time } = group.at(-1)!
+    const entries = group.length
+    const newest = this.#segments.at(-1)
+    if (newest === undefined || newest.bytes >= SEGMENT_BYTES || newest.entries >= SEGMENT_ENTRIES) {
+      this.#segments.push({ before, last, time, bytes, entries })
+    } else {
+      newest.last = last
+      newest.time = time
+      newest.bytes += bytes
+      newest.entries += entries
+    }
+  }
+
+  /** The log was cut after `after`, which removed `bytes`. */
+  truncate(after: Zxid, bytes: number): void {
+    let gone = bytes
+    while (this.#segments.length > 0 && !isAfter(after, this.#segments.at(-1)!.before))
+      gone -= this.#segments.pop()!.bytes
+    const newest = this.#segments.at(-1)
+    if (newest === undefined || isAtMost(newest.last, after)) return
+    newest.last = after
+    newest.bytes = Math.max(0, newest.bytes - gone)
+  }
+
+  /** The log up to `base` is gone. A segment that contains `base` still counts with its full size. */
+  dropUpTo(base: Zxid): void {
+    while (this.#segments.length > 0 && isAtMost(this.#segments[0]!.last, base)) this.#segments.shift()
+  }
+
+  /**
+   * Drops the oldest segments that retention lets go. None reaches past `checkpoint`. Returns the last zxid dropped.
+   */
+  purge(
+    checkpoint: { readonly zxid: Zxid; readonly time: number },
+    retention: Required<LogRetention>,
+    pins: HistoryPins,
+  ): Zxid | undefined {
+    const behind = this.#segments.filter(segment => isAtMost(segment.last, checkpoint.zxid))
+    const kept = { bytes: 0, entries: 0 }
+    for (const { bytes, entries } of behind) {
+      kept.bytes += bytes
+      kept.entries += entries
+    }
+    let last: Zxid | undefined
+    for (const segment of behind) {
+      if (!mayGo(segment, kept, checkpoint.time, retention, pins)) break
+      kept.bytes -= segment.bytes
+      kept.entries -= segment.entries
+      last = segment.last
+      this.#segments.shift()
+    }
+    return last
+  }
+}

@@ -1,0 +1,46 @@
+/**
+ * The faults of a database that is being examined. All are counted, the first few are named.
+ * Data of a later version count too, and `tooNew` names the first of them.
+ * The list is plain data, so that it can pass between processes.
+ */
+import { hasCode } from '../../../model/errors.js'
+import { levelCause, reasonOf } from '../leveldb/fail-stop.js'
+
+const NAMED_MAX = 5
+
+export interface FaultList {
+  readonly count: number
+  readonly named: readonly string[]
+  /** The first data that are intact, but of a version that this release does not know. */
+  readonly tooNew: string | undefined
+}
+
+export class Faults implements FaultList {
+  count = 0
+  readonly named: string[] = []
+  tooNew: string | undefined
+
+  add(what: string, error: unknown): void {
+    const why = levelCause(error)?.message ?? reasonOf(error)
+    if (hasCode(error, 'DATA_TOO_NEW')) this.tooNew ??= `${what}: ${why}`
+    this.count++
+    if (this.named.length < NAMED_MAX) this.named.push(why.startsWith(what) ? why : `${what}: ${why}`)
+  }
+
+  check(what: string, work: () => void): void {
+    try {
+      work()
+    } catch (error) {
+      this.add(what, error)
+    }
+  }
+
+  async during<T>(what: string, work: () => Promise<T>): Promise<T | undefined> {
+    try {
+      return await work()
+    } catch (error) {
+      this.add(what, error)
+      return undefined
+    }
+  }
+}

@@ -1,0 +1,168 @@
+/**
+ * Examines a whole log database for `fsck` and `recover`: checksums and chain of every record, past breaks too.
+ * - A run is a stretch of intact records without a gap. A whole log is one run, from its base.
+ * - Opening the log would keep the first run.
+ * - The run that contains the tree's checkpoint can be saved beside the tree.
+ * - It only reads. The caller gives it a copy, since LevelDB writes when it opens.
+ * Before: cli/offline/examiner.ts. docs/format.md "Log".
+ */
+import { decodeGroup } from '../../../model/codec/record.js'
+import type { EpochRange, Epochs } from '../../../model/messages/log-summary.js'
+import type { Proposal } from '../../../model/messages/proposal.js'
+import { formatZxid, isAfter, isAtMost, sameZxid, type Zxid } from '../../../model/zxid.js'
+import { HistoryRanges } from '../../log-ranges.js'
+import { wrongIn } from '../../log-validator.js'
+import type { Database } from '../leveldb/database.js'
+import { groupsOf, groupsOutside, zxidOfGroupKey } from '../leveldb/keys.js'
+import { readEpochs } from '../log/epoch-store.js'
+import { readBase } from '../log/log-store.js'
+import { type FaultList, Faults } from './examination-faults.js'
+import { entriesOf } from './tree-examination.js'
+
+export interface LogRun {
+  /** `previous` of the run's first record. */
+  readonly from: Zxid
+  readonly to: Zxid
+  readonly ranges: readonly EpochRange[]
+  /** Whether the checkpoint's zxid is `from` or that of a record in the run. */
+  readonly hasCheckpoint: boolean
+}
+
+export interface LogExamination {
+  readonly epochs?: Epochs
+  /** The generation in the base record. */
+  readonly generation?: number
+  /** The first record must follow this zxid. */
+  readonly base?: Zxid
+  readonly groups: number
+  readonly transactions: number
+  readonly bytes: number
+  /** In log order. If there is a base, the first run starts from it. */
+  readonly runs: readonly LogRun[]
+  /** Groups that do not count: before the base, or of another generation. */
+  readonly leftovers: number
+  /** True if the log was read to its end, so that every fault is one of a single record. */
+  readonly complete: boolean
+  /** The breaks in the chain, and all other faults. */
+  readonly faults: FaultList
+}
+
+/** What the tree's checkpoint record says of the log. Without a tree, the log's own base record is used. */
+export interface TreeSays {
+  readonly generation: number
+  readonly chainBase: Zxid
+  readonly zxid: Zxid
+}
+
+export async function examineLog(database: Database, tree: TreeSays | undefined): Promise<LogExamination> {
+  const faults = new Faults()
+  const found = { groups: 0, transactions: 0, bytes: 0, leftovers: 0 }
+  const epochs = await faults.during('the record of the epochs', () => readEpochs(database, 'the record of the epochs'))
+  const record = await faults.during('the record of the base', () => readBase(database, 'the record of the base'))
+  const generation = tree?.generation ?? record?.generation
+  // Right after the switch to a snapshot, the base record is still of the generation before.
+  const base = record !== undefined && record.generation === generation ? record.base : tree?.chainBase
+  const said = {
+    ...(epochs === undefined ? {} : { epochs }),
+    ...(record === undefined ? {} : { generation: record.generation }),
+    ...(base === undefined ? {} : { base }),
+  }
+  if (generation === undefined || base === undefined) return { ...said, ...found, runs: [], complete: false, faults }
+
+  const runs = [new Run(base, tree?.zxid)]
+  const complete = await faults.during('the groups', async () => {
+    for await (const [key, value] of entriesOf(database, groupsOf(generation))) {
+      const first = zxidOfGroupKey(key)
+      if (first !== undefined && isAtMost(first, base)) {
+        found.leftovers++
+        continue
+      }
+      found.groups++
+      found.bytes += value.length
+      const at = first === undefined ? 'a key of a wrong form' : `at ${formatZxid(first)}`
+      faults.check(`behind ${formatZxid(runs.at(-1)!.to)}, ${at}`, () => {
+        if (first === undefined) throw new Error('not read')
+        const group = decodeGroup(value)
+        found.transactions += group.length
+        const wrong = wrongIn(group, first, runs.at(-1)!.to)
+        if (wrong === undefined) {
+          runs.at(-1)!.add(group)
+          return
+        }
+        // A group that is intact in itself begins a new run.
+        if (wrongIn(group, first, group[0]?.previous ?? first) === undefined) {
+          runs.push(new Run(group[0]!.previous, tree?.zxid))
+          runs.at(-1)!.add(group)
+        }
+        throw new Error(wrong)
+      })
+    }
+    return true
+  })
+  await faults.during('what is left over', async () => {
+    for (const range of groupsOutside(generation)) for await (const _ of entriesOf(database, range)) found.leftovers++
+  })
+  return { ...said, ...found, runs: runs.map(run => run.summary()), complete: complete === true, faults }
+}
+
+/** The records after `after` up to `last`, from the run that contains both. Other records are skipped. */
+export async function* readRun(
+  database: Database,
+  generation: number,
+  after: Zxid,
+  last: Zxid,
+): AsyncGenerator<readonly Proposal[]> {
+  let at = after
+  for await (const [key, value] of entriesOf(database, groupsOf(generation))) {
+    if (zxidOfGroupKey(key) === undefined) continue
+    const taken: Proposal[] = []
+    for (const entry of intact(value)) {
+      if (!sameZxid(entry.previous, at) || isAfter(entry.zxid, last)) continue
+      at = entry.zxid
+      taken.push(entry)
+    }
+    if (taken.length > 0) yield taken
+  }
+}
+
+function intact(value: Buffer): readonly Proposal[] {
+  try {
+    return decodeGroup(value)
+  } catch {
+    // examineLog has reported it. An unreadable group is in no run.
+    return []
+  }
+}
+
+class Run {
+  readonly #from: Zxid
+  readonly #checkpoint: Zxid | undefined
+  readonly #ranges: HistoryRanges
+  #to: Zxid
+  #hasCheckpoint: boolean
+
+  constructor(from: Zxid, checkpoint: Zxid | undefined) {
+    this.#from = from
+    this.#to = from
+    this.#checkpoint = checkpoint
+    this.#ranges = new HistoryRanges(from)
+    this.#hasCheckpoint = checkpoint !== undefined && sameZxid(from, checkpoint)
+  }
+
+  get to(): Zxid {
+    return this.#to
+  }
+
+  add(group: readonly Proposal[]): void {
+    for (const { zxid } of group) {
+      this.#ranges.add(zxid)
+      this.#to = zxid
+      if (this.#checkpoint !== undefined && sameZxid(zxid, this.#checkpoint)) this.#hasCheckpoint = true
+    }
+  }
+
+  summary(): LogRun {
+    const { ranges } = this.#ranges.summary()
+    return { from: this.#from, to: this.#to, ranges, hasCheckpoint: this.#hasCheckpoint }
+  }
+}

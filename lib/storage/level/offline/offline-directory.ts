@@ -1,0 +1,171 @@
+/**
+ * Locks a stopped peer's directory so that `fsck` can examine it and `recover` can replace its contents.
+ * - Nothing in the directory is written, except a missing lock with `toChange`.
+ * - LevelDB writes when it opens, so it opens copies in a private folder. That folder is removed even at an early exit.
+ * - Hard links would not do. Over a cut MANIFEST, LevelDB truncated tables to reuse their numbers (28 of 35 opens).
+ * - The locks are a peer's (directory-lock.ts). `lockOf` takes LevelDB's own.
+ * Before: cli/offline/examination.ts. After: log-examination.ts, tree-examination.ts.
+ */
+import { rmSync } from 'node:fs'
+import {
+  access,
+  appendFile,
+  constants,
+  copyFile,
+  mkdir,
+  mkdtemp,
+  readdir,
+  readFile,
+  rm,
+  symlink,
+} from 'node:fs/promises'
+import path from 'node:path'
+import { ZooKeeperError } from '../../../model/errors.js'
+import { claim, lockedByOther, unclaim } from '../directory/data-directory.js'
+import { type DirectoryLock, HELD } from '../directory/directory-lock.js'
+import { lockFile } from '../directory/file-lock.js'
+import { locateData } from '../directory/own-directory.js'
+import { openDatabase } from '../leveldb/database.js'
+import { asStorageError, levelCause } from '../leveldb/fail-stop.js'
+import { takeBackTornEdit } from '../leveldb/table-check.js'
+
+/** Folders with a file LOCK: a peer's lock, and the databases that a peer of an earlier release may have open. */
+const LOCKED = ['lock', 'log', 'tree']
+
+export class OfflineDirectory {
+  readonly location: string
+  readonly #scratch: string
+  readonly #locks: readonly DirectoryLock[]
+  readonly #removeScratch: () => void
+  #copies = 0
+
+  private constructor(location: string, scratch: string, locks: readonly DirectoryLock[], removeScratch: () => void) {
+    this.location = location
+    this.#scratch = scratch
+    this.#locks = locks
+    this.#removeScratch = removeScratch
+  }
+
+  /**
+   * @param opener named in the error of a peer of this process that wants the directory meanwhile
+   * @param scratch folder for the copies; needs room for log and tree
+   * @param toChange the caller will change the directory, so a missing lock is created. Nothing else is written here.
+   * Rejects with DATA_DIR_LOCKED or STORAGE_FAILED.
+   */
+  static async take(dataDir: string, opener: string, scratch: string, toChange = false): Promise<OfflineDirectory> {
+    const location = await locateData(dataDir)
+    claim(location, opener)
+    const place = await mkdtemp(path.join(scratch, 'vivarium-'))
+    const removeScratch = () => rmSync(place, { recursive: true, force: true })
+    process.once('exit', removeScratch)
+    const locks: DirectoryLock[] = []
+    const directory = new OfflineDirectory(location, place, locks, removeScratch)
+    try {
+      if (toChange) {
+        await mkdir(path.join(location, 'lock'), { mode: 0o700, recursive: true })
+        await appendFile(path.join(location, 'lock', 'LOCK'), '')
+      }
+      const held = path.join(location, HELD)
+      if (toChange || (await isLockable(held))) {
+        const lock = await lockFile(held, toChange)
+        if (lock === undefined) throw await lockedByOther(location)
+        locks.push(lock)
+      }
+      for (const name of LOCKED) {
+        const lock = await lockOf(path.join(location, name), path.join(place, `lock ${locks.length}`))
+        if (lock !== undefined) locks.push(lock)
+      }
+      return directory
+    } catch (error) {
+      await directory.release()
+      if (levelCause(error)?.code === 'LEVEL_LOCKED') throw await lockedByOther(location, error)
+      throw asStorageError(`locking ${location}`, error)
+    }
+  }
+
+  /** The contents of a file in the directory. Undefined if there is none. */
+  async read(...names: string[]): Promise<Buffer | undefined> {
+    try {
+      return await readFile(path.join(this.location, ...names))
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
+      throw error
+    }
+  }
+
+  /** Names in the directory, or in a folder of it. Empty if that does not exist. */
+  async list(...names: string[]): Promise<readonly string[]> {
+    try {
+      return (await readdir(path.join(this.location, ...names))).sort()
+    } catch (error) {
+      if (['ENOENT', 'ENOTDIR'].includes((error as NodeJS.ErrnoException).code ?? '')) return []
+      throw error
+    }
+  }
+
+  /**
+   * A fresh copy of a database in the directory: opening an earlier copy may have changed it.
+   * Takes back a torn edit of the MANIFEST, as a start does.
+   */
+  async copyOf(...names: string[]): Promise<{ readonly copy: string; readonly tornEdit: boolean }> {
+    const source = path.join(this.location, ...names)
+    const copy = path.join(this.#scratch, `copy ${++this.#copies}`)
+    await mkdir(copy)
+    try {
+      // A start that LevelDB could not finish has left a folder (write-ahead-backup.ts).
+      for (const entry of await readdir(source, { recursive: true, withFileTypes: true })) {
+        if (!entry.isFile() || entry.name === 'LOCK') continue
+        const folder = path.join(copy, path.relative(source, entry.parentPath))
+        await mkdir(folder, { recursive: true })
+        // Shares the blocks where the file system supports it.
+        await copyFile(
+          path.join(entry.parentPath, entry.name),
+          path.join(folder, entry.name),
+          constants.COPYFILE_FICLONE,
+        )
+      }
+      return { copy, tornEdit: await takeBackTornEdit(copy) }
+    } catch (error) {
+      const where = `a private copy of ${source} in ${path.dirname(this.#scratch)} (TMPDIR names another place)`
+      throw new ZooKeeperError('STORAGE_FAILED', `making ${where}: ${(error as Error).message}`, { cause: error })
+    }
+  }
+
+  async discard(copy: string): Promise<void> {
+    await rm(copy, { recursive: true, force: true })
+  }
+
+  async release(): Promise<void> {
+    try {
+      for (const lock of this.#locks.toReversed()) await lock.release()
+    } finally {
+      process.off('exit', this.#removeScratch)
+      this.#removeScratch()
+      unclaim(this.location)
+    }
+  }
+}
+
+/**
+ * Takes LevelDB's lock on a file LOCK, by an empty database whose LOCK is a symbolic link to that file.
+ * Undefined if there is nothing to lock.
+ */
+async function lockOf(database: string, place: string): Promise<DirectoryLock | undefined> {
+  const file = path.join(database, 'LOCK')
+  if (!(await isLockable(file))) return undefined
+  await mkdir(place)
+  await symlink(file, path.join(place, 'LOCK'))
+  const lock = await openDatabase(place, true)
+  return { release: () => lock.close() }
+}
+
+/** False if the file does not exist, or on a read-only file system, which no peer can use. */
+async function isLockable(file: string): Promise<boolean> {
+  try {
+    await access(file, constants.W_OK)
+    return true
+  } catch (error) {
+    if (['ENOENT', 'ENOTDIR', 'EROFS'].includes((error as NodeJS.ErrnoException).code ?? '')) return false
+    throw error
+  }
+}

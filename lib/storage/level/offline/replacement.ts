@@ -1,0 +1,132 @@
+/**
+ * Builds a new data directory in `recovering/`, beside the old contents, then swaps them.
+ * - Until the old `identity` is moved away, the old contents are unchanged, and a peer starts from them.
+ * - From then on no peer starts or repairs, because there is no `identity`. The new one is moved in last.
+ * - Each move is synced before the next. An interrupted replacement continues by its plan and skips finished moves.
+ * - The caller holds the directory's lock (offline-directory.ts), which is not moved.
+ * Before: cli/offline/recover.ts. docs/format.md "Recovery".
+ */
+import { mkdir, readdir, readFile, rename, rm } from 'node:fs/promises'
+import path from 'node:path'
+import { crc32 } from '../../../model/codec/checksum.js'
+import { ZooKeeperError } from '../../../model/errors.js'
+import { syncDirectory, writeAtomically } from '../directory/durable-file.js'
+import { NOTE_FILES, RECOVERING } from '../directory/own-directory.js'
+
+/** In `recovering/`: the plan, written when the new directory is complete. */
+const PLAN = 'plan'
+/** In `recovering/`: the new data directory, whole. */
+const NEW = 'new'
+/** Text for people, one record for each replacement: who replaced what by what, and why. */
+export const RECORDS = 'recovered'
+/** Begins the name of the folder that keeps the old contents. They are moved there, not copied. */
+export const BACKUP_PREFIX = 'before-recovery-'
+/** Replaced by the new directory's. `identity` follows last. */
+const REPLACED = ['mark', 'log', 'tree'] as const
+const LEFT_BEHIND = ['damaged', 'discarded', 'owner', 'first-start', 'identity.new', ...NOTE_FILES] as const
+
+export interface ReplacementPlan {
+  /** The ensemble of the new directory. */
+  readonly ensemble: string
+  readonly incarnation: string
+  /** The zxid after which the operator accepts loss, as given in the command. */
+  readonly acceptLossAfter: string
+  /** The folder that keeps the old contents. */
+  readonly backup: string
+  /** The text to add to `recovered`. */
+  readonly record: string
+}
+
+export class Replacement {
+  readonly #location: string
+
+  private constructor(location: string) {
+    this.#location = location
+  }
+
+  /** The plan of an interrupted replacement, if it got that far. `underWay`: the old identity has been moved away. */
+  static async find(location: string): Promise<{ plan: ReplacementPlan; underWay: boolean } | undefined> {
+    const names = await readdir(location)
+    if (!names.includes(RECOVERING)) return undefined
+    if (!(await readdir(path.join(location, RECOVERING))).includes(PLAN)) return undefined
+    const plan = decodePlan(await readFile(path.join(location, RECOVERING, PLAN), 'utf8'))
+    return { plan, underWay: !names.includes('identity') }
+  }
+
+  /** `anew` deletes what an interrupted replacement has built but not moved into place. */
+  static async begin(location: string, anew: boolean): Promise<Replacement> {
+    const replacement = new Replacement(location)
+    const place = path.join(location, RECOVERING)
+    if (anew) await rm(place, { recursive: true, force: true })
+    await mkdir(place, { mode: 0o700, recursive: true })
+    await syncDirectory(location)
+    return replacement
+  }
+
+  /** The path at which the caller builds the new data directory. */
+  get place(): string {
+    return path.join(this.#location, RECOVERING, NEW)
+  }
+
+  /** Called when the new directory is complete and synced. Writes the plan. */
+  async ready(plan: ReplacementPlan): Promise<void> {
+    await syncDirectory(this.place)
+    await syncDirectory(path.join(this.#location, RECOVERING))
+    await writeAtomically(path.join(this.#location, RECOVERING, PLAN), Buffer.from(encodePlan(plan)))
+  }
+
+  /** Moves the new contents into place. Continues an interrupted replacement. */
+  async carryOut({ backup, record }: ReplacementPlan): Promise<void> {
+    const location = this.#location
+    const old = path.join(location, backup)
+    await mkdir(old, { mode: 0o700, recursive: true })
+    await syncDirectory(location)
+    const made = async () => readdir(this.place)
+    if ((await made()).includes('identity')) await move(location, 'identity', old)
+    for (const name of LEFT_BEHIND) await move(location, name, old)
+    for (const name of REPLACED) {
+      // If `new/` does not have it, it has been moved already.
+      if (!(await made()).includes(name)) continue
+      await move(location, name, old)
+      await move(this.place, name, location)
+    }
+    await this.#addRecord(record)
+    await move(this.place, 'identity', location)
+    await this.abandon()
+  }
+
+  /** Deletes `recovering/`. Once the new identity is in place, nothing of value is left there. */
+  async abandon(): Promise<void> {
+    await rm(path.join(this.#location, RECOVERING), { recursive: true, force: true })
+    await syncDirectory(this.#location)
+  }
+
+  async #addRecord(record: string): Promise<void> {
+    const file = path.join(this.#location, RECORDS)
+    const before = (await readdir(this.#location)).includes(RECORDS) ? await readFile(file, 'utf8') : ''
+    if (before.endsWith(record)) return
+    await writeAtomically(file, Buffer.from(before === '' ? record : `${before}\n${record}`))
+  }
+}
+
+/** Does nothing if `from` has no such entry. */
+export async function move(from: string, name: string, to: string): Promise<void> {
+  if (!(await readdir(from)).includes(name)) return
+  await rename(path.join(from, name), path.join(to, name))
+  await syncDirectory(to)
+  await syncDirectory(from)
+}
+
+function encodePlan(plan: ReplacementPlan): string {
+  const text = JSON.stringify(plan)
+  return `${text}\n${crc32(Buffer.from(text))}\n`
+}
+
+function decodePlan(text: string): ReplacementPlan {
+  const [json, checksum] = text.split('\n')
+  if (checksum !== String(crc32(Buffer.from(json!)))) {
+    const where = `its parts are in ${RECOVERING}/${NEW}, what it replaces in ${BACKUP_PREFIX}…`
+    throw new ZooKeeperError('DATA_CORRUPT', `the plan of a recovery that was begun is damaged: ${where}`)
+  }
+  return JSON.parse(json!) as ReplacementPlan
+}

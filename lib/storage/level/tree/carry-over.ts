@@ -1,0 +1,93 @@
+/**
+ * Turns a chunk of a checkpoint into the operations on the entries of the tree.
+ * - Changes of a large checkpoint that lie close together go straight into packs. LevelDB then has one key to write for
+ *   hundreds of znodes.
+ * - All others become single znodes, which tree-packer.ts may pack later.
+ * - Carrying a chunk over a second time leaves the same tree.
+ * Before: tree-store.ts. After: packs.ts. docs/format.md "Checkpoints".
+ */
+import { SnapshotChunkReader } from '../../../model/codec/snapshot-chunk.js'
+import type { SessionId } from '../../../model/ids.js'
+import type { Database, Operation } from '../leveldb/database.js'
+import { nodeKeyOf, sessionKey } from '../leveldb/keys.js'
+import type { CheckpointRecord } from './checkpoint-record.js'
+import { isWorthPacking, LONE_BYTES, rangeAround, repacked } from './packs.js'
+import type { SingleNode } from './single-nodes.js'
+import { encodeTreeEntry } from './tree-entry.js'
+
+/** A chunk begins and ends anywhere in a range. More ranges with few changes show that these are scattered. */
+const SPARSE_RANGES_MAX = 2
+
+export class CarryOver {
+  readonly operations: Operation[] = []
+  /** Bytes of the single znodes that the operations write. */
+  singleBytes = 0
+  /** Whether the tree may have packs after the operations. */
+  packed: boolean
+  readonly #record: CheckpointRecord
+  readonly #nodes: SingleNode[] = []
+
+  /** Takes the sessions. `asSingles` or `intoPacks` then takes the znodes. Throws DATA_CORRUPT or DATA_TOO_NEW. */
+  constructor(record: CheckpointRecord, chunk: Uint8Array) {
+    this.#record = record
+    this.packed = record.packed
+    for (const reader = new SnapshotChunkReader(chunk); reader.next(); ) {
+      if (reader.kind === 'node') this.#nodes.push({ path: reader.keyBytes(), value: reader.value() })
+      else this.#session(reader.key() as SessionId, reader.value())
+    }
+  }
+
+  asSingles(): this {
+    this.#singly(this.#nodes)
+    return this
+  }
+
+  async intoPacks(database: Database): Promise<this> {
+    // Earlier releases wrote their journals in any order.
+    let left = this.#nodes.sort((a, b) => Buffer.compare(a.path, b.path))
+    for (let sparse = 0; left.length > 0 && sparse <= SPARSE_RANGES_MAX; ) {
+      const range = await rangeAround(database, this.#record, left[0]!.path)
+      const { next } = range
+      const end = next === undefined ? -1 : left.findIndex(({ path }) => Buffer.compare(path, next) >= 0)
+      const changes = end < 0 ? left : left.slice(0, end)
+      left = left.slice(changes.length)
+      if (isWorthPacking(range, changes, LONE_BYTES)) {
+        await this.#dropSingles(database, changes)
+        this.operations.push(...repacked(this.#record.generation, range, changes))
+        this.packed = true
+      } else {
+        this.#singly(changes)
+        sparse++
+      }
+    }
+    this.#singly(left)
+    return this
+  }
+
+  /** An earlier state of these znodes would override the pack. */
+  async #dropSingles(database: Database, changes: readonly SingleNode[]): Promise<void> {
+    const keyOf = ({ path }: SingleNode) => nodeKeyOf(this.#record.generation, path)
+    const range = { gte: keyOf(changes[0]!), lte: keyOf(changes.at(-1)!), limit: 1, fillCache: false }
+    if ((await database.keys(range).all()).length === 0) return
+    for (const node of changes) this.operations.push({ type: 'del', key: keyOf(node) })
+  }
+
+  #singly(nodes: readonly SingleNode[]): void {
+    for (const { path, value } of nodes) {
+      const key = nodeKeyOf(this.#record.generation, path)
+      // A pack may contain the znode, so its deletion needs an entry.
+      if (value.length === 0 && !this.packed) this.operations.push({ type: 'del', key })
+      else {
+        const entry = encodeTreeEntry('node', path.toString(), value)
+        this.singleBytes += entry.length
+        this.operations.push({ type: 'put', key, value: entry })
+      }
+    }
+  }
+
+  #session(id: SessionId, value: Uint8Array): void {
+    const key = sessionKey(this.#record.generation, id)
+    if (value.length === 0) this.operations.push({ type: 'del', key })
+    else this.operations.push({ type: 'put', key, value: encodeTreeEntry('session', id, value) })
+  }
+}

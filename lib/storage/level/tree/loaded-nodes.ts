@@ -1,0 +1,44 @@
+/**
+ * Decodes the znodes of a tree as they are read from disk, into the table that the replica then uses.
+ * Before: tree-reader.ts, received-tree.ts. After: core/tree/loaded-znodes.ts.
+ */
+
+import { LoadedZnodes } from '../../../core/tree/loaded-znodes.js'
+import type { SnapshotChunkReader } from '../../../model/codec/snapshot-chunk.js'
+import { decodeStoredZnode, SharedParts } from '../../../model/codec/tree-codec.js'
+import { pathState } from '../../../model/crc32.js'
+import { ZooKeeperError } from '../../../model/errors.js'
+
+export class LoadedNodes extends LoadedZnodes {
+  readonly #shared = new SharedParts()
+  /** Single znodes whose outdated entry in a pack has not come. */
+  readonly #singles = new Set<string>()
+  #hasTwice = false
+
+  /** Adds the znode entry at the end of `entry`. Singles come before packs. Throws DATA_CORRUPT or DATA_TOO_NEW. */
+  addSingle(path: string, entry: Buffer, start: number): void {
+    if (!this.#add(path, entry, start, entry.length, false)) this.#hasTwice = true
+    this.#singles.add(path)
+  }
+
+  /** Adds the present entry of a chunk, whose checksum covers it, unless a single overrides it. Throws as `addSingle`. */
+  addPacked(path: string, { frame, valueStart, valueEnd }: SnapshotChunkReader): void {
+    if (!this.#add(path, frame, valueStart, valueEnd, true) && !this.#singles.delete(path)) this.#hasTwice = true
+  }
+
+  /** For a znode that was deleted after its pack was written. */
+  remove(path: string): void {
+    const znode = this.contents.znodes.get(path)
+    if (znode !== undefined) this.contents.remove(path, znode)
+  }
+
+  #add(path: string, frame: Buffer, start: number, end: number, trusted: boolean): boolean {
+    return this.contents.add(path, decodeStoredZnode(frame, start, end, pathState(path), this.#shared, trusted))
+  }
+
+  /** Called after the last znode. Throws DATA_CORRUPT when a path came twice. */
+  end(): void {
+    this.#singles.clear()
+    if (this.#hasTwice) throw new ZooKeeperError('DATA_CORRUPT', 'a znode is there twice')
+  }
+}

@@ -1,0 +1,84 @@
+/**
+ * Packs: many znodes under one key. A pack of 64 KiB is read in a fraction of the time of its 400 znodes one by one.
+ * A pack is rewritten when a quarter of it has changed. So packing costs a few times the change.
+ * Used by tree-packer.ts and carry-over.ts. docs/format.md "Packs".
+ */
+import { asBuffer } from '../../../model/codec/cbor-reader.js'
+import { SnapshotChunkReader, SnapshotChunkWriter } from '../../../model/codec/snapshot-chunk.js'
+import type { Database, Operation } from '../leveldb/database.js'
+import { packKey, packsOf, pathInKey } from '../leveldb/keys.js'
+import type { CheckpointRecord } from './checkpoint-record.js'
+import type { SingleNode } from './single-nodes.js'
+
+const PACK_BYTES = 64 * 1024
+/** A pack is rewritten when the changes in its range reach a quarter of it, by number or by bytes. */
+const WORTH = 4
+/** Changes in a range without a pack stay single below this size. */
+export const LONE_BYTES = 16 * 1024
+
+export interface PackRange {
+  /** Undefined before the first pack. */
+  readonly pack: { readonly first: Buffer; readonly bytes: Buffer } | undefined
+  /** The first path of the next pack, where the range ends. */
+  readonly next: Buffer | undefined
+}
+
+/** The range that contains `path`. */
+export async function rangeAround(
+  database: Database,
+  { generation, packed }: CheckpointRecord,
+  path: Buffer,
+): Promise<PackRange> {
+  if (!packed) return { pack: undefined, next: undefined }
+  const { gte, lt } = packsOf(generation)
+  const key = packKey(generation, path)
+  const before = database.iterator({ gte, lte: key, reverse: true, limit: 1, fillCache: false })
+  const behind = database.keys({ gt: key, lt, limit: 1, fillCache: false })
+  const [[found], [next]] = await Promise.all([before.all(), behind.all()])
+  return { pack: found && { first: pathInKey(found[0]), bytes: found[1] }, next: next && pathInKey(next) }
+}
+
+export function bytesOf(nodes: readonly SingleNode[]): number {
+  return nodes.reduce((sum, { path, value }) => sum + path.length + value.length, 0)
+}
+
+export function isWorthPacking({ pack }: PackRange, changes: readonly SingleNode[], loneBytes: number): boolean {
+  const bytes = bytesOf(changes)
+  if (pack === undefined) return bytes >= loneBytes
+  return bytes * WORTH >= pack.bytes.length || changes.length * WORTH >= new SnapshotChunkReader(pack.bytes).count
+}
+
+/**
+ * The operations that replace the pack of a range by packs with these changes.
+ * @param changes within the range, in the order of their paths.
+ */
+export function repacked(generation: number, { pack }: PackRange, changes: readonly SingleNode[]): Operation[] {
+  const operations: Operation[] = pack === undefined ? [] : [{ type: 'del', key: packKey(generation, pack.first) }]
+  const put = (chunk: Uint8Array | undefined) => {
+    if (chunk === undefined) return
+    const reader = new SnapshotChunkReader(chunk)
+    reader.next()
+    operations.push({ type: 'put', key: packKey(generation, reader.keyBytes()), value: asBuffer(chunk) })
+  }
+  const writer = new SnapshotChunkWriter(PACK_BYTES)
+  for (const { path, value } of merged(pack?.bytes, changes)) {
+    if (value.length > 0) put(writer.addBytes('node', path, value))
+  }
+  put(writer.end())
+  return operations
+}
+
+/** The entries of the pack, overridden by the changes. */
+function* merged(pack: Buffer | undefined, changes: readonly SingleNode[]): Generator<SingleNode, void, undefined> {
+  let at = 0
+  for (const reader = pack && new SnapshotChunkReader(pack); reader?.next(); ) {
+    const path = reader.keyBytes()
+    let order = 1
+    while (order > 0 && at < changes.length) {
+      order = Buffer.compare(path, changes[at]!.path)
+      if (order >= 0) yield changes[at++]!
+    }
+    if (order !== 0) yield { path, value: reader.value() }
+  }
+  yield* changes.slice(at)
+}

@@ -1,0 +1,238 @@
+/**
+ * The tree as of the last checkpoint, in the database tree/: an entry per znode and session, and a checkpoint record.
+ * - The record names a generation. Its entries, with its journal on top, are the whole tree at the record's zxid (Z27).
+ * - A received snapshot is written as the next generation. The record makes it valid (D6).
+ * - `write` costs as much as the change, not as the tree.
+ * - Every write is synced before the next step that relies on it (database.ts says why).
+ * - level-storage.ts makes the calls one at a time. Readers use a LevelDB snapshot.
+ * Before: level-storage.ts. After: checkpoint-chunks.ts, carry-over.ts, tree-reader.ts, tree-packer.ts,
+ * received-tree.ts.
+ */
+import { asBuffer } from '../../../model/codec/cbor-reader.js'
+import { ZooKeeperError } from '../../../model/errors.js'
+import type { ReplicaChanges, ReplicaImage } from '../../../model/tree/replica-image.js'
+import type { SnapshotHeader } from '../../storage.js'
+import { clearSlowly, type Database, type Operation, putSynced, WHAT_TO_DO, writeBatch } from '../leveldb/database.js'
+import { reasonOf } from '../leveldb/fail-stop.js'
+import { CHECKPOINT_KEY, journalKey, journalRange, type KeyRange, treeOutside } from '../leveldb/keys.js'
+import { type Now, TimeSlice } from '../leveldb/time-slice.js'
+import { CarryOver } from './carry-over.js'
+import { chunksOfChanges, SLICE_BYTES, SLICE_ENTRIES } from './checkpoint-chunks.js'
+import { type CheckpointRecord, checkpointOperation, decodeCheckpoint } from './checkpoint-record.js'
+import { ReceivedTree } from './received-tree.js'
+import { TreePacker } from './tree-packer.js'
+import { loadTree, snapshotChunks } from './tree-reader.js'
+
+const PACK_FROM_BYTES = 8 * 1024 * 1024
+/** The share of `packBytes` that one sync of a received snapshot takes: 1 MiB by default. */
+const RECEIVED_AT_ONCE = 1 / 8
+
+export interface TreeStoreOptions {
+  readonly packBytes?: number | undefined
+  readonly now?: Now | undefined
+}
+
+export class TreeStore {
+  readonly #database: Database
+  readonly #packBytes: number
+  readonly #now: Now
+  #checkpoint: CheckpointRecord
+  /** Upper limit for the bytes of znodes that are in no pack. */
+  #singleBytes = 0
+  #receivedSingleBytes = 0
+  /** Operations of a snapshot that are not written yet, and their bytes. */
+  readonly #received: Operation[] = []
+  #receivedBytes = 0
+  /** `pack` does nothing while `#singleBytes` is below this. */
+  #packFrom: number
+
+  private constructor(database: Database, checkpoint: CheckpointRecord, packBytes: number, now: Now) {
+    this.#database = database
+    this.#checkpoint = checkpoint
+    this.#now = now
+    this.#packBytes = packBytes
+    this.#packFrom = packBytes
+  }
+
+  /** Packing begins from `packBytes` of single znodes. Without a clock, only entries and bytes limit a slice. */
+  static async open(
+    database: Database,
+    { packBytes = PACK_FROM_BYTES, now = () => 0 }: TreeStoreOptions = {},
+  ): Promise<TreeStore> {
+    try {
+      const found = decodeCheckpoint(await database.get(CHECKPOINT_KEY), `${database.location}: the checkpoint record`)
+      const store = new TreeStore(database, found, packBytes, now)
+      await store.#carryOver()
+      // Clears what an interrupted checkpoint has left.
+      await clearSlowly(database, [journalRange], () => false)
+      return store
+    } catch (error) {
+      throw explained(database, error)
+    }
+  }
+
+  get checkpoint(): CheckpointRecord {
+    return this.#checkpoint
+  }
+
+  /** The whole tree, every checksum verified. */
+  async load(): Promise<ReplicaImage> {
+    const { generation, packed, zxid, time, digest } = this.#checkpoint
+    try {
+      const { nodes, sessions, singleBytes } = await loadTree(this.#database, generation, packed, this.#now)
+      this.#singleBytes = singleBytes
+      return { zxid, time, digest, nodes, sessions }
+    } catch (error) {
+      throw explained(this.#database, error)
+    }
+  }
+
+  /**
+   * Writes a checkpoint. A small one is a single atomic batch. A larger one goes through the journal:
+   * - It writes the changes to the journal in chunks, the last one together with the record. That makes them valid.
+   * - It then carries them over into the entries. That is idempotent, and the next open finishes it after a crash.
+   */
+  async write(changes: ReplicaChanges): Promise<void> {
+    const { generation, chainBase, number: before, packed } = this.#checkpoint
+    const number = before + 1
+    const { zxid, time, digest } = changes
+    const next = { generation, chainBase, number, journalChunks: 0, zxid, time, digest, packed }
+
+    let journalChunks = 0
+    let last: Uint8Array | undefined
+    for await (const chunk of chunksOfChanges(changes, new TimeSlice(this.#now))) {
+      if (last !== undefined) await putSynced(this.#database, journalKey(number, journalChunks++), asBuffer(last))
+      last = chunk
+    }
+    if (journalChunks === 0) {
+      const carried = last && new CarryOver(next, last).asSingles()
+      await writeBatch(this.#database, [...(carried?.operations ?? []), checkpointOperation(next)])
+      this.#checkpoint = next
+      this.#singleBytes += carried?.singleBytes ?? 0
+      return
+    }
+    const visible = { ...next, journalChunks: journalChunks + 1 }
+    const operations: Operation[] = [
+      { type: 'put', key: journalKey(number, journalChunks), value: asBuffer(last!) },
+      checkpointOperation(visible),
+    ]
+    await writeBatch(this.#database, operations)
+    this.#checkpoint = visible
+    await this.#carryOver()
+  }
+
+  /** The last checkpoint as snapshot chunks. Later writes do not change them. */
+  freeze(): { readonly header: SnapshotHeader; readonly chunks: AsyncIterable<Uint8Array>; close(): Promise<void> } {
+    const { generation, zxid, time, digest } = this.#checkpoint
+    const snapshot = this.#database.snapshot()
+    const chunks = { [Symbol.asyncIterator]: () => snapshotChunks(this.#database, generation, snapshot) }
+    return { header: { zxid, time, digest }, chunks, close: () => snapshot.close() }
+  }
+
+  /** Receives a snapshot into the next generation. */
+  receive(): ReceivedTree {
+    // Drops what a snapshot that was given up has left.
+    this.#takeReceived()
+    return new ReceivedTree(this.#database, this.#checkpoint.generation + 1, this.#now)
+  }
+
+  /** Gathers the operations of several chunks for one sync. `loadReceived` writes the rest. */
+  async writeReceived(operations: readonly Operation[]): Promise<void> {
+    for (const operation of operations) {
+      this.#received.push(operation)
+      if (operation.type === 'put') this.#receivedBytes += operation.value.length
+      const isFull = this.#receivedBytes >= this.#packBytes * RECEIVED_AT_ONCE
+      if (isFull || this.#received.length >= SLICE_ENTRIES) await this.#syncReceived()
+    }
+  }
+
+  async #syncReceived(): Promise<void> {
+    const operations = this.#takeReceived()
+    if (operations.length > 0) await writeBatch(this.#database, operations)
+  }
+
+  #takeReceived(): readonly Operation[] {
+    this.#receivedBytes = 0
+    return this.#received.splice(0)
+  }
+
+  /** Reads back and verifies the received tree, before it becomes valid. */
+  async loadReceived({ zxid, time, digest }: SnapshotHeader, received: ReceivedTree): Promise<ReplicaImage> {
+    await this.#syncReceived()
+    try {
+      const { nodes, sessions, singleBytes } = await received.readBack()
+      this.#receivedSingleBytes = singleBytes
+      return { zxid, time, digest, nodes, sessions }
+    } catch (error) {
+      throw explained(this.#database, error)
+    }
+  }
+
+  /** Makes the received tree valid. The log of the generation before is void from here on. */
+  async switchOver({ zxid, time, digest }: SnapshotHeader, { packed }: ReceivedTree): Promise<void> {
+    const [generation, number] = [this.#checkpoint.generation + 1, this.#checkpoint.number + 1]
+    const next = { generation, chainBase: zxid, number, journalChunks: 0, zxid, time, digest, packed }
+    await writeBatch(this.#database, [checkpointOperation(next)])
+    this.#checkpoint = next
+    this.#singleBytes = this.#receivedSingleBytes
+  }
+
+  /**
+   * Packs the changed znodes if there are enough, for a few times the cost of the changes.
+   * `inTurn` runs each step when no other call on the tree is running.
+   */
+  async pack(inTurn: (step: () => Promise<void>) => Promise<void>, stopped: () => boolean): Promise<void> {
+    if (this.#singleBytes < this.#packFrom) return
+    const packer = new TreePacker(this.#database, this.#checkpoint.generation, this.#packBytes)
+    const before = this.#singleBytes
+    this.#singleBytes = 0
+    while (!packer.done && !stopped()) {
+      await inTurn(async () => {
+        this.#checkpoint = await packer.step(this.#checkpoint)
+      })
+    }
+    this.#singleBytes += packer.done ? packer.leftBytes : before
+    if (packer.done) this.#packFrom = Math.max(this.#packBytes, 2 * packer.leftBytes)
+  }
+
+  /** Void keys, to be cleared before the next snapshot is received: former trees, and snapshots given up. */
+  voidRanges(): readonly KeyRange[] {
+    return treeOutside(this.#checkpoint.generation)
+  }
+
+  async #carryOver(): Promise<void> {
+    const { number, journalChunks } = this.#checkpoint
+    if (journalChunks === 0) return
+    const done: Operation[] = []
+    for (let chunk = 0; chunk < journalChunks; chunk++) {
+      const key = journalKey(number, chunk)
+      const changes = await this.#database.get(key)
+      if (changes === undefined)
+        throw new ZooKeeperError('DATA_CORRUPT', `chunk ${chunk} of checkpoint ${number} is missing`)
+      await this.#carryChunkOver(changes)
+      done.push({ type: 'del', key })
+    }
+    const carried = { ...this.#checkpoint, journalChunks: 0 }
+    await writeBatch(this.#database, [...done, checkpointOperation(carried)])
+    this.#checkpoint = carried
+  }
+
+  async #carryChunkOver(chunk: Uint8Array): Promise<void> {
+    const before = this.#checkpoint
+    const carry = new CarryOver(before, chunk)
+    const isLarge = before.journalChunks * SLICE_BYTES >= this.#packBytes / 2
+    const { operations, packed, singleBytes } = isLarge ? await carry.intoPacks(this.#database) : carry.asSingles()
+    const record = { ...before, packed }
+    if (packed !== before.packed) operations.push(checkpointOperation(record))
+    await writeBatch(this.#database, operations)
+    this.#checkpoint = record
+    this.#singleBytes += singleBytes
+  }
+}
+
+function explained(database: Database, error: unknown): unknown {
+  if (!(error instanceof ZooKeeperError) || error.code !== 'DATA_CORRUPT') return error
+  return new ZooKeeperError('DATA_CORRUPT', `${database.location} is damaged: ${reasonOf(error)}. ${WHAT_TO_DO}`, {
+    cause: error,
+  })
+}

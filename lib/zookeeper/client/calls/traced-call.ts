@@ -1,0 +1,20 @@
+/**
+ * Writes the trace context of a request after its body. Only a vivarium server gets it.
+ * Before: dialect.ts. After: ../../jute/extensions.ts.
+ */
+import { type ClientRequest, traceOf } from '../../../model/messages/request.js'
+import { traceTrailer } from '../../jute/extensions.js'
+import { Level, type Partner } from '../dialects/server-capabilities.js'
+import type { WireCall } from './wire-call.js'
+
+export function withTrace(call: WireCall, request: ClientRequest, { level }: Partner): WireCall {
+  const trace = traceOf(request)
+  if (trace === undefined || level !== Level.vivarium) return call
+  return {
+    ...call,
+    write(writer) {
+      call.write(writer)
+      traceTrailer.write(writer, trace)
+    },
+  }
+}

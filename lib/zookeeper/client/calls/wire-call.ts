@@ -1,0 +1,24 @@
+/** One request as it goes over the wire: its number, its body, and how to read its answer. */
+import { DONE, type Response } from '../../../model/messages/response.js'
+import type { Zxid } from '../../../model/zxid.js'
+import type { JuteReader } from '../../jute/reader.js'
+import type { Jute } from '../../jute/schema.js'
+import type { JuteWriter } from '../../jute/writer.js'
+
+export interface WireCall<R = Response> {
+  readonly opCode: number
+  write(writer: JuteWriter): void
+  /** Reads the body of an answer that is no error. */
+  readonly read: (reader: JuteReader, zxid: Zxid) => R
+}
+
+const done = (): Response => DONE
+
+export function call<B>(opCode: number, body: Jute<B>, value: B, read: WireCall['read'] = done): WireCall {
+  return { opCode, write: writer => body.write(writer, value), read }
+}
+
+/** A request without a body. */
+export function bareCall(opCode: number, read: WireCall['read'] = done): WireCall {
+  return { opCode, write: () => undefined, read }
+}

@@ -1,0 +1,125 @@
+/**
+ * Writes the requests of a client in ZooKeeper's protocol: the counterpart of translate.ts.
+ * Before: the dialects. After: write-calls.ts, wire-answers.ts, records.ts.
+ */
+
+import type { MemberChange } from '../../../model/members/member-list.js'
+import type { AddWatchMode, ClientRequest, ReadStep, RemoveWatchType } from '../../../model/messages/request.js'
+import { errorResponse, type ReadStepResponse } from '../../../model/messages/response.js'
+import { memberChange, vivariumMark } from '../../jute/extensions.js'
+import { aclRecord } from '../../jute/model-values.js'
+import { OpCode } from '../../jute/op-codes.js'
+import type { JuteReader } from '../../jute/reader.js'
+import { recordOf } from '../../jute/reconfig-text.js'
+import * as records from '../../jute/records.js'
+import { Level, type Partner } from '../dialects/server-capabilities.js'
+import * as answers from './wire-answers.js'
+import { bareCall, call, type WireCall } from './wire-call.js'
+import { multiCall, stepCall, writeSteps } from './write-calls.js'
+
+const addWatchModes: Record<AddWatchMode, number> = { persistent: 0, persistentRecursive: 1 }
+const watchTypes: Record<RemoveWatchType, number> = {
+  children: 1,
+  data: 2,
+  any: 3,
+  persistent: 4,
+  persistentRecursive: 5,
+}
+
+/** Undefined for a request that the protocol does not have. */
+export function wireCall(request: ClientRequest, partner: Partner): WireCall | undefined {
+  switch (request.kind) {
+    case 'getData':
+      return call(OpCode.getData, records.watchRequest, request, answers.readData)
+    case 'exists':
+      return call(OpCode.exists, records.watchRequest, request, answers.readStat)
+    case 'getChildren':
+      return call(OpCode.getChildren2, records.watchRequest, request, answers.readChildren)
+    case 'create':
+    case 'delete':
+    case 'setData':
+      return stepCall(request, partner)
+    case 'multi':
+      return multiCall(request.steps, partner)
+    case 'multiRead':
+      return multiReadCall(request.steps)
+    case 'setAcl':
+      return call(
+        OpCode.setAcl,
+        records.setAclRequest,
+        { ...request, acl: request.acl.map(aclRecord) },
+        answers.readStat,
+      )
+    case 'getAcl':
+      return call(OpCode.getAcl, records.pathRequest, request, answers.readAcl)
+    case 'sync':
+      return call(OpCode.sync, records.syncRequest, request)
+    case 'getEphemerals':
+      return call(OpCode.getEphemerals, records.ephemeralsRequest, { prefixPath: request.prefix }, answers.readPaths)
+    case 'countDescendants':
+      return call(OpCode.getAllChildrenNumber, records.pathRequest, request, answers.readCount)
+    case 'whoAmI':
+      return bareCall(OpCode.whoAmI, answers.readIdentities)
+    case 'addWatch':
+      return call(OpCode.addWatch, records.addWatchRequest, { ...request, mode: addWatchModes[request.mode] })
+    case 'removeWatches':
+    case 'checkWatches':
+      return call(OpCode[request.kind], records.watchesOfType, { ...request, type: watchTypes[request.type] })
+    case 'setWatches':
+      return call(OpCode.setWatches2, records.setWatches2Request, {
+        relativeZxid: request.since,
+        dataWatches: request.data,
+        existWatches: request.exist,
+        childWatches: request.child,
+        persistentWatches: request.persistent,
+        persistentRecursiveWatches: request.persistentRecursive,
+      })
+    case 'reconfig':
+      return reconfigCall(request.change ?? {}, partner)
+    case 'auth':
+      return call(OpCode.auth, records.authPacket, { type: 0, ...request })
+    case 'ping':
+    case 'closeSession':
+      return bareCall(OpCode[request.kind])
+    default:
+      return undefined
+  }
+}
+
+function reconfigCall(change: MemberChange, { level }: Partner): WireCall {
+  const plain = call(OpCode.reconfig, records.reconfigRequest, recordOf(change), answers.readData)
+  if (level !== Level.vivarium) return plain
+  return {
+    ...plain,
+    write(writer) {
+      plain.write(writer)
+      vivariumMark.write(writer, true)
+      memberChange.write(writer, change)
+    },
+  }
+}
+
+/** In a multiRead, a list of children comes without its Stat. A `getData` before it brings that. */
+function multiReadCall(steps: readonly ReadStep[]): WireCall {
+  const calls = steps.flatMap(step => {
+    const opCodes = step.kind === 'getData' ? [OpCode.getData] : [OpCode.getData, OpCode.getChildren]
+    return opCodes.map(opCode => call(opCode, records.watchRequest, step))
+  })
+  const result = (step: ReadStep, reader: JuteReader): ReadStepResponse => {
+    const data = readResult(reader, answers.readData)
+    if (step.kind === 'getData') return data
+    const children = readResult(reader, answers.readNames)
+    if ('code' in children) return children
+    return data.kind === 'error' ? data : { kind: 'children', children, stat: data.stat }
+  }
+  return {
+    opCode: OpCode.multiRead,
+    write: writer => writeSteps(writer, calls),
+    read: reader => ({ kind: 'multiRead', results: steps.map(step => result(step, reader)) }),
+  }
+}
+
+function readResult<R>(reader: JuteReader, read: (reader: JuteReader) => R) {
+  const { type } = records.multiHeader.read(reader)
+  return type === OpCode.error ? errorResponse(answers.codeOf(reader.int())) : read(reader)
+}

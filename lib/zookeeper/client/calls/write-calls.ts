@@ -1,0 +1,103 @@
+/**
+ * Writes on the wire, alone and as the steps of a multi.
+ * Before: wire-calls.ts. After: records.ts, extensions.ts.
+ */
+
+import type { CreateRequest, MultiStep } from '../../../model/messages/request.js'
+import { type CreatedResponse, DONE, errorResponse, type StepResponse } from '../../../model/messages/response.js'
+import { createModeFlag } from '../../../model/tree/create-mode.js'
+import type { Zxid } from '../../../model/zxid.js'
+import { CHECK_READ, checkReadStep } from '../../jute/extensions.js'
+import { aclRecord } from '../../jute/model-values.js'
+import { OpCode } from '../../jute/op-codes.js'
+import type { JuteReader } from '../../jute/reader.js'
+import * as records from '../../jute/records.js'
+import { text } from '../../jute/schema.js'
+import type { JuteWriter } from '../../jute/writer.js'
+import { Level, type Partner } from '../dialects/server-capabilities.js'
+import { codeOf, readCreated, readStat } from './wire-answers.js'
+import { call, type WireCall } from './wire-call.js'
+
+const CONTAINER_FLAG = 4
+
+export function stepCall(step: MultiStep, partner: Partner): WireCall {
+  switch (step.kind) {
+    case 'create':
+      return createCall(step, partner)
+    case 'delete':
+      return call(OpCode.delete, records.versionRequest, step)
+    case 'setData':
+      return call(OpCode.setData, records.setDataRequest, step, readStat)
+    case 'check':
+      if (step.read === undefined) return call(OpCode.check, records.versionRequest, step)
+      return call(CHECK_READ, checkReadStep, { ...step, read: step.read })
+  }
+}
+
+function createCall(step: CreateRequest, partner: Partner): WireCall {
+  const { path, data, acl, mode, lifetime } = step
+  const record = { path, data, acl: acl.map(aclRecord), flags: createModeFlag(mode) }
+  if (lifetime?.kind === 'ttl')
+    return call(OpCode.createTtl, records.createTtlRequest, { ...record, ttl: lifetime.ttlMs }, readCreated)
+  if (lifetime?.kind === 'container')
+    return call(OpCode.createContainer, records.createRequest, { ...record, flags: CONTAINER_FLAG }, readCreated)
+  if (partner.level >= Level.zookeeper35) return call(OpCode.create2, records.createRequest, record, readCreated)
+  return call(OpCode.create, records.createRequest, record, (reader, zxid) => readPath(reader, zxid, step, partner))
+}
+
+export function multiCall(steps: readonly MultiStep[], partner: Partner): WireCall {
+  const calls = steps.map(step => stepCall(step, partner))
+  return {
+    opCode: OpCode.multi,
+    write: writer => writeSteps(writer, calls),
+    read(reader, zxid) {
+      const results = withTimes(steps.map(step => readResult(reader, zxid, step, partner)))
+      return { kind: 'multi', failed: results.some(({ kind }) => kind === 'error'), results }
+    },
+  }
+}
+
+export function writeSteps(writer: JuteWriter, calls: readonly WireCall[]): void {
+  for (const { opCode, write } of calls) {
+    records.multiHeader.write(writer, { type: opCode, done: false, err: -1 })
+    write(writer)
+  }
+  records.multiHeader.write(writer, records.MULTI_END)
+}
+
+function readResult(reader: JuteReader, zxid: Zxid, step: MultiStep, partner: Partner): StepResponse {
+  const { type } = records.multiHeader.read(reader)
+  if (type === OpCode.error) return errorResponse(codeOf(reader.int()))
+  if (step.kind === 'create')
+    return type === OpCode.create ? readPath(reader, zxid, step, partner) : readCreated(reader)
+  return step.kind === 'setData' ? readStat(reader) : DONE
+}
+
+/** All steps have the same time, so one that tells it tells it for those of `readPath`. */
+function withTimes(results: StepResponse[]): StepResponse[] {
+  const time = results.reduce((time, result) => time || ('stat' in result ? result.stat.mtime : 0), 0)
+  if (time === 0) return results
+  return results.map(result =>
+    result.kind === 'created' && result.stat.ctime === 0
+      ? { ...result, stat: { ...result.stat, ctime: time, mtime: time } }
+      : result,
+  )
+}
+
+/** Older servers tell only the path of what they have created. The Stat follows from the request, except its times. */
+function readPath(reader: JuteReader, zxid: Zxid, { data, mode }: CreateRequest, partner: Partner): CreatedResponse {
+  const stat = {
+    czxid: zxid,
+    mzxid: zxid,
+    ctime: 0,
+    mtime: 0,
+    version: 0,
+    cversion: 0,
+    aversion: 0,
+    ephemeralOwner: mode.ephemeral ? partner.session : undefined,
+    dataLength: data?.length ?? 0,
+    numChildren: 0,
+    pzxid: zxid,
+  }
+  return { kind: 'created', path: text.read(reader), stat }
+}

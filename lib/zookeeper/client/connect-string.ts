@@ -1,0 +1,72 @@
+/**
+ * Reads a connect string: `zk1:2181,zk2/app`, or `unix:/run/app.sock`.
+ * Before: connect-options.ts. ZooKeeper: ConnectStringParser.
+ */
+import { ZooKeeperError } from '../../model/errors.js'
+import { validatePath } from '../../model/tree/path.js'
+
+const PORT = 2181
+const UNIX = 'unix:'
+
+export type Server = { readonly host: string; readonly port: number } | { readonly path: string }
+
+export interface ConnectString {
+  readonly servers: readonly Server[]
+  /** `/` if the string has none. */
+  readonly chroot: string
+}
+
+/**
+ * All that follows `unix:` is the path of the socket, so such a string has no chroot.
+ *
+ * @example parseConnectString('zk1/app') // { servers: [{ host: 'zk1', port: 2181 }], chroot: '/app' }
+ * @throws BAD_ARGUMENTS
+ */
+export function parseConnectString(given: string): ConnectString {
+  if (typeof given !== 'string') refuse('the servers must be a string, like zk1:2181,zk2:2181/app')
+  const text = given.trim()
+  if (text.startsWith(UNIX)) {
+    const path = text.slice(UNIX.length)
+    if (path === '' || path.includes('\0')) refuse('unix: needs the path of a socket, like unix:/run/app.sock')
+    return { servers: [{ path }], chroot: '/' }
+  }
+  const slash = text.indexOf('/')
+  if (slash === 0) refuse(`${JSON.stringify(text)} names no server. For a Unix socket, write ${UNIX}${text}`)
+  if (/^[a-z]+:\/\//i.test(text)) {
+    // A URL may hold a password.
+    const meant = /[@?]/.test(text) ? 'zk1:2181,zk2:2181/app' : text.slice(slash + 2)
+    refuse(`a connect string is no URL; write ${meant}`)
+  }
+  const list = slash < 0 ? text : text.slice(0, slash)
+  const entries = list.split(',')
+  if (entries.length > 1 && entries.some(entry => entry.trim() === ''))
+    refuse(`${JSON.stringify(list)} has an empty entry; remove its comma`)
+  const servers = entries.map(parseServer)
+  const chroot = slash < 0 ? '/' : text.slice(slash)
+  const wrong = validatePath(chroot)
+  if (wrong !== undefined) refuse(`${JSON.stringify(chroot)} is no chroot: ${wrong}`)
+  if (/,[^/,]+:\d/.test(chroot)) refuse('the chroot stands once, after the last server: zk1:2181,zk2:2181/app')
+  return { servers, chroot }
+}
+
+function parseServer(text: string): Server {
+  const found = /^(?:\[([\da-f:.]+(?:%[\w.-]+)?)\]|([\p{L}\p{N}_.-]+))(?::(\d{1,5}))?$/iu.exec(text.trim())
+  const port = Number(found?.[3] ?? PORT)
+  if (found === null || port < 1 || port > 65_535)
+    refuse(
+      `${JSON.stringify(text)} is no server; write host:port, like 127.0.0.1:2181 or [::1]:2181, with commas between servers`,
+    )
+  return { host: (found[1] ?? found[2])!, port }
+}
+
+/** @example formatServer({ host: 'zk1', address: '10.0.0.1', port: 2181 }) // 'zk1:2181 (10.0.0.1)' */
+export function formatServer(server: Server & { readonly address?: string }): string {
+  if ('path' in server) return UNIX + server.path
+  const { host, port, address = host } = server
+  const place = host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
+  return address === host ? place : `${place} (${address})`
+}
+
+function refuse(why: string): never {
+  throw new ZooKeeperError('BAD_ARGUMENTS', why)
+}

@@ -1,0 +1,112 @@
+/**
+ * Persistent watches out of one-shot ones: each watched znode is read with a watch, and again whenever that fires.
+ *
+ * - The events are the differences between two readings. So no lasting change is missed, but several may become one.
+ * - The caller lets each call finish before the next.
+ * - The server keeps a watch that is not wanted any more until it fires.
+ * Before: old-server.ts.
+ */
+
+import type { AddWatchMode, ClientRequest } from '../../../model/messages/request.js'
+import type { WatchEvent, WatchEventType } from '../../../model/messages/watch-event.js'
+import { joinPath, parentOf } from '../../../model/tree/path.js'
+import type { Stat } from '../../../model/tree/stat.js'
+import { compareZxid, isAfter, sameZxid, ZERO } from '../../../model/zxid.js'
+import type { Answer } from '../wire-connection.js'
+
+type Tell = (event: WatchEvent) => void
+
+interface Reading {
+  readonly path: string
+  /** Undefined for a missing znode. */
+  readonly stat: Stat | undefined
+  readonly children: readonly string[]
+}
+
+export class OneShotWatches {
+  readonly #ask: (request: ClientRequest) => Promise<Answer>
+  readonly #wanted: Record<AddWatchMode, Set<string>> = { persistent: new Set(), persistentRecursive: new Set() }
+  readonly #readings = new Map<string, Reading>()
+
+  constructor(ask: (request: ClientRequest) => Promise<Answer>) {
+    this.#ask = ask
+  }
+
+  async add(paths: readonly string[], mode: AddWatchMode): Promise<void> {
+    for (const path of paths) this.#wanted[mode].add(path)
+    await Promise.all(paths.map(path => this.#begin(path)))
+  }
+
+  remove(path: string, mode: AddWatchMode): void {
+    this.#wanted[mode].delete(path)
+    for (const each of mode === 'persistent' ? [path] : this.#readings.keys())
+      if (!this.#isNamed(each) && !this.#isInSubtree(each)) this.#readings.delete(each)
+  }
+
+  async fired({ type, path }: WatchEvent, tell: Tell): Promise<void> {
+    const before = this.#readings.get(path)
+    if (before !== undefined) await this.#compare(before.stat, await this.#read(path), tell, type === 'created')
+  }
+
+  async #begin(path: string): Promise<void> {
+    const { children } = this.#readings.get(path) ?? (await this.#read(path))
+    if (this.#isInSubtree(path)) await Promise.all(children.map(name => this.#begin(joinPath(path, name))))
+  }
+
+  /** @param wasThere the znode has existed since the last reading, also if it is gone by now. */
+  async #compare(
+    before: Stat | undefined,
+    { path, stat, children }: Reading,
+    tell: Tell,
+    wasThere: boolean,
+  ): Promise<void> {
+    const say = (...types: WatchEventType[]): void => {
+      for (const type of types) tell({ type, path, zxid: undefined })
+    }
+    if (stat === undefined) {
+      if (before?.numChildren) say('childrenChanged')
+      if (before !== undefined) say('deleted')
+      else if (wasThere) say('created', 'deleted')
+      return
+    }
+    if (before === undefined) say('created')
+    else if (!sameZxid(before.czxid, stat.czxid)) say('deleted', 'created')
+    const last = before && sameZxid(before.czxid, stat.czxid) ? before : { mzxid: stat.czxid, pzxid: stat.czxid }
+    const changes: WatchEventType[] = []
+    if (!sameZxid(last.mzxid, stat.mzxid)) changes.push('dataChanged')
+    if (!sameZxid(last.pzxid, stat.pzxid)) changes.push('childrenChanged')
+    say(...(isAfter(stat.mzxid, stat.pzxid) ? changes.reverse() : changes))
+    if (!this.#isInSubtree(path)) return
+    const added = children.map(name => joinPath(path, name)).filter(child => !this.#readings.has(child))
+    // The server lists children in any order. A queue relies on the order of their creation.
+    const readings = await Promise.all(added.sort().map(child => this.#read(child)))
+    readings.sort((a, b) => compareZxid(a.stat?.czxid ?? ZERO, b.stat?.czxid ?? ZERO))
+    await Promise.all(readings.map(reading => this.#compare(undefined, reading, tell, true)))
+  }
+
+  /**
+   * The Stat is that of the later answer, when both watches are set. Only `exists` watches a missing znode, and the
+   * server would keep that watch for good. So it is used only where no parent's watch reports the creation.
+   */
+  async #read(path: string): Promise<Reading> {
+    const isNamed = this.#isNamed(path)
+    const [own, listed] = await Promise.all([
+      this.#ask({ kind: isNamed ? 'exists' : 'getData', path, watch: true }),
+      this.#ask({ kind: 'getChildren', path, watch: true }),
+    ])
+    let reading: Reading = { path, stat: undefined, children: [] }
+    if ('stat' in own)
+      reading = listed.kind === 'children' ? { ...listed, path } : { path, stat: own.stat, children: [] }
+    if (reading.stat !== undefined || isNamed) this.#readings.set(path, reading)
+    else this.#readings.delete(path)
+    return reading
+  }
+
+  #isNamed(path: string): boolean {
+    return this.#wanted.persistent.has(path) || this.#wanted.persistentRecursive.has(path)
+  }
+
+  #isInSubtree(path: string): boolean {
+    return this.#wanted.persistentRecursive.has(path) || (path !== '/' && this.#isInSubtree(parentOf(path)))
+  }
+}

@@ -1,0 +1,44 @@
+/**
+ * The server at the other end of a connection, and which requests it knows.
+ * A server closes the connection after a request that it does not know, so such a request is never sent.
+ * Before: handshake.ts finds the level out. After: dialect.ts.
+ */
+import type { SessionId } from '../../../model/ids.js'
+import type { ClientRequest } from '../../../model/messages/request.js'
+import { fitsText } from '../../jute/reconfig-text.js'
+
+/** Each level has the requests of those below it. */
+export const Level = { zookeeper34: 0, zookeeper35: 1, zookeeper36: 2, zookeeper37: 3, vivarium: 4 } as const
+export type Level = (typeof Level)[keyof typeof Level]
+
+export interface Partner {
+  readonly level: Level
+  readonly session: SessionId
+}
+
+/** The lowest level that knows this request. */
+export function levelFor(request: ClientRequest): Level {
+  switch (request.kind) {
+    case 'multi':
+      return request.steps.reduce<number>((level, step) => Math.max(level, levelFor(step)), 0) as Level
+    case 'check':
+      return request.read === undefined ? Level.zookeeper34 : Level.vivarium
+    case 'create':
+      return request.lifetime === undefined ? Level.zookeeper34 : Level.zookeeper35
+    case 'checkWatches':
+    case 'removeWatches':
+      return Level.zookeeper35
+    case 'addWatch':
+    case 'setWatches':
+    case 'multiRead':
+    case 'getEphemerals':
+    case 'countDescendants':
+      return Level.zookeeper36
+    case 'reconfig':
+      return fitsText(request.change ?? {}) ? Level.zookeeper35 : Level.vivarium
+    case 'whoAmI':
+      return Level.zookeeper37
+    default:
+      return Level.zookeeper34
+  }
+}

@@ -1,0 +1,138 @@
+/**
+ * The beginning of one connection, step by step: a session, the credentials, the level of the server.
+ * Each step rejects with a `Setback` when the connection ends.
+ * Before: server-search.ts. After: wire-connection.ts.
+ */
+
+import type { AttachOptions } from '../../client/channel/channel.js'
+import type { ErrorCode } from '../../model/errors.js'
+import type { ClientRequest } from '../../model/messages/request.js'
+import { ZERO } from '../../model/zxid.js'
+import { DigestMd5Client, type SaslCredentials } from '../../platform/auth/digest-md5-client.js'
+import { vivariumMark } from '../jute/extensions.js'
+import { OpCode } from '../jute/op-codes.js'
+import * as records from '../jute/records.js'
+import type { WireCall } from './calls/wire-call.js'
+import type { WireOptions } from './connect-options.js'
+import { withQuorumSync } from './dialects/dialect.js'
+import { Level, type Partner } from './dialects/server-capabilities.js'
+import { type Answer, type Answered, WireConnection } from './wire-connection.js'
+import type { Endpoint, WirePorts } from './wire-dependencies.js'
+
+/** Why an attempt has failed. */
+export class Setback extends Error {
+  readonly code: ErrorCode
+
+  constructor(why: string, code: ErrorCode = 'CONNECTION_LOSS') {
+    super(why)
+    this.code = code
+  }
+}
+
+const NO_WATCHES = { data: [], exist: [], child: [], persistent: [], persistentRecursive: [] }
+/** Requests without any effect, which the level below does not know. */
+const probes = new Map<Level, ClientRequest>([
+  [Level.zookeeper36, { kind: 'setWatches', since: ZERO, ...NO_WATCHES }],
+  [Level.zookeeper35, { kind: 'checkWatches', path: '/', type: 'any' }],
+])
+const WHO_ARE_YOU: WireCall<{ readonly kind: 'vivarium' | 'zookeeper37' }> = {
+  opCode: OpCode.whoAmI,
+  write: writer => vivariumMark.write(writer, true),
+  read(reader) {
+    records.clientInfos.read(reader)
+    return { kind: vivariumMark.read(reader) ? 'vivarium' : 'zookeeper37' }
+  },
+}
+
+export class Handshake {
+  readonly connection: WireConnection
+  /** The server's first answer. Its `timeOut` is 0 if the session has expired. */
+  readonly granted: Promise<records.ConnectResponse>
+  readonly #options: WireOptions
+  readonly #ports: WirePorts
+  #setback: Setback | undefined
+  #reject!: (setback: Setback) => void
+
+  constructor(ports: WirePorts, options: WireOptions, endpoint: Endpoint, asked: AttachOptions) {
+    this.#options = options
+    this.#ports = ports
+    const greeting = {
+      protocolVersion: 0,
+      lastZxidSeen: asked.lastZxidSeen,
+      timeOut: asked.timeoutMs,
+      sessionId: asked.resume?.session ?? records.NO_SESSION,
+      passwd: asked.resume?.password ?? new Uint8Array(records.PASSWORD_BYTES),
+      readOnly: asked.readOnly ?? false,
+    }
+    this.connection = new WireConnection(ports, endpoint, greeting, options.frameBytesMax, {
+      closed: (why, code) => {
+        this.#setback = new Setback(why, code)
+        this.#reject(this.#setback)
+      },
+    })
+    this.granted = this.#step(resolve => {
+      this.connection.listener.granted = resolve
+    })
+  }
+
+  async authenticate(partner: Partner): Promise<void> {
+    const { sasl, auth } = this.#options
+    if (sasl !== undefined) await this.#sasl(sasl)
+    for (const proof of auth) {
+      const answer = await this.ask(proof, partner)
+      if ('code' in answer) throw new Setback(`an identity was refused with ${answer.code}`, 'AUTH_FAILED')
+    }
+  }
+
+  /** The level of the server. Undefined if it is below that of `partner`: the server then closes the connection. */
+  async level(partner: Partner): Promise<Level | undefined> {
+    if (partner.level === Level.zookeeper34) return partner.level
+    const probe = probes.get(partner.level)
+    const answer = await (probe === undefined ? this.#call(WHO_ARE_YOU) : this.ask(probe, partner))
+    if (answer.kind === 'vivarium') return Level.vivarium
+    if (!('code' in answer) || answer.code === 'NO_WATCHER') return partner.level
+    if (answer.code === 'UNIMPLEMENTED') return undefined
+    throw new Setback(`the server answers with ${answer.code}`)
+  }
+
+  ask(request: ClientRequest, partner: Partner): Promise<Answer> {
+    return this.#answer(answered => withQuorumSync(this.connection, partner)(request, answered))
+  }
+
+  async #sasl(credentials: SaslCredentials): Promise<void> {
+    const nonce = Uint32Array.from({ length: 4 }, () => this.#ports.random.uint32())
+    const client = new DigestMd5Client(credentials, new Uint8Array(nonce.buffer))
+    const exchange = async (token: Uint8Array): Promise<Uint8Array | null> => {
+      const { read, write } = records.saslToken
+      const answer = await this.#call({ opCode: OpCode.sasl, write: writer => write(writer, { token }), read })
+      return 'token' in answer ? answer.token : null
+    }
+    const response = client.respond(await exchange(new Uint8Array(0)))
+    const proof = await exchange(response).catch((setback: Setback) => {
+      // ZooKeeper 3.4 closes the connection without an answer.
+      throw setback.code === 'CONNECTION_LOSS'
+        ? new Setback(`${setback.message}; is the SASL password right?`)
+        : setback
+    })
+    client.verify(proof)
+  }
+
+  #call<R>(call: WireCall<R>): Promise<Answer<R>> {
+    return this.#answer<R>(answered => this.connection.send(call, answered))
+  }
+
+  async #answer<R>(send: (answered: Answered<R>) => void): Promise<Answer<R>> {
+    const answer = await this.#step<Answer<R>>(send)
+    // The answer itself may have ended the connection.
+    if (this.#setback !== undefined && this.#setback.code !== 'CONNECTION_LOSS') throw this.#setback
+    return answer
+  }
+
+  #step<R>(begin: (resolve: (result: R) => void) => void): Promise<R> {
+    return new Promise((resolve, reject) => {
+      this.#reject = reject
+      if (this.#setback === undefined) begin(resolve)
+      else reject(this.#setback)
+    })
+  }
+}

@@ -1,0 +1,111 @@
+/**
+ * Asks servers for their role and zxid by the four-letter word `srvr`. vivarium and Apache ZooKeeper answer it by
+ * default, and without a session, so also while there is no quorum.
+ * Before: ops/status.ts, admin/remote-member.ts. After: the sockets of jute/client/.
+ */
+import { isIP } from 'node:net'
+import { clientAddressOf } from '../../model/members/member-lines.js'
+import { readConfigText } from '../../model/members/server-lines.js'
+import { onAbort } from '../../platform/abort-listeners.js'
+import { formatServer, type Server } from './connect-string.js'
+import type { Endpoint, WirePorts } from './wire-dependencies.js'
+
+const ANSWER_LENGTH_MAX = 65_536
+
+export interface MemberStatus {
+  readonly server: string
+  /** The mode that the server names, or else `looking`, `unreachable` or `unknown`. */
+  readonly role: string
+  readonly epoch?: number
+  readonly zxid?: bigint
+  readonly znodes?: number
+  readonly connections?: number
+  readonly version?: string | undefined
+  readonly problem?: string
+  /** What the leader's autopilot has to say. */
+  readonly autopilot?: readonly string[]
+}
+
+export interface Asking {
+  readonly ports: WirePorts
+  readonly timeoutMs: number
+  readonly signal: AbortSignal
+}
+
+/** One status for each address of the server: a name may stand for a whole ensemble. */
+export async function askServer(server: Server, asking: Asking): Promise<MemberStatus[]> {
+  if ('path' in server) return [await ask(server, asking)]
+  let addresses: readonly string[]
+  try {
+    addresses = [...new Set(await asking.ports.resolve(server.host))].sort()
+  } catch (error) {
+    return [{ server: formatServer(server), role: 'unreachable', problem: (error as Error).message }]
+  }
+  const all = await Promise.all(addresses.map(address => ask({ ...server, address }, asking)))
+  // A member with IPv4 and IPv6 counts once.
+  const family = isIP(addresses.find((_, index) => all[index]!.role !== 'unreachable') ?? addresses[0]!)
+  return all.filter((_, index) => isIP(addresses[index]!) === family)
+}
+
+/** How many transactions a member is behind. One that serves has all those of earlier epochs. */
+export function lagOf({ zxid, role }: MemberStatus, leader: MemberStatus | undefined): number | undefined {
+  if (zxid === undefined || leader?.zxid === undefined) return undefined
+  if (zxid >> 32n >= leader.zxid >> 32n) return Math.max(0, Number(leader.zxid - zxid))
+  return role === 'read-only' ? undefined : Number(BigInt.asUintN(32, leader.zxid))
+}
+
+/**
+ * The client address of each member in the text of `/zookeeper/config`. Undefined for a member that states none.
+ *
+ * @example clientAddresses('server.1=zk1:2888:3888:participant;0.0.0.0:2181') // ['zk1:2181']
+ */
+export function clientAddresses(config: string, isSecure = false): (string | undefined)[] {
+  return readConfigText(config).members.map(member => clientAddressOf(member, isSecure))
+}
+
+/** Whether that server was asked at this `host:port`, by its name or by its address. */
+export function isAt({ server }: MemberStatus, address: string): boolean {
+  const [, port, resolved] = /:(\d+) \((\S+)\)$/.exec(server) ?? []
+  return [server.split(' ')[0], resolved && formatServer({ host: resolved, port: Number(port) })].includes(address)
+}
+
+function ask(endpoint: Endpoint, { ports, timeoutMs, signal }: Asking): Promise<MemberStatus> {
+  signal.throwIfAborted()
+  return new Promise(resolve => {
+    let answer = ''
+    const end = (problem: string): void => {
+      cancel()
+      unlisten()
+      socket.close()
+      resolve({ server: formatServer(endpoint), ...(answer ? statusIn(answer) : { role: 'unreachable', problem }) })
+    }
+    const cancel = ports.clock.schedule(timeoutMs, () => end(`no answer within ${timeoutMs} ms`))
+    const unlisten = onAbort(signal, () => end('interrupted'))
+    const socket = ports.dial(endpoint, {
+      opened: () => socket.write(Buffer.from('srvr')),
+      data: bytes => {
+        answer += Buffer.from(bytes).toString()
+        if (answer.length > ANSWER_LENGTH_MAX) end('the answer is too long')
+      },
+      closed: end,
+    })
+  })
+}
+
+function statusIn(answer: string): Omit<MemberStatus, 'server'> {
+  if (answer.includes('not currently serving')) return { role: 'looking', problem: 'it has no leader' }
+  const field = (pattern: RegExp): string | undefined => pattern.exec(answer)?.[1]
+  const [role, zxid] = [field(/^Mode: (\S+)/m), field(/^Zxid: (0x[\da-f]+)/m)]
+  if (role === undefined || zxid === undefined)
+    return { role: 'unknown', problem: `it answers ${JSON.stringify(answer.trim().slice(0, 80))}` }
+  const autopilot = answer.match(/(?<=^Autopilot: )\P{Cc}+/gmu)
+  return {
+    role,
+    epoch: Number(BigInt(zxid) >> 32n),
+    zxid: BigInt(zxid),
+    znodes: Number(field(/^Node count: (\d+)/m)),
+    connections: Number(field(/^Connections: (\d+)/m)),
+    version: field(/^Zookeeper version: ([^,\n]+)/m),
+    ...(autopilot && { autopilot }),
+  }
+}

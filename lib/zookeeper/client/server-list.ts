@@ -1,0 +1,108 @@
+/**
+ * The servers of one client: in which order they are tried, and what it has learnt of them.
+ *
+ * - The order is random, so that clients spread over the servers. The address that was used last comes last.
+ * - A name is resolved anew in each round. If that fails, its last addresses are tried.
+ * - The servers of the connect string stay for ever. Those of the member list come and go with it.
+ * Before: server-search.ts. ZooKeeper: StaticHostProvider.
+ */
+import type { ClientRandom } from '../../client/channel/retry.js'
+import { formatServer, type Server } from './connect-string.js'
+import type { Endpoint, WirePorts } from './wire-dependencies.js'
+
+interface Listed {
+  readonly server: Server
+  readonly isLearnt?: true
+  endpoints: readonly Endpoint[]
+}
+
+export class ServerList {
+  readonly #ports: WirePorts
+  #listed: Listed[]
+  /** By address, why the last attempt failed. */
+  readonly #failures = new Map<string, string>()
+  #used: Endpoint | undefined
+
+  constructor(servers: readonly Server[], ports: WirePorts) {
+    this.#ports = ports
+    this.#listed = shuffled(servers, ports.random).map(server => ({ server, endpoints: [] }))
+  }
+
+  /** The number of addresses, as far as it is known. */
+  get size(): number {
+    return this.#listed.reduce((sum, { endpoints }) => sum + Math.max(1, endpoints.length), 0)
+  }
+
+  /** @example 'zk1:2181 (10.0.0.1): connect ECONNREFUSED; zk2:2181: getaddrinfo ENOTFOUND zk2' */
+  get failures(): string {
+    return [...this.#failures].map(([server, why]) => `${server}: ${why}`).join('; ')
+  }
+
+  get lastUsed(): Endpoint | undefined {
+    return this.#used
+  }
+
+  /** Replaces the servers that were learnt before. New ones are tried first: they are the least likely to be gone. */
+  learn(servers: readonly Server[]): void {
+    const named = new Map(servers.map(server => [formatServer(server), server]))
+    const staying = this.#listed.filter(({ server, isLearnt }) => !isLearnt || named.has(formatServer(server)))
+    for (const { server } of staying) named.delete(formatServer(server))
+    const added = shuffled([...named.values()], this.#ports.random)
+    this.#listed = [...added.map((server): Listed => ({ server, isLearnt: true, endpoints: [] })), ...staying]
+  }
+
+  /** Each address once. @param inTime rejects if a look-up takes too long. */
+  async *round(inTime: <R>(lookUp: () => Promise<R>) => Promise<R>): AsyncGenerator<Endpoint> {
+    for (const listed of [...this.#listed]) {
+      const { server } = listed
+      if ('path' in server) listed.endpoints = [server]
+      else {
+        this.#trying(server, 'the name is not resolved yet')
+        await inTime(() => this.#ports.resolve(server.host)).then(
+          addresses =>
+            this.#resolved(
+              listed,
+              [...new Set(addresses)].map(address => ({ ...server, address })),
+            ),
+          (error: Error) => this.failed(server, error.message),
+        )
+      }
+      const used = this.#used && formatServer(this.#used)
+      const rank = (endpoint: Endpoint): number => Number(formatServer(endpoint) === used)
+      for (const endpoint of shuffled(listed.endpoints, this.#ports.random).sort((a, b) => rank(a) - rank(b))) {
+        this.#trying(endpoint, 'no answer yet')
+        yield endpoint
+      }
+    }
+  }
+
+  failed(server: Server, why: string): void {
+    this.#failures.set(formatServer(server), why)
+  }
+
+  used(endpoint: Endpoint): void {
+    this.#used = endpoint
+    this.#failures.clear()
+    const at = this.#listed.findIndex(({ endpoints }) => endpoints.includes(endpoint))
+    this.#listed.push(...this.#listed.splice(0, at + 1))
+  }
+
+  #trying(server: Server, what: string): void {
+    if (!this.#failures.has(formatServer(server))) this.failed(server, what)
+  }
+
+  /** Only the failures of addresses that stay are kept. */
+  #resolved(listed: Listed, endpoints: readonly Endpoint[]): void {
+    const former = listed.endpoints.map(formatServer)
+    const staying = endpoints.map(formatServer).filter(name => former.includes(name))
+    for (const name of [formatServer(listed.server), ...former])
+      if (!staying.includes(name)) this.#failures.delete(name)
+    listed.endpoints = endpoints
+  }
+}
+
+function shuffled<T>(items: readonly T[], random: ClientRandom): T[] {
+  const order: T[] = []
+  for (const item of items) order.splice(random.uint32() % (order.length + 1), 0, item)
+  return order
+}

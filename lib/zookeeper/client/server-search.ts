@@ -1,0 +1,115 @@
+/**
+ * Tries one address after the other, round after round, until an attempt succeeds or the search is stopped.
+ *
+ * - Each attempt has a share of the time, so a silent server leaves time for the others.
+ * - The back-off is between rounds. After `stop` no socket or timer is left.
+ * Before: wire-attachment.ts. After: server-list.ts, admission.ts.
+ */
+import type { AttachOptions } from '../../client/channel/channel.js'
+import { backOffMs } from '../../client/channel/retry.js'
+import { isFinal } from '../../client/session/session-end.js'
+import type { WireOptions } from './connect-options.js'
+import { formatServer } from './connect-string.js'
+import { Handshake, Setback } from './handshake.js'
+import type { ServerList } from './server-list.js'
+import type { SessionLease } from './session-lease.js'
+import type { Endpoint, WirePorts } from './wire-dependencies.js'
+
+/** What all attachments of one client share. */
+export interface WireParts {
+  readonly options: WireOptions
+  readonly ports: WirePorts
+  readonly servers: ServerList
+  readonly lease: SessionLease
+}
+
+export interface Attempt {
+  readonly endpoint: Endpoint
+  /** Counted from 0. */
+  readonly round: number
+  /** Closes the attempt's earlier connection, if there is one. */
+  dial(asked: AttachOptions): Handshake
+}
+
+/** Servers raise a shorter session timeout, so it says nothing of how long they may take. */
+const ROUND_MS_MIN = 2000
+/** They take about as long as an election. */
+const ROUNDS_UNREPORTED = 7
+
+export class ServerSearch {
+  readonly #parts: WireParts
+  readonly #timeoutMs: number
+  #handshake: Handshake | undefined
+  #cancelTimer = (): void => undefined
+  #isStopped = false
+
+  /** @param timeoutMs of the session */
+  constructor(parts: WireParts, timeoutMs: number) {
+    this.#parts = parts
+    this.#timeoutMs = timeoutMs
+  }
+
+  /**
+   * Resolves with the result of the first attempt that succeeds. Its connection stays open until `stop`.
+   * Rejects with a final code, such as AUTH_FAILED. After `stop` it may never settle.
+   */
+  async run<R>(attempt: (attempt: Attempt) => Promise<R>): Promise<R> {
+    const { servers, ports, options } = this.#parts
+    for (let round = 0; ; round++) {
+      for await (const endpoint of servers.round(lookUp => this.#inTime(round, lookUp))) {
+        try {
+          return await this.#inTime(round, () =>
+            attempt({ endpoint, round, dial: asked => this.#dial(endpoint, asked) }),
+          )
+        } catch (error) {
+          const { code, message } = error as Setback
+          this.#handshake?.connection.close()
+          servers.failed(endpoint, message.replace(`${code}: `, ''))
+          options.logger.debug('the client could not connect', { server: formatServer(endpoint), why: message })
+          if (isFinal(code)) throw error
+        }
+      }
+      if (this.#isStopped) throw STOPPED
+      if (round === ROUNDS_UNREPORTED)
+        options.logger.warn('the client finds no server with a leader, and keeps trying', { why: servers.failures })
+      // A session has several rounds before it expires.
+      const scale = Math.min(1, Math.max(ROUND_MS_MIN, this.#timeoutMs) / 20_000)
+      const pauseMs = Math.min(backOffMs(round, ports.random), scale * backOffMs(Infinity, ports.random))
+      await new Promise<void>(resolve => {
+        this.#cancelTimer = ports.clock.schedule(pauseMs, resolve)
+      })
+    }
+  }
+
+  stop(): void {
+    this.#isStopped = true
+    this.#cancelTimer()
+    this.#handshake?.connection.close()
+  }
+
+  #dial(endpoint: Endpoint, asked: AttachOptions): Handshake {
+    if (this.#isStopped) throw STOPPED
+    this.#handshake?.connection.close()
+    this.#handshake = new Handshake(this.#parts.ports, this.#parts.options, endpoint, asked)
+    return this.#handshake
+  }
+
+  #inTime<R>(round: number, work: () => Promise<R>): Promise<R> {
+    return new Promise<R>((resolve, reject) => {
+      if (this.#isStopped) return
+      const ms = Math.ceil(this.#attemptMs(round))
+      this.#cancelTimer = this.#parts.ports.clock.schedule(ms, () => reject(new Setback(`no answer within ${ms} ms`)))
+      work().then(resolve, reject)
+    }).finally(() => this.#cancelTimer())
+  }
+
+  /** Later rounds are more patient, for servers that are slow and not silent. */
+  #attemptMs(round: number): number {
+    const { servers, options, lease, ports } = this.#parts
+    const leftMs = Math.max(lease.expiresAt - ports.clock.now(), this.#timeoutMs / 2)
+    const roundMs = Math.min(Math.max(ROUND_MS_MIN, this.#timeoutMs), options.connectTimeoutMs, leftMs)
+    return roundMs * Math.min(1, (round + 1) / servers.size)
+  }
+}
+
+const STOPPED = new Setback('the search has ended')

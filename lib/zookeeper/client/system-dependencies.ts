@@ -1,0 +1,114 @@
+/**
+ * The sockets, names, time and chance of Node.js.
+ * Before: connect.ts. The interface: wire-dependencies.ts.
+ */
+import { lookup } from 'node:dns/promises'
+import { connect, isIP, type Socket } from 'node:net'
+import {
+  checkServerIdentity,
+  connect as connectTls,
+  createSecureContext,
+  type SecureContext,
+  type SecureContextOptions,
+} from 'node:tls'
+import { ZooKeeperError } from '../../model/errors.js'
+import { readKeyStore, readTrustStore } from '../../platform/auth/key-store.js'
+import { systemClock } from '../../platform/clock.js'
+import { systemRandom } from '../../platform/random.js'
+import type { ConnectTlsOptions } from './connect-options.js'
+import type { Endpoint, SocketHandlers, WirePorts, WireSocket } from './wire-dependencies.js'
+
+/** @throws BAD_OPTIONS for keys and certificates that cannot be read */
+export function systemPorts(tls: ConnectTlsOptions | undefined): WirePorts {
+  const context = tls && contextOf(tls)
+  return {
+    dial: (endpoint, handlers) =>
+      context === undefined
+        ? wired(plainSocket(endpoint, handlers), 'connect', handlers)
+        : wired(secureSocket(endpoint, context, tls?.servername), 'secureConnect', handlers),
+    resolve: async host => (await lookup(host, { all: true })).map(({ address }) => address),
+    clock: systemClock(),
+    random: systemRandom(),
+  }
+}
+
+/** Node.js alone reads no trust store of Java's keytool, and ignores a `ca` that is no certificate. */
+function contextOf({ ca, caPassphrase, cert, key, pfx, passphrase }: ConnectTlsOptions): SecureContext {
+  const trusted = ca && read('tls.ca', () => [ca].flat().flatMap(store => readTrustStore(store, caPassphrase)))
+  const own = pfx ? read('tls.pfx', () => readKeyStore(pfx, passphrase)) : { cert, key, passphrase }
+  return read('tls', () => createSecureContext({ ...own, ca: trusted } as SecureContextOptions))
+}
+
+function read<R>(option: string, reading: () => R): R {
+  try {
+    return reading()
+  } catch (cause) {
+    const why = (cause as Error).message.replace(/^BAD_OPTIONS: /, '')
+    throw new ZooKeeperError('BAD_OPTIONS', `${option}: ${why}`, { cause })
+  }
+}
+
+function placeOf(endpoint: Endpoint): { path: string } | { host: string; port: number } {
+  return 'path' in endpoint ? endpoint : { host: endpoint.address, port: endpoint.port }
+}
+
+/**
+ * All sockets of a thread read into this buffer. With a larger one, a server waits longer for the next requests while
+ * long answers are read.
+ */
+let readBuffer: Buffer | undefined
+
+/** With `onread`, a read allocates nothing and bypasses the stream. */
+function plainSocket(endpoint: Endpoint, handlers: SocketHandlers): Socket {
+  readBuffer ??= Buffer.allocUnsafeSlow(256 * 1024)
+  const callback = (length: number, buffer: Uint8Array): boolean => {
+    handlers.data(buffer.subarray(0, length))
+    return true
+  }
+  return connect({ ...placeOf(endpoint), onread: { buffer: readBuffer, callback } })
+}
+
+/** The certificate must have the name that the application wrote. What DNS made of it proves nothing. */
+function secureSocket(endpoint: Endpoint, secureContext: SecureContext, servername: string | undefined): Socket {
+  const name = servername ?? ('host' in endpoint ? endpoint.host : 'localhost')
+  return connectTls({
+    ...placeOf(endpoint),
+    secureContext,
+    // RFC 6066 allows no address as a server name.
+    ...(isIP(name) === 0 ? { servername: name } : {}),
+    checkServerIdentity: (_, certificate) => checkServerIdentity(name, certificate),
+  })
+}
+
+type SocketError = Error & { readonly code?: string; readonly library?: string; readonly reason?: string }
+
+/** By the code or the message of an error. */
+const TLS_REMEDIES = [
+  [/before secure TLS|WRONG_VERSION_NUMBER/, 'the port may not speak TLS, or be full'],
+  [/SELF_SIGNED|UNABLE_TO_(GET_ISSUER|VERIFY_LEAF)/, 'to trust this server, give its authority as ca'],
+  [/CERT_ALTNAME_INVALID/, 'connect by a name of the certificate, or give one as servername'],
+  [/CERTIFICATE_REQUIRED/, 'give cert and key, or pfx'],
+] as const
+
+function reasonOf({ code, library, reason, message }: SocketError): string {
+  // The messages of OpenSSL name its source files.
+  const why = library === undefined ? message : `TLS: ${reason}`
+  const remedy = TLS_REMEDIES.find(([sign]) => sign.test(`${code} ${message}`))?.[1]
+  return remedy === undefined ? why : `${why} (${remedy})`
+}
+
+function wired(socket: Socket, opened: 'connect' | 'secureConnect', handlers: SocketHandlers): WireSocket {
+  let why = 'the server has closed the connection'
+  const ready = (): void => handlers.opened()
+  const data = (bytes: Uint8Array): void => handlers.data(bytes)
+  const closed = (): void => handlers.closed(why)
+  socket.setNoDelay(true)
+  socket.on('error', (error: SocketError) => {
+    why = reasonOf(error)
+  })
+  socket.once(opened, ready).on('data', data).once('close', closed)
+  return {
+    write: bytes => void socket.write(bytes),
+    close: () => void socket.off(opened, ready).off('data', data).off('close', closed).destroy(),
+  }
+}

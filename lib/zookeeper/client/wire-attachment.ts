@@ -1,0 +1,174 @@
+/**
+ * The attachment of a client over the wire: it searches for a server, and lasts as long as that connection.
+ *
+ * - It ends with SESSION_EXPIRED when the lease does, also while no server answers.
+ * - On a read-only server it is not `serving`, and it ends when a server with a leader answers.
+ * Before: ensemble-channel.ts. After: server-search.ts, heartbeat.ts, the dialects.
+ */
+import type { AttachOptions, ChannelAttachment, ChannelReceiver } from '../../client/channel/channel.js'
+import type { ErrorCode } from '../../model/errors.js'
+import { sessionIdFromWords } from '../../model/ids.js'
+import type { ClientRequest } from '../../model/messages/request.js'
+import type { WatchEvent } from '../../model/messages/watch-event.js'
+import { ZERO } from '../../model/zxid.js'
+import { Deliveries } from '../../platform/deliveries.js'
+import { PASSWORD_BYTES } from '../jute/records.js'
+import { Admission, type Admitted } from './admission.js'
+import { formatServer } from './connect-string.js'
+import { type Send, withAuthInTurn, withQuorumSync } from './dialects/dialect.js'
+import { OldServer } from './dialects/old-server.js'
+import { Level } from './dialects/server-capabilities.js'
+import { WatchModes } from './dialects/watch-modes.js'
+import type { Setback } from './handshake.js'
+import { Heartbeat } from './heartbeat.js'
+import { ServerSearch, type WireParts } from './server-search.js'
+
+interface Dialect {
+  readonly send: Send
+  event(event: WatchEvent): void
+}
+
+/** No server makes this id. One with a leader answers that it has expired, any other closes the connection. */
+const NO_SUCH_SESSION = { session: sessionIdFromWords(0, 1), password: new Uint8Array(PASSWORD_BYTES) }
+const LAPSED = 'the ensemble has not confirmed the session within its timeout'
+
+export class WireAttachment implements ChannelAttachment {
+  readonly #parts: WireParts
+  readonly #receiver: ChannelReceiver
+  readonly #running: { stop(): void }[] = []
+  readonly #deliveries = new Deliveries<{ readonly kind: 'reply' | 'other'; tell(): void }>(
+    ({ tell }) => tell(),
+    error => this.#end(`the client failed while it took an answer: ${error}`),
+  )
+  #dialect: Dialect | undefined
+  #server: string | undefined
+  #cancelExpiry = (): void => undefined
+  #isOver = false
+
+  constructor(parts: WireParts, asked: AttachOptions, receiver: ChannelReceiver) {
+    this.#parts = parts
+    this.#receiver = receiver
+    const { lease, options } = parts
+    if (asked.resume === undefined) lease.forget()
+    // To close the former session takes a leader. A reader does not wait for one if there is nothing to delete.
+    else if (options.readOnly && !lease.isAlive && !lease.hasEphemerals) {
+      this.#end(LAPSED, 'SESSION_EXPIRED')
+      return
+    }
+    this.#watchExpiry()
+    const admission = new Admission(parts, asked)
+    this.#search(asked.timeoutMs)
+      .run(attempt => admission.attempt(attempt))
+      .then(
+        admitted => this.#begin(admitted),
+        ({ message, code }: Setback) => this.#end(message, code),
+      )
+  }
+
+  send(cxid: number, request: ClientRequest): void {
+    if (this.#isOver) return
+    const { lease } = this.#parts
+    if (!lease.hasEphemerals && createsEphemeral(request)) {
+      lease.asksForEphemeral()
+      this.#watchExpiry()
+    }
+    this.#dialect!.send(request, (answer, zxid) => {
+      if (answer.kind === 'refused') this.#deliver(() => this.#receiver.failed(cxid, answer.code, 'not-applied'))
+      else this.#deliver(() => this.#receiver.reply(cxid, zxid, answer), 'reply')
+    })
+  }
+
+  heldUntil(): number {
+    return this.#parts.lease.heldUntil
+  }
+
+  detach(): void {
+    this.#stop()
+    this.#deliveries.end()
+  }
+
+  #begin(admitted: Admitted): void {
+    if (this.#isOver) return
+    const { lease, servers, ports, options } = this.#parts
+    const { connection, endpoint, grant } = admitted
+    if (!lease.heard()) return this.#end(LAPSED, 'SESSION_EXPIRED')
+    if (connection.isClosed) return this.#end('the server has closed the connection')
+    const dialect = dialectOf(admitted, event => this.#deliver(() => this.#receiver.event(event)))
+    this.#dialect = dialect
+    this.#server = formatServer(endpoint)
+    connection.listener = {
+      heard: () => lease.heard() || this.#end(LAPSED, 'SESSION_EXPIRED'),
+      isDelivering: () => !this.#deliveries.idle && !this.#deliveries.ended,
+      event: event => dialect.event(event),
+      closed: (why, code) => this.#end(why, code),
+    }
+    servers.used(endpoint)
+    lease.granted(grant)
+    this.#watchExpiry()
+    this.#running.push(new Heartbeat(admitted, lease, ports.clock))
+    if (grant.readOnly) this.#awaitLeader(grant.timeoutMs)
+    this.#deliver(() => this.#receiver.attached(grant))
+    const { session, timeoutMs, readOnly } = grant
+    options.logger.info('the client is connected', { server: this.#server, session, timeoutMs, readOnly })
+  }
+
+  #awaitLeader(timeoutMs: number): void {
+    this.#deliver(() => this.#receiver.serving(false))
+    const leave = (): void => this.#end('a server with a leader answers again')
+    this.#search(timeoutMs)
+      .run(({ dial }) => dial({ timeoutMs, resume: NO_SUCH_SESSION, lastZxidSeen: ZERO }).granted)
+      .then(leave, leave)
+  }
+
+  #search(timeoutMs: number): ServerSearch {
+    const search = new ServerSearch(this.#parts, timeoutMs)
+    this.#running.push(search)
+    return search
+  }
+
+  #watchExpiry(): void {
+    const { lease, ports } = this.#parts
+    const leftMs = (): number => Math.max(0, lease.expiresAt - ports.clock.now())
+    this.#cancelExpiry()
+    if (!lease.isAlive) return
+    this.#cancelExpiry = ports.clock.schedule(leftMs(), () =>
+      leftMs() > 0 ? this.#watchExpiry() : this.#end(LAPSED, 'SESSION_EXPIRED'),
+    )
+  }
+
+  #deliver(tell: () => void, kind: 'reply' | 'other' = 'other'): void {
+    if (!this.#isOver) this.#deliveries.push({ kind, tell })
+  }
+
+  #end(why: string, code: ErrorCode = 'CONNECTION_LOSS'): void {
+    if (this.#isOver) return
+    const { lease, options } = this.#parts
+    const wasAlive = lease.isAlive
+    if (code === 'SESSION_EXPIRED') lease.expired()
+    this.#deliver(() => {
+      const what = code === 'SESSION_EXPIRED' ? 'session' : 'connection'
+      if (wasAlive) options.logger.warn(`the client has lost its ${what}`, { server: this.#server, why })
+      this.#receiver.detached(code)
+    })
+    this.#stop()
+  }
+
+  #stop(): void {
+    this.#isOver = true
+    this.#cancelExpiry()
+    for (const each of this.#running) each.stop()
+  }
+}
+
+function dialectOf({ connection, partner }: Admitted, tell: Dialect['event']): Dialect {
+  const send = withQuorumSync(connection, partner)
+  if (partner.level === Level.vivarium) return { send, event: tell }
+  const ordered = withAuthInTurn(connection, send)
+  return partner.level >= Level.zookeeper36 ? new WatchModes(ordered, tell) : new OldServer(ordered, tell)
+}
+
+function createsEphemeral(request: ClientRequest): boolean {
+  return request.kind === 'create'
+    ? request.mode.ephemeral
+    : request.kind === 'multi' && request.steps.some(createsEphemeral)
+}

@@ -1,0 +1,210 @@
+/**
+ * One socket to a server: asks for a session, then carries requests, answers and events.
+ *
+ * - All requests of one turn leave in one write. None waits for an answer to another.
+ * - Callers get their answers in the order of their requests. ZooKeeper sends some early: to `auth`, and refusals.
+ * - A frame that the server would not take is refused here, since the server would close the connection.
+ * Before: handshake.ts, the dialects. After: wire-calls.ts, the socket. ZooKeeper: ClientCnxn.
+ */
+import type { ErrorCode } from '../../model/errors.js'
+import { type ErrorResponse, errorResponse, type Response } from '../../model/messages/response.js'
+import type { WatchEvent } from '../../model/messages/watch-event.js'
+import { later, sameZxid, ZERO, type Zxid } from '../../model/zxid.js'
+import { FRAME_HEADER_BYTES, FrameDecoder } from '../../platform/transport/frame.js'
+import { NO_ZXID, OpCode, Xid } from '../jute/op-codes.js'
+import { JuteReader } from '../jute/reader.js'
+import * as records from '../jute/records.js'
+import { eventOf } from '../jute/watch-events.js'
+import { JuteWriter } from '../jute/writer.js'
+import { codeOf } from './calls/wire-answers.js'
+import type { WireCall } from './calls/wire-call.js'
+import type { Endpoint, WirePorts, WireSocket } from './wire-dependencies.js'
+
+/** The most that vivarium's `answerBytesMax` allows. Memory grows only with the bytes that arrive. */
+const ANSWER_BYTES_MAX = 1024 * 1024 * 1024
+const XID_MAX = 0x7fffffff
+/** Such a server of Apache ZooKeeper sends the header of an error in place of a session. */
+const NO_READ_ONLY_SESSION = 'the server has opened no session; a read-only one needs localSessionsEnabled'
+
+/** The request was not sent. */
+export interface Refusal {
+  readonly kind: 'refused'
+  readonly code: ErrorCode
+}
+export type Answer<R = Response> = R | ErrorResponse | Refusal
+export type Answered<R = Response> = (answer: Answer<R>, zxid: Zxid) => void
+
+export interface ConnectionListener {
+  granted?(session: records.ConnectResponse): void
+  /** Bytes have arrived, and are read next. */
+  heard?(): void
+  /** Answers and events of the last read are still being delivered, each in a tick of its own. */
+  isDelivering?(): boolean
+  event?(event: WatchEvent): void
+  /** Not called after `close`. */
+  closed(why: string, code: ErrorCode): void
+}
+
+interface Asked {
+  readonly xid: number
+  readonly read: WireCall<unknown>['read'] | undefined
+  readonly answered: Answered<unknown>
+  answer: unknown
+  next: Asked | undefined
+}
+
+export class WireConnection {
+  listener: ConnectionListener
+  readonly #socket: WireSocket
+  readonly #frameBytesMax: number
+  readonly #writer = new JuteWriter()
+  readonly #decoder = new FrameDecoder({ frameBytesMax: ANSWER_BYTES_MAX, reusesBuffer: true })
+  #first: Asked | undefined
+  #last: Asked | undefined
+  #xid = 0
+  #zxid = ZERO
+  #stage: 'greeting' | 'granted' | 'closed' = 'greeting'
+
+  constructor(
+    ports: WirePorts,
+    endpoint: Endpoint,
+    greeting: records.ConnectRequest,
+    frameBytesMax: number,
+    listener: ConnectionListener,
+  ) {
+    this.listener = listener
+    this.#frameBytesMax = frameBytesMax
+    this.#socket = ports.dial(endpoint, {
+      opened: () => {
+        this.#writer.begin()
+        records.connectRequest.write(this.#writer, greeting)
+        this.#writer.end()
+        this.#flush()
+      },
+      data: bytes => this.#take(bytes),
+      closed: why => this.fail(why),
+    })
+  }
+
+  get isClosed(): boolean {
+    return this.#stage === 'closed'
+  }
+
+  /** Only after `granted`. If the connection ends first, `answered` is not called. */
+  send<R>(call: WireCall<R>, answered: Answered<R>): void {
+    if (this.isClosed) return
+    const writer = this.#writer
+    const before = writer.length
+    const xid = this.#xidFor(call.opCode)
+    if (before === 0) this.#flushSoon()
+    writer.begin()
+    writer.int(xid)
+    writer.int(call.opCode)
+    call.write(writer)
+    writer.end()
+    if (writer.length - before - FRAME_HEADER_BYTES <= this.#frameBytesMax)
+      return this.#append(xid, call.read, answered, undefined)
+    const earlier = writer.take().subarray(0, before)
+    if (before > 0) this.#socket.write(earlier)
+    this.answerHere({ kind: 'refused', code: 'DATA_TOO_LARGE' }, answered)
+  }
+
+  /** Answers a request in its turn, without the server. */
+  answerHere<R>(answer: Answer<R>, answered: Answered<R>): void {
+    this.#append(0, undefined, answered, answer)
+    this.#passOn()
+  }
+
+  /** Closes the connection and tells the listener. */
+  fail(why: string, code: ErrorCode = 'CONNECTION_LOSS'): void {
+    if (this.isClosed) return
+    this.close()
+    this.listener.closed(why, code)
+  }
+
+  close(): void {
+    this.#stage = 'closed'
+    this.#socket.close()
+  }
+
+  #xidFor(opCode: number): number {
+    if (opCode === OpCode.auth) return Xid.auth
+    if (opCode === OpCode.ping) return Xid.ping
+    this.#xid = (this.#xid % XID_MAX) + 1
+    return this.#xid
+  }
+
+  #append<R>(xid: number, read: Asked['read'], answered: Answered<R>, answer: unknown): void {
+    const asked: Asked = { xid, read, answered: answered as Answered<unknown>, answer, next: undefined }
+    if (this.#last === undefined) this.#first = asked
+    else this.#last.next = asked
+    this.#last = asked
+  }
+
+  readonly #flush = (): void => {
+    if (this.#writer.length === 0 || this.isClosed) return
+    // The requests that those deliveries cause join this write. Otherwise each event would cost a system call.
+    if (this.listener.isDelivering?.()) void Promise.resolve().then(this.#flushSoon)
+    else this.#socket.write(this.#writer.take())
+  }
+
+  readonly #flushSoon = (): void => process.nextTick(this.#flush)
+
+  #take(bytes: Uint8Array): void {
+    this.listener.heard?.()
+    this.#decoder.push(bytes)
+    try {
+      while (!this.isClosed) {
+        const frame = this.#decoder.next()
+        if (frame === undefined) return
+        if (this.#stage === 'granted') this.#read(new JuteReader(frame))
+        else if (frame.length === records.replyHeader.bytesMin) this.fail(NO_READ_ONLY_SESSION)
+        else this.#granted(records.connectResponse.read(new JuteReader(frame)))
+      }
+    } catch (error) {
+      this.fail(`the answer is not in ZooKeeper's protocol (${(error as Error).message})`)
+    }
+  }
+
+  #granted(session: records.ConnectResponse): void {
+    this.#stage = 'granted'
+    this.#decoder.established()
+    this.listener.granted?.(session)
+  }
+
+  #read(reader: JuteReader): void {
+    const xid = reader.int()
+    const zxid = reader.zxid()
+    const error = reader.int()
+    if (xid === Xid.notification) return this.listener.event?.(eventOf(records.watcherEvent.read(reader), zxid))
+    let asked = this.#first
+    while (asked !== undefined && (asked.xid !== xid || asked.answer !== undefined)) asked = asked.next
+    if (asked === undefined) reader.fail(`an answer to request ${xid}, which was not sent`)
+    // The zxid of an early answer would be ahead of the answers that are still to come.
+    if (asked === this.#first && !sameZxid(zxid, NO_ZXID)) this.#zxid = later(this.#zxid, zxid)
+    const code = error === 0 ? undefined : codeOf(error)
+    const why = code && lastWords.get(code)
+    if (why !== undefined) {
+      if (code !== 'SESSION_MOVED') asked.answered({ kind: 'refused', code }, this.#zxid)
+      return this.fail(why, code)
+    }
+    asked.answer = code === undefined ? asked.read!(reader, zxid) : errorResponse(code)
+    this.#passOn()
+  }
+
+  #passOn(): void {
+    for (let asked = this.#first; asked?.answer !== undefined && !this.isClosed; asked = this.#first) {
+      this.#first = asked.next
+      if (this.#first === undefined) this.#last = undefined
+      asked.answered(asked.answer, this.#zxid)
+    }
+  }
+}
+
+/** The server answers nothing after these codes. */
+const lastWords = new Map<ErrorCode, string>([
+  ['SESSION_EXPIRED', 'the session has expired'],
+  ['SESSION_MOVED', 'the session has moved to another server'],
+  ['AUTH_FAILED', 'the server has refused the credentials'],
+  ['SESSION_CLOSED_REQUIRE_SASL_AUTH', 'the server requires valid credentials: pass the option sasl or auth'],
+])

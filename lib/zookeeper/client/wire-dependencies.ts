@@ -1,0 +1,34 @@
+/**
+ * What a client over the wire needs of its machine: sockets, names, time and chance.
+ * system-dependencies.ts has those of Node.js. A simulation brings its own.
+ */
+import type { ClientClock } from '../../client/channel/channel.js'
+import type { ClientRandom } from '../../client/channel/retry.js'
+
+/** Where a socket goes: one address of a host, or a Unix socket. */
+export type Endpoint =
+  | { readonly host: string; readonly address: string; readonly port: number }
+  | { readonly path: string }
+
+/** None is called before `dial` has returned, and none after `closed` or `close`. */
+export interface SocketHandlers {
+  /** The connection stands, with TLS if that was asked for. */
+  opened(): void
+  /** The bytes are valid only during the call. */
+  data(bytes: Uint8Array): void
+  closed(why: string): void
+}
+
+export interface WireSocket {
+  write(bytes: Uint8Array): void
+  /** Ends the connection at once. Idempotent. */
+  close(): void
+}
+
+export interface WirePorts {
+  dial(endpoint: Endpoint, handlers: SocketHandlers): WireSocket
+  /** Every address of a host. An address resolves to itself. */
+  resolve(host: string): Promise<readonly string[]>
+  readonly clock: ClientClock
+  readonly random: ClientRandom
+}

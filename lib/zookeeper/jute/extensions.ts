@@ -1,0 +1,88 @@
+/**
+ * What vivarium adds to ZooKeeper's protocol, for its own client. Other clients and servers never notice it.
+ *
+ * - A `whoAmI` may have a mark as its body, which ZooKeeper ignores. vivarium repeats the mark after its answer.
+ * - Only a server that has repeated the mark is sent the step `CHECK_READ` in a multi.
+ * - Such a server also takes a `reconfig` with the mark and the change as JSON after its record. Text cannot say all.
+ * - Such a server may get a trace context after the body of a write or sync. An earlier release ignores it.
+ * Used by translate.ts, multi-records.ts, server/wire-request.ts and client/.
+ */
+
+import { hasCode } from '../../model/errors.js'
+import { withOptionsOnly } from '../../model/members/member-entries.js'
+import { isMemberChange, type MemberChange, parseAs } from '../../model/members/member-list.js'
+import { ANY_VERSION, type CheckRequest, type ReadMark } from '../../model/messages/request.js'
+import { type TraceContext, traceContextOf } from '../../model/messages/trace-context.js'
+import type { JuteReader } from './reader.js'
+import { type Jute, text, zxid } from './schema.js'
+
+/** `viv1` in ASCII. */
+const MARK = 0x76697631
+
+/** Whether the mark follows. */
+export const vivariumMark: Jute<boolean> = {
+  bytesMin: 0,
+  read: reader => reader.remaining >= 4 && reader.int() === MARK,
+  write(writer, isThere) {
+    if (isThere) writer.int(MARK)
+  },
+}
+
+/** A client cannot set the fields that only the ensemble sets. */
+export const memberChange: Jute<MemberChange> = {
+  bytesMin: 4,
+  read(reader: JuteReader) {
+    const { join, leave, members, version } =
+      parseAs(isMemberChange, text.read(reader)) ?? reader.fail('no change of members')
+    return {
+      ...(join && { join: join.map(withOptionsOnly) }),
+      ...(leave && { leave }),
+      ...(members && { members: members.map(withOptionsOnly) }),
+      ...(version && { version: { epoch: version.epoch, counter: version.counter } }),
+      source: 'options',
+    }
+  },
+  write: (writer, change) => writer.text(JSON.stringify(change)),
+}
+
+/** `vivt` in ASCII. */
+const TRACE_MARK = 0x76697674
+
+/** The mark, `traceparent` and `tracestate`. Other bytes in its place are no context, and the request goes on. */
+export const traceTrailer: Jute<TraceContext | undefined> = {
+  bytesMin: 0,
+  read(reader) {
+    if (reader.remaining < 4 || reader.int() !== TRACE_MARK) return undefined
+    try {
+      return traceContextOf(reader.text(), reader.text())
+    } catch (error) {
+      if (hasCode(error, 'PROTOCOL_ERROR')) return undefined
+      throw error
+    }
+  },
+  write(writer, trace) {
+    if (trace === undefined) return
+    writer.int(TRACE_MARK)
+    writer.text(trace.traceparent)
+    writer.text(trace.tracestate)
+  },
+}
+
+/** The type of a step that checks by zxid what a transaction has read. Its result is that of `check`. */
+export const CHECK_READ = 0x7601
+
+const parts: readonly ReadMark['of'][] = ['data', 'children', 'absence']
+
+export const checkReadStep: Jute<CheckRequest & { readonly read: ReadMark }> = {
+  bytesMin: 16,
+  read(reader: JuteReader) {
+    const path = text.read(reader)
+    const of = parts[reader.int()] ?? reader.fail('no part of a znode that a transaction reads')
+    return { kind: 'check', path, version: ANY_VERSION, read: { of, zxid: reader.zxid() } }
+  },
+  write(writer, { path, read }) {
+    writer.text(path)
+    writer.int(parts.indexOf(read.of))
+    zxid.write(writer, read.zxid)
+  },
+}

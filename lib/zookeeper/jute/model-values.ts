@@ -1,0 +1,46 @@
+/** Converts single values between the records of the wire and `model/`. Used by translate.ts and multi-records.ts. */
+
+import type { CreateRequest, SetDataRequest } from '../../model/messages/request.js'
+import type { Acl, AclEntry } from '../../model/tree/acl.js'
+import { createModeFromFlag, type Lifetime } from '../../model/tree/create-mode.js'
+import type { Stat } from '../../model/tree/stat.js'
+import { ZERO, type Zxid } from '../../model/zxid.js'
+import { type AclRecord, type CreateRecord, NO_SESSION, type SetDataRecord, type StatRecord } from './records.js'
+
+/** An unknown flag is refused when the request has its turn. `lifetime` follows the opcode. */
+export function createOf({ path, data, acl, flags }: CreateRecord, lifetime?: Lifetime): CreateRequest {
+  const create = { kind: 'create', path, data, acl: aclOf(acl), mode: createModeFromFlag(flags) } as const
+  return lifetime === undefined ? create : { ...create, lifetime }
+}
+
+/** In reads, the empty path is a second name of the root. A watch on it never fires. */
+export function watchedOf({ path, watch }: { readonly path: string; readonly watch: boolean }) {
+  return path === '' ? { path: '/', watch: false } : { path, watch }
+}
+
+export function rootOr(path: string): string {
+  return path === '' ? '/' : path
+}
+
+/** A missing path counts as an invalid one: BAD_ARGUMENTS, when the request has its turn. */
+export function setDataOf({ path, data, version }: SetDataRecord): SetDataRequest {
+  return { kind: 'setData', path: path ?? '', data, version }
+}
+
+/** A missing id or scheme becomes an empty one, so the ACL is refused. */
+export function aclOf(acl: readonly AclRecord[]): Acl {
+  return acl.map(({ perms, id }) => ({ perms, scheme: id.scheme ?? '', id: id.id ?? '' }))
+}
+
+export function aclRecord({ perms, scheme, id }: AclEntry): AclRecord {
+  return { perms, id: { scheme, id } }
+}
+
+export function statRecord(stat: Stat): StatRecord {
+  return { ...stat, ephemeralOwner: stat.ephemeralOwner ?? NO_SESSION }
+}
+
+/** ZooKeeper's zxids are signed. A negative one is older than all others. */
+export function asSeen(zxid: Zxid): Zxid {
+  return zxid.epoch > 0x7fffffff ? ZERO : zxid
+}

@@ -1,0 +1,165 @@
+/**
+ * multi and multiRead on the wire.
+ *
+ * - Each step is a header and a body. A last header ends the list. The answer has the same form.
+ * - A failed step has its code twice, in its header and in its body. The answer as a whole is no error.
+ * - Each step takes bytes of its own, so the length of the frame bounds the number of steps.
+ * - Results come in the order of the steps.
+ * Used by translate.ts. After: core/operations/writes/multi.ts.
+ */
+
+import { unreachable } from '../../model/invariant.js'
+import type { CreateRequest, MultiStep, ReadStep } from '../../model/messages/request.js'
+import type { ErrorResponse, ReadStepResponse, StepResponse } from '../../model/messages/response.js'
+import { CONTAINER, type CreateMode, createModeFromFlag, type Lifetime } from '../../model/tree/create-mode.js'
+import { numberOfCode } from './error-codes.js'
+import { CHECK_READ, checkReadStep } from './extensions.js'
+import { createOf, setDataOf, statRecord, watchedOf } from './model-values.js'
+import { OpCode } from './op-codes.js'
+import type { JuteReader } from './reader.js'
+import * as records from './records.js'
+import type { JuteWriter } from './writer.js'
+
+export interface WireMulti {
+  readonly steps: readonly MultiStep[]
+  /** The type of each step's result, if it succeeds. */
+  readonly resultTypes: readonly number[]
+}
+
+/**
+ * Undefined if a create has no ACL: ZooKeeper 3.9 then refuses the whole multi before it gets a zxid.
+ * A create with a TTL and without an ACL fails as a step.
+ */
+export function readMulti(reader: JuteReader): WireMulti | undefined {
+  const steps: MultiStep[] = []
+  const resultTypes: number[] = []
+  for (;;) {
+    const { type, done } = records.multiHeader.read(reader)
+    if (done) return { steps, resultTypes }
+    const step = readStep(type, reader)
+    if (step === undefined) return undefined
+    steps.push(step)
+    resultTypes.push(resultType(type, step))
+  }
+}
+
+function readStep(type: number, reader: JuteReader): MultiStep | undefined {
+  switch (type) {
+    case OpCode.create:
+    case OpCode.create2:
+    case OpCode.createContainer:
+      return readCreate(type, reader)
+    case OpCode.createTtl:
+      return readCreateTtl(reader)
+    case OpCode.delete:
+      return { kind: 'delete', ...records.versionRequest.read(reader) }
+    case OpCode.setData:
+      return setDataOf(records.setDataStep.read(reader))
+    case OpCode.check:
+      return { kind: 'check', ...records.versionRequest.read(reader) }
+    case CHECK_READ:
+      return checkReadStep.read(reader)
+    default:
+      return reader.fail(`no step of a multi: ${type}`)
+  }
+}
+
+/**
+ * In a multi, the flag of a container makes a container, whatever the opcode. An unknown flag, or one that needs a TTL,
+ * makes the multi unreadable.
+ */
+function readCreate(type: number, reader: JuteReader): CreateRequest | undefined {
+  const { acl, ...record } = records.createStep.read(reader)
+  const mode = createModeFromFlag(record.flags)
+  if (mode.unknown || mode.ttl) reader.fail(`no flag of a step of a multi: ${record.flags}`)
+  if (acl === null) return undefined
+  return createOf({ ...record, acl }, type === OpCode.createContainer ? { kind: 'container' } : lifetimeOf(mode))
+}
+
+/** A TTL is ignored if the flag needs none. */
+function readCreateTtl(reader: JuteReader): CreateRequest {
+  const record = records.createTtlRequest.read(reader)
+  const mode = createModeFromFlag(record.flags)
+  return createOf(record, mode.ttl ? { kind: 'ttl', ttlMs: record.ttl } : lifetimeOf(mode))
+}
+
+function lifetimeOf(mode: CreateMode): Lifetime | undefined {
+  return mode === CONTAINER ? { kind: 'container' } : undefined
+}
+
+/** The result has a Stat beside the path for create2, for containers and for znodes with a TTL. */
+function resultType(type: number, step: MultiStep): number {
+  switch (step.kind) {
+    case 'create':
+      return type === OpCode.create2 || step.lifetime !== undefined ? OpCode.create2 : OpCode.create
+    case 'delete':
+      return OpCode.delete
+    case 'setData':
+      return OpCode.setData
+    case 'check':
+      return OpCode.check
+    default:
+      return unreachable(step)
+  }
+}
+
+export function readMultiRead(reader: JuteReader): readonly ReadStep[] {
+  const steps: ReadStep[] = []
+  for (;;) {
+    const { type, done } = records.multiHeader.read(reader)
+    if (done) return steps
+    if (type === OpCode.getData) steps.push({ kind: 'getData', ...watchedOf(records.watchRequest.read(reader)) })
+    else if (type === OpCode.getChildren)
+      steps.push({ kind: 'getChildren', ...watchedOf(records.watchRequest.read(reader)) })
+    else reader.fail(`no step of a multiRead: ${type}`)
+  }
+}
+
+export function writeMultiResults(
+  writer: JuteWriter,
+  types: readonly number[],
+  results: readonly StepResponse[],
+): void {
+  for (const [at, result] of results.entries()) writeResult(writer, types[at]!, result)
+  records.multiHeader.write(writer, records.MULTI_END)
+}
+
+export function writeReadResults(writer: JuteWriter, results: readonly ReadStepResponse[]): void {
+  for (const result of results) {
+    switch (result.kind) {
+      case 'data':
+        writeHeader(writer, OpCode.getData)
+        records.dataResponse.write(writer, { data: result.data, stat: statRecord(result.stat) })
+        break
+      case 'children':
+        writeHeader(writer, OpCode.getChildren)
+        records.childrenResponse.write(writer, result)
+        break
+      case 'error':
+        writeError(writer, result)
+        break
+      default:
+        unreachable(result)
+    }
+  }
+  records.multiHeader.write(writer, records.MULTI_END)
+}
+
+function writeResult(writer: JuteWriter, type: number, result: StepResponse): void {
+  if (result.kind === 'error') return writeError(writer, result)
+  writeHeader(writer, type)
+  if (result.kind === 'stat') records.statResponse.write(writer, { stat: statRecord(result.stat) })
+  if (result.kind !== 'created') return
+  if (type === OpCode.create) records.pathResponse.write(writer, result)
+  else records.createdResponse.write(writer, { path: result.path, stat: statRecord(result.stat) })
+}
+
+function writeHeader(writer: JuteWriter, type: number, err = 0): void {
+  records.multiHeader.write(writer, { type, done: false, err })
+}
+
+function writeError(writer: JuteWriter, { code }: ErrorResponse): void {
+  const err = numberOfCode(code)
+  writeHeader(writer, OpCode.error, err)
+  records.errorResponse.write(writer, { err })
+}

@@ -1,0 +1,86 @@
+/**
+ * ZooKeeper's `reconfig` request, whose lists are text, as a change of members and back.
+ *
+ * - Text that cannot be read makes a `malformed` change. The leader refuses it after its earlier checks.
+ * - As in ZooKeeper, a word in place of an id or a weight is MARSHALLING_ERROR, and other errors are BAD_ARGUMENTS.
+ * Before: translate.ts, calls/wire-calls.ts. After: model/members/server-lines.ts. ZooKeeper: PrepRequestProcessor.
+ */
+
+import type { PeerId } from '../../model/ids.js'
+import type { Member } from '../../model/members/ensemble-config.js'
+import { memberLines } from '../../model/members/member-lines.js'
+import type { MemberChange } from '../../model/members/member-list.js'
+import { entryComplaints, isHostAndPort, isPlain } from '../../model/members/member-rules.js'
+import { linesIn, parseServer, peerOf, readMembers } from '../../model/members/server-lines.js'
+import { sameZxid } from '../../model/zxid.js'
+import { NO_ZXID } from './op-codes.js'
+import type { ReconfigRecord } from './records.js'
+
+/** Of all lists of a request together, in characters. */
+const TEXT_MAX = 128 * 1024
+const INVALID: MemberChange = { malformed: 'BAD_ARGUMENTS' }
+const NO_NUMBER: MemberChange = { malformed: 'MARSHALLING_ERROR' }
+
+export function changeOf(record: ReconfigRecord): MemberChange {
+  const { curConfigId: version } = record
+  return { ...listsOf(record), ...(!sameZxid(version, NO_ZXID) && { version }), source: 'text' }
+}
+
+/** Whether `recordOf` loses nothing of the change. */
+export function fitsText({ join = [], members = join }: MemberChange): boolean {
+  const fits = ({ address, electionPort, zone, standby }: Member) =>
+    isHostAndPort(/^tcp:\/\/(.*)/.exec(address)?.[1]) && electionPort !== undefined && zone === undefined && !standby
+  return members.every(fits) && join.every(isPlain)
+}
+
+export function recordOf({ join, leave, members, version = NO_ZXID }: MemberChange): ReconfigRecord {
+  return {
+    joiningServers: join === undefined ? null : memberLines(join).join(),
+    leavingServers: leave?.join() ?? null,
+    newMembers: members === undefined ? null : memberLines(members).join(),
+    curConfigId: version,
+  }
+}
+
+function listsOf({ joiningServers, leavingServers, newMembers }: ReconfigRecord): MemberChange {
+  if ([joiningServers, leavingServers, newMembers].join('').length > TEXT_MAX) return INVALID
+  if (newMembers !== null) return wholeList(newMembers)
+  const leaving = partsOf(leavingServers, ',')
+  if (!leaving.every(isNumber)) return NO_NUMBER
+  const join = new Map<PeerId, Member>()
+  for (const line of partsOf(joiningServers, ',')) {
+    const [key = '', value, more] = partsOf(line, '=')
+    if (value === undefined || more !== undefined) return INVALID
+    const number = key.slice(key.lastIndexOf('.') + 1)
+    if (!isNumber(number)) return NO_NUMBER
+    const [id, server] = [peerOf(number), parseServer(value)]
+    if (id === undefined || server === undefined || !isValid({ id, ...server })) return INVALID
+    join.set(id, { id, ...server })
+  }
+  return { join: [...join.values()], leave: [...new Set(leaving.flatMap(id => peerOf(id.replace('+', '')) ?? []))] }
+}
+
+function wholeList(text: string): MemberChange {
+  const lines = linesIn(text.replaceAll(',', '\n'))
+  const listed = [...lines.values].filter(([key]) => key !== 'version')
+  if (!listed.every(([key]) => /^(?:server|group|weight)\./.test(key))) return INVALID
+  const numbers = listed.flatMap(([key, value]) => [
+    key.slice(key.indexOf('.') + 1),
+    ...(key.startsWith('server') ? [] : value.split(':')),
+  ])
+  if (!numbers.every(isNumber)) return NO_NUMBER
+  const members = readMembers(lines).sort((a, b) => a.id - b.id)
+  return lines.complaints.length === 0 && members.every(isValid) ? { members } : INVALID
+}
+
+function partsOf(text: string | null, separator: string): string[] {
+  return (text ?? '').split(separator).flatMap(part => part.trim() || [])
+}
+
+function isNumber(text: string): boolean {
+  return /^[+-]?\d{1,18}$/.test(text)
+}
+
+function isValid(member: Member): boolean {
+  return entryComplaints(member).length === 0
+}

@@ -1,0 +1,271 @@
+/**
+ * Translates each request of a ZooKeeper client to `model/messages/request.ts`, and its answer back. One row per opcode.
+ *
+ * - An unreadable body is answered by MARSHALLING_ERROR, in its turn. Only an unreadable auth packet throws.
+ * - An unknown opcode is answered by UNIMPLEMENTED, in its turn. Then the connection ends.
+ * - `check` alone, createSession and deleteContainer are unknown: clients do not send them (ZOOKEEPER-2623).
+ * Before: server/client-connection.ts with a frame. After: the channel. The row that made a request writes its answer.
+ */
+
+import { hasCode, type ReplyCode, ZooKeeperError } from '../../model/errors.js'
+import { invariant } from '../../model/invariant.js'
+import type { AddWatchMode, ClientRequest, RemoveWatchType, Request } from '../../model/messages/request.js'
+import type { Response } from '../../model/messages/response.js'
+import { ZERO, type Zxid } from '../../model/zxid.js'
+import { memberChange, vivariumMark } from './extensions.js'
+import { aclOf, aclRecord, asSeen, createOf, rootOr, setDataOf, statRecord, watchedOf } from './model-values.js'
+import { readMulti, readMultiRead, writeMultiResults, writeReadResults } from './multi-records.js'
+import { NO_ZXID, OpCode } from './op-codes.js'
+import type { JuteReader } from './reader.js'
+import { changeOf } from './reconfig-text.js'
+import * as records from './records.js'
+import type { Jute } from './schema.js'
+import type { JuteWriter } from './writer.js'
+
+export interface Translated {
+  readonly request: ClientRequest
+  /** The answer has this code, whatever the result of `request`, which only keeps the place in the order. */
+  readonly refusal?: ReplyCode
+  /** Sent in the answer in place of the zxid, if the answer has no place in the order. */
+  readonly zxid?: Zxid
+  /** The connection ends after the answer. */
+  readonly last?: boolean
+  /** The request shows that the client is vivarium's own (extensions.ts). */
+  readonly isMarked?: boolean
+  /** Writes the body of an answer that is no error. */
+  answer(writer: JuteWriter, response: Response): void
+}
+
+const addWatchModes: readonly AddWatchMode[] = ['persistent', 'persistentRecursive']
+/** Counted from 1. */
+const watchTypes: readonly RemoveWatchType[] = ['children', 'data', 'any', 'persistent', 'persistentRecursive']
+
+type Row = (reader: JuteReader) => Translated
+
+type Answered<K extends Response['kind']> = Extract<Response, { readonly kind: K }>
+
+/** @throws PROTOCOL_ERROR for an auth packet that cannot be read */
+export function translate(opCode: number, reader: JuteReader): Translated {
+  const row = rows.get(opCode)
+  if (row === undefined) return UNKNOWN
+  try {
+    return row(reader)
+  } catch (error) {
+    if (!hasCode(error, 'PROTOCOL_ERROR') || opCode === OpCode.auth) throw error
+    // A multi takes its zxid before it is read, everything else after.
+    return opCode === OpCode.multi ? invalid('MARSHALLING_ERROR') : refused('MARSHALLING_ERROR')
+  }
+}
+
+/** Keeps the place of a request in the order. Its answer has the zxid of that moment. */
+const PLACE: Request = { kind: 'ping' }
+const nothing = (): void => {}
+/** The answer to an unknown opcode. */
+export const UNKNOWN: Translated = {
+  request: PLACE,
+  refusal: 'UNIMPLEMENTED',
+  zxid: NO_ZXID,
+  last: true,
+  answer: nothing,
+}
+
+/** Answered by this code in its turn, without any effect. */
+export function refused(code: ReplyCode): Translated {
+  return { request: PLACE, refusal: code, answer: nothing }
+}
+
+function invalid(code: ReplyCode): Translated {
+  return { request: { kind: 'invalid', code }, answer: nothing }
+}
+
+/** Writes an answer of this kind. Any other kind is a bug. */
+function answer<K extends Response['kind']>(kind: K, write: (writer: JuteWriter, response: Answered<K>) => void) {
+  return (writer: JuteWriter, response: Response): void => {
+    invariant(response.kind === kind, 'an answer of the kind that its request has')
+    write(writer, response as Answered<K>)
+  }
+}
+
+function read<B>(body: Jute<B>, request: (body: B) => Request, answer: Translated['answer'] = nothing): Row {
+  return reader => ({ request: request(body.read(reader)), answer })
+}
+
+function bare(request: Request): Row {
+  return () => ({ request, answer: nothing })
+}
+
+const path = answer('created', (w, { path }) => records.pathResponse.write(w, { path }))
+const created = answer('created', (w, { path, stat }) =>
+  records.createdResponse.write(w, { path, stat: statRecord(stat) }),
+)
+const stat = answer('stat', (w, { stat }) => records.statResponse.write(w, { stat: statRecord(stat) }))
+const data = answer('data', (w, { data, stat }) => records.dataResponse.write(w, { data, stat: statRecord(stat) }))
+
+/** A missing scheme is an unknown one. So is `digest` without a proof; an empty proof will do. */
+const auth: Row = reader => {
+  const { scheme, auth } = records.authPacket.read(reader)
+  const known = scheme === null || (scheme === 'digest' && auth === null) ? '' : scheme
+  return { request: { kind: 'auth', scheme: known, auth: auth ?? new Uint8Array(0) }, zxid: ZERO, answer: nothing }
+}
+
+/** Watches of a missing path are kept under this name, as in ZooKeeper. No znode has it. */
+const NO_PATH = 'null'
+
+function watchesOfType(kind: 'checkWatches' | 'removeWatches'): Row {
+  return read(records.watchesOfType, ({ path, type }) => ({
+    kind,
+    path: path ?? NO_PATH,
+    type: numbered(watchTypes, type - 1),
+  }))
+}
+
+/** Under its second name, the empty path, the root counts itself too. */
+const countDescendants: Row = reader => {
+  const { path } = records.pathRequest.read(reader)
+  const itself = path === '' ? 1 : 0
+  return {
+    request: { kind: 'countDescendants', path: rootOr(path) },
+    answer: answer('count', (w, { count }) => records.countResponse.write(w, { totalNumber: count + itself })),
+  }
+}
+
+const sync: Row = reader => {
+  const { path } = records.syncRequest.read(reader)
+  return {
+    request: { kind: 'sync', path: path ?? '' },
+    answer: writer => records.pathResponse.write(writer, { path }),
+  }
+}
+
+const multi: Row = reader => {
+  const read = readMulti(reader)
+  if (read === undefined) return refused('MARSHALLING_ERROR')
+  const { steps, resultTypes } = read
+  return {
+    request: { kind: 'multi', steps },
+    answer: answer('multi', (writer, { results }) => writeMultiResults(writer, resultTypes, results)),
+  }
+}
+
+const multiRead: Row = reader => ({
+  request: { kind: 'multiRead', steps: readMultiRead(reader) },
+  answer: answer('multiRead', (writer, { results }) => writeReadResults(writer, results)),
+})
+
+const reconfig: Row = reader => {
+  const record = records.reconfigRequest.read(reader)
+  const change = vivariumMark.read(reader) ? memberChange.read(reader) : changeOf(record)
+  return { request: { kind: 'reconfig', change }, answer: data }
+}
+
+const whoAmI: Row = reader => {
+  const isMarked = vivariumMark.read(reader)
+  return {
+    request: { kind: 'whoAmI' },
+    isMarked,
+    answer: answer('identities', (writer, { identities }) => {
+      const clientInfo = identities.map(({ scheme, user }) => ({ authScheme: scheme, user }))
+      records.clientInfos.write(writer, { clientInfo })
+      vivariumMark.write(writer, isMarked)
+    }),
+  }
+}
+
+const rows: ReadonlyMap<number, Row> = new Map<number, Row>([
+  [OpCode.create, read(records.createRequest, body => createOf(body), path)],
+  [OpCode.create2, read(records.createRequest, body => createOf(body), created)],
+  [OpCode.createContainer, read(records.createRequest, body => createOf(body, { kind: 'container' }), created)],
+  [OpCode.createTtl, read(records.createTtlRequest, body => createOf(body, { kind: 'ttl', ttlMs: body.ttl }), created)],
+  [OpCode.delete, read(records.versionRequest, body => ({ kind: 'delete', ...body }))],
+  [OpCode.setData, read(records.setDataRequest, setDataOf, stat)],
+  [
+    OpCode.setAcl,
+    read(
+      records.setAclRequest,
+      ({ path, acl, version }) => ({ kind: 'setAcl', path: path ?? '', acl: aclOf(acl), version }),
+      stat,
+    ),
+  ],
+  [OpCode.multi, multi],
+  [OpCode.reconfig, reconfig],
+  [OpCode.closeSession, () => ({ request: { kind: 'closeSession' }, answer: nothing, last: true })],
+  [OpCode.exists, read(records.watchRequest, body => ({ kind: 'exists', ...watchedOf(body) }), stat)],
+  [OpCode.getData, read(records.watchRequest, body => ({ kind: 'getData', ...watchedOf(body) }), data)],
+  [
+    OpCode.getChildren,
+    read(
+      records.watchRequest,
+      body => ({ kind: 'getChildren', ...watchedOf(body) }),
+      answer('children', (w, { children }) => records.childrenResponse.write(w, { children })),
+    ),
+  ],
+  [
+    OpCode.getChildren2,
+    read(
+      records.watchRequest,
+      body => ({ kind: 'getChildren', ...watchedOf(body) }),
+      answer('children', (w, { children, stat }) =>
+        records.children2Response.write(w, { children, stat: statRecord(stat) }),
+      ),
+    ),
+  ],
+  [
+    OpCode.getAcl,
+    read(
+      records.pathRequest,
+      ({ path }) => ({ kind: 'getAcl', path: rootOr(path) }),
+      answer('acl', (w, { acl, stat }) =>
+        records.aclResponse.write(w, { acl: acl.map(aclRecord), stat: statRecord(stat) }),
+      ),
+    ),
+  ],
+  [
+    OpCode.getEphemerals,
+    read(
+      records.ephemeralsRequest,
+      ({ prefixPath }) => ({ kind: 'getEphemerals', prefix: prefixPath ?? '' }),
+      answer('paths', (w, { paths }) => records.childrenResponse.write(w, { children: paths })),
+    ),
+  ],
+  [OpCode.getAllChildrenNumber, countDescendants],
+  [OpCode.multiRead, multiRead],
+  [OpCode.whoAmI, whoAmI],
+  [OpCode.auth, auth],
+  [OpCode.sync, sync],
+  [OpCode.ping, bare({ kind: 'ping' })],
+  [
+    OpCode.addWatch,
+    read(
+      records.addWatchRequest,
+      ({ path, mode }) => ({ kind: 'addWatch', path: path ?? NO_PATH, mode: numbered(addWatchModes, mode) }),
+      writer => records.errorResponse.write(writer, { err: 0 }),
+    ),
+  ],
+  [OpCode.checkWatches, watchesOfType('checkWatches')],
+  [OpCode.removeWatches, watchesOfType('removeWatches')],
+  [
+    OpCode.setWatches,
+    read(records.setWatchesRequest, body =>
+      setWatches({ ...body, persistentWatches: [], persistentRecursiveWatches: [] }),
+    ),
+  ],
+  [OpCode.setWatches2, read(records.setWatches2Request, setWatches)],
+])
+
+function setWatches(body: records.SetWatches2Record): Request {
+  return {
+    kind: 'setWatches',
+    since: asSeen(body.relativeZxid),
+    data: body.dataWatches,
+    exist: body.existWatches,
+    child: body.childWatches,
+    persistent: body.persistentWatches,
+    persistentRecursive: body.persistentRecursiveWatches,
+  }
+}
+
+function numbered<T>(values: readonly T[], number: number): T {
+  const value = values[number]
+  if (value === undefined) throw new ZooKeeperError('PROTOCOL_ERROR', `no such mode or type: ${number}`)
+  return value
+}

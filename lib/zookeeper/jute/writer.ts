@@ -1,0 +1,134 @@
+/**
+ * Writes ZooKeeper's encoding. Frames gather in one buffer, so a turn of the event loop ends in one write.
+ *
+ * - Bytes that `take` returned are never written again.
+ * - Between frames at most a small block is kept.
+ * - A frame's length is filled in when the frame ends.
+ * Before: schema.ts, records.ts. After: the socket.
+ */
+import { invariant } from '../../model/invariant.js'
+
+const NONE = Buffer.alloc(0)
+const BLOCK_BYTES_MIN = 1024
+/** A larger block is not kept after `take`, so one large answer does not cost its connection memory for good. */
+const BLOCK_BYTES_KEPT_MAX = 16 * 1024
+const NULL = -1
+/** A loop writes a string of this length faster than a native call does. */
+const LOOP_UNITS_MAX = 48
+const SURROGATE = /[\ud800-\udfff]/
+
+export class JuteWriter {
+  readonly #asJava: boolean
+  #block: Buffer = NONE
+  #at = 0
+  #frameAt = 0
+
+  /**
+   * @param asJava writes characters beyond U+FFFF like ZooKeeper's server: each surrogate on its own (CESU-8).
+   * Java does not read them back as they were, so stored text is written in UTF-8.
+   */
+  constructor(asJava = false) {
+    this.#asJava = asJava
+  }
+
+  /** Bytes of the frames that are not taken. */
+  get length(): number {
+    return this.#at
+  }
+
+  begin(): void {
+    this.#frameAt = this.#at
+    this.int(0)
+  }
+
+  end(): void {
+    this.#block.writeInt32BE(this.#at - this.#frameAt - 4, this.#frameAt)
+  }
+
+  /** Everything written since the last call. */
+  take(): Uint8Array {
+    const taken = this.#block.subarray(0, this.#at)
+    this.#block = this.#block.buffer.byteLength > BLOCK_BYTES_KEPT_MAX ? NONE : this.#block.subarray(this.#at)
+    this.#at = 0
+    return taken
+  }
+
+  /** Lets go of the block, if all of it was taken. */
+  rest(): void {
+    if (this.#at === 0) this.#block = NONE
+  }
+
+  byte(value: number): void {
+    const at = this.#reserve(1)
+    this.#block[at] = value
+  }
+
+  bool(value: boolean): void {
+    this.byte(value ? 1 : 0)
+  }
+
+  int(value: number): void {
+    invariant((value | 0) === value, 'a signed number of 32 bits')
+    const at = this.#reserve(4)
+    this.#block.writeInt32BE(value, at)
+  }
+
+  /** A whole number of at most 53 bits, signed. */
+  long(value: number): void {
+    this.words(Math.floor(value / 0x100000000), value)
+  }
+
+  /** 64 bits, the higher 32 first. */
+  words(high: number, low: number): void {
+    const at = this.#reserve(8)
+    this.#block.writeInt32BE(high | 0, at)
+    this.#block.writeInt32BE(low | 0, at + 4)
+  }
+
+  buffer(value: Uint8Array | null): void {
+    if (value === null) return this.int(NULL)
+    this.int(value.length)
+    const at = this.#reserve(value.length)
+    this.#block.set(value, at)
+  }
+
+  text(value: string | null): void {
+    if (value === null) return this.int(NULL)
+    // A UTF-16 unit takes three bytes at most.
+    const at = this.#reserve(4 + 3 * value.length)
+    // Without surrogates, both ways give the same bytes.
+    const byUnits = SURROGATE.test(value) ? this.#asJava : value.length <= LOOP_UNITS_MAX
+    const written = byUnits ? writeUnits(value, this.#block, at + 4) : this.#block.write(value, at + 4)
+    this.#block.writeInt32BE(written, at)
+    this.#at = at + 4 + written
+  }
+
+  #reserve(bytes: number): number {
+    const at = this.#at
+    if (this.#block.length - at < bytes) {
+      const larger = Buffer.allocUnsafeSlow(Math.max(BLOCK_BYTES_MIN, 2 * (at + bytes)))
+      larger.set(this.#block.subarray(0, at))
+      this.#block = larger
+    }
+    this.#at = at + bytes
+    return at
+  }
+}
+
+/** Encodes each UTF-16 unit as if it were a character. */
+function writeUnits(value: string, room: Uint8Array, start: number): number {
+  let at = start
+  for (let index = 0; index < value.length; index++) {
+    const unit = value.charCodeAt(index)
+    if (unit < 0x80) room[at++] = unit
+    else {
+      if (unit < 0x800) room[at++] = 0xc0 | (unit >> 6)
+      else {
+        room[at++] = 0xe0 | (unit >> 12)
+        room[at++] = 0x80 | ((unit >> 6) & 0x3f)
+      }
+      room[at++] = 0x80 | (unit & 0x3f)
+    }
+  }
+  return at - start
+}

@@ -1,0 +1,88 @@
+/**
+ * An admitted socket, from its first moment on. It becomes a connection at once, or after its TLS handshake.
+ *
+ * - It counts as one without a session until it asks for one. So all limits of the port hold for handshakes too.
+ * - The first byte tells TLS from plain: no frame that asks for a session and no four-letter word begins with 0x16.
+ * Before: client-port.ts. After: tls-handshakes.ts, client-connection.ts.
+ */
+import type { Socket } from 'node:net'
+import type { Identities } from '../../model/tree/acl.js'
+import type { ProvedByConnection } from '../../platform/auth/auth-scheme.js'
+import { ClientConnection } from './client-connection.js'
+import type { ConnectionPorts, Origin } from './connection-dependencies.js'
+import type { Entrance } from './listeners.js'
+import { placeOf } from './listening.js'
+import { TLS_HANDSHAKE } from './preamble.js'
+import type { TlsHandshakes } from './tls/tls-handshakes.js'
+
+export interface ArrivalPorts extends ConnectionPorts {
+  readonly handshakes: TlsHandshakes | undefined
+}
+
+const NOT_TLS = 'a client speaks no TLS at a port that requires it: its connection is closed'
+
+export class Arrival implements Origin {
+  readonly address: string
+  /** When the socket was accepted, before any TLS handshake. */
+  readonly openedAt: number
+  readonly proved: ProvedByConnection = {}
+  isTls = false
+  connection: ClientConnection | undefined
+  readonly #socket: Socket
+  readonly #ports: ArrivalPorts
+
+  constructor(socket: Socket, address: string, now: number, ports: ArrivalPorts) {
+    this.#socket = socket
+    this.address = address
+    this.openedAt = now
+    this.#ports = ports
+  }
+
+  get place(): string {
+    return placeOf(this.#socket)
+  }
+
+  begin(entrance: Entrance): void {
+    const socket = this.#socket
+    socket.setNoDelay(true)
+    if (entrance === 'plain' || entrance === 'unix') return this.#connect(socket)
+    // A client that closes its half before it is connected cannot go on.
+    socket.allowHalfOpen = false
+    socket.once('data', (first: Buffer) => {
+      socket.pause().unshift(first)
+      this.isTls = first[0] === TLS_HANDSHAKE
+      if (this.isTls) return this.#ports.handshakes?.begin(socket, (secure, x509) => this.#connect(secure, x509))
+      if (entrance === 'unified') return this.#connect(socket.resume())
+      this.#ports.warn(NOT_TLS, { client: this.place })
+      this.giveUp()
+    })
+  }
+
+  #connect(socket: Socket, x509?: Identities): void {
+    if (this.#socket.destroyed) return void socket.destroy()
+    socket.allowHalfOpen = true
+    if (socket !== this.#socket) endOnError(socket)
+    if (x509 !== undefined) this.proved.x509 = x509
+    this.connection = new ClientConnection(socket, this, this.#ports)
+  }
+
+  giveUp(): void {
+    if (this.connection === undefined) this.#socket.destroy()
+    else this.connection.giveUp()
+  }
+
+  /** Called periodically. Closes the socket if it has exceeded a time limit. */
+  sweep(now: number): void {
+    if (this.connection !== undefined) this.connection.sweep(now)
+    else if (now - this.openedAt > this.#ports.limits.sessionlessTimeoutMs) this.giveUp()
+  }
+}
+
+/** 'close' then does all that is needed. By itself, a TLS socket stays open after an error. */
+export function endOnError(socket: Socket): void {
+  socket.on('error', destroy)
+}
+
+function destroy(this: Socket): void {
+  this.destroy()
+}

@@ -1,0 +1,77 @@
+/**
+ * Writes the frames that a client is sent. Each call writes one whole frame. translate.ts writes the bodies of answers.
+ * Used by client-connection.ts.
+ */
+import type { ReplyCode } from '../../model/errors.js'
+import type { SessionId } from '../../model/ids.js'
+import type { Response } from '../../model/messages/response.js'
+import type { WatchEvent } from '../../model/messages/watch-event.js'
+import { ZERO, type Zxid } from '../../model/zxid.js'
+import { numberOfCode } from '../jute/error-codes.js'
+import { NO_ZXID, OpCode, Xid } from '../jute/op-codes.js'
+import * as records from '../jute/records.js'
+import { STATE_CONNECTED, typeOfEvent } from '../jute/watch-events.js'
+import type { JuteWriter } from '../jute/writer.js'
+import type { Asked } from './outstanding-requests.js'
+
+export interface GrantedSession {
+  readonly session: SessionId
+  readonly password: Uint8Array
+  readonly timeoutMs: number
+}
+
+/** The answer to an unknown, expired or otherwise refused session. */
+const REFUSED: GrantedSession = {
+  session: records.NO_SESSION,
+  password: new Uint8Array(records.PASSWORD_BYTES),
+  timeoutMs: 0,
+}
+
+/** @param readOnly undefined for a client that does not know of read-only servers. Its answer has no such field. */
+export function writeSession(
+  writer: JuteWriter,
+  granted: GrantedSession | undefined,
+  readOnly: boolean | undefined,
+): void {
+  const { session, password, timeoutMs } = granted ?? REFUSED
+  const response = { protocolVersion: 0, timeOut: timeoutMs, sessionId: session, passwd: password, readOnly }
+  records.connectResponse.write(writer, response)
+}
+
+/** The answer to a ping always has the xid of pings, whatever xid the client sent. */
+export function writeAnswer(
+  writer: JuteWriter,
+  { xid, opCode, translated }: Pick<Asked, 'xid' | 'opCode' | 'translated'>,
+  zxid: Zxid,
+  code: ReplyCode | undefined,
+  response: Response | undefined,
+): void {
+  const err = code === undefined ? 0 : numberOfCode(code)
+  records.replyHeader.write(writer, {
+    xid: opCode === OpCode.ping ? Xid.ping : xid,
+    zxid: translated.zxid ?? zxid,
+    err,
+  })
+  if (code === undefined && response !== undefined) translated.answer(writer, response)
+}
+
+/** A refusal that has no place in the order of answers. */
+export function writeRefusal(
+  writer: JuteWriter,
+  { xid, opCode }: Pick<Asked, 'xid' | 'opCode'>,
+  code: ReplyCode,
+): void {
+  records.replyHeader.write(writer, { xid, zxid: ZERO, err: numberOfCode(code) })
+  // A Java client reads the token whatever the code is. Without one it would reconnect, and never report AuthFailed.
+  if (opCode === OpCode.sasl) records.saslToken.write(writer, { token: null })
+}
+
+export function writeChallenge(writer: JuteWriter, xid: number, token: Uint8Array | null): void {
+  records.replyHeader.write(writer, { xid, zxid: ZERO, err: 0 })
+  records.saslToken.write(writer, { token })
+}
+
+export function writeEvent(writer: JuteWriter, { type, path, zxid }: WatchEvent): void {
+  records.replyHeader.write(writer, { xid: Xid.notification, zxid: zxid ?? NO_ZXID, err: 0 })
+  records.watcherEvent.write(writer, { type: typeOfEvent(type), state: STATE_CONNECTED, path })
+}

@@ -1,0 +1,47 @@
+/**
+ * What connections need from their port. All of them share one such object: there may be thousands.
+ * Made by client-port.ts, used by client-connection.ts.
+ */
+
+import type { Channel, ClientClock } from '../../client/channel/channel.js'
+import type { ProvedByConnection } from '../../platform/auth/auth-scheme.js'
+import type { Stranger } from './limits/admission.js'
+import type { ClientPortLimits, Refusal } from './limits/client-port-limits.js'
+import type { Warn } from './limits/rare-warnings.js'
+import type { ConnectionTokens } from './limits/token-bucket.js'
+import type { LoopClock } from './out-queue.js'
+import type { AskedPorts } from './outstanding-requests.js'
+import type { SaslExchange } from './tls/sasl-exchange.js'
+import type { Traffic } from './traffic.js'
+
+/** Where a connection comes from. */
+export interface Origin extends Stranger {
+  /** The client's IP address, or `UNIX`. */
+  readonly address: string
+  /** With the port, for people: `10.0.0.1:4321`. */
+  readonly place: string
+  readonly proved: ProvedByConnection
+}
+
+export interface ConnectionPorts extends AskedPorts {
+  readonly clock: ClientClock & LoopClock
+  readonly limits: ClientPortLimits
+  readonly tokens: ConnectionTokens
+  readonly traffic: Traffic
+  channel(origin: Origin): Channel
+  sasl(origin: Origin): SaslExchange
+  /** Whether new sessions are known to this peer only. */
+  readonly localSessions: boolean
+  /** Whether the peer serves clients now. */
+  serves(): boolean
+  /** Whether the peer has no leader and serves reads only. */
+  readOnly(): boolean
+  /** The answer to a four-letter word. Undefined if the connection does not begin with one. Never rejects. */
+  word(said: Buffer): Promise<string> | 'unfinished' | undefined
+  /** The connection exceeded this limit and is closed. */
+  refused(limit: Refusal, origin: Origin): void
+  /** Logs each message at most once a minute, with a count. */
+  readonly warn: Warn
+  /** The connection has asked for a session. */
+  introduced(origin: Origin): void
+}

@@ -1,0 +1,84 @@
+/** Opens the client port and the AdminServer's port, and formats the addresses of ports and clients. */
+import { lookup as systemLookup } from 'node:dns/promises'
+import type { ListenOptions, Socket } from 'node:net'
+import { ZooKeeperError } from '../../model/errors.js'
+import { formatAddress, parseAddress } from '../../model/tree/ip-address.js'
+import type { Listener } from '../../platform/transport/listener.js'
+import type { Warn } from './limits/rare-warnings.js'
+
+/** Stands for the address of every client at the Unix socket. */
+export const UNIX = 'unix'
+
+export interface ListeningAddress {
+  readonly host: string
+  readonly port: number
+}
+
+/** What `listen` needs. */
+export interface ListeningPorts {
+  /** The port's name in errors: `clientPort`. */
+  readonly name: string
+  readonly at: ListeningAddress & Pick<ListenOptions, 'backlog'>
+  readonly warn: Warn
+  /** The addresses of a host. @default the system's answer (getaddrinfo) */
+  readonly lookup?: (host: string) => Promise<readonly string[]>
+}
+
+/**
+ * Listens at every address of the host: `localhost` is both 127.0.0.1 and ::1, and a client may try either.
+ * @example
+ * await listen(listener, { name: 'clientPort', at: { host: 'localhost', port: 2181 }, warn })
+ * @throws PORT_IN_USE, TRANSPORT_FAILED
+ */
+export async function listen(
+  listener: Listener,
+  { name, at, warn, lookup = addressesOf }: ListeningPorts,
+): Promise<void> {
+  const where = `${name} ${hostAndPort(at)}`
+  let addresses: readonly string[]
+  try {
+    addresses = await lookup(at.host)
+  } catch (cause) {
+    throw new ZooKeeperError('TRANSPORT_FAILED', `${where}: ${(cause as Error).message}`, { cause })
+  }
+  const places = addresses.map(host => ({ ...at, host }))
+  const leftOut = await listener.listen(where, places)
+  // The hosts file names ::1 even if IPv6 is off.
+  const missed = leftOut.filter(address => address !== '::1')
+  if (missed.length === 0) return
+  const message = `${name} does not listen at every address of its host: this machine does not have some of them`
+  warn(message, { host: at.host, missing: missed })
+}
+
+/** IPv4 first. */
+async function addressesOf(host: string): Promise<readonly string[]> {
+  const found = await systemLookup(host, { all: true })
+  const addresses = found.sort((one, other) => one.family - other.family).map(({ address }) => address)
+  return [...new Set(addresses)]
+}
+
+/** The address with the actual port. Undefined while the listener is closed. */
+export function addressOf(listener: Listener): ListeningAddress | undefined {
+  const { address } = listener
+  return address && { host: address.address, port: address.port }
+}
+
+/** `host:port`, with IPv6 addresses in brackets. */
+export function hostAndPort({ host, port }: ListeningAddress): string {
+  return `${host.includes(':') ? `[${host}]` : host}:${port}`
+}
+
+/** The IPv4 address of an IPv4 client, also if the socket listens for IPv6 too. */
+export function plainAddress(address = ''): string {
+  return address.startsWith('::ffff:') ? address.slice('::ffff:'.length) : address
+}
+
+/** Where a client connects from, as Java shows it: `10.0.0.1:4321`, `[0:0:0:0:0:0:0:1]:4321`. */
+export function placeOf({
+  remoteAddress = UNIX,
+  remotePort = 0,
+}: Pick<Socket, 'remoteAddress' | 'remotePort'>): string {
+  const bytes = parseAddress(remoteAddress.split('%', 1)[0]!)
+  const address = bytes === undefined ? remoteAddress : formatAddress(bytes)
+  return `${address.includes(':') ? `[${address}]` : address}:${remotePort}`
+}

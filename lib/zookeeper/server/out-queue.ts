@@ -1,0 +1,108 @@
+/**
+ * The unsent frames of one connection. Those of one turn leave in one write, unless `recordPerFrame` is set.
+ *
+ * - Frames leave whole and in order.
+ * - Events wait until the links have sent the messages of the turn. Otherwise the watchers of a change at the leader
+ *   would hold up the commit, and with it the watchers at all followers.
+ * - `bytes` counts what is unsent, here and in the socket. The connection decides what to do about it.
+ * Used by client-connection.ts.
+ */
+import type { Socket } from 'node:net'
+import { FRAME_HEADER_BYTES } from '../../platform/transport/frame.js'
+import { JuteWriter } from '../jute/writer.js'
+
+export interface LoopClock {
+  /** Calls back when the event loop has handled its input. */
+  afterLoop(callback: () => void): void
+}
+
+export class OutQueue {
+  /** Set for TLS. It doubles the cost of pipelined reads, so it is cleared for a client that does not need it. */
+  recordPerFrame: boolean
+  readonly #clock: LoopClock
+  readonly #socket: Socket
+  readonly #left: () => void
+  readonly #writer = new JuteWriter(true)
+  #scheduled = false
+  #isLate = false
+
+  /** @param left called when a write has left, or has failed */
+  constructor(socket: Socket, clock: LoopClock, left: () => void) {
+    this.#clock = clock
+    this.#socket = socket
+    this.#left = left
+    this.recordPerFrame = 'encrypted' in socket
+    // With `_writev`, Node joins waiting writes into one record.
+    if (this.recordPerFrame) Object.assign(socket, { _writev: null })
+  }
+
+  /** Unsent bytes. */
+  get bytes(): number {
+    return this.#socket.writableLength + this.#writer.length
+  }
+
+  /** Writes a frame that leaves when the turn ends. Returns its length without the header. */
+  frame(write: (writer: JuteWriter) => void): number {
+    if (!this.#scheduled) queueMicrotask(this.#flushSoon)
+    this.#scheduled = true
+    return this.#add(write)
+  }
+
+  /** As `frame`, but the frame leaves after what the links have to send, unless a later answer takes it along. */
+  event(write: (writer: JuteWriter) => void): number {
+    if (!this.#isLate) this.#clock.afterLoop(this.#flushLate)
+    this.#isLate = true
+    return this.#add(write)
+  }
+
+  #add(write: (writer: JuteWriter) => void): number {
+    const before = this.#writer.length
+    this.#writer.begin()
+    write(this.#writer)
+    this.#writer.end()
+    return this.#writer.length - before - FRAME_HEADER_BYTES
+  }
+
+  /** Frees the memory that a quiet connection does not need. */
+  rest(): void {
+    this.#writer.rest()
+  }
+
+  /** Sends all frames, then `text`, which is no frame. Then closes the connection. */
+  end(text = ''): void {
+    this.flush()
+    if (text.length > 0) this.#socket.write(text)
+    // A paused socket does not notice that the other side has closed.
+    this.#socket.resume()
+    this.#socket.destroySoon()
+  }
+
+  flush(): void {
+    if (this.#writer.length === 0 || this.#socket.destroyed) return
+    if (this.recordPerFrame) this.#writeEach(this.#writer.take())
+    else this.#socket.write(this.#writer.take(), this.#left)
+  }
+
+  /**
+   * Ends a TLS record with each frame. kazoo and the C client read one frame and then poll their socket, so they would
+   * not notice a second frame that OpenSSL has already decrypted.
+   */
+  #writeEach(frames: Uint8Array): void {
+    const view = new DataView(frames.buffer, frames.byteOffset, frames.length)
+    for (let start = 0; start < frames.length; ) {
+      const end = start + FRAME_HEADER_BYTES + view.getUint32(start)
+      this.#socket.write(frames.subarray(start, end), end === frames.length ? this.#left : undefined)
+      start = end
+    }
+  }
+
+  readonly #flushSoon = (): void => {
+    this.#scheduled = false
+    this.flush()
+  }
+
+  readonly #flushLate = (): void => {
+    this.#isLate = false
+    this.flush()
+  }
+}

@@ -1,0 +1,96 @@
+/**
+ * Makes the TLS handshake on connections that the port has admitted, and finds the identity of each client.
+ *
+ * - A certificate that is not trusted ends the connection, also with `clientAuth: 'want'`.
+ * - The limits for connections without a session bound the time and the number of handshakes (accepted-socket.ts).
+ * Before: accepted-socket.ts. After: client-connection.ts. ZooKeeper: NettyServerCnxnFactory.
+ */
+import type { Socket } from 'node:net'
+import { createServer, type Server, type TLSSocket } from 'node:tls'
+import type { Identities } from '../../../model/tree/acl.js'
+import { withSuper } from '../../../platform/auth/auth-scheme.js'
+import type { ResolvedClientTls } from '../../../platform/auth/client-tls.js'
+import { subjectOf } from '../../../platform/auth/x509-subject.js'
+import { reasonIn, type Warn } from '../limits/rare-warnings.js'
+import { placeOf } from '../listening.js'
+import { PinnedCertificates } from './pinned-certificates.js'
+import type { TlsSettings } from './tls-settings.js'
+
+/** @param x509 undefined without a certificate */
+export type Secured = (socket: TLSSocket, x509: Identities | undefined) => void
+
+/** Two messages, so that port scans do not hide the troubles of clients. */
+const FAILED = 'a TLS handshake has failed: its connection is closed'
+const REFUSED = 'the certificate of a client is refused: its connection is closed'
+
+export class TlsHandshakes {
+  readonly #options: ResolvedClientTls
+  readonly #clock: { wall(): number }
+  readonly #warn: Warn
+  /** By the two ends of the connection. Node.js documents no other way from a TLS socket to the one below it. */
+  readonly #waiting = new Map<string, Secured>()
+  /** It never listens. */
+  #server: Server | undefined
+
+  constructor(options: ResolvedClientTls, clock: { wall(): number }, warn: Warn) {
+    this.#clock = clock
+    this.#options = options
+    this.#warn = warn
+  }
+
+  /** For the handshakes that begin from now on. */
+  use(settings: TlsSettings): void {
+    const { clientAuth } = this.#options
+    const pinned = new PinnedCertificates(settings)
+    // `#identitiesOf` refuses in any case. OpenSSL also tells a client that it lacks a certificate.
+    const asked = { requestCert: clientAuth !== 'none', rejectUnauthorized: clientAuth === 'need' && pinned.isEmpty }
+    this.#server = createServer({ ...settings, ...asked })
+      .on('secureConnection', socket => this.#secured(socket, pinned))
+      .on('tlsClientError', (error, socket) => this.#failed(error, socket))
+  }
+
+  /** Calls `secured`, or closes the socket. */
+  begin(socket: Socket, secured: Secured): void {
+    const ends = endsOf(socket)
+    if (this.#server === undefined || this.#waiting.has(ends)) return void socket.destroy()
+    this.#waiting.set(ends, secured)
+    socket.once('close', () => this.#waiting.delete(ends))
+    this.#server.emit('connection', socket)
+  }
+
+  #secured(socket: TLSSocket, pinned: PinnedCertificates): void {
+    const secured = this.#waiting.get(endsOf(socket))
+    if (secured === undefined) return void socket.destroy()
+    let x509: Identities | undefined
+    try {
+      x509 = this.#identitiesOf(socket, pinned)
+    } catch (error) {
+      this.#warn(REFUSED, { client: placeOf(socket), reason: reasonIn(error) })
+      return void socket.destroy()
+    }
+    secured(socket, x509)
+  }
+
+  #identitiesOf(socket: TLSSocket, pinned: PinnedCertificates): Identities | undefined {
+    const certificate = socket.getPeerX509Certificate()
+    if (certificate === undefined && this.#options.clientAuth === 'need') throw new Error('the client has shown none')
+    if (certificate === undefined) return undefined
+    if (!socket.authorized && !pinned.accepts(certificate, this.#clock.wall()))
+      throw new Error(String(socket.authorizationError))
+    const id = subjectOf(certificate.raw)
+    // All certificates without a subject would be one user.
+    return id === '' ? undefined : withSuper({ scheme: 'x509', id }, id === this.#options.superUser)
+  }
+
+  #failed(error: NodeJS.ErrnoException, socket: TLSSocket): void {
+    // A closed TLS socket has lost its address. The socket below still has it, and is only used for the log.
+    const client = placeOf((socket as { _parent?: Socket })._parent ?? socket)
+    if (socket.authorizationError) this.#warn(REFUSED, { client, reason: String(socket.authorizationError) })
+    else if (error.code !== 'ECONNRESET') this.#warn(FAILED, { client, reason: error.code ?? error.message })
+    socket.destroy()
+  }
+}
+
+function endsOf({ remoteAddress, remotePort, localAddress, localPort }: Socket): string {
+  return `${remoteAddress} ${remotePort} ${localAddress} ${localPort}`
+}

@@ -1,0 +1,100 @@
+/**
+ * Keeps the certificates of the client port current: when their files change, and when the application replaces them.
+ *
+ * - Certificates that cannot be used change nothing. The earlier ones stay in use.
+ * - Files are polled and compared by content. That also works for renames, swapped links and network file systems.
+ * - Open connections are unaffected.
+ * Before: client-port.ts. After: tls-settings.ts reads; tls-handshakes.ts uses. ZooKeeper: client.certReload.
+ */
+import { X509Certificate } from 'node:crypto'
+import type { ClientClock } from '../../../client/channel/channel.js'
+import { ZooKeeperError } from '../../../model/errors.js'
+import { CERTIFICATE_OPTIONS, type Certificates, type ResolvedClientTls } from '../../../platform/auth/client-tls.js'
+import { reasonIn, type Warn } from '../limits/rare-warnings.js'
+import { isValidAt } from './pinned-certificates.js'
+import { type Contents, contentsOf, fileOf, settingsOf, type TlsSettings } from './tls-settings.js'
+
+export interface ReloaderPorts {
+  readonly clock: ClientClock & { wall(): number }
+  readonly warn: Warn
+  readonly info?: Warn
+  use(settings: TlsSettings): void
+}
+
+export class TlsReloader {
+  readonly #ports: ReloaderPorts
+  #options: ResolvedClientTls
+  /** What was tried last. */
+  #contents: Contents = new Map()
+  /** Why the files cannot be used, as it was logged. */
+  #trouble: string | undefined
+  #queue: Promise<unknown> = Promise.resolve()
+  #cancelPoll: (() => void) | undefined
+  #closed = false
+
+  constructor(options: ResolvedClientTls, ports: ReloaderPorts) {
+    this.#options = options
+    this.#ports = ports
+  }
+
+  /** Reads all certificates, with `changes` in place of the earlier ones. @throws BAD_OPTIONS, CLOSED */
+  load(changes: Certificates = {}): Promise<void> {
+    return this.#inTurn(async () => {
+      const options = { ...this.#options, ...changes }
+      if (options.clientAuth === 'none' && (changes.ca ?? changes.crl) !== undefined)
+        throw new ZooKeeperError('BAD_OPTIONS', "ca and crl have no effect, since clientPort.tls.clientAuth is 'none'")
+      const contents = await contentsOf(options)
+      if (this.#closed) throw new ZooKeeperError('CLOSED', 'the client port is closed')
+      this.#use(settingsOf(options, contents))
+      this.#options = options
+      this.#contents = contents
+    })
+  }
+
+  close(): void {
+    this.#closed = true
+    this.#cancelPoll?.()
+  }
+
+  /** One load at a time, so that a slow poll cannot undo a later replacement. */
+  #inTurn(load: () => Promise<void>): Promise<void> {
+    const loaded = this.#queue.then(load).finally(() => this.#schedulePoll())
+    this.#queue = Promise.allSettled([loaded])
+    return loaded
+  }
+
+  #schedulePoll(): void {
+    this.#cancelPoll?.()
+    const { reloadMs } = this.#options
+    const hasFiles = CERTIFICATE_OPTIONS.some(name => fileOf(this.#options[name]) !== undefined)
+    if (this.#closed || reloadMs === 0 || !hasFiles) return
+    this.#cancelPoll = this.#ports.clock.schedule(reloadMs, () => void this.#inTurn(() => this.#poll()))
+  }
+
+  async #poll(): Promise<void> {
+    const before = this.#contents
+    // After a file was missing, any content counts as new.
+    this.#contents = new Map()
+    try {
+      this.#contents = await contentsOf(this.#options)
+      const isSame = [...this.#contents].every(([name, content]) => before.get(name)?.equals(content))
+      if (!isSame && !this.#closed) this.#use(settingsOf(this.#options, this.#contents))
+    } catch (error) {
+      const reason = reasonIn(error)
+      if (reason === this.#trouble || this.#closed) return
+      this.#trouble = reason
+      this.#ports.warn('the client port keeps its certificates: the changed files cannot be used', { reason })
+    }
+  }
+
+  #use(settings: TlsSettings): void {
+    const { use, info, warn, clock } = this.#ports
+    use(settings)
+    this.#trouble = undefined
+    const { subject, serialNumber, validFrom, validTo } = new X509Certificate(settings.cert)
+    const fields = { subject, serialNumber, validFrom, validTo }
+    info?.('the client port has loaded its certificates', fields)
+    if (!isValidAt(fields, clock.wall()))
+      warn('the certificate of the client port has expired, or is not valid yet: clients will refuse it', fields)
+  }
+}

@@ -1,0 +1,112 @@
+/**
+ * Turns the option `clientPort.tls` into what node:tls takes: reads the files, opens the stores, checks the whole.
+ *
+ * - Only `ca` is trusted: neither the system's authorities nor those in the key store.
+ * - Each connection makes a full handshake, so its certificate is checked against the current `ca` and `crl`.
+ * Before: tls-reloader.ts. After: auth/key-store.ts.
+ */
+import { constants, X509Certificate } from 'node:crypto'
+import { readFile, stat } from 'node:fs/promises'
+import { createSecureContext, type SecureContextOptions } from 'node:tls'
+import { ZooKeeperError } from '../../../model/errors.js'
+import {
+  CERTIFICATE_OPTIONS,
+  type Certificates,
+  type ResolvedClientTls,
+  type TlsSource,
+} from '../../../platform/auth/client-tls.js'
+import { keyAndChain, pemBlocks, readKeyStore, readStore, readTrustStore } from '../../../platform/auth/key-store.js'
+import { reasonIn } from '../limits/rare-warnings.js'
+
+type Name = keyof Certificates
+export type Contents = ReadonlyMap<Name, Buffer>
+export type TlsSettings = SecureContextOptions & { readonly cert: string; readonly ca: string[] }
+
+const FILE_BYTES_MAX = 16 * 1024 * 1024
+
+export function fileOf(source: TlsSource | undefined): string | undefined {
+  return typeof source === 'object' && 'file' in source ? source.file : undefined
+}
+
+/** @throws BAD_OPTIONS if a file cannot be read */
+export async function contentsOf(options: Certificates): Promise<Contents> {
+  const contents = new Map<Name, Buffer>()
+  for (const name of CERTIFICATE_OPTIONS) {
+    const source = options[name]
+    if (source === undefined) continue
+    try {
+      contents.set(name, await contentOf(source))
+    } catch (error) {
+      throw refusal(options, name, error)
+    }
+  }
+  return contents
+}
+
+async function contentOf(source: TlsSource): Promise<Buffer> {
+  if (typeof source === 'string' || !('file' in source)) return Buffer.from(source)
+  const found = await stat(source.file)
+  if (!found.isFile() || found.size > FILE_BYTES_MAX) throw new Error(`it is no file of up to ${FILE_BYTES_MAX} bytes`)
+  return readFile(source.file)
+}
+
+/** @throws BAD_OPTIONS with the name of the option and of its file */
+export function settingsOf(options: ResolvedClientTls, contents: Contents): TlsSettings {
+  const opened = <T>(name: Name, open: (content: Buffer) => T): T | undefined => {
+    const content = contents.get(name)
+    try {
+      return content && open(content)
+    } catch (error) {
+      throw refusal(options, name, error)
+    }
+  }
+  const [passphrase, caPassphrase] = (['passphrase', 'caPassphrase'] as const).map(name =>
+    opened(name, fileOf(options[name]) === undefined ? String : passwordInFile),
+  )
+  const keys = opened('key', content => some(readStore(content, passphrase).keys, 'private key')) ?? []
+  const own =
+    opened('pfx', content => readKeyStore(content, passphrase)) ??
+    opened('cert', content => keyAndChain({ ...readStore(content, passphrase), keys }))!
+  const { minVersion, maxVersion, ciphers } = options
+  const settings = {
+    ...own,
+    ca: opened('ca', content => readTrustStore(content, caPassphrase).map(asAnchor)) ?? [],
+    // One text each, since Node.js reads only the first list of a text.
+    crl: opened('crl', content => [...some(pemBlocks(content, 'CRL'), 'revocation list in PEM')]),
+    secureOptions: constants.SSL_OP_NO_TICKET | constants.SSL_OP_NO_RENEGOTIATION,
+    honorCipherOrder: true,
+    minVersion,
+    maxVersion,
+    ciphers,
+  }
+  try {
+    createSecureContext(settings)
+  } catch (cause) {
+    throw new ZooKeeperError('BAD_OPTIONS', `clientPort.tls: ${reasonIn(cause)}`, { cause })
+  }
+  return settings
+}
+
+/** OpenSSL's mark for a certificate that is trusted for clients (`openssl x509 -addtrust clientAuth`). */
+const TRUSTED_FOR_CLIENTS = Buffer.from('300c300a06082b06010505070302', 'hex')
+
+/** Lets a chain end at this certificate, as Java does. Without the mark, OpenSSL ends a chain only at a root. */
+function asAnchor(pem: string): string {
+  const marked = Buffer.concat([new X509Certificate(pem).raw, TRUSTED_FOR_CLIENTS]).toString('base64')
+  return `-----BEGIN TRUSTED CERTIFICATE-----\n${marked.replaceAll(/.{1,64}/g, '$&\n')}-----END TRUSTED CERTIFICATE-----\n`
+}
+
+function passwordInFile(content: Buffer): string {
+  return content.toString().replaceAll(/^\ufeff|[\r\n]+$/g, '')
+}
+
+function some<T>(found: readonly T[], what: string): readonly T[] {
+  if (found.length === 0) throw new Error(`it holds no ${what}`)
+  return found
+}
+
+function refusal(options: Certificates, name: Name, cause: unknown): ZooKeeperError {
+  const file = fileOf(options[name])
+  const what = `clientPort.tls.${name}${file === undefined ? '' : ` (${file})`}`
+  return new ZooKeeperError('BAD_OPTIONS', `${what}: ${reasonIn(cause)}`, { cause })
+}

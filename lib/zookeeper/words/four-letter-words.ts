@@ -1,0 +1,188 @@
+/**
+ * Four-letter words: four bytes at the start of a connection, answered by text.
+ *
+ * - Only words on the allow-list are carried out. Other known words get a refusal. Anything else begins a frame.
+ * - A word changes only statistics and the trace mask, and tells no data of znodes.
+ * - The answers of dump, cons, stat, wchs, wchc and wchp cost more with more sessions or watches. They are answered
+ *   only if the operator allows them (CVE-2017-5637).
+ * Before: client-connection.ts with the first bytes.
+ */
+import { formatZxid, type Zxid } from '../../model/zxid.js'
+import { NO_ZXID } from '../jute/op-codes.js'
+import type { ClientConnection } from '../server/client-connection.js'
+import { dumped } from './dump.js'
+import { isTooLong, TOO_LONG } from './long-lists.js'
+import { longOfDigest } from './longs.js'
+import { monitored } from './mntr.js'
+import type { LeadershipFacts, ServerFacts } from './server-facts.js'
+import { forgetConnections, forgetTraffic, type ServerView, watchCounts, watchersByPath } from './server-view.js'
+import { sessionFacts } from './session-facts.js'
+import { Fraction, hexOf, indented, lines } from './word-text.js'
+
+const WORD_BYTES = 4
+/** Length of the argument of `stmk`. */
+const MASK_BYTES = 8
+
+const NOT_SERVING = 'This ZooKeeper instance is not currently serving requests\n'
+/** Answered even while the peer serves no clients. */
+const always: ReadonlySet<string> = new Set(['ruok', 'envi', 'isro', 'gtmk', 'stmk'])
+
+/**
+ * @param said the first bytes of a connection. The result is undefined if they are no word.
+ * @param allowed the words that are carried out, or '*' for all
+ * @param server is asked for its view only for a word, since that takes system calls
+ */
+export function answerWord(
+  said: Buffer,
+  allowed: readonly string[],
+  server: { readonly view: ServerView },
+): Promise<string> | 'unfinished' | undefined {
+  if (said.length < WORD_BYTES) return 'unfinished'
+  const word = said.toString('latin1', 0, WORD_BYTES)
+  const answer = words.get(word)
+  if (answer === undefined) return undefined
+  const isAllowed = allowed.includes('*') || allowed.includes(word)
+  if (isAllowed && word === 'stmk' && said.length < WORD_BYTES + MASK_BYTES) return 'unfinished'
+  const { view } = server
+  // Counted before the answer is made, which may contain this count.
+  view.traffic.received += 1
+  if (!isAllowed) return Promise.resolve(`${word} is not executed because it is not in the whitelist.\n`)
+  const report = view.report()
+  if (report.mode === undefined && !always.has(word)) return Promise.resolve(NOT_SERVING)
+  if (isTooLong(word, view.lists)) return Promise.resolve(`${TOO_LONG}\n`)
+  return new Promise(resolve => resolve(answer(view, report, said.subarray(WORD_BYTES))))
+}
+
+export function isWord(text: string): boolean {
+  return words.has(text)
+}
+
+type Answer = (view: ServerView, report: ServerFacts, behind: Buffer) => string | Promise<string>
+
+const words: ReadonlyMap<string, Answer> = new Map<string, Answer>([
+  ['ruok', () => 'imok'],
+  ['srvr', (view, report) => version(report) + statistics(view, report)],
+  ['stat', (view, report) => `${version(report)}Clients:\n${clients(view, briefly)}\n${statistics(view, report)}`],
+  ['cons', view => `${clients(view, atLength)}\n`],
+  ['conf', configured],
+  ['mntr', async (view, report) => lines((await monitored(view, report)).map(([key, value]) => `zk_${key}\t${value}`))],
+  ['dump', view => lines(dumped(view))],
+  ['dirs', directories],
+  [
+    'hash',
+    ({ lists }) => lines([...lists.digests()].map(({ zxid, digest }) => `${hexOfZxid(zxid)}: ${longOfDigest(digest)}`)),
+  ],
+  ['wchs', watchSummary],
+  ['wchc', ({ lists }) => listed([...lists.watched()].map(([session, paths]) => [hexOf(session), [...paths]]))],
+  ['wchp', ({ lists }) => listed([...watchersByPath(lists)].map(([path, sessions]) => [path, sessions.map(hexOf)]))],
+  [
+    'crst',
+    view => {
+      forgetConnections(view)
+      return 'Connection stats reset.\n'
+    },
+  ],
+  [
+    'srst',
+    view => {
+      forgetTraffic(view)
+      return 'Server stats reset.\n'
+    },
+  ],
+  ['envi', ({ lists }) => lines(['Environment:', ...[...lists.environment()].map(assigned)])],
+  ['isro', (_, { mode }) => (mode === undefined ? 'null' : mode === 'read-only' ? 'ro' : 'rw')],
+  ['gtmk', ({ trace }) => String(trace.mask)],
+  [
+    'stmk',
+    ({ trace }, _, behind) => {
+      trace.mask = behind.readBigInt64BE()
+      return String(trace.mask)
+    },
+  ],
+])
+
+function version({ version, mode }: ServerFacts): string {
+  return `Zookeeper version: ${version}\n${mode === 'read-only' ? 'READ-ONLY mode; serving only read-only clients\n' : ''}`
+}
+
+function statistics(view: ServerView, { mode, zxid, znodes, leadership, autopilot = [] }: ServerFacts): string {
+  const { min, average, max } = view.traffic.latency
+  return lines([
+    `Latency min/avg/max: ${min}/${new Fraction(average)}/${max}`,
+    `Received: ${view.traffic.received}`,
+    `Sent: ${view.traffic.sent}`,
+    `Connections: ${[...view.connections()].length}`,
+    `Outstanding: ${view.outstanding}`,
+    `Zxid: ${formatZxid(zxid)}`,
+    `Mode: ${mode}`,
+    `Node count: ${znodes}`,
+    ...(leadership === undefined ? [] : [`Proposal sizes last/min/max: ${sizes(leadership.proposalSizes)}`]),
+    ...autopilot.map(line => `Autopilot: ${line}`),
+  ])
+}
+
+function sizes({ last, min, max }: LeadershipFacts['proposalSizes']): string {
+  return `${last}/${min}/${max}`
+}
+
+function clients(view: ServerView, line: (connection: ClientConnection, view: ServerView) => string): string {
+  return lines([...view.connections()].map(each => line(each, view)))
+}
+
+function briefly({ origin, interest, outstanding, traffic }: ClientConnection): string {
+  return ` /${origin.place}[${interest}](queued=${outstanding},recved=${traffic.received},sent=${traffic.sent})`
+}
+
+function atLength(connection: ClientConnection, { wallOf }: ServerView): string {
+  const { traffic } = connection
+  const facts = sessionFacts(connection, wallOf)
+  const fields = [
+    `queued=${connection.outstanding}`,
+    `recved=${traffic.received}`,
+    `sent=${traffic.sent}`,
+    ...(facts.session === undefined
+      ? []
+      : [
+          `sid=${hexOf(facts.session)}`,
+          `lop=${facts.lastOperation ?? 'NA'}`,
+          `est=${facts.establishedAt}`,
+          `to=${facts.timeoutMs}`,
+          ...(facts.lastXid === undefined ? [] : [`lcxid=0x${facts.lastXid.toString(16)}`]),
+          `lzxid=${formatZxid(facts.lastZxid ?? NO_ZXID)}`,
+          `lresp=${facts.lastAnswerAt}`,
+          `llat=${facts.lastLatencyMs}`,
+          `minlat=${facts.minLatencyMs}`,
+          `avglat=${facts.averageLatencyMs}`,
+          `maxlat=${facts.maxLatencyMs}`,
+        ]),
+  ]
+  return ` /${connection.origin.place}[${connection.interest}](${fields.join(',')})`
+}
+
+async function directories({ lists }: ServerView): Promise<string> {
+  const { tree, log } = await lists.sizes()
+  return lines([`datadir_size: ${tree}`, `logdir_size: ${log}`])
+}
+
+async function configured({ lists, address, secureAddress }: ServerView): Promise<string> {
+  const membership = lists.membership()
+  const pairs = [...lists.configuration({ address, secureAddress }, await lists.sizes())]
+  return lines([...pairs.map(assigned), ...(membership === undefined ? [] : ['membership: ', membership])])
+}
+
+function assigned([name, value]: readonly [string, string | number]): string {
+  return `${name}=${value}`
+}
+
+function watchSummary({ lists }: ServerView): string {
+  const { connections, paths, watches } = watchCounts(lists)
+  return `${connections} connections watching ${paths} paths\nTotal watches:${watches}\n`
+}
+
+function listed(groups: readonly (readonly [string, readonly string[]])[]): string {
+  return `${lines(groups.flatMap(([head, items]) => [head, ...items.map(indented)]))}\n`
+}
+
+function hexOfZxid(zxid: Zxid): string {
+  return formatZxid(zxid).replace(/^0x/, '')
+}

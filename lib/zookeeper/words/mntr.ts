@@ -1,0 +1,77 @@
+/**
+ * The figures of `mntr`, with ZooKeeper's names and in its order: those of the port, of the peer and of a leader.
+ * Before: four-letter-words.ts and words/commands.ts print them.
+ */
+import type { LeadershipFacts, ServerFacts } from './server-facts.js'
+import type { ServerView } from './server-view.js'
+import { Fraction } from './word-text.js'
+
+type Metric = readonly [key: string, value: string | number | Fraction]
+
+export async function monitored(view: ServerView, report: ServerFacts): Promise<Metric[]> {
+  const { min, average, max } = view.traffic.latency
+  const descriptors = await view.lists.descriptors()
+  const { sizes } = view.traffic
+  return [
+    ['version', report.version],
+    ['server_state', report.mode ?? 'null'],
+    ...member(report),
+    ['avg_latency', new Fraction(average)],
+    ['max_latency', max],
+    ['min_latency', min],
+    ['packets_received', view.traffic.received],
+    ['packets_sent', view.traffic.sent],
+    ['num_alive_connections', [...view.connections()].length],
+    ['connection_rejected', view.refused],
+    ['throttled_ops', view.traffic.throttledOps],
+    ['stale_requests_dropped', view.traffic.dropped],
+    ['connection_drop_probability', new Fraction(view.dropChance)],
+    ['last_client_response_size', sizes.last],
+    ['max_client_response_size', sizes.max],
+    ['min_client_response_size', sizes.min],
+    ['outstanding_requests', view.outstanding],
+    ['znode_count', report.znodes],
+    ['watch_count', report.watches],
+    ['ephemerals_count', report.ephemerals],
+    ['approximate_data_size', report.dataBytes],
+    ['global_sessions', report.sessions],
+    ['local_sessions', report.localSessions],
+    ['uptime', Math.floor(report.uptimeMs)],
+    ...(descriptors === undefined ? [] : openFiles(descriptors)),
+    ...(report.mode === 'standalone' ? [] : [['quorum_size', report.quorumSize] as const]),
+    ...(report.leadership === undefined ? [] : led(report.leadership)),
+  ]
+}
+
+/** A peer that serves clients is always in the last phase of Zab. */
+function member({ mode, leader }: ServerFacts): Metric[] {
+  if (mode === 'leader') return [['peer_state', 'leading - broadcast']]
+  if (mode === 'follower') return [['peer_state', 'following - broadcast']]
+  if (mode !== 'observer') return []
+  return [
+    ['peer_state', 'observing - broadcast'],
+    ['observer_master_id', leader ?? -1],
+  ]
+}
+
+function openFiles({ open, max }: { readonly open: number; readonly max: number }): Metric[] {
+  return [
+    ['open_file_descriptor_count', open],
+    ['max_file_descriptor_count', max],
+  ]
+}
+
+/** There are no non-voting followers. */
+function led({ learners, followers, observers, pendingSyncs, uptimeMs, proposalSizes }: LeadershipFacts): Metric[] {
+  return [
+    ['learners', learners],
+    ['synced_followers', followers],
+    ['synced_non_voting_followers', 0],
+    ['synced_observers', observers],
+    ['pending_syncs', pendingSyncs],
+    ['leader_uptime', Math.floor(uptimeMs)],
+    ['last_proposal_size', proposalSizes.last],
+    ['max_proposal_size', proposalSizes.max],
+    ['min_proposal_size', proposalSizes.min],
+  ]
+}

@@ -1,0 +1,70 @@
+/**
+ * What the operator may learn of a server, and which statistics can be reset. Four-letter words and the AdminServer's
+ * commands present the same facts in two forms.
+ * Before: client-port.ts makes it. After: four-letter-words.ts, words/commands.ts.
+ */
+import type { SessionId } from '../../model/ids.js'
+import type { ClientConnection } from '../server/client-connection.js'
+import type { ListeningAddress } from '../server/listening.js'
+import type { Traffic } from '../server/traffic.js'
+import type { ServerFacts, ServerLists } from './server-facts.js'
+
+export interface ServerView {
+  readonly traffic: Traffic
+  /** Stored and reported only: there is no trace to switch on. */
+  readonly trace: { mask: bigint }
+  /** Connections closed by a limit that refuses. */
+  readonly refused: number
+  /** The probability that a session is refused although there are tokens. */
+  readonly dropChance: number
+  /** The addresses of the client port, and of the one that speaks TLS. */
+  readonly address: ListeningAddress | undefined
+  readonly secureAddress: ListeningAddress | undefined
+  report(): ServerFacts
+  readonly lists: ServerLists
+  forgetProposalSizes(): void
+  connections(): Iterable<ClientConnection>
+  readonly outstanding: number
+  /** Converts a monotonic time to milliseconds since 1970. */
+  wallOf(monotonic: number): number
+}
+
+/** Resets the statistics of each connection. */
+export function forgetConnections({ connections }: ServerView): void {
+  for (const { traffic } of connections()) traffic.reset()
+}
+
+/** Resets the statistics of the server. */
+export function forgetTraffic({ traffic, forgetProposalSizes }: ServerView): void {
+  traffic.reset()
+  forgetProposalSizes()
+}
+
+/** The sessions that watch each path. */
+export function watchersByPath(lists: ServerLists): Map<string, SessionId[]> {
+  const watchers = new Map<string, SessionId[]>()
+  for (const [session, paths] of lists.watched())
+    for (const path of paths) {
+      const known = watchers.get(path)
+      if (known === undefined) watchers.set(path, [session])
+      else known.push(session)
+    }
+  return watchers
+}
+
+export interface WatchCounts {
+  readonly connections: number
+  readonly paths: number
+  readonly watches: number
+}
+
+export function watchCounts(lists: ServerLists): WatchCounts {
+  const all = new Set<string>()
+  let [connections, watches] = [0, 0]
+  for (const [, paths] of lists.watched()) {
+    connections += 1
+    watches += paths.size
+    for (const path of paths) all.add(path)
+  }
+  return { connections, paths: all.size, watches }
+}

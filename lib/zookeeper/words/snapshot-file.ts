@@ -1,0 +1,173 @@
+/**
+ * Writes a whole state as a snapshot of Apache ZooKeeper. A server loads the file when it starts, or by `restore`.
+ *
+ *   header · sessions · ACLs · znodes, parents first · end · seal · digest (none) · seal · last zxid · seal
+ *
+ * - The snapshot is exact, so it needs no log. ZooKeeper's own snapshots are fuzzy.
+ * - Its length is known before it is written.
+ * Before: snapshot-command.ts. After: schema.ts has the grammar. ZooKeeper: FileSnap, DataTree, SnapStream.
+ */
+
+import type { SessionId } from '../../model/ids.js'
+import { type Acl, OPEN_ACL_UNSAFE } from '../../model/tree/acl.js'
+import type { Znode } from '../../model/tree/znode.js'
+import { bytesOfData } from '../../model/tree/znode-data.js'
+import { ZERO, type Zxid } from '../../model/zxid.js'
+import { adler32 } from '../jute/adler32.js'
+import { aclRecord } from '../jute/model-values.js'
+import { type AclRecord, NO_SESSION } from '../jute/records.js'
+import { list, text, zxid } from '../jute/schema.js'
+import {
+  digest,
+  END,
+  END_BYTES,
+  header,
+  MAGIC,
+  nodeFields,
+  numberedAcl,
+  OPEN,
+  SEAL_BYTES,
+  type SessionTimeout,
+  timeout,
+  VERSION,
+} from '../jute/snapshot-records.js'
+import { JuteWriter } from '../jute/writer.js'
+
+/** The state. `entries` is read twice. */
+export interface SnapshotSource {
+  readonly zxid: Zxid
+  /** A znode comes after its parent. */
+  entries(): AsyncIterable<readonly SnapshotEntry[]>
+}
+
+export type SnapshotEntry =
+  | { readonly kind: 'node'; readonly path: string; readonly znode: Znode }
+  | { readonly kind: 'session'; readonly session: SessionId; readonly timeoutMs: number }
+
+/** ZooKeeper ignores a digest without a txn. */
+const NO_DIGEST = { zxid: ZERO, version: 2, digest: 0 }
+
+export class SnapshotFile {
+  /** Length of the file. */
+  readonly bytes: number
+  readonly #source: SnapshotSource
+  readonly #sessions: readonly SessionTimeout[]
+  readonly #acls: NumberedAcls
+
+  private constructor(
+    source: SnapshotSource,
+    sessions: readonly SessionTimeout[],
+    acls: NumberedAcls,
+    nodeBytes: number,
+  ) {
+    this.#source = source
+    this.#sessions = sessions
+    this.#acls = acls
+    this.bytes = this.#head().length + nodeBytes + END_BYTES + digest.bytesMin + zxid.bytesMin + 3 * SEAL_BYTES
+  }
+
+  /** Reads the source for the first time, to collect the sessions and ACLs and to compute the length. */
+  static async of(source: SnapshotSource): Promise<SnapshotFile> {
+    const sessions: SessionTimeout[] = []
+    const acls = new NumberedAcls()
+    let nodeBytes = 0
+    for await (const entries of source.entries())
+      for (const entry of entries) {
+        if (entry.kind === 'session') sessions.push({ id: entry.session, timeout: entry.timeoutMs })
+        else {
+          const { path, znode } = entry
+          acls.number(znode.acl)
+          nodeBytes += text.bytesMin + nodeFields.bytesMin + Buffer.byteLength(pathOf(path)) + (znode.data?.length ?? 0)
+        }
+      }
+    return new SnapshotFile(source, sessions, acls, nodeBytes)
+  }
+
+  /** Reads the source for the second time. */
+  async *contents(): AsyncGenerator<Uint8Array, void, undefined> {
+    const writer = new JuteWriter()
+    let adler = 1
+    const taken = (): Uint8Array => {
+      const bytes = writer.take()
+      adler = adler32(bytes, adler)
+      return bytes
+    }
+    const seal = (): Uint8Array => {
+      writer.long(adler)
+      writer.text(END)
+      return taken()
+    }
+    const head = this.#head()
+    adler = adler32(head, adler)
+    yield head
+    for await (const entries of this.#source.entries()) {
+      for (const entry of entries) if (entry.kind === 'node') this.#node(writer, entry.path, entry.znode)
+      yield taken()
+    }
+    writer.text(END)
+    yield taken()
+    yield seal()
+    digest.write(writer, NO_DIGEST)
+    yield taken()
+    yield seal()
+    zxid.write(writer, this.#source.zxid)
+    yield taken()
+    yield seal()
+  }
+
+  #head(): Uint8Array {
+    const writer = new JuteWriter()
+    header.write(writer, { magic: MAGIC, version: VERSION, dbId: -1 })
+    list(timeout).write(writer, this.#sessions)
+    list(numberedAcl).write(writer, this.#acls.records())
+    return writer.take()
+  }
+
+  #node(writer: JuteWriter, path: string, { data, acl, owner, ...stat }: Znode): void {
+    const ephemeralOwner = (owner ?? NO_SESSION) as SessionId
+    writer.text(pathOf(path))
+    nodeFields.write(writer, {
+      ...stat,
+      data: bytesOfData(data),
+      acl: this.#acls.number(acl),
+      ephemeralOwner,
+    })
+  }
+}
+
+/** In a snapshot the root has its second name, the empty path. */
+function pathOf(path: string): string {
+  return path === '/' ? '' : path
+}
+
+/** Each ACL is written once. Znodes refer to it by its number. */
+class NumberedAcls {
+  readonly #numbers = new Map<string, number>()
+  readonly #acls: Acl[] = []
+  #last: Acl = OPEN_ACL_UNSAFE
+  #lastNumber = OPEN
+
+  number(acl: Acl): number {
+    // Neighbouring znodes often share one ACL.
+    if (acl === this.#last) return this.#lastNumber
+    this.#last = acl
+    this.#lastNumber = this.#look(acl)
+    return this.#lastNumber
+  }
+
+  records(): { readonly number: number; readonly acl: readonly AclRecord[] }[] {
+    return this.#acls.map((each, index) => ({ number: index + 1, acl: each.map(aclRecord) }))
+  }
+
+  #look(acl: Acl): number {
+    const name = JSON.stringify(acl)
+    if (acl.length === 0 || name === OPEN_NAME) return OPEN
+    const known = this.#numbers.get(name)
+    if (known !== undefined) return known
+    this.#acls.push(acl)
+    this.#numbers.set(name, this.#acls.length)
+    return this.#acls.length
+  }
+}
+
+const OPEN_NAME = JSON.stringify(OPEN_ACL_UNSAFE)
