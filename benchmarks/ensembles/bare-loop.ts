@@ -1,6 +1,6 @@
 /**
  * Three processes that do of replication only what the disk and the network need: the ceiling of this machine.
- * Before: questions/ceiling.ts. After: bare-member.ts.
+ * Before: questions/ensemble/ceiling.ts. After: bare-member.ts.
  */
 import { type ChildProcess, fork } from 'node:child_process'
 import { extname, join } from 'node:path'

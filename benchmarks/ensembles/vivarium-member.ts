@@ -1,10 +1,10 @@
 /**
  * One member of a benchmark's ensemble, in a process of its own. Started by vivarium.ts.
- * After: load/embedded.ts, for loads inside the member.
+ * After: load/embedded/embedded.ts, for loads inside the member.
  */
 import { Peer } from '../../lib/index.js'
 import { tcp } from '../../transports/tcp/index.js'
-import type { MemberJob } from '../load/embedded.js'
+import type { MemberJob } from '../load/embedded/embedded.js'
 import type { Answer, MemberConfig, Standing } from './vivarium.js'
 
 const { id, dataDir, ports, voters, clientPort, options } = JSON.parse(process.argv[2]!) as MemberConfig
@@ -36,7 +36,7 @@ process.on('disconnect', () => void peer.close())
 if (!process.connected) void peer.close()
 process.on('message', async (job: MemberJob) => {
   // Loaded only now, so that the loads are no part of a timed start.
-  const { runInMember } = await import('../load/embedded.js')
+  const { runInMember } = await import('../load/embedded/embedded.js')
   runInMember(peer, job).then(
     result => tell({ kind: 'result', result }),
     error => tell({ kind: 'error', error: String(error) }),

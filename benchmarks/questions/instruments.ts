@@ -1,8 +1,8 @@
 /**
  * Question: what do metrics and tracing cost a write?
- * Before: all.ts. After: load/instruments.ts.
+ * Before: all.ts. After: load/embedded/instruments.ts.
  */
-import { instrumentCosts, SETTINGS, type Setting } from '../load/instruments.js'
+import { instrumentCosts, SETTINGS, type Setting } from '../load/embedded/instruments.js'
 import { removeFolder, temporaryFolder } from '../processes.js'
 import type { Figure, Question } from '../question.js'
 

@@ -2,12 +2,12 @@
  * Question: how long is a lock free between two holders?
  * Two processes take turns. The time runs from the release by one to the entry of the other. kazoo and Curator use the
  * client ports of vivarium and of ZooKeeper. Vivarium's own client lives inside two members.
- * Before: all.ts. After: test/interop/services.ts, load/embedded.ts.
+ * Before: all.ts. After: test/zookeeper/interop/services.ts, load/embedded/embedded.ts.
  */
 import { join } from 'node:path'
-import { type Turn, turnsIn } from '../../test/interop/ledger.js'
-import { absence, curator, kazoo } from '../../test/interop/services.js'
-import type { Turns } from '../../test/interop/turns.js'
+import { type Turn, turnsIn } from '../../test/zookeeper/interop/ledger.js'
+import { absence, curator, kazoo } from '../../test/zookeeper/interop/services.js'
+import type { Turns } from '../../test/zookeeper/interop/turns.js'
 import type { Contest } from '../contest.js'
 import { removeFolder, temporaryFolder } from '../processes.js'
 import type { Contestant, Figure, Question } from '../question.js'

@@ -6,7 +6,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { readKills } from '../simulation/mutants/kills.js'
+import { readKills } from '../simulation/mutants/run/kills.js'
 import { root } from './source-files.js'
 
 const tests = join(root, 'test')
@@ -20,7 +20,9 @@ const promises = [...page.matchAll(/^\| ([A-Z]\d+) \|.*\| (.*) \|$/gm)].map(([, 
 /** Rows that a checker of the simulation can name. */
 function checked(): Set<string> {
   const folder = join(tests, 'simulation', 'checkers')
-  const sources = readdirSync(folder).map(name => readFileSync(join(folder, name), 'utf8'))
+  const sources = readdirSync(folder, { recursive: true, encoding: 'utf8' })
+    .filter(name => name.endsWith('.ts'))
+    .map(name => readFileSync(join(folder, name), 'utf8'))
   const text = [...sources, readFileSync(join(tests, 'simulation', 'run.ts'), 'utf8')].join('\n')
   return new Set([...text.matchAll(/Violation\(\s*'([A-Z]\d+)'/g)].map(found => found[1]!))
 }

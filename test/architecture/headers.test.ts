@@ -8,7 +8,7 @@ const product = everything.filter(path => /^(lib|transports)\//.test(path))
 /** The folders of the product, by their last name. */
 const folders = new Set(product.map(path => path.split('/').at(-2)!))
 
-/** Files that the first comment of a source names: `prepare.ts`, `tree/access.ts`, `test/hostile/main.ts`. */
+/** Files that the first comment of a source names: `prepare.ts`, `tree/access.ts`, `test/faults/hostile/main.ts`. */
 function filesNamedBy(source: string): string[] {
   const header = /^\s*\/\*\*[\s\S]*?\*\//.exec(source)?.[0] ?? ''
   return [...header.matchAll(/(?<![\w.*-])(?:[\w-]+\/)*[\w-]+(?:\.test)?\.(?:ts|mjs)\b/g)].map(found => found[0])

@@ -48,7 +48,7 @@ describe('the map', () => {
     expect([...missing]).to.deep.equal([])
   })
 
-  // The pages for users have a test of their own: test/examples/pages.test.ts.
+  // The pages for users have a test of their own: test/docs/pages.test.ts.
   const pages = [
     'CONTRIBUTING.md',
     'lib/README.md',

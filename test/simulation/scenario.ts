@@ -5,13 +5,13 @@
  */
 
 import { SeededRandom } from '../../lib/testing/seeded-random.js'
-import { type ClockFault, clockFaultKinds } from './clock-faults.js'
+import { type ClockFault, clockFaultKinds } from './faults/clock-faults.js'
+import { type NetworkFault, networkFaultKinds } from './faults/network-faults.js'
+import { type ProcessFault, processFaultKinds } from './faults/process-faults.js'
+import type { FamilyPlan, Sought } from './faults/strikes.js'
 import type { MemberPlan } from './members/member-scenario.js'
-import { type NetworkFault, networkFaultKinds } from './network-faults.js'
-import { type ProcessFault, processFaultKinds } from './process-faults.js'
-import type { FamilyPlan, Sought } from './strikes.js'
-import { damageKinds } from './world/disk-damage.js'
-import { type DiskFault, writeFaultKinds } from './world/simulated-disk.js'
+import { damageKinds } from './world/disk/disk-damage.js'
+import { type DiskFault, writeFaultKinds } from './world/disk/simulated-disk.js'
 import type { WorldOptions } from './world/world.js'
 
 export const faultKinds = [

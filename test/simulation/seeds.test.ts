@@ -1,7 +1,7 @@
 /** A short run of the simulation for `npm test`. `npm run simulate` does the long ones. */
 import { expect } from 'chai'
-import { runJob } from './job.js'
-import { jobOf, readRegression, regressionFiles, UNEXPLAINED } from './regression.js'
+import { runJob } from './campaign/job.js'
+import { jobOf, readRegression, regressionFiles, UNEXPLAINED } from './campaign/regression.js'
 import { run } from './run.js'
 import {
   acls,

@@ -11,20 +11,28 @@
 import { availableParallelism } from 'node:os'
 import { resolve } from 'node:path'
 import { parseArgs } from 'node:util'
-import { BUDGET, CPU_MINUTES, CPU_MINUTES_MAX, currentCode, firstSeedOf, shortOf, type Totals } from './budget.js'
-import { Campaign } from './campaign.js'
-import { coveredFaults } from './coverage.js'
-import { Farm } from './farm.js'
+import {
+  BUDGET,
+  CPU_MINUTES,
+  CPU_MINUTES_MAX,
+  currentCode,
+  firstSeedOf,
+  shortOf,
+  type Totals,
+} from './campaign/budget.js'
+import { Campaign } from './campaign/campaign.js'
+import { coveredFaults } from './campaign/coverage.js'
+import { Farm } from './campaign/farm.js'
+import { commandOf, type Job, type JobResult, runJob } from './campaign/job.js'
+import { jobOf, readRegression, regressionFiles, saveRegression } from './campaign/regression.js'
+import { seek } from './campaign/seek.js'
+import { shrink } from './campaign/shrink.js'
 import { channelKinds, clientFaultKinds, hostFaultKinds, hostModes } from './host/host-scenario.js'
-import { commandOf, type Job, type JobResult, runJob } from './job.js'
 import { memberFaultKinds } from './members/member-faults.js'
 import { MEMBERS } from './members/member-scenario.js'
 import type { Depth } from './outcome.js'
 import { recipeFaultKinds } from './recipes/recipe-scenario.js'
-import { jobOf, readRegression, regressionFiles, saveRegression } from './regression.js'
 import { modes } from './scenario.js'
-import { seek } from './seek.js'
-import { shrink } from './shrink.js'
 
 /** Of an ordinary campaign, every 20th seed also runs with hosts, and every fourth with recipes. */
 const ALSO_EVERY = { host: 20, recipes: 4 } as const

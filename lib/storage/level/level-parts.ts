@@ -37,7 +37,7 @@
  * | damaged/ with its `ready` | as above, and reported as damaged |
  * | discarded/ | as above, not damaged; discarded/ is deleted |
  *
- * test/unit/storage/level/crash-pairs.test.ts enumerates the states, and crash-repair.test.ts the last three.
+ * test/integration/storage/leveldb/crash-pairs.test.ts enumerates the states, and crash-repair.test.ts the last three.
  * crash-table.test.ts kills a store before each write and continues from there.
  */
 import { randomBytes } from 'node:crypto'

@@ -8,7 +8,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Client } from '../../../lib/client/client.js'
 import { until } from '../../../lib/testing/compliance/until.js'
-import { Chance } from '../../crash/chance.js'
+import { Chance } from '../crash/random.js'
 import { Application, connectTo } from './application.js'
 import { writeBeat } from './beats.js'
 import { serverFaults } from './server-faults.js'

@@ -5,7 +5,7 @@
  * After a violation it exits with code 1. The seed repeats the faults, but not the timing of the processes.
  */
 import { parseArgs } from 'node:util'
-import { apacheAbsence } from '../../helpers/apache-server.js'
+import { apacheAbsence } from '../../support/zookeeper/apache-server.js'
 import { clientRun } from './client-run.js'
 
 const { values } = parseArgs({

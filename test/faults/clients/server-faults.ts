@@ -1,5 +1,5 @@
 /** The faults of client-run.ts, by name. Each lasts until `Servers.heal`. */
-import type { Direction } from '../../crash/network.js'
+import type { Direction } from '../crash/network.js'
 import { CLIENTS, IDS, type Servers } from './servers.js'
 
 type Fault = (servers: Servers, roles: { readonly leader: number; readonly follower: number }) => Promise<unknown>

@@ -1,6 +1,6 @@
 /**
- * Three server processes of vivarium or Apache ZooKeeper. Their links and client ports are behind ../proxy.ts.
- * Before: client-run.ts. After: server.ts, ../../helpers/apache-server.ts.
+ * Three server processes of vivarium or Apache ZooKeeper. Their links and client ports are behind ../network/proxy.ts.
+ * Before: client-run.ts. After: server.ts, ../../support/zookeeper/apache-server.ts.
  */
 import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'
@@ -8,12 +8,12 @@ import { mkdtempSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { Chance } from '../../crash/chance.js'
-import { compiledProgram } from '../../crash/member-program.js'
-import { ApacheServer } from '../../helpers/apache-server.js'
-import { freePorts } from '../../helpers/free-ports.js'
-import { word } from '../../helpers/wire-client.js'
-import { type ProxyNetwork, proxied } from '../proxy.js'
+import { freePorts } from '../../support/free-ports.js'
+import { ApacheServer } from '../../support/zookeeper/apache-server.js'
+import { word } from '../../support/zookeeper/wire-client.js'
+import { compiledProgram } from '../crash/member-program.js'
+import type { Chance } from '../crash/random.js'
+import { type ProxyNetwork, proxied } from '../network/proxy.js'
 
 export type Product = 'vivarium' | 'apache'
 type Server = Pick<ApacheServer, 'port' | 'start' | 'kill' | 'stop'>

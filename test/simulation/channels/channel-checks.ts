@@ -1,8 +1,8 @@
 /** Checks of applications that have a process or a thread of their own. Used by the runs of hosts and of recipes. */
 import { Violation } from '../checkers/violation.js'
+import type { SessionHistory } from '../host/checkers/session-history.js'
+import type { StreamHistory } from '../host/checkers/stream-history.js'
 import type { Place } from '../host/place.js'
-import type { SessionHistory } from '../host/session-history.js'
-import type { StreamHistory } from '../host/stream-history.js'
 import { WirePlace } from './wire-place.js'
 
 /** R3, when all clients are closed. */

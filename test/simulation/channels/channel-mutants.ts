@@ -1,6 +1,6 @@
 /**
  * Bugs planted into the network client and the thread channel for one run.
- * Before: ../host/host-mutants.ts and ../recipes/recipe-mutants.ts list them with their own.
+ * Before: ../host/mutants/host-mutants.ts and ../recipes/recipe-mutants.ts list them with their own.
  */
 import { EmbeddedSessions } from '../../../lib/core/pipeline/embedded-sessions.js'
 import { PeerMailbox } from '../../../lib/host/thread/mailbox.js'
@@ -14,8 +14,8 @@ import { SessionLease } from '../../../lib/zookeeper/client/session-lease.js'
 import { WireAttachment } from '../../../lib/zookeeper/client/wire-attachment.js'
 import { type Answered, WireConnection } from '../../../lib/zookeeper/client/wire-connection.js'
 import { OpCode } from '../../../lib/zookeeper/jute/op-codes.js'
-import { every, type HostMutant } from '../host/host-mutant.js'
 import type { HostScenarioChange } from '../host/host-scenario.js'
+import { every, type HostMutant } from '../host/mutants/host-mutant.js'
 import { replaceGetter, replaceMethod } from '../mutants/mutant.js'
 import type { RecipeMutant } from '../recipes/recipe-mutants.js'
 

@@ -6,7 +6,7 @@
 import type { Effect } from '../../../lib/core/effect.js'
 import type { Input } from '../../../lib/core/input.js'
 import type { LinkId, PeerId } from '../../../lib/model/ids.js'
-import { isQuorumOf } from '../quorum.js'
+import { isQuorumOf } from '../faults/quorum.js'
 import type { SimulatedPeer } from '../world/simulated-peer.js'
 import type { WorldObserver } from '../world/world.js'
 import type { Ledger } from './ledger.js'

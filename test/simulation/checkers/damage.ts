@@ -9,7 +9,7 @@
 import type { Effect } from '../../../lib/core/effect.js'
 import type { LinkId, PeerId } from '../../../lib/model/ids.js'
 import { formatZxid, isAtMost } from '../../../lib/model/zxid.js'
-import type { DiskChange } from '../world/simulated-disk.js'
+import type { DiskChange } from '../world/disk/simulated-disk.js'
 import type { SimulatedPeer } from '../world/simulated-peer.js'
 import type { WorldObserver } from '../world/world.js'
 import { type Ledger, lostTo } from './ledger.js'

@@ -11,11 +11,11 @@ import type { Input, Now } from '../../../lib/core/input.js'
 import type { PeerId } from '../../../lib/model/ids.js'
 import type { ReplicaImage } from '../../../lib/model/tree/replica-image.js'
 import { formatZxid } from '../../../lib/model/zxid.js'
-import type { DiskChange, DiskFault } from '../world/simulated-disk.js'
+import type { DiskChange, DiskFault } from '../world/disk/simulated-disk.js'
 import type { SimulatedPeer } from '../world/simulated-peer.js'
 import type { WorldObserver } from '../world/world.js'
+import { otherZnode } from './calls/other-znode.js'
 import type { Ledger } from './ledger.js'
-import { otherZnode } from './other-znode.js'
 import { Violation } from './violation.js'
 
 /** Effects that rely on durable data. */

@@ -11,8 +11,8 @@ import type { PeerId, SessionId } from '../../../lib/model/ids.js'
 import { formatZxid } from '../../../lib/model/zxid.js'
 import type { SimulatedPeer } from '../world/simulated-peer.js'
 import type { WorldObserver } from '../world/world.js'
+import { isMortal, type ModelTree, type ModelZnode, ttlOf } from './calls/model-tree.js'
 import { type Committed, type Ledger, type LedgerListener, type PeerRecord, zxidKey } from './ledger.js'
-import { isMortal, type ModelTree, type ModelZnode, ttlOf } from './model-tree.js'
 import { Violation } from './violation.js'
 
 /** The session of txns that a leader makes on its own. */

@@ -3,8 +3,8 @@
  * Before: main.ts, fleet.test.ts. After: fleet.ts, fleet-faults.ts, fleet-workload.ts and the checkers.
  */
 import { sameZxid } from '../../../lib/model/zxid.js'
+import type { Verdict } from '../host/checkers/verdict.js'
 import { watchForUncaught } from '../host/uncaught.js'
-import type { Verdict } from '../host/verdict.js'
 import { AutopilotJudge } from './autopilot-judge.js'
 import { unsettled } from './convergence.js'
 import { Fleet } from './fleet.js'

@@ -11,7 +11,7 @@ import { VirtualTime } from '../../../lib/testing/virtual/timeline.js'
 import { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.js'
 import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
 import { addressOf } from '../../../lib/testing/virtual/virtual-transport.js'
-import { Verdict } from '../host/verdict.js'
+import { Verdict } from '../host/checkers/verdict.js'
 import { type FleetScenario, REPLACE_AFTER_MS, TICK_MS } from './fleet-scenario.js'
 import { ListHistory } from './list-history.js'
 

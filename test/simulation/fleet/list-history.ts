@@ -10,7 +10,7 @@ import type { PeerId } from '../../../lib/model/ids.js'
 import type { LoggedList } from '../../../lib/model/members/member-list.js'
 import { formatZxid, isAfter, sameZxid, ZERO, type Zxid } from '../../../lib/model/zxid.js'
 import type { PeerObserver } from '../../../lib/testing/virtual/virtual-peer.js'
-import type { Verdict } from '../host/verdict.js'
+import type { Verdict } from '../host/checkers/verdict.js'
 
 export class ListHistory implements PeerObserver {
   /** The member id of each machine's data. */

@@ -5,8 +5,8 @@
  */
 import type { ReadChildren, ReadOp, ReadValue } from '../../../lib/client/calls/read-batch.js'
 import type { ZooKeeperError } from '../../../lib/model/errors.js'
-import type { Need } from './access-history.js'
-import { type Proof, Proved } from './proved.js'
+import type { Need } from './checkers/access-history.js'
+import { type Proof, Proved } from './checkers/proved.js'
 
 export interface HostCall {
   readonly number: number

@@ -13,9 +13,9 @@ import type { CallOptions } from '../../../lib/client/values/client-options.js'
 import { type Identity, Permission } from '../../../lib/model/tree/acl.js'
 import { parentOf } from '../../../lib/model/tree/path.js'
 import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import type { Need } from './access-history.js'
+import type { Need } from './checkers/access-history.js'
+import type { Proof } from './checkers/proved.js'
 import type { HostCall } from './host-call.js'
-import type { Proof } from './proved.js'
 
 export const PATHS = ['/a', '/b', '/a/x', '/a/y', '/b/z', '/a/x/deep']
 /** Paths that are created with their parents and deleted with all below them. */

@@ -1,6 +1,6 @@
 /**
  * Breaks a world of real peers, one fault after another, until it is told to stop. Then it heals the world. Each fault
- * draws from its own random stream (../schedule.ts).
+ * draws from its own random stream (../faults/schedule.ts).
  */
 import type { PeerId } from '../../../lib/model/ids.js'
 import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
@@ -8,7 +8,7 @@ import type { VirtualTime } from '../../../lib/testing/virtual/timeline.js'
 import type { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.js'
 import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
 import { ClientFaults } from '../channels/client-faults.js'
-import type { Schedule } from '../schedule.js'
+import type { Schedule } from '../faults/schedule.js'
 import type { HostFaultKind, HostScenario } from './host-scenario.js'
 import type { Place } from './place.js'
 

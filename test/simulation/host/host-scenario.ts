@@ -109,7 +109,7 @@ export interface HostScenario {
   readonly faultEveryMs: number | undefined
   readonly faults: readonly HostFaultKind[]
   readonly durationMs: number
-  /** The names of those faults of the seed that happen (../schedule.ts). Undefined: all of them. */
+  /** The names of those faults of the seed that happen (../faults/schedule.ts). Undefined: all of them. */
   readonly kept?: readonly string[] | undefined
 }
 

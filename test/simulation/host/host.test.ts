@@ -6,11 +6,11 @@ import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect } from 'chai'
-import { root } from '../../examples/built.js'
-import { readKills } from '../mutants/kills.js'
-import { hostMutants } from './host-mutants.js'
+import { root } from '../../support/built.js'
+import { readKills } from '../mutants/run/kills.js'
 import { hostRun } from './host-run.js'
 import { asBefore, type HostScenarioChange, leaderless, renewing, snapshots, somebodies } from './host-scenario.js'
+import { hostMutants } from './mutants/host-mutants.js'
 
 const OTHER_SEEDS_MAX = 20
 

@@ -7,7 +7,7 @@
 import type { Transaction } from '../../../lib/client/calls/transact.js'
 import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import { Violation } from '../checkers/violation.js'
-import type { Chain, Committed } from './chain.js'
+import type { Chain, Committed } from './checkers/chain.js'
 
 export const BANK = '/bank'
 const NAMES = ['ann', 'bob', 'cat', 'dan']

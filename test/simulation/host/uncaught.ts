@@ -4,7 +4,7 @@
  * Before: host-run.ts, ../recipes/recipe-run.ts.
  */
 import { config } from 'rxjs'
-import type { Verdict } from './verdict.js'
+import type { Verdict } from './checkers/verdict.js'
 
 /** @param expected called for each error `of the application`. Returns a function that stops watching. */
 export function watchForUncaught(verdict: Verdict, expected: () => void): () => void {

@@ -1,7 +1,7 @@
 /** The simulation of the first start. `JOIN_SEEDS=1000` runs more seeds. */
 import { expect } from 'chai'
 import { simulateFirstStart } from './first-start.js'
-import { planted } from './planted.js'
+import { planted } from './mutants.js'
 
 const { JOIN_SEEDS = '16' } = process.env
 /** A change of the host moves a bug to other seeds. The search goes on for so many. */

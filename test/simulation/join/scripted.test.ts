@@ -3,7 +3,7 @@ import { expect } from 'chai'
 import type { PeerOptions } from '../../../lib/host/options/peer-options.js'
 import type { PeerId } from '../../../lib/model/ids.js'
 import { at, Machines } from './machines.js'
-import { scriptedBugs } from './planted.js'
+import { scriptedBugs } from './mutants.js'
 
 const FOUNDING = { join: at(1, 2, 3), bootstrap: { expect: 3 } }
 const idOf = (machines: Machines, number: number) => machines.machine(number).opened!.id

@@ -6,7 +6,7 @@ import { LeaderBroadcast } from '../../../lib/core/zab/leader-broadcast.js'
 import { History } from '../../../lib/core/zab/zab-log.js'
 import type { LinkId } from '../../../lib/model/ids.js'
 import { rotting } from '../scenario.js'
-import { SimulatedStore } from '../world/simulated-store.js'
+import { SimulatedStore } from '../world/disk/simulated-store.js'
 import { changeEffects, type Mutant, replaceGetter, replaceMethod } from './mutant.js'
 
 /** The whole log counts as durable, also what is still being written. */

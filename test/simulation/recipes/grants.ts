@@ -4,13 +4,13 @@
  *   after a stall or a sleep.
  * - K3: no more leases are valid at a time than the recipe allows.
  * - K4: nobody overtakes an earlier waiter.
- * Before: the trials. After: ../host/chain.ts.
+ * Before: the trials. After: ../host/checkers/chain.ts.
  */
 
 import type { Lease } from '../../../lib/recipes/index.js'
 import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import { Violation } from '../checkers/violation.js'
-import type { Chain, Committed, ZnodeState } from '../host/chain.js'
+import type { Chain, Committed, ZnodeState } from '../host/checkers/chain.js'
 import type { Life } from './life.js'
 
 export interface Held {

@@ -7,9 +7,9 @@
 import { parentOf } from '../../../lib/model/tree/path.js'
 import type { QueueItem } from '../../../lib/recipes/index.js'
 import { Violation } from '../checkers/violation.js'
-import type { Chain, Committed } from '../host/chain.js'
+import type { Chain, Committed } from '../host/checkers/chain.js'
 import type { Store } from './store.js'
-import type { Unsettled } from './trial.js'
+import type { Unsettled } from './trials/trial.js'
 
 interface Item {
   /** Its znode, also after its end. Undefined until it is in the queue. */

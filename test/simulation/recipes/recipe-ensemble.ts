@@ -9,7 +9,7 @@ import type { VirtualTime } from '../../../lib/testing/virtual/timeline.js'
 import { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.js'
 import type { PeerObserver } from '../../../lib/testing/virtual/virtual-peer.js'
 import { channelOptions } from '../channels/channel-places.js'
-import { REAPS } from '../host/reaped.js'
+import { REAPS } from '../host/checkers/reaped.js'
 import type { RecipeScenario } from './recipe-scenario.js'
 
 const TICK_MS = 200

@@ -14,7 +14,7 @@ import { hasCode, ZooKeeperError } from '../../../lib/model/errors.js'
 import { WakefulClock } from '../../../lib/platform/suspend-aware-clock.js'
 import { Counter } from '../../../lib/recipes/counters/counter.js'
 import { channelLeaseMutants } from '../channels/channel-mutants.js'
-import { every } from '../host/host-mutant.js'
+import { every } from '../host/mutants/host-mutant.js'
 import { replaceMethod } from '../mutants/mutant.js'
 import type { RecipeScenarioChange } from './recipe-scenario.js'
 

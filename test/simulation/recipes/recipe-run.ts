@@ -3,7 +3,7 @@
  * - Faults happen while applications use every recipe.
  * - Everything is healed. Every call must end (K5), and what each recipe promises of a quiet ensemble must come about.
  * - Everything closes, and nothing may be left (K6, R3).
- * Before: ../job.ts. After: application.ts, trial.ts.
+ * Before: ../campaign/job.ts. After: application.ts, trial.ts.
  */
 import type { PeerCore } from '../../../lib/core/peer.js'
 import type { PeerId } from '../../../lib/model/ids.js'
@@ -14,14 +14,14 @@ import type { PeerObserver } from '../../../lib/testing/virtual/virtual-peer.js'
 import { leftAt } from '../channels/channel-checks.js'
 import { channelPlaces } from '../channels/channel-places.js'
 import { GIVEN_UP, Violation } from '../checkers/violation.js'
-import { Chain } from '../host/chain.js'
+import { Schedule } from '../faults/schedule.js'
+import { Chain } from '../host/checkers/chain.js'
+import { Verdict } from '../host/checkers/verdict.js'
 import { HostFaults } from '../host/host-faults.js'
 import type { HostFaultKind } from '../host/host-scenario.js'
 import type { Place } from '../host/place.js'
 import { watchForUncaught } from '../host/uncaught.js'
-import { Verdict } from '../host/verdict.js'
 import type { Outcome } from '../outcome.js'
-import { Schedule } from '../schedule.js'
 import { Application } from './application.js'
 import { Grants } from './grants.js'
 import type { Life } from './life.js'
@@ -29,8 +29,8 @@ import { LossyPlace } from './lossy-place.js'
 import { recipeEnsemble } from './recipe-ensemble.js'
 import { type RecipeScenario, type RecipeScenarioChange, recipeScenarioOf } from './recipe-scenario.js'
 import { Store } from './store.js'
-import type { Trial } from './trial.js'
-import { trials } from './trials.js'
+import type { Trial } from './trials/trial.js'
+import { trials } from './trials/trials.js'
 
 export interface RecipeRunResult extends Outcome<HostFaultKind> {
   readonly seed: number

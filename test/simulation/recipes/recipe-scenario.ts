@@ -1,10 +1,10 @@
 /**
  * The scenario of a seed for the simulation of recipes. It is drawn from the seed, so that runs differ in shape.
- * Its fields are those of ../host/host-scenario.ts, so that ../smaller.ts and ../host/host-faults.ts take it.
+ * Its fields are those of ../host/host-scenario.ts, so that ../campaign/smaller.ts and ../host/host-faults.ts take it.
  */
 import { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import type { HostFaultKind, HostScenario } from '../host/host-scenario.js'
-import { trials } from './trials.js'
+import { trials } from './trials/trials.js'
 
 export interface RecipeScenario
   extends Pick<

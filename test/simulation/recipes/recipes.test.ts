@@ -3,7 +3,7 @@
  * Each planted bug is found by the row that it breaks.
  */
 import { expect } from 'chai'
-import { readKills } from '../mutants/kills.js'
+import { readKills } from '../mutants/run/kills.js'
 import { recipeMutants } from './recipe-mutants.js'
 import { recipeRun } from './recipe-run.js'
 

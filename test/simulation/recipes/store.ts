@@ -7,7 +7,7 @@
 import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import type { Timeline } from '../../../lib/testing/virtual/timeline.js'
 import { Violation } from '../checkers/violation.js'
-import type { Verdict } from '../host/verdict.js'
+import type { Verdict } from '../host/checkers/verdict.js'
 import type { Grants, Held } from './grants.js'
 
 export interface StorePorts {

@@ -1,8 +1,8 @@
 /** What holders do with a lease, whichever recipe it is from. Used by the trials. */
-import type { Chain } from '../host/chain.js'
+import type { Chain } from '../host/checkers/chain.js'
 import type { Held } from './grants.js'
 import type { Store } from './store.js'
-import type { TrialWorld, Unsettled } from './trial.js'
+import type { TrialWorld, Unsettled } from './trials/trial.js'
 
 /** The writes of a holder that works for some seconds. Faults often end its session meanwhile. */
 const LONG = 50

@@ -15,8 +15,8 @@ import type { HistorySummary } from '../../../lib/model/messages/log-summary.js'
 import type { Proposal } from '../../../lib/model/messages/proposal.js'
 import { isAfter } from '../../../lib/model/zxid.js'
 import { changeEffects, replaceGetter, replaceMethod } from '../mutants/mutant.js'
-import { DiskContent } from '../world/disk-content.js'
-import { SimulatedDisk } from '../world/simulated-disk.js'
+import { DiskContent } from '../world/disk/disk-content.js'
+import { SimulatedDisk } from '../world/disk/simulated-disk.js'
 import { type Bug, mutant } from './played.js'
 
 type Send = Extract<Effect, { readonly kind: 'send' }>

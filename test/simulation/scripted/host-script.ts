@@ -17,8 +17,8 @@ import { VirtualTime } from '../../../lib/testing/virtual/timeline.js'
 import { VirtualEnsemble, type VirtualEnsembleOptions } from '../../../lib/testing/virtual/virtual-ensemble.js'
 import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
 import { Violation } from '../checkers/violation.js'
-import { Chain } from '../host/chain.js'
-import { Verdict } from '../host/verdict.js'
+import { Chain } from '../host/checkers/chain.js'
+import { Verdict } from '../host/checkers/verdict.js'
 
 type StepListener = (peer: PeerId, input: Input, effects: readonly Effect[]) => void
 

@@ -6,7 +6,7 @@ import type { Effect } from '../../../lib/core/effect.js'
 import type { Input } from '../../../lib/core/input.js'
 import type { LinkId } from '../../../lib/model/ids.js'
 import type { PeerMessage } from '../../../lib/model/messages/messages.js'
-import type { DiskChange } from '../world/simulated-disk.js'
+import type { DiskChange } from '../world/disk/simulated-disk.js'
 import type { SimulatedPeer } from '../world/simulated-peer.js'
 import type { World, WorldObserver } from '../world/world.js'
 

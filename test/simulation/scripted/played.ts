@@ -5,7 +5,7 @@
  */
 
 import { Violation } from '../checkers/violation.js'
-import { hostMutants } from '../host/host-mutants.js'
+import { hostMutants } from '../host/mutants/host-mutants.js'
 import { mutants } from '../mutants/mutants.js'
 
 export interface Bug {

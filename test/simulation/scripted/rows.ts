@@ -3,7 +3,6 @@
  * these:
  * - the start of a title in a `*.test.ts` of this folder: `'ZOOKEEPER-962, ZOOKEEPER-508: …'`
  * - a row in the table of README.md, with the reason why it has no script
- * Used by rows.test.ts, which checks this.
  */
 import { readdirSync, readFileSync } from 'node:fs'
 

@@ -6,8 +6,8 @@ import { Replica } from '../../../lib/core/replica.js'
 import type { SessionRecord } from '../../../lib/model/tree/session-record.js'
 import { sameZxid } from '../../../lib/model/zxid.js'
 import { replaceMethod } from '../mutants/mutant.js'
-import { emptyCheckpoint } from '../world/disk-content.js'
-import { SimulatedStore } from '../world/simulated-store.js'
+import { emptyCheckpoint } from '../world/disk/disk-content.js'
+import { SimulatedStore } from '../world/disk/simulated-store.js'
 import type { Bug } from './played.js'
 
 export const treeTakenForEmpty: Bug = {

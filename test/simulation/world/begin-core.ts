@@ -10,7 +10,7 @@ import { Access } from '../../../lib/core/tree/access.js'
 import { hasCode } from '../../../lib/model/errors.js'
 import type { PeerId } from '../../../lib/model/ids.js'
 import { standardSchemes } from '../../../lib/platform/auth/authenticator.js'
-import type { SimulatedDisk } from './simulated-disk.js'
+import type { SimulatedDisk } from './disk/simulated-disk.js'
 
 const access = new Access(standardSchemes())
 

@@ -9,7 +9,7 @@ import type { Member } from '../../../lib/model/members/ensemble-config.js'
 import type { LoggedList } from '../../../lib/model/members/member-list.js'
 import type { Proposal } from '../../../lib/model/messages/proposal.js'
 import { isAfter, isAtMost, ZERO, type Zxid } from '../../../lib/model/zxid.js'
-import { votersIn } from '../quorum.js'
+import { votersIn } from '../faults/quorum.js'
 
 export interface ProposedList extends LoggedList {
   /** Of its txn. The two lists of one change have the same version. */

@@ -19,9 +19,9 @@ import type { EnsembleConfig } from '../../../lib/model/members/ensemble-config.
 import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import { beginCore } from './begin-core.js'
 import { pointOfEffect, pointOfInput } from './crash-points.js'
+import { type DiskOptions, SimulatedDisk } from './disk/simulated-disk.js'
 import { SimulatedAlarm } from './simulated-alarm.js'
 import { SimulatedClock } from './simulated-clock.js'
-import { type DiskOptions, SimulatedDisk } from './simulated-disk.js'
 import { SimulatedStreams } from './simulated-streams.js'
 import type { World, WorldObserver } from './world.js'
 

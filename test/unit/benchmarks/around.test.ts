@@ -1,7 +1,7 @@
 import { expect } from 'chai'
 import { longestPause, perSecondAround } from '../../../benchmarks/questions/around.js'
-import { sizesTo } from '../../../benchmarks/questions/growth.js'
-import { growthOf } from '../../../benchmarks/questions/soak.js'
+import { sizesTo } from '../../../benchmarks/questions/ensemble/growth.js'
+import { growthOf } from '../../../benchmarks/questions/ensemble/soak.js'
 
 describe('what the benchmarks make of times and samples', () => {
   it('find the longest pause after an event, also before the first and behind the last', () => {

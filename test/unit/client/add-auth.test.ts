@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import type { ClientRequest } from '../../../lib/model/messages/request.js'
-import { settled } from '../../helpers/virtual-clock.js'
+import { settled } from '../../support/virtual-clock.js'
 import { failOnUnhandledRejections, record, refused, type World, world } from './world.js'
 
 describe('addAuth', () => {

@@ -6,8 +6,8 @@ import { json, raw, text } from '../../../lib/client/values/codec.js'
 import type { ReplyCode } from '../../../lib/model/errors.js'
 import { errorResponse } from '../../../lib/model/messages/response.js'
 import { Permission } from '../../../lib/model/tree/acl.js'
-import { bytes, contents, FakeChannel, FakeEnsemble } from '../../helpers/fake-channel.js'
-import { settled, VirtualClock } from '../../helpers/virtual-clock.js'
+import { bytes, contents, FakeChannel, FakeEnsemble } from '../../support/fake-channel.js'
+import { settled, VirtualClock } from '../../support/virtual-clock.js'
 import { failOnUnhandledRejections, refused, steady, type World, world } from './world.js'
 
 describe('client', () => {

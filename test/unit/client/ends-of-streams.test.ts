@@ -17,7 +17,7 @@ import {
 import type { Client } from '../../../lib/client/client.js'
 import { json } from '../../../lib/client/values/codec.js'
 import { errorResponse } from '../../../lib/model/messages/response.js'
-import { settled } from '../../helpers/virtual-clock.js'
+import { settled } from '../../support/virtual-clock.js'
 import { failOnUnhandledRejections, record, refused, type World, world } from './world.js'
 
 const kinds: Readonly<Record<string, (zk: Client<string>) => Observable<unknown>>> = {

@@ -2,8 +2,8 @@ import { expect } from 'chai'
 import type { Channel } from '../../../lib/client/channel/channel.js'
 import { openClient } from '../../../lib/client/client.js'
 import type { ClientOptions } from '../../../lib/client/values/client-options.js'
-import { FakeChannel, FakeEnsemble } from '../../helpers/fake-channel.js'
-import { VirtualClock } from '../../helpers/virtual-clock.js'
+import { FakeChannel, FakeEnsemble } from '../../support/fake-channel.js'
+import { VirtualClock } from '../../support/virtual-clock.js'
 import { failOnUnhandledRejections, record, refused, steady } from './world.js'
 
 const LEASE_MS = 3000

@@ -5,7 +5,7 @@ import { op } from '../../../lib/client/calls/transaction.js'
 import type { Client } from '../../../lib/client/client.js'
 import type { ChildrenState, DataState, ExistsState, SubtreeState } from '../../../lib/client/streams/streams.js'
 import { errorResponse } from '../../../lib/model/messages/response.js'
-import { settled } from '../../helpers/virtual-clock.js'
+import { settled } from '../../support/virtual-clock.js'
 import { failOnUnhandledRejections, record, type World, world } from './world.js'
 
 type State = DataState<string> | ExistsState | ChildrenState | SubtreeState<string>

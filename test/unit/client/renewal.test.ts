@@ -2,8 +2,8 @@
 import { expect } from 'chai'
 import { openClient } from '../../../lib/client/client.js'
 import type { ClientRequest } from '../../../lib/model/messages/request.js'
-import { FakeChannel, FakeEnsemble } from '../../helpers/fake-channel.js'
-import { settled, VirtualClock } from '../../helpers/virtual-clock.js'
+import { FakeChannel, FakeEnsemble } from '../../support/fake-channel.js'
+import { settled, VirtualClock } from '../../support/virtual-clock.js'
 import { failOnUnhandledRejections, record, refused, steady, type World, world } from './world.js'
 
 describe('a client that renews its session', () => {

@@ -5,8 +5,8 @@ import { type Client, openClient } from '../../../lib/client/client.js'
 import type { ClientOptions } from '../../../lib/client/values/client-options.js'
 import { text } from '../../../lib/client/values/codec.js'
 import type { ErrorCode, Outcome, ZooKeeperError } from '../../../lib/model/errors.js'
-import { FakeChannel, FakeEnsemble } from '../../helpers/fake-channel.js'
-import { settled, VirtualClock } from '../../helpers/virtual-clock.js'
+import { FakeChannel, FakeEnsemble } from '../../support/fake-channel.js'
+import { settled, VirtualClock } from '../../support/virtual-clock.js'
 
 /** A fixed value in the middle of the range, so that jitter is not random. */
 export const steady = { uint32: () => 2 ** 31 }

@@ -16,7 +16,7 @@ import { TRUSTED } from '../../../lib/model/tree/acl.js'
 import { EMPTY_DIGEST } from '../../../lib/model/tree/digest.js'
 import { ZERO } from '../../../lib/model/zxid.js'
 import { HistoryRanges } from '../../../lib/storage/log-ranges.js'
-import { access } from '../../helpers/access.js'
+import { access } from '../../support/access.js'
 
 export type Kind<K extends Effect['kind']> = Extract<Effect, { readonly kind: K }>
 

@@ -10,7 +10,7 @@ import { OPEN_ACL_UNSAFE, TRUSTED } from '../../../lib/model/tree/acl.js'
 import { EMPTY_DIGEST } from '../../../lib/model/tree/digest.js'
 import type { ReplicaImage } from '../../../lib/model/tree/replica-image.js'
 import { ZERO, zxid } from '../../../lib/model/zxid.js'
-import { access } from '../../helpers/access.js'
+import { access } from '../../support/access.js'
 import { logOf } from './zab/zab-world.js'
 
 const [first, second] = [1 as PeerId, 2 as PeerId]

@@ -20,7 +20,7 @@ import type { Transport } from '../../../lib/platform/transport/transport.js'
 import { MemoryStorage } from '../../../lib/storage/memory/memory-storage.js'
 import { until } from '../../../lib/testing/compliance/until.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
-import { lookingStatus } from '../../helpers/peer-statuses.js'
+import { lookingStatus } from '../../support/peer-statuses.js'
 import { ManualClock } from './manual-clock.js'
 import { settle } from './settle.js'
 

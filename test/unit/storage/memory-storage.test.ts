@@ -1,7 +1,7 @@
 import type { PeerId } from '../../../lib/model/ids.js'
 import { MemoryStorage } from '../../../lib/storage/memory/memory-storage.js'
 import { storageChecks } from '../../../lib/testing/compliance/index.js'
-import { runChecks } from '../../helpers/run-checks.js'
+import { runChecks } from '../../support/run-checks.js'
 
 runChecks(
   'MemoryStorage as a storage',

@@ -7,7 +7,7 @@ import { text } from '../../../lib/client/values/codec.js'
 import { type ErrorCode, hasCode } from '../../../lib/model/errors.js'
 import type { EnsembleOptions } from '../../../lib/testing/ensemble-options.js'
 import { type Ensemble, openEnsemble } from '../../../lib/testing/open-ensemble.js'
-import { nextUncaught } from '../../helpers/next-uncaught.js'
+import { nextUncaught } from '../../support/next-uncaught.js'
 
 describe('openEnsemble', () => {
   const opened: Ensemble[] = []

@@ -3,7 +3,7 @@ import { hasCode } from '../../../lib/model/errors.js'
 import { transportChecks } from '../../../lib/testing/compliance/index.js'
 import { Recorder } from '../../../lib/testing/compliance/recorder.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
-import { runChecks } from '../../helpers/run-checks.js'
+import { runChecks } from '../../support/run-checks.js'
 
 const shared = memoryNetwork()
 let count = 0

@@ -1,7 +1,7 @@
 /**
  * Makes the names of LevelDB's new write-ahead files durable, by syncing the directory.
  * LevelDB syncs the bytes of such a file with every synced write, but its name only with the next MANIFEST, much later.
- * A power cut may lose the file until then, and LevelDB opens without it and reports nothing (test/powercut).
+ * A power cut may lose the file until then, and LevelDB opens without it and reports nothing (test/faults/powercut).
  * - When `around` resolves, the file that the write went to has a durable name.
  * - Most writes cost nothing more. The directory is read only when LevelDB's buffer may be full since the last file.
  * Before: database.ts, after each synced write. After: durable-file.ts.

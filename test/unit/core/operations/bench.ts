@@ -15,7 +15,7 @@ import type { Response } from '../../../../lib/model/messages/response.js'
 import { type Identities, OPEN_ACL_UNSAFE, TRUSTED } from '../../../../lib/model/tree/acl.js'
 import { type CreateMode, PERSISTENT } from '../../../../lib/model/tree/create-mode.js'
 import { ZERO, type Zxid, zxid } from '../../../../lib/model/zxid.js'
-import { access } from '../../../helpers/access.js'
+import { access } from '../../../support/access.js'
 
 export const SESSION = '0100000000000001' as SessionId
 export const OTHER = '0200000000000001' as SessionId

@@ -5,7 +5,7 @@ import type { Txn } from '../../../../lib/model/messages/txn.js'
 import { type Acl, OPEN_ACL_UNSAFE, Permission } from '../../../../lib/model/tree/acl.js'
 import { PERSISTENT } from '../../../../lib/model/tree/create-mode.js'
 import { ZERO } from '../../../../lib/model/zxid.js'
-import { access } from '../../../helpers/access.js'
+import { access } from '../../../support/access.js'
 import { create, PipelineWorld } from './pipeline-world.js'
 
 const READ: Acl = [{ perms: Permission.READ, scheme: 'world', id: 'anyone' }]

@@ -15,7 +15,7 @@ import type { Request } from '../../../../lib/model/messages/request.js'
 import type { Txn } from '../../../../lib/model/messages/txn.js'
 import { type Acl, type Identities, OPEN_ACL_UNSAFE, TRUSTED } from '../../../../lib/model/tree/acl.js'
 import { ZERO, type Zxid, zxid } from '../../../../lib/model/zxid.js'
-import { access } from '../../../helpers/access.js'
+import { access } from '../../../support/access.js'
 
 export class PipelineWorld {
   now: Now = { monotonic: 0, wall: 0 }

@@ -7,7 +7,7 @@ import {
   Permission,
   TRUSTED,
 } from '../../../../lib/model/tree/acl.js'
-import { access } from '../../../helpers/access.js'
+import { access } from '../../../support/access.js'
 
 const entry = (scheme: string, id: string, perms: number = Permission.ALL) => ({ perms, scheme, id })
 const ALICE: Identities = [

@@ -8,7 +8,7 @@ import { SeededRandom } from '../../../../lib/testing/seeded-random.js'
 import { realTimeline, type Timeline, VirtualTime } from '../../../../lib/testing/virtual/timeline.js'
 import { VirtualDisk } from '../../../../lib/testing/virtual/virtual-disk.js'
 import { VirtualProcess } from '../../../../lib/testing/virtual/virtual-process.js'
-import { runChecks } from '../../../helpers/run-checks.js'
+import { runChecks } from '../../../support/run-checks.js'
 
 const makeDisk = (timeline: Timeline, seed: number, latencyMs: number, retention = {}): VirtualDisk =>
   new VirtualDisk({

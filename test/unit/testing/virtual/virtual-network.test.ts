@@ -7,7 +7,7 @@ import { realTimeline, type Timeline, VirtualTime } from '../../../../lib/testin
 import { VirtualNetwork } from '../../../../lib/testing/virtual/virtual-network.js'
 import { VirtualProcess } from '../../../../lib/testing/virtual/virtual-process.js'
 import { addressOf } from '../../../../lib/testing/virtual/virtual-transport.js'
-import { runChecks } from '../../../helpers/run-checks.js'
+import { runChecks } from '../../../support/run-checks.js'
 
 const idOf = (address: string): PeerId => Number(address.slice('memory://'.length)) as PeerId
 

@@ -1,0 +1,50 @@
+/**
+ * Reads and writes from inside a member, as an application with its own peer makes them.
+ * Before: embedded.ts, local-reads.ts. After: closed-loop.ts.
+ */
+import type { Client, Peer } from '../../../lib/index.js'
+import { closedLoop, type Load, type Window } from '../closed-loop.js'
+
+const ROOT = '/embedded'
+export const KEYS = 1000
+const CLIENTS_MAX = 16
+
+export interface EmbeddedCalls extends Window {
+  readonly kind: 'calls'
+  /** `fresh get` is a linearizable read. */
+  readonly operation: 'set' | 'get' | 'fresh get'
+  readonly bytes: number
+}
+
+export async function embeddedCalls(peer: Peer, job: EmbeddedCalls): Promise<Load> {
+  const clients = await Promise.all(Array.from({ length: Math.min(CLIENTS_MAX, job.inFlight) }, () => peer.client()))
+  const data = dataOf(job.bytes)
+  const paths = await prepare(clients[0]!, job.bytes)
+  let turn = 0
+  const load = await closedLoop(job, (lane, done) => {
+    const client = clients[lane % clients.length]!
+    const path = paths[turn++ % KEYS]!
+    const call: Promise<unknown> = callOf(client, job.operation, path, data)
+    call.then(
+      () => done(true),
+      () => done(false),
+    )
+  })
+  await Promise.all(clients.map(client => client.close()))
+  return load
+}
+
+function callOf(client: Client, operation: EmbeddedCalls['operation'], path: string, data: Uint8Array) {
+  if (operation === 'set') return client.set(path, data)
+  return client.get(path, { fresh: operation === 'fresh get' })
+}
+
+const dataOf = (bytes: number): Uint8Array => new Uint8Array(bytes).fill(120)
+
+/** Creates the znodes that are missing. */
+export async function prepare(client: Client, bytes: number): Promise<string[]> {
+  const paths = Array.from({ length: KEYS }, (_, key) => `${ROOT}/${bytes}-${key}`)
+  await client.create(ROOT, undefined, { ifMissing: true })
+  await Promise.all(paths.map(path => client.create(path, dataOf(bytes), { ifMissing: true })))
+  return paths
+}

@@ -1,0 +1,78 @@
+/**
+ * The jobs that run inside a member of vivarium, as in an application with its own peer.
+ * The CPU time of such a load is part of its server's.
+ * Before: ensembles/vivarium-member.ts. After: the other files of this folder, and test/zookeeper/interop/turns.ts.
+ */
+import type { Peer } from '../../../lib/index.js'
+import type { Turns } from '../../../test/zookeeper/interop/turns.js'
+import type { Load } from '../closed-loop.js'
+import { type EmbeddedCalls, embeddedCalls } from './embedded-calls.js'
+import { type FeedReplay, feedReplay } from './feed-replay.js'
+import { liveBytes } from './live-bytes.js'
+import { type LocalLoad, type LocalReads, localReads } from './local-reads.js'
+import {
+  type MirrorReads,
+  type MirrorSubscribers,
+  type MirrorTelling,
+  mirrorReads,
+  mirrorSubscribers,
+} from './mirrors.js'
+import { type Observables, observables } from './observables.js'
+import type { Stations } from './stages.js'
+
+export type MemberJob =
+  | EmbeddedCalls
+  | LocalReads
+  | Observables
+  | MirrorReads
+  | MirrorSubscribers
+  | FeedReplay
+  | Stations
+  | { readonly kind: 'liveBytes' }
+  /** Contends for a lock. */
+  | { readonly kind: 'turns'; readonly turns: Turns }
+
+/** What each kind of job results in. */
+export interface MemberResult {
+  readonly calls: Load
+  readonly 'local reads': LocalLoad
+  /** From the call to the last subscriber, in ms, one value a change. */
+  readonly observables: readonly number[]
+  readonly 'mirror reads': LocalLoad
+  readonly 'mirror subscribers': MirrorTelling
+  /** Changes a second. */
+  readonly 'feed replay': number
+  readonly stations: ReadonlyMap<string, number>
+  readonly liveBytes: number
+  readonly turns: undefined
+}
+
+export function runInMember(peer: Peer, job: MemberJob): Promise<MemberResult[MemberJob['kind']]> {
+  switch (job.kind) {
+    case 'calls':
+      return embeddedCalls(peer, job)
+    case 'local reads':
+      return localReads(peer, job)
+    case 'observables':
+      return observables(peer, job)
+    case 'mirror reads':
+      return mirrorReads(peer, job)
+    case 'mirror subscribers':
+      return mirrorSubscribers(peer, job)
+    case 'feed replay':
+      return feedReplay(peer, job)
+    case 'stations':
+      return import('./stages.js').then(({ stations }) => stations(job))
+    case 'liveBytes':
+      return liveBytes()
+    case 'turns':
+      return takeTurns(peer, job.turns)
+  }
+}
+
+async function takeTurns(peer: Peer, turns: Turns): Promise<undefined> {
+  // Loaded only here: the recipes would count in the memory of the members.
+  const service = await import('../../../test/zookeeper/interop/turns.js')
+  await using client = await peer.client()
+  await service.takeTurns(client, turns)
+}

@@ -1,0 +1,98 @@
+/**
+ * Runs each small program of examples/, as built, in a process of its own. Checks the printed lines and that it exits
+ * by itself.
+ */
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect } from 'chai'
+import { builtFile, root } from '../support/built.js'
+import { RunningProgram } from '../support/running-program.js'
+import { freeBasePort } from './free-ports.js'
+
+describe('examples', function () {
+  this.timeout(60_000)
+  const started: RunningProgram[] = []
+  const run = async (name: string, ...args: string[]): Promise<string[]> => {
+    const program = new RunningProgram(process.execPath, [builtFile('examples', `${name}.js`), ...args], { cwd: root })
+    started.push(program)
+    expect(await program.ended, program.lines.join('\n')).to.deep.equal({ code: 0, signal: null })
+    return program.lines
+  }
+  afterEach(async () => {
+    await Promise.all(started.splice(0).map(program => program.kill()))
+  })
+
+  it('single-peer sees its own writes', async () => {
+    expect(await run('single-peer')).to.deep.equal([
+      'nothing there yet',
+      '{ dark: false }',
+      '{ dark: true }',
+      'version 1',
+    ])
+  })
+
+  it('tcp-cluster: every process sees all three', async () => {
+    const lines = await run('tcp-cluster', String(await freeBasePort(3)))
+    expect(lines.sort()).to.deep.equal(['member 1 sees 1, 2, 3', 'member 2 sees 1, 2, 3', 'member 3 sees 1, 2, 3'])
+  })
+
+  it('ipc-workers do each job once', async () => {
+    const lines = await run('ipc-workers')
+    expect(lines.sort()).to.deep.equal(['job 1: 1', 'job 2: 4', 'job 3: 9', 'job 4: 16', 'job 5: 25', 'job 6: 36'])
+  })
+
+  it('config-subscription is told of every change', async () => {
+    expect(await run('config-subscription')).to.deep.equal([
+      'retries: 2',
+      '/config/gateway v0, /config/logging v0',
+      'retries: 3',
+      '/config/gateway v1, /config/logging v0',
+      '/config/gateway v1, /config/logging v1',
+      '/config/gateway v1',
+    ])
+  })
+
+  it('fenced-store refuses a holder that stalled, and lost its lock', async () => {
+    expect(await run('fenced-store')).to.deep.equal([
+      'written: by the second holder',
+      'refused: by the first holder',
+      'the first holder knows: true',
+    ])
+  })
+
+  it('leader-job: one leads at a time, and the next goes on where it stopped', async () => {
+    expect(await run('leader-job')).to.deep.equal([
+      'a process leads and goes on after step 0',
+      'it has done steps 1 and 2',
+      'a process leads and goes on after step 2',
+      'it has done steps 3 and 4',
+      'a process leads and goes on after step 4',
+      'it has done steps 5 and 6',
+    ])
+  })
+
+  it('leader-job-test passes: a job survives whoever does it', async () => {
+    const lines = await run('leader-job-test')
+    expect(lines.filter(line => /\bpass 1$/.test(line))).to.have.length(1)
+    expect(lines.some(line => /\d+ steps, each once/.test(line))).to.equal(true)
+  })
+
+  it('storage-test passes: the storage in a file is one', async () => {
+    const lines = await run('storage-test')
+    expect(lines.filter(line => /\bfail 0$/.test(line))).to.have.length(1)
+  })
+
+  it('read-model has the same totals when it is made anew', async () => {
+    expect(await run('read-model')).to.deep.equal([
+      '{ south: 5, north: 10 }',
+      '{ south: 11, north: 4 }',
+      '{ south: 6, north: 4 }',
+      'rebuilt: { south: 6, north: 4 }',
+    ])
+  })
+
+  it('http-upgrade-transport is the one that transports/README.md shows', () => {
+    const textOf = (file: string) => readFileSync(join(root, file), 'utf8')
+    expect(textOf('transports/README.md')).to.include(textOf('examples/http-upgrade-transport.ts'))
+  })
+})

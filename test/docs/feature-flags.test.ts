@@ -1,0 +1,70 @@
+/** The example feature-flags.ts: an edit at one instance reaches the others, and the pages in a real browser. */
+import { expect } from 'chai'
+import { Browser, installedBrowser } from '../support/browser.js'
+import { builtFile, root } from '../support/built.js'
+import { RunningProgram } from '../support/running-program.js'
+import { freeBasePort } from './free-ports.js'
+
+describe('the example feature-flags', function () {
+  this.timeout(60_000)
+  const instances: RunningProgram[] = []
+  let urls: string[] = []
+  let browser: Browser | undefined
+
+  before(async () => {
+    const basePort = String(await freeBasePort(13))
+    for (const id of ['1', '2', '3']) {
+      const file = builtFile('examples', 'feature-flags.js')
+      instances.push(new RunningProgram(process.execPath, [file, id, basePort], { cwd: root }))
+    }
+    urls = await Promise.all(instances.map(async instance => (await instance.line(/^http:.*/))[0]))
+  })
+  after(() => Promise.all([browser?.close(), ...instances.map(instance => instance.kill())]))
+
+  const put = async (url: string, flag: string, body: string): Promise<number> =>
+    (await fetch(`${url}/flags/${flag}`, { method: 'PUT', body })).status
+
+  /** Reads events until one has this text. */
+  async function told(url: string, text: string): Promise<void> {
+    const aborted = new AbortController()
+    const { body } = await fetch(`${url}/flags`, { signal: aborted.signal })
+    let seen = ''
+    for await (const part of body!.pipeThrough(new TextDecoderStream())) {
+      seen += part
+      if (seen.includes(text)) return
+    }
+    throw new Error(`the events end without ${text}: ${seen}`)
+  }
+
+  it('an edit at one instance decides at all of them', async () => {
+    expect(await (await fetch(`${urls[0]}/checkout`)).text()).to.equal('the old checkout')
+    const others = urls.map(url => told(url, '"new-checkout":true'))
+    expect(await put(urls[1]!, 'new-checkout', 'true')).to.equal(200)
+    await Promise.all(others)
+    for (const url of urls) expect(await (await fetch(`${url}/checkout`)).text()).to.equal('the new checkout')
+    expect(await put(urls[1]!, 'new-checkout', '"yes"')).to.equal(400)
+    expect(await put(urls[1]!, 'new-checkout', 'ye')).to.equal(400)
+  })
+
+  it('a page in a browser shows an edit live, and makes one', async function () {
+    const file = installedBrowser()
+    // The test above has the same events without a browser.
+    if (file === undefined) this.skip()
+    browser = new Browser(file)
+    const page = await browser.open(urls[0]!)
+    await put(urls[2]!, 'dark', 'false')
+    await page.shows('dark: off')
+    await put(urls[2]!, 'dark', 'true')
+    await page.shows('dark: on')
+    const other = told(urls[1]!, '"dark":false')
+    await page.evaluate(`[...document.querySelectorAll('li')].find(flag => flag.innerText === 'dark: on').click()`)
+    await Promise.all([other, page.shows('dark: off')])
+  })
+
+  it('an instance ends in an orderly way, with its pages open', async () => {
+    const events = await fetch(`${urls[0]}/flags`)
+    instances[0]!.signal('SIGTERM')
+    expect(await instances[0]!.ended).to.deep.equal({ code: 0, signal: null })
+    expect(await events.text()).to.include('new-checkout')
+  })
+})

@@ -1,0 +1,164 @@
+/** The dashboard, the alert rules and the tables of docs/metrics.md fit the metrics of the code. */
+import { spawnSync } from 'node:child_process'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect } from 'chai'
+import { parse } from 'yaml'
+import { catalog } from '../../lib/host/metrics/catalog.js'
+import { OWN_LABELS } from '../../lib/host/metrics/metrics-options.js'
+import { Peer } from '../../lib/index.js'
+import { healthCodes } from '../../lib/model/health-causes.js'
+import { root } from '../support/built.js'
+import { anchorsOf } from './markdown.js'
+
+interface Rule {
+  readonly alert: string
+  readonly expr: string
+  readonly annotations: { readonly runbook_url: string }
+}
+
+const textOf = (file: string) => readFileSync(join(root, 'docs', file), 'utf8')
+const rules: Rule[] = parse(textOf('monitoring/alerts.yml')).groups[0].rules
+const panels: { targets?: { expr: string }[] }[] = JSON.parse(textOf('monitoring/dashboard.json')).panels
+const queries = panels.flatMap(({ targets = [] }) => targets.map(({ expr }) => expr))
+const expressions = [...queries, ...rules.map(({ expr }) => expr)]
+const namesIn = (text: string) => [...new Set(text.match(/\b(?:vivarium|zk)_\w+/g))]
+const SUFFIXES = { gauge: [''], counter: [''], summary: ['_sum', '_count'], histogram: ['_bucket', '_sum', '_count'] }
+const series = Object.entries(catalog).flatMap(([name, [type]]) => SUFFIXES[type].map(suffix => name + suffix))
+
+describe('the dashboard and the alert rules', () => {
+  it('ask only for series and labels that exist', () => {
+    expect(queries.length).to.be.above(30)
+    expect(series).to.include.members(namesIn(expressions.join(' ')))
+    const matched = expressions.flatMap(each => [...each.matchAll(/(\w+)(?:=~?|!~)"/g)].map(([, label]) => label))
+    const grouped = expressions.flatMap(each =>
+      [...each.matchAll(/by \(([^)]*)\)/g)].flatMap(([, all]) => all!.split(', ')),
+    )
+    expect([...OWN_LABELS, 'job', 'instance']).to.include.members([...new Set([...matched, ...grouped])])
+  })
+
+  it("show every metric of vivarium's own", () => {
+    const asked = namesIn(`${expressions.join(' ')} ${textOf('monitoring/dashboard.json')}`)
+    const isAsked = (name: string) => asked.some(each => each.startsWith(name))
+    const unseen = Object.keys(catalog).filter(name => name.startsWith('vivarium_') && !isAsked(name))
+    expect(unseen).to.deep.equal([])
+  })
+
+  it('link each alert to a section of the troubleshooting page', () => {
+    const anchors = [...anchorsOf(textOf('troubleshooting.md'))].map(anchor => `docs/troubleshooting.md#${anchor}`)
+    for (const { alert, annotations } of rules)
+      for (const cause of healthCodes)
+        expect(anchors, alert).to.include(annotations.runbook_url.replace('{{ $labels.cause }}', cause))
+  })
+
+  it('alert each cause of health() by one rule', () => {
+    const matches = (expr: string, cause: string) =>
+      [...expr.matchAll(/cause([=!])~"([^"]*)"/g)].every(
+        ([, is, all]) => all!.split('|').includes(cause) === (is === '='),
+      )
+    const ofCauses = rules.filter(({ expr }) => expr.includes('vivarium_health_cause'))
+    for (const cause of healthCodes)
+      expect(
+        ofCauses.filter(({ expr }) => matches(expr, cause)),
+        cause,
+      ).to.have.length(1)
+  })
+
+  it('are described in docs/metrics.md, with every metric', () => {
+    const page = textOf('metrics.md')
+    expect(Object.keys(catalog).filter(name => !page.includes(`\`${name}\``))).to.deep.equal([])
+    expect([...series, ...Object.keys(catalog)]).to.include.members(namesIn(page))
+    expect([...new Set(page.match(/Vivarium[A-Z]\w+/g))]).to.have.members(rules.map(({ alert }) => alert))
+  })
+})
+
+describe('promtool', function () {
+  this.timeout(120_000)
+  let folder: string | undefined
+  const promtool = (args: string[], input = ''): void => {
+    const { status, stdout, stderr } = spawnSync('promtool', args, { input, encoding: 'utf8' })
+    expect(status, stdout + stderr).to.equal(0)
+  }
+  const written = (name: string, content: object): string => {
+    writeFileSync(join(folder!, name), JSON.stringify(content))
+    return join(folder!, name)
+  }
+
+  before(function () {
+    if (spawnSync('promtool', ['--version']).error !== undefined) {
+      console.log("      skipped: promtool is not installed. Debian's package prometheus has it")
+      this.skip()
+    }
+    folder = mkdtempSync(join(tmpdir(), 'vivarium-promtool-'))
+  })
+  after(() => folder && rmSync(folder, { recursive: true, force: true }))
+
+  it('takes the exposition, with any name of an ensemble', async () => {
+    await using peer = await Peer.open({ id: 1, dataDir: ':memory:', clientPort: 0, ensemble: 'a"}\\\n# é' })
+    await (await peer.client()).delete('/none').catch(() => {})
+    for (const zookeeperPrefix of ['zk_', ''])
+      promtool(
+        ['check', 'metrics'],
+        await peer.metrics({ format: 'prometheus', zookeeperPrefix, labels: { zone: 'a' } }),
+      )
+  })
+
+  it("takes the rules and the dashboard's queries", () => {
+    const recorded = queries.map((expr, at) => ({
+      record: `query_${at}`,
+      expr: expr.replaceAll('$__rate_interval', '1m'),
+    }))
+    const dashboard = written('queries.yml', { groups: [{ name: 'dashboard', rules: recorded }] })
+    promtool(['check', 'rules', join(root, 'docs/monitoring/alerts.yml'), dashboard])
+  })
+
+  it('finds that each alert fires for its case, and for no healthy peer', () => {
+    const slow = (name: string) => ({
+      [`${name}_bucket{le="1"}`]: '0+0x60',
+      [`${name}_bucket{le="2.5"}`]: '0+9x60',
+      [`${name}_bucket{le="+Inf"}`]: '0+9x60',
+    })
+    const cause = (code: string) => ({ [`vivarium_health_cause{cause="${code}"}`]: '1x60' })
+    const cases: Record<string, Record<string, string>> = {
+      VivariumPeerDown: { up: '1 0x60', vivarium_info: '1 stale' },
+      VivariumNotServing: { vivarium_healthy: '0x60' },
+      VivariumQuorumAtRisk: { zk_synced_followers: '2x60', zk_quorum_size: '5x60' },
+      VivariumBroken: cause('disk-full'),
+      VivariumDisturbed: cause('clock-set'),
+      VivariumTroubled: cause('wrong-list'),
+      VivariumFrequentElections: { vivarium_elections_total: '1+1x60' },
+      VivariumFollowerLags: { vivarium_member_lag_transactions: '20000x60' },
+      VivariumSlowDisk: slow('vivarium_log_sync_duration_seconds'),
+      VivariumDiskFillsUp: { vivarium_disk_free_bytes: '1000-5x60', vivarium_disk_free_min_bytes: '100x60' },
+      VivariumEventLoopLate: slow('vivarium_event_loop_delay_seconds'),
+      VivariumLeaseLost: { 'vivarium_leases_lost_total{reason="deadline"}': '0x45 1x15' },
+      VivariumFewDescriptorsLeft: { zk_open_file_descriptor_count: '900x60', zk_max_file_descriptor_count: '1024x60' },
+    }
+    expect(Object.keys(cases)).to.have.members(rules.map(({ alert }) => alert))
+    const quiet = [
+      { up: '0x60', vivarium_healthy: '1x60', vivarium_elections_total: '1x60', vivarium_health_cause: '0x60' },
+      ...[
+        [0, 1],
+        [2, 3],
+        [3, 5],
+      ].map(([followers, voters]) => ({ zk_synced_followers: `${followers}x60`, zk_quorum_size: `${voters}x60` })),
+    ]
+    const test = (input: Record<string, string>, firing: readonly string[]) => ({
+      interval: '1m',
+      input_series: Object.entries(input).map(([series, values]) => ({ series, values })),
+      promql_expr_test: [
+        {
+          expr: 'count by (alertname) (ALERTS{alertstate="firing"})',
+          eval_time: '50m',
+          exp_samples: firing.map(name => ({ labels: `{alertname="${name}"}`, value: 1 })),
+        },
+      ],
+    })
+    const tests = [
+      ...Object.entries(cases).map(([alert, input]) => test(input, [alert])),
+      ...quiet.map(input => test(input, [])),
+    ]
+    promtool(['test', 'rules', written('tests.yml', { rule_files: [join(root, 'docs/monitoring/alerts.yml')], tests })])
+  })
+})

@@ -1,0 +1,33 @@
+/**
+ * Runs a program of a page as the members of one ensemble. Each member gets its number as argument.
+ * Free ports replace the ports 2880 to 2899 in the text.
+ */
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { RunningProgram } from '../support/running-program.js'
+import { freeBasePort } from './free-ports.js'
+
+const PORTS = 20
+
+export interface PageMembers {
+  readonly members: readonly RunningProgram[]
+  /** The free port that replaces a port of the text. */
+  port(shown: number): number
+}
+
+export async function startMembers(folder: string, text: string, count: number): Promise<PageMembers> {
+  const base = await freeBasePort(PORTS)
+  const port = (shown: number): number => base + shown - 2880
+  const file = join(folder, `members-${base}.mjs`)
+  writeFileSync(
+    file,
+    text.replaceAll(/\b28[89]\d\b/g, shown => String(port(Number(shown)))),
+  )
+  const ids = Array.from({ length: count }, (_, index) => String(index + 1))
+  return { members: ids.map(id => new RunningProgram(process.execPath, [file, id], { cwd: folder })), port }
+}
+
+/** Matches exactly this line. */
+export function exactly(line: string): RegExp {
+  return new RegExp(`^${line.replaceAll(/[^\w\s]/g, '\\$&')}$`)
+}

@@ -1,0 +1,166 @@
+/**
+ * Checks the pages for users. The mark before each ```js block says how it is tested:
+ * - `<!-- run -->`: the program runs and prints the ```text block after it. `continues`: it is the next part of the
+ *   program before it.
+ * - `<!-- file: examples/leader-job.ts -->`: the block equals that file, which runs and prints the block after it.
+ *   `unordered`: in any order. `quiet`: the page shows no output. `ports: 3`: the argument is a base port for 3.
+ * - `<!-- members: 3 -->`: it runs as three processes, and each prints the last line shown.
+ * - `<!-- shape -->`: it shows the form of a call and does not run.
+ */
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { dirname, join, normalize } from 'node:path'
+import { expect } from 'chai'
+import { builtFile, root } from '../support/built.js'
+import { RunningProgram } from '../support/running-program.js'
+import { freeBasePort } from './free-ports.js'
+import { anchorsOf, filesNamedIn, joined, linksOf, type Program, programsOf, proseOf } from './markdown.js'
+import { exactly, startMembers } from './page-members.js'
+
+const COLUMNS_MAX = 120
+const README_LINES_MAX = 200
+const LINES_OF_FIRST_PROGRAM_MAX = 15
+/** Prose must name the peer, client or caller. */
+const VAGUE = /\b(nobody|somebody|whoever|everybody)\b/i
+const KINDS = ['run', 'file', 'members', 'shape']
+/** A row of guarantees.md is one line, and lists every test that holds its promise. */
+const isListOfTests = (line: string) => /^\| [A-Z]+\d+ \|.*\.ts` \|$/.test(line)
+
+const docs = readdirSync(join(root, 'docs'))
+  .filter(name => name.endsWith('.md'))
+  .map(name => `docs/${name}`)
+const pages = ['README.md', 'CHANGELOG.md', ...docs, 'transports/README.md']
+const textOf = (page: string) => readFileSync(join(root, page), 'utf8')
+
+/** Runs the programs of a page one after another in one process, because importing the package takes longest. */
+async function outputsOf(folder: string, programs: readonly Program[]): Promise<string[][]> {
+  const mark = '--- next program'
+  const names = programs.map((_, index) => `./run-${index + 1}.mjs`)
+  for (const [index, { text }] of programs.entries()) writeFileSync(join(folder, names[index]!), text)
+  const all = join(folder, 'all.mjs')
+  writeFileSync(all, names.map(name => `await import('${name}')\nconsole.log('${mark}')\n`).join(''))
+  const program = new RunningProgram(process.execPath, [all], { cwd: folder })
+  try {
+    expect(await program.ended, program.lines.join('\n')).to.deep.equal({ code: 0, signal: null })
+  } finally {
+    await program.kill()
+  }
+  const outputs: string[][] = [[]]
+  for (const line of program.lines) line === mark ? outputs.push([]) : outputs.at(-1)!.push(line)
+  return outputs
+}
+
+for (const page of pages) {
+  const text = textOf(page)
+  const programs = programsOf(text)
+  const nameOf = ({ text }: Program) => text.split('\n').find(line => !/^(import|$)/.test(line)) ?? ''
+
+  describe(page, function () {
+    this.timeout(60_000)
+    // Inside the package, so that 'vivarium' resolves to the package by its own name, as in an application.
+    const folder = join(root, 'dist', page.replaceAll(/\W/g, '-'))
+    before(() => {
+      mkdirSync(folder, { recursive: true })
+    })
+    after(() => rmSync(folder, { recursive: true, force: true }))
+
+    it(`has at most ${COLUMNS_MAX} columns`, () => {
+      const long = text.split('\n').filter(line => [...line].length > COLUMNS_MAX && !isListOfTests(line))
+      expect(long).to.deep.equal([])
+    })
+
+    it('links to files and headings that exist', () => {
+      const broken = linksOf(text).filter(link => {
+        if (link.includes('://')) return false
+        const [path = '', anchor] = link.split('#')
+        const target = path === '' ? page : normalize(join(dirname(page), path))
+        try {
+          return anchor !== undefined && !anchorsOf(textOf(target)).has(anchor)
+        } catch {
+          return !readdirSync(join(root, dirname(target))).includes(target.split('/').at(-1)!)
+        }
+      })
+      expect(broken).to.deep.equal([])
+    })
+
+    it('names files that exist', () => {
+      const isThere = (name: string) => ['', 'lib', 'test'].some(folder => existsSync(join(root, folder, name)))
+      expect(filesNamedIn(text).filter(name => !isThere(name))).to.deep.equal([])
+    })
+
+    it('names its subjects', () => {
+      expect(proseOf(text).filter(line => VAGUE.test(line))).to.deep.equal([])
+    })
+
+    it('says of every program how it is tested, and shows what it prints', () => {
+      const kinds = programs.map(({ marks }) => KINDS.filter(kind => marks.has(kind)).length)
+      expect(
+        kinds.every(count => count === 1),
+        `${kinds}`,
+      ).to.equal(true)
+      const silent = programs.filter(
+        ({ marks, output }) => !marks.has('shape') && !marks.has('quiet') && output === undefined,
+      )
+      expect(silent.map(nameOf)).to.deep.equal([])
+    })
+
+    const together = joined(programs.filter(({ marks }) => marks.has('run')))
+    if (together.length > 0)
+      it(`prints what it shows: ${together.length} programs`, async () => {
+        builtFile('lib', 'index.js')
+        const outputs = await outputsOf(folder, together)
+        for (const [index, program] of together.entries())
+          expect(outputs[index], nameOf(program)).to.deep.equal(program.output ?? [])
+      })
+
+    for (const program of programs.filter(({ marks }) => marks.has('file'))) {
+      const file = program.marks.get('file')!
+      it(`shows ${file} as it is, and what it prints`, async () => {
+        expect(program.text).to.equal(textOf(file))
+        const built = builtFile(file.replace(/ts$/, 'js'))
+        const ports = program.marks.get('ports')
+        const args = ports === undefined ? [] : [String(await freeBasePort(Number(ports)))]
+        const started = new RunningProgram(process.execPath, [built, ...args], { cwd: folder })
+        try {
+          expect(await started.ended, started.lines.join('\n')).to.deep.equal({ code: 0, signal: null })
+          const inOrder = (lines: readonly string[]) => (program.marks.has('unordered') ? [...lines].sort() : lines)
+          if (program.marks.has('quiet')) return
+          expect(inOrder(started.lines)).to.deep.equal(inOrder(program.output!))
+        } finally {
+          await started.kill()
+        }
+      })
+    }
+
+    for (const { text, marks, output } of programs.filter(({ marks }) => marks.has('members'))) {
+      const count = Number(marks.get('members'))
+      it(`runs as ${count} processes, which end up with "${output?.at(-1)}"`, async () => {
+        builtFile('lib', 'index.js')
+        const { members } = await startMembers(folder, text, count)
+        try {
+          await Promise.all(members.map(member => member.line(exactly(output!.at(-1)!))))
+        } finally {
+          await Promise.all(members.map(member => member.kill()))
+        }
+      })
+    }
+  })
+}
+
+describe('README.md is short', () => {
+  const text = textOf('README.md')
+
+  it(`has at most ${README_LINES_MAX} lines`, () => {
+    expect(text.trimEnd().split('\n').length).to.be.at.most(README_LINES_MAX)
+  })
+
+  it(`begins with a whole program of at most ${LINES_OF_FIRST_PROGRAM_MAX} lines`, () => {
+    const [first] = programsOf(text)
+    expect(first?.marks.get('file')).to.equal('examples/single-peer.ts')
+    expect(first?.text.trimEnd().split('\n').length).to.be.at.most(LINES_OF_FIRST_PROGRAM_MAX)
+  })
+
+  it('links to every page of docs/', () => {
+    const linked = new Set(linksOf(text).map(link => link.split('#')[0]))
+    expect(docs.filter(page => !linked.has(page))).to.deep.equal([])
+  })
+})

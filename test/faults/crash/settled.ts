@@ -1,0 +1,79 @@
+/**
+ * The steps between the faults of a test: wait for all members, wait for progress, check the quiet ensemble.
+ * Before: crash-run.ts, fault-run.ts. After: cluster.ts, ledger.ts.
+ */
+import { until } from '../../../lib/testing/compliance/until.js'
+import type { Cluster } from './cluster.js'
+import type { Ledger } from './ledger.js'
+import type { PlantedBug } from './mutants.js'
+
+/** On a busy machine, starting a process alone takes seconds. */
+export const PATIENCE_MS = 90_000
+
+export function startMissing(cluster: Cluster, plant: PlantedBug | undefined): void {
+  for (const member of cluster.members) if (!cluster.running.includes(member)) cluster.start(member, plant)
+}
+
+/** Resolves when writes are acknowledged again. */
+export async function progress(cluster: Cluster, ledger: Ledger): Promise<void> {
+  ledger.progress()
+  let since = 0
+  const again = () => {
+    since += ledger.progress()
+    return since >= 50 || ledger.violations.length > 0
+  }
+  await until(`acknowledged write with members ${cluster.running.join(', ')} running`, again, PATIENCE_MS)
+}
+
+/**
+ * Pauses the writers and waits until all replicas are at one zxid, and only live sessions have ephemerals. Then checks:
+ * - All digests are equal.
+ * - Every acknowledged ephemeral of a live session exists.
+ * - Every stream shows what its replica holds.
+ *
+ * The writers stay paused.
+ */
+export async function checkLive(cluster: Cluster, ledger: Ledger): Promise<{ zxid: bigint; digest: bigint }> {
+  await until(
+    'whole ensemble',
+    () => cluster.leader !== undefined && cluster.running.length === cluster.members.length,
+    PATIENCE_MS,
+  )
+  const sessions = await cluster.pause()
+  const giveUpAt = performance.now() + PATIENCE_MS
+  for (;;) {
+    const states = [...(await cluster.states()).values()]
+    const [first] = states
+    const settled =
+      states.every(({ zxid }) => zxid === first!.zxid) &&
+      states.every(({ ephemerals }) => ephemerals.every(({ owner }) => sessions.has(owner))) &&
+      states.every(({ unseen }) => unseen.length === 0)
+    if (!settled) {
+      if (performance.now() > giveUpAt) {
+        const zxids = states.map(({ zxid }) => zxid.toString(16)).join(', ')
+        const orphans = states.flatMap(({ ephemerals }) => ephemerals.filter(({ owner }) => !sessions.has(owner)))
+        ledger.violation(
+          `replicas stay at ${zxids}; ephemerals of dead sessions: ${orphans.map(({ path }) => path).join(', ')}; ` +
+            `streams that do not show what their replica holds: ${states.flatMap(({ unseen }) => unseen).join(', ')}`,
+        )
+        return first!
+      }
+      await pause(100)
+      continue
+    }
+    if (states.some(({ digest }) => digest !== first!.digest)) {
+      ledger.violation(
+        `at 0x${first!.zxid.toString(16)} the digests are ${states.map(({ digest }) => digest.toString(16)).join(', ')}`,
+      )
+    }
+    const present = new Set(first!.ephemerals.map(({ path }) => path))
+    for (const { session, path } of ledger.ephemerals) {
+      if (sessions.has(session) && !present.has(path!)) ledger.violation(`${path} of a living session is missing`)
+    }
+    return first!
+  }
+}
+
+export function pause(ms: number): Promise<void> {
+  return new Promise(resolve => setTimeout(resolve, ms))
+}

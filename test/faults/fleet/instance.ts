@@ -1,0 +1,93 @@
+/** One process with the HTTP interface of examples/deploy/http-api.ts. Its output goes to a file, with times. */
+import { type ChildProcess, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { appendFileSync } from 'node:fs'
+import { type IncomingMessage, request } from 'node:http'
+import { createInterface } from 'node:readline'
+import { json } from 'node:stream/consumers'
+import type { StatusReport } from '../../../lib/index.js'
+import { hasUsers, localized, type Machine } from './site.js'
+
+export const HTTP_PORT = 8080
+
+export interface Launch {
+  readonly name: string
+  readonly machine: Machine
+  readonly command: readonly string[]
+  readonly env?: Readonly<Record<string, string>>
+  readonly user?: { readonly uid: number; readonly gid: number; readonly groups: readonly number[] }
+  readonly httpPort?: number
+  readonly ipc?: boolean
+}
+
+export class Instance {
+  readonly launch: Launch
+  readonly child: ChildProcess
+  /** The exit code, or the signal that ended the process. */
+  readonly exited: Promise<number | string>
+  /** Whether the load is sent here. */
+  inService = false
+  /** Whether the test has asked it to end. */
+  ending = false
+
+  constructor(launch: Launch, logFile: string) {
+    const { name, machine, command, user, ipc } = launch
+    const { PATH } = process.env
+    const asUser =
+      user && hasUsers
+        ? ['setpriv', `--reuid=${user.uid}`, `--regid=${user.gid}`, `--groups=${[user.gid, ...user.groups]}`]
+        : []
+    const [program, ...args] = [...machine.prefix, ...asUser, ...command]
+    const env = Object.entries(launch.env ?? {}).map(([key, value]) => [key, localized(value, machine)])
+    this.launch = launch
+    this.child = spawn(program!, args, {
+      cwd: '/',
+      env: { PATH, ...machine.env, ...Object.fromEntries(env) },
+      stdio: ['ignore', 'pipe', 'pipe', ipc ? 'ipc' : 'ignore'],
+    })
+    const log = (line: string) => logLine(logFile, `${name}: ${line}`)
+    log(`started at ${machine.address}`)
+    for (const input of [this.child.stdout!, this.child.stderr!]) createInterface({ input }).on('line', log)
+    this.exited = once(this.child, 'close').then(([code, signal]) => {
+      this.inService = false
+      log(`ended with ${code ?? signal}`)
+      return code ?? signal
+    })
+  }
+
+  /** Rejects unless the answer is 200. */
+  async ask(method: string, path: string, timeoutMs = 20_000, port = this.launch.httpPort ?? HTTP_PORT) {
+    const options = { host: this.launch.machine.address, port, method, path, signal: AbortSignal.timeout(timeoutMs) }
+    const response = await new Promise<IncomingMessage>((resolve, reject) => {
+      request(options, resolve).on('error', reject).end()
+    })
+    const body = await json(response)
+    if (response.statusCode !== 200) throw new Error(`${this.launch.name}: ${JSON.stringify(body)}`)
+    return body
+  }
+
+  /** Rejects with the reasons if the instance is not ready. Zxids arrive as text. */
+  async status(): Promise<StatusReport> {
+    await this.ask('GET', '/readyz')
+    return (await this.ask('GET', '/status')) as StatusReport
+  }
+
+  /** Rejects unless the process ends with code 0 within the grace period. */
+  async stop(signal: NodeJS.Signals, graceMs: number): Promise<void> {
+    const limit = setTimeout(() => this.child.kill('SIGKILL'), graceMs)
+    const outcome = await this.kill(signal)
+    clearTimeout(limit)
+    if (outcome !== 0) throw new Error(`${this.launch.name} ended with ${outcome} after ${signal}`)
+  }
+
+  kill(signal: NodeJS.Signals = 'SIGKILL'): Promise<number | string> {
+    this.inService = false
+    this.ending = true
+    this.child.kill(signal)
+    return this.exited
+  }
+}
+
+export function logLine(file: string, line: string): void {
+  appendFileSync(file, `${(performance.now() / 1000).toFixed(3)} ${line}\n`)
+}

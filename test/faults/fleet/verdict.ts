@@ -1,0 +1,81 @@
+/** Judges a fleet and the figures of a step. Counts are always judged, times only on request. */
+import type { StatusReport } from '../../../lib/index.js'
+import type { LoadFigures } from './load.js'
+
+/** A stop may pass its yardstick by this, or by half: during a change, processes start and end on the same cores. */
+export const NOISE_MS = 150
+
+/** `restart`: all members are killed and started again, at their addresses. */
+export type Yardstick = 'failover' | 'restart'
+
+export interface Expectation {
+  /** @default 3 */
+  readonly voters?: number
+  readonly electionsMax?: number
+  /** The step measures this yardstick. */
+  readonly measures?: Yardstick
+  /** Writes stop for no longer than in this yardstick. */
+  readonly within?: Yardstick
+  /** A session may expire, or the majority is gone for a while. Otherwise no write to a staying member may fail. */
+  readonly outage?: boolean
+}
+
+export interface StepResult extends Readonly<LoadFigures> {
+  readonly name: string
+  readonly expected: Expectation
+  readonly tookMs: number
+  readonly elections: number
+}
+
+export type View = Pick<StatusReport, 'id' | 'role' | 'leader' | 'epoch' | 'members'>
+
+/** Why these peers are not one whole ensemble with that many voters. */
+export function disagreement(views: readonly View[], voters: number): string | undefined {
+  const idsOf = (all: readonly { id: number }[]) => String(all.map(({ id }) => id).sort((a, b) => a - b))
+  const leaders = views.filter(({ role }) => role === 'leading')
+  if (leaders.length !== 1) return `${leaders.length} peers lead`
+  const voting = views.filter(({ role }) => role !== 'observing')
+  if (voting.length !== voters) return `peers ${idsOf(voting)} vote, and ${voters} should`
+  for (const { id, leader, epoch, members } of views) {
+    const participants = idsOf(members.filter(({ role }) => role === 'participant'))
+    if (leader !== leaders[0]!.id || epoch !== leaders[0]!.epoch) return `peer ${id} follows another leader`
+    if (idsOf(members) !== idsOf(views)) return `peer ${id} lists ${idsOf(members)}, and ${idsOf(views)} run`
+    if (participants !== idsOf(voting)) return `peer ${id} lists the voters ${participants}`
+  }
+  return undefined
+}
+
+/** The longest stop among the steps that measure the yardstick of this step. */
+function yardstickMs({ expected }: StepResult, all: readonly StepResult[]): number | undefined {
+  if (expected.within === undefined) return undefined
+  return Math.max(0, ...all.filter(each => each.expected.measures === expected.within).map(each => each.stopMs))
+}
+
+export function violations(step: StepResult, all: readonly StepResult[], timing: boolean): string[] {
+  const { name, expected, elections, failures, stopMs } = step
+  const { electionsMax = Infinity, outage, within } = expected
+  const limitMs = yardstickMs(step, all) ?? Infinity
+  const isLonger = stopMs > limitMs + Math.max(NOISE_MS, limitMs / 2)
+  const found = [
+    elections > electionsMax && `${elections} elections, of at most ${electionsMax}`,
+    failures.length > 0 && !outage && `${failures.length} writes failed, the first with ${failures[0]}`,
+    timing && isLonger && `writes stopped for ${ms(stopMs)}, in a ${within} for ${ms(limitMs)}`,
+  ]
+  return found.filter(each => each !== false).map(each => `${name}: ${each}`)
+}
+
+export function table(title: string, steps: readonly StepResult[]): string {
+  const head = [title, 'took', 'writes', 'failed', 'elections', 'slowest', 'stop', 'yardstick']
+  const rows = steps.map(step => {
+    const { name, tookMs, writes, failures, elections, slowestMs, stopMs } = step
+    const times = [slowestMs, stopMs, yardstickMs(step, steps)].map(each => (each === undefined ? '' : ms(each)))
+    return [`  ${name}`, `${(tookMs / 1000).toFixed(1)} s`, writes, failures.length, elections, ...times].map(String)
+  })
+  return [head, ...rows]
+    .map(([first, ...rest]) => (first!.padEnd(46) + rest.map(cell => cell.padStart(10)).join('')).trimEnd())
+    .join('\n')
+}
+
+function ms(value: number): string {
+  return `${Math.round(value)} ms`
+}

@@ -1,0 +1,57 @@
+/**
+ * The decoders of TLS and SASL. stores/ has one certificate and no key, in four forms of
+ * `openssl pkcs12 -export -nokeys -iter 1 -passout pass:fuzz`. Three have no MAC, so that changes reach their content.
+ * Before: decoders.ts.
+ */
+import { X509Certificate } from 'node:crypto'
+import { readFileSync } from 'node:fs'
+import { readJaasUsers } from '../../../lib/cli/zoo-cfg/cfg-jaas.js'
+import { hasCode } from '../../../lib/model/errors.js'
+import { DigestMd5Client } from '../../../lib/platform/auth/digest-md5-client.js'
+import { DigestMd5Server } from '../../../lib/platform/auth/digest-md5-server.js'
+import { pemBlocks } from '../../../lib/platform/auth/key-store.js'
+import { readPkcs12 } from '../../../lib/platform/auth/pkcs12.js'
+import { subjectOf } from '../../../lib/platform/auth/x509-subject.js'
+import type { Decoder } from './decoders.js'
+
+const store = (name: string) => readFileSync(new URL(`stores/${name}.p12`, import.meta.url))
+const certificate = () => readPkcs12(store('plain'), '')[0]!.der
+const user = { username: 'j"ö\\rg', password: 'secret' }
+const server = new DigestMd5Server(new Map([[user.username, user.password]]), Buffer.alloc(18, 1))
+const client = new DigestMd5Client(user, Buffer.alloc(18, 2))
+const inToken = (error: unknown) => hasCode(error, 'AUTH_FAILED')
+const inFile = (error: unknown) => hasCode(error, 'BAD_OPTIONS')
+
+export const authDecoders: readonly Decoder[] = [
+  {
+    name: 'SASL challenge',
+    samples: () => [server.challenge],
+    decode: bytes => client.respond(bytes),
+    isTyped: inToken,
+  },
+  {
+    name: 'SASL response',
+    samples: () => [client.respond(server.challenge)],
+    decode: bytes => server.verify(bytes),
+    isTyped: inToken,
+  },
+  { name: 'X.509 subject', samples: () => [certificate()], decode: subjectOf, isTyped: inFile },
+  {
+    name: 'PKCS#12',
+    samples: () => ['aes', 'rc2', '3des', 'plain'].map(store),
+    decode: bytes => readPkcs12(bytes, 'fuzz'),
+    isTyped: inFile,
+  },
+  {
+    name: 'PEM',
+    samples: () => [Buffer.from(String(new X509Certificate(certificate())).repeat(2))],
+    decode: bytes => pemBlocks(bytes, 'CERTIFICATE'),
+    isTyped: inFile,
+  },
+  {
+    name: 'JAAS file',
+    samples: () => [Buffer.from('/* a */ Server { // b\n a.B required user_a="x\\"\\101" user_b=y; };\nClient {};')],
+    decode: bytes => readJaasUsers(bytes.toString(), 'Server'),
+    isTyped: inFile,
+  },
+]

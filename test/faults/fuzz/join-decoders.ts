@@ -1,0 +1,42 @@
+/** The decoders of inquiries and their answers. Before: decoders.ts. */
+import { chooseFounders, seatAmong } from '../../../lib/host/join/initial-voters.js'
+import { decodeAnswer, decodeInquiry, encodeJoinMessage } from '../../../lib/host/join/message-codec.js'
+import type { Answer, Question } from '../../../lib/host/join/messages.js'
+import { hasCode } from '../../../lib/model/errors.js'
+import { newcomer } from '../../unit/host/join/joining-peers.js'
+import type { Decoder } from './decoders.js'
+
+const standing = newcomer(1, { zone: 'zöne', clientAddress: '[::1]:2181' })
+const founders = chooseFounders([standing, newcomer(2), newcomer(3)], 3)
+const ballot = { round: 7, by: standing.self.incarnation }
+const plan = { ballot, founders }
+const seat = seatAmong(founders, founders[0]!.id)
+
+const questions: readonly Question[] = [
+  { kind: 'survey' },
+  { kind: 'prepare', ballot },
+  { kind: 'accept', plan },
+  { kind: 'admit', founding: 'f00d' },
+]
+const answers: readonly Answer[] = [
+  {
+    ...standing,
+    knows: ['memory://2'],
+    pledges: { promised: ballot, accepted: plan, chosen: founders, witness: true },
+  },
+  { kind: 'member', ...seat, serving: false, founders },
+  { kind: 'admitted', seat },
+  { kind: 'displaced' },
+  { kind: 'refused', reason: 'it has no quorum' },
+]
+const json = { encode: encodeJoinMessage, loose: true, isTyped: (error: unknown) => hasCode(error, 'PROTOCOL_ERROR') }
+
+export const joinDecoders: readonly Decoder[] = [
+  {
+    ...json,
+    name: 'inquiry',
+    samples: () => questions.map(each => encodeJoinMessage({ ...each, ensemble: 'fuzz', from: standing.self })),
+    decode: decodeInquiry,
+  },
+  { ...json, name: 'answer to an inquiry', samples: () => answers.map(encodeJoinMessage), decode: decodeAnswer },
+]

@@ -1,0 +1,45 @@
+/**
+ * The readers of member lists. A request that they accept must give a list that every replica can read back.
+ * Before: decoders.ts.
+ */
+import assert from 'node:assert/strict'
+import { hasCode } from '../../../lib/model/errors.js'
+import { changeComplaints, changedMembers } from '../../../lib/model/members/changed-members.js'
+import { memberLines } from '../../../lib/model/members/member-lines.js'
+import { isLoggedList, type MemberChange } from '../../../lib/model/members/member-list.js'
+import { readConfigText } from '../../../lib/model/members/server-lines.js'
+import { memberChange } from '../../../lib/zookeeper/jute/extensions.js'
+import { JuteReader } from '../../../lib/zookeeper/jute/reader.js'
+import { changeOf, recordOf } from '../../../lib/zookeeper/jute/reconfig-text.js'
+import { JuteWriter } from '../../../lib/zookeeper/jute/writer.js'
+import type { Decoder } from './decoders.js'
+
+const LINES = ['server.1=a:1:2;3', 'server.2=[::1]:1:2:participant;;b:4', 'server.3=memory://c:observer;c:5;6']
+const WHOLE = [...LINES, 'group.1=1:2', 'weight.1=3', 'version=1a'].join('\n')
+const present = readConfigText(LINES.join('\n'))
+
+function judged(change: MemberChange): void {
+  if (changeComplaints(present.members, change).length > 0) return
+  const members = changedMembers(present.members, change)
+  assert(isLoggedList({ ...present, members }))
+  assert(memberLines(members).every(line => !/[\r\n]/.test(line)))
+}
+
+function ofText(name: string, sample: string, read: (text: string) => unknown): Decoder {
+  const isTyped = (error: unknown) => hasCode(error, 'PROTOCOL_ERROR')
+  return { name, samples: () => [Buffer.from(sample)], decode: bytes => read(bytes.toString()), isTyped }
+}
+
+export const memberDecoders: readonly Decoder[] = [
+  ofText('reconfig as text', `${LINES.join()}|2, 7|${WHOLE}`, text => {
+    const [joiningServers = null, leavingServers = null, newMembers = null] = text.split('|')
+    judged(changeOf({ ...recordOf({}), joiningServers, leavingServers }))
+    judged(changeOf({ ...recordOf({}), newMembers }))
+    readConfigText(text)
+  }),
+  ofText('reconfig as JSON', JSON.stringify({ join: present.members, leave: [2], version: present.version }), text => {
+    const writer = new JuteWriter()
+    writer.text(text)
+    judged(memberChange.read(new JuteReader(writer.take())))
+  }),
+]

@@ -1,0 +1,170 @@
+/**
+ * One phase of the fault test: an ensemble of processes, clients at every member, and faults of one kind, cycle by
+ * cycle.
+ * - After each fault a leader is established within 2 × initLimit of when one is possible. Writes are acknowledged,
+ *   every member serves, and every member's streams show a beat of every member.
+ * - Every few cycles, and at the end, all digests are equal and the streams show what is there.
+ * - At the end the disks are read, and all reports of the clients are checked (crash/verify.ts).
+ */
+
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { until } from '../../../lib/testing/compliance/until.js'
+import { checkAnswers } from '../crash/answers.js'
+import { Cluster, type MemberNumber } from '../crash/cluster.js'
+import { Ledger } from '../crash/ledger.js'
+import type { PlantedBug } from '../crash/mutants.js'
+import type { Network } from '../crash/network.js'
+import { type Pace, TICK_MS } from '../crash/protocol.js'
+import { Chance } from '../crash/random.js'
+import { checkLive, PATIENCE_MS, pause, startMissing } from '../crash/settled.js'
+import { verifyDisks } from '../crash/verify.js'
+import { inflict, type PhaseKind, whoServes } from './cycles.js'
+
+export interface PhaseOptions {
+  readonly kind: PhaseKind
+  readonly members: number
+  readonly cycles: number
+  /** The number of earlier cycles of this kind. It continues the rotation of faults across ensembles. */
+  readonly before?: number
+  readonly seed: number
+  readonly network: (members: number, chance: Chance) => Promise<Network>
+  readonly plant?: PlantedBug | undefined
+  readonly say: (line: string) => void
+}
+
+export interface CycleResult {
+  readonly kind: string
+  /** From the moment when service became possible again to the first acknowledged write that began after it. */
+  readonly unavailableMs: number
+  /** From the same moment to the next established leader; 0 if the old leader continued. */
+  readonly leaderMs: number
+}
+
+export interface PhaseResult {
+  readonly options: PhaseOptions
+  readonly cycles: readonly CycleResult[]
+  readonly elections: number
+  readonly acknowledged: number
+  readonly unknown: number
+  readonly confirmedReads: number
+  readonly violations: readonly string[]
+}
+
+/** The default of a peer, in ticks. */
+const INIT_LIMIT_TICKS = 10
+export const LEADER_WITHIN_MS = 2 * INIT_LIMIT_TICKS * TICK_MS
+const SESSION_TIMEOUT_MS = 1000
+const PAUSE_MS_MAX = 10 * SESSION_TIMEOUT_MS
+const CYCLES_PER_CHECK = 10
+
+export async function runPhase(options: PhaseOptions): Promise<PhaseResult> {
+  const { kind, members, cycles: count, before = 0, seed, plant, say } = options
+  const chance = new Chance(seed)
+  const directory = await mkdtemp(join(tmpdir(), 'vivarium-faults-'))
+  const ledger = new Ledger()
+  const network = await options.network(members, chance)
+  const pace: Pace = { burstPauseMs: 100, sessionTimeoutMs: SESSION_TIMEOUT_MS, observe: true }
+  const cluster = new Cluster({ directory, seed, members, network, pace }, ledger)
+  const firstServed = (since: bigint, at: readonly MemberNumber[]) =>
+    ledger.firstEndAfter(
+      since,
+      at.flatMap(member => cluster.writersOf(member)),
+    )
+  const resumed = (since: bigint, at: readonly MemberNumber[]) =>
+    until(
+      () => `acknowledged write at ${at.join(' or ')}; ${describe(cluster)}`,
+      () => firstServed(since, at) !== undefined || ledger.violations.length > 0,
+      PATIENCE_MS,
+    )
+  const cycles: CycleResult[] = []
+  let beat = 0
+  const everybodyWorks = async (): Promise<void> => {
+    await until(
+      () => `ensemble in which everybody serves; ${describe(cluster)}`,
+      () => whoServes(cluster).length === members || ledger.violations.length > 0,
+      PATIENCE_MS,
+    )
+    cluster.beat(++beat)
+    const seen = () =>
+      cluster.members.every(member => cluster.members.every(beater => cluster.seen(member, beater) >= beat))
+    await until(
+      () => `beat ${beat} of everybody in the streams of everybody; ${describe(cluster)}`,
+      () => seen() || ledger.violations.length > 0,
+      PATIENCE_MS,
+    )
+  }
+  try {
+    startMissing(cluster, plant)
+    await everybodyWorks()
+    for (let cycle = 0; cycle < count && ledger.violations.length === 0; cycle++) {
+      await pause(chance.between(50, 1000))
+      await until('leader', () => cluster.leader !== undefined, PATIENCE_MS)
+      const setting = { cluster, network, chance, plant, cycle: before + cycle, pauseMsMax: PAUSE_MS_MAX, resumed }
+      const { kind: what, what: details, since, at } = await inflict(kind, setting)
+      await resumed(since, at)
+      checkAnswers(cluster.established, ledger)
+      const served = firstServed(since, at)
+      if (served === undefined) break
+      const leader = cluster.established.find(each => each.at > since && each.at < served)
+      const result: CycleResult = {
+        kind: what,
+        unavailableMs: msBetween(since, served),
+        leaderMs: leader === undefined ? 0 : msBetween(since, leader.at),
+      }
+      cycles.push(result)
+      say(
+        `${String(cycle + 1).padStart(4)}  ${kind} ${what}: ${details}; leader after ${result.leaderMs} ms, ` +
+          `service after ${result.unavailableMs} ms; acknowledged ${ledger.counts.acknowledged}`,
+      )
+      if (result.leaderMs > LEADER_WITHIN_MS)
+        ledger.violation(`a leader after ${result.leaderMs} ms, more than ${LEADER_WITHIN_MS} (${what}: ${details})`)
+      await everybodyWorks()
+      if ((cycle + 1) % CYCLES_PER_CHECK === 0 && cycle + 1 < count) {
+        await checkLive(cluster, ledger)
+        cluster.resume()
+      }
+    }
+    if (ledger.violations.length === 0) {
+      const live = await checkLive(cluster, ledger)
+      await cluster.kill(...cluster.running)
+      const dataDirs = cluster.members.map(member => cluster.dataDir(member))
+      await verifyDisks(dataDirs, live, cluster.established, ledger)
+    }
+    checkAnswers(cluster.established, ledger)
+  } catch (error) {
+    checkAnswers(cluster.established, ledger)
+    ledger.violation(error instanceof Error ? (error.stack ?? error.message) : String(error))
+  } finally {
+    await cluster.kill(...cluster.running)
+    await network.close()
+  }
+  if (ledger.violations.length === 0) await rm(directory, { recursive: true, force: true })
+  else say(`the data of the members are in ${directory}`)
+  const { acknowledged, unknown } = ledger.counts
+  return {
+    options,
+    cycles,
+    elections: cluster.established.length,
+    acknowledged,
+    unknown,
+    confirmedReads: ledger.confirmedReads.length,
+    violations: ledger.violations,
+  }
+}
+
+function describe(cluster: Cluster): string {
+  return cluster.running
+    .map(member => {
+      const status = cluster.status(member)
+      if (status === undefined) return `${member}: not open`
+      const links = status.troubles.length === 0 ? '' : ` (${status.troubles.join('; ')})`
+      return `${member}: ${status.role} in epoch ${status.epoch}${status.serving ? ', serving' : ''}${links}`
+    })
+    .join(', ')
+}
+
+function msBetween(from: bigint, to: bigint): number {
+  return Number((to - from) / 1_000_000n)
+}

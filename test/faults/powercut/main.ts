@@ -1,0 +1,49 @@
+/**
+ * npm run test:powercut -- [--cuts 500] [--seed S] [--plant unsynced|unsynced-log|mark-first|no-directory-sync]
+ *
+ * A seed fixes the steps and the random choices. The file operations that they meet vary a little with the timing of
+ * threads. After a violation it exits with code 1, and prints the violation and the command that repeats the run.
+ * Without strace (Debian: apt-get install strace) it cannot record. It says so and exits with code 0.
+ */
+import { parseArgs } from 'node:util'
+import { type PlantedBug, plantedBugs } from './mutants.js'
+import { runPowerCutTest } from './powercut-run.js'
+import { cannotRecord } from './trace.js'
+
+const { values } = parseArgs({
+  options: { cuts: { type: 'string', default: '500' }, seed: { type: 'string' }, plant: { type: 'string' } },
+})
+const cuts = Number(values.cuts)
+const seed = values.seed === undefined ? Math.floor(Math.random() * 2 ** 31) : Number(values.seed)
+const planted = values.plant as PlantedBug | undefined
+if (!Number.isInteger(cuts) || cuts < 1 || !Number.isInteger(seed))
+  throw new Error('--cuts and --seed are whole numbers')
+if (planted !== undefined && !plantedBugs.includes(planted))
+  throw new Error(`--plant is one of ${plantedBugs.join(', ')}`)
+
+const reason = cannotRecord()
+if (reason !== undefined) console.log(`power cut test: SKIPPED, ${reason}`)
+else {
+  const what = planted === undefined ? '' : `, planted bug ${planted}`
+  console.log(`power cut test: ${cuts} cuts, seed ${seed}${what}`)
+  const began = performance.now()
+  const { violations, verdicts, refusedUnordered, acknowledged } = await runPowerCutTest({
+    cuts,
+    seed,
+    planted,
+    say: console.log,
+  })
+  console.log(
+    `${acknowledged} steps acknowledged; images: ${verdicts.found} whole, ${verdicts.lost} with a loss, ${verdicts.refused} refused ` +
+      `(${refusedUnordered} of them where names keep no order); took ${Math.round((performance.now() - began) / 1000)} s`,
+  )
+  if (violations.length === 0) console.log('passed: everything acknowledged is there, and nothing else')
+  else {
+    for (const violation of violations.slice(0, 20)) console.log(`VIOLATION: ${violation}`)
+    if (violations.length > 20) console.log(`and ${violations.length - 20} more`)
+    console.log(
+      `again: npm run test:powercut -- --cuts ${cuts} --seed ${seed}${planted === undefined ? '' : ` --plant ${planted}`}`,
+    )
+    process.exitCode = 1
+  }
+}

@@ -1,0 +1,272 @@
+/** The admin page in Chromium, used as an operator uses it. It needs a build, which has the page's script. */
+import { readFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import { expect } from 'chai'
+import { type Client, op, type Peer, raw, text } from '../../../lib/index.js'
+import { Lock } from '../../../lib/recipes/index.js'
+import { Browser, installedBrowser } from '../../support/browser.js'
+import type { Page } from '../../support/browser-page.js'
+import { builtFile } from '../../support/built.js'
+import { cleanUp, later, openPeers, type Site, serve, TOKEN } from './served.js'
+
+const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8')
+const CONFIG = '{"currency":"EUR","id":9007199254740993,"beta":false}'
+const textsOf = (selector: string) =>
+  `[...document.querySelectorAll(${JSON.stringify(selector)})].map(each => each.textContent)`
+
+describe('the admin page in a browser', function () {
+  this.timeout(120_000)
+  let browser: Browser | undefined
+  let peer: Peer
+  let zk: Client<string>
+  let site: Site
+  let page: Page
+  /** The site that the page was opened at. */
+  let opened: Site
+
+  async function open(place: string, at = site, token = TOKEN): Promise<void> {
+    opened = at
+    page = await browser!.open(`${at.url}#token=${token}`)
+    await page.until("location.hash === '#/members'")
+    await go(place)
+  }
+  const go = (place: string) => page.evaluate(`location.hash = ${JSON.stringify(`#/${place}`)}`)
+  const tree = (path: string) => `tree?${new URLSearchParams({ path })}`
+  const has = (selector: string, texts: readonly string[]) =>
+    page.until(`JSON.stringify(${textsOf(selector)}) === ${JSON.stringify(JSON.stringify(texts))}`)
+
+  /** Light on a desk, and dark on a phone. */
+  async function checkAccessibility(what: string): Promise<void> {
+    if (!(await page.evaluate("'axe' in window"))) await page.evaluate(AXE)
+    for (const [width, scheme] of [[1280, 'light'] as const, [360, 'dark'] as const]) {
+      await page.emulate(width, 800, scheme)
+      const violations = await page.evaluate(`axe.run({ preload: false, resultTypes: ['violations'] })
+          .then(({ violations }) => violations.map(({ id, nodes }) => id + ' ' + nodes[0].html))`)
+      expect(violations, `${what}, ${scheme}`).to.deep.equal([])
+      expect(await page.evaluate('document.documentElement.scrollWidth'), what).to.be.at.most(width)
+    }
+  }
+
+  before(async function () {
+    const file = installedBrowser()
+    if (file === undefined) {
+      console.log('      skipped: Chromium is not installed')
+      this.skip()
+    }
+    builtFile('lib', 'monitoring', 'admin', 'page', 'main.js')
+    browser = new Browser(file)
+    peer = (await openPeers(1))[0]!
+    zk = await peer.client({ codec: text, sessionTimeoutMs: 40_000 })
+    site = await serve(peer)
+    await zk.create('/shop/config', CONFIG, { parents: true })
+  })
+
+  afterEach(async () => {
+    const { mishaps, requests } = page
+    await page.close()
+    expect(mishaps).to.deep.equal([])
+    expect(requests.filter(url => !url.startsWith(opened.url) || url.split('#')[0]!.includes(TOKEN))).to.deep.equal([])
+  })
+
+  after(async () => {
+    await browser?.close()
+    await cleanUp()
+  })
+
+  it('signs in and browses by keyboard, shows a value in three forms, and follows a change', async () => {
+    await open('tree', site, 'not-the-token-of-these-tests')
+    await page.shows('The token is wrong')
+    await checkAccessibility('the sign-in')
+    await page.emulate(1280, 800, 'light')
+    await page.fill('input[type=password]', TOKEN)
+    await page.press('Enter')
+    await page.shows('zookeeper')
+    await page.press('/')
+    for (const key of ['Tab', 'Tab', 'End']) await page.press(key)
+    expect(await page.evaluate('document.activeElement.textContent')).to.equal('zookeeper')
+    await page.click('shop')
+    await page.shows('config')
+    expect(await page.evaluate('document.activeElement.textContent')).to.equal('Tree at /shop')
+    for (const key of ['/', 'Tab', 'ArrowDown', 'Enter']) await page.press(key)
+    await page.shows('"id": 9007199254740993')
+    await page.click('Hex')
+    await page.shows('000000  7b 22 63 75')
+    await page.click('Text')
+    await page.shows(CONFIG)
+    await zk.set('/shop/config', CONFIG.replace('EUR', 'CHF'))
+    await page.shows('"CHF"')
+    expect(await page.evaluate('document.activeElement.textContent')).to.equal('Text')
+  })
+
+  it('shows the difference before saving, and overwrites nothing in a conflict', async () => {
+    await zk.create('/edited', CONFIG)
+    await open(tree('/edited'))
+    await page.click('Edit')
+    const draft = String(await page.evaluate("document.querySelector('textarea').value")).replace('EUR', 'USD')
+    await page.fill('textarea', `${draft},`)
+    await page.click('Review changes')
+    await page.shows('This is not valid JSON')
+    await page.fill('textarea', draft)
+    await page.click('Members')
+    await page.shows('Member 1')
+    await go(tree('/edited'))
+    await page.click('Review changes')
+    await has('del, ins', ['-   "currency": "EUR",', '+   "currency": "USD",'])
+
+    const theirs = CONFIG.replace('false', 'true')
+    await zk.set('/edited', theirs)
+    await page.shows('Changed meanwhile')
+    await page.click('Save')
+    await page.shows('Another client has written version 1')
+    await has('ins', ['+   "beta": true', '+   "currency": "USD",', '+   "beta": false'])
+    expect((await zk.get('/edited')).value).to.equal(theirs)
+    await checkAccessibility('a conflict')
+
+    await page.click('Overwrite version 1')
+    await has('pre.json', [draft])
+    const { value, stat } = await zk.get('/edited')
+    expect([value, stat.version]).to.deep.equal([CONFIG.replace('EUR', 'USD'), 2])
+  })
+
+  it('creates a znode, edits it as hex, and deletes it', async () => {
+    await open(tree('/shop'))
+    await page.click('New child')
+    await page.fill('dialog input', 'new')
+    await page.press('Enter')
+    // The parent has no data either.
+    await has('.crumbs a', ['root', 'shop', 'new'])
+    await page.shows('This znode has no data')
+    await page.click('Hex')
+    await page.click('Edit')
+    await page.fill('textarea', '00 ff')
+    await page.click('Review changes')
+    await page.click('Save')
+    await page.shows('000000  00 ff')
+    expect([...(await zk.withCodec(raw).get('/shop/new')).value!]).to.deep.equal([0, 255])
+    await page.until(`${textsOf('dd')}.includes('2 B')`)
+    await page.click('Delete')
+    await page.click('Delete it')
+    await page.shows('1 child')
+    expect(await zk.exists('/shop/new')).to.equal(undefined)
+  })
+
+  it('O3: shows hostile names and values as they were typed', async () => {
+    const value = '</pre><script>alert(2)</script><img src=leak.png>\n\nevent: tree\ndata: {}\u2028\n\n'
+    const names = [
+      '<img src=x onerror=alert(1)>',
+      '"><svg onload=alert(1)>',
+      '#?&=%2F+ ..',
+      '__proto__',
+      'a\u2028\u202eb',
+    ]
+    await zk.create('/hostile', value)
+    for (const name of names)
+      await zk.create(`/hostile/${name}`, JSON.stringify({ [name]: value }), { ephemeral: true })
+    const watch = zk.data$(`/hostile/${names[0]}`).subscribe()
+    await using _ = await new Lock(zk, `/${names[1]}`, { name: names[0] }).acquire()
+    await open(tree('/hostile'))
+    await has('pre', [value])
+    for (const name of names) {
+      await has('.children td a', [...names].sort())
+      await page.click(name)
+      await has('pre', [JSON.stringify({ [name]: value }, undefined, 2)])
+      await has('.crumbs a', ['root', 'hostile', name])
+      await page.click('hostile')
+    }
+    for (const screen of ['Sessions', 'Locks', 'Watches']) {
+      await page.click(screen)
+      await has('h1', [screen])
+      await page.shows(names[0]!)
+      expect(await page.evaluate(textsOf('main :is(img, svg, script)'))).to.deep.equal([])
+    }
+    watch.unsubscribe()
+    await go(tree('/<b>missing'))
+    await page.shows('NO_NODE')
+    expect(await page.evaluate(textsOf('main b'))).to.deep.equal([])
+  })
+
+  it('passes the checks of axe on its screens, light and wide, and dark on a phone', async () => {
+    await using _ = await new Lock(zk, '/lock', { name: 'web-1' }).acquire()
+    const watch = zk.data$('/shop/config').subscribe()
+    await open('members')
+    const screens = [
+      ['members', 'Member 1'],
+      ['sessions', 'Owner'],
+      ['watches', '/shop/config'],
+      ['locks', 'web-1'],
+      ['elections', 'First seen'],
+      [tree('/shop/config'), 'currency'],
+    ] as const
+    for (const [place, shown] of screens) {
+      await go(place)
+      await page.shows(shown)
+      await checkAccessibility(place)
+    }
+    watch.unsubscribe()
+  })
+
+  it('passes the checks of axe in its dialogs, also with a refusal, and gives the focus back', async () => {
+    await zk.create('/asked/child', '', { parents: true })
+    await open(tree('/asked'))
+    await page.click('New child')
+    await page.fill('dialog input', 'child')
+    await checkAccessibility('the dialog that creates')
+    await page.press('Enter')
+    await page.shows('NODE_EXISTS A znode with this name exists already.')
+    await checkAccessibility('a refusal in a dialog')
+    await page.press('Escape')
+    await page.until("document.activeElement.textContent === 'New child'")
+    await go(tree('/asked/child'))
+    await page.shows('0 children')
+    await page.click('Delete')
+    await page.shows('cannot be undone')
+    await checkAccessibility('the dialog that deletes')
+    await page.click('Cancel')
+    await page.until("document.activeElement.textContent === 'Delete'")
+  })
+
+  it('shows a change of leader while it is open, then the loss of the quorum', async () => {
+    const peers = await openPeers(3)
+    const leader = peers.find(({ status }) => status.role === 'leading')!
+    const [own, third] = peers.filter(each => each !== leader) as [Peer, Peer]
+    await open('members', await serve(own))
+    const cardOf = ({ id }: Peer) => `document.querySelector('[aria-label="Member ${id}"]')?.innerText`
+    await page.until(`${cardOf(leader)}?.includes('leader')`)
+    await leader.close()
+    await page.until(`/unreachable[^]*member-down/.test(${cardOf(leader)})`)
+    await page.until(`${textsOf('[role=status]')}.some(said => /Member (${own.id}|${third.id}) leads/.test(said))`)
+    await checkAccessibility('a member that is down')
+    await page.click('Elections')
+    await page.until(`${textsOf('[aria-label=Leaders] td')}.includes('Member ${leader.id}')`)
+    await page.until(`${textsOf('[aria-label=Leaders] td')}.some(name => /Member (${own.id}|${third.id})/.test(name))`)
+    await page.until("document.querySelectorAll('.lanes rect').length >= 3")
+    await third.close()
+    await page.shows('Not serving')
+    await page.click('Tree')
+    await page.shows('this member cannot read the tree')
+  })
+
+  it('pages and filters 100,000 children, with a hundred rows in the document', async () => {
+    const big = (await openPeers(1))[0]!
+    const writer = await big.client({ sessionTimeoutMs: 40_000, timeout: 100_000 })
+    later(() => writer.close())
+    const nameOf = (index: number) => `job-${`${index}`.padStart(6, '0')}`
+    await writer.create('/jobs')
+    for (let at = 0; at < 100_000; at += 1000)
+      await writer.multi(
+        Array.from({ length: 1000 }, (_, index) => op.create<Uint8Array>(`/jobs/${nameOf(at + index)}`)),
+      )
+    await open(tree('/jobs'), await serve(big))
+    await page.shows('1 to 100 of 100,000')
+    await page.click('Last')
+    await page.shows('99,901 to 100,000 of 100,000')
+    await has(
+      '.children td a',
+      Array.from({ length: 100 }, (_, index) => nameOf(99_900 + index)),
+    )
+    await page.fill('input[type=search]', '54321')
+    await has('.children td a', ['job-054321'])
+    await writer.delete('/jobs/job-054321')
+    await page.shows('99,999 children')
+  })
+})

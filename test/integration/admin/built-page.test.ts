@@ -1,0 +1,38 @@
+/** The files of the admin page, as each form of the built package finds them. Needs a build. */
+import { createRequire } from 'node:module'
+import { pathToFileURL } from 'node:url'
+import { expect } from 'chai'
+import { builtFile } from '../../support/built.js'
+import { cleanUp, later, listen, openPeers, Site } from './served.js'
+
+const forms = {
+  'ES modules': () => import(pathToFileURL(builtFile('lib', 'http', 'index.js')).href),
+  CommonJS: async () => createRequire(import.meta.url)(builtFile('commonjs', 'lib', 'http', 'index.js')),
+}
+
+describe('the built admin page', function () {
+  this.timeout(60_000)
+  afterEach(cleanUp)
+
+  for (const [form, load] of Object.entries(forms))
+    it(`has every module of its script, and no other file, as ${form}`, async () => {
+      const [peer] = await openPeers(1)
+      const admin = (await load()).adminHandler(peer)
+      later(() => admin.close())
+      const site = new Site(`${await listen(admin)}/`, admin.token)
+      const modules = new Set(['./main.js'])
+      for (const module of modules) {
+        const { status, text } = await site.ask(module.replace('./', '-/'))
+        expect([status, /^\.\/[\w-]+\.js$/.test(module), text.includes('require(')], module).to.deep.equal([
+          200,
+          true,
+          false,
+        ])
+        for (const [, imported] of text.matchAll(/^import .* from '(.*)'/gm)) modules.add(imported!)
+      }
+      expect(modules.size).to.be.above(10)
+      for (const path of ['-/guard.js', '-/../guard.js', '-/..%2Fguard.js', '-/answers.d.ts'])
+        expect((await site.ask(path)).status, path).to.be.oneOf([307, 404])
+      expect((await site.view('ensemble')).leader).to.equal('Member 1')
+    })
+})

@@ -1,0 +1,42 @@
+/** Backups as buffers, for the tests of this folder. */
+import { Readable, Writable } from 'node:stream'
+import { secretOf } from '../../../lib/host/backup/backup-key.js'
+import { readBackup } from '../../../lib/host/backup/read-backup.js'
+import type { BackupOptions, Client, Peer, ZooKeeperError } from '../../../lib/index.js'
+import type { Znode } from '../../../lib/model/tree/znode.js'
+
+export const KEY = 'correct horse battery stáple'
+
+/** @param taken is awaited after each piece, with the number of pieces so far */
+export function sink(taken: (count: number) => unknown = () => {}): Writable & { bytes(): Buffer } {
+  const pieces: Buffer[] = []
+  const stream = new Writable({
+    highWaterMark: 1,
+    write: (piece, _, done) => void (async () => taken(pieces.push(piece)))().then(() => done(), done),
+  })
+  return Object.assign(stream, { bytes: () => Buffer.concat(pieces) })
+}
+
+export async function backupOf(peer: Peer, options?: BackupOptions): Promise<Buffer> {
+  const stream = sink()
+  await peer.backup(stream, options)
+  return stream.bytes()
+}
+
+export async function znodesIn(bytes: Buffer, key?: string | Uint8Array): Promise<Map<string, Znode>> {
+  const znodes = new Map<string, Znode>()
+  await readBackup(Readable.from([bytes]), key === undefined ? undefined : secretOf(key), znodes)
+  return znodes
+}
+
+export function codeOf(work: Promise<unknown>): Promise<string> {
+  return work.then(
+    () => 'OK',
+    (error: ZooKeeperError) => error.code,
+  )
+}
+
+/** Znodes of which each takes a record of its own. They lie between `/a` and `/z`. */
+export async function addLarge(zk: Client<string>, count: number): Promise<void> {
+  for (let n = 0; n < count; n++) await zk.create(`/large${n}`, `${n % 10}`.repeat(140_000))
+}

@@ -1,0 +1,25 @@
+/** Tells whether the machine was too busy to keep a short session alive, by the time that writes take. */
+import { setTimeout as delay } from 'node:timers/promises'
+import type { Client } from '../../../../lib/index.js'
+
+const EVERY_MS = 500
+
+/** Writes to `path` until the returned function is called. That resolves with the longest delay of a write, in ms. */
+export function watchStalls(zk: Client, path: string): () => Promise<number> {
+  let over = false
+  const watch = async (): Promise<number> => {
+    let longestMs = 0
+    while (!over) {
+      const began = performance.now()
+      await delay(EVERY_MS)
+      await Promise.allSettled([zk.set(path, undefined, { upsert: true })])
+      longestMs = Math.max(longestMs, performance.now() - began - EVERY_MS)
+    }
+    return longestMs
+  }
+  const watching = watch()
+  return () => {
+    over = true
+    return watching
+  }
+}

@@ -1,0 +1,111 @@
+/** Identities and ACLs. */
+import { expect } from 'chai'
+import { firstValueFrom } from 'rxjs'
+import {
+  type Client,
+  CREATOR_ALL_ACL,
+  digestOf,
+  OPEN_ACL_UNSAFE,
+  op,
+  Permission,
+  READ_ACL_UNSAFE,
+} from '../../../../lib/index.js'
+import { expected } from '../differences.js'
+import { guestAt } from '../guest.js'
+import { codeOf, record, refused } from '../observations.js'
+import { suite } from '../suite.js'
+
+export const accessSuite = suite('Client, access', ({ bench, it, beforeEach }) => {
+  let alice: Client<string>
+  let guest: Client<string>
+  beforeEach(async () => {
+    alice = await guestAt(bench, 1)
+    await alice.addAuth('digest', 'alice:secret')
+    await alice.create('/alice', 'hers', { acl: CREATOR_ALL_ACL })
+    guest = await guestAt(bench, 2)
+  })
+
+  it('whoAmI: names the first identity of a client, and those that it adds', async () => {
+    const zk = await bench.client(1)
+    const scheme = expected('identity', bench)
+    expect((await zk.whoAmI()).map(each => each.scheme)).to.deep.equal([scheme])
+    expect(await codeOf(zk.getChildren('/alice'))).to.equal(scheme === 'super' ? '' : 'NO_AUTH')
+    expect(await alice.whoAmI()).to.deep.include({ scheme: 'digest', user: 'alice' })
+  })
+
+  it('getAcl, setAcl: store an ACL under a version of its own', async () => {
+    const hers = [{ perms: Permission.ALL, scheme: 'digest', id: digestOf('alice:secret') }]
+    expect(await alice.getAcl('/alice')).to.deep.equal({ acl: hers, stat: await alice.exists('/alice') })
+    await refused(alice.setAcl('/alice', OPEN_ACL_UNSAFE, { version: 1 }), 'BAD_VERSION')
+    await refused(alice.setAcl('/alice', [{ perms: 1, scheme: 'none', id: 'x' }]), 'INVALID_ACL')
+    await refused(guest.create('/mine', 'x', { acl: CREATOR_ALL_ACL }), 'INVALID_ACL')
+    await refused(alice.getAcl('/missing'), 'NO_NODE')
+    expect(await alice.setAcl('/alice', READ_ACL_UNSAFE, { version: 0 })).to.include({ aversion: 1, version: 0 })
+    expect((await guest.get('/alice', { fresh: true })).value).to.equal('hers')
+  })
+
+  it('refuses calls and streams without their permission', async () => {
+    await alice.create('/alice/a')
+    const calls = [
+      guest.get('/alice'),
+      guest.getChildren('/alice'),
+      guest.getAcl('/alice'),
+      guest.set('/alice', 'x'),
+      guest.setAcl('/alice', OPEN_ACL_UNSAFE),
+      guest.create('/alice/b'),
+      guest.delete('/alice/a'),
+      guest.multi([op.set('/alice', 'x')]),
+      firstValueFrom(guest.data$('/alice')),
+      firstValueFrom(guest.children$('/alice')),
+    ]
+    expect(await bench.run(Promise.all(calls.map(codeOf)))).to.deep.equal(calls.map(() => 'NO_AUTH'))
+    expect((await guest.multiRead([op.get('/alice')]))[0]).to.include({ code: 'NO_AUTH' })
+    expect(await codeOf(guest.exists('/alice').then(() => 'Stat'))).to.equal(
+      expected('existsNeedsRead', bench) ? 'NO_AUTH' : 'Stat',
+    )
+  })
+
+  it('mirror: leaves out the znodes that its client may not read', async () => {
+    await alice.multi([op.create('/t'), op.create('/t/a'), op.create('/t/b', 'x', { acl: CREATOR_ALL_ACL })])
+    await guest.sync()
+    const mirror = await guest.mirror('/t')
+    expect([mirror.has('a'), mirror.has('b')]).to.deep.equal([true, false])
+    await alice.setAcl('/t/a', CREATOR_ALL_ACL)
+    await bench.settle()
+    expect(mirror.has('a')).to.equal(!expected('mirrorsSeeAcls', bench))
+  })
+
+  it('create: makes parents below ancestors that it may not write to', async () => {
+    await alice.create('/alice/open')
+    expect(await guest.create('/alice/open/a/b', 'x', { parents: true })).to.equal('/alice/open/a/b')
+  })
+
+  it('addAuth: holds from its place in the order of calls', async () => {
+    const calls = [
+      guest.create('/busy'),
+      guest.create('/alice/a'),
+      guest.addAuth('digest', 'alice:secret'),
+      guest.create('/alice/b'),
+    ]
+    expect(await Promise.all(calls.map(codeOf))).to.deep.equal(['/busy', 'NO_AUTH', 'undefined', '/alice/b'])
+  })
+
+  it('addAuth: ends the client if the scheme is unknown', async () => {
+    await refused(guest.addAuth('none', 'x'), 'AUTH_FAILED')
+    await bench.settle()
+    await refused(guest.exists('/'), 'AUTH_FAILED')
+  })
+
+  it('addAuth: holds for the calls and streams of the next session', { faults: [3] }, async () => {
+    const zk = await guestAt(bench, 3)
+    await zk.addAuth('digest', 'alice:secret')
+    const { values } = record(zk.data$('/alice'))
+    const sessions = record(zk.session$)
+    bench.cut(3)
+    await bench.expiry()
+    await alice.set('/alice', 'new')
+    bench.heal()
+    await bench.until(() => sessions.values.length > 1 && values.at(-1)?.value === 'new')
+    await zk.set('/alice', 'mine')
+  })
+})

@@ -1,0 +1,102 @@
+/** The read-write lock: who may hold it together, the order, and the znodes of Curator and kazoo. */
+import { expect } from 'chai'
+import { firstValueFrom } from 'rxjs'
+import type { Lease } from '../../../../lib/recipes/lease/lease.js'
+import { ReadWriteLock } from '../../../../lib/recipes/locks/read-write-lock.js'
+import { suite } from '../suite.js'
+
+export const readWriteLockSuite = suite('ReadWriteLock', ({ bench, it }) => {
+  const lockAt = async (id: number) => new ReadWriteLock(await bench.client(id), '/locks/rw', { name: `${id}` })
+
+  /** Asks for each side in this order. Returns what each contender got so far. */
+  async function queue(...sides: readonly ('read' | 'write')[]): Promise<(Lease | undefined)[]> {
+    const granted: (Lease | undefined)[] = sides.map(() => undefined)
+    for (const [index, side] of sides.entries()) {
+      const lock = await lockAt((index % 3) + 1)
+      lock[side].acquire().then(
+        lease => {
+          granted[index] = lease
+        },
+        () => undefined,
+      )
+      await bench.settle()
+    }
+    return granted
+  }
+  const held = (granted: readonly (Lease | undefined)[]): number[] =>
+    granted.flatMap((lease, index) => (lease === undefined || lease.signal.aborted ? [] : [index]))
+
+  it('has many readers or one writer, and no reader overtakes a waiting writer', async () => {
+    const granted = await queue('read', 'read', 'write', 'read', 'read', 'write')
+    expect(held(granted)).to.deep.equal([0, 1])
+    await granted[1]!.release()
+    await bench.settle()
+    expect(held(granted)).to.deep.equal([0])
+    await granted[0]!.release()
+    await bench.settle()
+    expect(held(granted)).to.deep.equal([2])
+    await granted[2]!.release()
+    await bench.settle()
+    expect(held(granted)).to.deep.equal([3, 4])
+    await Promise.all([granted[3]!.release(), granted[4]!.release()])
+    await bench.settle()
+    expect(held(granted)).to.deep.equal([5])
+  })
+
+  it('shows the holders and waiters of each side', async () => {
+    const granted = await queue('read', 'read', 'write', 'read')
+    const { read, write } = await lockAt(1)
+    const names = async (side: typeof read) => [
+      (await bench.run(firstValueFrom(side.holders$))).map(({ name }) => name),
+      (await bench.run(firstValueFrom(side.waiters$))).map(({ name }) => name),
+    ]
+    expect(await names(read)).to.deep.equal([['1', '2'], ['1']])
+    expect(await names(write)).to.deep.equal([[], ['3']])
+    expect(held(granted)).to.deep.equal([0, 1])
+  })
+
+  it('is tried without waiting', async () => {
+    const [one, two] = [await lockAt(1), await lockAt(2)]
+    const reading = await one.read.tryAcquire()
+    expect(reading).not.to.equal(undefined)
+    expect(await two.write.tryAcquire()).to.equal(undefined)
+    await (await two.read.tryAcquire())!.release()
+    await reading!.release()
+    await bench.settle()
+    await using writing = await two.write.tryAcquire()
+    expect(writing).not.to.equal(undefined)
+    expect(await one.read.tryAcquire()).to.equal(undefined)
+    expect(await one.write.tryAcquire()).to.equal(undefined)
+  })
+
+  it('passes from a reader that was cut off to the writer, after the reader knows', { faults: [1] }, async () => {
+    const granted = await queue('read', 'write')
+    let lostAt = 0
+    granted[0]!.signal.addEventListener('abort', () => {
+      lostAt = bench.clock.now()
+    })
+    bench.cut(1)
+    await bench.until(() => granted[1] !== undefined)
+    expect(lostAt).to.be.above(0).and.below(bench.clock.now())
+  })
+
+  for (const [client, reader, writer] of [
+    ['Curator', '_c_00000000-0000-4000-a000-000000000000-__READ__', '_c_00000000-0000-4000-a000-000000000000-__WRIT__'],
+    ['kazoo', '0123456789abcdef0123456789abcdef__rlock__', '0123456789abcdef0123456789abcdef__lock__'],
+  ] as const)
+    it(`waits for the znodes of ${client}`, async () => {
+      const other = await bench.client(3)
+      const { read, write } = await lockAt(1)
+      const theirs = { ephemeral: true, sequential: true, parents: true }
+      const reading = await other.create(`/locks/rw/${reader}`, undefined, theirs)
+      expect(await write.tryAcquire()).to.equal(undefined)
+      await (await read.tryAcquire())!.release()
+      await other.delete(reading)
+      const writing = await other.create(`/locks/rw/${writer}`, undefined, theirs)
+      expect(await read.tryAcquire()).to.equal(undefined)
+      expect(await write.tryAcquire()).to.equal(undefined)
+      await other.delete(writing)
+      await bench.settle()
+      await (await write.tryAcquire())!.release()
+    })
+})

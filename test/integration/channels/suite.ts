@@ -1,0 +1,67 @@
+/**
+ * Declares checks that run on any bench. A suite reads like Mocha's `describe`, with one difference: its body runs anew
+ * for each check. Its variables therefore belong to one check, and checks can run side by side.
+ */
+import type { Ensemble } from '../../../lib/testing/index.js'
+import type { Bench } from './bench.js'
+
+type Step = () => unknown
+type Body = (ensemble: Ensemble) => unknown
+
+export interface Declarations {
+  /** Usable inside checks and hooks. */
+  readonly bench: Bench
+  readonly it: {
+    (name: string, check: Step): void
+    /** `faults` names the processes that the check cuts off or kills. */
+    (name: string, needs: { readonly faults: readonly number[] }, check: Step): void
+  }
+  /** A check that needs virtual time: many minutes, an exact moment, a pause. No other check runs beside it. */
+  readonly simulated: (name: string, check: Body) => void
+  readonly beforeEach: (step: Step) => void
+  readonly afterEach: (step: Step) => void
+}
+
+export interface Check {
+  readonly name: string
+  readonly faults: readonly number[]
+  readonly needsVirtualTime: boolean
+  /** @param ensemble the ensemble of a virtual bench */
+  run(bench: Bench, ensemble?: Ensemble): Promise<void>
+}
+
+export interface Suite {
+  readonly name: string
+  readonly checks: readonly Check[]
+}
+
+export function suite(name: string, declare: (declarations: Declarations) => void): Suite {
+  // Listing the checks runs none of them, so it needs no bench.
+  const checks = declared(declare, undefined as never).checks.map(({ about }, index) => ({
+    ...about,
+    async run(bench: Bench, ensemble?: Ensemble) {
+      const { before, checks, after } = declared(declare, bench)
+      for (const step of before) await step()
+      await checks[index]!.body(ensemble!)
+      for (const step of after) await step()
+    },
+  }))
+  return { name, checks }
+}
+
+function declared(declare: (declarations: Declarations) => void, bench: Bench) {
+  const checks: { readonly about: Omit<Check, 'run'>; readonly body: Body }[] = []
+  const before: Step[] = []
+  const after: Step[] = []
+  declare({
+    bench,
+    it(name: string, ...rest: [Step] | [Pick<Check, 'faults'>, Step]) {
+      const [{ faults }, body] = rest.length === 1 ? [{ faults: [] }, rest[0]] : rest
+      checks.push({ about: { name, faults, needsVirtualTime: false }, body })
+    },
+    simulated: (name, body) => checks.push({ about: { name, faults: [], needsVirtualTime: true }, body }),
+    beforeEach: step => before.push(step),
+    afterEach: step => after.push(step),
+  })
+  return { before, checks, after }
+}

@@ -1,0 +1,66 @@
+/** `vivarium dev` and `status`, and commands whose servers fail. */
+import { expect } from 'chai'
+import { Peer } from '../../../lib/index.js'
+import { clientAddresses, lagOf } from '../../../lib/zookeeper/client/member-status.js'
+import { memory, memoryNetwork } from '../../../transports/memory/index.js'
+import { freePorts } from '../../support/free-ports.js'
+import { startDev, Workplace } from './servers.js'
+
+describe('vivarium dev and status', function () {
+  this.timeout(60_000)
+  const place = new Workplace()
+  const { run, told } = place
+  const dev = async (...words: string[]) => {
+    const started = await startDev(...words)
+    place.atEnd(started.stop)
+    return started
+  }
+
+  it('keeps its data over a restart, through which a watch goes on', async () => {
+    const words = ['1', '--data-dir', place.folder, '--port', `${(await freePorts(1))[0]}`]
+    const { connectString: server, stop } = await dev(...words)
+    await run(`create /kept 1 -s ${server}`)
+    const watch = place.start(`watch /kept -n 1 -s ${server}`)
+    await watch.line(/^watching/)
+    expect(await stop()).to.include({ code: 0 })
+    await watch.line(/connection is lost/)
+    expect((await told(`dev 3 --port 0 --data-dir ${place.folder}`)).join()).to.match(/^64,.*vivarium dev 1/)
+    await dev(...words)
+    await run(`set /kept 2 -s ${server}`)
+    expect(await watch.ended).to.include({ code: 0, stdout: 'present /kept = 1\nchanged /kept = 2\n' })
+  })
+
+  it('says what to do about a port in use', async () => {
+    expect((await told(`dev 1 --port ${place.server.split(':')[1]}`)).join()).to.match(/^6,PORT_IN_USE.*--port 0/)
+  })
+
+  it('shows members that are down or have no leader', async () => {
+    const gone = await dev('1', '--port', `${(await freePorts(1))[0]}`)
+    await gone.stop()
+    const members = { 1: 'memory://1', 2: 'memory://2', 3: 'memory://3' }
+    const transport = memory({ network: memoryNetwork(), name: '1' })
+    const alone = await Peer.open({ id: 1, dataDir: ':memory:', members, transport, clientPort: 0 })
+    place.atEnd(() => alone.close())
+    const failing = `${gone.connectString},127.0.0.1:${alone.clientPort!.port}`
+    const { code, lines } = await run(`status -s ${failing},${place.server}`)
+    const roles = lines.map(line => line.split(/ +/)[1])
+    expect([code, ...roles]).to.deep.equal([1, 'ROLE', 'unreachable', 'looking', 'standalone'])
+    expect((await run(`status -s ${failing}`)).code).to.equal(69)
+    expect((await run(`exists / --timeout 200 -s ${failing}`)).code).to.equal(69)
+  })
+
+  it('counts the lag within an epoch and across epochs', () => {
+    const at = (zxid: bigint) => ({ server: '', role: 'follower', zxid })
+    const lags = [0x200000004n, 0x200000009n, 0x1000000ffn].map(zxid => lagOf(at(zxid), at(0x200000007n)))
+    expect(lags).to.deep.equal([3, 0, 7])
+  })
+
+  it('reads the client ports of a dynamic configuration', () => {
+    const config = `server.1=a:1:2:participant;0.0.0.0:2181
+server.2=[::1]:1:2:observer;[0:0:0:0:0:0:0:0]:2182
+server.3=c:1:2:participant;d:2183
+server.4=e:1:2:participant
+version=0`
+    expect(clientAddresses(config)).to.deep.equal(['a:2181', '[::1]:2182', 'd:2183', undefined])
+  })
+})

@@ -1,0 +1,96 @@
+/**
+ * `vivarium lock` and `elect` as processes. Their programs inherit the pipes of the test, so `ended` also says that no
+ * child is left.
+ */
+import { once } from 'node:events'
+import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
+import { expect } from 'chai'
+import { warningOf } from '../../../lib/cli/commands/data/lease-warning.js'
+import { VirtualClock } from '../../support/virtual-clock.js'
+import { Workplace } from './servers.js'
+
+/** The child announces itself, so it has its own signal handlers by then. */
+const WAIT = `sh -c 'echo "holds $VIVARIUM_LEASE $VIVARIUM_FENCE"; exec sleep 90' & wait; wait`
+const HOLDS = /^holds (\S+) (\d+)/
+
+describe('vivarium lock and elect', function () {
+  this.timeout(60_000)
+  const place = new Workplace()
+  const script = (line: string, text = WAIT) => place.spawn(...line.split(' '), '--', 'sh', '-c', text)
+
+  it('kills a program and its children that ignore SIGTERM after a loss', async () => {
+    const holder = script('lock /a --grace 50', `trap '' TERM; ${WAIT}`)
+    await place.run(`delete ${(await holder.line(HOLDS))[1]}`)
+    expect((await holder.ended).code).to.equal(79)
+    expect(holder.lines.join()).to.include('LEASE_LOST')
+  })
+
+  it('stops the program when the network goes silent', async () => {
+    const sockets: Socket[] = []
+    const proxy = createServer(near => {
+      const far = connect(Number(place.server.split(':')[1]), '127.0.0.1')
+      sockets.push(...[near, far].map(socket => socket.on('error', () => undefined)))
+      near.pipe(far).pipe(near)
+    }).listen(0, '127.0.0.1')
+    place.atEnd(async () => [proxy.close(), sockets.map(socket => socket.destroy())])
+    await once(proxy, 'listening')
+    const holder = script(`lock /b --session-timeout 4000 -s 127.0.0.1:${(proxy.address() as AddressInfo).port}`)
+    await holder.line(HOLDS)
+    proxy.close()
+    for (const socket of sockets) socket.unpipe()
+    expect((await holder.ended).code).to.equal(79)
+  })
+
+  it('warns a grace period before the lease runs out, and not while it is renewed', async () => {
+    const clock = new VirtualClock()
+    const session = { id: 1n, timeoutMs: 10_000, heldUntil: clock.now() + 10_000, onEnd: () => () => undefined }
+    const warning = warningOf({ path: '/a', signal: new AbortController().signal }, { clock, session }, 1000)
+    session.heldUntil += 5000
+    await clock.advance(13_999)
+    expect(warning.aborted).to.equal(false)
+    await clock.advance(1)
+    expect(warning.reason).to.include({ code: 'LEASE_LOST' })
+  })
+
+  it('holds the lock while the program handles a signal, and passes on its exit code', async () => {
+    const text = `trap 'echo term' TERM; trap 'exit 42' USR2; (trap '' TERM; echo holds; exec sleep 90) & wait; wait`
+    const holder = script('lock /c --grace 0', text)
+    await holder.line(/^holds/)
+    holder.signal('SIGTERM')
+    await holder.line(/^term/)
+    expect((await place.run('lock /c --wait 0 -- true')).code).to.equal(75)
+    holder.signal('SIGUSR2')
+    expect((await holder.ended).code).to.equal(42)
+    expect((await place.run('lock /c --wait 0 -- true')).code).to.equal(0)
+  })
+
+  it('takes the program with it when it is killed', async () => {
+    const holder = script('lock /d', `trap 'echo passed on' WINCH; ${WAIT}`)
+    await holder.line(HOLDS)
+    holder.signal('SIGWINCH')
+    await holder.line(/passed on/)
+    holder.signal('SIGKILL')
+    expect((await holder.ended).signal).to.equal('SIGKILL')
+  })
+
+  it('leaves the line at a signal, without running the program', async () => {
+    await script('lock /e').line(HOLDS)
+    const watch = place.start('watch /e --children')
+    await watch.line(/^watching/)
+    const waiter = script('elect /e')
+    await watch.line(/^created/)
+    waiter.signal('SIGINT')
+    expect([(await waiter.ended).code, ...waiter.lines]).to.deep.equal([130])
+    await watch.line(/^deleted/)
+  })
+
+  it('stands again after a loss, with a higher fence, unless it has --once', async () => {
+    const candidate = script('elect /f --grace 0')
+    const [, path, fence] = await candidate.line(HOLDS)
+    await place.run(`delete ${path}`)
+    expect(Number((await candidate.line(HOLDS, 1))[2])).to.be.above(Number(fence))
+    const single = script('elect /g --once --grace 0')
+    await place.run(`delete ${(await single.line(HOLDS))[1]}`)
+    expect((await single.ended).code).to.equal(79)
+  })
+})

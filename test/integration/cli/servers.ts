@@ -1,0 +1,70 @@
+/** What the tests of the client's commands share: a server, a folder, and commands that end with their test. */
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { builtFile } from '../../support/built.js'
+import { RunningCommand, type Surroundings } from '../../support/command-line.js'
+import { RunningProgram } from '../../support/running-program.js'
+
+export interface Started {
+  readonly connectString: string
+  stop(): Promise<unknown>
+}
+
+export async function startDev(...words: string[]): Promise<Started> {
+  const dev = new RunningCommand(['dev', '--port', '0', '--json', ...words])
+  return { connectString: JSON.parse(await dev.line(/"server"/)).server, stop: () => dev.end() }
+}
+
+/** Adds its hooks to the calling `describe`. */
+export class Workplace {
+  folder = ''
+  #started: Started | undefined
+  readonly #endings: (() => Promise<unknown>)[] = []
+
+  constructor(start: () => Promise<Started> = () => startDev('1')) {
+    before(async () => {
+      this.folder = mkdtempSync(join(tmpdir(), 'vivarium-'))
+      this.#started = await start()
+    })
+    afterEach(async () => {
+      for (const end of this.#endings.splice(0).reverse()) await end()
+    })
+    after(async () => {
+      await this.#started?.stop()
+      rmSync(this.folder, { recursive: true, force: true })
+    })
+  }
+
+  get server(): string {
+    return this.#started!.connectString
+  }
+
+  atEnd(end: () => Promise<unknown>): void {
+    this.#endings.push(end)
+  }
+
+  /** @param line its words, or the same with spaces between them */
+  readonly start = (line: string | readonly string[], { env, ...others }: Surroundings = {}): RunningCommand => {
+    const words = typeof line === 'string' ? line.split(' ') : line
+    const command = new RunningCommand(words, { ...others, env: { VIVARIUM_SERVER: this.server, ...env } })
+    this.atEnd(() => command.end())
+    return command
+  }
+
+  readonly run = (...given: Parameters<Workplace['start']>) => this.start(...given).ended
+
+  /** The exit code, then the lines. */
+  readonly told = async (...given: Parameters<Workplace['start']>): Promise<(number | string)[]> => {
+    const { code, lines } = await this.run(...given)
+    return [code, ...lines]
+  }
+
+  /** The built program, as a process. */
+  readonly spawn = (...words: string[]): RunningProgram => {
+    const args = [builtFile('lib', 'cli', 'main.js'), '--server', this.server, ...words]
+    const program = new RunningProgram(process.execPath, args, { cwd: this.folder })
+    this.atEnd(() => program.kill())
+    return program
+  }
+}

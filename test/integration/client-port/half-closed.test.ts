@@ -1,0 +1,83 @@
+/**
+ * Clients that close their half of the connection right after their request. Examples are FourLetterWordMain, `nc -N`,
+ * BusyBox `nc`, and the C client when it closes.
+ */
+import { once } from 'node:events'
+import { connect } from 'node:net'
+import { expect } from 'chai'
+import { Peer } from '../../../lib/index.js'
+import { OpCode } from '../../../lib/zookeeper/jute/op-codes.js'
+import * as records from '../../../lib/zookeeper/jute/records.js'
+import { WireClient, word } from '../../support/zookeeper/wire-client.js'
+
+const WORDS =
+  'ruok srvr stat mntr conf dirs cons envi wchs wchc wchp dump hash isro gtmk crst srst stmk\0\0\0\0\0\0\x01\x02'
+const acl = [{ perms: 31, id: { scheme: 'world', id: 'anyone' } }]
+
+/** Sends the text, closes this half, and returns the whole answer. */
+async function answerTo(port: number, text: string): Promise<string> {
+  const socket = connect({ port, host: '127.0.0.1', allowHalfOpen: true })
+  socket.end(text)
+  let answer = ''
+  socket.on('data', part => {
+    answer += part
+  })
+  await once(socket, 'end')
+  return answer
+}
+
+describe('a client that closes its half of the connection', () => {
+  let peer: Peer
+  let port: number
+  beforeEach(async () => {
+    const clientPort = { port: 0, fourLetterWords: ['*'], connectionOutstandingMax: 2, adminServer: 0 }
+    peer = await Peer.open({ id: 1, dataDir: ':memory:', clientPort })
+    await peer.serving()
+    port = peer.clientPort!.port
+  })
+  afterEach(() => peer.close())
+
+  it('has the whole answer to its word', async () => {
+    // Without a transaction, `hash` has an empty answer.
+    const client = await WireClient.connect(port)
+    await client.ask(OpCode.create, records.createRequest, { path: '/a', data: null, acl, flags: 0 })
+    for (const text of WORDS.split(' ')) {
+      const [whole, answer] = [await word(port, text), await answerTo(port, text)]
+      expect([text, answer.split('\n').length]).to.deep.equal([text, whole.split('\n').length])
+      expect(answer.length, text).to.be.greaterThan(0)
+    }
+  })
+
+  it('has the whole answer of the AdminServer', async () => {
+    const answer = await answerTo(peer.adminServer!.port, 'GET /commands/monitor HTTP/1.0\r\n\r\n')
+    expect(answer).to.match(/^HTTP\/1\.1 200 OK\r\n.*"error" : null\n}$/s)
+  })
+
+  it('has every answer to its session, then the end; the session lives on', async () => {
+    const client = await WireClient.connect(port)
+    const xids = Array.from({ length: 500 }, () =>
+      client.send(OpCode.create, records.createRequest, { path: '/a', data: null, acl, flags: 3 }),
+    )
+    client.socket.end()
+    await client.until(() => client.ended)
+    expect(client.frames.map(({ xid, err }) => [xid, err])).to.deep.equal(xids.map(xid => [xid, 0]))
+    const back = await WireClient.connect(port, client.session)
+    expect(back.session).to.deep.equal(client.session)
+    await back.close()
+  })
+
+  it('has its session closed when it asked for that, however much it asked before', async () => {
+    const client = await WireClient.connect(port)
+    for (let i = 0; i < 500; i++)
+      client.send(OpCode.create, records.createRequest, { path: '/a', data: null, acl, flags: 3 })
+    client.send(OpCode.closeSession)
+    client.socket.end()
+    await client.until(() => client.ended)
+    expect(client.frames.length).to.equal(501)
+    expect(await word(port, 'mntr')).to.match(/^zk_ephemerals_count\t0$/m)
+  })
+
+  it('is gone at once when it has said nothing, or half a word', async () => {
+    for (const text of ['', 'mn', 'stmk\0']) expect(await answerTo(port, text)).to.equal('')
+  })
+})

@@ -1,0 +1,130 @@
+/** Clients that authenticate by SASL, at peers with users and without. */
+import { expect } from 'chai'
+import type { Peer } from '../../../lib/index.js'
+import { ZERO } from '../../../lib/model/zxid.js'
+import { DigestMd5Client } from '../../../lib/platform/auth/digest-md5-client.js'
+import { saslScheme } from '../../../lib/platform/auth/sasl.js'
+import { OpCode } from '../../../lib/zookeeper/jute/op-codes.js'
+import * as records from '../../../lib/zookeeper/jute/records.js'
+import { bodyOf, WireClient } from '../../support/zookeeper/wire-client.js'
+import {
+  AUTH_FAILED,
+  createOwn,
+  identitiesOf,
+  LOOPBACK,
+  messageOf,
+  NO_AUTH,
+  PortFixture,
+  readOwn,
+} from './port-fixture.js'
+
+const PASSWORD = 'correct horse'
+const sasl = { users: { alice: PASSWORD, bob: PASSWORD, root: PASSWORD, super: PASSWORD }, superUsers: ['root'] }
+const REFUSAL = { zxid: ZERO, err: AUTH_FAILED, token: null }
+
+const connect = (peer: Peer) => WireClient.connect(peer.clientPort!.port)
+const userOf = (username: string, password = PASSWORD) =>
+  new DigestMd5Client({ username, password }, new Uint8Array(16))
+
+async function step(client: WireClient, token: Uint8Array = new Uint8Array(0)) {
+  const answer = await client.ask(OpCode.sasl, records.saslToken, { token })
+  return { zxid: answer.zxid, err: answer.err, ...bodyOf(answer, records.saslToken) }
+}
+
+async function logIn(peer: Peer, name: string): Promise<WireClient> {
+  const [client, user] = [await connect(peer), userOf(name)]
+  user.verify((await step(client, user.respond((await step(client)).token))).token)
+  return client
+}
+
+describe('a client that asks for SASL', () => {
+  const fixture = new PortFixture()
+
+  it('is known to ACLs by its user name', async () => {
+    const peer = await fixture.open({ port: 0, sasl }, { enforceAuthSchemes: ['sasl'] })
+    await createOwn(peer, 'sasl', 'alice')
+    const clients = await Promise.all([...Object.keys(sasl.users).map(name => logIn(peer, name)), connect(peer)])
+    expect(await identitiesOf(clients[0]!)).to.deep.equal([LOOPBACK, 'sasl:alice'])
+    expect(await Promise.all(clients.map(readOwn))).to.deep.equal([0, NO_AUTH, 0, 0, -124])
+  })
+
+  it('has its identity from its response on, in the order of its requests', async () => {
+    const peer = await fixture.open({ port: 0, sasl })
+    await createOwn(peer, 'sasl', 'alice')
+    const client = await connect(peer)
+    const response = userOf('alice').respond((await step(client)).token)
+    const [before, , after] = await Promise.all([readOwn(client), step(client, response), readOwn(client)])
+    expect([before, after]).to.deep.equal([NO_AUTH, 0])
+    expect(await step(client, response)).to.deep.equal(REFUSAL)
+  })
+
+  for (const [name, password] of [
+    ['alice', 'wrong'],
+    ['stranger', ''],
+    ['constructor', ''],
+  ] as const)
+    it(`is refused, closed and audited as ${name} with the password '${password}'`, async () => {
+      const audited: string[] = []
+      const peer = await fixture.open(
+        { port: 0, sasl },
+        { audit: ({ operation, result }) => void audited.push(`${operation} ${result}`) },
+      )
+      const client = await connect(peer)
+      const { token } = await step(client)
+      const [first, second] = [
+        step(client, userOf(name, password).respond(token)),
+        step(client, userOf('alice').respond(token)),
+      ]
+      expect(await messageOf(second)).to.include('ended without an answer')
+      expect(await first).to.deep.equal(REFUSAL)
+      await fixture.logged('the user name or the password is wrong', '127.0.0.1:')
+      expect(audited.filter(line => line.startsWith('addAuth'))).to.deep.equal(['addAuth AUTH_FAILED'])
+    })
+
+  it('cannot use the response of another connection, or an auth packet', async () => {
+    const peer = await fixture.open({ port: 0, sasl })
+    const [one, other] = [await connect(peer), await connect(peer)]
+    await step(other)
+    expect(await step(other, userOf('alice').respond((await step(one)).token))).to.deep.equal(REFUSAL)
+    const packet = { type: 0, scheme: 'sasl', auth: Buffer.from('alice') }
+    expect((await one.ask(OpCode.auth, records.authPacket, packet)).err).to.equal(AUTH_FAILED)
+  })
+
+  it('gets AuthFailed for another mechanism, and its token stays out of the log', async () => {
+    for (const peer of [await fixture.open({ port: 0, sasl }), await fixture.open({ port: 0 })])
+      for (const token of [`\0alice\0${PASSWORD}`, '\x60\x82\x02', 'n,,n=alice,r=abc'])
+        expect(await step(await connect(peer), Buffer.from(token, 'latin1'))).to.deep.equal(REFUSAL)
+    await fixture.logged('only DIGEST-MD5 is supported')
+    expect(fixture.log.join()).not.to.include(PASSWORD)
+  })
+
+  describe('at a peer without users', () => {
+    it('gets an answer without a token, then AuthFailed, and the log says what to do', async () => {
+      const client = await connect(await fixture.open({ port: 0 }))
+      expect(await step(client)).to.deep.equal({ zxid: ZERO, err: 0, token: null })
+      await fixture.logged('zookeeper.sasl.client=false')
+      expect((await client.ping()).err).to.equal(0)
+      expect(await step(client)).to.deep.equal(REFUSAL)
+    })
+
+    it('gets it also where clients must authenticate before they ask for anything', async () => {
+      const client = await connect(await fixture.open({ port: 0 }, { enforceAuthSchemes: ['digest'] }))
+      expect(await step(client)).to.deep.equal({ zxid: ZERO, err: 0, token: null })
+    })
+
+    it("can use an application's own scheme of that name", async () => {
+      const authSchemes = [{ ...saslScheme, authenticate: () => [{ scheme: 'sasl', id: 'own' }] }]
+      const client = await connect(await fixture.open({ port: 0 }, { authSchemes }))
+      await client.ask(OpCode.auth, records.authPacket, { type: 0, scheme: 'sasl', auth: null })
+      expect(await identitiesOf(client)).to.include('sasl:own')
+      expect(await messageOf(fixture.open({ port: 0, sasl }, { authSchemes }))).to.match(/^BAD_OPTIONS/)
+    })
+  })
+
+  it('finds no peer with a user whose password is missing', async () => {
+    for (const users of [{}, { alice: '' }, { alice: undefined }, { alice: ['a'] }, ['alice']])
+      expect(await messageOf(fixture.open({ port: 0, sasl: { users } as never }))).to.include(
+        'clientPort.sasl.users must',
+      )
+  })
+})

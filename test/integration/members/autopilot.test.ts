@@ -1,0 +1,84 @@
+/** Autopilot as its users meet it: options, zoo.cfg, `leave()` and `vivarium status`, with real peers. */
+import { join } from 'node:path'
+import { expect } from 'chai'
+import { filter, firstValueFrom } from 'rxjs'
+import { readZooCfg } from '../../../lib/cli/zoo-cfg/zoo-cfg.js'
+import { resolvePeerOptions } from '../../../lib/host/options/peer-options.js'
+import { Peer, type PeerOptions } from '../../../lib/index.js'
+import { memory, memoryNetwork } from '../../../transports/memory/index.js'
+import { tcp } from '../../../transports/tcp/index.js'
+import { Workplace } from '../cli/servers.js'
+
+const lonely = () => memory({ network: memoryNetwork(), name: '1' })
+
+describe('the option autopilot', () => {
+  const resolved = (more: object) =>
+    resolvePeerOptions({ dataDir: ':memory:', transport: lonely(), join: 'memory://2', autopilot: true, ...more })
+
+  it('takes its defaults from the other options', () => {
+    const defaults = { voters: 3, replaceAfterMs: 60_000, promoteAfterMs: 2000, leaveOnClose: true }
+    expect(resolved({}).autopilot).to.deep.equal(defaults)
+    expect(resolved({ bootstrap: { expect: 5 }, dataDir: 'd' }).autopilot).to.include({
+      voters: 5,
+      leaveOnClose: false,
+    })
+  })
+
+  it('names all that is wrong', () => {
+    expect(() => resolved({ autopilot: { voters: 4, replaceAfterMs: 0, zone: 'a', leaveOnClose: 1 } }))
+      .to.throw(/voters must be 3, 5 or 7.*replaceAfterMs must.*zone is not an option.*leaveOnClose must/)
+      .with.property('code', 'BAD_OPTIONS')
+    expect(() => resolved({ autopilot: 'on' })).to.throw('autopilot must be true, false or an object')
+    expect(() => resolved({ reconfigEnabled: false })).to.throw('reconfigEnabled')
+  })
+
+  it('is read from zoo.cfg', () => {
+    const read = (line: string) => readZooCfg(`dataDir=:memory:\nvivarium.autopilot.voters=5\n${line}`, String, String)
+    expect(read('vivarium.autopilot=true').options.autopilot).to.deep.equal({ voters: 5 })
+    expect(read('').warnings).to.include('vivarium.autopilot.voters has no effect without vivarium.autopilot=true')
+  })
+})
+
+describe('peers with autopilot', function () {
+  this.timeout(120_000)
+  const place = new Workplace()
+  const open = async (options: PeerOptions) => {
+    const peer = await Peer.open({ dataDir: ':memory:', ...options })
+    place.atEnd(() => peer.close())
+    await peer.serving()
+    return peer
+  }
+  const says = (peer: Peer, text: string) =>
+    firstValueFrom(peer.status$.pipe(filter(({ autopilot }) => JSON.stringify(autopilot).includes(text))))
+
+  it('release a member that runs in a thread, and explain that in vivarium status', async () => {
+    const transport = tcp({ port: 0 })
+    const first = await open({ transport, bootstrap: 'single', autopilot: true, clientPort: 0 })
+    const second = await open({ transport: tcp({ port: 0 }), join: transport.address, autopilot: true, thread: true })
+    await second.leave({ timeout: 60_000 })
+    expect(second.status).to.nested.include({ state: 'closed', 'autopilot.voters': 3 })
+    await says(first, 'goodbye')
+    const { stdout } = await place.run(`status -s 127.0.0.1:${first.clientPort!.port}`)
+    expect(stdout).to.match(/^autopilot: \S+ removes member 2: member 2 said goodbye\nautopilot: waits: 3 voters/m)
+  })
+
+  it('change nothing in an ensemble with a fixed list until the upgrade is confirmed', async () => {
+    const options = { id: 1, dataDir: join(place.folder, 'fixed'), members: { 1: 'memory://1' } }
+    const earlier = await open({ ...options, transport: lonely() })
+    await earlier.client()
+    await earlier.close()
+    const peer = await open({ ...options, transport: lonely(), autopilot: true })
+    await says(peer, 'confirmUpgrade')
+    await peer.confirmUpgrade()
+    await says(peer, 'too few standbys')
+  })
+
+  it('go on running when leave() is refused', async () => {
+    const peer = await open({ id: 1 })
+    const codeOf = (timeout: number) => peer.leave({ timeout }).catch(error => error.code)
+    expect([await codeOf(-1), await codeOf(1)]).to.deep.equal(['BAD_ARGUMENTS', 'RECONFIG_DISABLED'])
+    expect(peer.status.state).to.equal('running')
+    await peer.close()
+    expect(await codeOf(1)).to.equal('CLOSED')
+  })
+})

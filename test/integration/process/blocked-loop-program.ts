@@ -1,0 +1,52 @@
+/**
+ * A member of an ensemble, in a process of its own, that blocks its event loop when it is told to. Before the loop has
+ * another turn, it asks its peer whether it serves, and reads.
+ * Before: blocked-loop.test.ts, with the members and the port of this one.
+ */
+import { once } from 'node:events'
+import { existsSync } from 'node:fs'
+import { Peer, text } from '../../../lib/index.js'
+import { tcp } from '../../../transports/tcp/index.js'
+
+/** Blocks for at least `ms`, and until the file `until` exists. */
+export interface Order {
+  readonly ms: number
+  readonly until: string
+}
+
+export interface Report {
+  readonly serving: boolean
+  readonly stalledMs: number
+  readonly reasons: readonly string[]
+  readonly value: string
+}
+
+const [members, port] = process.argv.slice(2)
+const peer = await Peer.open({
+  id: 3,
+  dataDir: ':memory:',
+  members: JSON.parse(members!),
+  transport: tcp({ port: Number(port) }),
+  tickMs: 200,
+  sessionTimeoutMaxMs: 600_000,
+})
+await peer.serving()
+const client = await peer.client({ codec: text, sessionTimeoutMs: 600_000 })
+process.on('disconnect', () => process.exit())
+process.send!('ready')
+for (;;) {
+  const [{ ms, until }] = (await once(process, 'message')) as [Order]
+  await peer.serving()
+  await new Promise<void>(resolve => process.send!('blocks', () => resolve()))
+  const since = performance.now()
+  while (performance.now() - since < ms || !existsSync(until));
+  const { serving } = peer.status
+  const { value } = await client.get('/x')
+  const { stalls } = peer.status
+  process.send!({
+    serving,
+    stalledMs: stalls.longestMs,
+    reasons: peer.health().reasons,
+    value: value!,
+  } satisfies Report)
+}

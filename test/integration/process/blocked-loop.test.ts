@@ -1,0 +1,64 @@
+/**
+ * A real process blocks its event loop for seconds. The ensemble goes on without it: whichever peer led before, a write
+ * is committed before the process goes on.
+ */
+import { type ChildProcess, fork } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { expect } from 'chai'
+import { type Client, Peer, text } from '../../../lib/index.js'
+import { tcp } from '../../../transports/tcp/index.js'
+import { freePorts } from '../../support/free-ports.js'
+import type { Order, Report } from './blocked-loop-program.js'
+
+const program = fileURLToPath(new URL('./blocked-loop-program.ts', import.meta.url))
+/** How much of a stall the clock may miss. */
+const LOOK_MS = 200
+
+describe('a process that blocks its event loop', function () {
+  this.timeout(120_000)
+  let directory: string
+  let blocked: ChildProcess
+  let peers: Peer[]
+  let client: Client<string>
+
+  before(async () => {
+    directory = await mkdtemp(join(tmpdir(), 'vivarium-blocked-'))
+    const ports = await freePorts(3)
+    const members = Object.fromEntries(ports.map((port, index) => [index + 1, `tcp://127.0.0.1:${port}`]))
+    blocked = fork(program, [JSON.stringify(members), String(ports[2])], { execArgv: ['--import', 'tsx'] })
+    const ready = once(blocked, 'message')
+    const common = { dataDir: ':memory:', members, tickMs: 200, sessionTimeoutMaxMs: 600_000 }
+    peers = await Promise.all([1, 2].map(id => Peer.open({ ...common, id, transport: tcp({ port: ports[id - 1]! }) })))
+    client = await peers[0]!.client({ codec: text, sessionTimeoutMs: 600_000 })
+    await client.create('/x', 'old')
+    await ready
+  })
+  after(async () => {
+    const ended = once(blocked, 'exit')
+    blocked.disconnect()
+    await ended
+    for (const peer of peers) await peer.close()
+    await rm(directory, { recursive: true })
+  })
+
+  for (const ms of [1000, 3000, 10_000])
+    it(`C20: notices ${ms} ms, says so, and reads what was written meanwhile`, async () => {
+      const until = join(directory, String(ms))
+      const order: Order = { ms, until }
+      const blocks = once(blocked, 'message')
+      blocked.send(order)
+      await blocks
+      await client.set('/x', `written during ${ms} ms`)
+      const reported = once(blocked, 'message')
+      await writeFile(until, '')
+      const [report] = (await reported) as [Report]
+      expect(report.value).to.equal(`written during ${ms} ms`)
+      expect(report.serving).to.equal(false)
+      expect(report.stalledMs).to.be.at.least(ms - LOOK_MS)
+      expect(report.reasons.join()).to.match(/stood still for \d+ ms.*worker thread/)
+    })
+})

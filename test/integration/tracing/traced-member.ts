@@ -1,0 +1,35 @@
+/**
+ * Member 2 of two, in a process of its own, with the bridge. It prints each span as JSON, and ends with its input.
+ * Used by opentelemetry.test.ts. Its arguments are the ports of both members.
+ */
+import { once } from 'node:events'
+import { BasicTracerProvider, SimpleSpanProcessor } from '@opentelemetry/sdk-trace-base'
+import { Peer } from '../../../lib/index.js'
+import { bridgeTracing } from '../../../lib/monitoring/opentelemetry/tracing.js'
+import { tcp } from '../../../transports/tcp/index.js'
+
+const [one, two] = process.argv.slice(2).map(Number)
+const printer = new SimpleSpanProcessor({
+  export(spans, done) {
+    for (const span of spans) {
+      const { name, attributes, parentSpanContext } = span
+      const { traceId, traceState } = span.spanContext()
+      console.log(
+        JSON.stringify({
+          name,
+          attributes,
+          traceId,
+          state: traceState?.serialize(),
+          parent: parentSpanContext?.spanId,
+        }),
+      )
+    }
+    done({ code: 0 })
+  },
+  shutdown: async () => undefined,
+})
+bridgeTracing({ tracerProvider: new BasicTracerProvider({ spanProcessors: [printer] }) })
+const members = { 1: `tcp://127.0.0.1:${one}`, 2: `tcp://127.0.0.1:${two}` }
+const peer = await Peer.open({ id: 2, dataDir: ':memory:', members, transport: tcp({ port: two! }) })
+await once(process.stdin.resume(), 'end')
+await peer.close()

@@ -1,0 +1,54 @@
+/**
+ * Loads the built package through its `exports`, in each way that Node.js has. Used by selection.ts.
+ * `npm test` does the same with the packed package. Packing and installing take long and are the same in all versions.
+ */
+import { execFile } from 'node:child_process'
+import { mkdtemp, readFile, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { expect } from 'chai'
+import { root } from '../../support/built.js'
+
+const node = (...args: string[]) => promisify(execFile)(process.execPath, args, { cwd: root })
+const { exports, bin, version } = JSON.parse(await readFile(join(root, 'package.json'), 'utf8'))
+const entries = Object.keys(exports)
+  .filter(entry => !entry.endsWith('.json'))
+  .map(entry => `vivarium${entry.slice(1)}`)
+
+const programOf = (load: string, dataDir: string): string => `(async () => {
+  for (const entry of ${JSON.stringify(entries)})
+    if (Object.keys(await ${load}(entry)).length === 0) console.log('empty:', entry)
+  const { Peer, json } = await ${load}('vivarium')
+  for (const thread of [false, true]) {
+    const peer = await Peer.open({ id: 1, dataDir: ${JSON.stringify(dataDir)}, thread })
+    const zk = await peer.client({ codec: json })
+    await zk.create('/count', 0, { ifMissing: true })
+    console.log(String((await zk.update('/count', count => count + 1)).value))
+    await peer.close()
+  }
+})()`
+
+describe('the built package', function () {
+  this.timeout(120_000)
+  let folder: string
+  beforeEach(async () => {
+    folder = await mkdtemp(join(tmpdir(), 'vivarium-loading-'))
+  })
+  afterEach(() => rm(folder, { recursive: true, force: true }))
+
+  for (const [way, load, ...flags] of [
+    ['import', 'import'],
+    ['require', 'require'],
+    ['its copy in CommonJS', 'require', '--no-experimental-require-module'],
+  ] as const)
+    it(`runs without a warning by ${way}, on LevelDB and in a thread`, async () => {
+      const printed = await node(...flags, '-e', programOf(load, join(folder, 'data')))
+      expect(printed).to.deep.equal({ stdout: '1\n2\n', stderr: '' })
+    })
+
+  it('brings the command', async () => {
+    const { stdout, stderr } = await node(bin.vivarium, '--version')
+    expect([stdout.includes(version), stderr]).to.deep.equal([true, ''])
+  })
+})

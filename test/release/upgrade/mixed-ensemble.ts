@@ -1,0 +1,101 @@
+/** Three members over TCP and LevelDB, each of any release. The application of each member writes all the time. */
+import { EventEmitter, once } from 'node:events'
+import { join } from 'node:path'
+import { expect } from 'chai'
+import type { Peer, PeerOptions } from '../../../lib/index.js'
+import { present, type Release } from './releases.js'
+
+export const IDS = [1, 2, 3]
+const WRITES_PER_STEP = 5
+
+export class MixedEnsemble {
+  readonly #peers = new Map<number, Peer>()
+  readonly #folder: string
+  readonly #ports: readonly number[]
+  readonly #acknowledged: string[] = []
+  readonly #events = new EventEmitter()
+  readonly #writers: Promise<void>[] = []
+  #sent = 0
+
+  constructor(folder: string, ports: readonly number[]) {
+    this.#folder = folder
+    this.#ports = ports
+  }
+
+  peer(id: number): Peer {
+    return this.#peers.get(id)!
+  }
+
+  directory(id: number): string {
+    return join(this.#folder, `${id}`)
+  }
+
+  async open(id: number, release: Release, options: Partial<PeerOptions> = {}): Promise<Peer> {
+    const peer = await release.Peer.open({
+      id,
+      dataDir: this.directory(id),
+      members: Object.fromEntries(IDS.map(each => [each, `tcp://127.0.0.1:${this.#ports[each - 1]}`])),
+      transport: release.tcp({ port: this.#ports[id - 1]! }),
+      clientPort: { port: 0 },
+      checkpointLogBytes: 4096,
+      ...(release === present && { reconfigEnabled: true }),
+      ...options,
+    })
+    this.#peers.set(id, peer)
+    return peer
+  }
+
+  /** Resolves when the member's own writes are acknowledged. */
+  async start(id: number, release: Release): Promise<void> {
+    this.#writers.push(this.#write(await this.open(id, release)))
+    for (let n = 0; n < WRITES_PER_STEP; n++) await once(this.#events, `${id}`)
+  }
+
+  async stop(id: number): Promise<void> {
+    const peer = this.peer(id)
+    this.#peers.delete(id)
+    await peer.close()
+  }
+
+  async roll(ids: readonly number[], release: Release): Promise<void> {
+    for (const id of ids) {
+      await this.stop(id)
+      await this.start(id, release)
+      await this.check()
+    }
+  }
+
+  /** Every member has every acknowledged write. */
+  async check(): Promise<void> {
+    const required = [...this.#acknowledged]
+    for (const peer of this.#peers.values()) {
+      await using zk = await peer.client()
+      await zk.sync()
+      expect(
+        required.filter(path => !peer.view.exists(path)),
+        `lost at ${peer.id}`,
+      ).to.deep.equal([])
+      expect(peer.status).to.include({ state: 'running', diverged: false })
+    }
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([...this.#peers.keys()].map(id => this.stop(id)))
+    await Promise.all(this.#writers)
+  }
+
+  /** Each write has a session with an ephemeral: releases log the end of a session differently. */
+  async #write(peer: Peer): Promise<void> {
+    while (peer.status.state === 'running') {
+      const path = `/n${this.#sent++}`
+      try {
+        await using zk = await peer.client()
+        await Promise.all([zk.create(path), zk.create(`${path}-alive`, undefined, { ephemeral: true })])
+        this.#acknowledged.push(path)
+        this.#events.emit(`${peer.id}`)
+      } catch (error) {
+        expect((error as { code: string }).code).to.be.oneOf(['CLOSED', 'CONNECTION_LOSS', 'SESSION_EXPIRED'])
+      }
+    }
+  }
+}

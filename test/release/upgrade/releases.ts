@@ -1,0 +1,38 @@
+/** Builds the code of an earlier commit from the history of this repository, and loads it beside the present code. */
+import { execFileSync, spawnSync } from 'node:child_process'
+import { mkdir, symlink } from 'node:fs/promises'
+import { join } from 'node:path'
+import { fileURLToPath, pathToFileURL } from 'node:url'
+import { build } from 'esbuild'
+import { Peer, text } from '../../../lib/index.js'
+import { tcp } from '../../../transports/tcp/index.js'
+
+const root = fileURLToPath(new URL('../../..', import.meta.url))
+
+export const present = { Peer, text, tcp }
+export type Release = typeof present
+
+export function hasCommit(commit: string): boolean {
+  return spawnSync('git', ['-C', root, 'cat-file', '-e', `${commit}^{commit}`]).status === 0
+}
+
+export async function buildRelease(commit: string, folder: string): Promise<Release> {
+  await mkdir(folder)
+  const input = execFileSync('git', ['-C', root, 'archive', commit, 'lib', 'transports', 'tsconfig.json'], {
+    maxBuffer: 2 ** 28,
+  })
+  execFileSync('tar', ['-x', '-C', folder], { input })
+  await symlink(join(root, 'node_modules'), join(folder, 'node_modules'))
+  const contents = "export * from './lib/index.js'\nexport * from './transports/tcp/index.js'"
+  const outfile = join(folder, 'release.mjs')
+  await build({
+    stdin: { contents, resolveDir: folder },
+    outfile,
+    bundle: true,
+    packages: 'external',
+    platform: 'node',
+    format: 'esm',
+    target: 'node20',
+  })
+  return import(pathToFileURL(outfile).href)
+}

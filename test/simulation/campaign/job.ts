@@ -1,0 +1,120 @@
+/**
+ * One run and its result as plain data, which can be sent to another process or kept in a file.
+ * Used by farm.ts, campaign.ts, shrink.ts and regression.ts.
+ */
+import { relative } from 'node:path'
+import { hostRun } from '../host/host-run.js'
+import {
+  type ChannelKind,
+  type HostScenario,
+  type HostScenarioChange,
+  hostModes,
+  hostScenarioOf,
+  asBefore as hostsAsBefore,
+} from '../host/host-scenario.js'
+import { hostMutants } from '../host/mutants/host-mutants.js'
+import { changingMembersOf, MEMBERS } from '../members/member-scenario.js'
+import { mutants } from '../mutants/mutants.js'
+import type { Depth, Outcome } from '../outcome.js'
+import { recipeMutants } from '../recipes/recipe-mutants.js'
+import { recipeRun } from '../recipes/recipe-run.js'
+import { type RecipeScenario, type RecipeScenarioChange, recipeScenarioOf } from '../recipes/recipe-scenario.js'
+import { run } from '../run.js'
+import { asBefore, changeScenario, modes, type Scenario, type ScenarioChange, scenarioOf } from '../scenario.js'
+import { seek } from './seek.js'
+
+export interface Job {
+  readonly seed: number
+  readonly depth?: Depth
+  /** The name of a scenario in scenario.ts or host/host-scenario.ts, for a run with one purpose. Or that of a recipe. */
+  readonly mode?: string | undefined
+  /** How the applications reach the peers, with hosts or recipes. */
+  readonly channel?: ChannelKind | undefined
+  /** The cell of coverage.ts that the run looks for (seek.ts). */
+  readonly sought?: string | undefined
+  /** The name of a planted bug. */
+  readonly mutant?: string | undefined
+  /** Changes to the scenario of seed and mode, such as fewer faults or clients. */
+  readonly change?: ScenarioChange | HostScenarioChange | RecipeScenarioChange | undefined
+  /** The run is given up after this many events. */
+  readonly eventsMax?: number | undefined
+  /** The file of regressions/ that the job came from (regression.ts). */
+  readonly file?: string | undefined
+}
+
+export interface JobResult extends Outcome {
+  readonly job: Job
+  /** Only for runs of the core alone (coverage.ts). */
+  readonly coverage?: ReadonlyMap<string, number>
+  /** Processor time of the process that ran the job. */
+  readonly cpuMs?: number
+}
+
+export async function runJob(job: Job, trace?: (line: string) => void): Promise<JobResult> {
+  const { seed, eventsMax } = job
+  const given = { eventsMax, ...(trace === undefined ? {} : { trace }) }
+  const { seed: _, ...result } =
+    job.depth === 'host'
+      ? await hostRun(seed, { ...given, mutant: hostMutant(job), scenario: hostChangeOf(job) })
+      : job.depth === 'recipes'
+        ? await recipeRun(seed, { ...given, mutant: recipeMutant(job), scenario: recipeChangeOf(job) })
+        : run(seed, { ...given, mutant: coreMutant(job), scenario: coreChangeOf(job) })
+  return { job, ...result }
+}
+
+/** The command that repeats the run. */
+export function commandOf({ seed, depth, mode, channel, sought, mutant, file }: Job): string {
+  const start = 'npm run simulate --'
+  if (file !== undefined) return `${start} --replay ${relative('', file)} --trace`
+  const of = [
+    depth && `--depth ${depth}`,
+    mode && (depth === 'recipes' ? `--recipe ${mode}` : `--${mode}`),
+    channel && `--channel ${channel}`,
+    sought && `--seek '${sought}'`,
+    mutant && `--mutant '${mutant}'`,
+  ].filter(Boolean)
+  return [start, `--seed ${seed}`, ...of, '--trace'].join(' ')
+}
+
+/** The scenario in full. After this, the seed decides only the random draws. */
+export function scenarioOfJob(job: Job): Scenario | HostScenario | RecipeScenario {
+  if (job.depth === 'recipes') return recipeScenarioOf(job.seed, recipeChangeOf(job))
+  return job.depth === 'host'
+    ? hostScenarioOf(job.seed, hostChangeOf(job))
+    : changeScenario(scenarioOf(job.seed), coreChangeOf(job))
+}
+
+function coreChangeOf(job: Job): ScenarioChange {
+  const mode = job.sought !== undefined ? seek(job.sought) : modeOf(job)
+  const change = job.change as ScenarioChange | undefined
+  return { ...mode, ...change, world: { ...mode?.world, ...change?.world } }
+}
+
+function modeOf(job: Job): ScenarioChange | undefined {
+  if (job.mode === MEMBERS) return changingMembersOf(job.seed)
+  if (job.mode !== undefined) return modes[job.mode]
+  const mutant = coreMutant(job)
+  return mutant && { ...asBefore, ...mutant.scenario }
+}
+
+function hostChangeOf(job: Job): HostScenarioChange {
+  const mutant = hostMutant(job)
+  const mode = job.mode === undefined ? mutant?.scenario : hostModes[job.mode]
+  return { ...(mutant && hostsAsBefore), ...mode, ...channelOf(job), ...(job.change as HostScenarioChange | undefined) }
+}
+
+function recipeChangeOf(job: Job): RecipeScenarioChange {
+  const mode = job.mode === undefined ? recipeMutant(job)?.scenario : { recipes: [job.mode] }
+  return { ...mode, ...channelOf(job), ...(job.change as RecipeScenarioChange | undefined) }
+}
+
+const channelOf = ({ channel }: Job) => channel && { channel }
+const coreMutant = ({ mutant }: Job) => named(mutants, mutant)
+const hostMutant = ({ mutant }: Job) => named(hostMutants, mutant)
+const recipeMutant = ({ mutant }: Job) => named(recipeMutants, mutant)
+
+function named<T extends { readonly name: string }>(all: readonly T[], name: string | undefined): T | undefined {
+  const found = all.find(each => each.name === name)
+  if (name !== undefined && found === undefined) throw new Error(`no planted bug is called ${name}`)
+  return found
+}

@@ -1,0 +1,82 @@
+/**
+ * Runs that once found a violation, in regressions/*.json. `npm test` and every campaign run all of them.
+ * A file has the scenario in full, and each fault by name with the effect that it had when the violation was found.
+ * If a fault has another effect today, the file is only one more run.
+ * Before: shrink.ts. Used by simulate.ts and seeds.test.ts.
+ */
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import type { HostScenarioChange } from '../host/host-scenario.js'
+import type { Depth } from '../outcome.js'
+import type { RecipeScenarioChange } from '../recipes/recipe-scenario.js'
+import type { ScenarioChange } from '../scenario.js'
+import type { Job } from './job.js'
+import type { Shrunk } from './shrink.js'
+
+export interface Regression {
+  readonly row: string
+  /** What was wrong, in one sentence. */
+  readonly found: string
+  readonly message?: string
+  readonly seed: number
+  readonly depth?: Depth
+  /** The difference from the scenario of the seed. */
+  readonly scenario?: ScenarioChange | HostScenarioChange | RecipeScenarioChange
+  /** The faults of the run, each with its effect. When undefined, all faults of the seed. */
+  readonly faults?: Readonly<Record<string, string>>
+}
+
+/** Stands in the file until a developer has explained the violation. */
+export const UNEXPLAINED = 'not explained yet'
+
+const directory = fileURLToPath(new URL('../regressions/', import.meta.url))
+
+export function regressionFiles(): string[] {
+  return readdirSync(directory)
+    .filter(name => name.endsWith('.json'))
+    .sort()
+    .map(name => join(directory, name))
+}
+
+export function readRegression(file: string): Regression {
+  return JSON.parse(readFileSync(file, 'utf8')) as Regression
+}
+
+export function jobOf(file: string): Job {
+  const { seed, depth, scenario, faults } = readRegression(file)
+  const change = { ...present(scenario ?? {}), ...(faults === undefined ? {} : { kept: Object.keys(faults) }) }
+  return { seed, depth, change, file }
+}
+
+/** Null stands for undefined, which JSON does not have. */
+function present<T>(value: T): T {
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) return value ?? (undefined as T)
+  return Object.fromEntries(Object.entries(value).map(([key, each]) => [key, present(each)])) as T
+}
+
+/** Saves the run and returns the path of the file. A developer fills in `found`. */
+export function saveRegression({ after }: Shrunk, into = directory): string {
+  const { seed, depth, change } = after.job
+  const { kept, ...scenario } = change!
+  const { row, message } = after.violation!
+  const regression: Regression = {
+    row,
+    found: UNEXPLAINED,
+    // Without the stack.
+    message: message.split('\n', 1)[0]!,
+    seed,
+    ...(depth === undefined ? {} : { depth }),
+    scenario,
+    ...(kept === undefined ? {} : { faults: Object.fromEntries(after.caused) }),
+  }
+  const file = join(into, `${row}-${depth === undefined ? '' : `${depth}-`}seed-${seed}.json`)
+  writeFileSync(file, format(regression))
+  return file
+}
+
+/** A line for each value, lists on one. */
+function format(regression: Regression): string {
+  const text = JSON.stringify(regression, (_, value) => value ?? null, 2)
+  return `${text.replaceAll(/\[[^[\]{}]*\]/g, list => list.replaceAll(/\s*\n\s*/g, ' ').replaceAll(/^\[ | \]$/g, end => end.trim()))}\n`
+}

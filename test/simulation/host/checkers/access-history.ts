@@ -1,0 +1,65 @@
+/**
+ * Checks access by the ACLs of the committed sequence, at a moment at which the call can have been judged (C1, C5).
+ * - What a session was refused, it may not do.
+ * - What a session was granted, it may do.
+ * Before: session-history.ts. After: proved.ts, chain.ts.
+ */
+import type { Acl } from '../../../../lib/model/tree/acl.js'
+import { shown } from '../../checkers/calls/model-access.js'
+import { Violation } from '../../checkers/violation.js'
+import type { Chain, ZnodeState } from './chain.js'
+import type { Proved } from './proved.js'
+
+/**
+ * A permission that a call needs. A call needs all of its permissions. If the znode does not exist, the call fails for
+ * another reason.
+ */
+export interface Need {
+  readonly path: string
+  readonly wanted: number
+}
+
+export class AccessHistory {
+  readonly #chain: Chain
+  readonly #proved: Proved
+
+  constructor(chain: Chain, proved: Proved) {
+    this.#chain = chain
+    this.#proved = proved
+  }
+
+  /** @param needs undefined for a call of several requests, each with its own needs */
+  refused(what: string, row: string, needs: readonly Need[] | undefined, since: bigint): void {
+    const lacking = (at: bigint): boolean => needs!.some(need => this.#may(need, at) !== true)
+    const explained = needs === undefined ? !this.#proved.trusted : this.#chain.someSince(since, lacking)
+    if (!explained) throw new Violation(row, `${what} is refused: NO_AUTH, but it may since ${since}`)
+  }
+
+  /** @param at the zxid of the state by which the call was judged */
+  given(what: string, row: string, needs: readonly Need[], at: bigint): void {
+    const lacking = needs.find(need => this.#may(need, at) === false)
+    if (lacking !== undefined)
+      throw new Violation(row, `${what} succeeds, but ${lacking.path} at ${at} does not let it (${lacking.wanted})`)
+  }
+
+  /** Whether the session may have been given what it read. */
+  isGiven(state: ZnodeState | undefined, wanted: number): boolean {
+    return state === undefined || this.#proved.may(state.acl, wanted) !== false
+  }
+
+  /** Whether the session could see this ACL at some time since `since`. */
+  isShown(path: string, acl: Acl, aversion: number, since: bigint): boolean {
+    const text = JSON.stringify(acl)
+    const views = [this.#proved.certain(), this.#proved.possible]
+    return this.#chain.wasSince(
+      path,
+      since,
+      state => state?.stat.aversion === aversion && views.some(each => JSON.stringify(shown(state.acl, each)) === text),
+    )
+  }
+
+  #may({ path, wanted }: Need, at: bigint): boolean | undefined {
+    const state = this.#chain.before(path, at)
+    return state === undefined ? true : this.#proved.may(state.acl, wanted)
+  }
+}

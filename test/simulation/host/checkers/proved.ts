@@ -1,0 +1,56 @@
+/**
+ * The identities of one session's application: those it started with, and those it has proved since.
+ * - A proof that is under way, or whose answer was lost, may count or not.
+ * - calls/model-access.ts decides what these identities may do.
+ * Before: session-history.ts reports proofs. After: the histories of calls, streams and events ask.
+ */
+import type { Acl, Identities, Identity } from '../../../../lib/model/tree/acl.js'
+import { mayDo } from '../../checkers/calls/model-access.js'
+
+export interface Proof {
+  readonly identity: Identity
+  /** The last committed zxid when the acceptance arrived. Every peer judges all later txns with this proof. */
+  acceptedAt: bigint | undefined
+}
+
+export class Proved {
+  readonly #began: Identities
+  readonly #proofs: Proof[] = []
+
+  constructor(began: Identities) {
+    this.#began = began
+  }
+
+  /** The application may do everything. */
+  get trusted(): boolean {
+    return this.#began.some(({ scheme }) => scheme === 'super')
+  }
+
+  asked(identity: Identity): Proof {
+    const proof: Proof = { identity, acceptedAt: undefined }
+    this.#proofs.push(proof)
+    return proof
+  }
+
+  accepted(proof: Proof, last: bigint): void {
+    proof.acceptedAt = last
+  }
+
+  /** The identities that it certainly has, now or for a txn at `zxid`. */
+  certain(zxid?: bigint): Identities {
+    const counts = ({ acceptedAt }: Proof): boolean =>
+      acceptedAt !== undefined && (zxid === undefined || acceptedAt < zxid)
+    return [...this.#began, ...this.#proofs.filter(counts).map(({ identity }) => identity)]
+  }
+
+  /** All identities that it may have. */
+  get possible(): Identities {
+    return [...this.#began, ...this.#proofs.map(({ identity }) => identity)]
+  }
+
+  /** Undefined if it depends on a proof that is in doubt. */
+  may(acl: Acl, wanted: number, zxid?: bigint): boolean | undefined {
+    if (mayDo(acl, this.certain(zxid), wanted)) return true
+    return mayDo(acl, this.possible, wanted) ? undefined : false
+  }
+}

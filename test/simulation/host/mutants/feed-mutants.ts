@@ -1,0 +1,138 @@
+/** Bugs planted for one run into change feeds, and into reads that ask how new their answer has to be. */
+import { Session } from '../../../../lib/client/session/session.js'
+import { LoggedValues } from '../../../../lib/host/feeds/logged-values.js'
+import { RecentTxns } from '../../../../lib/host/feeds/recent-txns.js'
+import { Follower } from '../../../../lib/host/feeds/subscription.js'
+import { SubtreeFeeds } from '../../../../lib/host/feeds/subtree-feeds.js'
+import { DONE } from '../../../../lib/model/messages/response.js'
+import { ZERO, zxid } from '../../../../lib/model/zxid.js'
+import { replaceMethod } from '../../mutants/mutant.js'
+import { type HostScenarioChange, snapshots } from '../host-scenario.js'
+import { every, type HostMutant } from './host-mutant.js'
+
+const followed: HostScenarioChange = { feeds: true, voters: 3, clients: 5, roaming: 0, logEntriesKept: 100 }
+/** Applications come back again and again, and read what they missed from the log. */
+const restarted: HostScenarioChange = { ...followed, faultEveryMs: 300, faults: ['crash'], durationMs: 6000 }
+/** Replicas lag behind what their leader has committed. */
+const lagging: HostScenarioChange = {
+  freshReads: true,
+  voters: 3,
+  clients: 5,
+  pipelining: 8,
+  faultEveryMs: 150,
+  faults: ['clog'],
+}
+
+export const feedMutants: readonly HostMutant[] = [
+  {
+    name: 'a feed misses the first txn after those that it reads from the log',
+    rows: ['W11'],
+    scenario: restarted,
+    plant: () =>
+      replaceMethod(RecentTxns.prototype, 'after', after => {
+        return function (this: RecentTxns, at) {
+          return after.call(this, at)?.slice(1)
+        }
+      }),
+  },
+  {
+    name: 'a feed is told twice of the last txn that it reads from the log',
+    rows: ['W11'],
+    scenario: restarted,
+    plant: () =>
+      replaceMethod(Follower.prototype, 'replayed', replayed => {
+        return function (this: Follower, list, at) {
+          replayed.call(this, [...list, ...list.slice(-1)], at)
+        }
+      }),
+  },
+  {
+    name: 'a feed is told of two txns in the wrong order',
+    rows: ['W11'],
+    scenario: followed,
+    plant: () => {
+      const now = every(5)
+      return replaceMethod(SubtreeFeeds.prototype, 'applied', applied => {
+        let held: Parameters<typeof applied>[0] | undefined
+        return function (this: SubtreeFeeds, txn) {
+          if (held === undefined && now()) {
+            held = txn
+            return
+          }
+          applied.call(this, txn)
+          if (held !== undefined) applied.call(this, held)
+          held = undefined
+        }
+      })
+    },
+  },
+  {
+    name: 'a feed is told of each step of a multi by itself',
+    rows: ['W12'],
+    scenario: followed,
+    plant: () =>
+      replaceMethod(Follower.prototype, 'take', take => {
+        return function (this: Follower, change, proposal) {
+          take.call(this, change, { ...proposal, zxid: { ...proposal.zxid } })
+        }
+      }),
+  },
+  {
+    name: 'a feed takes a value that the log no longer has for an empty one',
+    rows: ['W11'],
+    scenario: { ...restarted, logEntriesKept: 10, checkpointLogBytes: 1024 },
+    plant: () =>
+      replaceMethod(LoggedValues.prototype, 'find', find => {
+        return async function (this: LoggedValues, wanted) {
+          await find.call(this, wanted)
+          for (const { change } of wanted) change.previous ??= null
+        }
+      }),
+  },
+  {
+    name: 'the snapshot of a feed is older than its zxid says',
+    rows: ['W11', 'W13'],
+    scenario: followed,
+    plant: () =>
+      replaceMethod(Follower.prototype, 'snapshot', snapshot => {
+        return function (this: Follower, { tree, time, zxid: { epoch, counter } }, why) {
+          snapshot.call(this, { tree, time, zxid: zxid(epoch, counter + 1) }, why)
+        }
+      }),
+  },
+  {
+    name: 'a feed does not hear that a snapshot has replaced the replica',
+    rows: ['W11'],
+    scenario: { ...snapshots, feeds: true },
+    plant: () =>
+      replaceMethod(SubtreeFeeds.prototype, 'followed', tell => {
+        return function (this: SubtreeFeeds) {
+          tell.call(this, false)
+        }
+      }),
+  },
+  {
+    name: 'a fresh read asks the own replica only',
+    rows: ['C21'],
+    scenario: lagging,
+    plant: () => withoutSync(scope => scope),
+  },
+  {
+    name: 'a read is answered before the replica has what it names',
+    rows: ['C22'],
+    scenario: lagging,
+    plant: () => withoutSync(({ accept: _, ...scope }) => scope),
+  },
+]
+
+/** Fresh reads send a sync without a path. It succeeds at once. */
+function withoutSync(change: (scope: Parameters<Session['request']>[2]) => Parameters<Session['request']>[2]) {
+  return replaceMethod(Session.prototype, 'request', request => {
+    const local: typeof request = function (this: Session, asked, path, scope, read) {
+      if (asked.kind !== 'sync' || path !== undefined)
+        return request.call(this, asked, path, change(scope), read) as never
+      return Promise.resolve(read({ zxid: ZERO, response: DONE })) as never
+    }
+    return local as never
+  })
+}

@@ -1,0 +1,16 @@
+/** A bug planted into host or client for one run, and the rows of the invariants that it breaks. */
+import type { HostScenarioChange } from '../host-scenario.js'
+
+export interface HostMutant {
+  readonly name: string
+  /** A checker must report one of these. */
+  readonly rows: readonly string[]
+  readonly scenario?: HostScenarioChange
+  plant(): () => void
+}
+
+/** Returns a function that is true on every `times`th call. */
+export function every(times: number): () => boolean {
+  let count = 0
+  return () => ++count % times === 0
+}

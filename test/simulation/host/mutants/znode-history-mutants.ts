@@ -1,0 +1,28 @@
+/** Bugs planted for one run into the history of znodes. Before: host-mutants.ts. */
+import { ZnodePast } from '../../../../lib/host/feeds/znode-history.js'
+import { MemoryZnodeHistory } from '../../../../lib/storage/memory/memory-znode-history.js'
+import { replaceMethod } from '../../mutants/mutant.js'
+import type { HostScenarioChange } from '../host-scenario.js'
+import type { HostMutant } from './host-mutant.js'
+
+const kept: HostScenarioChange = { historyChanges: 1_000_000, checkpointLogBytes: 1024 }
+
+export const pastMutants: readonly HostMutant[] = [
+  {
+    name: 'a checkpoint loses the last state that it takes to the disk',
+    rows: ['C23'],
+    scenario: kept,
+    plant: () =>
+      replaceMethod(ZnodePast.prototype, 'take', take => {
+        return function (this: ZnodePast) {
+          return take.call(this).slice(0, -1)
+        }
+      }),
+  },
+  {
+    name: 'a history goes on over a snapshot',
+    rows: ['C23'],
+    scenario: { ...kept, voters: 3, logEntriesKept: 0, faults: ['crash', 'wipedDisk'], faultEveryMs: 300 },
+    plant: () => replaceMethod(MemoryZnodeHistory.prototype, 'restart', () => () => undefined),
+  },
+]

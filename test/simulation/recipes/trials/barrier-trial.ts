@@ -1,0 +1,27 @@
+/** Callers that set a barrier, remove it, and wait for it. K9: each call resolves only after what it asks for. */
+import { Barrier } from '../../../../lib/recipes/index.js'
+import { Violation } from '../../checkers/violation.js'
+import type { MakeTrial } from './trial.js'
+
+const PATH = '/recipes/barrier'
+
+export const barrierTrial: MakeTrial = ({ chain, random }) => ({
+  async work(life) {
+    const barrier = new Barrier(life.zk, PATH)
+    while (life.goesOn) {
+      await life.pause(random.waiting(50))
+      const asked = chain.entries.at(-1)?.zxid ?? 0n
+      const what = random.pick(['set', 'remove', 'wait', 'wait'] as const)
+      const over = await life.wait(
+        what,
+        async limits => {
+          await barrier[what](limits)
+          return true
+        },
+        () => !life.goesOn,
+      )
+      if (over && !chain.wasSince(PATH, asked, state => (state !== undefined) === (what === 'set')))
+        throw new Violation('K9', `${what} of ${life.name} is over, and the barrier was never like that meanwhile`)
+    }
+  },
+})

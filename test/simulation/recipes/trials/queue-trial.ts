@@ -1,0 +1,93 @@
+/**
+ * Callers that put items into a queue, take them, and end their deliveries in every way that there is.
+ * - K7: an item is in the queue once, from its `put` until a taker says that it is done.
+ * - When all faults are over, the callers empty the queue. None of them may wait while there is an item (K5).
+ * After: queue-items.ts has the items.
+ */
+import { text } from '../../../../lib/client/values/codec.js'
+import { Queue, type QueueItem } from '../../../../lib/recipes/index.js'
+import type { Life } from '../life.js'
+import { QueueItems } from '../queue-items.js'
+import { hold, leftIn } from '../work.js'
+import type { MakeTrial } from './trial.js'
+
+const PATH = '/recipes/queue'
+/** Takers have less to do than they can. */
+const ITEMS_MAX = 20
+
+export const queueTrial: MakeTrial = world => {
+  const { chain, grants, random } = world
+  const items = new QueueItems(chain, PATH, world.store)
+
+  const put = async (life: Life, queue: Queue<string>): Promise<void> => {
+    const value = items.next()
+    const priority = random.pick([1, 100, 100])
+    const delay = random.pick([0, 0, 0, 300])
+    const timeout = random.chance(0.3) ? Math.ceil(random.between(0, 1000)) : undefined
+    let outcome: string | undefined = 'done'
+    await life.call(
+      'put',
+      () => queue.put(value, { priority, delay, timeout }),
+      ['OPERATION_TIMEOUT', 'SESSION_EXPIRED'],
+      error => {
+        outcome = error.outcome
+      },
+    )
+    items.wasPut(value, outcome)
+  }
+
+  /** Ends a delivery. */
+  const end = async (life: Life, item: QueueItem<string>): Promise<void> => {
+    const lost = ['LEASE_LOST', 'ABORTED']
+    const how = random.pick(['done', 'done', 'done', 'done', 'retry', 'retry', 'fail', 'release'])
+    if (how === 'retry') await life.call('retry', () => item.retry({ delay: random.pick([0, 200]) }), lost)
+    else if (how === 'fail') await life.call('fail', () => item.fail('of no use'), lost)
+    else if (how === 'release') await life.call('release', () => item.lease.release())
+    else await done(life, item)
+  }
+
+  const done = async (life: Life, item: QueueItem<string>): Promise<void> => {
+    items.ends(item)
+    let outcome: string | undefined = 'done'
+    await life.call(
+      'done',
+      () => item.done(),
+      ['LEASE_LOST', 'ABORTED'],
+      error => {
+        outcome = error.outcome
+      },
+    )
+    items.ended(item, outcome)
+  }
+
+  const take = async (
+    life: Life,
+    queue: Queue<string>,
+    enough: () => boolean,
+  ): Promise<QueueItem<string> | undefined> => {
+    const item = await life.wait('take', limits => queue.take(limits), enough)
+    if (item === undefined) return undefined
+    grants.granted({ what: item.value!, lease: item.lease, life }, others => others.length > 0)
+    return item
+  }
+
+  return {
+    async work(life) {
+      const queue = new Queue<string>(life.zk.withCodec(text), PATH, { name: life.name, deliveriesMax: 4 })
+      while (life.goesOn) {
+        await life.pause(random.waiting(50))
+        if (items.left < ITEMS_MAX && random.chance(0.6)) await put(life, queue)
+        const item = await take(life, queue, () => !life.goesOn)
+        if (item === undefined) continue
+        await hold(world, { what: item.value!, lease: item.lease, life }, items.storeOf(item))
+        await end(life, item)
+      }
+      while (life.lives && items.left > 0) {
+        const item = await take(life, queue, () => items.left === 0)
+        if (item !== undefined) await done(life, item)
+      }
+    },
+    committed: entry => items.committed(entry),
+    unsettled: () => items.stuck() ?? leftIn(chain, `${PATH}/takers`, `${PATH}/puts`) ?? undefined,
+  }
+}

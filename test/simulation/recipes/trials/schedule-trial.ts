@@ -1,0 +1,56 @@
+/**
+ * K10: a schedule with a run every second. A run that is done never begins again, and only the leader writes the state.
+ * The jobs take up to some seconds, so faults interrupt them.
+ */
+
+import { Schedule, type ScheduledJob } from '../../../../lib/recipes/index.js'
+import { cronTimes } from '../../../../lib/recipes/schedule/cron-times.js'
+import type { SavedState } from '../../../../lib/recipes/schedule/schedule-state.js'
+import { Violation } from '../../checkers/violation.js'
+import type { MakeTrial } from './trial.js'
+
+const PATH = '/recipes/schedule'
+const STATE = `${PATH}/state`
+const LEADER = `${PATH}/leader`
+const EVERY_SECOND = '* * * * * *'
+
+// Loads croner, which takes real time.
+await cronTimes(EVERY_SECOND, 'UTC')
+
+export const scheduleTrial: MakeTrial = ({ chain, random }) => {
+  const done = new Set<number>()
+  const contenders = () => (chain.now(LEADER)?.children ?? []).flatMap(name => chain.now(`${LEADER}/${name}`) ?? [])
+  return {
+    async work(life) {
+      let violation: Violation | undefined
+      const job: ScheduledJob = async ({ due }) => {
+        // A schedule keeps what its job throws, so the violation waits for the end of `run`.
+        if (done.has(due.getTime())) violation = new Violation('K10', `${life.name} begins the run of ${due} again`)
+        await life.pause(random.chance(0.1) ? random.between(0, 3000) : random.waiting(100))
+      }
+      while (life.goesOn) {
+        const schedule = await Schedule.open(life.zk, PATH, EVERY_SECOND, { name: life.name })
+        const stop = new AbortController()
+        const until = random.chance(0.5) ? random.waiting(3000) : Number.POSITIVE_INFINITY
+        const stopping = (async () => {
+          for (let ms = 0; ms < until && life.goesOn; ms += 200) await life.pause(200)
+          stop.abort()
+        })()
+        await life.call('run', () => schedule.run(job, { signal: stop.signal }))
+        if (violation !== undefined) throw violation
+        await stopping
+      }
+    },
+    committed({ changes, session }) {
+      if (!changes.some(({ path }) => path === STATE)) return
+      const { last } = JSON.parse(chain.now(STATE)!.value) as SavedState
+      if (last?.outcome === 'done') done.add(last.due)
+      const [leader] = contenders().sort((a, b) => (a.stat.czxid < b.stat.czxid ? -1 : 1))
+      if (leader?.owner !== session) throw new Violation('K10', 'a process that does not lead writes the state')
+    },
+    unsettled() {
+      const left = contenders().length
+      return left === 0 ? undefined : { row: 'K6', what: `${left} contenders are left of the schedule` }
+    },
+  }
+}

@@ -1,0 +1,43 @@
+/**
+ * What each recipe gives to the simulation: the work of its callers, and its own checks. One file a recipe.
+ * Before: recipe-run.ts runs all trials in one ensemble. After: lock-trial.ts and its siblings; trials.ts lists them.
+ */
+import type { SeededRandom } from '../../../../lib/testing/seeded-random.js'
+import type { Chain, Committed } from '../../host/checkers/chain.js'
+import type { Grants } from '../grants.js'
+import type { Life } from '../life.js'
+import type { Store } from '../store.js'
+
+export interface TrialWorld {
+  /** The truth of the ensemble: which znode existed when, and when each session ended. */
+  readonly chain: Chain
+  readonly grants: Grants
+  readonly random: SeededRandom
+  /** A new resource outside the ensemble that honours fences. */
+  readonly store: () => Store
+  /** Runs the work that a recipe calls. Its violations are noted at once, because a recipe may keep its errors. */
+  readonly noting: (work: () => Promise<void>) => Promise<void>
+  /** The world's time, in ms. */
+  readonly now: () => number
+}
+
+export interface Unsettled {
+  readonly row: string
+  readonly what: string
+}
+
+export interface Trial {
+  /**
+   * The work of one caller with one client. It ends soon after `life.goesOn` has become false.
+   * It reaches recipes only by `life.call` and `life.wait`. It may throw a Violation.
+   */
+  work(life: Life): Promise<void>
+  committed?(entry: Committed): void
+  /** All faults are over, no caller works, and the clients are still there. Returns what is not as it should be yet. */
+  unsettled?(): Unsettled | undefined
+  /** Gives up what callers have kept. Afterwards nothing may be left. */
+  end?(): Promise<unknown>
+}
+
+/** @example export const lockTrial: MakeTrial = world => ({ async work(life) { … } }) */
+export type MakeTrial = (world: TrialWorld) => Trial

@@ -1,0 +1,122 @@
+/** A peer that is slow, stuck or was paused must not stop the others. Peer 3 of three leads at first. */
+import { leasesForGood, waitsForStreams } from '../election-bugs.js'
+import { withWrites } from '../openings.js'
+import { mutant, plays } from '../played.js'
+import { Script } from '../script.js'
+
+describe('one that is stuck', () => {
+  for (const what of [
+    'a learner that takes nothing',
+    'a checkpoint that does not end',
+    'a log that is slow to read',
+  ] as const)
+    plays(
+      `ZOOKEEPER-2201, ZOOKEEPER-3531: ${what} stops neither heartbeats nor commits of the others`,
+      () => {
+        const { script, teller } = withWrites(2, { checkpointEntries: 8, entriesKept: 1000 })
+        script.crash(1)
+        const checkpoint = what === 'a checkpoint that does not end' ? script.holdDisk(3, 'checkpoint') : undefined
+        script.writes(teller, 20)
+        if (what === 'a log that is slow to read') {
+          // After its start, a leader must read its log from disk.
+          script.crash(2, 3)
+          script.start(2, 3)
+          script.led(2, 3)
+          script.attach(teller, 3)
+          script.world.streamDelayMs = () => 5000
+        }
+        const link = script.holdLink(3, 1, ['diff', 'proposal'])
+        const elected = script.ledger.leaderships.size
+        const since = script.minutes.event
+        script.start(1)
+        const { tickMs, syncLimitTicks } = script.world.protocol
+        for (let times = 0; times < 20; times++) {
+          script.run((syncLimitTicks * tickMs) / 4)
+          const call = teller.write()
+          script.soon('L4', 'a write is answered', () => call.outcome?.kind === 'answered', 100)
+        }
+        if (what === 'a log that is slow to read')
+          script.reached('it reads', script.minutes.asks(3, 'sendHistory', since).length > 0)
+        else script.reached('it is stuck', link.waiting && (checkpoint?.waiting ?? true))
+        const pings = script.minutes.sends(3, 2, 'ping', since).length
+        script.demand('L4', 'heartbeats go on', pings >= (2 * 20 * syncLimitTicks) / 4 - 2)
+        script.demand('L6', 'nobody was elected', script.ledger.leaderships.size === elected)
+        script.end()
+      },
+      waitsForStreams,
+    )
+})
+
+describe('a leader that was stopped', () => {
+  const deposed = mutant('a leader does not notice that its quorum has left')
+  plays(
+    'etcd-20418: gives no old answer when it goes on, though it believes that it leads',
+    () => {
+      const script = Script.begin(3)
+      const [one, another] = [script.client(3), script.client(3)]
+      script.writes(one, 2)
+      const other = script.client(2)
+      script.peer(3).pause()
+      script.until('2 leads', () => script.leader === 2)
+      script.serving(1, 2)
+      script.answered(other.write('/new'))
+      // These wait until peer 3 resumes: a read, and a read behind a sync.
+      const calls = [
+        another.call({ kind: 'exists', path: '/new', watch: false }),
+        one.call({ kind: 'sync', path: '/' }),
+        one.call({ kind: 'exists', path: '/new', watch: false }),
+      ]
+      script.run(20)
+      script.reached('3 believes that it leads', script.status(3).role === 'leading' && script.status(3).serving)
+      script.peer(3).resume()
+      script.run(5)
+      script.demand('Z24', '3 leads no more', script.status(3).role !== 'leading')
+      script.soon('L2', 'each comes to its end', () => calls.every(call => call.outcome !== undefined), 2000)
+      // Calls that were not lost have waited for the new leader.
+      const old = calls.filter(({ outcome }) => outcome?.kind === 'answered' && outcome.response.kind === 'error')
+      script.demand('C14', 'no old answer', old.length === 0)
+      script.serving(1, 2, 3)
+      script.end()
+    },
+    deposed,
+  )
+
+  const unasked = mutant('a peer that stood still does not ask its leader')
+  for (const [what, message, sender, stopped, awayMs, bugs] of [
+    ['by the last word that it waited for to lead', 'ackNewLeader', 1, 2, 500, [unasked, deposed]],
+    ['by the word that lets it serve', 'upToDate', 2, 1, 500, [unasked]],
+    ['by that word when the session of its client is over', 'upToDate', 2, 1, 10_000, [leasesForGood]],
+  ] as const)
+    plays(
+      `gives no old answer when it is woken ${what}`,
+      () => {
+        const script = Script.begin(3)
+        script.writes(script.client(3), 2)
+        script.allHaveAll()
+        const client = script.world.client({ embedded: true, timeoutMs: 4000, keepsCounting: true })
+        client.attach(script.peer(stopped))
+        script.until('attached', () => client.attached)
+        const held = script.holdLink(sender, stopped, [message])
+        script.crash(3)
+        script.until('the word is under way', () => held.waiting)
+        const call = client.call({ kind: 'exists', path: '/new', watch: false })!
+        script.peer(stopped).pause()
+        held.release()
+        script.run(20)
+        script.reset(sender, stopped)
+        script.start(3)
+        script.until('another leads', () => script.leader !== undefined && script.status(3).serving)
+        script.answered(script.client(3).write('/new'))
+        script.run(awayMs)
+        script.peer(stopped).resume()
+        script.soon('L2', 'it comes to its end', () => call.outcome !== undefined, 2000)
+        const { outcome } = call
+        const old = outcome?.kind === 'answered' && outcome.response.kind === 'error'
+        script.demand('C14', 'no old answer', !old)
+        if (client.attached) client.call({ kind: 'closeSession' })
+        script.serving(1, 2, 3)
+        script.end()
+      },
+      ...bugs,
+    )
+})

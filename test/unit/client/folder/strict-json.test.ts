@@ -1,0 +1,72 @@
+/**
+ * Compares the JSON parser of configuration files with `JSON.parse`: equal values, the same texts refused, better error
+ * messages.
+ */
+import { expect } from 'chai'
+import fc from 'fast-check'
+import { parseJson } from '../../../../lib/client/folder/strict-json.js'
+
+const outcome = (parse: () => unknown): unknown => {
+  try {
+    return { value: parse() }
+  } catch (error) {
+    return /JavaScript would change/.test((error as Error).message) ? 'number' : 'refused'
+  }
+}
+
+describe('the JSON of configuration files', () => {
+  it('is read as JSON.parse reads it', () => {
+    fc.assert(
+      fc.property(
+        fc.json(),
+        fc.nat(),
+        fc.constantFrom('', ',', '"', '}', '1', '\\', '\n', 'e', '-', '0'),
+        (json, at, typo) => {
+          const place = at % (json.length + 1)
+          for (const text of [json, json.slice(0, place) + typo + json.slice(place), json.slice(0, place)]) {
+            const [expected, found] = [outcome(() => JSON.parse(text)), outcome(() => parseJson(text))]
+            if (found !== 'number') expect(found, text).to.deep.equal(expected)
+          }
+        },
+      ),
+      { seed: 1, numRuns: 500 },
+    )
+  })
+
+  const refusals: readonly (readonly [text: string, reason: string])[] = [
+    ['{\n  "a": 1,\n}', 'line 3, column 1: expected a name in double quotes, found "}"'],
+    ['{\r\n  "a": yes }', 'line 2, column 8: expected a value, found "yes"'],
+    ['{ // limits', 'line 1, column 3: expected a name in double quotes, found "//" (JSON has no comments)'],
+    ['{"a": 1 "b": 2}', 'line 1, column 9: expected "," or "}", found "\\""'],
+    ['["a\n"]', 'line 1, column 4: expected the rest of a string, found "\\n"'],
+    ['[1', 'line 1, column 3: expected "," or "]", found the end of the file'],
+    ['', 'line 1, column 1: expected a value, found the end of the file'],
+    ['1 2', 'line 1, column 3: expected the end of the file, found "2"'],
+    ['[1e999]', 'line 1, column 2: JavaScript would change the number 1e999 to Infinity; write it as a string'],
+    ['1e-999', 'line 1, column 1: JavaScript would change the number 1e-999 to 0; write it as a string'],
+    [
+      '18446744073709551615',
+      'line 1, column 1: JavaScript would change the number 18446744073709551615 to 18446744073709552000; write it as a string',
+    ],
+  ]
+  for (const [text, reason] of refusals) {
+    it(`${JSON.stringify(text)} is refused with its place and cause`, () => {
+      expect(() => parseJson(text)).to.throw(Error, reason)
+    })
+  }
+
+  it('keeps numbers that JavaScript can hold, however they are written', () => {
+    for (const text of [
+      '9007199254740991',
+      '9007199254740992',
+      '-0',
+      '0.0',
+      '0e5',
+      '1.50',
+      '3.14159265358979323846',
+      '1e23',
+    ]) {
+      expect(parseJson(text), text).to.equal(JSON.parse(text))
+    }
+  })
+})

@@ -1,0 +1,75 @@
+/** States of a subtree out of events and reads, while writers change it between any two answers. */
+import { expect } from 'chai'
+import { SubtreeCuts } from '../../../../lib/client/streams/subtree-cuts.js'
+import type { ReadStep } from '../../../../lib/model/messages/request.js'
+import type { ReadStepResponse } from '../../../../lib/model/messages/response.js'
+import type { Stat } from '../../../../lib/model/tree/stat.js'
+import { zxid } from '../../../../lib/model/zxid.js'
+import { SeededRandom } from '../../../../lib/testing/seeded-random.js'
+
+/** Checks each exact state against the history. Returns how many states of each kind were found. */
+function race(seed: number, znodes: number, writesPerAnswer: number, writes = 600) {
+  const random = new SeededRandom(seed, 'cuts')
+  const tree = new Map<string, number>()
+  const textOf = (state: ReadonlyMap<string, number | undefined>): string =>
+    [...state]
+      .filter(([, value]) => value !== undefined)
+      .map(String)
+      .sort()
+      .join(' ')
+  /** By zxid, what the transaction has left. */
+  const history: [string, number | undefined][][] = [[]]
+  const stateAt = (counter: number) => new Map(history.slice(0, counter + 1).flat())
+  const copy = new Map(tree)
+  const answers: (() => void)[] = []
+  const found = { exact: 0, inexact: 0 }
+  const read = ({ path }: ReadStep): ReadStepResponse =>
+    tree.has(path)
+      ? { kind: 'data', data: null, stat: { version: tree.get(path) } as Stat }
+      : { kind: 'error', code: 'NO_NODE' }
+  const cuts = new SubtreeCuts({
+    read: (request, answered) =>
+      answers.push(() =>
+        answered(
+          request.kind === 'multiRead'
+            ? { kind: 'multiRead', results: request.steps.map(read) }
+            : read(request as ReadStep),
+          zxid(0, history.length - 1),
+        ),
+      ),
+    found(cut, changed, isExact) {
+      for (const [path, znode] of changed) znode ? copy.set(path, znode.stat.version) : copy.delete(path)
+      if (isExact) expect(textOf(copy)).to.equal(textOf(stateAt(cut.zxid.counter)))
+      found[isExact ? 'exact' : 'inexact']++
+    },
+  })
+  while (history.length <= writes) {
+    if (random.uint32() / 2 ** 32 < 1 / (1 + writesPerAnswer)) {
+      answers.shift()?.()
+      continue
+    }
+    const paths = [0, 1].map(() => `/${random.uint32() % znodes}`)
+    for (const path of paths) {
+      if (random.uint32() % 4 === 0) tree.delete(path)
+      else tree.set(path, history.length)
+      cuts.noticed({ type: 'dataChanged', path, zxid: undefined })
+    }
+    history.push(paths.map(path => [path, tree.get(path)]))
+  }
+  while (answers.length > 0) answers.shift()!()
+  expect(textOf(copy)).to.equal(textOf(tree))
+  return found
+}
+
+describe('the cuts of a subtree', () => {
+  it('W14: are each the subtree at their zxid, or say that they are not', () => {
+    for (let seed = 1; seed <= 40; seed++) expect(race(seed, 5 * seed, 0.2 + (seed % 5) / 5).exact).to.be.above(0)
+    expect(race(1, 3000, 1, 30_000).inexact, 'writers were too fast at times').to.be.above(0)
+  })
+
+  it('keep up with a few znodes that change between any two answers', () => {
+    const { exact, inexact } = race(1, 4, 5)
+    expect(inexact).to.equal(0)
+    expect(exact).to.be.above(5)
+  })
+})

@@ -1,0 +1,12 @@
+import { expect } from 'chai'
+import { pooledRaw } from '../../../../lib/client/values/pooled-bytes.js'
+
+describe('pooled bytes', () => {
+  it('are copies that do not overlap', () => {
+    const make = () => Array.from({ length: 600 }, (_, length) => new Uint8Array(length).fill(length))
+    const sources = make()
+    const copies = sources.map(pooledRaw().decode)
+    for (const source of sources) source.fill(0)
+    expect(copies).to.deep.equal(make())
+  })
+})

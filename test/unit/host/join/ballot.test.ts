@@ -1,0 +1,73 @@
+/** The choice of founders (J1). */
+import { expect } from 'chai'
+import fc from 'fast-check'
+import { FoundingBallot } from '../../../../lib/host/join/ballot.js'
+import { chooseFounders, obstacleAmong } from '../../../../lib/host/join/initial-voters.js'
+import { JoinNote } from '../../../../lib/host/join/join-state.js'
+import type { Ask } from '../../../../lib/host/join/messages.js'
+import type { PeerId } from '../../../../lib/model/ids.js'
+import { newcomer } from './joining-peers.js'
+
+const { signal } = new AbortController()
+const blank = { ensemble: 'test', incarnation: '', pledges: {} }
+const peers = [1, 2, 3].map(number => newcomer(number))
+
+function acceptors(): Ask {
+  const notes = peers.map(() => new JoinNote({ saveNote: async () => undefined }, blank))
+  return async (address, question) => {
+    const index = peers.findIndex(({ at }) => at === address)
+    const note = notes[index]!
+    if (question.kind === 'prepare') await note.promise(question.ballot)
+    if (question.kind === 'accept') await note.accept(question.plan)
+    return { ...peers[index]!, pledges: note.value.pledges }
+  }
+}
+
+describe('a ballot on the founders', function () {
+  this.timeout(60_000)
+
+  it('decides one plan among views that overlap in one peer, in any order of the messages', async () => {
+    const property = fc.asyncProperty(fc.scheduler(), async scheduler => {
+      const answer = acceptors()
+      const ask: Ask = (...question) => scheduler.schedule(Promise.resolve()).then(() => answer(...question))
+      const ballots = peers.map((own, index) => {
+        const ballot = new FoundingBallot(ask, [own, peers[(index + 1) % 3]!], own.self.incarnation)
+        return ballot.decide(chooseFounders([own], 1), signal)
+      })
+      const decided = (await scheduler.waitFor(Promise.all(ballots))).flatMap(founders => founders ?? [])
+      expect(new Set(decided.map(({ address }) => address)).size).to.equal(1)
+    })
+    await fc.assert(property, { numRuns: 300, seed: 1 })
+  })
+
+  it('does not count another directory at the address of an acceptor', async () => {
+    const ballot = new FoundingBallot(acceptors(), [{ ...newcomer(9), at: 'memory://1' }], 'a')
+    expect(await ballot.decide(chooseFounders(peers, 3), signal)).to.equal(undefined)
+  })
+
+  it('gets no promise from a peer that has seen the ensemble', async () => {
+    const note = new JoinNote({ saveNote: async () => undefined }, blank)
+    await Promise.all([note.learn({ witness: true }), note.promise({ round: 1, by: 'a' })])
+    expect(note.value.pledges).to.deep.equal({ witness: true })
+  })
+
+  it('gets no promise before it is on disk', async () => {
+    const note: JoinNote = new JoinNote({ saveNote: async () => void expect(note.value).to.equal(blank) }, blank)
+    await note.promise({ round: 1, by: 'a' })
+    expect(note.value.pledges).to.have.property('promised')
+  })
+})
+
+describe('the founders', () => {
+  const restored = (number: number) => newcomer(number, { id: 2 as PeerId })
+
+  it('include a restored directory, with its id', () => {
+    const founders = chooseFounders([...peers, restored(4)], 3).map(({ id, address }) => `${id} ${address}`)
+    expect(founders).to.deep.equal(['2 memory://4', '1 memory://1', '3 memory://2'])
+  })
+
+  it('have at most one restored directory, and each its own address', () => {
+    expect(obstacleAmong([...peers, restored(4), restored(5)], 3)).to.include('have restored data')
+    expect(obstacleAmong([...peers, newcomer(4, { address: 'memory://1' })], 3)).to.include('two peers advertise')
+  })
+})

@@ -1,0 +1,34 @@
+/** The entry of an applicant (J2). */
+import { expect } from 'chai'
+import { entryFor, isCurrent } from '../../../../lib/host/join/entries.js'
+import type { PeerId } from '../../../../lib/model/ids.js'
+import type { Member } from '../../../../lib/model/members/ensemble-config.js'
+import { ZERO } from '../../../../lib/model/zxid.js'
+import { newcomer } from './joining-peers.js'
+
+const member = (id: number): Member => ({ ...newcomer(id).self, id: id as PeerId, role: 'participant' })
+const list = (ids: readonly number[], last = 1) => ({ version: ZERO, members: ids.map(member), lastId: last as PeerId })
+const { self } = newcomer(999)
+
+describe('the entry of an applicant', () => {
+  it('has the next free id after the last one given', () => {
+    expect(entryFor(list([1, 8], 7), self)).to.include({ id: 9 })
+    expect(entryFor(list([1, 254], 253), self)).to.include({ id: 2 })
+    expect(entryFor({ ...list([1]), former: [member(2)] }, self)).to.include({ id: 3 })
+  })
+
+  it('is refused when all ids are taken', () => {
+    expect(entryFor(list(Array.from({ length: 254 }, (_, index) => index + 1)), self)).to.equal('full')
+  })
+
+  it('keeps role and weight, and drops an earlier goodbye', () => {
+    const entry = { ...member(2), weight: 3 }
+    const members = [{ ...entry, leaving: true }]
+    expect(isCurrent(members[0], newcomer(2).self)).to.equal(false)
+    expect(entryFor({ version: ZERO, members }, newcomer(2, { zone: 'b' }).self)).to.deep.equal({ ...entry, zone: 'b' })
+  })
+
+  it('never replaces that of another directory', () => {
+    expect(entryFor(list([1]), { ...self, id: 1 as PeerId })).to.equal('displaced')
+  })
+})

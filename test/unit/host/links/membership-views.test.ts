@@ -1,0 +1,98 @@
+import { expect } from 'chai'
+import { KnownMembers } from '../../../../lib/host/links/known-members.js'
+import { Rosters } from '../../../../lib/host/links/membership-views.js'
+import { correctedEntries } from '../../../../lib/host/members/address-corrections.js'
+import { resolvePeerOptions } from '../../../../lib/host/options/peer-options.js'
+import type { PeerId } from '../../../../lib/model/ids.js'
+import { ZERO, zxid } from '../../../../lib/model/zxid.js'
+import { silentLogger } from '../../../../lib/platform/logger.js'
+import { decodeRoster, encodeRoster, type Roster } from '../../../../lib/platform/transport/membership-view.js'
+import { tcp } from '../../../../transports/tcp/index.js'
+
+const members = { 1: 'tcp://one.test:1', 2: 'tcp://two.test:1', 3: 'tcp://three.test:1' }
+const [TWO, FOUR] = [2, 4] as [PeerId, PeerId]
+const optionsOf = (reconfigEnabled: boolean) =>
+  resolvePeerOptions({ id: 1, dataDir: ':memory:', members, transport: tcp({ port: 0 }), reconfigEnabled })
+const list = { ...optionsOf(true).config, version: zxid(1, 1), founding: 'f' }
+const roster: Roster = { incarnation: 'b', membersHash: '0', list, address: 'tcp://new.test:1', left: [], moved: [] }
+
+/** Peer 1, which neither listens nor dials. */
+function first(reconfigEnabled = true) {
+  const told: string[] = []
+  const ports = {
+    options: optionsOf(reconfigEnabled),
+    members: { incarnation: 'a', hasHistory: true },
+    storage: {},
+    logger: silentLogger,
+    listCommitted: () => told.push('listCommitted'),
+  }
+  const known = new KnownMembers(ports)
+  const rosters = new Rosters(ports, known, new Map())
+  const take = (peer: PeerId, name: string, more: Partial<Roster> = {}) =>
+    rosters.take(peer, { ...roster, ...more }, { identity: [name] })?.code
+  return { known, told, take }
+}
+
+describe('rosters', () => {
+  it('E10: tell the core once of a committed list, and never go back to an older one', () => {
+    const { known, told, take } = first()
+    const later = { ...list, version: zxid(1, 5) }
+    const joint = { ...later, former: list.members }
+    for (const each of [list, joint, later, joint, list]) take(TWO, 'two.test', { list: each })
+    expect(known.committed).to.equal(later)
+    expect(told).to.deep.equal(['listCommitted'])
+  })
+
+  it('without reconfigEnabled, take neither a link nor a list from a certificate for an unlisted host', () => {
+    const { known, take } = first(false)
+    for (const peer of [TWO, FOUR]) expect(take(peer, 'new.test')).to.equal('HANDSHAKE_REFUSED')
+    expect(known.committed).to.equal(undefined)
+  })
+
+  it('admit a peer that is no member if its certificate names its own host', () => {
+    const { take } = first()
+    expect(take(FOUR, 'other.test')).to.equal('HANDSHAKE_REFUSED')
+    expect(take(FOUR, 'new.test')).to.equal(undefined)
+  })
+
+  it("E12: let the certificate of a new host speak for a member only with that member's directory", () => {
+    const { known, take } = first()
+    expect(take(TWO, 'new.test')).to.equal('HANDSHAKE_REFUSED')
+    known.remember([{ peer: TWO, incarnation: 'b', address: members[2] }])
+    expect(take(TWO, 'new.test', { incarnation: 'c' })).to.equal('HANDSHAKE_REFUSED')
+    expect(take(TWO, 'new.test')).to.equal(undefined)
+  })
+
+  it('are read with fields of a later release', () => {
+    expect(decodeRoster(encodeRoster({ ...roster, later: 1 } as Roster))).to.deep.include(roster)
+  })
+
+  for (const [what, wrong] of Object.entries({
+    'a list that is not logged': { list: { ...list, version: ZERO } },
+    'a list without a voter': { list: { ...list, members: [] } },
+    'an id twice': { list: { ...list, members: [...list.members, ...list.members] } },
+    'a list too long to be sent on': { list: { ...list, founding: 'f'.repeat(3 * 1024 * 1024) } },
+    'a line feed in an address': { address: 'tcp://a\n:1' },
+    'a long address': { left: ['a'.repeat(513)] },
+    'null for a peer': { moved: [null] },
+  })) {
+    it(`E8: are malformed with ${what}`, () => {
+      expect(() => decodeRoster(encodeRoster({ ...roster, ...wrong } as Roster))).to.throw(/^PROTOCOL_ERROR/)
+    })
+  }
+})
+
+describe('a corrected entry', () => {
+  it('keeps its other fields, and moves the client ports that were at the old host', () => {
+    const entry = {
+      ...list.members[1]!,
+      zone: 'a',
+      clientAddress: 'two.test:2181',
+      secureClientAddress: 'lb.test:2281',
+    }
+    const moves = new Map([[TWO, { address: 'tcp://[::1]:2', left: [members[2]] }]])
+    expect(correctedEntries([list.members[0]!, entry], moves)).to.deep.equal([
+      { ...entry, address: 'tcp://[::1]:2', clientAddress: '[::1]:2181' },
+    ])
+  })
+})

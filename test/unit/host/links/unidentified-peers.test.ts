@@ -1,0 +1,41 @@
+import { expect } from 'chai'
+import { Strangers } from '../../../../lib/host/links/unidentified-peers.js'
+import type { PeerId } from '../../../../lib/model/ids.js'
+import { silentLogger } from '../../../../lib/platform/logger.js'
+import { ManualClock } from '../manual-clock.js'
+
+describe('refused strangers', () => {
+  const clock = new ManualClock()
+  const told: string[] = []
+  const strangers = new Strangers({
+    clock,
+    logger: {
+      ...silentLogger,
+      warn: (message, { why } = {}) => told.push(`warn ${message} ${why}`),
+      debug: (message, { why } = {}) => told.push(`debug ${message} ${why}`),
+    },
+    awaited: () => [
+      { peer: 2 as PeerId, host: 'two' },
+      { peer: 3 as PeerId, host: 'three' },
+    ],
+    trouble: (peer, trouble, level) => told.push(`${level} ${peer}: ${trouble}`),
+  })
+  const refused = (names: readonly string[], message: string) => {
+    told.length = 0
+    strangers.refused('10.0.0.9', names, { code: 'HANDSHAKE_REFUSED', message })
+    return told.join()
+  }
+
+  it('are the trouble of the member that they name, with one warning a minute', () => {
+    expect(refused(['two', 'elsewhere'], 'one')).to.equal('warn 2: HANDSHAKE_REFUSED: one')
+    expect(refused(['two'], 'another')).to.equal('debug 2: HANDSHAKE_REFUSED: another')
+    expect(refused(['three'], 'one')).to.equal('warn 3: HANDSHAKE_REFUSED: one')
+    clock.advance(60_000)
+    expect(refused(['two'], 'later')).to.equal('warn 2: HANDSHAKE_REFUSED: later')
+  })
+
+  it('that name no member are warned of once for each code', () => {
+    expect(refused([], 'one')).to.equal('warn a connection was refused HANDSHAKE_REFUSED: one')
+    expect(refused(['four'], 'two')).to.equal('debug a connection was refused HANDSHAKE_REFUSED: two')
+  })
+})

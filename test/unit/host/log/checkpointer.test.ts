@@ -1,0 +1,140 @@
+import { expect } from 'chai'
+import type { Input } from '../../../../lib/core/input.js'
+import { Checkpointer } from '../../../../lib/host/log/checkpointer.js'
+import type { OperationNumber } from '../../../../lib/model/ids.js'
+import type { ReplicaChanges } from '../../../../lib/model/tree/replica-image.js'
+import { zxid } from '../../../../lib/model/zxid.js'
+import { ManualClock } from '../manual-clock.js'
+import { settle } from '../settle.js'
+
+const effect = (op: number) =>
+  ({ kind: 'checkpoint', op: op as OperationNumber, changes: { zxid: zxid(1, op) } as ReplicaChanges }) as const
+
+describe('checkpointer', () => {
+  let bytes: number
+  let inputs: Input[]
+  let running: { resolve: () => void; reject: (error: unknown) => void }[]
+  let checkpointer: Checkpointer
+  let clock: ManualClock
+  /** A second passes, in which the log grows to `total` bytes. */
+  const second = (total: number) => {
+    bytes = total
+    clock.advance(1000)
+  }
+  beforeEach(() => {
+    clock = new ManualClock()
+    bytes = 0
+    inputs = []
+    running = []
+    checkpointer = new Checkpointer({
+      clock,
+      storage: {
+        logBytesSinceCheckpoint: () => bytes,
+        checkpoint: () =>
+          new Promise((resolve, reject) => running.push({ resolve: () => resolve({ base: zxid(1, 0) }), reject })),
+      },
+      input: input => inputs.push(input),
+      logBytes: 100,
+    })
+  })
+
+  it('asks once when the log has grown enough, and again when the core could not', () => {
+    for (bytes = 0; bytes < 200; bytes += 10) checkpointer.review()
+    expect(inputs).to.deep.equal([{ kind: 'checkpointDue' }])
+    bytes = 200
+    checkpointer.review()
+    expect(inputs).to.have.length(2)
+  })
+
+  it('asks after a sixteenth of that, once the log has been quiet for a second', () => {
+    bytes = 6
+    checkpointer.review()
+    expect(clock.timers, 'too little').to.equal(0)
+    bytes = 7
+    checkpointer.review()
+    checkpointer.review()
+    second(8)
+    expect([inputs, clock.timers], 'still growing').to.deep.equal([[], 1])
+    second(8)
+    expect([inputs, clock.timers]).to.deep.equal([[{ kind: 'checkpointDue' }], 0])
+    checkpointer.review()
+    expect([inputs.length, clock.timers], 'asked already').to.deep.equal([1, 0])
+  })
+
+  it('leaves no timer when it stops', async () => {
+    bytes = 50
+    checkpointer.review()
+    await checkpointer.stop()
+    expect(clock.timers).to.equal(0)
+  })
+
+  it('runs one at a time, tells each, and does not ask meanwhile', async () => {
+    checkpointer.submit(effect(1))
+    checkpointer.submit(effect(2))
+    bytes = 1000
+    checkpointer.review()
+    expect(running).to.have.length(1)
+    running[0]!.resolve()
+    await settle()
+    expect(running).to.have.length(2)
+    running[1]!.resolve()
+    await settle()
+    const told = [1, 2].map(op => ({ kind: 'checkpointed', op, zxid: zxid(1, op), base: zxid(1, 0) }))
+    expect(inputs, 'and asks for the log that came meanwhile').to.deep.equal([...told, { kind: 'checkpointDue' }])
+  })
+
+  it('D2: makes of a failure a failure of the store', async () => {
+    checkpointer.submit(effect(1))
+    running[0]!.reject(new Error('EIO'))
+    await settle()
+    expect(inputs).to.deep.equal([{ kind: 'storageFailed', code: 'STORAGE_FAILED', reason: 'EIO' }])
+    checkpointer.submit(effect(2))
+    expect(running).to.have.length(1)
+  })
+
+  it('waits for what is under way when it stops, and says nothing of it', async () => {
+    checkpointer.submit(effect(1))
+    const stopped = checkpointer.stop()
+    running[0]!.resolve()
+    await stopped
+    expect(inputs).to.deep.equal([])
+  })
+
+  describe('when one is wanted at once', () => {
+    it('asks for it, and resolves when one is on the disk that was begun afterwards', async () => {
+      checkpointer.submit(effect(1))
+      let taken = false
+      const waits = checkpointer.take().then(() => {
+        taken = true
+      })
+      expect(inputs).to.deep.equal([{ kind: 'checkpointDue' }])
+      running[0]!.resolve()
+      await settle()
+      expect(taken).to.equal(false)
+      checkpointer.submit(effect(2))
+      running[1]!.resolve()
+      await waits
+    })
+
+    it('rejects when there will be none: the peer stops, or has stopped, or the disk has failed', async () => {
+      const codeOf = (taken: Promise<void>) =>
+        taken.then(
+          () => 'taken',
+          (error: { code: string }) => error.code,
+        )
+      const [asked, begun] = [codeOf(checkpointer.take()), codeOf(checkpointer.take())]
+      checkpointer.submit(effect(1))
+      const late = codeOf(checkpointer.take())
+      running[0]!.reject(new Error('EIO'))
+      expect(await Promise.all([asked, begun, late, codeOf(checkpointer.take())])).to.deep.equal(
+        Array(4).fill('CLOSED'),
+      )
+    })
+
+    it('rejects when the peer stops meanwhile', async () => {
+      const taken = checkpointer.take().catch((error: { code: string }) => error.code)
+      await checkpointer.stop()
+      expect(await taken).to.equal('CLOSED')
+    })
+  })
+})

@@ -1,0 +1,35 @@
+import { expect } from 'chai'
+import { type Logger, Peer } from '../../../../lib/index.js'
+import { obstacle, remark } from '../../../../lib/model/health-causes.js'
+
+describe('health()', () => {
+  it('has no reason while a lone peer serves, and says why it does not after close()', async () => {
+    const peer = await Peer.open({ id: 1, dataDir: ':memory:' })
+    await peer.serving()
+    expect(peer.health()).to.deep.equal({ ok: true, reasons: [], causes: [] })
+    await peer.close()
+    expect(peer.health()).to.deep.equal({
+      ok: false,
+      reasons: ['the peer is closed'],
+      causes: [obstacle('not-running', 'the peer is closed')],
+    })
+  })
+
+  it('stays ok with a remark: a logger that throws', async () => {
+    const fail = () => {
+      throw new Error('no room for logs')
+    }
+    const logger: Logger = { debug: fail, info: fail, warn: fail, error: fail }
+    const peer = await Peer.open({ id: 1, dataDir: ':memory:', logger })
+    try {
+      await peer.serving()
+      expect(peer.health()).to.deep.equal({
+        ok: true,
+        reasons: ['the logger threw: Error: no room for logs'],
+        causes: [remark('logger-failed', 'the logger threw: Error: no room for logs')],
+      })
+    } finally {
+      await peer.close()
+    }
+  })
+})

@@ -1,0 +1,54 @@
+import { expect } from 'chai'
+import { LeaderLog } from '../../../../lib/host/status/leader-log.js'
+import { Peer } from '../../../../lib/index.js'
+import { type LogFields, silentLogger } from '../../../../lib/platform/logger.js'
+import { memory, memoryNetwork } from '../../../../transports/memory/index.js'
+
+type Status = Parameters<LeaderLog['statusChanged']>[0]
+
+describe('the log', () => {
+  const collected = () => {
+    const lines: string[] = []
+    const info = (message: string, { epoch, role }: LogFields = {}) => lines.push(`${message} ${epoch} ${role}`)
+    return { lines, logger: { ...silentLogger, info } }
+  }
+
+  it('says which peer leads and that this one serves, once for each change', () => {
+    const { lines, logger } = collected()
+    const log = new LeaderLog(logger)
+    const status = (more: object) => log.statusChanged({ peer: 1, serving: true, ...more } as Status)
+    status({ serving: false, leader: 2, epoch: 3, role: 'following' })
+    for (let n = 0; n < 3; n++) status({ leader: 2, epoch: 3, role: 'following' })
+    status({ leader: 1, epoch: 4, role: 'leading' })
+    status({ serving: false, epoch: 4, role: 'looking' })
+    status({ leader: 1, epoch: 4, role: 'leading' })
+    expect(lines).to.deep.equal([
+      'serving: peer 2 leads 3 following',
+      'serving: this peer leads 4 leading',
+      'serving: this peer leads 4 leading',
+    ])
+  })
+
+  it('of each member names the leader that they have', async () => {
+    const network = memoryNetwork()
+    const members = { 1: 'memory://1', 2: 'memory://2', 3: 'memory://3' }
+    const logs = [1, 2, 3].map(collected)
+    const peers = await Promise.all(
+      [1, 2, 3].map(id => {
+        const transport = memory({ network, name: String(id) })
+        return Peer.open({ id, dataDir: ':memory:', members, transport, logger: logs[id - 1]!.logger })
+      }),
+    )
+    try {
+      await Promise.all(peers.map(peer => peer.serving({ timeout: 8000 })))
+      const { leader } = peers[0]!.status
+      for (const [at, { lines }] of logs.entries()) {
+        const told = lines.filter(line => line.startsWith('serving: '))
+        const who = leader === at + 1 ? 'this peer leads 1 leading' : `peer ${leader} leads 1 following`
+        expect(told).to.deep.equal([`serving: ${who}`])
+      }
+    } finally {
+      await Promise.all(peers.map(peer => peer.close()))
+    }
+  })
+})

@@ -1,0 +1,39 @@
+import { expect } from 'chai'
+import { ProposalSizes } from '../../../../lib/host/status/proposal-sizes.js'
+import type { SessionId } from '../../../../lib/model/ids.js'
+import type { Proposal } from '../../../../lib/model/messages/proposal.js'
+import { ZERO, zxid } from '../../../../lib/model/zxid.js'
+
+const proposal = (epoch: number, bytes: number | undefined): Proposal => ({
+  zxid: zxid(epoch, 1),
+  previous: ZERO,
+  session: '0'.repeat(16) as SessionId,
+  cxid: 0,
+  time: 0,
+  txn: { kind: 'error', code: 'NO_NODE' },
+  ...(bytes === undefined ? {} : { record: new Uint8Array(bytes) }),
+})
+
+describe('sizes of proposals', () => {
+  const none = { last: -1, min: -1, max: -1 }
+
+  it('are those of one epoch; another one knows none', () => {
+    const sizes = new ProposalSizes()
+    expect(sizes.of(0)).to.include(none)
+    sizes.logged([proposal(1, 50), proposal(1, 90), proposal(1, undefined), proposal(1, 60)])
+    expect(sizes.of(1)).to.include({ last: 60, min: 50, max: 90 })
+    expect(sizes.of(2)).to.include(none)
+    sizes.logged([proposal(1, 40), proposal(2, 70)])
+    expect(sizes.of(2)).to.include({ last: 70, min: 70, max: 70 })
+    expect(sizes.of(1)).to.include(none)
+  })
+
+  it('can be forgotten', () => {
+    const sizes = new ProposalSizes()
+    sizes.logged([proposal(1, 50)])
+    sizes.reset()
+    expect(sizes.of(1)).to.include(none)
+    sizes.logged([proposal(1, 80)])
+    expect(sizes.of(1)).to.include({ last: 80, min: 80, max: 80 })
+  })
+})

@@ -1,0 +1,115 @@
+import { expect } from 'chai'
+import { StallWatch } from '../../../../lib/host/status/stall-watch.js'
+import { silentLogger } from '../../../../lib/platform/logger.js'
+import type { Stall } from '../../../../lib/platform/suspend-aware-clock.js'
+import { ManualClock } from '../manual-clock.js'
+
+describe('stall watch', () => {
+  let clock: ManualClock
+  let untaken: Stall | undefined
+  let warnings: string[]
+  let watch: StallWatch
+  let busyMs = 0
+  beforeEach(() => {
+    clock = new ManualClock()
+    clock.advance(1000)
+    untaken = undefined
+    warnings = []
+    const takeStall = (): Stall | undefined => {
+      const stall = untaken
+      untaken = undefined
+      return stall
+    }
+    watch = new StallWatch({
+      clock: { now: clock.now, wall: clock.wall, takeStall },
+      logger: { ...silentLogger, warn: message => void warnings.push(message) },
+      probe: { loopBusyMs: () => busyMs },
+      protocol: { tickMs: 2000, syncLimitTicks: 5 },
+    })
+  })
+  const standStill = (ms: number): void => {
+    untaken = { since: clock.now(), ms }
+    clock.advance(ms)
+  }
+  const take = () => watch.take(clock.now())
+
+  it('C20: tells the core of each stall once, and of none below a quarter of tickMs', () => {
+    expect(take()).to.equal(undefined)
+    standStill(499)
+    expect([watch.isUntold, take()]).to.deep.equal([false, undefined])
+    standStill(500)
+    expect([watch.isUntold, take()]).to.deep.equal([true, { kind: 'stalled', ms: 500 }])
+    expect([watch.isUntold, take()]).to.deep.equal([false, undefined])
+  })
+
+  it('keeps a long stall, although a short one follows before the core has a turn', () => {
+    standStill(3000)
+    expect(watch.isUntold).to.equal(true)
+    clock.advance(10)
+    standStill(600)
+    expect(watch.isUntold).to.equal(true)
+    expect(take()).to.deep.equal({ kind: 'stalled', ms: 3000 })
+  })
+
+  it('tells the core again of a stall that went on, once it went on for long enough, and counts it once', () => {
+    standStill(600)
+    const since = clock.now() - 600
+    take()
+    clock.advance(400)
+    untaken = { since, ms: 1000 }
+    expect(take()).to.equal(undefined)
+    clock.advance(100)
+    untaken = { since, ms: 1100 }
+    expect(take()).to.deep.equal({ kind: 'stalled', ms: 1100 })
+    expect(watch.times.longestMs).to.equal(1100)
+  })
+
+  it('reports the longest of a minute, and the last with its end', () => {
+    expect([watch.times, watch.causes[0]?.message]).to.deep.equal([{ longestMs: 0, last: undefined }, undefined])
+    standStill(3000)
+    busyMs += 3000
+    take()
+    clock.advance(30_000)
+    standStill(700.4)
+    take()
+    const last = { ms: 700, at: clock.wall() }
+    expect(watch.times).to.deep.equal({ longestMs: 3000, last })
+    expect(watch.causes[0]?.message).to.match(/stood still for 3000 ms.*10000 ms.*worker thread.*tickMs/)
+    clock.advance(40_000)
+    expect(watch.times).to.deep.equal({ longestMs: 700, last })
+    clock.advance(30_000)
+    expect([watch.times, watch.causes[0]?.message]).to.deep.equal([{ longestMs: 0, last }, undefined])
+  })
+
+  it('tells a frozen process from a blocked event loop, and warns of each', () => {
+    busyMs += 5000
+    clock.advance(6000)
+    take()
+    standStill(3000)
+    busyMs += 20
+    take()
+    expect(watch.causes.map(({ code }) => code)).to.deep.equal(['process-frozen'])
+    standStill(1000)
+    busyMs += 1000
+    take()
+    expect(watch.causes.map(({ code }) => code)).to.deep.equal(['event-loop-blocked', 'process-frozen'])
+    expect(warnings.map(text => text.includes('thread: true'))).to.deep.equal([false, true])
+  })
+
+  it('warns once in ten minutes, and earlier only of a stall that is twice as long', () => {
+    for (let count = 0; count < 20; count++) {
+      standStill(1000)
+      take()
+      clock.advance(10_000)
+    }
+    expect(warnings.length).to.equal(1)
+    standStill(2000)
+    take()
+    expect(warnings.length).to.equal(2)
+    expect(warnings[1]).to.include('2000 ms')
+    clock.advance(600_000)
+    standStill(500)
+    take()
+    expect(warnings.length).to.equal(3)
+  })
+})

@@ -1,0 +1,40 @@
+/** Runs `vivarium sync` against Apache ZooKeeper: the wire of a client as the reference understands it. */
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect } from 'chai'
+import { vivarium } from '../../support/command-line.js'
+import { absence, Reference } from './reference.js'
+
+describe('vivarium sync with Apache ZooKeeper', function () {
+  this.timeout(60_000)
+
+  it('brings over what was created, changed and deleted, and back into a folder', async function () {
+    const why = absence()
+    if (why !== undefined) {
+      console.log(`      skipped: ${why}`)
+      this.skip()
+    }
+    const folder = mkdtempSync(join(tmpdir(), 'vivarium-sync-'))
+    const reference = await Reference.start()
+    const run = async (...words: string[]): Promise<readonly string[]> => {
+      const server = ['--server', `127.0.0.1:${reference.port}`]
+      return (await vivarium(['sync', ...words, '/apps/config', ...server, '--once'])).lines
+    }
+    try {
+      const config = join(folder, 'config')
+      mkdirSync(join(config, 'sub'), { recursive: true })
+      writeFileSync(join(config, 'sub', 'a.yaml'), 'city: Zürich')
+      writeFileSync(join(config, 'b.toml'), 'n = 1')
+      expect(await run(config)).to.deep.equal(['/apps/config/b.toml created', '/apps/config/sub/a.yaml created'])
+      rmSync(join(config, 'sub'), { recursive: true })
+      writeFileSync(join(config, 'b.toml'), 'n = 2')
+      expect(await run(config)).to.deep.equal(['/apps/config/b.toml changed: n', '/apps/config/sub/a.yaml deleted'])
+      expect(await run(join(folder, 'copy'), '--to-folder')).to.deep.equal(['/apps/config/b.toml created'])
+      expect(await run(config)).to.deep.equal(['in step: nothing to change'])
+    } finally {
+      await reference.stop()
+      rmSync(folder, { recursive: true, force: true })
+    }
+  })
+})

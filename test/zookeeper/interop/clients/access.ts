@@ -1,0 +1,33 @@
+/** The three ways in which the user alice reaches an ensemble. */
+import { digestOf } from '../../../../lib/platform/auth/digest.js'
+import { SHORT_LIVED_JVM } from '../java.js'
+import type { Ensemble } from '../servers/ensemble.js'
+import { secrets } from '../servers/secrets.js'
+
+export type Access = 'plain' | 'tls' | 'sasl'
+
+/** Who alice then is in an ACL. */
+export const IDENTITIES: Record<Access, { readonly scheme: string; readonly id: string }> = {
+  plain: { scheme: 'digest', id: digestOf('alice:secret') },
+  tls: { scheme: 'x509', id: 'CN=alice' },
+  sasl: { scheme: 'sasl', id: 'alice' },
+}
+
+export function hostsOf(ensemble: Ensemble, access: Access): string {
+  return access === 'tls' ? ensemble.secureHosts : ensemble.hosts
+}
+
+/** For zkCli and Curator. The stranger has a certificate of another authority, and a wrong password. */
+export function jvmFlags(access: Access, user: 'alice' | 'stranger' = 'alice'): string[] {
+  const properties = {
+    plain: [],
+    tls: [
+      'zookeeper.client.secure=true',
+      'zookeeper.clientCnxnSocket=org.apache.zookeeper.ClientCnxnSocketNetty',
+      `zookeeper.ssl.keyStore.location=${secrets(`${user}.pem`)}`,
+      `zookeeper.ssl.trustStore.location=${secrets('ca.pem')}`,
+    ],
+    sasl: [`java.security.auth.login.config=${secrets(`${user}.jaas`)}`],
+  }[access]
+  return [...SHORT_LIVED_JVM, ...['file.encoding=UTF-8', ...properties].map(property => `-D${property}`)]
+}

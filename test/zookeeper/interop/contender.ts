@@ -1,0 +1,21 @@
+/**
+ * A Node.js service that shares grants with services in other languages. Its peer is an observer of the fleet.
+ *
+ * contender.ts SEAT TURNS
+ *
+ * Both are JSON: `Seat` of fleet.ts and `Turns` of turns.ts. It prints `ready` when its session is open.
+ * Run by services.ts.
+ */
+import { Peer } from '../../../lib/index.js'
+import { tcp } from '../../../transports/tcp/index.js'
+import { FLEET_OPTIONS, type Seat } from './fleet.js'
+import { type Turns, takeTurns } from './turns.js'
+
+const { id, port, members } = JSON.parse(process.argv[2]!) as Seat
+const turns = JSON.parse(process.argv[3]!) as Turns
+
+await using peer = await Peer.open({ ...FLEET_OPTIONS, id, members, transport: tcp({ port }) })
+await peer.serving()
+const zk = await peer.client({ sessionTimeoutMs: turns.sessionMs })
+console.log('ready')
+await takeTurns(zk, turns)

@@ -1,0 +1,58 @@
+/**
+ * The ensemble that all services share: three voters in this process, each with a client port for Python and Java, and
+ * seats for Node.js services. Such a service joins as an observer, so the ensemble does not miss it when it is killed.
+ */
+import { Peer, type PeerOptions } from '../../../lib/index.js'
+import { tcp } from '../../../transports/tcp/index.js'
+import { freePorts } from '../../support/free-ports.js'
+
+/** The place of a peer in another process. */
+export interface Seat {
+  readonly id: number
+  readonly port: number
+  readonly members: NonNullable<PeerOptions['members']>
+}
+
+export const FLEET_OPTIONS = { dataDir: ':memory:', tickMs: 1000 } as const
+const VOTERS = 3
+const SEATS = 2
+
+export class Fleet {
+  readonly peers: readonly Peer[]
+  /** Each for one service at a time. */
+  readonly seats: readonly Seat[]
+
+  private constructor(peers: readonly Peer[], seats: readonly Seat[]) {
+    this.peers = peers
+    this.seats = seats
+  }
+
+  static async start(): Promise<Fleet> {
+    const ports = await freePorts(VOTERS + SEATS)
+    const members = Object.fromEntries(
+      ports.map((port, index) => {
+        const role = index < VOTERS ? 'participant' : 'observer'
+        return [index + 1, { address: `tcp://127.0.0.1:${port}`, role } as const]
+      }),
+    )
+    const seats = ports.map((port, index) => ({ id: index + 1, port, members }))
+    const peers = await Promise.all(
+      seats
+        .slice(0, VOTERS)
+        .map(({ id, port }) =>
+          Peer.open({ ...FLEET_OPTIONS, id, members, transport: tcp({ port }), clientPort: { port: 0 } }),
+        ),
+    )
+    await Promise.all(peers.map(peer => peer.serving({ timeout: 30_000 })))
+    return new Fleet(peers, seats.slice(VOTERS))
+  }
+
+  /** The client ports, as ZooKeeper's clients take them. */
+  get hosts(): string {
+    return this.peers.map(peer => `127.0.0.1:${peer.clientPort!.port}`).join()
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all(this.peers.map(peer => peer.close()))
+  }
+}

@@ -1,0 +1,155 @@
+/** Each kind of grant, shared by services in Python (kazoo), Java (Curator) and Node.js (vivarium). K3, K4. */
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect } from 'chai'
+import { filter, firstValueFrom, type Observable } from 'rxjs'
+import { type Client, text } from '../../../lib/index.js'
+import { type LineMember, Lock, leader$, Queue, ReadWriteLock, Semaphore } from '../../../lib/recipes/index.js'
+import type { RunningProgram } from '../../support/running-program.js'
+import { Fleet } from './fleet.js'
+import { type Entry, note, turnsIn, untilEntered } from './ledger.js'
+import { absence, curator, kazoo, vivarium } from './services.js'
+import { PERMITS, type Turns } from './turns.js'
+
+const ROUNDS = 10
+const NAMES = ['kazoo', 'curator', 'vivarium'] as const
+/** Longer than a test. */
+const FOR_GOOD = 600_000
+
+describe('kazoo, Curator and vivarium', function () {
+  this.timeout(90_000)
+  let fleet: Fleet | undefined
+  let zk: Client
+  let folder: string
+  let ledger: string
+  let running: Map<string, RunningProgram>
+
+  before(async function () {
+    const why = absence()
+    if (why !== undefined) {
+      console.log(`      skipped: ${why}`)
+      this.skip()
+    }
+    fleet = await Fleet.start()
+    zk = await fleet.peers[0]!.client()
+  })
+  after(() => fleet?.stop())
+
+  beforeEach(() => {
+    folder = mkdtempSync(join(tmpdir(), 'vivarium-interop-'))
+    ledger = join(folder, 'ledger')
+    running = new Map()
+  })
+  afterEach(async () => {
+    for (const program of running.values()) await program.kill()
+    rmSync(folder, { recursive: true, force: true })
+  })
+
+  function start(shared: Pick<Turns, 'kind' | 'path'> & Partial<Turns>, names: readonly string[] = NAMES): void {
+    for (const name of names) {
+      const turns = { contenders: 1, rounds: ROUNDS, holdMs: 2, sessionMs: 20_000, ...shared, name, ledger }
+      if (name === 'vivarium') running.set(name, vivarium(fleet!.seats[0]!, turns))
+      else running.set(name, (name === 'kazoo' ? kazoo : curator)(fleet!.hosts, turns))
+    }
+  }
+
+  /** When all services have ended: the names of the holders in their order. Each has had `turns` turns. */
+  async function served(turns = ROUNDS, allowed?: Parameters<typeof turnsIn>[1]): Promise<string[]> {
+    for (const { ended, lines } of running.values()) expect(await ended, lines.join('\n')).to.include({ code: 0 })
+    const names = turnsIn(ledger, allowed).map(({ name }) => name)
+    for (const each of running.keys()) expect(names.filter(name => name === each)).to.have.length(turns)
+    return names
+  }
+
+  function lined(waiters$: Observable<readonly LineMember[]>, count: number): Promise<readonly LineMember[]> {
+    return firstValueFrom(waiters$.pipe(filter(({ length }) => length === count)))
+  }
+
+  /** Lets them begin at the same time, and checks that they are served in the order in which they asked. */
+  async function takeTurnsAt(path: string, kind: Turns['kind'], names: readonly string[]): Promise<void> {
+    const lock = new Lock(zk, path)
+    const first = await lock.acquire()
+    start({ kind, path }, names)
+    const waiters = await lined(lock.waiters$, names.length)
+    await first.release()
+    const holders = await served()
+    expect(holders.slice(0, names.length)).to.deep.equal(waiters.map(({ name }) => name))
+  }
+
+  it('take turns at one lock, in the order in which they asked', () => takeTurnsAt('/locks/a', 'lock', NAMES))
+
+  it('share a lock whose znodes in Python have their usual names, without Java', () =>
+    takeTurnsAt('/locks/b', 'kazoo-lock', ['kazoo', 'vivarium']))
+
+  it('get the lock of a holder that is killed', async () => {
+    start({ kind: 'lock', path: '/locks/c', holdMs: FOR_GOOD, sessionMs: 6_000 })
+    for (let killed = 1; killed <= NAMES.length; killed++) {
+      const holder = (await untilEntered(ledger, killed)).at(-1)!
+      await running.get(holder)!.kill()
+      note(ledger, 'leave', holder, 'alone')
+    }
+    await using last = await new Lock(zk, '/locks/c').acquire()
+    expect(last.signal.aborted).to.equal(false)
+    expect(turnsIn(ledger).map(({ name }) => name)).to.have.members(NAMES)
+  })
+
+  it('lead in turn, in the order in which they asked', () => takeTurnsAt('/jobs/a', 'election', NAMES))
+
+  it('lead under their names', async () => {
+    start({ kind: 'election', path: '/jobs/b', holdMs: FOR_GOOD })
+    const [leader] = await untilEntered(ledger, 1)
+    const seen = await firstValueFrom(leader$(zk, '/jobs/b'))
+    expect(seen?.name).to.equal(leader)
+  })
+
+  it('read together and write alone', async () => {
+    const { read, write } = new ReadWriteLock(zk, '/locks/d')
+    const writer = await write.acquire()
+    start({ kind: 'read-write', path: '/locks/d', holdMs: 50 })
+    await lined(read.waiters$, NAMES.length)
+    await writer.release()
+    await served(2 * ROUNDS, inside => inside.length === 1 || inside.every(({ aim }) => aim === 'read'))
+  })
+
+  it('all read at once, and keep a writer off', async () => {
+    const { read, write } = new ReadWriteLock(zk, '/locks/e')
+    const writer = await write.acquire()
+    start({ kind: 'read-write', path: '/locks/e', holdMs: FOR_GOOD })
+    await lined(read.waiters$, NAMES.length)
+    await writer.release()
+    expect(await untilEntered(ledger, NAMES.length)).to.have.members(NAMES)
+    expect(await write.tryAcquire()).to.equal(undefined)
+  })
+
+  it('never hold more permits than there are', async () => {
+    const semaphore = new Semaphore(zk, '/limits/a', { permits: PERMITS })
+    const all = await semaphore.acquire({ permits: PERMITS })
+    // So many, and so slow, that all permits are taken whenever one more contender is first in line.
+    start({ kind: 'semaphore', path: '/limits/a', contenders: 2, rounds: ROUNDS / 2, holdMs: 200 })
+    await lined(semaphore.waiters$, 2 * NAMES.length)
+    await all.release()
+    await served(ROUNDS, inside => inside.length <= PERMITS)
+  })
+
+  it('hold all permits at once, and the last one waits', async () => {
+    start({ kind: 'semaphore', path: '/limits/b', holdMs: FOR_GOOD })
+    const semaphore = new Semaphore(zk, '/limits/b', { permits: PERMITS })
+    const holders = await untilEntered(ledger, PERMITS)
+    const waiters = await lined(semaphore.waiters$, NAMES.length - PERMITS)
+    expect([...holders, ...waiters.map(({ name }) => name)]).to.have.members(NAMES)
+    expect(await semaphore.tryAcquire()).to.equal(undefined)
+  })
+
+  it('take each item of a queue once', async () => {
+    const queue = new Queue(zk.withCodec(text), '/queues/a')
+    const items = Array.from({ length: 2 * ROUNDS }, (_, index) => `item-${index}`)
+    start({ kind: 'queue', path: '/queues/a' }, ['kazoo', 'vivarium'])
+    await Promise.all([...running.values()].map(program => program.line(/^ready$/)))
+    await queue.putAll(items)
+    const apart = (inside: readonly Entry[]): boolean => new Set(inside.map(({ aim }) => aim)).size === inside.length
+    await served(ROUNDS, apart)
+    expect(turnsIn(ledger, apart).map(({ aim }) => aim)).to.have.members(items)
+    expect(await queue.size()).to.equal(0)
+  })
+})
