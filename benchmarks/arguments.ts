@@ -1,7 +1,4 @@
-/**
- * The arguments of the benchmarks' command line, checked.
- * Before: main.ts. After: nothing.
- */
+/** The arguments of the benchmarks' command line, checked. */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'

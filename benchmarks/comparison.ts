@@ -1,7 +1,6 @@
 /**
  * Runs questions on vivarium and its peers. Prints the table of verdicts and figures, and writes the report as JSON and as
  * a page.
- * Before: main.ts. After: contest.ts, report/.
  */
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'

@@ -1,7 +1,6 @@
 /**
  * The contestants of a run, and the way they take turns.
  * All ensembles stay up for the whole run. A turn begins when they are idle.
- * Before: questions/. After: ensembles/, load/.
  */
 import { type ChildProcess, fork } from 'node:child_process'
 import { mkdir } from 'node:fs/promises'

@@ -1,6 +1,6 @@
 /**
  * Compares the CPU time that two kinds of servers take for one operation. It is steadier than a rate on a shared machine.
- * Both run in turn, each time in new processes, under the same load. Before: guard.ts. After: load/.
+ * Both run in turn, each time in new processes, under the same load.
  */
 import { type ChildProcess, fork } from 'node:child_process'
 import { mkdir } from 'node:fs/promises'

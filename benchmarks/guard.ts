@@ -5,7 +5,6 @@
  * - The former version is built in a folder of its own, with this version's benchmarks and packages.
  *
  *   npm run bench:guard [-- --against COMMIT]
- * Before: .ci/run. After: last-landing.ts, cpu-costs.ts, ensembles/vivarium.ts.
  */
 import { execFileSync } from 'node:child_process'
 import { cp, mkdir, rm, symlink } from 'node:fs/promises'

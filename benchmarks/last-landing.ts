@@ -3,7 +3,6 @@
  * - `VIVARIUM_GUARD_AGAINST`, if CI sets it: the commit that the branch was at before the push.
  * - Else, on a branch, where it left the main branch of `origin`.
  * - Else the last commit before a pause of an hour, after which something in `paths` has changed.
- * Before: guard.ts.
  */
 export interface Landing {
   readonly commit: string

@@ -1,6 +1,6 @@
 /**
  * What the operating system tells: CPU time and memory of processes, the machine's other load, and its hardware.
- * Read from /proc, as on Linux. Before: load/, ensembles/. After: nothing.
+ * Read from /proc, as on Linux.
  */
 import { readdirSync, readFileSync } from 'node:fs'
 import { cpus, totalmem } from 'node:os'

@@ -1,7 +1,4 @@
-/**
- * The command line of the benchmarks, which benchmarks/README.md explains.
- * Before: nothing. After: arguments.ts, comparison.ts.
- */
+/** The command line of the benchmarks, which benchmarks/README.md explains. */
 import { BadArguments, type BenchArguments, parseArguments } from './arguments.js'
 import { compare } from './comparison.js'
 import { endAllAtExit } from './processes.js'

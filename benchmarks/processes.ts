@@ -1,7 +1,6 @@
 /**
  * The processes and folders of a run. They end with it, also when it is interrupted.
  * - Each child has a process group of its own, so Ctrl-C reaches only the benchmark, which then ends them all.
- * Before: ensembles/, load/, contest.ts. After: nothing.
  */
 import type { ChildProcess } from 'node:child_process'
 import { rmSync } from 'node:fs'

@@ -1,7 +1,4 @@
-/**
- * What a benchmark asks, and the form of its answers. Each file of questions/ exports one `Question`.
- * Before: questions/. After: contest.ts runs them; report/ shows the figures.
- */
+/** What a benchmark asks, and the form of its answers. Each file of questions/ exports one `Question`. */
 import type { Contest } from './contest.js'
 
 /** `vivarium` is its client port, loaded as ZooKeeper is. `embedded` is the same ensemble, loaded inside its members. */

@@ -1,7 +1,6 @@
 /**
  * Waits until the servers have ended what the last load left behind. The JVM compiles for seconds after a load, and
  * would take half of a small machine from the next contestant.
- * Before: contest.ts. After: nothing.
  */
 import { setTimeout } from 'node:timers/promises'
 

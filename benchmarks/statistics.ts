@@ -1,7 +1,4 @@
-/**
- * Medians, quantiles, and the interval of a ratio.
- * Before: questions/, report/. After: nothing.
- */
+/** Medians, quantiles, and the interval of a ratio. */
 import { QUANTILES } from './question.js'
 
 /** `NaN` without values. */

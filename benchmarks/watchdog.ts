@@ -1,4 +1,4 @@
-/** Ends a run in which one step takes too long, as with a server that hangs. Before: comparison.ts. After: nothing. */
+/** Ends a run in which one step takes too long, as with a server that hangs. */
 
 export class Watchdog {
   readonly #limitMs: number

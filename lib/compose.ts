@@ -1,8 +1,4 @@
-/**
- * Chooses the implementations: LevelDB or memory for the data, and the core. Loads only what the options ask for.
- *
- * Before: peer.ts. After: host/open-peer.ts, which knows ports only.
- */
+/** Chooses the implementations: LevelDB or memory for the data, and the core. Loads only what the options ask for. */
 import { PeerCore } from './core/peer.js'
 import { followListedPorts } from './host/members/listed-client-ports.js'
 import { openHost } from './host/open-peer.js'

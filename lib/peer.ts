@@ -1,8 +1,6 @@
 /**
  * The class `Peer` and the codec `cbor`, as an application imports them. The first `Peer.open` loads the rest: the
  * core, the store, RxJS, the client. `test/release/package/import-size.test.ts` counts what an import loads.
- *
- * Before: index.ts. After: compose.ts, or thread/node/open-thread.ts.
  */
 import { makeCodec } from './client/values/codec.js'
 import type { PeerOptions } from './host/options/peer-options.js'

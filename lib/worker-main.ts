@@ -1,6 +1,5 @@
 /**
  * The program of the peer's thread: opens the peer as any other, and serves it to the application until it has ended.
- * Before: peer-worker.ts, in the application's thread. After: lib/compose.ts, host/thread/peer-server.ts.
  */
 import { type MessagePort, workerData } from 'node:worker_threads'
 import type { Blueprint } from '../transports/blueprint.js'

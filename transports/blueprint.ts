@@ -1,7 +1,6 @@
 /**
  * How to make a transport once more in another thread. Sockets cannot cross threads, but the options of `tcp()` and
  * `ipc()` can. The application's own object then never listens.
- * Before: tcp/tcp-transport.ts, ipc/ipc-transport.ts. After: lib/host/thread/.
  */
 import type { Transport } from '../lib/platform/transport/transport.js'
 

@@ -5,7 +5,6 @@
  * - `closed` is called exactly once, after the last frame, and never from within a call of the owner.
  * - After `close` or `destroy` no frame is delivered.
  * - A frame that stays incomplete for 10 s (slowloris) ends the connection.
- * Before: stream-sockets.ts, which listens and dials, hands over the socket. After: the host's links.
  */
 import { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'

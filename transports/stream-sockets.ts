@@ -4,7 +4,6 @@
  * - At most 100 accepted connections may be without a first frame. This limits a connection flood.
  * - Every dial settles.
  * - After `close` has resolved, no socket, listener or timer is left.
- * Before: tcp/ and ipc/ make sockets. After: stream-link.ts.
  */
 import type { ListenOptions, Server, ServerOpts, Socket } from 'node:net'
 import { ZooKeeperError } from '../lib/model/errors.js'

@@ -3,7 +3,6 @@
  *
  * - Small parts are copied together. Large ones are not copied.
  * - Bytes that were taken are not overwritten before `reuse`.
- * Before: StreamLink.send. After: StreamLink's flush, once a turn.
  */
 import { FRAME_HEADER_BYTES, writeFrameHeader } from '../lib/platform/transport/frame.js'
 

@@ -1,4 +1,4 @@
-/** vivarium's `connect()` as a driver. Before: load/client-calls.ts. After: the package's entry point. */
+/** vivarium's `connect()` as a driver. */
 import { connect, op } from '../../lib/index.js'
 import { type Done, type Driver, SESSION_TIMEOUT_MS } from './driver.js'
 

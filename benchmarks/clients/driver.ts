@@ -1,7 +1,6 @@
 /**
  * The calls that the question `clients` makes, in one form for every client library.
  * Each driver uses the cheapest public form of a call: callbacks where the library has them.
- * Before: load/client-calls.ts. After: the other files of this folder.
  */
 
 /** Called once. The error is falsy after a success. */

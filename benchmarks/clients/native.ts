@@ -1,4 +1,4 @@
-/** The package `zookeeper` (the C client) as a driver. Before: load/client-calls.ts. After: npm-clients.ts. */
+/** The package `zookeeper` (the C client) as a driver. */
 import { type EventEmitter, once } from 'node:events'
 import { load } from '../npm-clients.js'
 import { type Done, type Driver, SESSION_TIMEOUT_MS } from './driver.js'

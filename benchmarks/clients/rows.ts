@@ -1,4 +1,4 @@
-/** What the question `clients` measures. Used by questions/client/clients.ts and report/goals.ts. */
+/** What the question `clients` measures. */
 import type { ClientCalls } from '../load/client-calls.js'
 
 export interface Row extends Pick<ClientCalls, 'operation' | 'bytes' | 'inFlight'> {

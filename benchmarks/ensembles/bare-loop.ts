@@ -1,7 +1,4 @@
-/**
- * Three processes that do of replication only what the disk and the network need: the ceiling of this machine.
- * Before: questions/ensemble/ceiling.ts. After: bare-member.ts.
- */
+/** Three processes that do of replication only what the disk and the network need: the ceiling of this machine. */
 import { type ChildProcess, fork } from 'node:child_process'
 import { extname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'

@@ -3,7 +3,7 @@
  * - Each write is a frame, its number and its data, and a put of its own. Those of a turn are sent together.
  * - Group commit: all puts that wait for the disk share the next sync.
  * - An acknowledgement is the number of the last durable write. Two of three make a write done.
- * Started by bare-loop.ts. After: load/closed-loop.ts.
+ * Started by bare-loop.ts.
  */
 import { connect, createServer, type Socket } from 'node:net'
 import { Level } from 'level'

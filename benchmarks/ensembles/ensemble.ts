@@ -1,7 +1,4 @@
-/**
- * What the benchmarks ask of an ensemble of servers on this machine, whoever made them.
- * Before: contest.ts. After: vivarium.ts, zookeeper.ts, etcd.ts.
- */
+/** What the benchmarks ask of an ensemble of servers on this machine, whoever made them. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { closeSync, openSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,7 +1,4 @@
-/**
- * Members of etcd with their defaults: Debian's package, or the program in a folder.
- * Before: contest.ts. After: ensemble.ts.
- */
+/** Members of etcd with their defaults: Debian's package, or the program in a folder. */
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
 import { type Ensemble, eventually, Servers, type Shape, serversOf } from './ensemble.js'

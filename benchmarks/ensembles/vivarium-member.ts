@@ -1,7 +1,4 @@
-/**
- * One member of a benchmark's ensemble, in a process of its own. Started by vivarium.ts.
- * After: load/embedded/embedded.ts, for loads inside the member.
- */
+/** One member of a benchmark's ensemble, in a process of its own. Started by vivarium.ts. */
 import { Peer } from '../../lib/index.js'
 import { tcp } from '../../transports/tcp/index.js'
 import type { MemberJob } from '../load/embedded/embedded.js'

@@ -1,7 +1,6 @@
 /**
  * Members of vivarium, each a process, with TCP between them, LevelDB on disk, and a client port each.
  * All options have their defaults, except the limits of connections from one address.
- * Before: contest.ts. After: vivarium-member.ts, which also runs the loads inside a member.
  */
 import { type ChildProcess, fork } from 'node:child_process'
 import { readFileSync } from 'node:fs'

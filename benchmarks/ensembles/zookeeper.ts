@@ -1,7 +1,6 @@
 /**
  * Servers of Apache ZooKeeper: Debian's package, or a release in a folder.
  * They sync to disk before they acknowledge. Other settings are those of its sample configuration.
- * Before: contest.ts. After: ensemble.ts.
  */
 import { existsSync, readdirSync } from 'node:fs'
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises'

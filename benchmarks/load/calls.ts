@@ -1,7 +1,4 @@
-/**
- * Reads and writes through ZooKeeper's protocol, spread over all servers.
- * Before: generator.ts. After: session.ts, closed-loop.ts.
- */
+/** Reads and writes through ZooKeeper's protocol, spread over all servers. */
 import { closedLoop, type Load, type Window } from './closed-loop.js'
 import { filledPath } from './fill.js'
 import { checkAndSet, create, get, NODE_EXISTS, type RequestFrame, set, sync } from './requests.js'

@@ -2,7 +2,6 @@
  * One kind of call through several client libraries, each with one session.
  * - They take turns in short slices, so a change in the machine's speed affects all of them.
  * - During a slice, the CPU time of this process is that of its library.
- * Before: generator.ts. After: clients/, closed-loop.ts.
  */
 import { openConnect } from '../clients/connect.js'
 import type { Done, Driver } from '../clients/driver.js'

@@ -1,7 +1,4 @@
-/**
- * Keeps a number of calls in flight: each answer starts the next call. Measures after a warm-up.
- * Before: calls.ts, embedded.ts. After: machine.ts.
- */
+/** Keeps a number of calls in flight: each answer starts the next call. Measures after a warm-up. */
 import { cpuMs } from '../machine.js'
 import { distribution } from '../statistics.js'
 

@@ -1,7 +1,6 @@
 /**
  * Reads and writes of etcd over gRPC, made by h2load, a generator in C (Debian: nghttp2-client).
  * A request is the same bytes each time, so h2load needs to know nothing of gRPC.
- * Before: questions/calls.ts. After: h2load, grpc.ts.
  */
 import { spawn } from 'node:child_process'
 import { readFile, writeFile } from 'node:fs/promises'

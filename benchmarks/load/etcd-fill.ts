@@ -1,7 +1,4 @@
-/**
- * Creates many keys of etcd, with the same names and bytes as the znodes of fill.ts.
- * Before: generator.ts. After: grpc.ts.
- */
+/** Creates many keys of etcd, with the same names and bytes as the znodes of fill.ts. */
 import { type Fill, filledPath } from './fill.js'
 import { field, GrpcConnection } from './grpc.js'
 

@@ -2,7 +2,6 @@
  * Sessions and watches of etcd that stay until the next such job, as holding.ts has them of ZooKeeper's protocol.
  * - A session is a connection with a lease that it keeps alive.
  * - The watches of a server share one of its connections.
- * Before: generator.ts. After: grpc.ts.
  */
 import { filledPath } from './fill.js'
 import { field, GrpcConnection, numberField } from './grpc.js'

@@ -1,7 +1,4 @@
-/**
- * Creates many znodes of 100 bytes, a thousand below each parent.
- * Before: generator.ts, calls.ts. After: session.ts.
- */
+/** Creates many znodes of 100 bytes, a thousand below each parent. */
 import { create, NODE_EXISTS } from './requests.js'
 import { Session } from './session.js'
 

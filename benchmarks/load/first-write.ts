@@ -2,7 +2,6 @@
  * Finds out when an ensemble takes writes again: on each server, a new session tries one until one succeeds.
  * - A server has one attempt at a time, so that the attempts do not load the servers that elect a leader.
  * - An attempt that hangs does not delay the next one for long.
- * Before: generator.ts. After: session.ts.
  */
 import { monotonicMs } from '../machine.js'
 import { create, Flag } from './requests.js'

@@ -1,7 +1,4 @@
-/**
- * As much of gRPC and protocol buffers as a load of etcd needs. Its answers are counted, not read.
- * Before: etcd-calls.ts, etcd-fill.ts, etcd-holding.ts. After: nothing.
- */
+/** As much of gRPC and protocol buffers as a load of etcd needs. Its answers are counted, not read. */
 import { type ClientHttp2Session, connect } from 'node:http2'
 
 /** A field of a protocol buffer with bytes. */

@@ -1,7 +1,4 @@
-/**
- * Sessions or watches that stay until the next such job, so that the memory of the servers can be measured.
- * Before: generator.ts. After: session.ts.
- */
+/** Sessions or watches that stay until the next such job, so that the memory of the servers can be measured. */
 import { filledPath } from './fill.js'
 import { get } from './requests.js'
 import { Session } from './session.js'

@@ -2,7 +2,6 @@
  * The same calls to two ensembles at the same time, to compare their CPU time.
  * - Both get the same number of calls at the same pace, so a change in the machine's speed affects both.
  * - Each is called first in every second wave.
- * Before: generator.ts. After: calls.ts.
  */
 import { cpuMs } from '../machine.js'
 import { type Caller, type Calls, openCaller } from './calls.js'

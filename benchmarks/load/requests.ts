@@ -1,7 +1,4 @@
-/**
- * Requests of ZooKeeper's protocol as frames, encoded once and sent often.
- * Before: session.ts and the loads. After: the project's own encoder.
- */
+/** Requests of ZooKeeper's protocol as frames, encoded once and sent often. */
 
 import { ZERO } from '../../lib/model/zxid.js'
 import { OpCode } from '../../lib/zookeeper/jute/op-codes.js'

@@ -1,4 +1,4 @@
-/** Opens sessions as fast as the servers allow. Before: generator.ts. After: session.ts. */
+/** Opens sessions as fast as the servers allow. */
 import { cpuMs } from '../machine.js'
 import { Session } from './session.js'
 

@@ -1,7 +1,6 @@
 /**
  * A session of ZooKeeper's protocol that costs its process little, so that a benchmark measures the servers.
  * Requests are pipelined, go out in one write per turn of the event loop, and are answered in order.
- * Before: calls.ts. After: requests.ts.
  */
 import { connect, type Socket } from 'node:net'
 import { OpCode, Xid } from '../../lib/zookeeper/jute/op-codes.js'

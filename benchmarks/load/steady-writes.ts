@@ -1,7 +1,4 @@
-/**
- * Writes without a pause for some time, whatever happens to the servers: a lost connection is opened again.
- * Before: generator.ts. After: session.ts.
- */
+/** Writes without a pause for some time, whatever happens to the servers: a lost connection is opened again. */
 import { monotonicMs } from '../machine.js'
 import { create, NODE_EXISTS, set } from './requests.js'
 import { Session } from './session.js'

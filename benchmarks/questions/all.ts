@@ -1,4 +1,4 @@
-/** The questions, in the order in which they are asked. Before: main.ts. After: the other files of this folder. */
+/** The questions, in the order in which they are asked. */
 import type { Question } from '../question.js'
 import { clients } from './client/clients.js'
 import { feedReplay } from './client/feed-replay.js'

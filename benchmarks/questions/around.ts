@@ -1,7 +1,4 @@
-/**
- * What the times of acknowledgements tell about an event among them.
- * Before: failover.ts, graceful-stop.ts. After: nothing.
- */
+/** What the times of acknowledgements tell about an event among them. */
 
 /** The longest time without one between `from` and `to`. All are ms of one clock. `times` need not be in order. */
 export function longestPause(times: readonly number[], from: number, to: number): number {

@@ -1,7 +1,4 @@
-/**
- * One load of reads and writes, given to all contestants in turn. The questions on calls are made of it.
- * Before: writes.ts, reads.ts, mixed.ts, multi.ts, creates.ts. After: contest.ts, load/.
- */
+/** One load of reads and writes, given to all contestants in turn. The questions on calls are made of it. */
 import type { Contest } from '../contest.js'
 import { leaderLast } from '../ensembles/ensemble.js'
 import type { Calls } from '../load/calls.js'

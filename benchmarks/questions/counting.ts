@@ -1,7 +1,4 @@
-/**
- * Question: what does it cost writes that each member counts and times them (`metrics`)?
- * Before: all.ts. After: extra-cost.ts.
- */
+/** Question: what does it cost writes that each member counts and times them (`metrics`)? */
 import type { Question } from '../question.js'
 import { extraCosts } from './extra-cost.js'
 

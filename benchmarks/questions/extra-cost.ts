@@ -2,7 +2,6 @@
  * How much more CPU time a `set` takes with an option. Such a cost is smaller than the noise of a shared machine.
  * - Two ensembles get the same writes at the same time.
  * - Each round has new processes, because two of the same program differ by some percent.
- * Before: history.ts, counting.ts. After: load/paired-calls.ts.
  */
 import type { PeerOptions } from '../../lib/index.js'
 import type { Contest } from '../contest.js'

@@ -1,7 +1,4 @@
-/**
- * Question: what do metrics and tracing cost a write?
- * Before: all.ts. After: load/embedded/instruments.ts.
- */
+/** Question: what do metrics and tracing cost a write? */
 import { instrumentCosts, SETTINGS, type Setting } from '../load/embedded/instruments.js'
 import { removeFolder, temporaryFolder } from '../processes.js'
 import type { Figure, Question } from '../question.js'

@@ -2,7 +2,6 @@
  * Question: how long is a lock free between two holders?
  * Two processes take turns. The time runs from the release by one to the entry of the other. kazoo and Curator use the
  * client ports of vivarium and of ZooKeeper. Vivarium's own client lives inside two members.
- * Before: all.ts. After: test/zookeeper/interop/services.ts, load/embedded/embedded.ts.
  */
 import { join } from 'node:path'
 import { type Turn, turnsIn } from '../../test/zookeeper/interop/ledger.js'

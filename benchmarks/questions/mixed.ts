@@ -1,4 +1,4 @@
-/** Question: how many calls a second, if most of them read? Before: all.ts. After: calls.ts. */
+/** Question: how many calls a second, if most of them read? */
 import type { Figure, Question } from '../question.js'
 import { measureCalls } from './calls.js'
 

@@ -1,7 +1,6 @@
 /**
  * Question: how many transactions a second on one session?
  * Ten in flight, each a check and a set: what a Kafka controller sends when it takes over.
- * Before: all.ts. After: calls.ts.
  */
 import type { Question } from '../question.js'
 import { measureCalls } from './calls.js'

@@ -1,4 +1,4 @@
-/** Question: how many reads a second? Before: all.ts. After: calls.ts. */
+/** Question: how many reads a second? */
 import type { Figure, Question } from '../question.js'
 import { measureCalls } from './calls.js'
 

@@ -1,4 +1,4 @@
-/** Question: how many sessions can start in a second? Before: all.ts. After: load/session-starts.ts. */
+/** Question: how many sessions can start in a second? */
 import type { SessionStartsResult } from '../load/session-starts.js'
 import type { Contestant, Question } from '../question.js'
 

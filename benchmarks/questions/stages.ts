@@ -1,7 +1,6 @@
 /**
  * Question: where does the CPU time of a write go?
  * The profiler changes how code is compiled, so it gets an ensemble of its own.
- * Before: all.ts. After: load/embedded/stages.ts.
  */
 import { Contest } from '../contest.js'
 import { STATIONS } from '../load/embedded/stages.js'

@@ -1,4 +1,4 @@
-/** Question: how soon is an acknowledged write seen on all servers? Before: all.ts. After: load/visibility.ts. */
+/** Question: how soon is an acknowledged write seen on all servers? */
 import { type Contestant, QUANTILES, type Question } from '../question.js'
 import { mergeDistributions } from '../statistics.js'
 

@@ -1,7 +1,4 @@
-/**
- * Question: how long until the last of many watchers has been told of a change?
- * Before: all.ts. After: load/fan-out.ts.
- */
+/** Question: how long until the last of many watchers has been told of a change? */
 import type { FanOutResult } from '../load/fan-out.js'
 import type { Contestant, Figure, Question } from '../question.js'
 import { median } from '../statistics.js'

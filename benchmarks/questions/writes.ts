@@ -1,4 +1,4 @@
-/** Question: how many durable writes a second, and what does one cost? Before: all.ts. After: calls.ts. */
+/** Question: how many durable writes a second, and what does one cost? */
 import type { Figure, Question } from '../question.js'
 import { measureCalls } from './calls.js'
 

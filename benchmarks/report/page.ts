@@ -1,7 +1,4 @@
-/**
- * The report as one HTML page that needs no other file: verdicts, plots, and all figures.
- * Before: comparison.ts. After: goals.ts, plots.ts, style.ts.
- */
+/** The report as one HTML page that needs no other file: verdicts, plots, and all figures. */
 import { CONTESTANTS, type Contestant, type Figure, QUANTILES } from '../question.js'
 import { median } from '../statistics.js'
 import { judge, peersAhead, type Verdict } from './goals.js'

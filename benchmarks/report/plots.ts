@@ -1,7 +1,6 @@
 /**
  * Plots as SVG text: lines, and bars that are made up of parts. Colours come from the page's style, so one plot suits
  * light and dark.
- * Before: page.ts. After: nothing.
  */
 import { readable } from './table.js'
 

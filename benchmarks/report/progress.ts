@@ -1,4 +1,4 @@
-/** One line on the terminal that says what is being measured. Before: comparison.ts. After: nothing. */
+/** One line on the terminal that says what is being measured. */
 
 /** On a terminal the line is redrawn. Elsewhere each text is a line of its own. */
 export function progressLine(stream: NodeJS.WriteStream): { say(text: string): void; end(): void } {

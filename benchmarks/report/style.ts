@@ -1,4 +1,4 @@
-/** The style of the report's page, light and dark. Before: page.ts. After: nothing. */
+/** The style of the report's page, light and dark. */
 import { CONTESTANTS } from '../question.js'
 
 export const style = `

@@ -1,4 +1,4 @@
-/** The figures as a table on the terminal. Before: main.ts. After: statistics.ts. */
+/** The figures as a table on the terminal. */
 import { type Contestant, type Figure, LIBRARIES, SERVERS } from '../question.js'
 import { median } from '../statistics.js'
 import type { Verdict } from './goals.js'

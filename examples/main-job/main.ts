@@ -2,7 +2,6 @@
  * The main job, `npm start`: supervises an ensemble of three processes on this machine, with live configuration.
  * On a terminal, k kills the leader, r restarts the stopped members, and q or Ctrl-C ends. Without a terminal, the
  * printed commands do the same.
- * After: member.ts, screen.ts.
  */
 import { type ChildProcess, fork } from 'node:child_process'
 import { fileURLToPath } from 'node:url'

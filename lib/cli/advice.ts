@@ -1,7 +1,6 @@
 /**
  * The lines below an error that say what to do. A command's own hint replaces the general one for that code.
  * No advice shows a secret.
- * Before: run.ts.
  */
 
 import type { ErrorCode } from '../model/errors.js'

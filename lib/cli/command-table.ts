@@ -1,7 +1,4 @@
-/**
- * All commands of `vivarium`, in the order of the help. A new command is a file in commands/ and a name here.
- * Before: main.ts. After: run.ts.
- */
+/** All commands of `vivarium`, in the order of the help. A new command is a file in commands/ and a name here. */
 import type { CommandTable } from './command.js'
 import { completion } from './commands/completion.js'
 import { getAcl, setAcl, whoami } from './commands/data/access.js'

@@ -3,7 +3,6 @@
  * description, so a command states each flag once.
  *
  * Every start loads every description. So a command imports a peer, a storage or a recipe inside `run`.
- * Before: command-table.ts lists them. After: run.ts calls one.
  */
 import type { Readable } from 'node:stream'
 import type { Client } from '../client/client.js'

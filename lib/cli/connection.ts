@@ -1,7 +1,4 @@
-/**
- * Turns the flags and variables of server-flags.ts into the arguments of `connect`. No message shows a secret.
- * Before: run.ts. After: zookeeper/client/connect.ts.
- */
+/** Turns the flags and variables of server-flags.ts into the arguments of `connect`. No message shows a secret. */
 import { readFileSync } from 'node:fs'
 import { type Flag, type FlagValues, refuse } from './command.js'
 import { linesOf, unreadable } from './input.js'

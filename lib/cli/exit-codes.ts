@@ -1,6 +1,6 @@
 /**
  * The exit code that tells a script why a command has failed. From 64 on most are those of sysexits.h.
- * Before: run.ts, help.ts. docs/command-line.md has the same table.
+ * docs/command-line.md has the same table.
  */
 import { constants } from 'node:os'
 import { type ErrorCode, ZooKeeperError } from '../model/errors.js'

@@ -1,7 +1,4 @@
-/**
- * The texts of `--help`, made from the descriptions of the commands.
- * Before: run.ts, the shell.
- */
+/** The texts of `--help`, made from the descriptions of the commands. */
 import { type Command, type CommandTable, commandsOf, type Flag } from './command.js'
 import { exitCodes } from './exit-codes.js'
 import { aligned } from './output.js'

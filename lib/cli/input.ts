@@ -1,7 +1,4 @@
-/**
- * What a command reads from a file, a pipe or standard input.
- * Before: the commands, connection.ts.
- */
+/** What a command reads from a file, a pipe or standard input. */
 import { createReadStream } from 'node:fs'
 import { addAbortSignal, type Readable } from 'node:stream'
 import { ZooKeeperError } from '../model/errors.js'

@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 /**
  * The program `vivarium`: gives a command the streams and signals of the process.
- * After: run.ts with command-table.ts. docs/command-line.md is the manual.
+ * docs/command-line.md is the manual.
  */
 import { commandTable } from './command-table.js'
 import { exitCodeOfSignal, USAGE } from './exit-codes.js'

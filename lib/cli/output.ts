@@ -3,7 +3,6 @@
  * - Text cannot steer a terminal: control characters are written as escapes. Only `bytes` writes data as they are.
  * - With `--json` every line on either stream is JSON.
  * - When the reader has closed the pipe, output is dropped. A command that only prints ends at its next `drained()`.
- * Before: the commands. After: the streams of the process.
  */
 import type { Writable } from 'node:stream'
 

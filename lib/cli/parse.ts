@@ -1,7 +1,6 @@
 /**
  * Reads a command line by the descriptions of the commands. Flags may stand anywhere before `--`.
  * Every refusal is a BAD_ARGUMENTS, and comes before anything is opened or changed.
- * Before: run.ts, completions.ts. After: node:util splits the words.
  */
 import { posix } from 'node:path'
 import { parseArgs } from 'node:util'

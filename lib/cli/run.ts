@@ -1,7 +1,6 @@
 /**
  * Runs one command line, of the process or of the shell: finds the command, checks the words, calls it, and turns what
  * it throws into a message and an exit code. The sessions that a command has opened are closed when it ends.
- * Before: main.ts, the shell. After: parse.ts, then a command of command-table.ts.
  */
 import type { Readable } from 'node:stream'
 import type { Client } from '../client/client.js'

@@ -1,7 +1,4 @@
-/**
- * The flags of every command that talks to a server. Each has a variable of the environment, and the flag wins.
- * Before: the commands. After: connection.ts.
- */
+/** The flags of every command that talks to a server. Each has a variable of the environment, and the flag wins. */
 import type { Flags } from './command.js'
 
 export const DEFAULT_SERVER = '127.0.0.1:2181'

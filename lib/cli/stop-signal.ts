@@ -4,7 +4,6 @@
  * - npm passes SIGTERM to its shell only, and the shell (dash) ends without passing it on.
  * - A command meant to outlive its shell goes on: started by another program, in the background, or under nohup.
  * - Node.js undoes the ignored SIGHUP of nohup. So a process without any terminal ignores SIGHUP here.
- * Before: main.ts. After: the commands, by their `signal`.
  */
 import { isatty } from 'node:tty'
 

@@ -1,8 +1,6 @@
 /**
  * The class `Client` as a value, for `instanceof` and as a token for dependency injection.
  * Importing it loads neither the client's code nor RxJS. The real class extends it.
- *
- * Before: index.ts. After: client.ts, which `Peer.open` loads.
  */
 import { knownClass, type MemberKind } from '../platform/known-class.js'
 import type { Client as LoadedClient } from './client.js'

@@ -5,7 +5,6 @@
  * - Some calls send several requests: `parents`, `upsert`, `recursive`, `update`, `walk`. Their later requests come
  *   after the calls made meanwhile.
  * - Every call settles, at the latest at its timeout (L2). After `close()` or expiry each call rejects.
- * Before: the application. After: requests.ts, composite-calls.ts, streams.ts, then session.ts and the Channel.
  */
 import type { Observable } from 'rxjs'
 import { hasCode, ZooKeeperError } from '../model/errors.js'

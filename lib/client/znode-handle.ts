@@ -1,6 +1,6 @@
 /**
  * One znode of a client, with a codec and type of its own. It has the client's calls, without the path.
- * It has no state and lives as long as the client. Before: `client.at`. After: client.ts.
+ * It has no state and lives as long as the client.
  */
 import type { Observable } from 'rxjs'
 import type { ReadOptions } from './calls/freshness.js'

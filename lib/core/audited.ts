@@ -3,7 +3,6 @@
  * - The leader reports writes and the ends of sessions. The connected peer reports reads.
  * - If a leader fails and takes a decision with it, the decision had no effect. The next leader decides and reports
  *   again. `zxid` tells the two reports apart.
- * After: host/clients/audit.ts adds the client and its address, without anything secret.
  */
 
 import type { ReplyCode } from '../model/errors.js'

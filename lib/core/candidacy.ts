@@ -3,7 +3,6 @@
  * - A damaged peer takes part without counting (election/damaged-voter.ts).
  * - So does one with a fresh disk, except at a first start (election/first-start.ts).
  * - There is no first start once a member list is in the log (quorum/member-lists.ts).
- * Before: roles.ts. After: election/fast-leader-election.ts, and the status of the peer.
  */
 
 import type { OperationNumber, PeerId } from '../model/ids.js'

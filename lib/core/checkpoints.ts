@@ -4,7 +4,6 @@
  * - A checkpoint is never ahead of this peer's own log on disk (Z30). Otherwise a restart would find a tree that its log
  *   does not explain.
  * - Applying may be ahead of the log. While a checkpoint is due, it waits for the log: for one or two group commits.
- * Before: peer.ts. After: effect `checkpoint`.
  */
 import type { OperationNumber } from '../model/ids.js'
 import { isAfter, type Zxid } from '../model/zxid.js'

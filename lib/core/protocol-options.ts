@@ -1,7 +1,4 @@
-/**
- * Timing and limits of one peer's core. One declaration of each option gives its type, meaning, default and bounds.
- * Before: host/options/peer-options.ts resolves and checks them once, at Peer.open.
- */
+/** Timing and limits of one peer's core. One declaration of each option gives its type, meaning, default and bounds. */
 import { readableByJava } from '../model/tree/readable-data.js'
 
 const MIB = 1024 * 1024

@@ -3,7 +3,6 @@
  * - A role begins with nothing of the role before it: its links are closed, and its storage operations have completed.
  * - A peer casts its own vote only when its storage queue is empty (E6).
  * - Every change is announced to all linked members. So the last notification over a live link is always current.
- * Before: peer.ts hands in what happened. After: candidacy.ts, election/, zab/.
  */
 import type { LinkId, OperationNumber, PeerId } from '../model/ids.js'
 import type { LearnerInfo, Notification, PeerMessage, RoleName } from '../model/messages/messages.js'

@@ -4,7 +4,6 @@
  * Always holds:
  * - The leader's side lives as long as one leadership.
  * - Without a leader, clients wait, and none of their requests is lost.
- * Before: peer.ts begins and ends roles; zab/zab-dependencies.ts brings events. After: both sides of the requests.
  */
 
 import type { LinkId, PeerId, SessionId } from '../model/ids.js'

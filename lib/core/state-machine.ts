@@ -4,7 +4,6 @@
  * Always holds:
  * - It changes only by committed txns, in their order, or is replaced as a whole.
  * - A state that does not match its digest is never served.
- * Before: peer.ts. After: operations/apply-txn.ts; tree/lifetime-ages.ts and zab/state-marks.ts.
  */
 
 import { ZooKeeperError } from '../model/errors.js'

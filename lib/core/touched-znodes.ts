@@ -2,7 +2,6 @@
  * Looks at the znodes that a txn touches, before and after it, for those who follow the tree.
  * - Nobody looks unless somebody follows. Then a write costs one comparison more.
  * - A path that a multi touches several times is listed once. The txn has the steps.
- * Before: tree-reports.ts. After: the effects `applied` and `replaced`.
  */
 
 import { MEMBERS_PATH } from '../model/members/member-list.js'

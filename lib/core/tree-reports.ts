@@ -2,7 +2,6 @@
  * Tells the host what txns do to the tree, if it has asked: for feeds, and for the history of znodes.
  * - A feed gets an effect for each txn, before the answer to that txn.
  * - The history gets one effect for the txns of a step, because it listens to every write.
- * Before: peer.ts. After: touched-znodes.ts; the effects `followed`, `applied` and `replaced`.
  */
 import type { Proposal } from '../model/messages/proposal.js'
 import type { Znode } from '../model/tree/znode.js'

@@ -5,7 +5,6 @@
  * - At most one `tick` waits. Client requests are refused past `capacity` (R2).
  * - Completions and messages are always taken. Their number is bounded by what the peer has asked for, and links pause
  *   while the inbox is `congested`.
- * Before: log-writer.ts, links.ts, local-channel.ts, timers. After: peer-host.ts steps them.
  */
 import type { Input } from '../core/input.js'
 

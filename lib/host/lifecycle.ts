@@ -6,7 +6,6 @@
  *
  * - A peer that cannot start goes from `opening` to `closed`. A peer that has ended keeps its state.
  * - A failed peer releases everything. close() is still allowed.
- * Before: peer-host.ts changes the state. After: status, health and calls read it.
  */
 import { type ErrorCode, ZooKeeperError } from '../model/errors.js'
 import { invariant } from '../model/invariant.js'

@@ -1,8 +1,6 @@
 /**
  * Opens a host from resolved options and chosen implementations: recovers the data, builds the core, listens and
  * begins. If a step fails, everything opened before is closed again.
- *
- * Before: compose.ts. After: peer-host.ts.
  */
 import type { Now } from '../core/input.js'
 import type { ProtocolOptions } from '../core/protocol-options.js'

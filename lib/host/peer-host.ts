@@ -5,7 +5,6 @@
  * - The core does nothing after `stop`.
  * - An error thrown inside a turn is a bug: the peer fails (INTERNAL).
  * - A long turn is cut (turns.ts), so that I/O and timers go on.
- * Before: open-peer.ts. After: stepper.ts; peer-parts.ts has the parts that push inputs and perform effects.
  */
 import type { Input } from '../core/input.js'
 import type { ErrorCode } from '../model/errors.js'

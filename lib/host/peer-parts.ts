@@ -3,7 +3,6 @@
  *
  * No part decides what to do next. A part tells the core by an input, and an effect of the core calls a part
  * (perform.ts).
- * Before: peer-host.ts, which runs them. After: each part in a file of its own.
  */
 
 import type { Input } from '../core/input.js'

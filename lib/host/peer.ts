@@ -4,7 +4,6 @@
  *
  * - Observables give the current value first and complete when the peer has ended.
  * - Subscribers run in microtasks of their own, outside every turn of the peer.
- * Before: compose.ts (Peer.open). After: running-peer.ts; client/ over its channel.
  */
 
 import { BehaviorSubject, defer, distinctUntilChanged, map, type Observable, of } from 'rxjs'

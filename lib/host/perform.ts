@@ -1,9 +1,6 @@
 /**
  * Performs the effects of the core, with one switch over all of them. It decides nothing and waits for nothing. What
  * completes later comes back through the inbox.
- *
- * Before: stepper.ts. After: links.ts, log-writer.ts, checkpointer.ts, local-channel.ts,
- * log-sender.ts, subtree-feeds.ts, znode-history.ts.
  */
 import type { Effect } from '../core/effect.js'
 import type { PeerStatus } from '../core/peer-status.js'

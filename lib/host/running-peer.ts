@@ -1,7 +1,4 @@
-/**
- * What the application's `Peer` needs of the peer behind it, and that peer when it runs in the same thread.
- * Before: peer.ts. After: peer-host.ts; thread/threaded-peer.ts is the other implementation.
- */
+/** What the application's `Peer` needs of the peer behind it, and that peer when it runs in the same thread. */
 
 import type { Channel } from '../client/channel/channel.js'
 import { ZooKeeperError } from '../model/errors.js'

@@ -3,7 +3,6 @@
  *
  * - The clock is read at the beginning and after every STEPS_PER_CLOCK steps.
  * - It gives up after TURN_MS_MAX, so that I/O and timers go on.
- * Before: the turn of peer-host.ts. After: the core, perform.ts.
  */
 import type { Now } from '../core/input.js'
 import type { Clock } from '../platform/clock.js'

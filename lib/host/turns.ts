@@ -1,7 +1,4 @@
-/**
- * Decides when the turns of a peer run: in a microtask, but at least every TURNS_PER_LOOP-th after I/O and timers.
- * Before: peer-host.ts. After: clock.ts.
- */
+/** Decides when the turns of a peer run: in a microtask, but at least every TURNS_PER_LOOP-th after I/O and timers. */
 import type { Clock } from '../platform/clock.js'
 
 const TURNS_PER_LOOP = 64

@@ -5,7 +5,6 @@
  * - A state is a signed 32-bit integer, so V8 keeps it unboxed.
  * - Four table look-ups process four bytes (slicing by 4).
  * - Long input goes to zlib.
- * Used by core/tree/digest.ts, core/table/path-index.ts, codec/checksum.ts and codec/tree-codec.ts.
  */
 import { crc32 as nativeCrc32 } from 'node:zlib'
 

@@ -3,7 +3,7 @@
  *
  * - A code keeps its meaning in later releases, which may add codes. The words of a message may change.
  * - Each code is a heading of docs/troubleshooting.md.
- * After: host/status/health-report.ts finds the causes. The log, the probes, the metrics and the admin page show them.
+ * The log, the probes, the metrics and the admin page show them.
  */
 import type { ErrorCode } from './errors.js'
 import type { PeerId } from './ids.js'

@@ -3,7 +3,6 @@
  *
  * - It reads the method and the path of a request, and nothing else. No answer quotes the request.
  * - It has no timer and no subscription, so there is nothing to close.
- * Before: the application's HTTP server. After: probes.ts.
  */
 import { ZooKeeperError } from '../model/errors.js'
 import { failure, type Health, healthOf } from '../model/health-causes.js'

@@ -3,7 +3,6 @@
  *
  * - It answers whatever path it is mounted at, and checks no credentials.
  * - Its promise never rejects, since node:http would not handle that.
- * Before: the application's HTTP server. After: `Peer.metrics`.
  */
 
 import { checkMetricsOptions, type MetricsOptions } from '../host/metrics/metrics-options.js'

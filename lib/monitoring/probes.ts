@@ -3,7 +3,6 @@
  *
  * - Liveness fails only if a restart helps. A restart does not bring back a majority, and it destroys data in memory.
  * - Start-up does not wait for a majority either, since an orchestrator restarts what starts too slowly.
- * Before: Peer.health. After: health-handler.ts.
  */
 import { FAILED, type Health, healthOf, obstacle } from '../model/health-causes.js'
 

@@ -3,7 +3,6 @@
  *
  * - With a listener per call, Node would warn of a leak on the application's console from the eleventh on.
  * - A signal without waiting calls has no listener. The map is weak, so it keeps no signal alive.
- * Before: session.ts, host/peer.ts.
  */
 interface Waiting {
   readonly callbacks: Set<() => void>

@@ -1,9 +1,6 @@
 /**
  * Time as a port. The core, the host and the client get the time and their timers only from a `Clock`. So a whole
  * ensemble can run on virtual time (lib/testing, test/simulation).
- *
- * Before: peer-options.ts, which makes the default one. After: peer-host.ts stamps inputs, links back off, the client
- * counts its timeouts.
  */
 import { uptime } from 'node:os'
 import type { ClientClock } from '../client/channel/channel.js'

@@ -4,7 +4,6 @@
  * - Between two deliveries all microtasks run, so an awaited answer is seen before a later event (W1). Two answers need
  *   no such gap, since their promises keep the order.
  * - Nothing is delivered in the turn in which it was queued.
- * Before: local-channel.ts.
  */
 export class Deliveries<Item extends { readonly kind: string }> {
   readonly #deliver: (item: Item) => void

@@ -1,7 +1,4 @@
-/**
- * Checks that several options share. Each returns a complaint or undefined. Used by peer-options.ts and
- * member-options.ts.
- */
+/** Checks that several options share. Each returns a complaint or undefined. */
 export function checkNumber({ min, max }: { min: number; max: number }, value: unknown): string | undefined {
   if (typeof value === 'number' && Number.isInteger(value) && value >= min && value <= max) return undefined
   return `must be a whole number from ${min} to ${max}`

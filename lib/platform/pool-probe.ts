@@ -2,7 +2,7 @@
  * Measures the queueing delay of libuv's thread pool with a job that does almost nothing. Also tells how long the event
  * loop has been busy, since a blocked loop hears late of everything.
  *
- * A port: tests have one of their own. Before: commit-watch.ts.
+ * A port: tests have one of their own.
  */
 import { randomFill } from 'node:crypto'
 import { performance } from 'node:perf_hooks'

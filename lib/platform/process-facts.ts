@@ -1,6 +1,6 @@
 /**
  * Facts of this process and its machine for the four-letter words `envi` and `mntr`. They need no port of the host,
- * since they are only shown and decide nothing. Used by server-facts.ts.
+ * since they are only shown and decide nothing.
  */
 import { readdir, readFile } from 'node:fs/promises'
 import { freemem, homedir, hostname, release, totalmem, type, userInfo } from 'node:os'

@@ -2,7 +2,7 @@
  * Randomness as a port, from the cryptographic generator of the operating system, since session ids and passwords come
  * from here. Small draws are served from a pool, which saves a system call for each.
  *
- * After: the core draws through model/random.ts. Links take their jitter from it.
+ * Links take their jitter from it.
  */
 import { randomBytes } from 'node:crypto'
 import type { Random } from '../model/random.js'

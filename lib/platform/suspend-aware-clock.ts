@@ -5,7 +5,6 @@
  * - The uptime of the machine is slow to read. `now` reads it only when the wall clock has stepped.
  * - After a sleep, a timer that is due by `now` rings within LOOK_MS.
  * - A look that is late shows how long the event loop stood still. So that needs no timer of its own.
- * Before: clock.ts, and lib/testing/virtual/virtual-process.ts.
  */
 
 /** What an operating system offers. All times are in milliseconds. */

@@ -1,7 +1,4 @@
-/**
- * Waits that a signal ends, on the peer's clock. None leaves a timer or a listener behind.
- * Used by all files of this folder that wait.
- */
+/** Waits that a signal ends, on the peer's clock. None leaves a timer or a listener behind. */
 import { onAbort } from './abort-listeners.js'
 import type { Clock } from './clock.js'
 

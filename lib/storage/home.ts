@@ -1,7 +1,6 @@
 /**
  * The port to the place of a peer's data, before the peer has an id and can open a store there.
  * Implemented by storage/level/level-home.ts, storage/memory/memory-home.ts and testing/virtual/virtual-disk.ts.
- * Used by fleet/join/.
  */
 import type { PeerId } from '../model/ids.js'
 import type { NoteName, Storage, StorageIdentity } from './storage.js'

@@ -2,7 +2,6 @@
  * Builds a HistorySummary while a store walks its log in order.
  * - Ranges ascend by epoch.
  * - A range has no gap: the caller has checked the chain (Z14).
- * Used by every store when it opens.
  */
 import type { EpochRange, HistorySummary } from '../model/messages/log-summary.js'
 import type { Zxid } from '../model/zxid.js'

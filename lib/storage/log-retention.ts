@@ -4,7 +4,6 @@
  * - Log after the checkpoint is never deleted (Z20).
  * - A reader holds back the log that it has not read yet, up to `logPinnedBytesMax`.
  * - A reader that is too slow gets HISTORY_PURGED, never a gap.
- * Before: peer-options.ts. After: both stores, at each checkpoint.
  */
 import { isAfter, type Zxid } from '../model/zxid.js'
 

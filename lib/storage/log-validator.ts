@@ -4,7 +4,6 @@
  * - After a break, entries count only if the chain restarts at or before the checkpoint. The tree has the missing ones.
  * - `required` is the later of durable mark and checkpoint. A log that ends before it has lost acknowledged entries.
  * - A torn end after `required` is cut.
- * Before: log/log-scan.ts and the simulated disk, which read the bytes. After: recovery.
  */
 
 import { invariant } from '../model/invariant.js'

@@ -3,7 +3,6 @@
  * - Z14: no gap enters a log.
  * - Z20, Z30: entries that a checkpoint contains are never cut away.
  * - Z3: epochs never decrease, and the current epoch never exceeds the accepted one.
- * Used by every store.
  */
 
 import { invariant } from '../model/invariant.js'

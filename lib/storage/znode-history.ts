@@ -3,7 +3,6 @@
  * - It is complete from `since` to the checkpoint. The peer has the rest in memory.
  * - The first limit that is reached decides. The oldest goes first.
  * - An installed snapshot begins a new history.
- * Before: the host, with each checkpoint. After: both stores.
  */
 
 import type { PieceSummary, ReplacedQuery } from '../model/tree/history-piece.js'

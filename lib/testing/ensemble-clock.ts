@@ -1,4 +1,4 @@
-/** A clock for code under test. Used by open-ensemble.ts. */
+/** A clock for code under test. */
 import { ZooKeeperError } from '../model/errors.js'
 
 /** A clock for code under test, in milliseconds. `schedule` calls back once, and returns a function that cancels it. */

@@ -1,6 +1,5 @@
 /**
  * The options of openEnsemble: what they mean, and their one validation. Every complaint is in one BAD_OPTIONS error.
- * Before: open-ensemble.ts.
  */
 
 import type { PeerOptions } from '../host/options/peer-options.js'

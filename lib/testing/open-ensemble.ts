@@ -5,7 +5,6 @@
  * - On virtual time, equal seeds and equal tests give equal runs. docs/testing.md names what makes a test unequal.
  * - After `close()` no peer runs, and no timer of the ensemble is left.
  * Errors: BAD_OPTIONS, BAD_ARGUMENTS, OPERATION_TIMEOUT, CLOSED.
- * Before: index.ts. After: virtual/virtual-ensemble.ts, virtual/driver.ts.
  */
 import type { Client } from '../client/client.js'
 import type { ClientOptions } from '../client/values/client-options.js'

@@ -1,7 +1,4 @@
-/**
- * Makes the world of an ensemble, and starts its peers. If that fails, the ensemble is closed again.
- * Before: open-ensemble.ts. After: virtual/virtual-ensemble.ts, virtual/driver.ts.
- */
+/** Makes the world of an ensemble, and starts its peers. If that fails, the ensemble is closed again. */
 import type { PeerId } from '../model/ids.js'
 import type { ResolvedEnsembleOptions } from './ensemble-options.js'
 import { type Driver, RealDriver, VirtualDriver } from './virtual/driver.js'

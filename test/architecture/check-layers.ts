@@ -1,7 +1,6 @@
 /**
  * Checks source texts against the rules of layers.ts. Complaints are returned as sentences, so tests can check the
  * checker.
- * Before: layers.test.ts. After: source-text.ts.
  */
 import { dirname, posix } from 'node:path'
 import { bannedInCore, clockAndChance, importedOnlyBy, type Layer, layers, mayTouchClockAndChance } from './layers.js'

@@ -5,7 +5,6 @@
  * - An index.ts has no logic, and no file is a collection of unrelated helpers.
  *
  * The rules run over the real sources first, then over planted violations, which must be found.
- * After: check-layers.ts, layers.ts.
  */
 import { expect } from 'chai'
 import { importComplaints, indexComplaints, layerOf, wordComplaints } from './check-layers.js'

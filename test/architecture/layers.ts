@@ -4,7 +4,7 @@
  * - Files of one layer may import each other.
  * - A `reason` explains an exception or an entry that is not obvious.
  *
- * If the test complains, move the code rather than the rule. Used by check-layers.ts.
+ * If the test complains, move the code rather than the rule.
  */
 
 export interface Layer {

@@ -1,7 +1,4 @@
-/**
- * The result of any run, at every depth.
- * Before: run.ts, host/host-run.ts and recipes/recipe-run.ts make it. After: job.ts passes it on.
- */
+/** The result of any run, at every depth. */
 
 /** What runs beside the core: hosts, codec and clients, and with `recipes` also leases. Undefined: the core alone. */
 export type Depth = 'host' | 'recipes' | undefined

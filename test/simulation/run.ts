@@ -4,7 +4,6 @@
  * - A quorum is healed and must make progress in bounded virtual time.
  * - Everything is healed and must converge.
  * - Every peer closes, and nothing may be left.
- * Before: scenario.ts. Used by job.ts.
  */
 
 import type { PeerId } from '../../lib/model/ids.js'

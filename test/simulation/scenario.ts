@@ -1,7 +1,6 @@
 /**
  * What kind of run a seed stands for. The scenario is drawn from the seed, so seeds differ in shape and not only in
  * random draws.
- * Used by run.ts, and by faults.ts and workload.ts, which follow it.
  */
 
 import { SeededRandom } from '../../lib/testing/seeded-random.js'

@@ -6,7 +6,6 @@
  *   npm run simulate -- --seed 17 --trace       one seed, every input and effect on a line
  *   npm run simulate -- --replay FILE --trace   a saved run again
  *   npm run simulate -- --budget                the whole campaign (budget.ts)
- * Before: job.ts, farm.ts. After: campaign.ts sums up the results, shrink.ts shrinks the first violation.
  */
 import { availableParallelism } from 'node:os'
 import { resolve } from 'node:path'

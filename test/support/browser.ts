@@ -1,7 +1,4 @@
-/**
- * A page in headless Chromium, driven by the DevTools protocol over two pipes. It needs no package and no port.
- * Used by tests of what a browser shows. After: browser-page.ts.
- */
+/** A page in headless Chromium, driven by the DevTools protocol over two pipes. It needs no package and no port. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { accessSync, constants, mkdtempSync } from 'node:fs'
 import { rm } from 'node:fs/promises'

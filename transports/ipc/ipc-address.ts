@@ -1,6 +1,5 @@
 /**
  * Converts between `ipc:///path` and the path of a local socket. On Windows `ipc:////./pipe/name` is `\\.\pipe\name`.
- * Before: options, the member list. After: ipc-transport.ts.
  */
 import { isAbsolute } from 'node:path'
 

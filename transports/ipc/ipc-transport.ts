@@ -1,7 +1,6 @@
 /**
  * Connects the peers of one machine by Unix sockets, on Windows by named pipes.
  * File modes admit only processes of the same user (socket-file.ts).
- * Before: the application. After: stream-sockets.ts, stream-link.ts.
  */
 import { connect, createServer } from 'node:net'
 import { setTimeout as pause } from 'node:timers/promises'

@@ -4,7 +4,6 @@
  * - The socket has mode 0600, in a directory of this user with mode 0700. So no other user can connect even in the
  *   moment between the creation of the socket and the change of its mode.
  * - A symbolic link is never followed.
- * Before: ipc-transport.ts.
  */
 import { chmodSync, lstatSync, mkdirSync } from 'node:fs'
 import { dirname } from 'node:path'

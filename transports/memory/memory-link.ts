@@ -4,7 +4,6 @@
  * - Frames arrive in a later turn of the event loop, as copies: the sender may reuse its buffer.
  * - A receiver that pauses fills the sender's buffer. Destroying an end drops the frames in transit.
  * - Handlers are never called from within a call of either owner. `closed` is called exactly once.
- * Before: memory-transport.ts makes pairs. After: the host's links.
  */
 import { ZooKeeperError } from '../../lib/model/errors.js'
 import { invariant } from '../../lib/model/invariant.js'

@@ -1,7 +1,6 @@
 /**
  * The registry in which in-process peers find each other by name.
  * It is a value, not a global: two networks never meet, so tests and applications can have any number of them.
- * Before: the application makes one. After: memory-transport.ts registers its name in it.
  */
 import type { MemoryLink } from './memory-link.js'
 

@@ -3,7 +3,6 @@
  *
  * - Networks share nothing.
  * - Frames are copied. Events come in later turns of the event loop, as from a socket.
- * Before: memory-network.ts. After: memory-link.ts.
  */
 import { ZooKeeperError } from '../../lib/model/errors.js'
 import type { Connection, Transport } from '../../lib/platform/transport/transport.js'

@@ -5,7 +5,6 @@
  * - So a frame that is replayed, omitted, moved, changed, reflected or taken from another connection does not open.
  * - After a frame that does not open, no frame opens.
  * - A seal authenticates. It does not encrypt.
- * Before: sealed-connection.ts.
  */
 import { createHmac, type KeyObject, timingSafeEqual } from 'node:crypto'
 

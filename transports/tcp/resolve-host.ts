@@ -4,7 +4,6 @@
  * - Each dial resolves anew, because pods move.
  * - `getaddrinfo` is not used. It would compete with the log's fsyncs for the four threads of libuv's pool.
  * - The two files are small and are read synchronously, for the same reason.
- * Before: tcp-transport.ts. After: search-domains.ts.
  */
 import { promises as dns } from 'node:dns'
 import { readFileSync } from 'node:fs'

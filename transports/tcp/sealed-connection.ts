@@ -5,7 +5,6 @@
  * - The exchange may take 5 s in all.
  * - A frame that does not open ends the connection with PROTOCOL_ERROR. No later frame is delivered.
  * - The link underneath provides back-pressure and orderly closing.
- * Before: tcp-transport.ts hands over a new StreamLink. After: the owner, by `settled`.
  */
 import { ZooKeeperError } from '../../lib/model/errors.js'
 import { invariant } from '../../lib/model/invariant.js'

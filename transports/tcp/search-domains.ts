@@ -3,7 +3,6 @@
  * `zoo-1.default.svc.cluster.local`.
  *
  * Known limit: the variables LOCALDOMAIN and RES_OPTIONS, which can replace parts of that file, are not read.
- * Used by resolve-host.ts, because c-ares does not apply search domains.
  */
 
 /** The limit of glibc. */

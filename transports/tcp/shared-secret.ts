@@ -5,7 +5,6 @@
  * - Proofs are compared in constant time.
  * - The role (dialler or acceptor) and both nonces are part of every proof and key.
  * Source: HMAC (RFC 2104) and HKDF (RFC 5869) with SHA-256.
- * Before: tcp-options.ts. After: secret-exchange.ts, frame-seal.ts.
  */
 import { createHmac, createSecretKey, hkdfSync, type KeyObject, timingSafeEqual } from 'node:crypto'
 

@@ -1,7 +1,4 @@
-/**
- * Parses and formats `tcp://host:port`. IPv6 literals stand in brackets, as in URLs.
- * Before: the member list. After: resolve-host.ts, tcp-transport.ts.
- */
+/** Parses and formats `tcp://host:port`. IPv6 literals stand in brackets, as in URLs. */
 import { isIP, isIPv6 } from 'node:net'
 
 export interface HostAndPort {

@@ -5,7 +5,6 @@
  *   In etcd, two listeners had different options (GHSA-3wh4-j44w-pg92).
  * - A TLS handshake may take 5 s.
  * - Nagle's algorithm is off. Idle connections have keep-alive probes.
- * Before: tcp.ts. After: stream-sockets.ts, stream-link.ts.
  */
 
 import { constants } from 'node:crypto'

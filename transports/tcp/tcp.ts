@@ -1,7 +1,4 @@
-/**
- * The function `tcp`, as an application calls it.
- * Before: the application. After: tcp-options.ts, tcp-transport.ts.
- */
+/** The function `tcp`, as an application calls it. */
 import type { Transport } from '../../lib/platform/transport/transport.js'
 import { withBlueprint } from '../blueprint.js'
 import { resolveTcpOptions, type TcpOptions } from './tcp-options.js'

@@ -3,7 +3,6 @@
  *
  * - A `tls.ca` without a certificate is an error, because no peer would be trusted.
  * - A certificate that other peers will refuse (expired, of one usage only, without its intermediate) is a warning.
- * Before: tcp-transport.ts.
  */
 import { X509Certificate } from 'node:crypto'
 import type { TlsOptions } from './tcp-options.js'

@@ -3,7 +3,6 @@
  *
  * - Names are proven only by a certificate that OpenSSL has verified against `tls.ca` in a full handshake.
  * - A refused side gets one frame with the reason. Its own frames are ignored.
- * Before: tcp-transport.ts, which lets the handshake end so that the reason can be sent. After: tls-identity.ts.
  */
 import type { Socket } from 'node:net'
 import type { PeerCertificate, TLSSocket } from 'node:tls'

@@ -1,7 +1,4 @@
-/**
- * Reads and writes from inside a member, as an application with its own peer makes them.
- * Before: embedded.ts, local-reads.ts. After: closed-loop.ts.
- */
+/** Reads and writes from inside a member, as an application with its own peer makes them. */
 import type { Client, Peer } from '../../../lib/index.js'
 import { closedLoop, type Load, type Window } from '../closed-loop.js'
 

@@ -1,7 +1,6 @@
 /**
  * The jobs that run inside a member of vivarium, as in an application with its own peer.
  * The CPU time of such a load is part of its server's.
- * Before: ensembles/vivarium-member.ts. After: the other files of this folder, and test/zookeeper/interop/turns.ts.
  */
 import type { Peer } from '../../../lib/index.js'
 import type { Turns } from '../../../test/zookeeper/interop/turns.js'

@@ -1,7 +1,4 @@
-/**
- * A change feed inside a member that goes on from an old token: how fast does it read what it missed from the log?
- * Before: embedded.ts. After: nothing.
- */
+/** A change feed inside a member that goes on from an old token: how fast does it read what it missed from the log? */
 import { filter, firstValueFrom } from 'rxjs'
 import type { Client, Peer } from '../../../lib/index.js'
 

@@ -3,7 +3,6 @@
  *
  * The cost is smaller than the difference between two processes of the same program. So all peers run in this process,
  * and the settings take many short turns. Each turn is compared with the turn of the same cycle that has all off.
- * Before: questions/instruments.ts.
  */
 import { tracingChannel } from 'node:diagnostics_channel'
 import { join } from 'node:path'

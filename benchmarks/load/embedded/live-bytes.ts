@@ -1,4 +1,4 @@
-/** How much memory this process refers to after a full garbage collection. Before: embedded.ts. After: nothing. */
+/** How much memory this process refers to after a full garbage collection. */
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 

@@ -1,7 +1,4 @@
-/**
- * Reads inside a member, without a socket: how fast can one loop of an application make them?
- * Before: embedded.ts. After: embedded-calls.ts.
- */
+/** Reads inside a member, without a socket: how fast can one loop of an application make them? */
 import type { Client, Peer } from '../../../lib/index.js'
 import type { Window } from '../closed-loop.js'
 import { KEYS, prepare } from './embedded-calls.js'

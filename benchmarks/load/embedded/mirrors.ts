@@ -1,7 +1,4 @@
-/**
- * A mirror inside a member: how fast is it read, and how soon do many subscribers of one value have a change?
- * Before: embedded.ts. After: nothing.
- */
+/** A mirror inside a member: how fast is it read, and how soon do many subscribers of one value have a change? */
 import { json, type Mirror, makeCodec, type Peer } from '../../../lib/index.js'
 import type { LocalLoad } from './local-reads.js'
 

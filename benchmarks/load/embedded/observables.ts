@@ -1,7 +1,4 @@
-/**
- * One change to a znode that many subscribers observe inside one member: how long until the last one has it?
- * Before: embedded.ts. After: nothing.
- */
+/** One change to a znode that many subscribers observe inside one member: how long until the last one has it? */
 import type { Peer } from '../../../lib/index.js'
 
 const PATH = '/observed'

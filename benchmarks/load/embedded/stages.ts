@@ -1,7 +1,6 @@
 /**
  * Profiles the main thread of a member, and counts the samples by station of a write.
  * A sample belongs to the innermost function whose file is a station's. So encoding counts for the station that encodes.
- * Before: embedded.ts.
  */
 import type { Profiler } from 'node:inspector'
 import { Session } from 'node:inspector/promises'

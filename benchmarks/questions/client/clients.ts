@@ -1,7 +1,6 @@
 /**
  * Question: how does `connect()` compare with the two ZooKeeper clients on npm, in calls a second and in CPU time?
  * Each has one session with the leader of the same ensemble: Apache ZooKeeper's, or vivarium's if that is absent.
- * Before: all.ts. After: clients/rows.ts, load/client-calls.ts.
  */
 import { type Row, rows } from '../../clients/rows.js'
 import type { Library } from '../../load/client-calls.js'

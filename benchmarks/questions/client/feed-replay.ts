@@ -1,7 +1,4 @@
-/**
- * Question: how fast does a change feed catch up from the log of its peer, after its process was away?
- * Before: all.ts. After: load/embedded/feed-replay.ts.
- */
+/** Question: how fast does a change feed catch up from the log of its peer, after its process was away? */
 import type { Question } from '../../question.js'
 
 const CHANGES = 50_000

@@ -1,7 +1,6 @@
 /**
  * Question: what does a linearizable read cost, alone and beside many others?
  * The reads are made inside a follower, which has to ask its leader.
- * Before: all.ts. After: load/embedded/embedded-calls.ts.
  */
 import type { Load } from '../../load/closed-loop.js'
 import type { Figure, Question } from '../../question.js'

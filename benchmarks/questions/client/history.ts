@@ -1,7 +1,4 @@
-/**
- * Question: what does it cost writes to keep the history of znodes (`historyKept`)?
- * Before: all.ts. After: extra-cost.ts.
- */
+/** Question: what does it cost writes to keep the history of znodes (`historyKept`)? */
 import type { Question } from '../../question.js'
 import { extraCosts } from '../extra-cost.js'
 

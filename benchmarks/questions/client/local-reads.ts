@@ -1,7 +1,6 @@
 /**
  * Question: how many reads a second has an application of its own peer, without a socket?
  * `Client.get` keeps its session's order. `peer.view.get` is synchronous and has no order.
- * Before: all.ts. After: load/embedded/local-reads.ts.
  */
 import type { Figure, Question } from '../../question.js'
 

@@ -1,7 +1,4 @@
-/**
- * Question: how many reads a second has an application from a mirror, such as settings on every request?
- * Before: all.ts. After: load/embedded/mirrors.ts.
- */
+/** Question: how many reads a second has an application from a mirror, such as settings on every request? */
 import type { Question } from '../../question.js'
 
 const WARM_MS = 500

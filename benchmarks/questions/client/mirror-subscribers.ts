@@ -1,7 +1,6 @@
 /**
  * Question: how long until the last of many subscribers of a mirror has a change, and how long does telling them keep
  * the event loop from other work, such as heartbeats?
- * Before: all.ts. After: load/embedded/mirrors.ts.
  */
 import type { Figure, Question } from '../../question.js'
 import { median } from '../../statistics.js'

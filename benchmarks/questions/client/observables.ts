@@ -1,7 +1,6 @@
 /**
  * Question: how long until the last of many subscribers inside a member has a change?
  * ZooKeeper and etcd have no such subscribers. The question `watches` compares those of other processes.
- * Before: all.ts. After: load/embedded/observables.ts.
  */
 import type { Contestant, Figure, Question } from '../../question.js'
 import { median } from '../../statistics.js'

@@ -2,7 +2,6 @@
  * Question: how soon does a server that missed much take writes?
  * Its leader sends it the changes (DIFF) or its whole tree (SNAP), as the leader chooses. A server without data always
  * gets the tree.
- * Before: all.ts. After: restart.ts, load/fill.ts.
  */
 import type { Contest } from '../../contest.js'
 import { type Ensemble, THREE_VOTERS } from '../../ensembles/ensemble.js'

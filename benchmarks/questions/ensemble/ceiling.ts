@@ -1,7 +1,6 @@
 /**
  * Question: how much of what the machine allows does vivarium reach?
  * The ceiling is a bare loop of LevelDB puts and TCP frames between three processes, with one sync a group of writes.
- * Before: all.ts. After: ensembles/bare-loop.ts, calls.ts.
  */
 import { startBareLoop } from '../../ensembles/bare-loop.js'
 import type { Load } from '../../load/closed-loop.js'

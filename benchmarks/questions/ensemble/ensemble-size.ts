@@ -1,4 +1,4 @@
-/** Question: what do more voters and observers cost, and bring? Before: all.ts. After: calls.ts. */
+/** Question: what do more voters and observers cost, and bring? */
 import type { Shape } from '../../ensembles/ensemble.js'
 import type { Figure, Question } from '../../question.js'
 import { measureCalls, warmUp } from '../calls.js'

@@ -3,7 +3,6 @@
  * Measured from the signal to the first acknowledged write of a new session on a survivor. The kernel frees the memory of
  * a killed process before it closes its connections, and only then can the others know. That part is shown apart.
  * The plot shows a steady load around one such death.
- * Before: all.ts. After: next-write.ts, around.ts, load/steady-writes.ts.
  */
 import { once } from 'node:events'
 import { connect } from 'node:net'

@@ -1,7 +1,6 @@
 /**
  * Question: how long does an ensemble take no write when its leader is asked to end?
  * A load on the other servers goes on meanwhile. The figure is its longest pause, from the request on.
- * Before: all.ts. After: load/steady-writes.ts.
  */
 import type { Contest } from '../../contest.js'
 import type { Ensemble } from '../../ensembles/ensemble.js'

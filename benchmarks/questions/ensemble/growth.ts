@@ -1,7 +1,6 @@
 /**
  * Question: what does a growing tree cost?
  * Rates and memory of the same ensembles, from a thousand znodes to the largest tree.
- * Before: all.ts. After: calls.ts, load/fill.ts.
  */
 import { THREE_VOTERS } from '../../ensembles/ensemble.js'
 import { residentMiB } from '../../machine.js'

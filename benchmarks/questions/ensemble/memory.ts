@@ -2,7 +2,6 @@
  * Question: how much memory does a znode take, a watch, a session?
  * Compares what the servers refer to after a full garbage collection, with and without many of them.
  * The servers are at rest by then: what they buffer for a snapshot or a checkpoint does not grow with the number.
- * Before: all.ts. After: load/fill.ts, load/holding.ts, and those of etcd.
  */
 import { setTimeout as rest } from 'node:timers/promises'
 import type { Contest } from '../../contest.js'

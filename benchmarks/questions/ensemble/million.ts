@@ -1,7 +1,6 @@
 /**
  * Question: what does a tree of a million znodes cost?
  * A follower starts again on its data. Its memory is measured after a full garbage collection.
- * Before: all.ts. After: restart.ts, memory.ts.
  */
 import { THREE_VOTERS } from '../../ensembles/ensemble.js'
 import { residentMiB } from '../../machine.js'

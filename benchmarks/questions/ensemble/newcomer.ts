@@ -1,7 +1,6 @@
 /**
  * Question: what do the others notice when a server without data joins?
  * Its leader sends it the whole tree while clients write. Etcd is left out: an empty member has to be removed and added.
- * Before: all.ts. After: restart.ts, load/steady-writes.ts.
  */
 import type { Contest } from '../../contest.js'
 import { type Ensemble, THREE_VOTERS } from '../../ensembles/ensemble.js'

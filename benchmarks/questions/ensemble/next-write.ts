@@ -1,7 +1,4 @@
-/**
- * When does an ensemble, or one server of it, take the next write?
- * Before: failover.ts, restart.ts, catch-up.ts. After: load/first-write.ts.
- */
+/** When does an ensemble, or one server of it, take the next write? */
 import type { Contest } from '../../contest.js'
 import { ask } from '../../ensembles/etcd.js'
 import { monotonicMs } from '../../machine.js'

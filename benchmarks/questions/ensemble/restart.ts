@@ -2,7 +2,6 @@
  * Question: how soon does a restarted server take writes?
  * From the start of its process to the first write that it acknowledges. It has missed nothing.
  * All have the same tree, whatever was asked before.
- * Before: all.ts. After: next-write.ts.
  */
 import type { Contest } from '../../contest.js'
 import { type Ensemble, THREE_VOTERS } from '../../ensembles/ensemble.js'

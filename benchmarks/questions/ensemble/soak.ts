@@ -1,7 +1,6 @@
 /**
  * Question: do rate, memory and handles stay what they are?
  * Reads and writes, with sessions and watches that come and go. One contestant after the other.
- * Before: all.ts. After: load/calls.ts, load/fan-out.ts, memory.ts.
  */
 import type { Contest } from '../../contest.js'
 import { type Ensemble, THREE_VOTERS } from '../../ensembles/ensemble.js'

@@ -2,7 +2,6 @@
  * `vivarium completion`: the scripts for bash, zsh and fish, and the answers to them.
  * - A script knows no command. It sends the line up to the cursor by a pipe, where `ps` does not show its secrets.
  * - The answer is a line `files` or `words`, then one candidate a line. No script evaluates a candidate.
- * After: ../shell/completions.ts.
  */
 import type { Client } from '../../client/client.js'
 import { connect } from '../../zookeeper/client/connect.js'

@@ -1,4 +1,4 @@
-/** `vivarium help`. After: ../help.ts has the texts. */
+/** `vivarium help`. */
 import { command, commandsOf } from '../command.js'
 import { helpOf, listOf, overview } from '../help.js'
 import { refuseName } from '../run.js'

@@ -1,4 +1,4 @@
-/** `vivarium shell`. After: ../shell/shell.ts reads and runs the lines. */
+/** `vivarium shell`. */
 import { command } from '../command.js'
 import { serverFlags } from '../server-flags.js'
 

@@ -1,7 +1,4 @@
-/**
- * Writes and reads the backup file that a command names, with the key of its flag or its environment.
- * Before: ops/backup.ts, restore.ts. After: backup/take-backup.ts, backup/read-backup.ts.
- */
+/** Writes and reads the backup file that a command names, with the key of its flag or its environment. */
 import { createReadStream, existsSync, statSync } from 'node:fs'
 import { addAbortSignal } from 'node:stream'
 import type { BackupSummary } from '../../host/backup/backup-check.js'

@@ -1,7 +1,4 @@
-/**
- * Checks the new data directory that a command names, and the tree that is to go into it.
- * Before: import-targets.ts, restore.ts. After: migration/new-directory.ts.
- */
+/** Checks the new data directory that a command names, and the tree that is to go into it. */
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { peerNumbers } from '../../host/options/peer-options.js'

@@ -1,7 +1,6 @@
 /**
  * Compares a copy with a running ensemble, and lists the writes that bring the copy into it. It only reads.
  * A znode that is already as in the copy needs no write, so an interrupted import can be run again.
- * Before: cli/migration/import-targets.ts. After: preflight-check.ts, ensemble-writer.ts.
  */
 import type { Client } from '../../client/client.js'
 import { ZooKeeperError } from '../../model/errors.js'

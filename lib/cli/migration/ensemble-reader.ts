@@ -3,7 +3,6 @@
  * - A znode that the client may not read fails the whole copy. Nothing is skipped silently.
  * - The protocol has no atomic read of a subtree. The copy names the znodes that changed while it was made.
  * - The protocol shows containers and TTL znodes as persistent ones.
- * Before: cli/migration/import-source.ts, cli/commands/ops/export.ts, ensemble-plan.ts. After: client/client.ts.
  */
 import type { Client } from '../../client/client.js'
 import { AclTable } from '../../core/tree/acl-table.js'

@@ -4,7 +4,6 @@
  *   never open, and its own ACL cannot lock the import out.
  * - A write of an existing znode names the version that the plan has seen. It never overwrites a later change.
  * - The import is no transaction. After a failure, a new plan has the writes that are left.
- * Before: ensemble-plan.ts, preflight-check.ts. After: client/client.ts.
  */
 
 import { op } from '../../client/calls/transaction.js'

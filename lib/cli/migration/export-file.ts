@@ -2,7 +2,6 @@
  * The file of `vivarium export`, in lines of JSON: a header, one line for each znode, and an end.
  * - The first znode is the root. Every other one comes after its parent.
  * - A file without its last line was cut off, and is refused.
- * Before: cli/commands/ops/export.ts, cli/migration/import-source.ts. After: export-line.ts.
  */
 import { isUtf8 } from 'node:buffer'
 import { AclTable } from '../../core/tree/acl-table.js'

@@ -1,6 +1,5 @@
 /**
  * A znode as a line of an export. docs/zookeeper.md has the fields. Only `path` is needed, so a script can write lines.
- * Used by export-file.ts.
  */
 import { isUtf8 } from 'node:buffer'
 import { type Acl, type AclEntry, OPEN_ACL_UNSAFE } from '../../model/tree/acl.js'

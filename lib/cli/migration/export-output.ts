@@ -1,4 +1,4 @@
-/** Writes an export to standard output, and an export or a backup to a file. Used by ops/export.ts, backup.ts. */
+/** Writes an export to standard output, and an export or a backup to a file. */
 import { randomUUID } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { realpath, rename, rm, stat, writeFile } from 'node:fs/promises'

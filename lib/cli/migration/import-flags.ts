@@ -1,4 +1,4 @@
-/** The flags of `vivarium import`, by the source or target that they belong to. Used by ops/import.ts. */
+/** The flags of `vivarium import`, by the source or target that they belong to. */
 import { MAX_PEER_ID } from '../../model/ids.js'
 import { type Call, type Flag, type Flags, refuse } from '../command.js'
 import { connectionFlags, serverFlags } from '../server-flags.js'

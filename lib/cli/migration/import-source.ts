@@ -1,7 +1,4 @@
-/**
- * Reads the source of `vivarium import`, whole, before anything is written.
- * Before: ops/import.ts. After: migration/.
- */
+/** Reads the source of `vivarium import`, whole, before anything is written. */
 import { createReadStream } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { addAbortSignal } from 'node:stream'

@@ -1,7 +1,4 @@
-/**
- * Writes the copy of `vivarium import` to its target, and reports. A dry run makes every check that needs no write.
- * Before: import-source.ts. After: migration/ensemble-plan.ts, migration/new-directory.ts.
- */
+/** Writes the copy of `vivarium import` to its target, and reports. A dry run makes every check that needs no write. */
 
 import { ZooKeeperError } from '../../model/errors.js'
 import { formatZxid } from '../../model/zxid.js'

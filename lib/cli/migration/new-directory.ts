@@ -3,7 +3,6 @@
  * - The data are built under a temporary name, read back, compared, and then renamed. No peer starts from half of them.
  * - They go into `vivarium` below the directory. `Peer.open` and `vivarium serve` both find them there.
  * - The member is the origin of its ensemble, so empty members take its data (Z29). Its epochs follow the source's.
- * Before: cli/migration/import-targets.ts, cli/migration/restore.ts. After: storage/level/level-storage.ts.
  */
 import { existsSync } from 'node:fs'
 import { mkdir, mkdtemp, readdir, rename, rm } from 'node:fs/promises'

@@ -1,7 +1,6 @@
 /**
  * Asks the target whether it accepts each kind of znode in a plan: each ACL, a container, a TTL, the largest data.
  * Each question is a multi whose last step must fail, so no znode changes and no watch fires.
- * Before: ensemble-plan.ts. After: ensemble-writer.ts.
  */
 
 import { type CreateStepOptions, op } from '../../client/calls/transaction.js'

@@ -2,7 +2,6 @@
  * `vivarium restore`: makes the first data directory of a new ensemble from a backup.
  * - Nothing is written before the whole backup is verified.
  * - The ensemble gets another name, so members of the old one are refused.
- * Before: ops/backup.ts. After: cli/migration/restored-tree.ts, migration/new-directory.ts.
  */
 
 import type { Znode } from '../../model/tree/znode.js'

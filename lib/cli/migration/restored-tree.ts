@@ -2,7 +2,6 @@
  * The tree with which a backup begins a new ensemble.
  * - Ephemeral znodes are deleted, as if their sessions had ended.
  * - Its zxid is beyond those that the old ensemble gave out after the backup, so fencing tokens do not go back.
- * Before: read-backup.ts. After: migration/new-directory.ts, which leaves out the logged member list.
  */
 import { DataTree } from '../../core/tree/data-tree.js'
 import type { BackupSummary } from '../../host/backup/backup-check.js'

@@ -1,7 +1,5 @@
 /**
  * Collects what can be known of a stopped peer's directory without changing it. fsck and recover decide by the result.
- *
- * Before: fsck.ts, recover.ts. After: examiner.ts for the databases, storage/level for the files.
  */
 import { join, relative } from 'node:path'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'

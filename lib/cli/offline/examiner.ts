@@ -3,7 +3,6 @@
  * reads them, by an assertion, and the examination must survive that.
  *
  * This file is both ends: `Examiner` in the parent, and the program of the child. They exchange plain data.
- * Before: examination.ts. After: storage/level/offline/tree-examination.ts, log-examination.ts.
  */
 import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'

@@ -2,7 +2,7 @@
  * Reports on a stopped peer's data directory: what is there, what is wrong, and how a start would take it. It changes
  * nothing in the directory.
  *
- * Before: ops/data-directory.ts. After: examination.ts collects the facts. This file judges and words them.
+ * This file judges and words them.
  * docs/backup-and-recovery.md.
  */
 import { tmpdir } from 'node:os'

@@ -4,7 +4,6 @@
  * - It opens the directory as a starting peer does: the same lock, checks and refusals. So a directory that can be
  *   inspected can be started.
  * - As at a start, a torn end of the log that was never promised is cut.
- * Before: ops/data-directory.ts. After: storage/level.
  */
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'

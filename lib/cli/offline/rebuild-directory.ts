@@ -3,7 +3,6 @@
  *
  * - The store itself writes it, as if a leader had sent a snapshot and then the log. Nothing here knows the format.
  * - The other directory is read from copies.
- * Before: recover.ts. After: storage/level/offline/replacement.ts puts it in its place.
  */
 import { applyTxn } from '../../core/operations/apply-txn.js'
 import { Replica } from '../../core/replica.js'

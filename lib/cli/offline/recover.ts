@@ -4,8 +4,7 @@
  * - These data never had the name of the new ensemble. So members of the old one are refused (ENSEMBLE_MISMATCH).
  * - The replaced data are kept, and a record stays in the directory.
  * - The result has its own incarnation. It is the origin of its ensemble, so blank members count beside it (Z29).
- * Before: ops/data-directory.ts. After: examination.ts judges, rebuild-directory.ts builds,
- * storage/level/offline/replacement.ts replaces the old data. docs/backup-and-recovery.md.
+ * docs/backup-and-recovery.md.
  */
 import { readdir } from 'node:fs/promises'
 import path from 'node:path'

@@ -1,7 +1,4 @@
-/**
- * What the Tab key can make of an unfinished word: a command, a flag, one of its values, or a znode.
- * Before: commands/completion.ts for bash, zsh and fish; shell.ts. After: parse.ts.
- */
+/** What the Tab key can make of an unfinished word: a command, a flag, one of its values, or a znode. */
 import type { Command, WordKind } from '../command.js'
 import { commandsNamed, flagsOf, operandAt, split } from '../parse.js'
 

@@ -1,6 +1,5 @@
 /**
  * The commands of `vivarium shell`: those of the table that need a session, and those that only make sense in a shell.
- * Before: shell.ts.
  */
 import { type Command, type CommandTable, command, OPTIONAL_PATH, PATH } from '../command.js'
 import { statOf } from '../commands/data/read.js'

@@ -2,7 +2,6 @@
  * The lines that were typed in `vivarium shell`, kept in a file that only its owner reads.
  * - Lines with credentials, and lines that begin with a space, are not written.
  * - Each line is appended at once, so several shells share the file.
- * Before: shell.ts.
  */
 import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'

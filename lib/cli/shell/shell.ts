@@ -1,7 +1,4 @@
-/**
- * `vivarium shell`: runs line after line in one session, from a terminal or from a script.
- * Before: commands/shell.ts. After: run.ts, with the table of shell-commands.ts.
- */
+/** `vivarium shell`: runs line after line in one session, from a terminal or from a script. */
 import { posix } from 'node:path'
 import { type CompleterResult, createInterface } from 'node:readline'
 import { skip } from 'rxjs'

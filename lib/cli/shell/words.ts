@@ -1,7 +1,4 @@
-/**
- * Splits a line into words with the quotes, backslashes and comments of sh. Nothing is expanded.
- * Before: the shell, multi, completion.
- */
+/** Splits a line into words with the quotes, backslashes and comments of sh. Nothing is expanded. */
 import { refuse } from '../command.js'
 
 export interface Scanned {

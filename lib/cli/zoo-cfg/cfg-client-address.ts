@@ -4,7 +4,7 @@
  *
  * - If both are there, they must agree, and the server's line counts.
  * - `clientPortAddress=0.0.0.0`, or none, agrees with every address of the same port.
- * Before: cfg-client-port.ts. Source: QuorumPeerConfig.setupClientPort.
+ * Source: QuorumPeerConfig.setupClientPort.
  */
 import { isIP, SocketAddress } from 'node:net'
 import { type CfgServer, listeningHost } from './cfg-members.js'

@@ -1,7 +1,6 @@
 /**
  * The keys of a ZooKeeper configuration file about the client port and its limits, as the option `clientPort`.
  * Limits that ZooKeeper does not have are `vivarium.` keys.
- * Before: zoo-cfg.ts. After: client-port-options.ts judges.
  */
 import {
   type ClientPortOptions,

@@ -1,7 +1,6 @@
 /**
  * Keys that keep clients or peers out in ZooKeeper and have no equal here.
  * Ignoring one would let strangers in, so each is a complaint. Remove the line to do without it.
- * Before: zoo-cfg.ts.
  */
 import { standardSchemes } from '../../platform/auth/authenticator.js'
 import { JAAS_FILE } from './cfg-sasl.js'

@@ -4,7 +4,7 @@
  *     Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_bob="secret"; };
  *
  * An error names the line and never its content, which may be a password.
- * Before: cfg-sasl.ts. Source: javax.security.auth.login.Configuration; ZooKeeper, ServerCnxnFactory.
+ * Source: javax.security.auth.login.Configuration; ZooKeeper, ServerCnxnFactory.
  */
 import { ZooKeeperError } from '../../model/errors.js'
 

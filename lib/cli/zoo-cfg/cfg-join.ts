@@ -1,7 +1,4 @@
-/**
- * The keys of a configuration file with which a peer joins without `server.N` lines.
- * Before: zoo-cfg.ts. After: host/options/join-options.ts judges seeds and zone.
- */
+/** The keys of a configuration file with which a peer joins without `server.N` lines. */
 import { type HostAndPort, isWildcard, parseTcpAddress } from '../../../transports/tcp/tcp-address.js'
 import type { JoinOptions } from '../../host/options/join-options.js'
 import { type CfgValues, given } from './cfg-values.js'

@@ -5,7 +5,7 @@
  * - `both`: from the system property `zookeeper.KEY`, which ZooKeeper also sets from a line `KEY=…` of the file.
  * - `property`: from the system property `KEY`, which no line of a file can set.
  * - `vivarium`: not at all.
- * Before: cfg-values.ts. Source: QuorumPeerConfig.parseProperties, and the administrator's guide.
+ * Source: QuorumPeerConfig.parseProperties, and the administrator's guide.
  */
 export type CfgSource = 'file' | 'both' | 'property' | 'vivarium'
 

@@ -1,7 +1,4 @@
-/**
- * The members in a ZooKeeper configuration file: where a peer listens, and the option `members`.
- * Before: zoo-cfg.ts. After: model/members/server-lines.ts reads the lines, host/options/member-options.ts judges the whole.
- */
+/** The members in a ZooKeeper configuration file: where a peer listens, and the option `members`. */
 import type { Member } from '../../model/members/ensemble-config.js'
 import type { MemberOptions } from '../../model/members/member-entries.js'
 import { isHostAndPort, isPort } from '../../model/members/member-rules.js'

@@ -1,6 +1,6 @@
 /**
  * The keys of a ZooKeeper configuration file about SASL for clients, as the option `clientPort.sasl`.
- * Before: cfg-client-port.ts. After: cfg-jaas.ts. Source: ServerCnxnFactory, SaslServerCallbackHandler.
+ * Source: ServerCnxnFactory, SaslServerCallbackHandler.
  */
 import type { ClientSaslOptions } from '../../platform/auth/client-tls.js'
 import { readJaasUsers } from './cfg-jaas.js'

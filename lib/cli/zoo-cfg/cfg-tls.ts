@@ -4,7 +4,7 @@
  * - `clientPort` stays plain, or takes both with `client.portUnification`.
  * - A key that would keep clients out in ZooKeeper and has no equal here is a complaint.
  * - Beside a plain port, complaints are warnings, and no port speaks TLS. Release 0.1 serves with such a file.
- * Before: cfg-client-port.ts. After: the port reads the stores. Source: X509Util, NettyServerCnxnFactory.
+ * Source: X509Util, NettyServerCnxnFactory.
  */
 import { getCiphers } from 'node:tls'
 import {

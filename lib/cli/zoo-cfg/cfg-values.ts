@@ -4,7 +4,6 @@
  * - A key without a value (`clientPort=`) is refused if ZooKeeper refuses it, and so is an empty `vivarium.secretFile`.
  *   For every other, the default holds.
  * - A switch is on exactly where it is on in ZooKeeper. One that looks otherwise gets a warning.
- * Before: zoo-cfg.ts and the files that read a part of it. After: cfg-keys.ts has the keys.
  */
 import { type CfgKey, cfgKeys, namesOf, whyIgnored } from './cfg-keys.js'
 

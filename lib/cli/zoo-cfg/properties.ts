@@ -4,7 +4,6 @@
  * - Lines, separators, escapes and comments are those of `java.util.Properties.load`. The last of equal keys counts.
  * - Keys and values are trimmed, as ZooKeeper trims them.
  * - `textOf` also takes files as editors save them: with a byte order mark, as UTF-8, UTF-16 or ISO 8859-1.
- * Before: run-server.ts, zoo-cfg.ts.
  */
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 

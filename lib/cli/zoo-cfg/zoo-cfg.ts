@@ -4,7 +4,7 @@
  * - A key without a meaning here gets a warning. A value that makes no sense is a complaint.
  * - Without a `server.N` line, or with one, the peer stands alone. With `reconfigEnabled=true` and
  *   `standaloneEnabled=false`, one line is an ensemble that can grow.
- * Before: run-server.ts. After: the cfg-….ts files read their parts; Peer.open. ZooKeeper: QuorumPeerConfig.
+ * ZooKeeper: QuorumPeerConfig.
  */
 import { peerNumbers as bounds, type PeerOptions } from '../../host/options/peer-options.js'
 import { ZooKeeperError } from '../../model/errors.js'

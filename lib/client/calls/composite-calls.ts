@@ -3,7 +3,6 @@
  *
  * - All steps of a call share its deadline and signal, so every loop ends.
  * - Other clients may change the tree between two steps. If a step is refused for that reason, the call reads again.
- * Before: client.ts. After: requests.ts.
  */
 import { type ErrorCode, hasCode, ZooKeeperError } from '../../model/errors.js'
 import { joinPath, parentOf } from '../../model/tree/path.js'

@@ -1,4 +1,4 @@
-/** Checks which options of a `create` go together. Used by requests.ts, when a client gets the step. */
+/** Checks which options of a `create` go together. */
 import { isTtl, TTL_MAX_MS } from '../../model/tree/owner.js'
 import type { CreateStepOptions } from './transaction.js'
 

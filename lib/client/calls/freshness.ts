@@ -4,7 +4,6 @@
  * - A read is sent right behind a `sync` of its own, so it keeps its place among the calls (C2).
  * - The peer confirms all syncs that wait at the same time with one heartbeat of a quorum. Nothing is logged.
  * - A read whose sync has failed fails, too.
- * Before: client.ts. After: session.ts.
  */
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import type { ResponseAt } from '../../model/messages/response.js'

@@ -2,7 +2,6 @@
  * The past of znodes: `history`, `getAt`, `diff` and `restoreAt`. The connected peer answers, as far as it keeps history.
  * - These reads do not wait for the session's other calls. `restoreAt` is a write like any other.
  * - Data that do not decode are reported with their state, and do not fail the call.
- * Before: client.ts. After: znode-history.ts, requests.ts.
  */
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { sessionIdToBigint } from '../../model/ids.js'

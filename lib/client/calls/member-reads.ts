@@ -1,7 +1,6 @@
 /**
  * The committed member list, as a client reads it. vivarium has a logged list in full in its own znode. Otherwise, and
  * on Apache ZooKeeper, the text of `/zookeeper/config` has it. A chroot has no effect here.
- * Before: client.ts, reconfigure.ts. After: session.ts, streams.ts.
  */
 import { combineLatest, distinctUntilChanged, map, type Observable } from 'rxjs'
 import { type MemberList, shownList } from '../../model/members/member-entries.js'

@@ -1,7 +1,6 @@
 /**
  * The steps of a multiRead as values, and the types of their results. All steps read the same state of the replica.
  * Always holds: a failed step has an error as its result. The other steps are not affected.
- * Before: the application. After: client.ts sends.
  */
 import type { ZooKeeperError } from '../../model/errors.js'
 import type { Stat } from '../values/stat.js'

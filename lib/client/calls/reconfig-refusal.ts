@@ -1,7 +1,4 @@
-/**
- * Says why a change of members was refused, and what to do. The answer of a server has only a code.
- * Before: reconfigure.ts. After: model/members/changed-members.ts has the leader's rules.
- */
+/** Says why a change of members was refused, and what to do. The answer of a server has only a code. */
 
 import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
 import { changeComplaints, changedMembers } from '../../model/members/changed-members.js'

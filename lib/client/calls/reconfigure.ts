@@ -3,7 +3,6 @@
  *
  * - The request is sent once. A refusal is explained by the list that the client reads afterwards.
  * - A change of voters is answered while the former voters still count. The call waits until they do not.
- * Before: client.ts, host/members/member-changes.ts. After: session.ts, reconfig-refusal.ts.
  */
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { isPeerId, MAX_PEER_ID, type PeerId } from '../../model/ids.js'

@@ -5,7 +5,6 @@
  * - A request that cannot succeed is refused before it is sent.
  * - Each method sends one request and settles in the turn of its answer.
  * - Data is bytes here.
- * Before: client.ts (values, options), composite-calls.ts. After: session.ts.
  */
 
 import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'

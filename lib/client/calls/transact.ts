@@ -4,7 +4,6 @@
  * - The leader checks all reads and makes all writes in one multi. So the transaction takes place at one moment.
  * - A function that throws, or only reads, is checked too: no decision rests on a state that never was.
  * - Only the leader's refusal of a check repeats it. A lost answer rejects with its outcome.
- * Before: client.ts. After: transaction-view.ts, version-checks.ts, updates.ts, requests.ts.
  */
 
 import { hasCode, ZooKeeperError } from '../../model/errors.js'

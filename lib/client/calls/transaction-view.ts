@@ -4,7 +4,6 @@
  * - Each znode is read once. The function sees its own writes on top.
  * - A read becomes a check of what it returned: the data, the list of children, or whether there is a znode.
  * - Nothing is written before `steps` go out as one multi.
- * Before: the application. After: transact.ts.
  */
 import { hasCode } from '../../model/errors.js'
 import type { MultiStep } from '../../model/messages/request.js'

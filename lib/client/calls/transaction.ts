@@ -3,7 +3,6 @@
  *
  * - A step has its value unencoded, so the same steps work with every codec.
  * - Steps are checked when they are given to a client, not before.
- * Before: the application. After: client.ts encodes and sends.
  */
 import type { Acl } from '../../model/tree/acl.js'
 import type { Stat } from '../values/stat.js'

@@ -5,7 +5,6 @@
  * - After a conflict with another process, an update waits for a random time before it reads again.
  * - A change that takes long gives up its turn, so the other updates need not wait for it.
  * - Every wait ends with the call: at its deadline, by its signal, or with the session.
- * Before: client.ts, transact.ts. After: requests.ts, session.ts.
  */
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import type { Channel, ClientClock } from '../channel/channel.js'

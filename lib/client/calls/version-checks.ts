@@ -5,7 +5,6 @@
  * - The steps made here cover the round trip from then to the commit. They miss only a znode that is deleted and
  *   created again within it, and has the same version again.
  * - They leave no znode behind, but watches report those that they create and delete.
- * Before: transact.ts.
  */
 import { ZooKeeperError } from '../../model/errors.js'
 import type { CheckRequest, MultiStep } from '../../model/messages/request.js'

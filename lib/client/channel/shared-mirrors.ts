@@ -4,7 +4,6 @@
  *
  * - They share by codec. `withSchema` makes a new one each time: keep it for mirrors that should share.
  * - A mirror asks only for what its own client has read.
- * Before: mirror-copy.ts. After: host/clients/local-channel.ts makes one for its clients.
  */
 import type { Codec } from '../values/codec.js'
 import type { Stat } from '../values/stat.js'

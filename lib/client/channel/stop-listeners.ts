@@ -1,7 +1,6 @@
 /**
  * The callbacks of `Channel.onStopped`: those of clients that are between two attachments.
  * A client may hear that it has lost its attachment only after the replica has stopped. Its callback is called too.
- * Before: host/clients/local-channel.ts, thread/thread-channels.ts. After: reconnector.ts.
  */
 export class StopListeners {
   readonly #callbacks = new Set<() => void>()

@@ -5,7 +5,6 @@
  * - The changes of one transaction stay together, in their order.
  * - Paths are the replica's. The client applies its chroot.
  * - The bytes may be the replica's own: never change them.
- * Before: channel.ts, `followSubtree`.
  */
 import type { ZooKeeperError } from '../../model/errors.js'
 import type { SessionId } from '../../model/ids.js'

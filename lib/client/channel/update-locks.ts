@@ -4,7 +4,7 @@
  * - Without it, each round of n updates has one winner, and the other n − 1 read, change and write in vain.
  * - Updates run in the order in which they came. An update that gives up while it waits delays no other.
  * - An empty queue is removed.
- * Before: updates.ts. The peer owns the queues. Its channels pass them to its clients.
+ * The peer owns the queues. Its channels pass them to its clients.
  */
 
 export interface UpdateTurn {

@@ -3,7 +3,6 @@
  * - Paths are the replica's. The client applies its chroot.
  * - The bytes may be the replica's own: never change them.
  * - A question before the beginning of the history rejects with HISTORY_PURGED, which names the earliest zxid.
- * Before: channel.ts. After: history.ts.
  */
 
 import type { SessionId } from '../../model/ids.js'

@@ -3,7 +3,6 @@
  *
  * - A value that JSON cannot hold exactly is an error, because the change would go unnoticed.
  * - The parsers of YAML and TOML load when the first such file appears.
- * Before: folder-side.ts. After: strict-json.ts, yaml-file.ts, toml-file.ts, env-file.ts.
  */
 import { formatEnv, parseEnv } from './env-file.js'
 import { FileFault } from './file-fault.js'

@@ -1,7 +1,4 @@
-/**
- * Which files are configuration. The same rule holds in both directions, so a sync touches no other file or znode.
- * After: folder-listing.ts and tree-side.ts ask; file-formats.ts reads the formats.
- */
+/** Which files are configuration. The same rule holds in both directions, so a sync touches no other file or znode. */
 
 export type FileFormat = 'json' | 'yaml' | 'toml' | 'env'
 

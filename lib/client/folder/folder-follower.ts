@@ -3,7 +3,6 @@
  *
  * - Watchers make it fast. A regular look finds what they miss, as on network volumes.
  * - A pass that fails is reported once and repeated after a second. Only the end of the client ends the sync.
- * Before: run-sync.ts. After: folder-sync.ts, folder-watchers.ts.
  */
 import type { Client } from '../client.js'
 import { type FolderPass, problemOf } from './folder-pass.js'

@@ -4,7 +4,6 @@
  *
  * - Two listings with the same `state` have the same files with the same content.
  * - What cannot be read is listed with its reason, so that it is never taken for deleted.
- * Before: folder-side.ts. After: file-names.ts.
  */
 import type { BigIntStats } from 'node:fs'
 import { readdir, stat } from 'node:fs/promises'

@@ -1,4 +1,4 @@
-/** What one pass of a sync has done, or would do. Before: folder-sync.ts makes it. After: the application. */
+/** What one pass of a sync has done, or would do. */
 import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
 import { FileFault } from './file-fault.js'
 

@@ -5,7 +5,6 @@
  *   of a YAML, TOML or .env file is often valid.
  * - A file is parsed again only after it has changed.
  * - A file is written under another name and then renamed, so programs never read half of it.
- * Before: folder-sync.ts. After: folder-listing.ts, file-formats.ts.
  */
 import { mkdir, readFile, realpath, rename, rmdir, stat, unlink, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'

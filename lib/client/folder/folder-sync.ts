@@ -4,7 +4,6 @@
  * - A file or znode that cannot be used changes nothing. The others are synced.
  * - If the target changes between reading and writing, the pass begins again.
  * - An empty source changes nothing unless that is allowed: it may be a volume that is not mounted.
- * Before: run-sync.ts, folder-follower.ts. After: sync-plan.ts, folder-side.ts, tree-side.ts.
  */
 import { join } from 'node:path'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'

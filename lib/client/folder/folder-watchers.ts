@@ -3,8 +3,6 @@
  * - A watch belongs to the inode of a folder.
  * - Some file systems report nothing, such as NFS and folders shared with a virtual machine.
  * - The system limits the number of watches.
- *
- * Before: folder-follower.ts.
  */
 import { type FSWatcher, watch } from 'node:fs'
 import { join } from 'node:path'

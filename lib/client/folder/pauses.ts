@@ -1,4 +1,4 @@
-/** Pauses on the clock of a client. All of them end when the signal aborts. Before: folder-follower.ts. */
+/** Pauses on the clock of a client. All of them end when the signal aborts. */
 import type { ClientClock } from '../channel/channel.js'
 
 export class Pauses {

@@ -1,7 +1,4 @@
-/**
- * Checks the arguments of `syncFolder`, puts its parts together and runs them.
- * Before: sync-folder.ts. After: folder-follower.ts, folder-sync.ts.
- */
+/** Checks the arguments of `syncFolder`, puts its parts together and runs them. */
 
 import { ZooKeeperError } from '../../model/errors.js'
 import { isAcl } from '../../model/messages/request-check.js'

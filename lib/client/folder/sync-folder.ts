@@ -1,7 +1,6 @@
 /**
  * The function `syncFolder`, as an application imports it. The first call loads the rest. docs/configuration-files.md has
  * the rules of a sync.
- * Before: the application. After: run-sync.ts.
  */
 
 import type { Acl } from '../../model/tree/acl.js'

@@ -3,7 +3,6 @@
  *
  * - In the first pass the source wins.
  * - After that the latest change wins. What somebody else has changed in the target stays until the source changes too.
- * Before: folder-sync.ts.
  */
 
 /** JSON text by file name below the root, such as `gateway/limits.json`. Undefined: present, but its content is unknown. */

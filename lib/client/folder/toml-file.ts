@@ -1,4 +1,4 @@
-/** Reads and writes TOML 1.0. Dates and times become strings. Before: file-formats.ts. */
+/** Reads and writes TOML 1.0. Dates and times become strings. */
 import { parse, stringify, TomlError } from 'smol-toml'
 import { FileFault } from './file-fault.js'
 

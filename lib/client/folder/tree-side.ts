@@ -4,7 +4,6 @@
  * - Only znodes with the name of a configuration file are read, changed or deleted, and the folders above them.
  * - Every step checks the version that was read. So nothing is lost that another client writes meanwhile.
  * - Changes that do not fit into one request are written in several, folders and new values first.
- * Before: folder-sync.ts. After: the client.
  */
 
 import { hasCode } from '../../model/errors.js'

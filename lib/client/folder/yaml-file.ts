@@ -4,7 +4,6 @@
  * - Plain `yes`, `no`, `on`, `off` and numbers such as `0755` are refused: YAML 1.1 reads other values than YAML 1.2.
  * - A tag that the parser does not know is refused, so no `!secret` becomes an ordinary string.
  * - A file of comments or of bare text is refused. It is mostly the beginning of a file, or a pointer of Git LFS.
- * Before: file-formats.ts.
  */
 import { isScalar, LineCounter, parseDocument, type Scalar, stringify, visit } from 'yaml'
 import { FileFault } from './file-fault.js'

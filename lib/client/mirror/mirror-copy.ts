@@ -4,7 +4,6 @@
  * - It changes by whole transactions, so each state of it is the subtree at one zxid.
  * - Names are relative to the top znode, whose own name is ''.
  * - Data that do not decode or do not fit their schema leave the last valid value in place.
- * Before: a feed (subtree-feed.ts) calls it. After: mirror.ts shows it.
  */
 import { ZooKeeperError } from '../../model/errors.js'
 import { sameZxid, ZERO, type Zxid } from '../../model/zxid.js'

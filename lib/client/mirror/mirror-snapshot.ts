@@ -1,7 +1,4 @@
-/**
- * The state of a mirror at one moment. It never changes, and shares its values with the mirror.
- * Before: mirror.ts. After: versioned-map.ts.
- */
+/** The state of a mirror at one moment. It never changes, and shares its values with the mirror. */
 import type { MirroredZnode } from './mirror-copy.js'
 import type { MapSnapshot } from './versioned-map.js'
 

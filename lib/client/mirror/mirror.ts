@@ -4,7 +4,6 @@
  * - Every state is the subtree at one zxid. Changes arrive as whole transactions.
  * - Values are frozen, and decoded once for all mirrors of the process.
  * - After its end, a mirror keeps its last values and says `stale`.
- * Before: client.ts opens it. After: subtree-feed.ts, mirror-copy.ts; subscribers.ts has the subscribers.
  */
 import { Observable } from 'rxjs'
 import type { ZooKeeperError } from '../../model/errors.js'

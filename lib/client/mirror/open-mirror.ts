@@ -1,7 +1,4 @@
-/**
- * Opens a mirror for a client: its options, its source, its end with the client, and the wait until it is complete.
- * Before: client.ts. After: mirror.ts, streams.ts.
- */
+/** Opens a mirror for a client: its options, its source, its end with the client, and the wait until it is complete. */
 import { ZooKeeperError } from '../../model/errors.js'
 import type { SharedMirrors } from '../channel/shared-mirrors.js'
 import type { SubtreeFeedReceiver } from '../channel/subtree-feed.js'

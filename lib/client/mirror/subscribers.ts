@@ -4,7 +4,6 @@
  * - A round through all subscribers pauses after `SLICE_MS`, so that heartbeats and other work have their turn.
  * - A subscriber that a round has not reached gets only the newest state. No subscriber goes back.
  * - A new subscriber gets the present state at once. The same value is not told twice in a row.
- * Before: mirror.ts.
  */
 import type { Subscriber } from 'rxjs'
 import type { ZooKeeperError } from '../../model/errors.js'

@@ -4,7 +4,7 @@
  * - A snapshot copies nothing. Later changes note what they replace, and the snapshot reads those notes first.
  * - A snapshot that is kept for long makes its own copy, when the notes would need as much memory.
  * - Without snapshots nothing is noted.
- * Before: mirror-copy.ts. Source: Baker, Shallow binding makes functional arrays fast, 1991.
+ * Source: Baker, Shallow binding makes functional arrays fast, 1991.
  */
 
 /** Links a past state to the next one. The present has neither field. */

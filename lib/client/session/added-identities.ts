@@ -1,7 +1,6 @@
 /**
  * The identities that the application has added, with their proofs. They belong to the client: every attachment gets
  * them before anything else, also that of a new session.
- * Used by session.ts.
  */
 import type { AuthRequest } from '../../model/messages/request.js'
 

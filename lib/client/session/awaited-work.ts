@@ -1,7 +1,6 @@
 /**
  * Waits for the application in the middle of a call: for the function of an `update` or a `transact`.
  * The function may never end. The call still ends at its deadline, by its signal or with the session.
- * Used by session.ts for composite-calls.ts.
  */
 import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
 import { onAbort } from '../../platform/abort-listeners.js'

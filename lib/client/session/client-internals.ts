@@ -1,7 +1,6 @@
 /**
  * What the recipes and mirrors need of a client beyond its public API: its clock, its randomness, the logger, and how
  * long its session is held.
- * Before: lib/recipes/, mirror.ts. After: client.ts offers the ports; held-sessions.ts has the sessions.
  */
 import { ZooKeeperError } from '../../model/errors.js'
 import type { ClientClock } from '../channel/channel.js'

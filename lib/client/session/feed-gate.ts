@@ -4,7 +4,6 @@
  * - Feeds get events, and the answers to their own reads, at once.
  * - The session gets everything in the order of the channel, so all that follows a held answer waits too (C2, W1).
  * - When the attachment ends, feeds become stale and nothing is held any longer.
- * Before: a Channel without feeds of its own. After: live-attachment.ts, watched-feed.ts.
  */
 import type { ErrorCode } from '../../model/errors.js'
 import type { ClientRequest } from '../../model/messages/request.js'

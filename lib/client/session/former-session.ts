@@ -1,7 +1,6 @@
 /**
  * Closes a session that its client has given up. The client gives it up early, so the ensemble may still have it, with
  * its ephemeral znodes. They must be gone when the next session begins (S11).
- * Before: reconnector.ts. After: live-attachment.ts.
  */
 import { leaseMs } from '../../model/clock-drift.js'
 import type { ErrorCode } from '../../model/errors.js'

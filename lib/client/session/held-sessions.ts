@@ -3,7 +3,6 @@
  *
  * - A listener hears of the end before any call or stream of the application does.
  * - A session that has ended is never held again.
- * Before: client-internals.ts. After: session.ts.
  */
 import { BehaviorSubject, filter, type Observable } from 'rxjs'
 import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'

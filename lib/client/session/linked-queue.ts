@@ -3,7 +3,6 @@
  *
  * - A Set or a Map that is filled and emptied in turn allocates new tables in V8's old generation. With large answers,
  *   that starts a full garbage collection every few megabytes. This queue allocates nothing.
- * Used by pending-calls.ts.
  */
 export interface Linked<Item extends Linked<Item>> {
   queue: LinkedQueue<Item> | undefined

@@ -3,7 +3,6 @@
  *
  * - After `leave` or `detached` the session hears nothing more of it.
  * - It knows how long the session is held, whether its channel tells that or not.
- * Before: reconnector.ts. After: a Channel.
  */
 import { leaseMs } from '../../model/clock-drift.js'
 import type { ClientRequest, LookUpRequest } from '../../model/messages/request.js'

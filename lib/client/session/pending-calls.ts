@@ -5,7 +5,6 @@
  * - An abandoned call (timeout, abort) keeps its place until its late answer arrives, so the others stay in order (C2).
  * - The number of calls and their bytes of data are limited, waiting and sent together (R2).
  * - This class has no clock: the caller passes the time.
- * Before: session.ts.
  */
 
 import { type ErrorCode, type Outcome, ZooKeeperError } from '../../model/errors.js'

@@ -5,7 +5,7 @@
  * - A call is sent only while attached, after the identities and watches of the client.
  * - Only the channel knows the deadline that the leader confirmed. It reports expiry, or leaves that deadline behind.
  * - `lastZxidSeen` never falls, also over sessions. Only ordinary answers change it (C3).
- * Before: session.ts. After: live-attachment.ts, former-session.ts. ZooKeeper: sessions, client behaviour.
+ * ZooKeeper: sessions, client behaviour.
  */
 import type { ErrorCode } from '../../model/errors.js'
 import { type SessionId, sessionIdToBigint } from '../../model/ids.js'

@@ -1,7 +1,6 @@
 /**
  * The calls of the application as promises. Each settles by its answer, its deadline, its signal or the end of its
  * session, and never goes on with the next session (C16).
- * Before: session.ts. After: pending-calls.ts, reconnector.ts.
  */
 import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
 import { type AuthRequest, type ClientRequest, isLookUp } from '../../model/messages/request.js'

@@ -1,4 +1,4 @@
-/** The ways in which a session ends: closed by the application, or by one of a few final codes. Used by session.ts. */
+/** The ways in which a session ends: closed by the application, or by one of a few final codes. */
 import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
 
 /** The final codes and their messages. */

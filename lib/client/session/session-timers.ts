@@ -1,6 +1,4 @@
-/**
- * The timers of one session, on its channel's clock. When the session ends, no timer is left (R3). Used by session.ts.
- */
+/** The timers of one session, on its channel's clock. When the session ends, no timer is left (R3). */
 import type { ClientClock } from '../channel/channel.js'
 
 export class SessionTimers {

@@ -1,7 +1,6 @@
 /**
  * The session of a client over one channel, as the rest of the client sees it: its opening, its state and its end.
  * After `close()` no timer, attachment or pending call is left (R3).
- * Before: requests.ts, observe.ts, watches.ts. After: session-calls.ts, reconnector.ts, held-sessions.ts.
  */
 
 import { BehaviorSubject, defer, type Observable, of } from 'rxjs'

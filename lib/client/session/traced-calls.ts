@@ -2,7 +2,6 @@
  * Gives a call its span, and its writes the trace context.
  * - A traced call settles as it does without a span, one microtask later. An unhandled rejection stays unhandled.
  * - The context never makes a request too long: near the limit it is left out.
- * Before: client.ts, session-calls.ts. After: tracing/call-spans.ts.
  */
 import { type ClientRequest, isTraceable } from '../../model/messages/request.js'
 import { requestBytes } from '../../model/messages/request-check.js'

@@ -5,7 +5,6 @@
  *   `GATEWAY_TLS__PORT` is `tls.port`.
  * - A variable without a value counts as missing.
  * - A value is text. The schema decides whether it stands for something else.
- * Before: settings.ts. After: given.ts.
  */
 import { badArguments } from '../values/client-options.js'
 import type { Given } from './given.js'

@@ -1,4 +1,4 @@
-/** Says of each setting where its value came from. Before: live-settings.ts. After: given.ts, secrets.ts. */
+/** Says of each setting where its value came from. */
 import type { Given, Origin } from './given.js'
 import { isPlainObject } from './plain-object.js'
 import { HIDDEN, type Secrets } from './secrets.js'

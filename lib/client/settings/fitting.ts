@@ -4,7 +4,6 @@
  * - A text of the environment or of a small znode can be read in several ways, such as `"3"` and 3. The schema
  *   decides: if it refuses one, it gets the next.
  * - Without a schema, every value must be of the kind that its default has.
- * Before: given.ts. After: live-settings.ts.
  */
 
 import type { SchemaIssue } from '../../model/errors.js'

@@ -3,7 +3,6 @@
  *
  * - Objects merge. Everything else replaces: numbers, strings, lists, null.
  * - Names may be anything, `__proto__` too: they become fields, and never reach a prototype.
- * Before: tree-source.ts, environment.ts. After: fitting.ts.
  */
 import { isPlainObject } from './plain-object.js'
 

@@ -4,7 +4,6 @@
  * - It is always valid. While the sources do not fit the schema, the last valid object stays as a whole. So no reader
  *   gets a mixture that nobody has written.
  * - Objects are frozen, and parts that have not changed stay the same objects.
- * Before: settings.ts. After: given.ts, fitting.ts, secrets.ts.
  */
 import { distinctUntilChanged, map, Observable } from 'rxjs'
 import { ZooKeeperError } from '../../model/errors.js'

@@ -1,4 +1,4 @@
-/** What counts as an object with fields, and how two versions of a value share what is equal. Used by all of settings. */
+/** What counts as an object with fields, and how two versions of a value share what is equal. */
 
 /** True for what JSON, a schema or a literal makes. False for lists and instances of classes. */
 export function isPlainObject(value: unknown): value is Readonly<Record<string, unknown>> {

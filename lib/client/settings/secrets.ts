@@ -3,7 +3,6 @@
  *
  * - A mark covers everything below its name. A mark inside a list covers the whole list.
  * - Some schema libraries quote the value in a message. A message with the beginning of a secret is replaced.
- * Before: live-settings.ts.
  */
 import type { SchemaIssue } from '../../model/errors.js'
 import type { Given } from './given.js'

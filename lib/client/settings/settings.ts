@@ -1,7 +1,4 @@
-/**
- * Typed settings: the call and its options. Everything else loads with the first call.
- * Before: the application. After: open-settings.ts.
- */
+/** Typed settings: the call and its options. Everything else loads with the first call. */
 import type { Client } from '../client.js'
 import type { CallOptions } from '../values/client-options.js'
 import type { Codec } from '../values/codec.js'

@@ -4,7 +4,6 @@
  * - `/config/gateway/tls/port` is the setting `tls.port`.
  * - A small znode has JSON or plain text, as other tools write it.
  * - The codec never fails. It returns what is wrong, without a part of the data, which may be secret.
- * Before: a mirror. After: given.ts.
  */
 
 import type { SchemaIssue } from '../../model/errors.js'

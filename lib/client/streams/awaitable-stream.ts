@@ -4,7 +4,6 @@
  * - `close()` completes a stream. A promise that still waits for a value would then reject with RxJS's EmptyError.
  * - With this stream, and all that is piped from it, the promise rejects with the session's end instead: CLOSED.
  * - All other subscribers see an ordinary observable.
- * Before: streams.ts. After: the application.
  */
 import { EmptyError, Observable, Subscriber, type Subscription, throwIfEmpty } from 'rxjs'
 import type { ZooKeeperError } from '../../model/errors.js'

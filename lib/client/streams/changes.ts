@@ -4,7 +4,6 @@
  * - In order, none missing, none twice. Where that cannot be kept, `resynchronised` says so.
  * - Each record has a token from which a later feed goes on, also in another process.
  * - Data that do not decode are reported with their change, and do not end the feed.
- * Before: streams.ts. After: the channel's subtree feed, or watched-feed.ts.
  */
 import { ZooKeeperError } from '../../model/errors.js'
 import { type SessionId, sessionIdToBigint } from '../../model/ids.js'

@@ -5,7 +5,7 @@
  *   never lost, a burst of changes costs at most two reads, and nothing is buffered.
  * - States never go back. An equal state is repeated only if `stale` changed.
  * - A stream ends by unsubscribe, `close()` or a typed error.
- * Before: watches.ts. After: client.ts decodes. subtree.ts has the stream of a subtree.
+ * subtree.ts has the stream of a subtree.
  */
 import { defer, Observable, throwError } from 'rxjs'
 import { ZooKeeperError } from '../../model/errors.js'

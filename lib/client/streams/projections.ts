@@ -4,7 +4,7 @@
  * - Each has the request that reads it, the events that concern it, and the order of two states.
  * - A missing znode is a state like any other.
  * - Two states are ordered by the zxid of the observed part.
- * Before: observe.ts. ZooKeeper's watch tables say which event fires when.
+ * ZooKeeper's watch tables say which event fires when.
  */
 import type { Response } from '../../model/messages/response.js'
 import type { Stat } from '../../model/tree/stat.js'

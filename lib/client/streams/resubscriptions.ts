@@ -5,7 +5,6 @@
  *   would fail again for ever or until the stack is full.
  * - After `AT_ONCE_MAX` failures in a row, a renewed subscription waits, 20 ms at first and up to 2 s later.
  * - If the session has ended, the subscription completes.
- * Before: streams.ts.
  */
 import { concat, defer, EMPTY, Observable, tap } from 'rxjs'
 import type { Session } from '../session/session.js'

@@ -4,7 +4,6 @@
  * - A subscriber's first state is at least as new as what its session had seen when it subscribed (C4, C5).
  * - If the last state is new enough, the subscriber gets it at once. Otherwise it gets the next one read.
  * - A subscriber causes no read of its own.
- * Before: observe.ts and subtree.ts read. After: streams.ts decodes.
  */
 import { Observable, type Subscriber } from 'rxjs'
 import type { ZooKeeperError } from '../../model/errors.js'

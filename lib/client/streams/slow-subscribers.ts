@@ -5,7 +5,6 @@
  * - Nothing is lost silently: a full buffer ends the loop, or leaves a record in it.
  * - The end of the source comes after the values before it. An abort comes at once.
  * - Importing this file loads no RxJS.
- * Before: the application. After: any observable.
  */
 import type { Observable, Subscription } from 'rxjs'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'

@@ -3,7 +3,6 @@
  *
  * - Each subscriber gets its own copy of a value.
  * - A value that does not decode ends only the streams with that codec (CODEC_ERROR), or is reported in their states.
- * Before: observe.ts, subtree.ts, watches.ts. After: client.ts.
  */
 import { defer, map, type Observable } from 'rxjs'
 import type { ZooKeeperError } from '../../model/errors.js'

@@ -6,7 +6,6 @@
  * - Without a dirty znode, what was read is the state at that answer.
  * - If the next round reads the dirty ones before they change again, it completes the state at the cut.
  * - Znodes that keep changing are read together at the end of a round, so that they are not dirty at its cut.
- * Before: watched-feed.ts.
  */
 
 import type { ReadStep, Request } from '../../model/messages/request.js'

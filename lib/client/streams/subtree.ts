@@ -6,7 +6,6 @@
  *   most one emission. Changes during a round are read in the next, so the last emission is the final state.
  * - The number of reads under way is limited.
  * - The entries of one emission may have different, neighbouring zxids: no request reads a whole subtree.
- * Before: watches.ts, observe.ts (sharing). After: client.ts decodes.
  */
 import { ZooKeeperError } from '../../model/errors.js'
 import type { Request } from '../../model/messages/request.js'

@@ -5,7 +5,6 @@
  *   A receiver that keeps only the present gets the difference, as one transaction.
  * - A state is the subtree at one zxid, or the feed is stale.
  * - Znodes that the client may not read are left out.
- * Before: streams.ts. After: subtree-cuts.ts, feed-gate.ts, watches.ts.
  */
 import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
 import type { Request } from '../../model/messages/request.js'

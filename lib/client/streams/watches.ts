@@ -6,7 +6,7 @@
  * - A new attachment gets all watches before any call. Then every observer reads again, because a persistent watch does
  *   not report what happened meanwhile.
  * - A subscriber that throws does not affect the others.
- * Before: session.ts. After: observe.ts, subtree.ts. ZooKeeper: watches; ZOOKEEPER-1416 (persistent watches).
+ * ZooKeeper: watches; ZOOKEEPER-1416 (persistent watches).
  */
 import type { ErrorCode, ZooKeeperError } from '../../model/errors.js'
 import type { AddWatchMode, Request, SetWatchesRequest } from '../../model/messages/request.js'

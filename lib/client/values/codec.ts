@@ -4,7 +4,7 @@
  * - `undefined` means a znode without data. No codec sees it.
  * - If a codec throws, the call fails with CODEC_ERROR. If `encode` throws, nothing is sent.
  * - An application never gets bytes that a replica keeps.
- * Before: client.ts. compose.ts makes the cbor codec with `makeCodec`, because the client knows no encoder.
+ * compose.ts makes the cbor codec with `makeCodec`, because the client knows no encoder.
  */
 import { hasCode, type SchemaIssue, ZooKeeperError } from '../../model/errors.js'
 import { invalidData, isThenable } from './schema.js'

@@ -4,7 +4,6 @@
  * - Objects, arrays, maps, sets and dates are frozen. Changing one throws a TypeError.
  * - Instances of other classes stay as a schema has made them.
  * - JavaScript cannot freeze bytes. Readers of a shared `Uint8Array` must not change it.
- * Before: mirror-copy.ts.
  */
 
 /** What has been frozen with all its parts. An object that only `Object.freeze` has frozen is not in it. */

@@ -1,7 +1,6 @@
 /**
  * The codec `raw` for a flood of short values. Each is a copy, but neighbours share an ArrayBuffer, as Buffers do.
  * One ArrayBuffer for each value takes over a third of the time in which a feed reads the log.
- * Before: changes.ts.
  */
 import { type Codec, raw } from './codec.js'
 

@@ -5,7 +5,6 @@
  * - A written value is checked as readers will get it: encoded, decoded, then validated. So what is accepted can be
  *   read, and the schema never sees an object of the application.
  * - The znode has the value as it was given. What a schema transforms, it transforms when the value is read.
- * Before: the application. After: codec.ts, whose errors name the path.
  */
 import { type SchemaIssue, ZooKeeperError } from '../../model/errors.js'
 import type { Codec } from './codec.js'

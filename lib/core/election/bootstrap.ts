@@ -4,7 +4,6 @@
  * A voter becomes a founder when it hears every other voter say, at one moment, that it has no history. Always holds:
  * - A founder counts in every quorum for as long as its disk lives, also before it has a leader's history.
  * - A wiped disk has lost the mark. It cannot get a new one once another voter has an entry or a leader.
- * Before: roles.ts passes on what the voters say. After: zab/epochs.ts saves the mark.
  */
 import { isFirstStart } from './first-start.js'
 import type { VoterStandings } from './heard-notifications.js'

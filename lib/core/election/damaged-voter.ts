@@ -5,7 +5,6 @@
  * - So only whole voters elect a leader. One of them has each entry that the damaged voter had helped to commit.
  * - While a majority is damaged, no new leader can be elected.
  * - It is whole again when its disk has, in this order, the committed history and the epoch of an established leader.
- * Before: storage/ finds the damage. After: roles.ts, zab/learner.ts (repairing).
  */
 import type { Notification } from '../../model/messages/messages.js'
 

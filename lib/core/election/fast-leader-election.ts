@@ -5,7 +5,7 @@
  * - A voter decides only for a candidate that a quorum backs and that it has heard itself (E3, E4).
  * - Which quorum that is depends on the candidate's member list (voting-rules.ts).
  * - A damaged voter only listens (E7). So does one with a fresh disk, except at the first start of all voters (Z29).
- * Before: roles.ts. After: zab/leader.ts or zab/learner.ts. ZooKeeper: FastLeaderElection.lookForLeader.
+ * ZooKeeper: FastLeaderElection.lookForLeader.
  */
 
 import type { PeerId } from '../../model/ids.js'

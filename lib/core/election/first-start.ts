@@ -4,7 +4,6 @@
  * - So it does not count, except at a first start: every voter was heard, and none of them has anything.
  * - An operator may declare one voter the `origin`: the ensemble starts again with its data. Then all voters must be
  *   fresh, but they may hold data from an earlier attempt. Two origins contradict each other.
- * Before: roles.ts asks. After: fast-leader-election.ts, zab/leader-discovery.ts.
  */
 import type { PeerId } from '../../model/ids.js'
 import type { Notification } from '../../model/messages/messages.js'

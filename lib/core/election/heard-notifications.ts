@@ -2,7 +2,6 @@
  * The last notification of each linked member, and what the voters among them say of their disks: which are damaged
  * (E7), which are fresh, and what a first start waits for (Z29). The standings always match the present notifications.
  * They are cached, because every step asks and they seldom change.
- * Before: roles.ts hears the members. After: fast-leader-election.ts, and the status of the peer.
  */
 import type { PeerId } from '../../model/ids.js'
 import type { Notification } from '../../model/messages/messages.js'

@@ -3,7 +3,6 @@
  * - If its log has a list, the vote names the electorates (quorum/member-lists.ts).
  * - Otherwise it has the same options as this peer. After a change by hand it also needs a quorum of the former voters
  *   (quorum/list-change.ts).
- * Used by fast-leader-election.ts.
  */
 
 import type { PeerId } from '../../model/ids.js'

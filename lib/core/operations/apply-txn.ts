@@ -3,7 +3,6 @@
  * - Every replica gets the same result: only the txn is used, no clock, no randomness, no order of a map (Z26).
  * - Applying never fails. A txn that does not fit the tree (a replay over a newer state) changes nothing.
  * - Counters never go back (Z27).
- * Before: state-machine.ts, in zxid order. After: `changes` fire the watches, `response` is the reply.
  */
 
 import type { SessionId } from '../../model/ids.js'

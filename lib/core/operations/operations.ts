@@ -1,6 +1,6 @@
 /**
  * Every operation by the kind of its request. The type is exhaustive: a new kind does not compile until it is listed.
- * Used by preparation.ts, apply-txn.ts and answer-read.ts. The pipeline routes requests by `isRead`.
+ * The pipeline routes requests by `isRead`.
  */
 import type { ReadRequest, Request, RequestKind, WriteRequest } from '../../model/messages/request.js'
 import type { Txn } from '../../model/messages/txn.js'

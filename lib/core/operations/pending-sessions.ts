@@ -2,7 +2,7 @@
  * The live sessions of the pending state: the replicated table plus sessions whose creation or end is proposed but not
  * applied.
  * Once a session's closeSession is prepared, its later requests fail (S4).
- * Used by preparation.ts, beside tree-overlay.ts. Both are created when a leadership begins.
+ * Both are created when a leadership begins.
  */
 import type { SessionId } from '../../model/ids.js'
 import { isAtMost, type Zxid } from '../../model/zxid.js'

@@ -4,7 +4,6 @@
  * - A client cannot make it throw: a failed check is an error txn.
  * - It is created when a peer begins to broadcast and has applied its whole history. It ends with the leadership.
  * - The caller proposes every txn under the zxid it gave, in that order, and calls `committed` after applying each.
- * Before: leader/prepare.ts. After: leader-handle.ts.
  */
 import { invariant } from '../../model/invariant.js'
 import type { WriteRequest } from '../../model/messages/request.js'

@@ -4,7 +4,6 @@
  * - A peer never treats a session as alive after the leader's deadline for it (C16).
  * - A wrong password does not affect the session's owner (S7).
  * - A client that has seen a newer zxid than this peer is refused (C3).
- * Before: request-pipeline.ts, and request-stages.ts for requests that begin or end a session.
  */
 
 import { leaseMs } from '../../model/clock-drift.js'

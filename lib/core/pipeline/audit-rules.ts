@@ -3,7 +3,6 @@
  * - every denial, for each step of a multi on its own
  * - every end of a session
  * - with `auditWrites`, every write, successful or failed, and every ephemeral that is deleted with its session
- * Used by prepare.ts for writes, and by request-stages.ts for reads.
  */
 
 import type { ReplyCode } from '../../model/errors.js'

@@ -1,7 +1,6 @@
 /**
  * The clients attached to this peer, each with a queue of its open requests. Answers leave in the order of requests
  * (C2).
- * Used by request-pipeline.ts, attachments.ts and request-stages.ts.
  */
 
 import type { RefusalCode } from '../../model/errors.js'

@@ -4,7 +4,7 @@
  * - The leader answers a question about a session once a quorum has confirmed it (leader-requests.ts). The session of
  *   this question does not exist. So peers of every version answer it, and nothing else comes of it.
  * - What the leader had committed by then arrives before the answer. It is applied first.
- * Before: service.ts. Read by attachments.ts.
+ * Read by attachments.ts.
  */
 import type { SessionId } from '../../model/ids.js'
 import type { Revalidated } from '../../model/messages/messages.js'

@@ -4,7 +4,7 @@
  * - The replica may lag, so a client that has just been granted access may be refused.
  * - Only single create, delete, setData and setAcl are checked, as in ZooKeeper: no multi, container or TTL znode.
  * - A request that cannot be checked passes.
- * Used by request-stages.ts. ZooKeeper: ZooKeeperServer.authWriteRequest.
+ * ZooKeeper: ZooKeeperServer.authWriteRequest.
  */
 
 import type { Request } from '../../model/messages/request.js'

@@ -4,7 +4,6 @@
  *   way.
  * - A peer in its own thread touches them only once for each heartbeat of the application.
  * - It holds a lease on each, which ends before the leader can expire the session (S2).
- * Before: attachments.ts. After: zab/learner.ts puts the touches into pongs; session/local-leases.ts has the leases.
  */
 import { leaseMs } from '../../model/clock-drift.js'
 import type { SessionId } from '../../model/ids.js'

@@ -1,7 +1,6 @@
 /**
  * Decides which clients may see a watch event (W7): those that may read the znode, by its ACL at the moment of the
  * event. For a deleted znode its last ACL counts. ZooKeeper once sent events to every watcher (CVE-2024-23944).
- * Used by request-stages.ts, which passes it to watch/watch-registry.ts right after a txn is applied.
  */
 
 import type { ClientId } from '../../model/ids.js'

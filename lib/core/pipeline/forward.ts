@@ -1,7 +1,6 @@
 /**
  * A learner's way to the leader. Requests are sent unchanged, and the link keeps their order.
  * The answer is a committed proposal, or one of the few messages that are no txn: refused, synced, revalidated.
- * Before: request-stages.ts and attachments.ts. After: leader-requests.ts on the leader.
  */
 import type { LinkId } from '../../model/ids.js'
 import type { ForwardedRequest, Revalidate } from '../../model/messages/messages.js'

@@ -3,7 +3,6 @@
  * - Past the bound no large request is submitted, so the writes of one client cannot fill the links between the peers.
  *   A peer closes a full link, and so loses its leader, or a leader its quorum.
  * - A client that waits submits nothing else meanwhile (C2). The client that has waited longest goes on first.
- * Used by request-stages.ts, which submits; clients.ts reports what has ended.
  */
 import { requestBytes } from '../../model/messages/request-check.js'
 import type { AttachedClient, Outstanding } from './clients.js'

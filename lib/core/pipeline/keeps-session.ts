@@ -1,7 +1,4 @@
-/**
- * The requests that a peer takes even past `outstandingMax`, since refusing one costs a session more than one call.
- * Used by request-stages.ts.
- */
+/** The requests that a peer takes even past `outstandingMax`, since refusing one costs a session more than one call. */
 import type { Request } from '../../model/messages/request.js'
 import type { Attachment } from '../input.js'
 

@@ -4,7 +4,6 @@
  * - A local session becomes an ordinary one before its first ephemeral (S10).
  * - A client that is served without a leader is detached as soon as there is one.
  * - A local session ends when its client was silent for its timeout.
- * Used by attachments.ts, and by request-stages.ts for what requests do to a local session.
  */
 
 import type { ErrorCode } from '../../model/errors.js'

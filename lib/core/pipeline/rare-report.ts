@@ -1,7 +1,6 @@
 /**
  * Rate-limits warnings that clients can cause at will. The first is reported at once, then at most one per minute, with
  * the number of those left out.
- * Used by prepare.ts, and by host/clients/local-channel.ts.
  */
 const APART_MS = 60_000
 

@@ -3,7 +3,6 @@
  * - It does so only for clients that accept it, after `readOnlyAfterMs`, and from a state without a known fault.
  * - It takes no update and opens only local sessions.
  * - When there is a leader again, these clients are detached and reconnect to a working ensemble.
- * Used by local-attachments.ts.
  */
 import type { Request } from '../../model/messages/request.js'
 import type { ProtocolOptions } from '../protocol-options.js'

@@ -3,7 +3,6 @@
  * requests, and a new leader. Callers that need one part use attachments.ts or request-stages.ts directly.
  * - Requests under way when the leader was lost are answered or submitted again (requests-in-doubt.ts).
  * - Only a snapshot hides the outcome of a request: `unknown`.
- * Before: peer.ts and service.ts. After: leader-requests.ts on a leader, forward.ts on a learner.
  */
 
 import type { ClientId, SessionId } from '../../model/ids.js'

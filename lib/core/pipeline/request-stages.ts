@@ -2,7 +2,7 @@
  * The stations of a request at the peer that its client is attached to: admit, submit, await, answer.
  * - A client's requests are submitted and answered in order (C2).
  * - A watch event leaves before any answer that reflects its change (W1).
- * Before: request-pipeline.ts. The clients' sessions: attachments.ts.
+ * The clients' sessions: attachments.ts.
  * Between submit and await: leader-requests.ts on a leader, forward.ts on a learner.
  */
 

@@ -4,7 +4,6 @@
  * - A request that is not there can never be committed, since its epoch is over. It is submitted again.
  * - A txn of the session that this client did not request belongs to another attachment, at another peer: the session
  *   has moved (S6).
- * Used by request-pipeline.ts, once per leader.
  */
 import type { SessionId } from '../../model/ids.js'
 import type { Proposal } from '../../model/messages/proposal.js'

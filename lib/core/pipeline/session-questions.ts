@@ -4,7 +4,6 @@
  * - The answers about a session come in the order of the questions, so each goes to the client that asked, even if
  *   others have left. No client gets a session by another's password (S7).
  * - The questions end with the link to the leader.
- * Used by attachments.ts.
  */
 import type { SessionId } from '../../model/ids.js'
 import { samePassword } from '../session/same-password.js'

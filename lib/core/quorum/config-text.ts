@@ -1,7 +1,7 @@
 /**
  * The text of `/zookeeper/config` in ZooKeeper's format: one line per member, the version last.
  * A peer without other members has no configuration, unless the log has its list.
- * Used by state-machine.ts and writes/list-txn.ts. ZooKeeper: QuorumVerifier.toString.
+ * ZooKeeper: QuorumVerifier.toString.
  */
 import type { EnsembleConfig } from '../../model/members/ensemble-config.js'
 import { memberLines } from '../../model/members/member-lines.js'

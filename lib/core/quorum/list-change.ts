@@ -4,7 +4,6 @@
  * - Each voter stores, with its current epoch, the electorates that this epoch rests on (`Epochs.electorates`).
  * - A candidate needs a quorum in each of them, until an epoch is established with the present list.
  * - If two voters have different records for one epoch, the shorter record is the later one.
- * Used by election/, zab/leader.ts and the host, which refuses a list that can never take effect.
  */
 
 import type { PeerId } from '../../model/ids.js'

@@ -4,7 +4,7 @@
  * - A change of voters is two txns. Under the first, every decision needs a quorum of the old and of the new voters.
  *   The second names the new ones alone. It is proposed when the first is committed.
  * - So the quorums of successive lists meet, and a peer with an outdated list meets a voter that knows more.
- * Before: zab/zab-log.ts and state-machine.ts have the lists. After: roles.ts. Raft calls this joint consensus.
+ * Raft calls this joint consensus.
  */
 
 import type { PeerId } from '../../model/ids.js'

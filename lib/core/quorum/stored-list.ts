@@ -1,4 +1,4 @@
-/** Reads the member list that a tree has stored. Before: writes/list-txn.ts writes it. */
+/** Reads the member list that a tree has stored. */
 import { isLoggedList, type LoggedList, MEMBERS_PATH, parseAs } from '../../model/members/member-list.js'
 import type { Znode } from '../../model/tree/znode.js'
 import { bytesOfData } from '../../model/tree/znode-data.js'

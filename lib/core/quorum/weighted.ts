@@ -5,7 +5,7 @@
  * - Any two quorums share a voter: they share a group, and each has more than half of its weight.
  * - No voter has weight 0: such a member is no voter (model/members/ensemble-config.ts).
  * - Without voters there is no quorum.
- * Before: quorum-of.ts. ZooKeeper: QuorumHierarchical.
+ * ZooKeeper: QuorumHierarchical.
  */
 import type { PeerId } from '../../model/ids.js'
 import type { Quorum } from './quorum.js'

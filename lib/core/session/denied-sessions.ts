@@ -4,7 +4,6 @@
  * the upgrade is refused (C16).
  * - The latest `MAX` are remembered.
  * - A question with a wrong password does not block the owner's upgrade (S7).
- * Used by leader/leader-requests.ts.
  */
 import type { PeerId, SessionId } from '../../model/ids.js'
 import type { ForwardedRequest, Revalidate } from '../../model/messages/messages.js'

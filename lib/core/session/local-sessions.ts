@@ -3,7 +3,7 @@
  * and end with this peer. A local session that needs more is upgraded to an ordinary one.
  * - A session ends no earlier than its timeout after its last touch, by this peer's monotonic clock.
  * - A session of an embedded client is touched as long as the client is attached.
- * Used by pipeline/local-attachments.ts. ZooKeeper: LocalSessionTracker.
+ * ZooKeeper: LocalSessionTracker.
  */
 import type { SessionId } from '../../model/ids.js'
 import { samePassword } from './same-password.js'

@@ -5,7 +5,6 @@
  * - `digest` is the sum of the checksums of all records.
  * - `captureDirty` returns every session whose record changed since the last capture.
  * - Fields are private to the class, so printing a table shows no password.
- * Before: writes/create-session.ts, close-session. After: replica.ts, checkpoints.
  */
 
 import type { SessionId } from '../../model/ids.js'

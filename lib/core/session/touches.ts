@@ -1,7 +1,7 @@
 /**
  * The sessions that a learner has heard of since its last pong, to be reported to the leader. Each is reported once per
  * pong, so a busy client costs as much as a quiet one.
- * After: zab/learner.ts puts them into the pong. The leader's expiry-queue.ts is touched with them. local-leases.ts
+ * The leader's expiry-queue.ts is touched with them. local-leases.ts
  * remembers the time of sending.
  */
 import type { SessionId } from '../../model/ids.js'

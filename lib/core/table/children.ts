@@ -2,7 +2,6 @@
  * The children of each znode: a ring of their rows, oldest first.
  * - The names are made when somebody first asks for them, and kept up to date from then on.
  * - A child may come before its parent, as in an image.
- * Used by tree/tree-contents.ts.
  */
 import { nameOf, parentOf } from '../../model/tree/path.js'
 import { Column, type Row } from './column.js'

@@ -1,7 +1,4 @@
-/**
- * One 32-bit integer for each row of the znode table, outside the JavaScript heap.
- * Used by slabs.ts, path-index.ts and children.ts.
- */
+/** One 32-bit integer for each row of the znode table, outside the JavaScript heap. */
 
 /** The number of a znode in its table. A deleted znode's row is given to a later one. */
 export type Row = number

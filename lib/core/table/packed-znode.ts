@@ -1,7 +1,6 @@
 /**
  * A znode as a record of bytes: the numbers, the path in UTF-8, and short data. It exists only in memory, so the layout
  * may change freely. ACL, owner and long data stay objects, beside the record.
- * Used by znode-table.ts.
  */
 import type { Acl } from '../../model/tree/acl.js'
 import type { Owner } from '../../model/tree/owner.js'

@@ -2,7 +2,6 @@
  * Memory for one record of bytes per row. Records are appended to slabs, which are large buffers.
  * - A slab of which half is released is emptied: its other records move. So at most half is wasted.
  * - A record may move at every `reserve` and `release`. Ask for its place afterwards, and keep no view of it.
- * Used by znode-table.ts.
  */
 import { Column, type Row } from './column.js'
 

@@ -4,7 +4,6 @@
  * - Every znode has a row, and a packed record. Only the znodes in recent use are objects.
  * - A change replaces the object. Its record is outdated until the table forgets the object.
  * - So two look-ups of an unchanged znode return equal objects, but not always the same one.
- * Before: tree/tree-contents.ts. After: path-index.ts finds a row, slabs.ts its record, packed-znode.ts reads it.
  */
 import type { StoredZnode } from '../../model/tree/znode.js'
 import { NO_ROW, type Row } from './column.js'

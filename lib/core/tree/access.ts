@@ -4,7 +4,6 @@
  * - An ACL belongs to its znode alone: nothing is inherited.
  * - CREATE and DELETE are checked on the parent.
  * - `world`, `auth` and `super` are defined here. The other schemes are passed in (model/tree/id-scheme.ts).
- * Used by the operations: on the leader for writes, on the connected peer for reads.
  * ZooKeeper: ZooKeeperServer.checkACL, PrepRequestProcessor.fixupACL.
  */
 import { type Acl, type AclEntry, type Identities, type Identity, Permission } from '../../model/tree/acl.js'

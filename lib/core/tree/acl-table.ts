@@ -2,7 +2,6 @@
  * Gives equal ACLs the same object, since a million znodes mostly share a handful of lists.
  * - The table is a bounded cache. It may forget a list, and equal lists are then two objects, which costs only memory.
  * - Returned lists are frozen. A list that was not frozen is copied, so its caller cannot change a znode's ACL.
- * Used by tree-contents.ts and data-tree.ts.
  */
 import { type Acl, OPEN_ACL_UNSAFE, READ_ACL_UNSAFE } from '../../model/tree/acl.js'
 

@@ -4,7 +4,6 @@
  * - Znodes are immutable: a checkpoint or a reader that holds one keeps that state.
  * - Every znode but `/` has its parent (C13).
  * - Counters and zxids of a parent never go back, however often a txn is applied.
- * Before: operations/apply-txn.ts. After: tree-contents.ts; reads, tree-overlay.ts, checkpoints by `captureDirty`.
  * ZooKeeper: DataTree.
  */
 

@@ -1,7 +1,7 @@
 /**
  * Counts the znodes below one. No counter is kept for it, and the cost is bounded in every tree.
  * A small subtree is walked. A large one is summed over the znodes that have children, which are few.
- * Used by reads/count-descendants.ts. ZooKeeper: DataTree.getAllChildrenNumber.
+ * ZooKeeper: DataTree.getAllChildrenNumber.
  */
 import type { DataTree } from './data-tree.js'
 

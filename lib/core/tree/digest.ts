@@ -4,7 +4,6 @@
  * - Znodes below `/zookeeper/` count 0 in both, as in ZooKeeper. `systemChecksum` covers them, ACLs included.
  * - `/zookeeper/config` is in no sum: each peer writes its own.
  * Digests are compared between peers: a change here is a change of format.
- * Used by tree-contents.ts and data-tree.ts.
  */
 
 import { CRC_START, crcBytes, crcInt32, crcLatin1, crcText, crcValue, pathState } from '../../model/crc32.js'

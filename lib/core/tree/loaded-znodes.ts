@@ -1,7 +1,6 @@
 /**
  * The znodes of an image, in the form that a tree then takes over. A storage fills it slice by slice while it reads.
  * Copying a million znodes afterwards would stop the event loop for a second.
- * Before: storage/level/tree/loaded-nodes.ts. After: data-tree.ts.
  */
 import { invariant } from '../../model/invariant.js'
 import type { ImageNodes } from '../../model/tree/replica-image.js'

@@ -5,7 +5,6 @@
  *   it.
  * - Every change follows from a txn alone, so all replicas agree, also after a checkpoint, a snapshot or a restart.
  * - A change counts only for the deepest quota at or above it. A quota on `/` is ignored.
- * Before: data-tree.ts reports each change. After: writes/quota-check.ts.
  * ZooKeeper: DataTree.updateQuotaStat, PathTrie.
  */
 import { joinPath, nameOf, parentOf } from '../../model/tree/path.js'

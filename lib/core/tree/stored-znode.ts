@@ -1,7 +1,6 @@
 /**
  * Znodes as the tree stores them, and the bytes that they count for.
  * Each has the same fields in the same order, so the JavaScript engine has one shape for all.
- * Used by tree-contents.ts and data-tree.ts.
  */
 import type { Acl } from '../../model/tree/acl.js'
 import type { StoredZnode, Znode } from '../../model/tree/znode.js'

@@ -1,7 +1,4 @@
-/**
- * Znodes that exist from the start and are never deleted. ZooKeeper: DataTree's constructor.
- * Used by data-tree.ts and by the checks of a delete.
- */
+/** Znodes that exist from the start and are never deleted. ZooKeeper: DataTree's constructor. */
 
 import { MEMBERS_PATH } from '../../model/members/member-list.js'
 import { OPEN_ACL_UNSAFE, READ_ACL_UNSAFE } from '../../model/tree/acl.js'

@@ -2,7 +2,6 @@
  * The znodes of a tree, and what follows from them: children, ephemerals, digest and size.
  * - All of these agree with the znodes after every call.
  * - It knows no rule of a txn. A child may be added before its parent.
- * Before: data-tree.ts; loaded-znodes.ts at a start. After: table/znode-table.ts, table/children.ts.
  */
 import { isMark } from '../../model/tree/owner.js'
 import type { StoredZnode } from '../../model/tree/znode.js'

@@ -4,7 +4,7 @@
  * - Each changed path has its newest state as a whole, not a difference.
  * - `rollback` restores exactly the state at `mark`, the parents' counters included (C9, C11).
  * - An entry is removed when the commit with *its* zxid is applied, not an earlier one of the same path.
- * Used by operations/preparation.ts, for one leadership. ZooKeeper: PrepRequestProcessor's outstandingChangesForPath.
+ * ZooKeeper: PrepRequestProcessor's outstandingChangesForPath.
  */
 
 import type { SessionId } from '../../model/ids.js'

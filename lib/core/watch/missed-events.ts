@@ -5,7 +5,7 @@
  * - An existence watch misses a znode that was created and deleted in the gap.
  * - A znode that was deleted and created again is one dataChanged.
  * - These events have no zxid, since no single txn caused them.
- * Before: reads/set-watches.ts. After: the reply, behind these events. ZooKeeper: DataTree.setWatches.
+ * ZooKeeper: DataTree.setWatches.
  */
 import type { SetWatchesRequest } from '../../model/messages/request.js'
 import type { WatchEventType } from '../../model/messages/watch-event.js'

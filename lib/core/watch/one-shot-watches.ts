@@ -2,7 +2,6 @@
  * Standard watches: each sends one event and is removed (W3).
  * There are two tables, as in ZooKeeper: getData and exists register in `data`, getChildren in `child`. A client may
  * have one of each on the same path.
- * Used by watch-registry.ts, which decides which change fires which watch.
  */
 import type { ClientId } from '../../model/ids.js'
 import { WatchTable } from './watch-table.js'

@@ -4,7 +4,6 @@
  * - `persistentRecursive` reports changes of its path and everything below, but never childrenChanged.
  * - Both, and standard watches, may exist on one path (W6; ZooKeeper 3.9, ZOOKEEPER-4466).
  * - A change is looked up from its path upwards, so recursive watches cost the depth of the path, not their number.
- * Used by watch-registry.ts.
  */
 import type { ClientId } from '../../model/ids.js'
 import type { AddWatchMode } from '../../model/messages/request.js'

@@ -3,8 +3,6 @@
  * - A client gets at most one event per change and path.
  * - A standard watch that matched is removed, even if its client may not see the event (W3, W7).
  * - A client that has left has no entry (W9).
- * Before: operations/apply-txn.ts gives the changes of each applied txn, in order.
- * After: effect `notify`, ahead of the reply (W1).
  */
 import type { ClientId } from '../../model/ids.js'
 import type { WatchKind } from '../../model/messages/inspection.js'

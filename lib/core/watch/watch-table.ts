@@ -2,7 +2,6 @@
  * Pairs of client and path, found from either side: by path when a change fires, by client when it leaves.
  * - Registering a pair twice is registering it once (W3).
  * - Both directions hold the same pairs. No empty set is kept, so removed watches take no memory (W9).
- * Used by one-shot-watches.ts and persistent-watches.ts, which define what a registration means.
  */
 import type { ClientId } from '../../model/ids.js'
 

@@ -4,7 +4,7 @@
  * - Its state is judged wrong when a quorum agrees with the leader, and more voters agree than differ.
  * - It gets a snapshot (leader-synchronization.ts) once the others form a quorum without it. Until then its log counts.
  * - A leader from which more voters differ than agree steps down. It needs a snapshot itself.
- * Before: pongs report marks. After: message `diverged`; learner.ts. etcd's corruption check has the same purpose.
+ * etcd's corruption check has the same purpose.
  */
 
 import type { PeerId } from '../../model/ids.js'

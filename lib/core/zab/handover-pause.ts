@@ -4,7 +4,6 @@
  *   hour. So leadership does not wander, even when one disk after the other is slow.
  * - During the pause the peer votes below all others.
  * - If no other peer comes to lead, it stands again: it may be the only one that can.
- * Before: handover.ts begins a pause. After: roles.ts casts the vote.
  */
 
 /** In ticks: a minute with the default of 2 s, up to an hour. */

@@ -5,7 +5,6 @@
  * - It steps down when a quorum of the others has its whole log, or after one tick.
  * - A leader that is no longer a voter hands over too, when the others have the end of that change (Z28).
  * - Safety does not depend on it: an election is safe whichever peer stands.
- * Before: log-race.ts measures. After: leader.ts ends the role, and asks here when a closing leader can leave.
  */
 import { sameZxid } from '../../model/zxid.js'
 import type { HandoverPause } from './handover-pause.js'

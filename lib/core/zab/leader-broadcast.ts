@@ -4,7 +4,7 @@
  * - Commits are in zxid order. Every proposal in flight is later than the last commit.
  * - The leader counts its own vote for a proposal only when its own log is durable, as for every voter (Z15, Z17).
  * - Nothing is committed before the leadership is established.
- * Before: leader-synchronization.ts. After: learner.ts logs and acknowledges; peer.ts applies. Zab paper, phase 3.
+ * Zab paper, phase 3.
  */
 import type { PeerId, SessionId } from '../../model/ids.js'
 import { invariant } from '../../model/invariant.js'

@@ -4,7 +4,6 @@
  * - The epoch is sent out only after this peer's own promise of it is durable (Z4).
  * - A voter's promise counts once, only for the leader it was made to, and only while its link lives.
  * - If a voter has a newer history, the leader steps down, unless it is already established.
- * Before: election/. After: leader-synchronization.ts.
  * Zab paper, phase 1; ZooKeeper: getEpochToPropose, waitForEpochAck.
  */
 import type { OperationNumber, PeerId } from '../../model/ids.js'

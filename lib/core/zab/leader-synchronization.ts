@@ -4,7 +4,7 @@
  * - While history streams from the log, new proposals are not queued for the learner.
  * - Near the end of the stream, the rest is sent from memory. In the same step the learner joins the broadcast, so it
  *   misses no proposal (Z25, Zab-spec-1).
- * Before: leader-discovery.ts. After: leader-broadcast.ts. Zab paper, phase 2; ZooKeeper: LearnerHandler.syncFollower.
+ * Zab paper, phase 2; ZooKeeper: LearnerHandler.syncFollower.
  */
 import type { OperationNumber, PeerId } from '../../model/ids.js'
 import { isAfter, sameZxid, ZERO, type Zxid } from '../../model/zxid.js'

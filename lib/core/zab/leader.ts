@@ -4,7 +4,6 @@
  * Always holds:
  * - The relationship with a learner belongs to one link.
  * - A message that the learner's stage does not allow closes that link and changes nothing (Z23).
- * Before: election/. After: roles.ts goes back to looking.
  */
 import type { LinkId, OperationNumber, PeerId, SessionId } from '../../model/ids.js'
 import type { LearnerInfo, PeerMessage } from '../../model/messages/messages.js'

@@ -6,7 +6,7 @@
  * - An acknowledgement never passes the durable log (Z17). Nothing is applied before UPTODATE.
  * - A message that the stage does not allow ends the relationship and changes nothing durable (Z23).
  * - A follower logs proposals and acknowledges them. An observer logs only committed entries.
- * Before: election/. After: roles.ts. Zab paper, phases 1–3; ZooKeeper: Learner, Follower, Observer.
+ * Zab paper, phases 1–3; ZooKeeper: Learner, Follower, Observer.
  */
 
 import type { LinkId, OperationNumber, PeerId } from '../../model/ids.js'

@@ -6,7 +6,6 @@
  * - There is at most one sample in SAMPLE_EVERY, so at most WINDOW / SAMPLE_EVERY of them.
  * - A proposal that is not logged yet counts with its age. So a log that stands still counts as slow.
  * - Slow disks everywhere are a tie.
- * Before: leader.ts, at the end of every step. After: handover.ts.
  */
 import type { PeerId } from '../../model/ids.js'
 import { isAtMost, sameZxid, ZERO, type Zxid } from '../../model/zxid.js'

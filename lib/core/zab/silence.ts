@@ -1,6 +1,6 @@
 /**
  * Drops learners that are silent for too long: for syncLimit when they serve, for initLimit before that.
- * Before: leader.ts, in each of its steps. The silence of a whole quorum is judged in liveness.ts.
+ * The silence of a whole quorum is judged in liveness.ts.
  */
 import type { ProtocolOptions } from '../protocol-options.js'
 import type { Leadership } from './leadership.js'

@@ -4,7 +4,6 @@
  * - There is a mark after every 128th zxid and after the first of an epoch. All peers mark the same places.
  * - Marks ascend by zxid. At most MARKS_MAX are kept.
  * - A snapshot that replaces the state also clears its marks and `diverged`.
- * Before: state-machine.ts. After: learner.ts reports the newest mark with its pongs; divergence.ts compares.
  */
 import type { StateDigest, StateMark } from '../../model/tree/digest.js'
 import { sameZxid, type Zxid } from '../../model/zxid.js'

@@ -2,7 +2,6 @@
  * Checks that the records of a backup are one whole tree. It keeps only the ancestors of the present path.
  * - Paths are valid and rise, and each znode has a parent that is not ephemeral.
  * - The znodes add up to the digest that the peer had in memory.
- * Before: take-backup.ts while a backup is written, read-backup.ts when it is read.
  */
 
 import { isCounted, TreeDigest } from '../../core/tree/digest.js'

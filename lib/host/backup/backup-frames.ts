@@ -2,7 +2,6 @@
  * Seals the records of one backup file in frames, or opens them, in order. docs/format.md "Backup".
  * - A tag covers the record, its number and the file's header. So frames cannot be changed, moved or left out.
  * - A length is written twice, so a damaged one is not taken for a truncated file.
- * Before: backup-header.ts. After: node:crypto.
  */
 import { createCipheriv, createDecipheriv, createHash } from 'node:crypto'
 import { ZooKeeperError } from '../../model/errors.js'

@@ -2,7 +2,6 @@
  * The first bytes of a backup file: its format, and how its key is derived. docs/format.md "Backup".
  * - The checksum is judged before the key, so damage is never reported as a wrong key.
  * - A key is refused for a plain backup. Otherwise a forged plain file could stand in for an encrypted one.
- * Before: take-backup.ts, read-backup.ts. After: backup-frames.ts.
  */
 import { randomBytes, scrypt, timingSafeEqual } from 'node:crypto'
 import { crc32 } from '../../model/codec/checksum.js'

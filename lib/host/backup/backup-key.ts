@@ -1,7 +1,6 @@
 /**
  * The secret in the key of a backup. Text gives the same secret as a string, in a variable and in a file of any editor.
  * Backups are opened by these rules for ever: a change here is a change of format. No message shows a key.
- * Before: stream-backup.ts, cli/migration/backup.ts. After: backup-header.ts derives the cipher's key.
  */
 import { isUtf8 } from 'node:buffer'
 import { ZooKeeperError } from '../../model/errors.js'

@@ -1,7 +1,6 @@
 /**
  * The records of a backup as bytes: a head, the znodes in chunks, an end. docs/format.md "Backup".
  * A peer sends a failure in place of a record. No file has one.
- * Before: checkpoint-records.ts. After: backup-check.ts.
  */
 import { asBuffer, CborReader } from '../../model/codec/cbor-reader.js'
 import { CborWriter } from '../../model/codec/cbor-writer.js'

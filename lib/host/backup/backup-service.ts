@@ -3,7 +3,7 @@
  * - The peer makes one record ahead of its client, each in a turn of the event loop of its own.
  * - A read waits for a short time only, since the client's heartbeats wait behind it.
  * - A checkpoint is released when its client has finished, has left, or has been idle for too long.
- * Before: host/clients/peer-reads.ts. After: checkpoint-records.ts. take-backup.ts is the client.
+ * take-backup.ts is the client.
  */
 import type { Access } from '../../core/tree/access.js'
 import type { Identities } from '../../model/tree/acl.js'

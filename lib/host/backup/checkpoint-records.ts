@@ -2,7 +2,6 @@
  * Turns a checkpoint into the records of a backup, one chunk at a time.
  * - Sessions and their passwords never leave the peer.
  * - A backup shows nothing that its client could not read znode by znode. It fails at the first such znode.
- * Before: backup-service.ts. After: backup-records.ts.
  */
 
 import { sessionChecksum } from '../../core/session/session-checksum.js'

@@ -1,7 +1,4 @@
-/**
- * Reads a backup file to its last byte, and verifies all of it. It holds one frame at a time.
- * Before: cli/migration/backup.ts, cli/migration/restore.ts. After: backup-header.ts, backup-frames.ts, backup-check.ts.
- */
+/** Reads a backup file to its last byte, and verifies all of it. It holds one frame at a time. */
 import type { Znode } from '../../model/tree/znode.js'
 import { BackupCheck, type BackupSummary } from './backup-check.js'
 import { damaged, PREFIX_BYTES, truncated } from './backup-frames.js'

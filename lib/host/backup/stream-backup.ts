@@ -1,7 +1,4 @@
-/**
- * What `peer.backup` does: pipes a backup into the application's stream, through a client of its own.
- * Before: host/peer.ts. After: take-backup.ts.
- */
+/** What `peer.backup` does: pipes a backup into the application's stream, through a client of its own. */
 import { Writable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import type { Client } from '../../client/client.js'

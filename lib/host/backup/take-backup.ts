@@ -3,7 +3,6 @@
  * - A sync comes first, so the backup has every write that any member had acknowledged.
  * - The end is written only after all znodes have been checked. A failed backup is always a truncated file.
  * - The key stays on this side.
- * Before: stream-backup.ts, cli/migration/backup.ts. After: backup-service.ts, over the client's channel.
  */
 import type { Client } from '../../client/client.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'

@@ -5,7 +5,6 @@
  * - Each peer reports its own decisions. So the events of all peers together have each decision once.
  * - No event has a secret or a hash of one.
  * - A listener that throws does not affect the peer.
- * Before: local-channel.ts (authentication), perform.ts (decisions of the core). After: the application's `audit`.
  */
 import type { Audited } from '../../core/audited.js'
 import type { Access } from '../../core/tree/access.js'

@@ -1,7 +1,6 @@
 /**
  * The clients that a closing peer waits for: each ends its session, which nobody could continue elsewhere.
  * So their ephemeral znodes disappear now, and not when the sessions expire.
- * Before: local-channel.ts, for peer-host.ts.
  */
 import type { ClientClock } from '../../client/channel/channel.js'
 import type { ClientId } from '../../model/ids.js'

@@ -3,7 +3,6 @@
  *
  * - Its receiver is never called inside a turn of the peer, nor after `detached` or `detach`.
  * - Authentications are verified here. The core gets the identities, in order with the other requests.
- * Before: local-channel.ts. After: inputs request, clientDetached.
  */
 
 import type { ChannelAttachment, ChannelReceiver, ClientClock } from '../../client/channel/channel.js'

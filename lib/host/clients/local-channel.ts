@@ -1,7 +1,4 @@
-/**
- * Attaches clients to the core of a peer in this process, without a socket.
- * Before: client/client.ts; perform.ts brings the effects. After: local-attachment.ts, and the input clientAttached.
- */
+/** Attaches clients to the core of a peer in this process, without a socket. */
 
 import type { AttachOptions, Channel, ChannelAttachment, ChannelReceiver } from '../../client/channel/channel.js'
 import { SharedMirrors } from '../../client/channel/shared-mirrors.js'

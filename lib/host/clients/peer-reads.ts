@@ -2,7 +2,6 @@
  * Answers one client's reads of model/messages/peer-paths.ts.
  * - Answers keep the order of requests (C2). Later requests wait until the data are there. A ping then takes the place
  *   of the read in the core, and its answer is replaced.
- * Before: local-attachment.ts. After: backup/backup-service.ts, upgrade-report.ts, inspector.ts.
  */
 
 import { FILTER_LENGTH_MAX, type Topic } from '../../model/messages/inspection.js'

@@ -2,7 +2,6 @@
  * Finds the identities that an `auth` request proves, and checks whether the client can have them too.
  *
  * - Identities and their bytes are bounded for each attachment, since they go with each of its requests (R2).
- * Before: local-channel.ts. After: auth/authenticator.ts.
  */
 
 import type { AuthRequest } from '../../model/messages/request.js'

@@ -4,7 +4,6 @@
  * - There is no session order, and the replica may lag behind the leader. `zxid` tells how far it is.
  * - The result of a look-up is a value. Later writes change only `numChildren` and `cversion` of its `stat`.
  * - A snapshot replaces the whole replica, so each look-up gets it anew.
- * Before: Peer.view. After: core/replica.ts.
  */
 import { type Stat, toStat } from '../../client/values/stat.js'
 import type { DataTree } from '../../core/tree/data-tree.js'

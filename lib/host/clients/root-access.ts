@@ -4,8 +4,6 @@
  * (CVE-2025-58457).
  *
  * - Each attempt is audited once, granted or not.
- * Before: compose.ts, for the AdminServer; backup/backup-service.ts. After: auth/authenticator.ts finds the
- * identities, core/tree/access.ts judges them.
  */
 
 import type { Access } from '../../core/tree/access.js'

@@ -4,7 +4,6 @@
  * - Only what is applied is read: a log may end with entries that are never committed.
  * - The entry `since` must be the one that the receiver knows. A log without it belongs to another ensemble.
  * - Where the log has lost something, the reader says so and does not go on.
- * Before: subtree-feeds.ts. After: storage `readHistory`, logged-values.ts.
  */
 import type { CommittedChange, CommittedTransaction } from '../../client/channel/subtree-feed.js'
 import { hasCode } from '../../model/errors.js'

@@ -4,7 +4,6 @@
  *
  * - Versions that the reader has passed are remembered.
  * - Older ones are looked up in the log: one by one, and after many in passes that read no entry twice.
- * Before: log-replay.ts.
  */
 import type { HistorySummary } from '../../model/messages/log-summary.js'
 import { earlier, isAfter, isAtMost, sameZxid, type Zxid, zxid } from '../../model/zxid.js'

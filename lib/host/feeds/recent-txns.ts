@@ -2,7 +2,6 @@
  * The txns that were applied last, for followers that come from the log: it ends a little before the present.
  * - It has every txn after `from` that touches the tree.
  * - It is bounded. A follower that is too far behind reads on.
- * Before: subtree-feeds.ts.
  */
 import type { Proposal } from '../../model/messages/proposal.js'
 import type { TouchedZnode } from '../../model/tree/touched-znode.js'

@@ -3,7 +3,6 @@
  *
  * - It gets the changes of one txn together, and those of one turn in one call.
  * - After `end` it is not called any more. One that throws is ended, and harms no other.
- * Before: subtree-feeds.ts.
  */
 import type {
   CommittedChange,

@@ -6,7 +6,6 @@
  *   inside a step.
  * - A follower that was away reads the log (log-replay.ts) and joins the others without a gap or a repetition.
  * - If the log does not reach back, or a snapshot has replaced the replica, it gets the whole subtree.
- * Before: local-channel.ts, and the effects `followed` and `applied`. After: subscription.ts.
  */
 import type { CommittedChange, FollowOptions, SubtreeFeedReceiver } from '../../client/channel/subtree-feed.js'
 import type { Input } from '../../core/input.js'

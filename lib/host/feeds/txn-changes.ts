@@ -4,7 +4,6 @@
  * - A multi has one change for each of its steps, in their order. Checks and failed steps are none.
  * - `seenBy` is for clients that may not read everything. A znode that an ACL shows or hides is created or deleted for
  *   them.
- * Before: the effect `applied`, and the log (log-replay.ts). After: subtree-feeds.ts.
  */
 import type { CommittedChange } from '../../client/channel/subtree-feed.js'
 import { configData, endsChange } from '../../core/operations/writes/list-txn.js'

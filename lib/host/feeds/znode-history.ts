@@ -4,7 +4,6 @@
  * - A state is known by what replaced it. The state that nothing has replaced is the present one.
  * - A question is answered as of one moment. If a checkpoint moves states to the disk meanwhile, it is asked again.
  * - A client needs READ by the ACL of the state that it asks for, and by the latest one of the znode.
- * Before: local-channel.ts, effect `replaced`, checkpointer.ts. After: storage/znode-history.ts.
  */
 import type { ChannelHistory, PastChange, PastZnode, ZnodeDifference } from '../../client/channel/znode-history.js'
 import type { Replica } from '../../core/replica.js'

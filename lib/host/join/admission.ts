@@ -1,7 +1,6 @@
 /**
  * A member's answers to inquiries. It adds an applicant by a reconfiguration that names the version of the list, so
  * two members never give out the same id. The applicant repeats what is refused.
- * Before: host/links/links.ts, entry-keeper.ts. After: entries.ts, host/members/member-changes.ts.
  */
 
 import { hasCode } from '../../model/errors.js'

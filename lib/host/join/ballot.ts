@@ -3,7 +3,6 @@
  * - Peers that will not be founders vote too. So six peers that expect three cannot form two ensembles.
  * - If two views have one directory in common, both ballots decide the same founders, or one fails.
  * - A proposer that crashes holds nothing: a higher ballot takes over its plan.
- * Before: joining-peer.ts. After: join-state.ts is the acceptor.
  */
 import { compareBallots } from './join-state.js'
 import type { Ask, Ballot, Founder, Pledges, Question } from './messages.js'

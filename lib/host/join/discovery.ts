@@ -1,7 +1,6 @@
 /**
  * Turns the option `join` into addresses, anew at each call.
  * A name that fails does not hide the addresses of the other seeds. It is reported, so that no peer founds meanwhile.
- * Before: joining-peer.ts, entry-keeper.ts, host/links/links.ts. After: the application's function, transports/tcp/.
  */
 
 import { aborted, within } from '../../platform/waits.js'

@@ -1,7 +1,6 @@
 /**
  * A directory that has data but has never joined: it was restored, or it ran with a fixed list.
  * It keeps its id, and the voters stay those that its data rest on.
- * Used by find-membership.ts and joining-peer.ts.
  */
 
 import type { PeerId } from '../../model/ids.js'

@@ -3,7 +3,6 @@
  * - A directory has one entry, however often it applies. It keeps its role, weight and group. The leader
  *   corrects addresses.
  * - A new entry is a standby observer. Ids go round, so that a freed one is reused as late as possible.
- * Used by admission.ts and entry-keeper.ts.
  */
 
 import { MAX_PEER_ID, type PeerId } from '../../model/ids.js'

@@ -3,7 +3,6 @@
  * - After a start it brings its entry up to date: client addresses, zone, and a goodbye of an earlier run.
  * - A peer that was removed while it was away applies again, with its id.
  * - A peer that has seen its removal, or has said goodbye, stays out until its next start.
- * Before: open-joining.ts. After: admission.ts, at this peer or another.
  */
 
 import { sameZxid, ZERO } from '../../model/zxid.js'

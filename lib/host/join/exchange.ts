@@ -2,7 +2,6 @@
  * One inquiry and its answer, over a connection of the peers' transport. So its secret or TLS applies.
  * - Each direction has two frames, a head and the message, because a first frame is limited to 4 KiB.
  * - Both sides close the connection within a deadline.
- * Before: probe.ts, join-listener.ts, host/links/links.ts. After: message-codec.ts.
  */
 import { onAbort } from '../../platform/abort-listeners.js'
 import {

@@ -2,7 +2,6 @@
  * Finds the seat of a directory: in the directory itself, or as a newcomer.
  * - A directory that has a seat needs no other peer. It gives the seat up only if a quorum says that another has its id.
  * - The directory is locked while the search reads or writes it.
- * Before: open-joining.ts. After: joining-peer.ts, storage/home.ts.
  */
 
 import { hasCode, ZooKeeperError } from '../../model/errors.js'

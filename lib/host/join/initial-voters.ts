@@ -1,7 +1,4 @@
-/**
- * Whether a view allows a new ensemble, and which peers found it. Pure functions.
- * Before: joining-peer.ts. After: ballot.ts.
- */
+/** Whether a view allows a new ensemble, and which peers found it. Pure functions. */
 import type { PeerId } from '../../model/ids.js'
 import { ZERO } from '../../model/zxid.js'
 import type { Founder, NewcomerStanding, Seat } from './messages.js'

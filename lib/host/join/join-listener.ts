@@ -1,7 +1,6 @@
 /**
  * The transport of a peer that listens before it has an id. It answers inquiries until the host listens, which then
  * gets all new connections. The listening port stays open in between.
- * Before: open-joining.ts. After: exchange.ts, host/links/links.ts.
  */
 import { encodeRefusal } from '../../platform/transport/handshake.js'
 import type { Connection, ConnectionHandlers, Transport } from '../../platform/transport/transport.js'

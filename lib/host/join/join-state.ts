@@ -2,7 +2,6 @@
  * What a directory remembers of joining: its incarnation, its pledges, and at last its seat. docs/format.md "Notes".
  * - `value` shows a change only when it is on disk, so no peer hears of a pledge that a crash could take back.
  * - Changes happen one at a time. After a failed one, all others fail.
- * Before: find-membership.ts, joining-peer.ts. After: storage/home.ts.
  */
 import type { Home } from '../../storage/home.js'
 import type { Ballot, Plan, Pledges, Seat } from './messages.js'

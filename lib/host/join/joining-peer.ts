@@ -2,7 +2,6 @@
  * A peer without a seat. In each attempt it surveys the peers that it can find, and joins, founds or waits.
  * - A directory that has seen the ensemble never founds one, and keeps the peers that ask it from founding.
  * - It founds only with `bootstrap`, when discovery works and every address of its view has answered.
- * Before: find-membership.ts. After: probe.ts, initial-voters.ts, ballot.ts; admission.ts answers at a member.
  */
 
 import { ZooKeeperError } from '../../model/errors.js'

@@ -2,7 +2,6 @@
  * The addresses that a newcomer knows at first hand: from discovery, and from the peers that have asked it.
  * - An address stays for a while, so one partial answer of discovery hides no peer.
  * - What other peers know is not kept. So the address of a peer that is gone for good dies out.
- * Used by joining-peer.ts.
  */
 import type { Clock } from '../../platform/clock.js'
 import { SEEDS_MAX } from '../options/join-options.js'

@@ -2,7 +2,6 @@
  * Inquiries and answers as JSON. docs/format.md "Inquiries".
  * - Each field is checked. Unknown fields are dropped, so a later release can add some.
  * - No text has control characters, because texts are logged.
- * Used by exchange.ts.
  */
 
 import { ZooKeeperError } from '../../model/errors.js'

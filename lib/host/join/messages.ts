@@ -1,6 +1,6 @@
 /**
  * What peers ask each other outside a link, and what they answer. docs/format.md "Inquiries".
- * Used by all files of this folder. message-codec.ts has the bytes.
+ * message-codec.ts has the bytes.
  */
 
 import type { PeerId } from '../../model/ids.js'

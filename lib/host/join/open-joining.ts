@@ -1,7 +1,6 @@
 /**
  * Opens a peer that has `join` or `bootstrap`: finds its seat, and opens an ordinary peer with that id and list.
  * If that fails, directory and transport are released.
- * Before: compose.ts, testing/virtual/virtual-peer.ts. After: find-membership.ts, admission.ts, entry-keeper.ts.
  */
 
 import { sameZxid, ZERO } from '../../model/zxid.js'

@@ -1,7 +1,4 @@
-/**
- * What a peer says of itself to the ensemble: its directory, its zone, and where peers and clients reach it.
- * Used by find-membership.ts, joining-peer.ts and entry-keeper.ts.
- */
+/** What a peer says of itself to the ensemble: its directory, its zone, and where peers and clients reach it. */
 import { hostOf } from '../links/link-errors.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { Addresses, PortAddress } from '../running-peer.js'

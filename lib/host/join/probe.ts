@@ -1,7 +1,6 @@
 /**
  * Asks addresses for their standing, then the addresses that those peers know, and so on.
  * It ends when all have answered or failed, or at the first member that serves.
- * Before: joining-peer.ts, entry-keeper.ts, find-membership.ts. After: exchange.ts.
  */
 import type { Clock } from '../../platform/clock.js'
 import { within } from '../../platform/waits.js'

@@ -1,7 +1,4 @@
-/**
- * Tells the operator what a peer waits for: each new reason once, and a warning from time to time.
- * Used by find-membership.ts and entry-keeper.ts.
- */
+/** Tells the operator what a peer waits for: each new reason once, and a warning from time to time. */
 import type { Clock } from '../../platform/clock.js'
 import type { Logger } from '../../platform/logger.js'
 

@@ -5,7 +5,6 @@
  * - Otherwise a member without a link is dialled at each address that is known for it, side by side. The smaller id
  *   waits a little, so that two dials seldom cross.
  * - A peer that is no member is not dialled, except by a peer that searches for its ensemble.
- * Before: known-members.ts, seeds.ts. After: dialers.ts keeps a dialer for each target.
  */
 import type { PeerId } from '../../model/ids.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'

@@ -3,7 +3,6 @@
  *
  * - One attempt or one pause is under way at a time. An attempt ends within DIAL_MS_MAX.
  * - After stop() neither timer nor attempt is left.
- * Before: dialers.ts. After: transport; the connection goes to the handshake.
  */
 import { hasCode } from '../../model/errors.js'
 import { invariant } from '../../model/invariant.js'

@@ -3,7 +3,6 @@
  *
  * - An address has one pause, attempt or handshake under way at a time.
  * - Without targets neither timer nor attempt is left.
- * Before: link-maker.ts. After: dialer.ts.
  */
 import type { PeerId } from '../../model/ids.js'
 import type { Connection } from '../../platform/transport/transport.js'

@@ -3,7 +3,7 @@
  * on the disk tells them apart. Each takes the link from the other and loses it again. A single process does that less
  * often.
  *
- * Each neighbour has its own alarm. Before: neighbours.ts.
+ * Each neighbour has its own alarm.
  */
 const TIMES = 5
 const WITHIN_MS = 10_000

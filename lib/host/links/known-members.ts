@@ -3,7 +3,6 @@
  *
  * - `committed` only moves to newer versions. Once there is one, the list of the options names no member.
  * - A peer with a fixed list writes no note.
- * Before: recovery.ts, the core's status, membership-views.ts. After: links.ts follows it; member-metadata.ts keeps it.
  */
 import type { PeerStatus } from '../../core/peer-status.js'
 import type { PeerId } from '../../model/ids.js'

@@ -1,7 +1,6 @@
 /**
  * Where each other peer said it was, and which data directory it had, the last time that it had a link.
  * An entry without an incarnation admits any directory, so only this shows that one has taken the place of another.
- * Used by known-members.ts, whose note keeps them.
  */
 import type { Whereabouts } from '../../platform/transport/membership-view.js'
 

@@ -1,7 +1,4 @@
-/**
- * Reasons for which two peers have no link, and the comparisons behind them. Both sides log the same text.
- * Used by link-handshake.ts, link-maker.ts, membership-views.ts and link-causes.ts.
- */
+/** Reasons for which two peers have no link, and the comparisons behind them. Both sides log the same text. */
 
 import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
 import type { HealthCode } from '../../model/health-causes.js'

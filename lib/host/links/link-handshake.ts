@@ -4,7 +4,6 @@
  * - Each side ends within DEADLINE_MS. Frames that arrive with the last one of the handshake reach the link.
  * - Either `established` or `failed` is called, exactly once, unless the handshake is abandoned or is an inquiry.
  * - After `failed` the connection is closed.
- * Before: link-maker.ts. After: transport/handshake.ts and membership-views.ts judge; the link's own handlers take over.
  */
 
 import type { PeerId } from '../../model/ids.js'

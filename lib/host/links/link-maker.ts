@@ -4,7 +4,6 @@
  * - Another incarnation is refused while the old link lives (DUPLICATE_PEER).
  * - Of two dials that cross, both sides keep the same one: the first that is accepted, or else that of the larger id.
  * - At most GUESTS_MAX peers that are no members are accepted.
- * Before: links.ts. After: dialers.ts, link-handshake.ts.
  */
 import type { PeerId } from '../../model/ids.js'
 import type { Logger } from '../../platform/logger.js'

@@ -5,7 +5,6 @@
  * - Nothing is sent after close.
  * - A send queue over its limit closes the link. The peer catches up later (R2, L4).
  * - The connection is paused while there is a reason for it.
- * Before: links.ts makes it. After: transport.
  */
 import { encodeMessage } from '../../model/codec/message-codec.js'
 import type { LinkId, PeerId } from '../../model/ids.js'

@@ -4,7 +4,6 @@
  * - `linked` comes after both handshakes. `unlinked` comes exactly once, after the last message of the link.
  * - Each linked peer gets this peer's roster when it changes, unless the list is fixed.
  * - Snapshot chunks go to the store, never to the core.
- * Before: link-maker.ts, known-members.ts. After: inputs linked, message, unlinked.
  */
 import { decodeMessage } from '../../model/codec/message-codec.js'
 import type { LinkId, PeerId } from '../../model/ids.js'

@@ -3,7 +3,6 @@
  *
  * - No promise rests on it. A peer that has lost it is like one that never heard the news.
  * - One write is under way at a time, and the newest state is written last.
- * Before: recovery.ts reads it, known-members.ts writes it. After: storage.
  */
 import { hasCode } from '../../model/errors.js'
 import type { LoggedList } from '../../model/members/member-list.js'

@@ -4,7 +4,6 @@
  * - Peers with different lists link only if one of them knows of a committed list. The other one adopts it first.
  * - No list is adopted from an ensemble that was founded apart, or from a peer whose certificate does not fit.
  * - An entry with an incarnation admits that data directory only.
- * Before: link-handshake.ts; links.ts for later rosters. After: known-members.ts.
  */
 import type { PeerId } from '../../model/ids.js'
 import type { LoggedList } from '../../model/members/member-list.js'

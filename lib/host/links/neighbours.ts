@@ -4,7 +4,6 @@
  * - A peer that leaves the list stays as a guest while its link lives, so it learns of its removal.
  * - The same trouble is logged once, since a peer that is down is dialled for hours.
  * - Only a refusal is a warning. health-log.ts reports a member that is down or silent, at one peer.
- * Before: known-members.ts. Used by links.ts and link-maker.ts.
  */
 import { causeFields } from '../../model/health-causes.js'
 import type { PeerId } from '../../model/ids.js'

@@ -4,7 +4,6 @@
  * - A peer asks for a new address in its entry only in place of one that it has left. So an address that an operator
  *   has set stays: the name of a proxy, or the place to which the peer is about to move.
  * - It forgets the addresses that it has left when its entry has the present one.
- * Before: known-members.ts. After: membership-views.ts tells the others; address-corrections.ts acts on it at the leader.
  */
 import { sameZxid, ZERO } from '../../model/zxid.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'

@@ -4,7 +4,6 @@
  *
  * A link that lived for LIVED_MS resets the pauses. A shorter one does not, since two peers that refuse each other
  * would dial in a tight loop.
- * Used by dialer.ts.
  */
 import type { Random } from '../../model/random.js'
 

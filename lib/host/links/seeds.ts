@@ -3,7 +3,6 @@
  *
  * - A source that fails or hangs keeps its last answer, and is asked again.
  * - No timer is left once the search ends.
- * Before: link-maker.ts. After: dial-targets.ts.
  */
 import type { Logger } from '../../platform/logger.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'

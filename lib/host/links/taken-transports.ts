@@ -1,7 +1,4 @@
-/**
- * A transport serves one peer, once. A second peer is refused before it could close the transport of the first.
- * Used by open-peer.ts and thread/node/open-thread.ts.
- */
+/** A transport serves one peer, once. A second peer is refused before it could close the transport of the first. */
 import { ZooKeeperError } from '../../model/errors.js'
 import type { Transport } from '../../platform/transport/transport.js'
 

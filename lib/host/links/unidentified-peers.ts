@@ -4,7 +4,6 @@
  * - A member whose host the refused certificate names gets the reason as its `trouble`. The names may be false, so
  *   nothing else depends on them.
  * - Strangers cannot fill the log: one warning a minute for each member, and one for each new code of the others.
- * Before: link-maker.ts.
  */
 import type { ErrorCode } from '../../model/errors.js'
 import { causeFields } from '../../model/health-causes.js'

@@ -5,8 +5,6 @@
  * - A quiet peer takes it after less log, since a start after a crash applies all that follows the checkpoint.
  * - One checkpoint runs at a time. A checkpoint and the installation of a snapshot never overlap.
  * - A failed checkpoint is a storage failure.
- * Before: log-writer.ts (the log has grown), perform.ts (effect `checkpoint`). After: storage.checkpoint, input
- * `checkpointed`.
  */
 import type { Effect } from '../../core/effect.js'
 import type { Input } from '../../core/input.js'

@@ -5,7 +5,6 @@
  * - One measurement runs at a time. Nothing is reported after stop().
  * - A failed measurement changes nothing and is logged once.
  * - Writes resume at a tenth above the watermark, so that one temporary file does not toggle the state.
- * Before: storage.freeBytes; a store without it is not measured. After: input `storageSpace`, status, health.
  */
 import type { Input } from '../../core/input.js'
 import { causeFields } from '../../model/health-causes.js'

@@ -4,7 +4,6 @@
  * - Memory never holds more than the buffer of the connection: the stream waits for `drained`. It ends with its link.
  * - A voter's stream goes on to the end of the durable log. An observer's stream never passes `upTo`.
  * - At the end the core gets the last zxid sent. It joins the learner to the broadcast in that same step.
- * Before: perform.ts. After: links.ts; input syncStreamEnded.
  */
 import type { Effect } from '../../core/effect.js'
 import type { Input } from '../../core/input.js'

@@ -5,7 +5,6 @@
  * - A completion is reported only after the promise of the storage has resolved.
  * - One operation runs at a time, and they complete in order.
  * - The first error is reported as one `storageFailed`. Neither another write nor a completion follows.
- * Before: perform.ts. After: storage/, then the inbox.
  */
 import type { Effect } from '../../core/effect.js'
 import type { Input } from '../../core/input.js'

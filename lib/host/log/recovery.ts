@@ -4,7 +4,6 @@
  * - A directory of another peer or another ensemble is refused before anything is promised on its behalf.
  * - Damaged data are set aside if other voters have what is lost (D3). Otherwise they are refused.
  * - The options' list of members counts only where the peer knows of no logged one.
- * Before: open-peer.ts. After: the core's initial state.
  */
 import { describeListChange, waitsForFormer } from '../../core/quorum/list-change.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'

@@ -4,8 +4,6 @@
  *
  * - A link is paused while more than WINDOW_BYTES of it wait for the store (L4, R2).
  * - If the link closes before the end, the snapshot is aborted and leaves the store as it was.
- * Before: links.ts (chunks), log-writer.ts (effect installSnapshot, in its turn). After: storage.installSnapshot, input
- * snapshotInstalled or snapshotAborted.
  */
 import type { Effect } from '../../core/effect.js'
 import type { Input } from '../../core/input.js'

@@ -4,7 +4,6 @@
  *
  * - Each znode comes after its parent.
  * - Passwords of sessions are left out.
- * Before: peer-host.ts. After: storage (readSnapshot), codec.
  */
 
 import { SYSTEM_PATHS, systemZnode } from '../../core/tree/system-znodes.js'

@@ -4,7 +4,6 @@
  * - Only an address that the member has left is replaced (own-address.ts, last-seen-addresses.ts).
  * - All members change in one step, so two of them may swap their addresses.
  * - The change names the version that it rests on, so it overwrites no other change.
- * Before: links.ts. After: member-changes.ts.
  */
 
 import { hasCode } from '../../model/errors.js'

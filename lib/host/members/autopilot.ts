@@ -4,7 +4,6 @@
  * - One change is under way at a time. It is a compare-and-set, so it never undoes what an operator did meanwhile.
  * - A change that has not left this peer is given up when its leadership ends.
  * - Each change is logged, and so is each reason to wait when it first holds.
- * Before: compose.ts. After: member-health.ts, decide.ts, host/members/member-changes.ts.
  */
 
 import { hasCode } from '../../model/errors.js'

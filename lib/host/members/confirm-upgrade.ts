@@ -1,6 +1,5 @@
 /**
  * Reads the state of an upgrade through a client, and confirms it: an empty change puts the member list into the log.
- * Before: peer.ts, cli/commands/ops/upgrade.ts. After: peer-reads.ts, core/operations/writes/reconfig.ts.
  */
 import type { Client } from '../../client/client.js'
 import type { CallOptions } from '../../client/values/client-options.js'

@@ -4,7 +4,6 @@
  * - The new voters have a quorum, and survive at least as many further failures as the old ones.
  * - A swap is one change, so the list never has the voter less or more in between.
  * - The change names the version of the list that it was made for.
- * Before: autopilot.ts. After: rules.ts.
  */
 
 import type { PeerId } from '../../model/ids.js'

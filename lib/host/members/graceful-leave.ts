@@ -4,7 +4,6 @@
  * - With autopilot it marks itself as `leaving`, and the leader finds a successor. Without, it removes itself.
  * - It votes until the change is complete, since that change needs a quorum of the former voters.
  * - The last voter stays in the list.
- * Before: running-peer.ts. After: member-changes.ts; host/members/rules.ts answers on the leader.
  */
 import { type CallOptions, checkCallOptions } from '../../client/values/client-options.js'
 import { ZooKeeperError } from '../../model/errors.js'

@@ -2,7 +2,6 @@
  * Lets a reconfig give this peer another client port, as in ZooKeeper.
  * - That holds only if its entry in the options names the port at which it listens. Another port is a proxy's.
  * - A member that has joined by itself states its own ports.
- * Before: compose.ts. After: zookeeper/server/listed-port.ts.
  */
 import type { EnsembleConfig } from '../../model/members/ensemble-config.js'
 import { hostAndPortOf } from '../../model/members/member-lines.js'

@@ -1,7 +1,6 @@
 /**
  * Submits a change of members from a peer of any role, with all rights.
  * Each change has a session of its own, which ends with it. All time is the peer's clock.
- * Before: peer.ts, and the parts of a host that keep the list. After: client/calls/reconfigure.ts.
  */
 
 import { changeMembers } from '../../client/calls/reconfigure.js'

@@ -3,7 +3,6 @@
  *
  * - All times begin at zero with a new leader, and with a new data directory under an old id.
  * - Only time that the leader has watched counts. Its own stall makes no member look gone for long.
- * Before: autopilot.ts, at each look. After: voter-safety.ts.
  */
 import type { LeadershipStatus } from '../../core/peer-status.js'
 import type { PeerId } from '../../model/ids.js'

@@ -1,6 +1,5 @@
 /**
  * The rules of autopilot, the most urgent first. Each proposes the next voters, says why it waits, or does not apply.
- * Before: decide.ts, which takes the first proposal that is safe. After: voter-selection.ts chooses among the members.
  */
 import type { Member } from '../../model/members/ensemble-config.js'
 import { named, type Roster, without } from './voter-safety.js'

@@ -2,7 +2,6 @@
  * The members as the leader sees them at one moment, and how safe a choice of voters among them would be.
  *
  * A member that has said goodbye counts as failed: its process is about to end.
- * Before: member-health.ts. After: rules.ts and decide.ts ask it.
  */
 import { quorumAmong } from '../../core/quorum/quorum-of.js'
 import type { PeerId } from '../../model/ids.js'

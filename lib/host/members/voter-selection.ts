@@ -3,7 +3,6 @@
  *
  * - Votes go to the zones with the fewest. Members without a zone count as one zone.
  * - The leader keeps its vote, so no choice costs an election.
- * Before: rules.ts. After: voter-safety.ts.
  */
 import type { Member } from '../../model/members/ensemble-config.js'
 import { type Roster, without } from './voter-safety.js'

@@ -1,7 +1,4 @@
-/**
- * Counts durations in fixed buckets. All histograms share the bounds, so that they can be added up.
- * Before: the meters of this folder. After: readings.ts.
- */
+/** Counts durations in fixed buckets. All histograms share the bounds, so that they can be added up. */
 
 /** Upper bounds in milliseconds. */
 export const BOUNDS_MS = [0.1, 0.25, 0.5, 1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1000, 2500, 10_000, 60_000] as const

@@ -3,7 +3,6 @@
  *
  * - The station `log` lasts from the effect `append` until the entry is durable here. Every member has it, also for
  *   the writes of other members' clients.
- * Before: host/perform.ts, host/peer-parts.ts. After: meters.ts.
  */
 import type { Proposal } from '../../model/messages/proposal.js'
 import { Histogram, histogramOf } from './histogram.js'

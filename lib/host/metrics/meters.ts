@@ -2,7 +2,6 @@
  * All that a peer counts while it works. A peer with `metrics: false` has none of it.
  *
  * - A meter only watches: it sets no timer, and nothing that a peer decides depends on it.
- * Before: host/peer-parts.ts. After: peer-readings.ts.
  */
 import { LogMeter } from './log-meter.js'
 import { type Reading, value } from './readings.js'

@@ -1,7 +1,4 @@
-/**
- * What `peer.metrics()` gives: plain data that survives JSON, with the types and names of Prometheus.
- * Before: readings.ts makes it. After: prometheus-text.ts, opentelemetry/metrics.ts, the application.
- */
+/** What `peer.metrics()` gives: plain data that survives JSON, with the types and names of Prometheus. */
 import type { MetricName } from './catalog.js'
 import type { OWN_LABELS } from './metrics-options.js'
 

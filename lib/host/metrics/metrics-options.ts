@@ -1,7 +1,4 @@
-/**
- * The options of `peer.metrics()` and `metricsHandler()`, and their checks.
- * Before: metrics-reader.ts, metrics-handler.ts, opentelemetry/metrics.ts.
- */
+/** The options of `peer.metrics()` and `metricsHandler()`, and their checks. */
 import { ZooKeeperError } from '../../model/errors.js'
 import type { MetricLabels } from './metric.js'
 

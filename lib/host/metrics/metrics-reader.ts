@@ -3,7 +3,6 @@
  * runtime of this thread, and the leases that were lost.
  *
  * - Status and health are there also when the peer has failed, or its thread is silent.
- * Before: host/peer.ts. After: peer-readings.ts, prometheus-text.ts.
  */
 import type { LeaseLoss } from '../../client/session/client-internals.js'
 import { type Health, healthCodes, healthOf, obstacle } from '../../model/health-causes.js'

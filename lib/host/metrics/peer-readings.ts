@@ -3,7 +3,7 @@
  *
  * - It iterates over members, never over znodes, sessions or watches.
  * - A figure that the disk does not give within DISK_WAIT_MS is left out.
- * Before: host/running-peer.ts. After: metrics-reader.ts. ZooKeeper: the gauges of ZooKeeperServer and its leader.
+ * ZooKeeper: the gauges of ZooKeeperServer and its leader.
  */
 
 import { votersOf } from '../../model/members/ensemble-config.js'

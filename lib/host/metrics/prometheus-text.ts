@@ -3,7 +3,7 @@
  *
  * - A label's value stays one value, whatever it contains.
  * - A name of ZooKeeper's that breaks the naming rules for its type is `untyped`, so that `promtool` accepts it.
- * Before: metrics-reader.ts. opentelemetry/metrics.ts reports the same series.
+ * opentelemetry/metrics.ts reports the same series.
  */
 import type { Metric, MetricLabels, Metrics } from './metric.js'
 

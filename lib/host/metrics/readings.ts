@@ -1,7 +1,4 @@
-/**
- * Collects the samples of one `peer.metrics()`. The list is plain data, so a peer's thread can send its part.
- * Before: the meters, peer-readings.ts, metrics-reader.ts. After: metric.ts is the result.
- */
+/** Collects the samples of one `peer.metrics()`. The list is plain data, so a peer's thread can send its part. */
 import { catalog, type MetricName } from './catalog.js'
 import { BOUNDS_MS, type Histogram } from './histogram.js'
 import type { DistributionSample, MetricLabels, Metrics, ValueSample } from './metric.js'

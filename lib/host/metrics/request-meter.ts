@@ -4,7 +4,6 @@
  * - queue: in the inbox. quorum: from its step to the step that brings the commit. apply: from there to the answer.
  * - The clock is read only while a timed request is under way.
  * - A timed request without an answer is forgotten after FORGET_MS: its client has gone.
- * Before: host/peer-host.ts, host/stepper.ts, host/perform.ts. After: meters.ts.
  */
 import type { Input } from '../../core/input.js'
 import type { ErrorCode } from '../../model/errors.js'

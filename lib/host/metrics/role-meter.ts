@@ -2,7 +2,6 @@
  * Counts and times the elections and synchronisations of a peer, from its changes of status.
  *
  * - A peer begins with an election. A synchronisation counts when it is complete.
- * Before: host/perform.ts. After: meters.ts.
  */
 import type { PeerStatus } from '../../core/peer-status.js'
 import { Histogram } from './histogram.js'

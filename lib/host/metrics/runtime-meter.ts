@@ -3,7 +3,6 @@
  *
  * - It starts with its first reading, so an application that reads no metrics has neither its timer nor its observer.
  * - After `stop()` both are gone, and it gives no readings.
- * Before: metrics-reader.ts in the application's thread, thread/peer-server.ts in the peer's. After: readings.ts.
  */
 import { constants, type PerformanceEntry, PerformanceObserver, performance } from 'node:perf_hooks'
 import { getHeapStatistics } from 'node:v8'

@@ -3,7 +3,6 @@
  *
  * - The first events after each `refill` are timed. Of the others one in STRIDE is, and stands for STRIDE events.
  * - So the weights add up to the number of events, less than STRIDE short.
- * Before: meters.ts refills it. After: request-meter.ts, log-meter.ts.
  */
 
 export const REFILL_MS = 100

@@ -3,7 +3,6 @@
  *
  * - One question is open at a time. Callers share its answer.
  * - A caller waits for a limited time. Nothing of it is kept afterwards.
- * Before: peer-readings.ts, thread/threaded-peer.ts.
  */
 import type { Clock } from '../../platform/clock.js'
 

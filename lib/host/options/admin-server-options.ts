@@ -1,8 +1,6 @@
 /**
  * The option `clientPort.adminServer` of Peer.open: ZooKeeper's AdminServer. It is off by default, since every client
  * that can connect may use its commands.
- *
- * Before: client-port-options.ts. After: compose.ts hands the resolved form to zookeeper/words/admin-server.ts.
  */
 import { isRecord } from '../../platform/option-checks.js'
 

@@ -2,7 +2,7 @@
  * The options of Peer.open about identities and permissions of clients. All peers of an ensemble should have the same.
  * The leader checks all writes by its own options, and each peer checks the reads of its clients.
  *
- * Before: peer-options.ts. After: open-peer.ts gives the rules to the core. peer-parts.ts gives the schemes to the
+ * peer-parts.ts gives the schemes to the
  * channels of the clients.
  */
 

@@ -1,7 +1,4 @@
-/**
- * The option `autopilot` of Peer.open: its meaning, bounds and checks.
- * Before: peer-options.ts. After: compose.ts hands the resolved form to fleet/autopilot/.
- */
+/** The option `autopilot` of Peer.open: its meaning, bounds and checks. */
 import { checkNumber, chosen, isRecord } from '../../platform/option-checks.js'
 
 const DAY_MS = 86_400_000

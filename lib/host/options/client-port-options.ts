@@ -1,8 +1,6 @@
 /**
  * The option `clientPort` of Peer.open: the port for ZooKeeper's own clients, and its limits. ZooKeeper's names are in
  * brackets.
- *
- * Before: peer-options.ts. After: compose.ts hands the resolved form to zookeeper/server/client-port.ts.
  */
 
 import { isText, utf8Bytes } from '../../model/messages/request-check.js'

@@ -1,7 +1,6 @@
 /**
  * Checks the shapes of `clientPort.tls` and `clientPort.sasl`. The port checks the certificates when it reads them.
  * No complaint contains a value, since most are secrets.
- * Before: client-port-options.ts, peer.ts. After: auth/client-tls.ts has the meanings.
  */
 
 import { ZooKeeperError } from '../../model/errors.js'

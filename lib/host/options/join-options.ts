@@ -1,7 +1,4 @@
-/**
- * The options with which a peer finds its ensemble without a list of members.
- * Before: peer-options.ts. After: host/join/open-joining.ts.
- */
+/** The options with which a peer finds its ensemble without a list of members. */
 
 import { checkNumber, isRecord } from '../../platform/option-checks.js'
 import type { Transport } from '../../platform/transport/transport.js'

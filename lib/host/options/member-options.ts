@@ -1,5 +1,5 @@
 /**
- * The members of an ensemble, from the option `members`. Used by peer-options.ts.
+ * The members of an ensemble, from the option `members`.
  *
  * Always holds: a list without complaints has each address once, this peer, and at least one voter.
  */

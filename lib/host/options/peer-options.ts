@@ -1,8 +1,6 @@
 /**
  * The options of Peer.open: their meaning, bounds and checks. One BAD_OPTIONS error has every complaint, unknown names
  * included.
- *
- * Before: compose.ts. After: open-peer.ts works with the resolved form only.
  */
 import {
   type ProtocolChoices,

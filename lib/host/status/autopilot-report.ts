@@ -1,7 +1,4 @@
-/**
- * What autopilot says of itself: `status.autopilot`, and its lines in `srvr` and `vivarium status`.
- * Before: host/members/autopilot.ts. After: status-report.ts, server-facts.ts.
- */
+/** What autopilot says of itself: `status.autopilot`, and its lines in `srvr` and `vivarium status`. */
 export interface AutopilotReport {
   /** How many voters are wanted. */
   readonly voters: number

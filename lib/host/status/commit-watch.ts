@@ -5,7 +5,6 @@
  * - One measurement runs at a time, at most one in MEASURE_EVERY_MS, so that measuring costs nothing.
  * - A store that fails during a measurement ends the measuring, as it ends the peer.
  * - The warning of each cause comes once a minute at most.
- * Before: log-writer.ts. After: status.commits, health(), the logger.
  */
 import { causeFields, type HealthCause, type HealthCode, remark } from '../../model/health-causes.js'
 import type { Clock } from '../../platform/clock.js'

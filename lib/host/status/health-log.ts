@@ -4,7 +4,6 @@
  * - A cause must last before it is logged, and stay away before it counts as gone. So an election logs nothing here.
  * - One peer speaks about another member: the leader. About the leader, the member with the smallest id speaks.
  * - A cause that its own part logs at once is left out.
- * Before: health-report.ts. After: the logger, peer-probe.ts.
  */
 import type { Health, HealthCause, HealthCode } from '../../model/health-causes.js'
 import type { Logger } from '../../platform/logger.js'

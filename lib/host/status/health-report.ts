@@ -4,7 +4,6 @@
  * - A peer that does not serve gives one reason for it, and `ok` is false.
  * - A remark leaves `ok` true: a restart would not help.
  * - Each reason has a code of model/health-causes.ts.
- * Before: status-report.ts, link-causes.ts, recent-events.ts. After: Peer.health, health-log.ts.
  */
 import { describeWait } from '../../core/election/first-start.js'
 import { describeListChange } from '../../core/quorum/list-change.js'

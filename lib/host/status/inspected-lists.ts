@@ -1,7 +1,6 @@
 /**
  * The lists of sessions, ephemerals, watches and locks that a peer shows to an operator.
  * A list has at most ROWS_MAX rows, and its search is bounded, since all clients wait meanwhile (CVE-2017-5637).
- * Before: inspector.ts. After: core.
  */
 
 import type { SessionId } from '../../model/ids.js'

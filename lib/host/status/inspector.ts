@@ -3,7 +3,6 @@
  *
  * - The caller needs every permission on the root, as for a backup. A refusal is audited.
  * - A path is shown only to a caller that may list its parent (CVE-2024-23944).
- * Before: peer-reads.ts for a client, running-peer.ts for the application. After: inspected-lists.ts.
  */
 
 import type { InspectedMember, Inspections, Topic } from '../../model/messages/inspection.js'

@@ -1,7 +1,6 @@
 /**
  * Logs which peer leads and that this one serves: one line when it begins to serve, and one when the leader changes.
  * The core reports why a peer returns to the election.
- * Before: peer-host.ts. After: logger.
  */
 import type { PeerStatus } from '../../core/peer-status.js'
 import type { Logger } from '../../platform/logger.js'

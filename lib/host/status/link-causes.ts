@@ -3,7 +3,6 @@
  *
  * - A member is silent only if it owes messages: as the leader or a follower of this peer, in an election, or asked.
  * - From here a frozen member and a cut network look alike. Only a peer that hears no member at all says `cut-off`.
- * Before: links.ts measures the silence. After: health-report.ts.
  */
 import { type HealthCause, remark } from '../../model/health-causes.js'
 import type { PeerId } from '../../model/ids.js'

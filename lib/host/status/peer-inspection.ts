@@ -1,7 +1,6 @@
 /**
  * Lets the admin page inspect the application's peer, without a public method on `Peer`.
  * The key is a registered symbol, so another copy of this package finds it too.
- * Before: peer.ts. After: admin/peer-source.ts.
  */
 import type { Inspected, Question } from './inspector.js'
 

@@ -4,7 +4,6 @@
  * - To ask and to answer, a learner sends its last notification again. A repeat tells the other core nothing new.
  * - Nothing is sent while the leader is heard. TCP probes only an idle connection, and so finds a dead machine.
  * - Only `health()` depends on the answers. Members below protocol 5 do not answer, and are not asked.
- * Before: health-log.ts, at each look. After: link.ts; health-report.ts judges the silence.
  */
 import type { PeerStatus } from '../../core/peer-status.js'
 import type { Link } from '../links/link.js'

@@ -3,7 +3,7 @@
  * By then each record has been encoded for the store or for a follower.
  *
  * - The sizes are those of one epoch. In its own epoch, the log of a leader has only what that leader has proposed.
- * Before: log-writer.ts. After: server-facts.ts. ZooKeeper: Leader's proposalStats.
+ * ZooKeeper: Leader's proposalStats.
  */
 import { ByteSizes } from '../../model/byte-sizes.js'
 import type { Proposal } from '../../model/messages/proposal.js'

@@ -4,7 +4,6 @@
  *
  * - It has no timer. It compares the two clocks when it is asked.
  * - It keeps one record of each kind, however many events there are.
- * Before: the client port, open-peer.ts, unreadable-log.ts. After: health-report.ts.
  */
 import { type HealthCause, remark } from '../../model/health-causes.js'
 import type { Clock } from '../../platform/clock.js'

@@ -1,7 +1,6 @@
 /**
  * The last changes of this peer's role and leader, for the time line of elections. It is in memory only.
  * A stall changes nothing here: the peer keeps its leader while it waits for a confirmation.
- * Before: peer-parts.ts. After: inspector.ts.
  */
 import type { PeerStatus } from '../../core/peer-status.js'
 import type { RoleChange } from '../../model/messages/inspection.js'

@@ -1,8 +1,6 @@
 /**
  * The facts that a peer gives to four-letter words and to commands of the AdminServer: its status, and what its replica
  * holds. They are made on request, from counters. Only the lists iterate over data.
- *
- * Before: compose.ts ties it to jute/server, which has the interfaces. After: peer-host.ts, core.
  */
 import { configText } from '../../core/quorum/config-text.js'
 import type { SessionId } from '../../model/ids.js'

@@ -4,7 +4,6 @@
  * - The core hears of it before all inputs that have waited meanwhile (C20).
  * - A warning comes again after WARN_EVERY_MS, or when a stall is twice as long as the one of the last warning.
  * - A stall that the event loop spent in its wait for events came from outside: the process was frozen.
- * Before: the clock measures. After: peer-host.ts tells the core; status.stalls, health(), the logger.
  */
 import type { Input } from '../../core/input.js'
 import { stallMsMin } from '../../core/pipeline/confirmation.js'

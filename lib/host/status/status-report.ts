@@ -1,8 +1,6 @@
 /**
  * The status of a peer, one plain value for its application and its operator: the core's status, the links, the
  * lifecycle.
- *
- * Before: peer-host. After: Peer.status, status$, members$, and health-report.ts.
  */
 import type { FirstStartWait, ListChangeWait, PeerPhase } from '../../core/peer-status.js'
 import type { ZooKeeperError } from '../../model/errors.js'

@@ -1,6 +1,6 @@
 /**
  * How far an upgrade has come, as this peer sees it. The leader decides by the same rule (core/leader-handle.ts).
- * Before: peer-host.ts. After: `status.upgrade`; peer-reads.ts for clients. docs/upgrades.md.
+ * docs/upgrades.md.
  */
 import type { PeerStatus } from '../../core/peer-status.js'
 import type { PeerId } from '../../model/ids.js'

@@ -1,7 +1,6 @@
 /**
  * Counts what was sent to the other thread and is not read yet. A message port has no bound, and the other thread may
  * stand still for any time. So each sender of messages that were not asked for stops when its backlog is full.
- * Before: the senders that `backlogLimits` names. After: mailbox.ts.
  */
 const MIB = 1024 * 1024
 

@@ -4,7 +4,6 @@
  * - The core touches the application's sessions only for the heartbeats that arrive here.
  * - The two threads have their own clocks. A heartbeat was sent before it arrived, which bounds their difference. So a
  *   deadline is told too early by the time of one crossing, and never too late.
- * Before: thread-channels.ts, in the application's thread. After: host/clients/local-channel.ts.
  */
 import type { Channel } from '../../client/channel/channel.js'
 import { invariant } from '../../model/invariant.js'

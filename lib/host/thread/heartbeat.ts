@@ -1,7 +1,6 @@
 /**
  * Tells the peer that the application's thread runs. The peer keeps the application's sessions alive for no other
  * reason, so code that stands still loses its locks.
- * Before: thread-attachments.ts. After: channel-server.ts, then core/pipeline/embedded-sessions.ts.
  */
 import type { ClientClock } from '../../client/channel/channel.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'

@@ -4,7 +4,6 @@
  * - All messages of one direction are in one FIFO. So events, feeds and answers keep the order that the peer gave them.
  * - Messages of one turn cross as one batch.
  * - The application gets them as from a peer in its own thread: an awaited answer is seen before a later event (W1).
- * Before: thread-channels.ts and channel-server.ts. After: a `MessagePort`, or the simulation's port.
  */
 import type { Clock } from '../../platform/clock.js'
 import { Deliveries } from '../../platform/deliveries.js'

@@ -1,7 +1,6 @@
 /**
  * All that the application's thread and the peer's thread say to each other. Each message survives a structured clone.
  * The application's side numbers its attachments, feeds and calls: that number is `id`.
- * Used by mailbox.ts and both of its ends.
  */
 import type { AttachOptions, ChannelReceiver } from '../../client/channel/channel.js'
 import type { CommittedTransaction, FollowedZnode, FollowOptions } from '../../client/channel/subtree-feed.js'

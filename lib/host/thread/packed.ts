@@ -1,7 +1,6 @@
 /**
  * Values on their way to the other thread. A structured clone drops the class and the fields of an error, `code` among
  * them, and throws for a function. `pack` keeps the first, and never throws.
- * Used by messages.ts and its senders.
  */
 
 import { ZooKeeperError } from '../../model/errors.js'

@@ -1,6 +1,5 @@
 /**
  * Serves a peer to the application's thread, from its opening to its end: channels, each change of status, and `close`.
- * Before: lib/worker-main.ts. After: channel-server.ts; threaded-peer.ts is the other end.
  */
 
 import { RuntimeMeter } from '../metrics/runtime-meter.js'

@@ -1,7 +1,4 @@
-/**
- * Calls into the peer's thread that return a promise: both ends. Each one settles, also if that thread ends.
- * Before: thread-channels.ts, threaded-peer.ts. After: channel-server.ts, peer-server.ts.
- */
+/** Calls into the peer's thread that return a promise: both ends. Each one settles, also if that thread ends. */
 import { ZooKeeperError } from '../../model/errors.js'
 import type { ApplicationMailbox, PeerMailbox } from './mailbox.js'
 import type { Call } from './messages.js'

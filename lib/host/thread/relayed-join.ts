@@ -1,7 +1,4 @@
-/**
- * The options `join` as a function and `signal`, which stay in the application's thread: both ends.
- * Before: node/open-thread.ts. After: lib/worker-main.ts.
- */
+/** The options `join` as a function and `signal`, which stay in the application's thread: both ends. */
 import { onAbort } from '../../platform/abort-listeners.js'
 import type { FindSeeds, JoinOptions } from '../options/join-options.js'
 import type { ApplicationMailbox, PeerMailbox } from './mailbox.js'

@@ -1,7 +1,6 @@
 /**
  * The application's `logger` and `audit` stay in its thread. The peer gets stand-ins that send each call there.
  * What does not fit into a backlog is dropped, and an error in the log says how much.
- * Before: lib/worker-main.ts has the stand-ins. After: node/open-thread.ts has the application's functions.
  */
 
 import type { LogFields, Logger, LogLevel } from '../../platform/logger.js'

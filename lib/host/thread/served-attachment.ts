@@ -3,7 +3,6 @@
  *
  * - The shared deadline is never later than the core's lease on the session (S2).
  * - When too many events are unread, the attachment ends as a slow connection does. Its client attaches again.
- * Before: channel-server.ts. After: host/clients/local-attachment.ts.
  */
 import type { Channel, ChannelAttachment } from '../../client/channel/channel.js'
 import type { ErrorCode } from '../../model/errors.js'

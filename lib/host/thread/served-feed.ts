@@ -4,7 +4,6 @@
  *
  * - `changes$` then goes on from the log, as with a token: no transaction is missing, or a snapshot says so.
  * - A mirror is stale during the pause, and then gets a snapshot.
- * Before: channel-server.ts. After: host/feeds/subtree-feeds.ts.
  */
 import type { Channel } from '../../client/channel/channel.js'
 import type { CommittedTransaction, FollowedZnode, SubtreeFeedReceiver } from '../../client/channel/subtree-feed.js'

@@ -1,7 +1,6 @@
 /**
  * Until when a session is held, on the application's clock, in memory that both threads share. The peer's thread writes
  * it. The application reads it without a message, so a lease is judged rightly in the middle of a computation.
- * Before: served-attachment.ts. After: thread-attachments.ts.
  */
 const NOT_HELD = -(2n ** 63n)
 

@@ -1,7 +1,6 @@
 /**
  * What the application reads of its peer synchronously: status, health and the view. The peer's thread answers between
  * two turns, while the application's waits. So the answers are of this moment, and the tree exists only once.
- * Before: threaded-peer.ts, thread-view.ts. After: node/blocking-calls.ts carries them.
  */
 
 import type { RunningPeer } from '../running-peer.js'

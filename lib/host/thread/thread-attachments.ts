@@ -3,7 +3,6 @@
  *
  * - The heartbeat runs while there is one.
  * - A receiver that throws loses its attachment, and does not affect the others.
- * Before: thread-channels.ts. After: served-attachment.ts, in the peer's thread.
  */
 import type { AttachOptions, ChannelAttachment, ChannelReceiver } from '../../client/channel/channel.js'
 import type { ErrorCode } from '../../model/errors.js'

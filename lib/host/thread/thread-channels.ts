@@ -1,7 +1,6 @@
 /**
  * Channels to a peer in another thread, for the application's clients. They offer all that a local channel does, except
  * look-ups without a turn.
- * Before: client/client.ts. After: mailbox.ts, then channel-server.ts in the peer's thread.
  */
 import type { Channel, ClientClock } from '../../client/channel/channel.js'
 import { SharedMirrors } from '../../client/channel/shared-mirrors.js'

@@ -1,7 +1,6 @@
 /**
  * The feeds of the application's mirrors and `changes$`, from a peer in another thread.
  * A receiver that throws loses its feed, and does not affect the others.
- * Before: thread-channels.ts. After: served-feed.ts, in the peer's thread.
  */
 import type { FollowedZnode, FollowOptions, SubtreeFeedReceiver } from '../../client/channel/subtree-feed.js'
 import type { ZooKeeperError } from '../../model/errors.js'

@@ -1,7 +1,6 @@
 /**
  * The options of `Peer.open` on their way to the peer's thread. Data is copied, `logger` and `audit` get stand-ins, and
  * the transport is made again. Other code cannot cross, and is refused by name.
- * Before: node/open-thread.ts, after host/options/peer-options.ts has checked them. After: lib/worker-main.ts.
  */
 import { type Blueprint, blueprintOf } from '../../../transports/blueprint.js'
 import { ZooKeeperError } from '../../model/errors.js'

@@ -1,7 +1,4 @@
-/**
- * `peer.view` of a peer in another thread. Each look-up waits for that thread, and gives a copy.
- * Before: threaded-peer.ts. After: synchronous-reads.ts.
- */
+/** `peer.view` of a peer in another thread. Each look-up waits for that thread, and gives a copy. */
 import type { ReplicaView } from '../clients/replica-view.js'
 import type { Ask } from './synchronous-reads.js'
 

@@ -4,7 +4,6 @@
  * - `status` and `health` ask that thread. If it does not answer, they say so and never throw.
  * - If the thread dies, the peer has failed with INTERNAL, and its clients end as those of any failed peer.
  * - `close` resolves when the thread has ended.
- * Before: host/peer.ts. After: thread-channels.ts; peer-server.ts is the other end.
  */
 
 import type { Channel } from '../../client/channel/channel.js'

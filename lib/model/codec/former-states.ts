@@ -1,7 +1,6 @@
 /**
  * Reads a piece of history in the former layout, with one state after another. docs/format.md "Znode history".
  * Such pieces are not converted: a storage keeps the bytes that it was given.
- * Before: history-piece.ts. After: tree-codec.ts.
  */
 import type { ReplacedZnode } from '../tree/replaced-znode.js'
 import type { Zxid } from '../zxid.js'

@@ -1,7 +1,6 @@
 /**
  * Encodes replaced states of znodes into pieces, and finds them again. docs/format.md "Znode history".
  * - A piece has whole txns.
- * Before: host/feeds/znode-history.ts, and the stores. After: state-columns.ts, former-states.ts, path-filter.ts.
  */
 import type { HistoryPiece, PieceSummary, ReplacedQuery } from '../tree/history-piece.js'
 import type { ReplacedZnode } from '../tree/replaced-znode.js'

@@ -4,7 +4,6 @@
  * - A proposal's record and a snapshot's chunk are the last item. They are sent as a separate part, without a copy.
  * - A decoded message contains only copies, so the frame may be reused at once.
  * - Every fault in a frame is a PROTOCOL_ERROR. The peer closes the link that it came by.
- * Before: host/perform.ts. After: transports/ (as parts), host/links/links.ts (as frames).
  */
 
 import { hasCode, ZooKeeperError } from '../errors.js'

@@ -2,7 +2,7 @@
  * A Bloom filter of paths, so that a question about one znode or subtree reads few pieces of a history.
  * - A path that was added is always found, and so is each of its beginnings that ends with a slash.
  * - With 500 siblings in it, one other path of 200 is found by mistake.
- * Before: history-piece.ts. docs/format.md "Znode history".
+ * docs/format.md "Znode history".
  */
 export const FILTER_BYTES = 1024
 const PROBES = 3

@@ -6,7 +6,6 @@
  * - `proposal.record` is exactly what `recordOf` would encode. The decoder refuses every other form.
  * - The first byte is the version that introduced the txn, so an older release reads a log up to the first newer txn.
  * - Records and groups have a CRC32 (D1), which is checked before anything is read.
- * Before: zab/leader-broadcast.ts. After: message-codec.ts and storage/level/log/log-store.ts.
  */
 import { ZooKeeperError } from '../errors.js'
 import { sessionIdFromWords } from '../ids.js'

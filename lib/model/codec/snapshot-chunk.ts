@@ -4,7 +4,6 @@
  * - An entry is the key and the stored value of a znode or session, as on disk.
  * - A chunk has at most 256 KiB. A larger entry gets its own: a znode's data may have 1 MiB, a frame 4 MiB.
  * - Each chunk has a CRC32, and so has each value. The state digest shows that no chunk is missing.
- * Before: storage readSnapshot. After: the receiver's installSnapshot.
  */
 import { ZooKeeperError } from '../errors.js'
 import { asBuffer } from './cbor-reader.js'

@@ -3,7 +3,6 @@
  * - A write only notes numbers and joins strings, which V8 copies later, for a whole piece at once. Encoding each state
  *   by itself took twice the time in profiles.
  * - It refers to no znode, so the garbage collector has few past objects to carry along.
- * Before: history-piece.ts. After: field-codec.ts, path-filter.ts.
  */
 import { sessionIdFromWords } from '../ids.js'
 import type { ReplacedState, ReplacedZnode } from '../tree/replaced-znode.js'

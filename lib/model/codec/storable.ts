@@ -1,5 +1,5 @@
 /**
- * Prepares an application's value for CBOR, and refuses what would lose information. Used by cbor.ts.
+ * Prepares an application's value for CBOR, and refuses what would lose information.
  *
  * - `toJSON` is called, as by `JSON.stringify`, except for a `Date`: CBOR has its own dates, which vivarium does not
  *   read.

@@ -3,8 +3,6 @@
  *
  * - A value is one znode or session in the envelope of checksum.ts, so a flipped bit is always detected (D9, store-4).
  * - The store has the key: the path or the session id. A znode's value does not repeat it, a session's does.
- * Before: a checkpoint in storage/. After: recovery, and snapshot-chunk.ts, which carries the same values between
- * stores.
  */
 
 import { crcBytes } from '../crc32.js'

@@ -1,7 +1,6 @@
 /**
  * Encodes txns as the body of a record. docs/format.md "Record" has the table.
  * Data in a decoded txn is a copy of exactly its size, because it stays in the tree.
- * After: record.ts, which adds the header and the checksum.
  */
 
 import { isLoggedList, parseExactlyAs } from '../members/member-list.js'

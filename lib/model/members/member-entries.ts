@@ -1,7 +1,4 @@
-/**
- * Members as applications write and read them: an object by id, as in the option `members`.
- * Used by host/options/member-options.ts and client/calls/reconfigure.ts. After: member-rules.ts judges the values.
- */
+/** Members as applications write and read them: an object by id, as in the option `members`. */
 
 import { isPeerId, MAX_PEER_ID } from '../ids.js'
 import { zxidToBigint } from '../zxid.js'

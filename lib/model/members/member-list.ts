@@ -2,7 +2,6 @@
  * The member list as the log has it, and a request to change it.
  * - It is JSON in a txn, and in the znode at MEMBERS_PATH once that is applied. So checkpoints and snapshots have it.
  * - Unknown fields are kept, so replicas of different releases store the same bytes.
- * Used by core/operations/writes/reconfig.ts, core/quorum/member-lists.ts and the codecs.
  */
 
 import { isPeerId, MAX_PEER_ID, type PeerId } from '../ids.js'

@@ -1,7 +1,4 @@
-/**
- * What a member and a member list must satisfy. Options, requests and the leader use the same rules.
- * Used by member-entries.ts and changed-members.ts.
- */
+/** What a member and a member list must satisfy. Options, requests and the leader use the same rules. */
 import { type Member, VOTERS_MAX, votersOf } from './ensemble-config.js'
 
 const SHARE_MAX = 1_000_000

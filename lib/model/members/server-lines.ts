@@ -4,7 +4,7 @@
  * - `server.N=host:port:port[:role][;[[host:]clientPort][;[host:]securePort]]`: peers meet at the first port.
  * - `server.N=scheme://…:role` names a member of another transport than TCP.
  * - `group.G=N:N:…` and `weight.N=W`: with one of these, every participant is in exactly one group.
- * After: member-rules.ts judges the values. member-lines.ts writes the same format. ZooKeeper: QuorumServer.
+ * member-lines.ts writes the same format. ZooKeeper: QuorumServer.
  */
 
 import { isPeerId, MAX_PEER_ID, type PeerId } from '../ids.js'

@@ -5,7 +5,7 @@
  * - Refused are text without a UTF-8 form, versions beyond signed 32 bits, and transactions longer than a frame.
  * - `requestBytes` is at most 2 MiB plus the slack. The record is at most about 1.5 times that and fits into a frame.
  * - Whether a request is allowed is decided by the leader in core/operations.
- * Before: host/clients/local-channel.ts; client/calls/requests.ts for its messages; core/operations/preparation.ts for the size.
+ *
  * ZooKeeper: jute.maxbuffer bounds the whole request, not its data alone.
  */
 

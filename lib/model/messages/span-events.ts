@@ -1,7 +1,6 @@
 /**
  * What a leader tells about a request with a trace context: when it took the request, and how that ended.
  * Both are effects of the core. They have no data of a znode and no identity of a client.
- * Before: core/pipeline/leader/traced-requests.ts. After: tracing/leader-spans.ts.
  */
 import type { ErrorCode, Outcome } from '../errors.js'
 import type { PeerId, SessionId } from '../ids.js'

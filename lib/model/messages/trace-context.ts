@@ -1,6 +1,5 @@
 /**
  * The W3C trace context that a write or a sync takes to the leader. It never enters a transaction or the disk.
- * Before: tracing/call-spans.ts and jute/server/ make one. After: codec/message-codec.ts, core/pipeline/.
  * Source: W3C Trace Context, level 1, sections 3.2 and 3.3.
  */
 

@@ -4,7 +4,7 @@
  * Always holds: the methods are pure. The same arguments give the same answer at any time and on every peer.
  * The leader applies these rules to writes for all replicas, and each peer to the reads of its own clients.
  * So all peers of an ensemble must have the same schemes.
- * Before: auth/ implements it. After: core/tree/access.ts asks it. ZooKeeper: AuthenticationProvider.
+ * ZooKeeper: AuthenticationProvider.
  */
 export interface IdScheme {
   /** The scheme's name in an ACL, such as `digest`. `world`, `auth` and `super` are reserved. */

@@ -5,7 +5,6 @@
  * - Clients write limits and read both, so the form is exactly ZooKeeper's. Its odd `=` made older releases ignore the
  *   rest.
  * - Any text can be read. A part that is no pair of a name and a whole number is ignored.
- * Used by core/tree/quotas.ts.
  */
 export interface QuotaNumbers {
   /** −1: no limit, or unknown. */

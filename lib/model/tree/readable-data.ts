@@ -1,4 +1,4 @@
-/** The largest znode data that every client can read. Used by core/protocol-options.ts and cli/zoo-cfg/zoo-cfg.ts. */
+/** The largest znode data that every client can read. */
 
 /**
  * The largest data that a Java client can read.

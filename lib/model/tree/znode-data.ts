@@ -4,7 +4,6 @@
  * - A Uint8Array costs a few hundred bytes and a microsecond more (benchmarks/spikes/znode-layout.mjs).
  * - A string has only code units below 256.
  * - Both forms mean the same bytes, and both have `length`. A tree keeps what `keepData` returned.
- * Before: codec/tree-codec.ts, core/tree/data-tree.ts. After: readers call `bytesOfData`.
  */
 export type ZnodeData = Uint8Array | string | null
 

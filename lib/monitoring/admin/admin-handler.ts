@@ -1,7 +1,4 @@
-/**
- * `adminHandler`, as an application imports it. It checks the options at once. The first request loads the rest.
- * Before: lib/index.ts. After: admin-service.ts, peer-source.ts.
- */
+/** `adminHandler`, as an application imports it. It checks the options at once. The first request loads the rest. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { OpenedPeer } from '../../host/peer.js'
 import { ZooKeeperError } from '../../model/errors.js'

@@ -3,7 +3,6 @@
  *
  * - `…/` is the page and `…/-/NAME` one of its files. They hold no data and need no token.
  * - `…/-/api/NAME` needs the token. GET reads a view, or with `live` a stream of it. POST changes a znode.
- * Before: admin-handler.ts, cli/commands/ops/admin-server.ts. After: guard.ts, views.ts, znode-changes.ts, live-streams.ts.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Clock } from '../../platform/clock.js'

@@ -4,7 +4,6 @@
  * - The address is that of the socket. No header can change it (CVE-2024-51504).
  * - The Host header must be a known name, so a foreign site whose name resolves to this machine gets nothing.
  * - The token travels in a header, never in a cookie or a URL. It is compared in constant time.
- * Before: admin-service.ts.
  */
 import { createHash, timingSafeEqual } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'

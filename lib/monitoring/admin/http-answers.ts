@@ -1,7 +1,6 @@
 /**
  * The HTTP answers of the admin page: their headers, and the status of each error.
  * The policy lets the page load and ask only its own origin, and forbids it to turn text into markup.
- * Before: admin-service.ts, live-streams.ts.
  */
 import type { OutgoingHttpHeaders, ServerResponse } from 'node:http'
 import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'

@@ -4,7 +4,6 @@
  * - It sets no watches, so a busy tree costs no more than a quiet one.
  * - A view that waits for the ensemble does not hold up the others.
  * - Nothing queues for a slow reader: it gets the newest state when it has room.
- * Before: admin-service.ts. After: page/live.ts reads the events.
  */
 import type { ServerResponse } from 'node:http'
 import type { Clock } from '../../platform/clock.js'

@@ -1,7 +1,6 @@
 /**
  * The files of the admin page. Its script is page/, which tsc compiles to ES modules that a browser loads as they are.
  * Only names in that folder's listing are served, so no request can name another file.
- * Before: admin-service.ts. After: page-style.ts, page-shell.ts.
  */
 import { readdir, readFile } from 'node:fs/promises'
 import { createRequire } from 'node:module'

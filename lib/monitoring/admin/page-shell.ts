@@ -1,7 +1,4 @@
-/**
- * The document of the admin page and its icon. It is the same for every request: the script adds all data.
- * Before: admin-service.ts, page-files.ts. After: page/main.ts.
- */
+/** The document of the admin page and its icon. It is the same for every request: the script adds all data. */
 
 export const PAGE = `<!doctype html>
 <html lang="en">

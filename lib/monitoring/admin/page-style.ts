@@ -1,7 +1,6 @@
 /**
  * The style sheet of the admin page: colours for light and dark, the frame, and the controls.
  * It is text in a module, so that tsc alone builds the package. No state is told by colour alone.
- * Before: page-files.ts. After: view-style.ts.
  */
 import { VIEW_STYLE } from './view-style.js'
 

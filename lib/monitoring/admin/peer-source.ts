@@ -1,7 +1,6 @@
 /**
  * The facts of the admin page from the peer of its own process, and with `servers` from the other members too.
  * Members, sessions, watches and elections need no session, so they are shown without a quorum.
- * Before: admin-handler.ts. After: host/status/inspector.ts, remote-members.ts.
  */
 import type { Client } from '../../client/client.js'
 import type { OpenedPeer } from '../../host/peer.js'

@@ -1,7 +1,6 @@
 /**
  * One member, asked through its client port. `srvr` tells its role without a session, also of Apache ZooKeeper.
  * A vivarium that serves tells the rest over a session that stays with this member.
- * Before: remote-members.ts. After: host/clients/peer-reads.ts at the other end.
  */
 
 import { hasCode, ZooKeeperError } from '../../model/errors.js'

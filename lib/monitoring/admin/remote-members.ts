@@ -1,7 +1,6 @@
 /**
  * The facts of the admin page from the client ports of an ensemble. It asks every address of the given servers, and
  * the members that are still missing if `/zookeeper/config` has their client ports.
- * Before: cli/commands/ops/admin-server.ts, peer-source.ts. After: remote-member.ts, zookeeper/client/member-status.ts.
  */
 import type { Client } from '../../client/client.js'
 import { ZooKeeperError } from '../../model/errors.js'

@@ -1,7 +1,4 @@
-/**
- * Where the admin page gets its facts: from the peer of its own process, or from the client ports of an ensemble.
- * Before: views.ts. After: peer-source.ts and remote-members.ts implement it.
- */
+/** Where the admin page gets its facts: from the peer of its own process, or from the client ports of an ensemble. */
 import type { Client } from '../../client/client.js'
 import { ZooKeeperError } from '../../model/errors.js'
 import type { InspectedMember, Inspections, RoleChange, Topic } from '../../model/messages/inspection.js'

@@ -1,4 +1,4 @@
-/** The part of the admin page's style sheet that lays out single views. Before: page-style.ts. */
+/** The part of the admin page's style sheet that lays out single views. */
 
 export const VIEW_STYLE = `
 .figures { display: grid; grid-template-columns: repeat(auto-fit, minmax(9rem, 1fr)); gap: 1rem; }

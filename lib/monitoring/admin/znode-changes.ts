@@ -4,7 +4,6 @@
  * - `set` and `delete` name the `version` and `mzxid` that the operator has seen, and fail with BAD_VERSION otherwise.
  *   The zxid tells a znode from a later one of the same path and version.
  * - The body is the value in base64 as `text/plain`, which every framework passes on.
- * Before: admin-service.ts, after guard.ts.
  */
 import type { IncomingMessage } from 'node:http'
 import { ZooKeeperError } from '../../model/errors.js'

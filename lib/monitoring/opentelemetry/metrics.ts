@@ -3,7 +3,6 @@
  * application's reader collects, so a request costs nothing more.
  *
  * - The API has no observable histogram. A histogram is the series `_bucket`, `_sum` and `_count`, as in Prometheus.
- * Before: `Peer.metrics`. After: the application's meter provider.
  */
 import {
   type BatchObservableCallback,

@@ -1,6 +1,6 @@
 /**
  * The attributes of a span in OpenTelemetry. Ids of 64 bits are hexadecimal text, as ZooKeeper's tools print them.
- * Before: tracing.ts. Source: OpenTelemetry's semantic conventions for database spans, for `db.*` and `error.type`.
+ * Source: OpenTelemetry's semantic conventions for database spans, for `db.*` and `error.type`.
  */
 import type { Attributes } from '@opentelemetry/api'
 import type { CallSpan, LeaderSpan } from '../../platform/tracing/spans.js'

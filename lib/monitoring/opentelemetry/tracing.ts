@@ -2,7 +2,6 @@
  * Turns the spans of the tracing channels into spans of OpenTelemetry.
  * - A call is a child of the active span. The leader's span is a child of the call's, also in another process.
  * - Only a sampled call takes its context to the leader.
- * Before: tracing/spans.ts. After: tracing-attributes.ts, and the application's tracer provider.
  */
 import {
   context,

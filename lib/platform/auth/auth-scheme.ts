@@ -5,7 +5,7 @@
  * - Implementations: digest.ts, ip.ts, x509.ts, sasl.ts, and those of an application (`Peer.open({ authSchemes })`).
  * - All peers of an ensemble have the same schemes. The peer that a client is connected to authenticates it.
  * - The identities go with each later request of the connection.
- * Before: authenticator.ts. After: core/tree/access.ts judges what they permit. ZooKeeper: AuthenticationProvider.
+ * ZooKeeper: AuthenticationProvider.
  */
 import type { Identities, Identity } from '../../model/tree/acl.js'
 import type { IdScheme } from '../../model/tree/id-scheme.js'

@@ -3,8 +3,6 @@
  *
  * - The exception of a scheme is dropped, since it may hold a secret.
  * - The bytes that a client sent are zeroed before the answer is given (etcd CVE-2021-28235).
- * Before: host/clients/local-channel.ts, for every auth packet; host/clients/root-access.ts. After: the identities enter the core and
- * stay with the client.
  */
 import type { Identities } from '../../model/tree/acl.js'
 import type { AuthScheme, ConnectionInfo } from './auth-scheme.js'

@@ -1,7 +1,7 @@
 /**
  * The options `clientPort.tls` and `clientPort.sasl`, as the host and the client port both know them. All are plain
  * data. ZooKeeper's names are in brackets.
- * After: host/options/client-tls-options.ts checks them. jute/server/ uses them.
+ * jute/server/ uses them.
  */
 
 /** Text, bytes, or a file. A file is read again when it changes. */

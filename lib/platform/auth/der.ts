@@ -2,7 +2,7 @@
  * Reads DER, the encoding of certificates and key stores: each value is a tag, a length and its content.
  *
  * - Values are views of the input, and are read one level at a time. So no input costs memory or stack of its choice.
- * Before: x509-subject.ts, pkcs12.ts. Source: ITU-T X.690.
+ * Source: ITU-T X.690.
  */
 import { ZooKeeperError } from '../../model/errors.js'
 

@@ -4,7 +4,7 @@
  * 1. The client sends an empty token and gets the challenge.
  * 2. It sends `respond(challenge)` and gets the server's proof.
  * 3. `verify(proof)` shows that the server knows the password too.
- * Before: jute/client/. After: digest-md5.ts. Source: RFC 2831, section 2.1.
+ * Source: RFC 2831, section 2.1.
  */
 import {
   asHashed,

@@ -3,7 +3,7 @@
  *
  * - An unknown user and a wrong password take the same steps and get the same refusal.
  * - A client is the user whose password it proves. It cannot act as another one (`authzid`), as in ZooKeeper.
- * Before: zookeeper/server/tls/sasl-exchange.ts. After: digest-md5.ts. Source: RFC 2831, section 2.1.
+ * Source: RFC 2831, section 2.1.
  */
 import {
   asHashed,

@@ -3,7 +3,7 @@
  *
  * - Only authentication (`qop=auth`), as in ZooKeeper. Later requests are neither signed nor encrypted.
  * - Values are binary strings, one character a byte, since the proofs are hashes of the bytes as they were sent.
- * After: digest-md5-client.ts, digest-md5-server.ts. Source: RFC 2831; ZooKeeper, SecurityUtils.
+ * Source: RFC 2831; ZooKeeper, SecurityUtils.
  */
 import { createHash } from 'node:crypto'
 import { ZooKeeperError } from '../../model/errors.js'

@@ -3,7 +3,7 @@
  *
  * - No client is refused. Another password gives another identity.
  * - Clients without ADMIN see masked ids. Events and logs show `userName` only, which stops at the colon.
- * Before: authenticator.ts. Source: ZooKeeper, DigestAuthenticationProvider.
+ * Source: ZooKeeper, DigestAuthenticationProvider.
  */
 import { type AuthScheme, withSuper } from './auth-scheme.js'
 import { DIGEST_ALGORITHM, digestOf } from './digest.js'

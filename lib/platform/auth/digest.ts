@@ -3,7 +3,6 @@
  * an ACL, is `user:BASE64(SHA1("user:password"))`. These are ZooKeeper's bytes, so its ACLs can be taken over.
  *
  * The hash is unsalted and fast, so a reader of an ACL can guess passwords. It stays because every client speaks it.
- * After: digest-scheme.ts.
  */
 import { createHash, getHashes } from 'node:crypto'
 

@@ -3,7 +3,7 @@
  *
  * - The content tells the format. Since Java 9, keytool writes PKCS#12 also into a file named `.jks`.
  * - Errors are BAD_OPTIONS, and never contain the content or the password.
- * Before: zookeeper/server/tls/tls-settings.ts. After: pkcs12.ts. ZooKeeper: X509Util, PemReader.
+ * ZooKeeper: X509Util, PemReader.
  */
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto'
 import { Der, Tag, unusable } from './der.js'

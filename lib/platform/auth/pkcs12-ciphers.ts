@@ -2,7 +2,7 @@
  * What a password does in a PKCS#12 file: it proves that the file is whole, and decrypts its parts.
  *
  * - Current tools use PBES2 with AES. Older ones use 3DES for keys and RC2 for certificates.
- * Before: pkcs12.ts. Source: RFC 7292, appendices B and C; RFC 8018.
+ * Source: RFC 7292, appendices B and C; RFC 8018.
  */
 import { createDecipheriv, createHmac, hash as digest, pbkdf2Sync } from 'node:crypto'
 import { type Der, Tag, unusable } from './der.js'

@@ -3,7 +3,7 @@
  *
  * Node's option `pfx` cannot do this job. It refuses a trust store, which has no key, and the files of older tools.
  * It also trusts each authority in a key store to sign the certificates of clients.
- * Before: key-store.ts. After: pkcs12-ciphers.ts. Source: RFC 7292, section 4.
+ * Source: RFC 7292, section 4.
  */
 import { Der, unusable } from './der.js'
 import { decrypt, verifyMac } from './pkcs12-ciphers.js'

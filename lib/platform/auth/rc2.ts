@@ -1,7 +1,7 @@
 /**
  * Decrypts RC2 in CBC mode. OpenSSL 1 and old releases of keytool encrypt the certificates of a key store with it, and
  * node:crypto does not have it. Nothing is ever encrypted with it here.
- * Before: pkcs12-ciphers.ts. Source: RFC 2268.
+ * Source: RFC 2268.
  */
 
 /** The permutation of section 2. */

@@ -3,7 +3,7 @@
  *
  * - The user `super` matches every entry of this scheme, as in ZooKeeper.
  * - An ACL may name Kerberos principals, so that ZooKeeper's ACLs can be taken over.
- * Before: zookeeper/server/tls/sasl-exchange.ts. Source: ZooKeeper, SASLAuthenticationProvider and KerberosName.
+ * Source: ZooKeeper, SASLAuthenticationProvider and KerberosName.
  */
 import type { AuthScheme } from './auth-scheme.js'
 

@@ -3,7 +3,7 @@
  *
  * - The last part of the name comes first, and no blank follows a comma: `CN=alice,O=Shop,C=DE`.
  * - An attribute without a keyword, such as an e-mail address, is `OID=#HEX`.
- * Before: zookeeper/server/tls/tls-handshakes.ts. Source: RFC 2253; OpenJDK, X500Principal.getName.
+ * Source: RFC 2253; OpenJDK, X500Principal.getName.
  */
 import { Der, Tag, unusable } from './der.js'
 

@@ -2,7 +2,6 @@
  * Publishes the span of one call of a client on `vivarium:call`.
  * - The client makes none without a subscriber.
  * - Node's `tracePromise` is not used, because it would publish the result and the error, and so the data.
- * Before: client/session/traced-calls.ts, and client/session/session-calls.ts with the answers. After: spans.ts.
  */
 import { ZooKeeperError } from '../../model/errors.js'
 import { type TraceContext, traceContextOf } from '../../model/messages/trace-context.js'

@@ -1,7 +1,4 @@
-/**
- * Publishes the spans of a leader on `vivarium:leader`. A span that began without a subscriber is not kept.
- * Before: host/perform.ts, with the effects of core/pipeline/leader/traced-requests.ts. After: spans.ts.
- */
+/** Publishes the spans of a leader on `vivarium:leader`. A span that began without a subscriber is not kept. */
 import { sessionIdToBigint } from '../../model/ids.js'
 import type { SpanBegan, SpanEnded } from '../../model/messages/span-events.js'
 import { zxidToBigint } from '../../model/zxid.js'

@@ -1,7 +1,6 @@
 /**
  * Takes the spans of a leader from the peer's thread to the application's, since each thread has its own channels.
  * A span crosses once, when it is over. So a dropped message or a dead thread leaves no span open.
- * Before: leader-spans.ts in the peer's thread. After: thread/relayed-output.ts, then spans.ts in the application's.
  */
 import type { ErrorCode } from '../../model/errors.js'
 import type { SpanOutcome } from '../../model/messages/span-events.js'

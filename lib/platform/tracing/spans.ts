@@ -2,7 +2,6 @@
  * The two tracing channels, and their messages. All events of one span get the same object.
  * - A span has no data of a znode, no identity, no secret and no text of an error that could quote them.
  * - The events are those of Node's `tracePromise`: start, end, then error if it failed, asyncStart, asyncEnd.
- * Before: call-spans.ts, leader-spans.ts. After: the subscribers, such as opentelemetry/tracing.ts.
  */
 import { type TracingChannel, tracingChannel } from 'node:diagnostics_channel'
 import type { ErrorCode } from '../../model/errors.js'

@@ -5,7 +5,7 @@
  * - At most one incomplete frame is kept.
  * - A frame that lies within one chunk is a view onto that chunk.
  * - Until `established()` a smaller limit holds, so an unknown sender can occupy kilobytes, not megabytes.
- * Before: the socket (transports/stream-link.ts, jute). After: the handshake, then the message codec. See E8.
+ * See E8.
  */
 import { ZooKeeperError } from '../../model/errors.js'
 import { FIRST_FRAME_BYTES_MAX, FRAME_BYTES_MAX } from './transport.js'

@@ -5,7 +5,7 @@
  * - Pure functions without timers. The host has the deadline.
  * - A frame that is neither a hello nor a refusal is PROTOCOL_ERROR.
  * - Both sides choose the same protocol version: the highest that both speak.
- * Before: a new Connection. After: the host makes it a link, with `linked`. See E8 and E9.
+ * See E8 and E9.
  */
 
 import { type ErrorCode, type ownCodes, ZooKeeperError } from '../../model/errors.js'

@@ -4,7 +4,6 @@
  * - The port belongs to this process alone. By default all workers of `node:cluster` share it.
  * - If the port is taken at one of the addresses, it is used at none of them.
  * - Addresses that this machine does not have are left out, as long as it has one of them.
- * Before: the client port and the AdminServer (lib/zookeeper), transports over sockets.
  */
 import { once } from 'node:events'
 import { type AddressInfo, createServer, type ListenOptions, type Server, type ServerOpts } from 'node:net'

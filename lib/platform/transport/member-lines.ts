@@ -4,7 +4,6 @@
  * - The hash in a hello is over these lines, so their format never changes.
  * - If the lists differ, the reason of the refusal contains them. Older releases send hashes there, and log the list.
  * - An empty address stands for the wildcard address that a peer has for itself (link-handshake.ts).
- * Before: handshake.ts, link-handshake.ts.
  */
 import type { EnsembleConfig, Member } from '../../model/members/ensemble-config.js'
 

@@ -4,7 +4,6 @@
  *
  * - A decoded roster has checked values only. Anything else is PROTOCOL_ERROR.
  * - Unknown fields are ignored, so a later release may add some.
- * Before: handshake.ts. After: host/links/membership-views.ts judges it.
  */
 
 import { ZooKeeperError } from '../../model/errors.js'

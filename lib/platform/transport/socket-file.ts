@@ -3,7 +3,6 @@
  *
  * - Only a socket of this user at which no process listens is ever removed.
  * - A symbolic link is never followed.
- * Before: the transport ipc, and the client port at a path.
  */
 import { lstatSync, mkdirSync, rmSync, type Stats, unlinkSync } from 'node:fs'
 import { connect } from 'node:net'

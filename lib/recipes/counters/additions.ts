@@ -1,7 +1,4 @@
-/**
- * Gathers additions to one znode: all that a process adds while a write is under way go into the next write.
- * Before: counter.ts. After: counter-writer.ts.
- */
+/** Gathers additions to one znode: all that a process adds while a write is under way go into the next write. */
 
 import { ZooKeeperError } from '../../model/errors.js'
 import { onAbort } from '../../platform/abort-listeners.js'

@@ -4,7 +4,6 @@
  *   a repetition finds out whether the batch counts, also in another session. Later the znode is deleted.
  * - A batch that has lost a race leaves its sum there, and the next process that writes adds it too. So a process far
  *   from the leader does not starve.
- * Before: additions.ts. After: attempts.ts.
  */
 
 import { type CreateStepOptions, type MultiOp, op } from '../../client/calls/transaction.js'

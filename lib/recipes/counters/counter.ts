@@ -1,7 +1,4 @@
-/**
- * A number that the fleet counts together. The layout is that of kazoo's Counter: a whole number in digits.
- * Before: the application, id-allocator.ts. After: additions.ts.
- */
+/** A number that the fleet counts together. The layout is that of kazoo's Counter: a whole number in digits. */
 import { map, type Observable } from 'rxjs'
 import { type ClientPorts, portsOf } from '../../client/session/client-internals.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'

@@ -1,7 +1,6 @@
 /**
  * Numbers that no other process of the fleet gets. They are taken from a counter in blocks, before they are used. So a
  * crash loses the rest of a block, and no number is given twice.
- * Before: the application. After: counter.ts.
  */
 
 import { type ClientPorts, portsOf } from '../../client/session/client-internals.js'

@@ -1,7 +1,6 @@
 /**
  * A barrier: processes wait while its znode exists. The layout is that of Curator's DistributedBarrier and of kazoo's
  * Barrier. The znode stays when the process that has set it ends.
- * Before: the application. After: state-where.ts.
  */
 import { map, type Observable } from 'rxjs'
 import { type ClientPorts, portsOf } from '../../client/session/client-internals.js'

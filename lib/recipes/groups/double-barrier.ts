@@ -4,7 +4,6 @@
  *   and `ready` once all are there.
  * - The member with the lowest name leaves last and deletes `ready`. The others wait for it, so each watches one znode.
  * - `ready` without members is left from a round whose members died. The next round deletes it.
- * Before: the application. After: contender.ts, lease.ts.
  */
 import { map, merge, type Observable } from 'rxjs'
 import { op } from '../../client/calls/transaction.js'

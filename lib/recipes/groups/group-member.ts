@@ -1,7 +1,6 @@
 /**
  * A member of a group in the tree: an ephemeral znode whose data are `{ "address": …, "health": …, "data": … }` in JSON.
  * Each field may be missing. The data of members that do not follow this format are shown as they are.
- * Before: group.ts.
  */
 import type { Stat } from '../../client/values/stat.js'
 import { ZooKeeperError } from '../../model/errors.js'

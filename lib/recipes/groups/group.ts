@@ -2,7 +2,6 @@
  * Who is alive, with an address, health and data: membership and service discovery.
  * - A member is there whenever its process is, also after an expiry (persistent-node.ts).
  * - Any ephemeral child counts as a member, whoever created it.
- * Before: the application. After: group-member.ts has the format.
  */
 import { distinctUntilChanged, map, type Observable } from 'rxjs'
 import type { Client } from '../../client/client.js'

@@ -3,7 +3,6 @@
  * - `<path>/part-NAME` is there for each part that is done. `<path>/open` is there once the latch is open.
  * - The data of `<path>` are the number of parts. Every part writes them too, so two parts never count as one.
  * - All znodes are persistent: what a process has done stays done after its end.
- * Before: the application. After: attempts.ts, state-where.ts.
  */
 import { map, type Observable } from 'rxjs'
 import { type MultiOp, op } from '../../client/calls/transaction.js'

@@ -3,7 +3,6 @@
  * - It stops what is over its quota, and begins only what has no holder. So members that see different states converge.
  * - The next holder of a share begins when the function of this one has ended.
  * - It never runs two functions for one share, even if it has lost its place and joined again.
- * Before: partition.ts. After: partition-view.ts, lead.ts.
  */
 import { combineLatest, type Observable, Subject, startWith } from 'rxjs'
 import { onAbort } from '../../platform/abort-listeners.js'

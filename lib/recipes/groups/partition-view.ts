@@ -2,7 +2,6 @@
  * Who takes part in a partition and who holds what, as the tree shows it.
  * - `members/` has one place in line for each member, in the order in which they joined.
  * - `shares/<share>` is a lock (lead.ts), whose data are the id of the member.
- * Before: partition.ts, partition-run.ts. After: client streams.
  */
 import { map, type Observable } from 'rxjs'
 import type { SubtreeZnode } from '../../client/streams/streams.js'

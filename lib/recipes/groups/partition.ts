@@ -1,7 +1,6 @@
 /**
  * Work that is split over the living members of a fleet. Each member holds its part of the shares, and when the members
  * change, as few shares as possible move.
- * Before: the application. After: partition-run.ts, partition-view.ts.
  */
 import { map, type Observable, of } from 'rxjs'
 import { portsOf } from '../../client/session/client-internals.js'

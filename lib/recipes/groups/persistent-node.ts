@@ -4,7 +4,6 @@
  * - One loop does all writes: it reads the znode, takes one step towards the wanted state, and reads again. So a lost
  *   answer needs no care of its own.
  * - A znode of another session is never touched. This one follows when the other has gone.
- * Before: the application. After: client calls.
  */
 import { BehaviorSubject, distinctUntilChanged, type Observable, Subscription } from 'rxjs'
 import type { Client } from '../../client/client.js'

@@ -1,7 +1,4 @@
-/**
- * Repeats work that does not depend on one session, until it is done.
- * Before: counters, latches and barriers. After: scope.ts.
- */
+/** Repeats work that does not depend on one session, until it is done. */
 import type { ClientPorts } from '../../client/session/client-internals.js'
 import { hasCode } from '../../model/errors.js'
 import { answered, pause } from './scope.js'

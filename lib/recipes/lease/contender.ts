@@ -2,7 +2,6 @@
  * A place in a line: an ephemeral, sequential znode with a name of its own.
  * If the answer to its creation is lost, the znode is found by that name. So it is never created twice, and never left
  * behind.
- * Before: wait-queue.ts. After: protected-names.ts.
  */
 import { type ClientPorts, type HeldSession, portsOf } from '../../client/session/client-internals.js'
 import { text } from '../../client/values/codec.js'

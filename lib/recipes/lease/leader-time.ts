@@ -1,7 +1,4 @@
-/**
- * The leader's wall clock, which stamps every write. It is the one clock that all processes of a fleet can read.
- * Before: the queue and the schedule. After: client calls.
- */
+/** The leader's wall clock, which stamps every write. It is the one clock that all processes of a fleet can read. */
 import { portsOf } from '../../client/session/client-internals.js'
 import { answered } from './scope.js'
 import type { AnyClient } from './znodes.js'

@@ -5,7 +5,6 @@
  * - Its event comes after a stall as soon as the clock notices that, not when the timer of the deadline has its turn.
  * - It also aborts when the session ends, and when somebody deletes the znode.
  * - When a lease is lost while its session lives, its znode is deleted. Nobody holds half a grant.
- * Before: the recipes. After: client-ports.ts.
  */
 import { Subscription } from 'rxjs'
 import { type CheckStep, op } from '../../client/calls/transaction.js'

@@ -1,7 +1,6 @@
 /**
  * A write that takes effect once, although answers may be lost. It is repeated until there is an answer.
  * Its first step can succeed only once. So if a repetition fails there, an earlier attempt has taken effect.
- * Before: queue.ts, queue-item.ts, queue-taker.ts, dead-letters.ts. After: client calls.
  */
 import type { ClientPorts, HeldSession } from '../../client/session/client-internals.js'
 import { type ErrorCode, hasCode, ZooKeeperError } from '../../model/errors.js'

@@ -1,7 +1,6 @@
 /**
  * Names that make a znode recognisable to its creator, as Curator's protected mode does: `_c_<uuid>-lock-0000000007`.
  * So a znode is found although the answer to its creation was lost.
- * Before: contender.ts, permits.ts and others. After: client calls.
  */
 
 import type { ClientRandom } from '../../client/channel/retry.js'

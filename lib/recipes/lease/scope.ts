@@ -1,7 +1,4 @@
-/**
- * The limits of one call of a recipe: the signal of its caller, and its timeout. The work gets one signal for both.
- * Before: every recipe that waits. After: client calls, which take the signal.
- */
+/** The limits of one call of a recipe: the signal of its caller, and its timeout. The work gets one signal for both. */
 
 import { isTransient } from '../../client/channel/retry.js'
 import type { ClientPorts, HeldSession } from '../../client/session/client-internals.js'

@@ -1,7 +1,6 @@
 /**
  * Waits for a state of the tree, on a state stream of a client. The streams go on after an expiry, if the client renews
  * its sessions, so a wait does too.
- * Before: the recipes. After: client streams.
  */
 import { type Observable, Subscription } from 'rxjs'
 import type { HeldSession } from '../../client/session/client-internals.js'

@@ -1,7 +1,4 @@
-/**
- * Who holds a grant and who waits for it, as the tree shows it. Used by recipes whose contenders stand in line.
- * Before: fair-lock.ts, semaphore.ts and others. After: client streams.
- */
+/** Who holds a grant and who waits for it, as the tree shows it. */
 import { map, type Observable } from 'rxjs'
 import type { Client } from '../../client/client.js'
 import type { SubtreeZnode } from '../../client/streams/streams.js'

@@ -2,7 +2,6 @@
  * The contenders for a grant, in the order of their numbers. Each waits for one other, so that a release wakes one.
  * - A contender whose session ends goes to the end of the line, if its client renews sessions.
  * - Znodes of kazoo and Curator count too: the recipes name their labels.
- * Before: lock.ts and other recipes. After: contender.ts, lease.ts.
  */
 import { portsOf } from '../../client/session/client-internals.js'
 import { hasCode } from '../../model/errors.js'

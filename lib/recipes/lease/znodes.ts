@@ -1,7 +1,4 @@
-/**
- * Calls that several recipes make: znodes in containers, and lists of children.
- * Before: the recipes. After: client calls.
- */
+/** Calls that several recipes make: znodes in containers, and lists of children. */
 import type { Client } from '../../client/client.js'
 import type { ClientPorts } from '../../client/session/client-internals.js'
 import { hasCode } from '../../model/errors.js'

@@ -1,7 +1,4 @@
-/**
- * A lock whose contenders stand in line: the first to ask is the first to get it, and each waits for one other.
- * Before: the locks, which say what the line is. After: wait-queue.ts.
- */
+/** A lock whose contenders stand in line: the first to ask is the first to get it, and each waits for one other. */
 import { distinctUntilChanged, map, type Observable } from 'rxjs'
 import { portsOf } from '../../client/session/client-internals.js'
 import { badArguments } from '../../client/values/client-options.js'

@@ -3,7 +3,6 @@
  * - The line is that of a lock, so kazoo's Election and Curator's LeaderSelector contend too, or else LeaderLatch.
  * - After a graceful stop the next leader waits until the function has ended. After a loss it does not.
  * - One call never runs its function twice at the same time.
- * Before: the application. After: wait-queue.ts.
  */
 import { distinctUntilChanged, map, type Observable } from 'rxjs'
 import { portsOf } from '../../client/session/client-internals.js'

@@ -2,7 +2,6 @@
  * A lock for one holder in the fleet. Fair: the first to ask is the first to get it.
  * The layout is that of Curator's InterProcessMutex. kazoo's `Lock` takes part with
  * `extra_lock_patterns=['-lock-']`.
- * Before: the application. After: fair-lock.ts.
  */
 
 import { contenderName, type RecipeOptions } from '../lease/recipe-options.js'

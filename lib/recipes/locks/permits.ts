@@ -3,7 +3,6 @@
  * - `leases/` has one ephemeral znode a permit. Whoever creates one is first in `locks/`, which is an ordinary lock.
  * - The data of `leases` are the number of permits in digits, as kazoo writes it. They are written once, by a contender
  *   that is first in `locks/`, and every grant checks them.
- * Before: semaphore.ts. After: lease.ts, contender.ts.
  */
 import { map, type Observable } from 'rxjs'
 import { op } from '../../client/calls/transaction.js'

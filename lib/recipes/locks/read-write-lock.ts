@@ -3,7 +3,6 @@
  * - The layout is that of Curator's InterProcessReadWriteLock.
  * - kazoo takes part with `WriteLock(path, extra_lock_patterns=['__READ__', '__WRIT__'])` and
  *   `ReadLock(path, extra_lock_patterns=['__WRIT__'])`.
- * Before: the application. After: fair-lock.ts.
  */
 
 import { contenderName, type RecipeOptions } from '../lease/recipe-options.js'

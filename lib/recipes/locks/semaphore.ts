@@ -3,7 +3,6 @@
  * - The layout is that of Curator's InterProcessSemaphoreV2. permits.ts has it.
  * - One contender at a time waits for free permits, and takes all that it wants in one transaction. So two contenders
  *   never wait for each other's permits.
- * Before: the application. After: permits.ts, wait-queue.ts.
  */
 import { map, type Observable } from 'rxjs'
 import { portsOf } from '../../client/session/client-internals.js'

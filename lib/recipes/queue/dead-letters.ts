@@ -1,7 +1,4 @@
-/**
- * The items of a queue that were given up, with the reason. They stay until the application decides.
- * Before: queue.ts. After: once.ts.
- */
+/** The items of a queue that were given up, with the reason. They stay until the application decides. */
 
 import { type MultiOp, op } from '../../client/calls/transaction.js'
 import { portsOf } from '../../client/session/client-internals.js'

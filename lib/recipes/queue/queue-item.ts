@@ -2,7 +2,6 @@
  * An item that a taker holds. It is done, or delivered again, or becomes a dead letter.
  * - Each of these is one transaction, which deletes the znodes of the taker too. So no item is lost or held twice.
  * - If the lease is lost before, the item is delivered again.
- * Before: queue-taker.ts. After: once.ts, lease.ts.
  */
 
 import { type DeleteStep, type MultiOp, op } from '../../client/calls/transaction.js'

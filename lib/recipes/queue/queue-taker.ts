@@ -3,7 +3,6 @@
  * - A taker that finds no free item stands in line. Only the first in line waits for items, so a new item wakes one.
  * - A newcomer leaves one free item for each taker in line. So it overtakes none, and a busy queue has no line.
  * - Takers that get in each other's way choose among more items of the same priority. So more takers take more.
- * Before: queue.ts. After: queue-view.ts, wait-queue.ts, queue-item.ts.
  */
 import { merge, NEVER, type Observable } from 'rxjs'
 import { op } from '../../client/calls/transaction.js'

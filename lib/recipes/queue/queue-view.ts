@@ -2,7 +2,6 @@
  * The names in a queue's folders, kept up to date by events. So finding the next item costs the same whatever the size.
  * - The folders are listed once, and again after a gap in the events.
  * - All takers of one `Queue` share a view. It is kept for a while after the last one.
- * Before: queue-taker.ts. After: client calls.
  */
 import { Observable, ReplaySubject, share } from 'rxjs'
 import { op } from '../../client/calls/transaction.js'

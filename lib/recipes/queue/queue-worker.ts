@@ -1,7 +1,4 @@
-/**
- * Works on the items of a queue, some at a time, until its signal aborts.
- * Before: queue.ts. After: queue-item.ts.
- */
+/** Works on the items of a queue, some at a time, until its signal aborts. */
 
 import { badArguments } from '../../client/values/client-options.js'
 import { hasCode } from '../../model/errors.js'

@@ -2,7 +2,6 @@
  * A queue of work for a fleet. An item belongs to one taker at a time, and is delivered until it is done.
  * - kazoo's LockingQueue works on the same queue: queue-layout.ts.
  * - An item is put once, even if an answer is lost.
- * Before: the application. After: queue-taker.ts, queue-item.ts, dead-letters.ts, queue-worker.ts.
  */
 import { map, type Observable } from 'rxjs'
 import { type MultiOp, op } from '../../client/calls/transaction.js'

@@ -1,7 +1,6 @@
 /**
  * When a cron expression is due. croner reads it, and loads with the first schedule.
  * - Times are ms since 1970, and arguments. croner reads no clock here.
- * Before: schedule.ts.
  */
 import { badArguments } from '../../client/values/client-options.js'
 

@@ -2,7 +2,6 @@
  * The process that runs the job of a schedule, for as long as its lease lives.
  * - Every write has a check of the lease, so a former leader changes nothing.
  * - A write is safe to repeat, because it holds the whole state.
- * Before: schedule.ts. After: schedule-state.ts, leader-time.ts.
  */
 
 import { op } from '../../client/calls/transaction.js'

@@ -2,7 +2,6 @@
  * What a schedule keeps in the tree, and what follows from it: run, wait, or give up an interrupted run.
  * - `since` settles every run that was due until then.
  * - `running` is written before a run begins. A new leader that finds it knows that the run was interrupted.
- * Before: schedule.ts, which performs the steps. After: cron-times.ts.
  */
 import type { CronTimes } from './cron-times.js'
 

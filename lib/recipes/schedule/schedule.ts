@@ -3,7 +3,6 @@
  * - The processes elect one (lead.ts). It runs the job and writes the state, with a check of its lease.
  * - The ensemble's time decides what is due, so a wrong clock of one process does no harm.
  * - Runs never overlap, unless a process has lost its lease and its job does not end. Fences are for that.
- * Before: the application. After: schedule-state.ts decides the steps, schedule-leader.ts takes them.
  */
 import { map, type Observable } from 'rxjs'
 import type { Client } from '../../client/client.js'

@@ -2,7 +2,6 @@
  * A data directory before its store is opened: the lock, the identity and the notes.
  * - A new directory stays in its first start (data-directory.ts) until the peer has an id.
  * - Data are set aside into `rejoining/`, which becomes `before-rejoin/` at the end. After a crash, `take` continues.
- * Before: compose.ts. After: level-storage.ts.
  */
 import { mkdir, readdir, readFile, rename, rm } from 'node:fs/promises'
 import path from 'node:path'

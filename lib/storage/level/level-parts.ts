@@ -1,7 +1,6 @@
 /**
  * Opens and closes the parts of a store on disk: a first start, a recovery, and the replacement of damaged data.
  * A failed opening leaves no part open.
- * Before: level-storage.ts. After: own-directory.ts, data-directory.ts, damaged-data.ts, log-store.ts, tree-store.ts.
  */
 
 /**

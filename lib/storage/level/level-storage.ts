@@ -4,7 +4,6 @@
  * - The tree is never newer than its own log explains (Z30), unless it brings a new generation with it.
  * - Calls on the tree run one at a time. The first failure anywhere stops everything (fail-stop.ts).
  * - A peer alone cannot continue after DATA_CORRUPT. A member of several calls beginRepair (damaged-data.ts).
- * Before: the host. After: level-parts.ts opens the parts; log-store.ts, tree-store.ts, durable-watermark.ts.
  */
 import { readdir, statfs } from 'node:fs/promises'
 import path from 'node:path'

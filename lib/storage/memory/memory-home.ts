@@ -1,7 +1,4 @@
-/**
- * The place of a peer with `:memory:`. It is always new, and no later process reads its notes.
- * Before: compose.ts. After: memory-storage.ts.
- */
+/** The place of a peer with `:memory:`. It is always new, and no later process reads its notes. */
 import type { Home } from '../home.js'
 import { MemoryStorage, type MemoryStorageOptions } from './memory-storage.js'
 

@@ -1,4 +1,4 @@
-/** The past states of znodes in a memory store. Before: memory-storage.ts. The rules: ../znode-history.ts. */
+/** The past states of znodes in a memory store. The rules: ../znode-history.ts. */
 
 import { piecesFor, statesIn } from '../../model/codec/history-piece.js'
 import type { HistoryPiece } from '../../model/tree/history-piece.js'

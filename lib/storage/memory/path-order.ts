@@ -1,7 +1,6 @@
 /**
  * Sorts znodes by path while they are read. One sort of a million paths would block the event loop for seconds.
  * Paths have no surrogates, so they compare as their bytes in UTF-8 do.
- * Before: memory-snapshot.ts.
  */
 
 /** So many are sorted at once. */

@@ -1,7 +1,4 @@
-/**
- * The compliance suite of lib/storage/storage.ts.
- * Before: the authors of storages, and the tests of this package's own. After: a file for each group of checks.
- */
+/** The compliance suite of lib/storage/storage.ts. */
 import { type Check, checksOf } from './check.js'
 import { StorageBench, type StorageFixture } from './storage-bench.js'
 import { checkpoint } from './storage-checkpoint.js'

@@ -1,7 +1,4 @@
-/**
- * The compliance suite of lib/platform/transport/transport.ts.
- * Before: the authors of transports, and the tests of this package's own. After: a file for each group of checks.
- */
+/** The compliance suite of lib/platform/transport/transport.ts. */
 import { type Check, checksOf } from './check.js'
 import { TransportBench, type TransportFixture } from './transport-bench.js'
 import { dialling, listening, understanding } from './transport-dialling.js'

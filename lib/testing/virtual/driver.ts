@@ -4,7 +4,6 @@
  * - Virtual time passes only while the test waits: for a time, for a condition, or for the answer to a call.
  * - When a wait is over, the test continues before the next event.
  * - Real time always passes. Conditions are checked every 5 ms.
- * Before: open-ensemble.ts. After: timeline.ts.
  */
 import { ZooKeeperError } from '../../model/errors.js'
 import { setImmediate, type Timeline, type VirtualTime } from './timeline.js'

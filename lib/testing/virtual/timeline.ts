@@ -3,7 +3,6 @@
  *
  * - Virtual events come in the order of their time. At the same time, the one added first comes first.
  * - Before the next event, all microtasks and ticks of the last one have run. So equal worlds have equal runs (R4).
- * Before: open-ensemble.ts, test/simulation. After: virtual-process.ts, virtual-network.ts, virtual-disk.ts.
  */
 
 import { ZooKeeperError } from '../../model/errors.js'

@@ -5,7 +5,7 @@
  * - After a crash, each pending operation has happened or not, at random. An append may have happened in part.
  * - After an error the content is unknown. The disk refuses writes until it is opened again (D2, D4).
  * - Damage is found at the next start, and repaired from the other members (D3).
- * Before: virtual-ensemble.ts. After: virtual-storage.ts, over storage/memory.
+ *
  * Tests of the core alone use test/simulation/world/disk/simulated-disk.ts.
  */
 import { ZooKeeperError } from '../../model/errors.js'

@@ -5,7 +5,6 @@
  * - On virtual time, equal options and equal use give equal runs, event by event (R4).
  * - The trace hash covers the bytes that arrive, the disk operations and the faults.
  * - Each purpose has a random stream of its own.
- * Before: open-ensemble.ts, test/simulation/host. After: virtual-peer.ts, virtual-network.ts, virtual-disk.ts.
  */
 import type { ProtocolOptions } from '../../core/protocol-options.js'
 import type { PeerOptions } from '../../host/options/peer-options.js'

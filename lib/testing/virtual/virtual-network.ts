@@ -5,7 +5,7 @@
  * - Bytes for a blocked direction wait, as with TCP. So does a dial.
  * - A link may survive a partition, or be half-open after it.
  * - One seeded stream decides everything random.
- * Before: virtual-ensemble.ts. After: wire.ts; the host's links dial and listen.
+ *
  * Tests of the core alone use test/simulation/world/simulated-network.ts.
  */
 import { ZooKeeperError } from '../../model/errors.js'

@@ -5,7 +5,6 @@
  * - Each process has its own clock, transport and store. After its end it reaches neither the disk nor the network.
  * - Only the disk survives the process.
  * - The clients end with the process, and get CLOSED.
- * Before: virtual-ensemble.ts. After: host/open-peer.ts.
  */
 import type { Channel } from '../../client/channel/channel.js'
 import { type Client, openClient } from '../../client/client.js'

@@ -6,7 +6,6 @@
  *   loop, the timers among them come first.
  * - After its end no event reaches it, and its timers are cancelled.
  * - Its other threads pause, sleep and end with it. Each of them can also pause alone.
- * Before: timeline.ts. After: the clock of a host; virtual-network.ts and virtual-disk.ts pass their events to `enter`.
  */
 import type { Clock } from '../../platform/clock.js'
 import { type Stall, WakefulClock } from '../../platform/suspend-aware-clock.js'

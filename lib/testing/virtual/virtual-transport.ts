@@ -1,7 +1,4 @@
-/**
- * The Transport of one process, over the simulated network (virtual-network.ts).
- * Before: virtual-peer.ts hands it to a host. After: wire.ts.
- */
+/** The Transport of one process, over the simulated network (virtual-network.ts). */
 import { ZooKeeperError } from '../../model/errors.js'
 import type { PeerId } from '../../model/ids.js'
 import type { Connection, Transport } from '../../platform/transport/transport.js'

@@ -1,4 +1,4 @@
-/** The network as one end of a connection sees it. Before: virtual-network.ts. After: wire.ts. */
+/** The network as one end of a connection sees it. */
 import type { Wire } from './wire.js'
 
 /** After this time an idle end probes whether the other end still exists. */

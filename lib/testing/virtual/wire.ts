@@ -5,7 +5,6 @@
  * - Frames arrive whole and in order. If some are lost, they are the last ones.
  * - Handlers are called in events of their own, never from within a call of an owner. `closed` comes once, and last.
  * - A receiver that pauses fills the sender's buffer. compliance/transport-checks.ts checks all this.
- * Before: virtual-network.ts makes pairs. After: the host's links.
  */
 import { ZooKeeperError } from '../../model/errors.js'
 import { invariant } from '../../model/invariant.js'

@@ -4,7 +4,6 @@
  * - A session that an attempt has opened is resumed by the next attempt, so failures leave no sessions behind.
  * - A read-only server is asked only after a round in which no server with a leader has answered.
  * - A read-only server and an ensemble do not share sessions. A session without ephemerals is replaced by a new one.
- * Before: wire-attachment.ts, through server-search.ts. After: handshake.ts.
  */
 import type { AttachOptions } from '../../client/channel/channel.js'
 import { PASSWORD_BYTES } from '../jute/records.js'

@@ -1,7 +1,4 @@
-/**
- * The options of `connect`, and their checks. All complaints come in one BAD_OPTIONS, and none shows a secret.
- * Before: connect.ts. After: open-connection.ts.
- */
+/** The options of `connect`, and their checks. All complaints come in one BAD_OPTIONS, and none shows a secret. */
 
 import { Chroot } from '../../client/values/chroot.js'
 import { type ClientOptions, type ResolvedOptions, resolveClientOptions } from '../../client/values/client-options.js'

@@ -1,6 +1,6 @@
 /**
  * Reads a connect string: `zk1:2181,zk2/app`, or `unix:/run/app.sock`.
- * Before: connect-options.ts. ZooKeeper: ConnectStringParser.
+ * ZooKeeper: ConnectStringParser.
  */
 import { ZooKeeperError } from '../../model/errors.js'
 import { validatePath } from '../../model/tree/path.js'

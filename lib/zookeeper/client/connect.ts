@@ -1,7 +1,4 @@
-/**
- * `connect`, as an application imports it. Its first call loads the rest: sockets, RxJS, the client.
- * Before: index.ts. After: open-connection.ts.
- */
+/** `connect`, as an application imports it. Its first call loads the rest: sockets, RxJS, the client. */
 import type { Client } from '../../client/client.js'
 import type { ConnectOptions } from './connect-options.js'
 

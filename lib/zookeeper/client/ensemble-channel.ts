@@ -1,7 +1,4 @@
-/**
- * The channel of one client to an ensemble by its client ports: vivarium or Apache ZooKeeper.
- * Before: open-connection.ts. After: wire-attachment.ts.
- */
+/** The channel of one client to an ensemble by its client ports: vivarium or Apache ZooKeeper. */
 import type {
   AttachOptions,
   Channel,

@@ -1,7 +1,6 @@
 /**
  * The beginning of one connection, step by step: a session, the credentials, the level of the server.
  * Each step rejects with a `Setback` when the connection ends.
- * Before: server-search.ts. After: wire-connection.ts.
  */
 
 import type { AttachOptions } from '../../client/channel/channel.js'

@@ -3,7 +3,6 @@
  *
  * A heartbeat is a `sync`. A follower that is cut off from its leader answers pings for `syncLimit` ticks, while the
  * leader expires the session. It cannot answer a `sync`, so the client moves to another server in time.
- * Before: wire-attachment.ts. After: session-lease.ts.
  */
 import type { ClientClock } from '../../client/channel/channel.js'
 import type { SyncRequest } from '../../model/messages/request.js'

@@ -4,7 +4,6 @@
  * - Behind a tunnel or NAT, a listed address may lead to another ensemble, which would get the client's credentials.
  *   So by default the list counts only once it has named the server that the client is connected to.
  * - A client with TLS learns only ports with TLS.
- * Before: open-connection.ts. After: server-list.ts.
  */
 
 import { CONFIG_PATH, textIn } from '../../client/calls/member-reads.js'

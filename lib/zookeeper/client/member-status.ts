@@ -1,7 +1,6 @@
 /**
  * Asks servers for their role and zxid by the four-letter word `srvr`. vivarium and Apache ZooKeeper answer it by
  * default, and without a session, so also while there is no quorum.
- * Before: ops/status.ts, admin/remote-member.ts. After: the sockets of jute/client/.
  */
 import { isIP } from 'node:net'
 import { clientAddressOf } from '../../model/members/member-lines.js'

@@ -1,7 +1,4 @@
-/**
- * What `connect` does: checks the options, and opens a client over a wire channel.
- * Before: connect.ts, or a simulation with ports of its own. After: ensemble-channel.ts, client/client.ts.
- */
+/** What `connect` does: checks the options, and opens a client over a wire channel. */
 import { type Client, openResolved } from '../../client/client.js'
 import { isFinal } from '../../client/session/session-end.js'
 import { ZooKeeperError } from '../../model/errors.js'

@@ -4,7 +4,7 @@
  * - The order is random, so that clients spread over the servers. The address that was used last comes last.
  * - A name is resolved anew in each round. If that fails, its last addresses are tried.
  * - The servers of the connect string stay for ever. Those of the member list come and go with it.
- * Before: server-search.ts. ZooKeeper: StaticHostProvider.
+ * ZooKeeper: StaticHostProvider.
  */
 import type { ClientRandom } from '../../client/channel/retry.js'
 import { formatServer, type Server } from './connect-string.js'

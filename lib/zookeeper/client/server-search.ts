@@ -3,7 +3,6 @@
  *
  * - Each attempt has a share of the time, so a silent server leaves time for the others.
  * - The back-off is between rounds. After `stop` no socket or timer is left.
- * Before: wire-attachment.ts. After: server-list.ts, admission.ts.
  */
 import type { AttachOptions } from '../../client/channel/channel.js'
 import { backOffMs } from '../../client/channel/retry.js'

@@ -4,7 +4,6 @@
  * - `heldUntil` moves only with proof that the leader has heard of the session. An answer of a follower is no proof.
  * - A session that has asked for an ephemeral expires here at `heldUntil`, before the ensemble deletes it (S12).
  * - Any other session expires here when no server was heard for its timeout.
- * Before: wire-attachment.ts, heartbeat.ts.
  */
 import type { ClientClock } from '../../client/channel/channel.js'
 import { leaseMs } from '../../model/clock-drift.js'

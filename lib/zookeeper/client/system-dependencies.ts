@@ -1,6 +1,6 @@
 /**
  * The sockets, names, time and chance of Node.js.
- * Before: connect.ts. The interface: wire-dependencies.ts.
+ * The interface: wire-dependencies.ts.
  */
 import { lookup } from 'node:dns/promises'
 import { connect, isIP, type Socket } from 'node:net'

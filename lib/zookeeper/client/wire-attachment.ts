@@ -3,7 +3,6 @@
  *
  * - It ends with SESSION_EXPIRED when the lease does, also while no server answers.
  * - On a read-only server it is not `serving`, and it ends when a server with a leader answers.
- * Before: ensemble-channel.ts. After: server-search.ts, heartbeat.ts, the dialects.
  */
 import type { AttachOptions, ChannelAttachment, ChannelReceiver } from '../../client/channel/channel.js'
 import type { ErrorCode } from '../../model/errors.js'

@@ -4,7 +4,7 @@
  * - All requests of one turn leave in one write. None waits for an answer to another.
  * - Callers get their answers in the order of their requests. ZooKeeper sends some early: to `auth`, and refusals.
  * - A frame that the server would not take is refused here, since the server would close the connection.
- * Before: handshake.ts, the dialects. After: wire-calls.ts, the socket. ZooKeeper: ClientCnxn.
+ * ZooKeeper: ClientCnxn.
  */
 import type { ErrorCode } from '../../model/errors.js'
 import { type ErrorResponse, errorResponse, type Response } from '../../model/messages/response.js'

@@ -5,7 +5,6 @@
  * - Only a server that has repeated the mark is sent the step `CHECK_READ` in a multi.
  * - Such a server also takes a `reconfig` with the mark and the change as JSON after its record. Text cannot say all.
  * - Such a server may get a trace context after the body of a write or sync. An earlier release ignores it.
- * Used by translate.ts, multi-records.ts, server/wire-request.ts and client/.
  */
 
 import { hasCode } from '../../model/errors.js'

@@ -1,4 +1,4 @@
-/** Converts single values between the records of the wire and `model/`. Used by translate.ts and multi-records.ts. */
+/** Converts single values between the records of the wire and `model/`. */
 
 import type { CreateRequest, SetDataRequest } from '../../model/messages/request.js'
 import type { Acl, AclEntry } from '../../model/tree/acl.js'

@@ -5,7 +5,6 @@
  * - A failed step has its code twice, in its header and in its body. The answer as a whole is no error.
  * - Each step takes bytes of its own, so the length of the frame bounds the number of steps.
  * - Results come in the order of the steps.
- * Used by translate.ts. After: core/operations/writes/multi.ts.
  */
 
 import { unreachable } from '../../model/invariant.js'

@@ -5,7 +5,7 @@
  * - The only error is PROTOCOL_ERROR.
  * - Buffers are copies, because the frame is a view onto the bytes of a socket.
  * - Bytes after the last field are ignored: a later version may add fields.
- * Before: transport/frame.ts. After: schema.ts, which reads the fields in order. ZooKeeper: BinaryInputArchive.
+ * ZooKeeper: BinaryInputArchive.
  */
 import { ZooKeeperError } from '../../model/errors.js'
 import { type SessionId, sessionIdFromWords } from '../../model/ids.js'

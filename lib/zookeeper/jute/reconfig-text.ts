@@ -3,7 +3,7 @@
  *
  * - Text that cannot be read makes a `malformed` change. The leader refuses it after its earlier checks.
  * - As in ZooKeeper, a word in place of an id or a weight is MARSHALLING_ERROR, and other errors are BAD_ARGUMENTS.
- * Before: translate.ts, calls/wire-calls.ts. After: model/members/server-lines.ts. ZooKeeper: PrepRequestProcessor.
+ * ZooKeeper: PrepRequestProcessor.
  */
 
 import type { PeerId } from '../../model/ids.js'

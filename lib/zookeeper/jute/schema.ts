@@ -3,7 +3,6 @@
  *
  * - A record is its fields in order, without tags or a length. The order in the source is the order on the wire.
  * - One description serves for reading and writing.
- * Before: records.ts.
  */
 import type { SessionId } from '../../model/ids.js'
 import type { Zxid } from '../../model/zxid.js'

@@ -4,7 +4,7 @@
  * - An unreadable body is answered by MARSHALLING_ERROR, in its turn. Only an unreadable auth packet throws.
  * - An unknown opcode is answered by UNIMPLEMENTED, in its turn. Then the connection ends.
  * - `check` alone, createSession and deleteContainer are unknown: clients do not send them (ZOOKEEPER-2623).
- * Before: server/client-connection.ts with a frame. After: the channel. The row that made a request writes its answer.
+ * The row that made a request writes its answer.
  */
 
 import { hasCode, type ReplyCode, ZooKeeperError } from '../../model/errors.js'

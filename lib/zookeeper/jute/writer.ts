@@ -4,7 +4,6 @@
  * - Bytes that `take` returned are never written again.
  * - Between frames at most a small block is kept.
  * - A frame's length is filled in when the frame ends.
- * Before: schema.ts, records.ts. After: the socket.
  */
 import { invariant } from '../../model/invariant.js'
 

@@ -3,7 +3,6 @@
  *
  * - It counts as one without a session until it asks for one. So all limits of the port hold for handshakes too.
  * - The first byte tells TLS from plain: no frame that asks for a session and no four-letter word begins with 0x16.
- * Before: client-port.ts. After: tls-handshakes.ts, client-connection.ts.
  */
 import type { Socket } from 'node:net'
 import type { Identities } from '../../model/tree/acl.js'

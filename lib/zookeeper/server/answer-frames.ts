@@ -1,6 +1,5 @@
 /**
  * Writes the frames that a client is sent. Each call writes one whole frame. translate.ts writes the bodies of answers.
- * Used by client-connection.ts.
  */
 import type { ReplyCode } from '../../model/errors.js'
 import type { SessionId } from '../../model/ids.js'

@@ -6,7 +6,6 @@
  * - An event leaves before any answer that reflects its change, because both come from one FIFO (W1).
  * - Unreadable input ends this connection only.
  * - If the client reads slowly, its requests wait. If too many wait, it is not read from, and its session may expire.
- * Before: accepted-socket.ts. After: client/channel/channel.ts, wire-request.ts, answer-frames.ts, outstanding-requests.ts.
  */
 import type { Socket } from 'node:net'
 import type { ChannelAttachment, ChannelReceiver } from '../../client/channel/channel.js'

@@ -3,7 +3,6 @@
  *
  * - A connection over a limit is closed. Existing connections are unaffected, except one that `sessionlessMax` evicts.
  * - After `close()` there is no listener, no connection and no timer.
- * Before: host (an endpoint of the peer). After: listeners.ts, admission.ts, accepted-socket.ts, client-connection.ts.
  */
 import type { Socket } from 'node:net'
 import type { Channel, ClientClock } from '../../client/channel/channel.js'

@@ -4,7 +4,6 @@
  * - While the connection takes no frames, nothing is read and no time limit runs against the client.
  * - Invalid input ends the connection.
  * - The announced length of an incomplete frame counts towards the limits of the port.
- * Before: the socket. After: client-connection.ts.
  */
 import type { Socket } from 'node:net'
 import { hasCode } from '../../model/errors.js'

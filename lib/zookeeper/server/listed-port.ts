@@ -1,7 +1,6 @@
 /**
  * A second listening port beside a configured one, while the member list names another port for this peer.
  * It listens on the configured interface, so a reconfig exposes the peer to no further network.
- * Before: listeners.ts. After: listening.ts.
  */
 import type { Listener } from '../../platform/transport/listener.js'
 import { reasonIn } from './limits/rare-warnings.js'

@@ -1,7 +1,4 @@
-/**
- * Where a client port listens: its TCP port, a second one for TLS, a Unix socket. All lead to one set of limits.
- * Before: client-port.ts. After: listening.ts, unix-socket.ts.
- */
+/** Where a client port listens: its TCP port, a second one for TLS, a Unix socket. All lead to one set of limits. */
 import { createServer, type Socket } from 'node:net'
 import type { ClientClock } from '../../client/channel/channel.js'
 import type { ResolvedClientTls } from '../../platform/auth/client-tls.js'

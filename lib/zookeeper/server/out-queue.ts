@@ -5,7 +5,6 @@
  * - Events wait until the links have sent the messages of the turn. Otherwise the watchers of a change at the leader
  *   would hold up the commit, and with it the watchers at all followers.
  * - `bytes` counts what is unsent, here and in the socket. The connection decides what to do about it.
- * Used by client-connection.ts.
  */
 import type { Socket } from 'node:net'
 import { FRAME_HEADER_BYTES } from '../../platform/transport/frame.js'

@@ -3,7 +3,6 @@
  *
  * - Requests reach the channel in their order. An answer always belongs to the first unanswered request (C2).
  * - The shared limits of the port count each request once when it arrives and once when it is over.
- * Before: client-connection.ts, which reads and writes. After: the channel.
  */
 import type { ClientClock } from '../../client/channel/channel.js'
 import { invariant } from '../../model/invariant.js'

@@ -3,7 +3,6 @@
  *
  * - Only the few bytes that may still become a word are kept.
  * - The limits for connections without a session apply: they bound its time, and the number of such connections.
- * Before: incoming-frames.ts. After: four-letter-words.ts answers.
  */
 import type { Socket } from 'node:net'
 import type { ConnectionPorts } from './connection-dependencies.js'

@@ -1,7 +1,7 @@
 /**
  * Statistics of one connection, or of all connections of a port, including those that have ended.
  * A connection reports each event to both.
- * Before: client-connection.ts. After: four-letter-words.ts. ZooKeeper: ServerStats, ServerCnxn's statistics.
+ * ZooKeeper: ServerStats, ServerCnxn's statistics.
  */
 import { ByteSizes } from '../../model/byte-sizes.js'
 import type { Zxid } from '../../model/zxid.js'

@@ -4,7 +4,6 @@
  * - The socket appears at its path with its final mode, whatever the umask is. It is made in the private directory of
  *   the lock, and then moved.
  * - A socket that a dead process has left is replaced. No other file is.
- * Before: listeners.ts. After: transport/socket-file.ts.
  */
 import { chmodSync, lstatSync, renameSync, rmSync } from 'node:fs'
 import { resolve as resolvePath } from 'node:path'

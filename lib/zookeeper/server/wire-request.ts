@@ -1,7 +1,6 @@
 /**
  * Reads a frame as a request. The first frame of a connection asks for a session.
  * The channel refuses an invalid request at once. Here it becomes a request that is refused in its turn.
- * Before: client-connection.ts. After: translate.ts has the opcodes.
  */
 import type { SessionId } from '../../model/ids.js'
 import { isTraceable } from '../../model/messages/request.js'

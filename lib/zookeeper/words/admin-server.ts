@@ -5,7 +5,7 @@
  * - An unknown command gets an answer and has no effect.
  * - A silent connection is closed after `idleTimeoutMs`.
  * - After `close()` there is no listener, no connection and no timer.
- * Before: host (an endpoint of the peer). After: commands.ts. ZooKeeper: JettyAdminServer.
+ * ZooKeeper: JettyAdminServer.
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import { Listener } from '../../platform/transport/listener.js'

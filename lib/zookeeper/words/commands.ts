@@ -2,7 +2,7 @@
  * The commands of ZooKeeper's AdminServer. Each answers with the facts of its four-letter word, as a JSON object.
  *
  * A command changes only statistics and the trace mask, and tells no data of znodes.
- * Before: admin-server.ts. After: words/server-view.ts. ZooKeeper: Commands.
+ * ZooKeeper: Commands.
  */
 import { formatZxid } from '../../model/zxid.js'
 import { NO_ZXID } from '../jute/op-codes.js'

@@ -1,7 +1,7 @@
 /**
  * The lines of `dump`: sessions, ephemerals by owner, and connections.
  * The leader lists when each session expires. Other peers know only the timeouts.
- * Before: four-letter-words.ts. ZooKeeper: SessionTrackerImpl and LearnerSessionTracker, ExpiryQueue.
+ * ZooKeeper: SessionTrackerImpl and LearnerSessionTracker, ExpiryQueue.
  */
 import type { ClientConnection } from '../server/client-connection.js'
 import type { ServerLists } from './server-facts.js'

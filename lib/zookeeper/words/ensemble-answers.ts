@@ -1,7 +1,6 @@
 /**
  * What the AdminServer's commands tell of the ensemble: its members, its leader, and the state of this peer.
  * In read-only mode a peer answers as if it had no ensemble.
- * Before: commands.ts.
  */
 import { formatZxid } from '../../model/zxid.js'
 import { hostAndPort } from '../server/listening.js'

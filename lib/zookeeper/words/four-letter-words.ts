@@ -5,7 +5,6 @@
  * - A word changes only statistics and the trace mask, and tells no data of znodes.
  * - The answers of dump, cons, stat, wchs, wchc and wchp cost more with more sessions or watches. They are answered
  *   only if the operator allows them (CVE-2017-5637).
- * Before: client-connection.ts with the first bytes.
  */
 import { formatZxid, type Zxid } from '../../model/zxid.js'
 import { NO_ZXID } from '../jute/op-codes.js'

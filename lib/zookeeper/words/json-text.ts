@@ -1,7 +1,6 @@
 /**
  * Formats JSON like ZooKeeper's AdminServer. 64-bit numbers such as session ids are written in full, which
  * `JSON.stringify` cannot do.
- * Before: admin-server.ts.
  */
 import { Fraction } from './word-text.js'
 

@@ -1,7 +1,6 @@
 /**
  * Estimates the length of a list of all ephemerals or watches before its text is made.
  * Such a list can exceed the memory, and all clients wait while it is built.
- * Used by four-letter-words.ts and words/admin-server.ts.
  */
 import type { ServerLists } from './server-facts.js'
 

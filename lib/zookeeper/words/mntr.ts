@@ -1,7 +1,4 @@
-/**
- * The figures of `mntr`, with ZooKeeper's names and in its order: those of the port, of the peer and of a leader.
- * Before: four-letter-words.ts and words/commands.ts print them.
- */
+/** The figures of `mntr`, with ZooKeeper's names and in its order: those of the port, of the peer and of a leader. */
 import type { LeadershipFacts, ServerFacts } from './server-facts.js'
 import type { ServerView } from './server-view.js'
 import { Fraction } from './word-text.js'

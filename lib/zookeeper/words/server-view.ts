@@ -1,7 +1,6 @@
 /**
  * What the operator may learn of a server, and which statistics can be reset. Four-letter words and the AdminServer's
  * commands present the same facts in two forms.
- * Before: client-port.ts makes it. After: four-letter-words.ts, words/commands.ts.
  */
 import type { SessionId } from '../../model/ids.js'
 import type { ClientConnection } from '../server/client-connection.js'

@@ -1,4 +1,4 @@
-/** What the AdminServer's commands tell of connections, sessions, ephemerals and watches. Before: commands.ts. */
+/** What the AdminServer's commands tell of connections, sessions, ephemerals and watches. */
 import { NO_ZXID } from '../jute/op-codes.js'
 import type { ClientConnection } from '../server/client-connection.js'
 import type { JsonObject } from './json-text.js'

@@ -1,7 +1,4 @@
-/**
- * The facts about a connection and its session, in the order of `cons` and of the AdminServer's `connections`.
- * Before: four-letter-words.ts, words/commands.ts.
- */
+/** The facts about a connection and its session, in the order of `cons` and of the AdminServer's `connections`. */
 import type { SessionId } from '../../model/ids.js'
 import { isAfter, ZERO, type Zxid } from '../../model/zxid.js'
 import { shortNameOf } from '../jute/op-codes.js'

@@ -3,7 +3,7 @@
  *
  * - The client must prove an identity that has all permissions at the root. Otherwise it gets no data.
  * - One snapshot is made at a time. It ends with its connection.
- * Before: admin-server.ts. After: snapshot-file.ts. ZooKeeper: SnapshotCommand, 3.9.
+ * ZooKeeper: SnapshotCommand, 3.9.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { pipeline } from 'node:stream/promises'

@@ -5,7 +5,7 @@
  *
  * - The snapshot is exact, so it needs no log. ZooKeeper's own snapshots are fuzzy.
  * - Its length is known before it is written.
- * Before: snapshot-command.ts. After: schema.ts has the grammar. ZooKeeper: FileSnap, DataTree, SnapStream.
+ * ZooKeeper: FileSnap, DataTree, SnapStream.
  */
 
 import type { SessionId } from '../../model/ids.js'

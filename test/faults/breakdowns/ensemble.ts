@@ -1,4 +1,4 @@
-/** Three member processes on loopback, with their logs. Used by breakdowns.ts and main.ts. */
+/** Three member processes on loopback, with their logs. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'

@@ -4,7 +4,6 @@
  * - Calls fail only as a fault explains. A read shows every write that the application was acknowledged (C4).
  * - No two applications hold the lock (K3).
  * - After `close()` every promise has settled, every stream has ended, and no timer or socket is left (R3).
- * Before: client-run.ts. After: beats.ts, leftovers.ts.
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Observable } from 'rxjs'

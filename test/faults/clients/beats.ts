@@ -1,7 +1,6 @@
 /**
  * Beats are numbered writes that every stream has to show. Beat 7 sets /beat to 7, and makes /beat/7 its only child.
  * Only a client that has authenticated may read them.
- * Before: client-run.ts writes beats, application.ts follows them.
  */
 import { combineLatest, concatMap, from, map, merge, type Observable, of, switchMap } from 'rxjs'
 import { op } from '../../../lib/client/calls/transaction.js'

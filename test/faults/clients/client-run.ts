@@ -3,7 +3,6 @@
  * - During the fault a beat is written, if that is possible. One application closes, and another one connects.
  * - After the fault every stream must show that beat, which proves that it has read again.
  * - Then it must show one more beat, which proves that it has its watch. Every earlier promise must have settled.
- * Before: main.ts. After: servers.ts, server-faults.ts, application.ts.
  */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Client } from '../../../lib/client/client.js'

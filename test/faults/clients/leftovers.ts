@@ -1,7 +1,4 @@
-/**
- * The timers and sockets that some code has made and not ended, also those that do not keep the process alive.
- * Used by application.ts, to see what a closed client leaves behind (R3).
- */
+/** The timers and sockets that some code has made and not ended, also those that do not keep the process alive. */
 import { AsyncLocalStorage, createHook } from 'node:async_hooks'
 import { turns } from '../../../lib/testing/compliance/until.js'
 

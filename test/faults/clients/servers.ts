@@ -1,6 +1,5 @@
 /**
  * Three server processes of vivarium or Apache ZooKeeper. Their links and client ports are behind ../network/proxy.ts.
- * Before: client-run.ts. After: server.ts, ../../support/zookeeper/apache-server.ts.
  */
 import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'

@@ -3,8 +3,6 @@
  * - The order of acknowledged writes agrees with real time.
  * - A write that begins under a newer leader is never committed by an older one.
  * - A read behind a sync never returns an older state.
- *
- * Before: ledger.ts has the answers. After: verify.ts checks again with the order that the log gives.
  */
 import type { Established } from './cluster.js'
 import type { Ledger } from './ledger.js'

@@ -1,7 +1,6 @@
 /**
  * Starts, stops, continues and kills the member processes, and keeps what they report.
  * Two things are violations: a process that ends without being killed here, and two leaders of one epoch.
- * After: member.ts.
  */
 import { type ChildProcess, fork } from 'node:child_process'
 import { join } from 'node:path'

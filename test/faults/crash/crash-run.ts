@@ -4,8 +4,6 @@
  * - In the second half all members keep everything, so the log has every write of that half.
  * - A seed fixes the kills and the writes, but not how the machine interleaves them. It finds the same bug often, not
  *   always.
- *
- * After: cluster.ts, ledger.ts, settled.ts, verify.ts.
  */
 
 import { mkdtemp, rm } from 'node:fs/promises'

@@ -2,7 +2,7 @@
  * One member of the ensemble under test, in a process of its own: a TCP peer with its data on disk, its writers and
  * observers.
  * It never exits by itself while the parent lives. The parent kills it.
- * Run by cluster.ts: `member.ts <MemberConfig as JSON>`. After: writer.ts, observers.ts.
+ * Run by cluster.ts: `member.ts <MemberConfig as JSON>`.
  */
 import type { PeerId } from '../../../lib/model/ids.js'
 import { Peer } from '../../../lib/peer.js'

@@ -3,8 +3,6 @@
  * - One reads behind a sync, again and again, and reports what it saw and when.
  * - One watches every writer's counter and every member's beat. Its streams must show the last value in the end.
  * - A session that expires is followed by another with new streams. Nothing else may end a stream.
- *
- * Before: member.ts.
  */
 import { firstValueFrom, lastValueFrom, merge, tap } from 'rxjs'
 import type { Client } from '../../../lib/client/client.js'

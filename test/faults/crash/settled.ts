@@ -1,7 +1,4 @@
-/**
- * The steps between the faults of a test: wait for all members, wait for progress, check the quiet ensemble.
- * Before: crash-run.ts, fault-run.ts. After: cluster.ts, ledger.ts.
- */
+/** The steps between the faults of a test: wait for all members, wait for progress, check the quiet ensemble. */
 import { until } from '../../../lib/testing/compliance/until.js'
 import type { Cluster } from './cluster.js'
 import type { Ledger } from './ledger.js'

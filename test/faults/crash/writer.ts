@@ -4,8 +4,6 @@
  * It reports each call as soon as it ends, and checks at once the answers about its own znodes:
  * - `/w/<n>` with its creations below, and `/w/<n>/counter`, which no other writer sets
  * - `/shared`, `/seq` and `/eph`, which all writers use
- *
- * Before: member.ts.
  */
 
 import { op } from '../../../lib/client/calls/transaction.js'

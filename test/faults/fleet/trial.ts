@@ -3,7 +3,6 @@
  * - all processes are ready, follow one leader, and list exactly the running members, with the wanted number of voters;
  * - each of them has every write that any process has ever acknowledged;
  * - no process has ended unasked.
- * After: verdict.ts, which judges the figures of a step.
  */
 import { randomBytes } from 'node:crypto'
 import { chmodSync, mkdirSync, mkdtempSync, writeFileSync } from 'node:fs'

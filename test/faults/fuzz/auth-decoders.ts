@@ -1,7 +1,6 @@
 /**
  * The decoders of TLS and SASL. stores/ has one certificate and no key, in four forms of
  * `openssl pkcs12 -export -nokeys -iter 1 -passout pass:fuzz`. Three have no MAC, so that changes reach their content.
- * Before: decoders.ts.
  */
 import { X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'

@@ -4,8 +4,6 @@
  * - A row has valid samples, how to decode and to encode again, and the errors that are allowed.
  * - `encode`: accepted input must be encoded to the same bytes (R5), because each value has one encoding.
  * - `loose`: for text that people write and an application's CBOR, it must at least not change a second time.
- *
- * After: mutator.ts, fuzz-run.ts.
  */
 import { readdirSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'

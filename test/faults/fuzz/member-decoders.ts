@@ -1,7 +1,4 @@
-/**
- * The readers of member lists. A request that they accept must give a list that every replica can read back.
- * Before: decoders.ts.
- */
+/** The readers of member lists. A request that they accept must give a list that every replica can read back. */
 import assert from 'node:assert/strict'
 import { hasCode } from '../../../lib/model/errors.js'
 import { changeComplaints, changedMembers } from '../../../lib/model/members/changed-members.js'

@@ -4,8 +4,6 @@
  * - Equal seeds and equal samples give equal inputs.
  * - An input is valid until the next one is requested.
  * - Checksums are corrected in three of four inputs (`repair`). Otherwise nothing behind a checksum would be reached.
- *
- * Before: decoders.ts has the samples. After: fuzz-run.ts.
  */
 import type { Chance } from '../crash/random.js'
 

@@ -3,8 +3,6 @@
  * fault.
  * - With a majority left, the fault lasts until the others serve again, which is measured, and then for a random time.
  * - Without a majority it lasts for a random time only.
- *
- * After: fault-run.ts measures, waits for all members, and runs the checks.
  */
 import { until } from '../../../lib/testing/compliance/until.js'
 import type { Cluster, MemberNumber } from '../crash/cluster.js'

@@ -2,7 +2,6 @@
  * The model that images are compared with: what a store must hold after a sequence of steps.
  * Contents are derived from zxids and numbers, so a step is small enough to be saved. A world is immutable, and a step
  * makes a new one.
- * Before: plan.ts makes the steps, workload.ts performs them. After: verify.ts.
  */
 import { recordOf } from '../../../lib/model/codec/record.js'
 import type { SessionId } from '../../../lib/model/ids.js'

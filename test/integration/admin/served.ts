@@ -1,4 +1,4 @@
-/** Peers in this process with an admin page on loopback, and requests to it. Used by the tests of this folder. */
+/** Peers in this process with an admin page on loopback, and requests to it. */
 import { once } from 'node:events'
 import { createServer, type IncomingHttpHeaders, type RequestListener, request } from 'node:http'
 import type { AddressInfo } from 'node:net'

@@ -1,7 +1,6 @@
 /**
  * A member of an ensemble, in a process of its own, that blocks its event loop when it is told to. Before the loop has
  * another turn, it asks its peer whether it serves, and reads.
- * Before: blocked-loop.test.ts, with the members and the port of this one.
  */
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'

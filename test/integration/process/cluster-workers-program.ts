@@ -1,6 +1,5 @@
 /**
  * Two workers of node:cluster open the same ports, one after the other. The primary reports each outcome to its parent.
- * Before: cluster-workers.test.ts, with three free ports and the path of a socket.
  */
 import cluster, { type Worker } from 'node:cluster'
 import { once } from 'node:events'

@@ -1,7 +1,6 @@
 /**
  * Uses recipes and streams very often, and tells its parent what that leaves behind. A process of its own has a heap of
  * its own.
- * Before: many-cycles.test.ts.
  */
 import { setImmediate } from 'node:timers/promises'
 import { firstValueFrom, type Observable } from 'rxjs'

@@ -1,6 +1,6 @@
 /**
  * Member 2 of two, in a process of its own, with the bridge. It prints each span as JSON, and ends with its input.
- * Used by opentelemetry.test.ts. Its arguments are the ports of both members.
+ * Its arguments are the ports of both members.
  */
 import { once } from 'node:events'
 import { BasicTracerProvider, SimpleSpanProcessor } from '@opentelemetry/sdk-trace-base'

@@ -1,6 +1,6 @@
 /**
  * All that a data directory holds, as JSON that can be compared and read: identity, epochs, the checkpoint, the log behind it, and the
- * digest of the tree that both together make. Before: make.ts writes it, golden.test.ts compares it.
+ * digest of the tree that both together make.
  */
 import { type Peer, text } from '../../../lib/index.js'
 import type { PeerId } from '../../../lib/model/ids.js'

@@ -1,7 +1,6 @@
 /**
  * Installs one version of Node.js from the npm registry, below node_modules/.cache, or finds it there.
  * The package `node` only has an install script that fetches the binary's package. That one is installed directly.
- * Used by main.ts.
  */
 import { execFile } from 'node:child_process'
 import { existsSync } from 'node:fs'

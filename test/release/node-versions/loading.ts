@@ -1,5 +1,5 @@
 /**
- * Loads the built package through its `exports`, in each way that Node.js has. Used by selection.ts.
+ * Loads the built package through its `exports`, in each way that Node.js has.
  * `npm test` does the same with the packed package. Packing and installing take long and are the same in all versions.
  */
 import { execFile } from 'node:child_process'

@@ -1,6 +1,6 @@
 /**
  * The versions of Node.js, and the tests that run with each: those that depend on the runtime.
- * The core and its simulation use only the language, so they are left out. Used by main.ts.
+ * The core and its simulation use only the language, so they are left out.
  */
 
 /** The lowest version that package.json allows, then one of each even line. Exact, so that a run can be repeated. */

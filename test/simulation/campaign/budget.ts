@@ -4,7 +4,6 @@
  * - seek.ts looks for the cells that are still empty.
  * - The campaign fails if it exceeds its processor time first.
  * - Equal code gives equal seeds. Changed code gives other seeds.
- * Used by campaign.ts and simulate.ts.
  */
 import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'

@@ -1,7 +1,4 @@
-/**
- * Sums up many runs: violations with the command that repeats each, totals, and faults by kind.
- * Before: job.ts gives the result of one run. Used by simulate.ts.
- */
+/** Sums up many runs: violations with the command that repeats each, totals, and faults by kind. */
 import { requiredCells } from './coverage.js'
 import { commandOf, type JobResult } from './job.js'
 

@@ -4,8 +4,6 @@
  * - The named points of crash-points.ts at which peers crashed are counted, too.
  * - Every cell is either required, or impossible for a reason given here.
  * - A campaign that leaves a required cell empty has not tested what it should.
- * Before: faults report the peers that they strike to the world (`struck`, `diskFault`). After: campaign.ts sums the
- * cells.
  */
 import type { PeerPhase } from '../../../lib/core/peer-status.js'
 import type { RoleName } from '../../../lib/model/messages/messages.js'

@@ -4,7 +4,6 @@
  * - A worker runs jobs of one depth only. Code compiled for the objects of both depths is slow.
  * - A worker that dies ends the whole farm with its error.
  * - This process does not end until the farm is closed.
- * After: farm-worker.ts. Used by simulate.ts and kill-mutants.ts.
  */
 import { type ChildProcess, fork } from 'node:child_process'
 import { availableParallelism } from 'node:os'

@@ -1,7 +1,4 @@
-/**
- * One run and its result as plain data, which can be sent to another process or kept in a file.
- * Used by farm.ts, campaign.ts, shrink.ts and regression.ts.
- */
+/** One run and its result as plain data, which can be sent to another process or kept in a file. */
 import { relative } from 'node:path'
 import { hostRun } from '../host/host-run.js'
 import {

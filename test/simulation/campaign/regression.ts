@@ -2,7 +2,6 @@
  * Runs that once found a violation, in regressions/*.json. `npm test` and every campaign run all of them.
  * A file has the scenario in full, and each fault by name with the effect that it had when the violation was found.
  * If a fault has another effect today, the file is only one more run.
- * Before: shrink.ts. Used by simulate.ts and seeds.test.ts.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

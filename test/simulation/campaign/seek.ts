@@ -2,8 +2,6 @@
  * Makes a scenario that looks for one cell of coverage.ts, which random runs hit once in ten thousand seeds.
  * - For a cell, only this fault waits for its moment, in an ensemble that elects and synchronises all the time.
  * - For a named point, the first peer that passes it crashes there.
- * Before: simulate.ts asks, for each cell that a campaign has left empty and for `--seek CELL`. After: strikes.ts
- * waits.
  */
 
 import { moments } from '../faults/aim.js'

@@ -4,7 +4,6 @@
  * - The best run so far violates the row. It has no more faults than any before it, and no more events than the first.
  * - Of runs tried in parallel, the first in order counts. So the number of processes matters only when time is short.
  * Source: Zeller and Hildebrandt, "Simplifying and isolating failure-inducing input".
- * Before: schedule.ts and smaller.ts. After: regression.ts saves the result.
  */
 import type { HostScenario } from '../host/host-scenario.js'
 import type { RecipeScenario } from '../recipes/recipe-scenario.js'

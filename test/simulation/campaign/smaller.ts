@@ -1,6 +1,4 @@
-/**
- * Variants of a scenario that are smaller in one respect: fewer clients, less time or fewer peers. Used by shrink.ts.
- */
+/** Variants of a scenario that are smaller in one respect: fewer clients, less time or fewer peers. */
 import type { HostScenario } from '../host/host-scenario.js'
 import type { RecipeScenario } from '../recipes/recipe-scenario.js'
 import type { Scenario } from '../scenario.js'

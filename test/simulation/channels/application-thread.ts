@@ -3,7 +3,6 @@
  * - Messages are structured clones. They keep their order, and each is an event of the receiving thread.
  * - The clocks of the two threads have different origins.
  * - The clients end with the process, and get CLOSED.
- * Before: channel-ensemble.ts, thread-place.ts. After: lib/host/thread/.
  */
 import { type Client, openClient } from '../../../lib/client/client.js'
 import type { ClientOptions } from '../../../lib/client/values/client-options.js'

@@ -1,4 +1,4 @@
-/** Checks of applications that have a process or a thread of their own. Used by the runs of hosts and of recipes. */
+/** Checks of applications that have a process or a thread of their own. */
 import { Violation } from '../checkers/violation.js'
 import type { SessionHistory } from '../host/checkers/session-history.js'
 import type { StreamHistory } from '../host/checkers/stream-history.js'

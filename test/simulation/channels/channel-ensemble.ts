@@ -1,7 +1,6 @@
 /**
  * An `Ensemble` on virtual time whose clients can also be network clients, or clients in another thread.
  * Each client lives in the process of a member, so `partition`, `pause` and `kill` of that member apply to it.
- * Before: test/integration/channels. After: client-machine.ts, application-thread.ts.
  */
 import type { Client } from '../../../lib/client/client.js'
 import type { ClientOptions } from '../../../lib/client/values/client-options.js'

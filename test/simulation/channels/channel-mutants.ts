@@ -1,7 +1,4 @@
-/**
- * Bugs planted into the network client and the thread channel for one run.
- * Before: ../host/mutants/host-mutants.ts and ../recipes/recipe-mutants.ts list them with their own.
- */
+/** Bugs planted into the network client and the thread channel for one run. */
 import { EmbeddedSessions } from '../../../lib/core/pipeline/embedded-sessions.js'
 import { PeerMailbox } from '../../../lib/host/thread/mailbox.js'
 import { ServedFeed } from '../../../lib/host/thread/served-feed.js'

@@ -1,7 +1,4 @@
-/**
- * What a run with `channel` changes: the places of its applications, and the options of its peers.
- * Before: ../host/host-run.ts, ../recipes/recipe-run.ts. After: wire-place.ts, thread-place.ts.
- */
+/** What a run with `channel` changes: the places of its applications, and the options of its peers. */
 import type { PeerOptions } from '../../../lib/host/options/peer-options.js'
 import { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import type { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.js'

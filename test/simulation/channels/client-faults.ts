@@ -1,7 +1,4 @@
-/**
- * Faults that are aimed at one application. Each ends by itself, or with `heal`.
- * Before: ../host/host-faults.ts. After: wire-place.ts, thread-place.ts.
- */
+/** Faults that are aimed at one application. Each ends by itself, or with `heal`. */
 import type { PeerId } from '../../../lib/model/ids.js'
 import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import type { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.js'

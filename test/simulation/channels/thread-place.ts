@@ -1,7 +1,4 @@
-/**
- * An application in the main thread of a process whose peer has a thread of its own.
- * Before: channel-places.ts. After: application-thread.ts.
- */
+/** An application in the main thread of a process whose peer has a thread of its own. */
 import type { Client } from '../../../lib/client/client.js'
 import type { ClientOptions } from '../../../lib/client/values/client-options.js'
 import type { SeededRandom } from '../../../lib/testing/seeded-random.js'

@@ -3,7 +3,6 @@
  * - Bytes arrive in order, cut anywhere, each piece as an event of the receiving process.
  * - A closed end still sends what was written. It answers further bytes with a reset.
  * - A receiver that does not read fills the sender's buffer.
- * Before: client-machine.ts. After: lib/zookeeper/client, lib/zookeeper/server.
  */
 import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'

@@ -1,7 +1,4 @@
-/**
- * An application on a machine of its own, which uses `connect`.
- * Before: channel-places.ts, client-faults.ts. After: client-machine.ts.
- */
+/** An application on a machine of its own, which uses `connect`. */
 
 import type { Client } from '../../../lib/client/client.js'
 import type { ClientOptions } from '../../../lib/client/values/client-options.js'

@@ -1,7 +1,6 @@
 /**
  * Z29 while members change: a peer with an empty disk may be a voter in a list that this leader has never seen.
  * So an established leader gives it history only when a quorum has answered a ping that was sent after the peer came.
- * Used by checkers.ts.
  */
 import type { Effect } from '../../../lib/core/effect.js'
 import type { Input } from '../../../lib/core/input.js'

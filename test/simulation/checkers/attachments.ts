@@ -3,7 +3,6 @@
  * - Answers come in the order of requests, each once.
  * - Every event of a watch comes before an answer that reflects the change.
  * - No event comes without a watch.
- * Before: ledger.ts and model-tree.ts. Used by checkers.ts.
  */
 import type { Effect } from '../../../lib/core/effect.js'
 import type { Input } from '../../../lib/core/input.js'

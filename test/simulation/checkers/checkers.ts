@@ -1,4 +1,4 @@
-/** Creates all checkers of a run. Used by run.ts. */
+/** Creates all checkers of a run. */
 import type { World } from '../world/world.js'
 import { AdmissionChecker } from './admission.js'
 import { AttachmentChecker } from './attachments.js'

@@ -4,7 +4,6 @@
  * - It counts as whole only when it has all entries again that it had acknowledged and that were committed when its
  *   repair began.
  * - Entries committed during the repair had a quorum without it.
- * Before: ledger.ts. Used by checkers.ts.
  */
 import type { Effect } from '../../../lib/core/effect.js'
 import type { LinkId, PeerId } from '../../../lib/model/ids.js'

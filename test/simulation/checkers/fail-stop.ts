@@ -4,7 +4,6 @@
  * - D4: no client is told that a failed write has no effect.
  * - D7: nothing is stored while the disk is full.
  * - D9: a snapshot is sent exactly as it was written.
- * Used by checkers.ts.
  */
 import type { Effect } from '../../../lib/core/effect.js'
 import type { Input, Now } from '../../../lib/core/input.js'

@@ -4,7 +4,6 @@
  * - Each promise is on a disk with a history, or with the mark of the first start.
  * - Only an established leader gives a fresh disk its first history.
  * - A disk that replaces one lost after the first commit never gets the mark.
- * Before: ledger.ts. Used by checkers.ts.
  */
 import type { Effect } from '../../../lib/core/effect.js'
 import type { Input, Now } from '../../../lib/core/input.js'

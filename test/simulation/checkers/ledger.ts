@@ -4,7 +4,6 @@
  * - CHAIN, the one committed sequence of txns
  * - REF, a reference tree that only applies CHAIN
  * It reads only what crosses a peer's boundary, its public status and its disk.
- * Used by all other checkers: they ask it, and it notifies them.
  */
 import type { Effect } from '../../../lib/core/effect.js'
 import type { Input, Now } from '../../../lib/core/input.js'

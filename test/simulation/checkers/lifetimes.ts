@@ -3,7 +3,6 @@
  * is left at the end.
  * The leader's own monotonic clock counts, from the last change that the leader applied to the znode, or from its own
  * start.
- * Used by calls.ts.
  */
 import type { Effect } from '../../../lib/core/effect.js'
 import type { Input, Now } from '../../../lib/core/input.js'

@@ -1,7 +1,4 @@
-/**
- * S6, C16: which peer may speak for a session, and until when that peer may treat the session as alive.
- * Before: ledger.ts. Used by checkers.ts.
- */
+/** S6, C16: which peer may speak for a session, and until when that peer may treat the session as alive. */
 
 import type { Effect } from '../../../lib/core/effect.js'
 import type { Input, Now } from '../../../lib/core/input.js'

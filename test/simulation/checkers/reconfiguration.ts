@@ -4,7 +4,6 @@
  * - Voters change only by a joint list, which the same members without `former` follow.
  * - A list is what a request has asked for, and its voters have a quorum that has followed this leader.
  * - A peer goes by the last list in its log. A leader commits nothing after its own removal.
- * Before: world/member-lists.ts. Used by checkers.ts.
  */
 
 import type { Replica } from '../../../lib/core/replica.js'

@@ -4,7 +4,6 @@
  * - Otherwise it reports damage or refuses to begin.
  * The checker compares with what was written to the disk and with the planned flaws. It does not rely on the store's
  * judgement.
- * Before: ledger.ts. Used by checkers.ts.
  */
 import type { Effect } from '../../../lib/core/effect.js'
 import type { Input, Now } from '../../../lib/core/input.js'

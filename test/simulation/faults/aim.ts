@@ -1,7 +1,6 @@
 /**
  * Delays a fault until some peer is in a given phase and role, such as a leader in discovery.
  * Peers spend only milliseconds in these phases, so faults at random times nearly always miss them.
- * Before: strikes.ts and faults.ts. After: coverage.ts counts what was hit.
  */
 import type { PeerPhase } from '../../../lib/core/peer-status.js'
 import type { RoleName } from '../../../lib/model/messages/messages.js'

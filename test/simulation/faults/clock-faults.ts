@@ -3,7 +3,6 @@
  * a year off or all equal.
  * - Monotonic time never goes back.
  * - Checkers judge a duration that a peer measured by that peer's own clock.
- * Before: strikes.ts. Used by faults.ts.
  */
 import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import type { SimulatedPeer } from '../world/simulated-peer.js'

@@ -3,7 +3,6 @@
  * - Only one disk at a time has damaged data, and none while another voter has no history yet.
  * - Entries whose loss may go unnoticed are also on the disks of a quorum of others.
  * - So each entry keeps a holder in every quorum, and damage that must be detected can be.
- * Before: schedule.ts gives each fault a stream of its own. Used by faults.ts.
  */
 
 import type { SeededRandom } from '../../../lib/testing/seeded-random.js'

@@ -3,7 +3,6 @@
  * It alternates from one life of the peer to the next, because the two parts have separate digests (Z31):
  * - a session that no client has opened
  * - a system znode with other data
- * Used by faults.ts and run.ts.
  */
 import type { Replica } from '../../../lib/core/replica.js'
 import type { SessionId } from '../../../lib/model/ids.js'

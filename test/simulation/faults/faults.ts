@@ -1,7 +1,4 @@
-/**
- * Causes one fault after another until it is stopped, then heals everything.
- * Before: schedule.ts gives each fault a stream of its own. Used by run.ts.
- */
+/** Causes one fault after another until it is stopped, then heals everything. */
 
 import type { PeerId } from '../../../lib/model/ids.js'
 import { SeededRandom } from '../../../lib/testing/seeded-random.js'

@@ -3,7 +3,6 @@
  * links that keep breaking, and partitions of several shapes.
  * - A link keeps the order of its messages. A broken link loses a suffix.
  * - Partitions are undone pair by pair, so two of them may overlap.
- * Before: strikes.ts. Used by faults.ts.
  */
 import type { PeerId } from '../../../lib/model/ids.js'
 import type { SeededRandom } from '../../../lib/testing/seeded-random.js'

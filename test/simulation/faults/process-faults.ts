@@ -3,7 +3,6 @@
  * slow steps.
  * - A crash loses what was not durable, and nothing else.
  * - A paused or slow peer receives everything, in order and late.
- * Before: strikes.ts. Used by faults.ts.
  */
 
 import type { SeededRandom } from '../../../lib/testing/seeded-random.js'

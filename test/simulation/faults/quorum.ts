@@ -1,6 +1,6 @@
 /**
  * A second definition of a quorum: more than half of the weight in each of more than half of the groups.
- * It is independent of lib/core/quorum. Used by the checkers, and by the faults to heal a quorum.
+ * It is independent of lib/core/quorum.
  */
 
 import type { PeerId } from '../../../lib/model/ids.js'

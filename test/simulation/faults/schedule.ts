@@ -3,8 +3,7 @@
  * - Each fault has a name, such as `fault 12`, and draws all its random numbers from a stream of that name: the time
  *   since the previous fault, its kind, target and duration.
  * - Leaving a fault out changes neither the other faults nor their times.
- * Before: the scenario's `kept` names the faults that take place. After: faults.ts, disk-faults.ts, snapshot-cuts.ts
- * and host/host-faults.ts cause them. shrink.ts leaves out those that a violation does not need.
+ * shrink.ts leaves out those that a violation does not need.
  */
 import { SeededRandom } from '../../../lib/testing/seeded-random.js'
 

@@ -1,6 +1,6 @@
 /**
  * Cuts a link while it carries a snapshot, so that only a part of the snapshot arrives.
- * The name of the fault has the number of the snapshot in the run. Used by faults.ts.
+ * The name of the fault has the number of the snapshot in the run.
  */
 import type { LinkId, PeerId } from '../../../lib/model/ids.js'
 import type { World } from '../world/world.js'

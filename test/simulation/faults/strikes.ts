@@ -2,7 +2,6 @@
  * What all families of faults share: the time of the next fault and its target.
  * - A fault is counted at the moment when it takes effect.
  * - A fault with a duration ends with the run's faults at the latest.
- * Before: faults.ts creates it. After: network-faults.ts, process-faults.ts, clock-faults.ts.
  */
 import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import type { SimulatedPeer } from '../world/simulated-peer.js'

@@ -3,7 +3,6 @@
  * - No change lowers the number of failures survived (P3).
  * - A member is removed only after its goodbye, or after `replaceAfterMs` (P4).
  * The leader learns of a fault late. So a member whose state has changed lately counts as whatever suits the change.
- * Before: list-history.ts.
  */
 
 import type { PeerId } from '../../../lib/model/ids.js'

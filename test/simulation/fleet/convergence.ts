@@ -1,4 +1,4 @@
-/** What a fleet must come to when the faults have ended (P6). Used by fleet-run.ts. */
+/** What a fleet must come to when the faults have ended (P6). */
 import { votersOf } from '../../../lib/model/members/ensemble-config.js'
 import type { LoggedList } from '../../../lib/model/members/member-list.js'
 import { sameZxid } from '../../../lib/model/zxid.js'

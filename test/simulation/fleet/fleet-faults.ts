@@ -1,7 +1,6 @@
 /**
  * What happens to a fleet: crashes, partitions, lost disks and machines, new addresses, and the deeds of operator.ts.
  * Data are destroyed only while every list that may be in force keeps a quorum. All else happens at any time.
- * Before: fleet-run.ts.
  */
 import { quorumOf } from '../../../lib/core/quorum/quorum-of.js'
 import { SeededRandom } from '../../../lib/testing/seeded-random.js'

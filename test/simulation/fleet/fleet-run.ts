@@ -1,7 +1,4 @@
-/**
- * One run of a fleet from a seed: faults, healing, convergence, and a close that leaves nothing behind.
- * Before: main.ts, fleet.test.ts. After: fleet.ts, fleet-faults.ts, fleet-workload.ts and the checkers.
- */
+/** One run of a fleet from a seed: faults, healing, convergence, and a close that leaves nothing behind. */
 import { sameZxid } from '../../../lib/model/zxid.js'
 import type { Verdict } from '../host/checkers/verdict.js'
 import { watchForUncaught } from '../host/uncaught.js'

@@ -1,4 +1,4 @@
-/** The kind of fleet that a seed stands for. Used by fleet.ts and fleet-faults.ts. */
+/** The kind of fleet that a seed stands for. */
 import { SeededRandom } from '../../../lib/testing/seeded-random.js'
 
 export const TICK_MS = 200

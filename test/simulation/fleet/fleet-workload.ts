@@ -1,7 +1,6 @@
 /**
  * The application in each process of a fleet: it creates znodes, and takes turns with the others at one lock.
  * No acknowledged znode may be lost, and the lock never has two holders (P2).
- * Before: fleet-run.ts.
  */
 import type { Client } from '../../../lib/client/client.js'
 import { ZooKeeperError } from '../../../lib/model/errors.js'

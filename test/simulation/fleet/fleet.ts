@@ -1,7 +1,4 @@
-/**
- * The machines of a fleet and their supervisor, which starts processes again and tells them each other's addresses.
- * Before: fleet-run.ts. After: lib/testing/virtual.
- */
+/** The machines of a fleet and their supervisor, which starts processes again and tells them each other's addresses. */
 
 import type { PeerOptions } from '../../../lib/host/options/peer-options.js'
 import { hasCode } from '../../../lib/model/errors.js'

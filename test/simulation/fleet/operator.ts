@@ -1,7 +1,6 @@
 /**
  * What the owner of a fleet does on purpose, by the public API: restarts, scaling, goodbyes and `reconfigure()`.
  * Each method returns whether it has begun anything.
- * Before: fleet-faults.ts.
  */
 
 import { ZooKeeperError } from '../../../lib/model/errors.js'

@@ -1,7 +1,6 @@
 /**
  * A call of an application as the checkers know it, the knowledge that all applications share, and the standing of a
  * session.
- * Before: host-calls.ts makes the call, host-workload.ts records it. After: session-history.ts judges it.
  */
 import type { ReadChildren, ReadOp, ReadValue } from '../../../lib/client/calls/read-batch.js'
 import type { ZooKeeperError } from '../../../lib/model/errors.js'

@@ -4,7 +4,7 @@
  * - Calls go through the client, a view with another root, or a handle.
  * - Some calls are aborted, and some have a short timeout.
  * - A callback of the application may throw or never settle.
- * Before: host-workload.ts. After: the client. session-history.ts hears of each call and its outcome.
+ * session-history.ts hears of each call and its outcome.
  */
 
 import { type MultiOp, op } from '../../../lib/client/calls/transaction.js'

@@ -2,7 +2,6 @@
  * The places of the applications of a run:
  * - in the process of a peer, whose life they share
  * - in a process of their own, from which they roam from peer to peer
- * Before: host-workload.ts. After: a peer's client(), or roaming-channel.ts.
  */
 import { type Client, openClient } from '../../../lib/client/client.js'
 import type { ClientOptions } from '../../../lib/client/values/client-options.js'

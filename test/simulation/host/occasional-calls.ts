@@ -7,7 +7,6 @@
  * - reads whose answers have to be new enough (`freshReads`)
  *
  * They draw from a random stream of their own, so that all other seeds keep their runs.
- * Before: host-workload.ts. After: the client; session-history.ts judges.
  */
 
 import { op } from '../../../lib/client/calls/transaction.js'

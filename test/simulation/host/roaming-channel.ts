@@ -4,7 +4,6 @@
  * - What it had sent before may still arrive at the old peer (S6).
  * - Messages of one attachment keep their order in each direction.
  * - An attachment that has ended tells the application nothing more. In the end its peer learns of it, too.
- * Before: host-places.ts. After: a peer's LocalChannels, in an event of its process.
  */
 import type {
   AttachOptions,

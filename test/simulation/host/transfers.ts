@@ -2,7 +2,6 @@
  * Transactions that move money between accounts, which they open and close (C18).
  * - The sum stays the same. So no transaction rests on an outdated balance, also of an account that was opened again.
  * - There are never more than three accounts. So no transaction rests on an outdated list of children.
- * Before: occasional-calls.ts makes the transfers, chain.ts reports each txn.
  */
 import type { Transaction } from '../../../lib/client/calls/transact.js'
 import type { SeededRandom } from '../../../lib/testing/seeded-random.js'

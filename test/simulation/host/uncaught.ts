@@ -1,7 +1,6 @@
 /**
  * R1: errors reach the application only through the documented API. Everything else that is thrown or rejected while a
  * run lasts is a violation.
- * Before: host-run.ts, ../recipes/recipe-run.ts.
  */
 import { config } from 'rxjs'
 import type { Verdict } from './checkers/verdict.js'

@@ -3,7 +3,7 @@
  * - Peers with different lists link only if one of them knows that a logged list is committed.
  * - The other one knows it from then on. Its core is told before it hears of the link.
  * - That knowledge is on the disk of the peer, and is lost with it.
- * Mirrors host/links/links.ts and host/links/known-members.ts. Used by machines.ts.
+ * Mirrors host/links/links.ts and host/links/known-members.ts.
  */
 import type { PeerStatus } from '../../../lib/core/peer-status.js'
 import type { PeerId } from '../../../lib/model/ids.js'

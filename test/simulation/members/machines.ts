@@ -4,7 +4,6 @@
  * - A removed machine is switched off as soon as the change is complete, or later, or never.
  * - A machine that returns has its old disk or an empty one.
  * - A peer starts with the first list, any later one, or that of a joiner.
- * Before: member-scenario.ts. After: link-rule.ts. Used by run.ts.
  */
 
 import type { PeerId } from '../../../lib/model/ids.js'

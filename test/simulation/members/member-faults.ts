@@ -1,7 +1,6 @@
 /**
  * Faults that wait for a change of voters: for the proposal or the commit of either of its two txns.
  * A change takes a few milliseconds, so faults at random times nearly always miss it.
- * Before: strikes.ts. Used by faults.ts.
  */
 import type { PeerId } from '../../../lib/model/ids.js'
 import type { LoggedList } from '../../../lib/model/members/member-list.js'

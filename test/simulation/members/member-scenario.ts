@@ -1,7 +1,6 @@
 /**
  * The runs of `--members`, in which members change all the time. Runs and outages are short, so that a campaign can
  * afford thousands.
- * Used by job.ts and mutants/members.ts. After: machines.ts, member-requests.ts and member-faults.ts follow the plan.
  */
 import { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import { diskFaultKinds, everyFamily, faultKinds, type ScenarioChange } from '../scenario.js'

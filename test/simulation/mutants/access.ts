@@ -1,4 +1,4 @@
-/** Mutants of identities and access checks. Used by mutants.ts. */
+/** Mutants of identities and access checks. */
 import { multi } from '../../../lib/core/operations/writes/multi.js'
 import { AttachedClient } from '../../../lib/core/pipeline/clients.js'
 import { ForwardStation } from '../../../lib/core/pipeline/forward.js'

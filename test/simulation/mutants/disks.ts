@@ -3,7 +3,6 @@
  * own row.
  * They change the core, the judgement of logs that all stores share (storage/log-validator.ts), or the simulated store,
  * which mirrors level-storage.ts.
- * Used by mutants.ts.
  */
 import { Checkpoints } from '../../../lib/core/checkpoints.js'
 import type { Effect } from '../../../lib/core/effect.js'

@@ -1,4 +1,4 @@
-/** Mutants that confirm what is not durable yet, or count entries that no peer has. Used by mutants.ts. */
+/** Mutants that confirm what is not durable yet, or count entries that no peer has. */
 
 import { Outbox } from '../../../lib/core/outbox.js'
 import type { PeerCore } from '../../../lib/core/peer.js'

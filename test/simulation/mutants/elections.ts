@@ -1,4 +1,4 @@
-/** Mutants of elections: which peer leads, in which epoch, and for how long. Used by mutants.ts. */
+/** Mutants of elections: which peer leads, in which epoch, and for how long. */
 import { FastLeaderElection } from '../../../lib/core/election/fast-leader-election.js'
 import { Outbox } from '../../../lib/core/outbox.js'
 import { LeaderDiscovery } from '../../../lib/core/zab/leader-discovery.js'

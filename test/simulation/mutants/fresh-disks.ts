@@ -1,7 +1,4 @@
-/**
- * Mutants that trust a voter without a history too much (Z29). Only runs with wiped disks find them. Used by
- * mutants.ts.
- */
+/** Mutants that trust a voter without a history too much (Z29). Only runs with wiped disks find them. */
 
 import { Founding } from '../../../lib/core/election/bootstrap.js'
 import { FastLeaderElection } from '../../../lib/core/election/fast-leader-election.js'

@@ -1,6 +1,4 @@
-/**
- * Mutants that give a learner another history than the leader's, and elections that count wrongly. Used by mutants.ts.
- */
+/** Mutants that give a learner another history than the leader's, and elections that count wrongly. */
 import { BallotBox } from '../../../lib/core/election/ballot-box.js'
 import { Outbox } from '../../../lib/core/outbox.js'
 import { History } from '../../../lib/core/zab/zab-log.js'

@@ -1,4 +1,4 @@
-/** Mutants of the removal of containers and TTL znodes. Used by mutants.ts. */
+/** Mutants of the removal of containers and TTL znodes. */
 import { reap } from '../../../lib/core/operations/writes/reap.js'
 import { PeerCore } from '../../../lib/core/peer.js'
 import { Reaper } from '../../../lib/core/pipeline/leader/reaper.js'

@@ -1,4 +1,4 @@
-/** Mutants of local sessions, and of the read-only service of a peer without a leader. Used by mutants.ts. */
+/** Mutants of local sessions, and of the read-only service of a peer without a leader. */
 
 import type { PrepareContext } from '../../../lib/core/operations/operation.js'
 import { create } from '../../../lib/core/operations/writes/create.js'

@@ -1,4 +1,4 @@
-/** The known mistakes of protocols that change their members (Z28). Used by mutants.ts. */
+/** The known mistakes of protocols that change their members (Z28). */
 import type { LeaderMembers } from '../../../lib/core/operations/operation.js'
 import { reconfig } from '../../../lib/core/operations/writes/reconfig.js'
 import { PrepareStation } from '../../../lib/core/pipeline/leader/prepare.js'

@@ -1,7 +1,4 @@
-/**
- * A bug planted into the code while a run lasts, and the rows of the invariants that it breaks.
- * Used by every file of mutants/, and by the planted bugs of host/ and scripted/.
- */
+/** A bug planted into the code while a run lasts, and the rows of the invariants that it breaks. */
 import type { Effect } from '../../../lib/core/effect.js'
 import type { Input } from '../../../lib/core/input.js'
 import { PeerCore } from '../../../lib/core/peer.js'

@@ -1,4 +1,4 @@
-/** Mutants of the statistics and limits of quotas. Used by mutants.ts. */
+/** Mutants of the statistics and limits of quotas. */
 import { Replica } from '../../../lib/core/replica.js'
 import { DataTree } from '../../../lib/core/tree/data-tree.js'
 import { Quotas } from '../../../lib/core/tree/quotas.js'

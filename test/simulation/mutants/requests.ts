@@ -1,4 +1,4 @@
-/** Mutants of the answers that clients get, and of the effects of their writes. Used by mutants.ts. */
+/** Mutants of the answers that clients get, and of the effects of their writes. */
 import type { Effect } from '../../../lib/core/effect.js'
 import { AttachedClient } from '../../../lib/core/pipeline/clients.js'
 import { LeaderRequests } from '../../../lib/core/pipeline/leader/leader-requests.js'

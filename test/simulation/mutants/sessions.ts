@@ -1,4 +1,4 @@
-/** Mutants of sessions: their lifetime, their owner, and the state that ends with them. Used by mutants.ts. */
+/** Mutants of sessions: their lifetime, their owner, and the state that ends with them. */
 
 import { PendingSessions } from '../../../lib/core/operations/pending-sessions.js'
 import { Attachments } from '../../../lib/core/pipeline/attachments.js'

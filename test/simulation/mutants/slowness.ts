@@ -1,4 +1,4 @@
-/** Mutants of peers that are slow or stand still. Used by mutants.ts. */
+/** Mutants of peers that are slow or stand still. */
 import { RequestPipeline } from '../../../lib/core/pipeline/request-pipeline.js'
 import { Handover } from '../../../lib/core/zab/handover.js'
 import { HandoverPause } from '../../../lib/core/zab/handover-pause.js'

@@ -1,6 +1,5 @@
 /**
  * Mutants of how a peer treats a state that differs from the ensemble's (Z31). Only runs with false states find them.
- * Used by mutants.ts.
  */
 import { Roles } from '../../../lib/core/roles.js'
 import { Divergence } from '../../../lib/core/zab/divergence.js'

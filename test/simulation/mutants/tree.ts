@@ -1,4 +1,4 @@
-/** Mutants of the checks of writes against the tree, and of their application. Used by mutants.ts. */
+/** Mutants of the checks of writes against the tree, and of their application. */
 
 import { ForwardStation } from '../../../lib/core/pipeline/forward.js'
 import { SyncBarrier } from '../../../lib/core/pipeline/leader/sync-barrier.js'

@@ -1,7 +1,6 @@
 /**
  * Mutants that count members instead of their weight. Three members may then pass for a quorum although their weight is
  * too small.
- * Used by mutants.ts.
  */
 import { FastLeaderElection } from '../../../lib/core/election/fast-leader-election.js'
 import { majority } from '../../../lib/core/quorum/majority.js'

@@ -1,7 +1,6 @@
 /**
  * An application with several callers of each recipe.
  * - When its client has ended, it opens another one. When its process has ended, it begins anew in the next one.
- * Before: recipe-run.ts. After: life.ts, trial.ts.
  */
 import type { ClientOptions } from '../../../lib/client/values/client-options.js'
 import type { SeededRandom } from '../../../lib/testing/seeded-random.js'

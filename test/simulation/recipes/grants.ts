@@ -4,7 +4,6 @@
  *   after a stall or a sleep.
  * - K3: no more leases are valid at a time than the recipe allows.
  * - K4: nobody overtakes an earlier waiter.
- * Before: the trials. After: ../host/checkers/chain.ts.
  */
 
 import type { Lease } from '../../../lib/recipes/index.js'

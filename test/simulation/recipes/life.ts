@@ -2,7 +2,6 @@
  * One client of an application, and what its callers may do.
  * - Nothing that a caller does after the end of its process has an effect: its calls never return.
  * - A call of a recipe fails only with the codes that it may have (K5).
- * Before: application.ts. After: the trials.
  */
 import type { Client } from '../../../lib/client/client.js'
 import { ZooKeeperError } from '../../../lib/model/errors.js'

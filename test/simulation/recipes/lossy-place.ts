@@ -1,7 +1,6 @@
 /**
  * An application in the process of a peer. Answers under way can be lost: the client then attaches again, while its
  * requests may still take effect.
- * Before: application.ts.
  */
 import type { Channel, ChannelReceiver } from '../../../lib/client/channel/channel.js'
 import { type Client, openClient } from '../../../lib/client/client.js'

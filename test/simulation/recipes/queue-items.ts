@@ -2,7 +2,6 @@
  * K7: the items of a queue, as its callers know them, compared with the one committed sequence.
  * - Each value is put once, and is in the queue at most once.
  * - It leaves only after a taker has said that it is done.
- * Before: queue-trial.ts.
  */
 import { parentOf } from '../../../lib/model/tree/path.js'
 import type { QueueItem } from '../../../lib/recipes/index.js'

@@ -1,7 +1,4 @@
-/**
- * The ensemble of one run: real peers with short times, small logs and clocks that drift.
- * Before: recipe-run.ts.
- */
+/** The ensemble of one run: real peers with short times, small logs and clocks that drift. */
 
 import type { PeerId } from '../../../lib/model/ids.js'
 import type { Logger } from '../../../lib/platform/logger.js'

@@ -1,7 +1,6 @@
 /**
  * Bugs planted into clients and recipes for one run, and the rows that they break.
  * Recipes are functions, which cannot be replaced. So most bugs are in what a recipe gets from its client.
- * Before: recipe-run.ts plants them.
  */
 import { map } from 'rxjs'
 import type { MultiOp } from '../../../lib/client/calls/transaction.js'

@@ -3,7 +3,6 @@
  * - Faults happen while applications use every recipe.
  * - Everything is healed. Every call must end (K5), and what each recipe promises of a quiet ensemble must come about.
  * - Everything closes, and nothing may be left (K6, R3).
- * Before: ../campaign/job.ts. After: application.ts, trial.ts.
  */
 import type { PeerCore } from '../../../lib/core/peer.js'
 import type { PeerId } from '../../../lib/model/ids.js'

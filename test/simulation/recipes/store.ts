@@ -2,7 +2,6 @@
  * K1: a resource outside the ensemble that refuses fences lower than the highest it has seen.
  * - Writes arrive late, also those of holders that have died or lost their lease.
  * - `overtaken` counts the writes that a store without fences would have taken from a former holder.
- * Before: the trials.
  */
 import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import type { Timeline } from '../../../lib/testing/virtual/timeline.js'

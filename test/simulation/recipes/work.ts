@@ -1,4 +1,4 @@
-/** What holders do with a lease, whichever recipe it is from. Used by the trials. */
+/** What holders do with a lease, whichever recipe it is from. */
 import type { Chain } from '../host/checkers/chain.js'
 import type { Held } from './grants.js'
 import type { Store } from './store.js'

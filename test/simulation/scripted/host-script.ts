@@ -3,7 +3,6 @@
  * - Each step waits for its condition.
  * - chain.ts checks that the cores deliver one sequence, which contains all that a disk has acknowledged.
  * - `end()` closes all peers and checks that nothing is left (R3).
- * Before: the stories. After: lib/testing/virtual.
  * Mirrors script.ts.
  */
 import type { Client } from '../../../lib/client/client.js'

@@ -1,7 +1,4 @@
-/**
- * The record of a story: every message as sent and as heard, every change of a disk, and every effect.
- * Used by script.ts.
- */
+/** The record of a story: every message as sent and as heard, every change of a disk, and every effect. */
 import type { Effect } from '../../../lib/core/effect.js'
 import type { Input } from '../../../lib/core/input.js'
 import type { LinkId } from '../../../lib/model/ids.js'

@@ -4,7 +4,6 @@
  * - A step that is not reached is an Error. A broken promise is a Violation. So a story fails only for the right
  *   reason.
  * - Messages or writes that are held back wait until they are released. Messages behind them on the link wait, too.
- * Before: played.ts makes tests of stories. After: world/world.ts.
  */
 import type { Effect } from '../../../lib/core/effect.js'
 import type { PeerId } from '../../../lib/model/ids.js'

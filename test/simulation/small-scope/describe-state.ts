@@ -3,7 +3,6 @@
  * - The text has everything that an object holds, by value and in order, because the order of a Map may matter.
  * - An instance of a class that occurs again is written as its number, which ends cycles.
  * - Functions are left out, because those of the core hold only other parts of the core.
- * Used by local-states.ts and state.ts.
  */
 import { createHash } from 'node:crypto'
 

@@ -5,7 +5,6 @@
  * - A remembered step has the effects of the real one.
  * Some steps also run from a second path to the same state, and must have the same effects. This tests
  * describe-state.ts.
- * Used by small-world.ts.
  */
 import type { Effect } from '../../../lib/core/effect.js'
 import type { Input } from '../../../lib/core/input.js'

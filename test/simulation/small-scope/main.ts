@@ -6,7 +6,6 @@
  * - --changes N adds a fourth peer and N requests: from three voters to four, and back to any three.
  * - --all searches one state after the other instead of random parts. It ends only if the scope is small enough.
  * - --mutant plants a bug of test/simulation/mutants.
- * After: search.ts.
  */
 import { parseArgs } from 'node:util'
 import { mutants } from '../mutants/mutants.js'

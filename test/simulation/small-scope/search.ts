@@ -5,7 +5,6 @@
  *   the last steps of one path.
  * - The search ends with the first violation and the events that lead to it, or when enough states or all of them are
  *   seen.
- * Before: main.ts. After: small-world.ts gives the events, checks.ts judges the states.
  */
 import { createHash } from 'node:crypto'
 import { SeededRandom } from '../../../lib/testing/seeded-random.js'

@@ -1,7 +1,4 @@
-/**
- * The changes of members in the small world: peer 4 joins three voters, and then any of the four leaves.
- * Used by small-world.ts.
- */
+/** The changes of members in the small world: peer 4 joins three voters, and then any of the four leaves. */
 import type { PeerStatus } from '../../../lib/core/peer-status.js'
 import type { PeerId } from '../../../lib/model/ids.js'
 import type { EnsembleConfig } from '../../../lib/model/members/ensemble-config.js'

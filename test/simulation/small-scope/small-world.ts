@@ -6,7 +6,6 @@
  * - Limited by the scope: a client asks for a session (a transaction), a peer crashes, a peer is cut off, a timer goes
  *   off, an operator changes the members.
  * - After a crash, the disk has done either none or all of its outstanding operations.
- * Before: local-states.ts runs the cores, state.ts has the values. Used by search.ts.
  */
 
 import type { Effect } from '../../../lib/core/effect.js'

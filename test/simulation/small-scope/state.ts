@@ -1,7 +1,6 @@
 /**
  * The parts of the small world as immutable values: peers with their disks, links with their messages, and the
  * knowledge of an observer that sees everything.
- * Before: small-world.ts makes one state of another. After: checks.ts judges the states, search.ts recognises them.
  */
 import type { Effect } from '../../../lib/core/effect.js'
 import type { ClientId, LinkId, PeerId, SessionId } from '../../../lib/model/ids.js'

@@ -3,7 +3,6 @@
  *
  * Always holds: no line has a time, a session or a number of an operation. What several peers do at one moment is one
  * line. So the text changes with the protocol, and with nothing else.
- * Used by stories.ts.
  */
 import type { Effect } from '../../../lib/core/effect.js'
 import type { Input } from '../../../lib/core/input.js'

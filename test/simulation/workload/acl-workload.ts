@@ -3,7 +3,6 @@
  * identities.
  * A request that depends on a new ACL or identity follows at once, which exposes a check against an outdated state.
  * All choices come from a stream of its own.
- * Before: `acl` of scenario.ts asks for it. Used by workload.ts.
  */
 
 import { ANY_VERSION, type CreateRequest, type MultiStep, type Request } from '../../../lib/model/messages/request.js'

@@ -1,7 +1,6 @@
 /**
  * Additional requests of runs with containers and TTL znodes, or with quotas.
  * One additional client sends them, with random numbers of its own. So the other clients behave as they do without it.
- * Used by workload.ts.
  */
 
 import { ANY_VERSION, type CreateRequest, type MultiStep, type Request } from '../../../lib/model/messages/request.js'

@@ -2,7 +2,6 @@
  * The clients of a run. They make several calls of every kind at a time on a few paths, watch, move between peers, and
  * close and open sessions.
  * The data of every write is unique, which exposes a write that took effect twice.
- * After: requests.ts and acl-workload.ts make special requests. Used by run.ts.
  */
 
 import type { ErrorCode } from '../../../lib/model/errors.js'

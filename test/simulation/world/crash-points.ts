@@ -2,7 +2,6 @@
  * The named points in a peer's life at which a test can ask for a crash:
  * - before and after each message it sends, each write, and each role it takes
  * - between a write and the news that it is durable
- * Used by simulated-peer.ts, which reports each point that it passes.
  */
 import type { Effect } from '../../../lib/core/effect.js'
 import type { Input } from '../../../lib/core/input.js'

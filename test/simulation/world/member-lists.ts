@@ -1,7 +1,6 @@
 /**
  * Every member list that a leader has proposed, as an observer that sees everything knows them.
  * It reads only proposals, so it does not depend on the list that a peer believes in.
- * Before: checkers/ledger.ts reports proposals and commits. After: quorum.ts, the checkers and the faults.
  */
 
 import type { PeerId } from '../../../lib/model/ids.js'

@@ -2,7 +2,6 @@
  * The alarm of a simulated peer, by the peer's own clock.
  * - Setting it replaces the time set before.
  * - It goes off late, never early.
- * Used by simulated-peer.ts.
  */
 import type { SimulatedPeer } from './simulated-peer.js'
 import type { World } from './world.js'

@@ -1,7 +1,6 @@
 /**
  * Divides the test files among lanes: mocha processes that run side by side. Most tests on real time wait, so three
  * lanes fit on two cores. Every file is in one lane.
- * Used by main.ts, and by ../free-ports.ts, which gives each lane its own ports.
  */
 
 /** A file is in the first lane that has a beginning of its path below test/. The lanes should take equally long. */

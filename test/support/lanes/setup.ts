@@ -1,4 +1,4 @@
-/** What mocha loads in each lane before the tests. Used by main.ts. */
+/** What mocha loads in each lane before the tests. */
 import fc from 'fast-check'
 import { currentCode, firstSeedOf } from '../../simulation/campaign/budget.js'
 import { lanes } from './lanes.js'

@@ -1,7 +1,4 @@
-/**
- * Plays one sequence on both sides, step by step, and reports the first difference. Shortens a sequence that fails.
- * Before: main.ts, differential.test.ts. After: side.ts, compare.ts.
- */
+/** Plays one sequence on both sides, step by step, and reports the first difference. Shortens a sequence that fails. */
 import { allowedFor } from './allowed.js'
 import { Correspondence, difference } from './compare.js'
 import { type Step, sequenceOf } from './sequence.js'

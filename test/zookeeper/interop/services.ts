@@ -1,7 +1,6 @@
 /**
  * Services of three teams, each a process of its own: in Python with kazoo, in Java with Curator, in Node.js with
  * vivarium. They do the same (turns.ts).
- * Used by the tests beside, and by benchmarks/questions/locks.ts.
  */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'

@@ -1,7 +1,6 @@
 /**
  * What a service in any language does in these tests: it takes a grant several times, and writes a ledger while it
  * holds it (ledger.ts). This file is the service in Node.js. contender.py and Contender.java do the same.
- * Before: contender.ts, benchmarks/load/embedded/embedded.ts.
  */
 import { setTimeout } from 'node:timers/promises'
 import { type Client, text } from '../../../lib/index.js'

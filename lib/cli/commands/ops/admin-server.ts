@@ -1,7 +1,4 @@
-/**
- * The HTTP server of `vivarium admin`. It starts also while the ensemble is down: the page says what is wrong.
- * Before: ops/admin.ts. After: admin/admin-service.ts, admin/remote-members.ts.
- */
+/** The HTTP server of `vivarium admin`. It starts also while the ensemble is down: the page says what is wrong. */
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { createServer } from 'node:http'

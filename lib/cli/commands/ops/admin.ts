@@ -1,4 +1,4 @@
-/** `vivarium admin`. After: admin-server.ts serves the page. */
+/** `vivarium admin`. */
 import { command } from '../../command.js'
 import { serverFlags } from '../../server-flags.js'
 

@@ -1,6 +1,6 @@
 /**
  * `vivarium backup`, `verify` and `restore`.
- * After: ../../migration/backup.ts, ../../migration/restore.ts. docs/backup-and-recovery.md.
+ * docs/backup-and-recovery.md.
  */
 import { command } from '../../command.js'
 import { directoryFlags } from '../../migration/import-flags.js'

@@ -1,6 +1,6 @@
 /**
  * `vivarium inspect`, `fsck` and `recover`: the commands for the data directory of a stopped peer.
- * After: the files of these names in the folder above. docs/backup-and-recovery.md.
+ * docs/backup-and-recovery.md.
  */
 import { hasCode } from '../../../model/errors.js'
 import { command } from '../../command.js'

@@ -1,7 +1,4 @@
-/**
- * The ensemble of `vivarium dev`: peers in one process, linked in memory, each with a client port.
- * Before: ops/dev.ts. After: peer.ts, transports/memory.
- */
+/** The ensemble of `vivarium dev`: peers in one process, linked in memory, each with a client port. */
 import { existsSync, mkdirSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { combineLatest, fromEvent, takeUntil } from 'rxjs'

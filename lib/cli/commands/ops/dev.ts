@@ -1,4 +1,4 @@
-/** `vivarium dev`. After: dev-ensemble.ts runs the peers. */
+/** `vivarium dev`. */
 import { command, refuse } from '../../command.js'
 import { jsonFlag, variableOf } from '../../server-flags.js'
 

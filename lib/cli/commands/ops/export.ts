@@ -1,4 +1,4 @@
-/** `vivarium export`. After: migration/ensemble-reader.ts, migration/export-file.ts. docs/zookeeper.md. */
+/** `vivarium export`. docs/zookeeper.md. */
 import { command, OPTIONAL_PATH } from '../../command.js'
 import { serverFlags } from '../../server-flags.js'
 

@@ -1,4 +1,4 @@
-/** `vivarium import`. After: import-source.ts reads a copy, and import-targets.ts writes it. docs/zookeeper.md. */
+/** `vivarium import`. docs/zookeeper.md. */
 import { validatePath } from '../../../model/tree/path.js'
 import { command, refuse } from '../../command.js'
 import {

@@ -3,7 +3,6 @@
  *
  * - The command ends when the peer ends. A signal closes the peer gracefully.
  * - The data lie in the folder `vivarium` of dataDir, beside `myid`. ZooKeeper's own files there are not touched.
- * Before: main.ts. After: peer.ts, transports/tcp.
  */
 import { existsSync, mkdirSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'

@@ -1,4 +1,4 @@
-/** `vivarium serve`. After: run-server.ts runs the peer. docs/zoo-cfg.md. */
+/** `vivarium serve`. docs/zoo-cfg.md. */
 import { command } from '../../command.js'
 import { listenForStop } from '../../stop-signal.js'
 

@@ -1,7 +1,4 @@
-/**
- * `vivarium status`: the role, epoch, zxid and lag of each member.
- * After: zookeeper/client/member-status.ts asks one server.
- */
+/** `vivarium status`: the role, epoch, zxid and lag of each member. */
 import { readUpgrade } from '../../../host/members/confirm-upgrade.js'
 import { describeUpgrade } from '../../../host/status/upgrade-report.js'
 import { connect } from '../../../zookeeper/client/connect.js'

@@ -3,7 +3,6 @@
  * - No file is changed.
  * - The result is the exact state after one txn. The logs must reach every txn of which a snapshot has a trace.
  * - Where ZooKeeper has recorded the digest of that state, the result has the same one.
- * Before: cli/migration/import-source.ts. After: data-files.ts, snapshot-reader.ts, replay.ts.
  */
 import { ZooKeeperError } from '../../../model/errors.js'
 import { parentOf, validatePath } from '../../../model/tree/path.js'

@@ -1,7 +1,7 @@
 /**
  * Finds the files of an Apache ZooKeeper: `snapshot.ZXID`, `log.ZXID` and `acceptedEpoch`, in a folder `version-2`.
  * A snapshot is named after the last txn before its start, a log after its first txn.
- * Used by data-dir.ts. ZooKeeper: FileTxnSnapLog.
+ * ZooKeeper: FileTxnSnapLog.
  */
 import { readdir, readFile } from 'node:fs/promises'
 import path from 'node:path'

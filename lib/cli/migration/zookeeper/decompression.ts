@@ -1,6 +1,6 @@
 /**
  * Reads the bytes of a snapshot. The file's extension names its `snapshot.compression.method`: none, `gz` or `snappy`.
- * Used by snapshot-reader.ts. ZooKeeper: SnapStream.
+ * ZooKeeper: SnapStream.
  */
 import { readFile, stat } from 'node:fs/promises'
 import { gunzipSync } from 'node:zlib'

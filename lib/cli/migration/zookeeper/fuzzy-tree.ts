@@ -5,7 +5,7 @@
  * - A change of a missing znode is dropped. A later txn deletes that znode.
  * So the tree is exact once the txns reach the end of the snapshot. Until then a znode may lack its parent, which
  * core/tree/data-tree.ts does not allow.
- * Before: snapshot-reader.ts, logged-txn.ts. After: data-dir.ts. ZooKeeper: DataTree.processTxn.
+ * ZooKeeper: DataTree.processTxn.
  */
 import { AclTable } from '../../../core/tree/acl-table.js'
 import { Ephemerals } from '../../../core/tree/ephemerals.js'

@@ -5,7 +5,7 @@
  *
  * - A torn tail is an unfinished record with no intact record after it. The server has not acknowledged it.
  * - Every other unreadable record is damage.
- * Before: replay.ts. After: logged-txn.ts. ZooKeeper: FileTxnLog.
+ * ZooKeeper: FileTxnLog.
  */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
 import { ZooKeeperError } from '../../../model/errors.js'

@@ -1,6 +1,6 @@
 /**
  * Decodes a txn in the log of Apache ZooKeeper 3.4 or later: a header, a body by its type, and perhaps a digest.
- * Before: log-file.ts. After: fuzzy-tree.ts. ZooKeeper: SerializeUtils.deserializeTxn, module `txn` of zookeeper.jute.
+ * ZooKeeper: SerializeUtils.deserializeTxn, module `txn` of zookeeper.jute.
  */
 
 import type { SessionId } from '../../../model/ids.js'

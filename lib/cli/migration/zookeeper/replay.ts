@@ -1,6 +1,6 @@
 /**
  * Replays ZooKeeper's logs on a snapshot. It never skips a txn: damage and gaps between zxids end the import.
- * Before: data-dir.ts. After: log-file.ts, fuzzy-tree.ts. ZooKeeper: FileTxnSnapLog.fastForwardFromEdits.
+ * ZooKeeper: FileTxnSnapLog.fastForwardFromEdits.
  */
 
 import { hasCode, ZooKeeperError } from '../../../model/errors.js'

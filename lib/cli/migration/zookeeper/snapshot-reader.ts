@@ -4,7 +4,7 @@
  *   header · sessions · ACLs · znodes · end · seal [· digest · seal] [· last zxid · seal]
  *
  * A snapshot is fuzzy: the server applies txns while it writes, so each znode is of another moment.
- * Before: data-dir.ts. After: fuzzy-tree.ts. zookeeper/words/snapshot-file.ts writes the format. ZooKeeper: FileSnap.
+ * zookeeper/words/snapshot-file.ts writes the format. ZooKeeper: FileSnap.
  */
 
 import { MEMBERS_PATH } from '../../../model/members/member-list.js'

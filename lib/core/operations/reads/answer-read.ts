@@ -1,7 +1,6 @@
 /**
  * Answers a read from this peer's own replica. The answer's zxid is the replica's.
  * The watch is registered in the same step, so no change falls between the answer and the watch (W2).
- * Before: pipeline/request-stages.ts, in the session's order.
  */
 import type { ReadRequest } from '../../../model/messages/request.js'
 import type { Answer, ReadContext, ReadOperation } from '../operation.js'

@@ -1,7 +1,6 @@
 /**
  * Estimates the bytes of a read's answer before it is built. The answer to a short request could fill the memory, and
  * all other clients would wait while it is built.
- * Used by the reads whose answers grow with the tree: multi-read.ts, get-children.ts, get-ephemerals.ts.
  */
 import type { ReadStepResponse } from '../../../model/messages/response.js'
 

@@ -1,7 +1,7 @@
 /**
  * Limits how much longer an ACL gets when it is stored. An `auth` entry stands for all identities of the client, so a
  * short request could produce a large txn (R2).
- * Used by create.ts and set-acl.ts. multi.ts has one budget for all steps.
+ * multi.ts has one budget for all steps.
  */
 
 import { ACL_GROWTH_MAX, aclGrowth } from '../../../model/messages/request-check.js'

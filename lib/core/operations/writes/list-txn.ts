@@ -1,7 +1,6 @@
 /**
  * The txn that puts a member list into the log. quorum/member-lists.ts says what it means for the quorums.
  * - Every such txn writes the znode with the list. The first txn of a change also writes `/zookeeper/config`.
- * Before: reconfig.ts for a client, leader/prepare.ts for the leader itself.
  */
 
 import { MAX_PEER_ID, type PeerId } from '../../../model/ids.js'

@@ -3,7 +3,7 @@
  * - Exceeding a hard limit refuses the write if the leader's `enforceQuota` is on. Exceeding a soft limit only warns.
  * - If there is a hard limit, the soft limit is ignored.
  * - Pending writes do not count, so together they may overshoot, as in ZooKeeper.
- * Used by create.ts and set-data.ts on the leader. ZooKeeper: ZooKeeperServer.checkQuota.
+ * ZooKeeper: ZooKeeperServer.checkQuota.
  */
 import type { PrepareContext } from '../operation.js'
 

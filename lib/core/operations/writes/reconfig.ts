@@ -1,6 +1,6 @@
 /**
  * reconfig: changes the members, one change at a time (Z28). The checks run in ZooKeeper's order.
- * After: list-txn.ts. ZooKeeper: PrepRequestProcessor, OpCode.reconfig.
+ * ZooKeeper: PrepRequestProcessor, OpCode.reconfig.
  */
 
 import { changeComplaints, changedMembers } from '../../../model/members/changed-members.js'

@@ -1,7 +1,6 @@
 /**
  * Versions of znodes are signed 32-bit numbers. `version` counts setData, `aversion` counts setAcl.
  * After 2147483647 comes −2147483648. −1 is skipped, since it means "any" in a request (ZOOKEEPER-4743).
- * Used by the operations with a conditional version.
  */
 import { ANY_VERSION } from '../../../model/messages/request.js'
 

@@ -2,8 +2,7 @@
  * The leader's side of all requests, from its own clients and from learners. It prepares and proposes writes, answers
  * syncs, moves and expires sessions, and deletes unused containers and expired TTL znodes.
  * There is one instance per leadership, made when it is established and every committed txn is applied.
- * Before: request-stages.ts here, forward.ts on a learner.
- * After: zab/leader-broadcast.ts. Answers leave through `LeaderAnswers`.
+ * Answers leave through `LeaderAnswers`.
  */
 import type { RefusalCode } from '../../../model/errors.js'
 import type { PeerId, SessionId } from '../../../model/ids.js'

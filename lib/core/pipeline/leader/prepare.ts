@@ -4,7 +4,6 @@
  * - Requests are prepared in the order of arrival.
  * - A session's requests are taken from one peer only, the one where it was last created or revalidated (S6).
  * - Every request taken here gets a zxid, even if it fails (C7). A refusal is sent at once, in the order of the link.
- * Before: a local client's request, or forward.ts of a learner. After: zab/leader-broadcast.ts.
  */
 import type { RefusalCode } from '../../../model/errors.js'
 import type { PeerId, SessionId } from '../../../model/ids.js'

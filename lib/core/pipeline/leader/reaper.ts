@@ -5,7 +5,7 @@
  * - A TTL znode is unused when it has no children and its data are older than its TTL, by this peer's monotonic clock
  *   (tree/lifetime-ages.ts).
  * - Each deletion is checked again when it is prepared, against the state after all earlier proposals.
- * Before: leader/leader-requests.ts asks in every step. After: writes/reap.ts. ZooKeeper: ContainerManager.
+ * ZooKeeper: ContainerManager.
  */
 
 import type { ReapRequest } from '../../../model/messages/request.js'

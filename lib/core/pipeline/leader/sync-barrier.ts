@@ -3,7 +3,6 @@
  * - Everything proposed before it is committed.
  * - A quorum has answered a heartbeat that was sent after the sync arrived, so this peer still leads.
  * ZooKeeper is less strict: a deposed leader may answer there (ZOOKEEPER-2136).
- * Used by leader-requests.ts.
  */
 import type { PeerId, SessionId } from '../../../model/ids.js'
 import { isAtMost, type Zxid } from '../../../model/zxid.js'

@@ -2,7 +2,6 @@
  * The spans of one leadership: one for each request that came with a trace context.
  * - A request without a context causes no effect.
  * - Each span that begins also ends: at its commit, its answer or the end of the leadership.
- * Before: leader-requests.ts. After: the effects `spanBegan` and `spanEnded`.
  */
 import type { ReplyCode } from '../../../model/errors.js'
 import type { PeerId } from '../../../model/ids.js'

@@ -4,7 +4,7 @@
  *   of txns cannot go back.
  * - If it stays ahead for BELIEVED_MS, it is followed: the machine slept, or the clock was corrected.
  * - The wall clock at the start of a leadership is trusted, since there is nothing to compare it with.
- * Used by prepare.ts. Leases and expiry never use the wall clock.
+ * Leases and expiry never use the wall clock.
  */
 import type { Now } from '../../input.js'
 

@@ -3,7 +3,6 @@
  *
  * - The peer's thread never waits for the application's, so the two cannot deadlock.
  * - One call is open at most. After a timeout, calls fail at once until the late answer has come.
- * Before: ../threaded-peer.ts. After: ../synchronous-reads.ts has the answers.
  */
 import { type MessagePort, receiveMessageOnPort } from 'node:worker_threads'
 import { ZooKeeperError } from '../../../model/errors.js'

@@ -1,7 +1,4 @@
-/**
- * `Peer.open({ thread: true })`, in the application's thread. If it rejects, the peer's thread has ended.
- * Before: lib/peer.ts. After: peer-worker.ts, ../threaded-peer.ts.
- */
+/** `Peer.open({ thread: true })`, in the application's thread. If it rejects, the peer's thread has ended. */
 import { listensAt } from '../../../../transports/blueprint.js'
 import { guardLogger } from '../../../platform/logger.js'
 import { takeTransport } from '../../links/taken-transports.js'

@@ -1,7 +1,6 @@
 /**
  * A message port that takes turns with timers and I/O. Node.js delivers up to 1000 messages in a row, also those that
  * arrive meanwhile. Two threads that keep answering each other would then get no timer, and so no heartbeat.
- * Before: a `MessagePort`. After: ../mailbox.ts, blocking-calls.ts.
  */
 import type { ThreadPort } from '../mailbox.js'
 

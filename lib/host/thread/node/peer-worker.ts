@@ -1,7 +1,6 @@
 /**
  * Starts the worker thread of a peer, and sees to its end. The thread is ended from here when its peer has released
  * everything. Any other end is a death: an uncaught error, no memory left, `terminate()`.
- * Before: open-thread.ts. After: worker-main.ts.
  */
 import { MessageChannel, Worker } from 'node:worker_threads'
 import { ZooKeeperError } from '../../../model/errors.js'

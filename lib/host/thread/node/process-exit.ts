@@ -1,7 +1,6 @@
 /**
  * Ends the threads of open peers between two of their turns when the process exits. Node.js would interrupt them
  * anywhere. LevelDB's binding loses an iterator whose creation is interrupted, and then aborts the process.
- * Before: peer-worker.ts. After: worker-main.ts answers `exit`.
  */
 import { hasCode } from '../../../model/errors.js'
 import type { Ask } from '../synchronous-reads.js'

@@ -1,7 +1,6 @@
 /**
  * Finds worker-main.ts for a new thread, in each form that this package runs in: ES modules, CommonJS, TypeScript
  * sources, or inlined into a bundle. A bundle has no such file, so its thread runs the installed package.
- * Before: peer-worker.ts. After: worker-main.ts.
  */
 import { createRequire } from 'node:module'
 import { pathToFileURL } from 'node:url'

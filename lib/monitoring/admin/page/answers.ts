@@ -1,7 +1,6 @@
 /**
  * What the server of the admin page sends to its script, as JSON. Both sides are compiled against these types.
  * Times are wall-clock milliseconds. Zxids are hexadecimal text with `0x`.
- * Before: monitoring/admin/views/views.ts. After: main.ts.
  */
 import type { InspectedSession, Inspections, RoleChange, Rows } from '../../../model/messages/inspection.js'
 

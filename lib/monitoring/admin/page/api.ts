@@ -1,7 +1,4 @@
-/**
- * The requests of the page, all to its own origin. The token stays in this tab's session storage.
- * Before: the views, live.ts. After: admin/admin-service.ts.
- */
+/** The requests of the page, all to its own origin. The token stays in this tab's session storage. */
 import type { Answers, Failure } from './answers.js'
 import type { Parameters } from './route.js'
 

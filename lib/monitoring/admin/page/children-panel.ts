@@ -1,7 +1,6 @@
 /**
  * The children of a znode, a page at a time. The server filters and cuts, so 100,000 children cost the page no more
  * than a hundred. The arrow keys move through the rows.
- * Before: tree-screen.ts.
  */
 import type { ChildrenView, TreeView } from './answers.js'
 import { button, type Content, h, update } from './dom.js'

@@ -1,7 +1,4 @@
-/**
- * Makes and updates elements. A string always becomes a text node, so no content can become markup.
- * Used by every view.
- */
+/** Makes and updates elements. A string always becomes a text node, so no content can become markup. */
 
 export type Content = Node | string | undefined | false | readonly Content[]
 export type Attributes = Readonly<Record<string, string | number | boolean | undefined>>

@@ -1,7 +1,4 @@
-/**
- * The screen of elections: a lane of roles for each member over time, and the same as tables.
- * Before: main.ts.
- */
+/** The screen of elections: a lane of roles for each member over time, and the same as tables. */
 import type { RoleChange } from '../../../model/messages/inspection.js'
 import type { ElectionsView } from './answers.js'
 import { type Content, h, svg, update } from './dom.js'

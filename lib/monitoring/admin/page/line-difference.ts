@@ -1,7 +1,6 @@
 /**
  * The difference of two texts by lines, from their longest common subsequence. It needs no DOM.
  * If the changed parts are too long to compare, all of the old part counts as removed and all of the new as added.
- * Before: value-editor.ts.
  */
 
 const CELLS_MAX = 4_000_000

@@ -1,4 +1,4 @@
-/** A screen with a heading, a filter, and a part for each of its views. Before: sessions-screen.ts, locks-screen.ts. */
+/** A screen with a heading, a filter, and a part for each of its views. */
 import type { Answers } from './answers.js'
 import { type Content, h, update } from './dom.js'
 import type { Screen } from './route.js'

@@ -1,7 +1,6 @@
 /**
  * Reads the server-sent events of one screen, and connects again when they end or fall silent.
  * It uses `fetch`, because an EventSource cannot send the token in a header.
- * Before: main.ts. After: admin/live-streams.ts.
  */
 import type { Failure } from './answers.js'
 import { Failed, request } from './api.js'

@@ -1,4 +1,4 @@
-/** The screen of locks, each with its holders and its queue. Before: main.ts, tree-screen.ts. */
+/** The screen of locks, each with its holders and its queue. */
 import type { Contender, LockView } from './answers.js'
 import { type Content, h } from './dom.js'
 import { listScreen } from './list-screen.js'

@@ -1,7 +1,6 @@
 /**
  * The script of the admin page: shows the screen that the URL names, and feeds it from the live stream.
  * A paused or hidden page holds no stream, since a browser has only six connections for one server.
- * Before: admin/page-shell.ts. After: frame.ts, live.ts and the screens.
  */
 import type { Failure } from './answers.js'
 import { hasToken, keepToken, takeTokenFromLink } from './api.js'

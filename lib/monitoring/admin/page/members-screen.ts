@@ -1,4 +1,4 @@
-/** The screen of members: role, lag, links, and what is wrong with each. Before: main.ts. */
+/** The screen of members: role, lag, links, and what is wrong with each. */
 import type { EnsembleView, MemberView, Problem } from './answers.js'
 import { type Content, h, update } from './dom.js'
 import type { Screen } from './route.js'

@@ -1,7 +1,4 @@
-/**
- * The place in the page is the fragment of its URL, such as `#/tree?path=%2Fconfig`. So links and Back work.
- * Before: main.ts and the views.
- */
+/** The place in the page is the fragment of its URL, such as `#/tree?path=%2Fconfig`. So links and Back work. */
 import type { Answers, Failure } from './answers.js'
 
 export type Parameters = Readonly<Record<string, string>>

@@ -1,6 +1,5 @@
 /**
  * The screens of sessions with their ephemeral znodes, and of watches. A session id in the filter shows one session.
- * Before: main.ts.
  */
 import type { InspectedSession } from '../../../model/messages/inspection.js'
 import type { Answers } from './answers.js'

@@ -1,7 +1,4 @@
-/**
- * The screen of one znode: the way to it, its children, its value, its stat and the lock that its children form.
- * Before: main.ts. After: children-panel.ts, value-panel.ts, znode-dialogs.ts.
- */
+/** The screen of one znode: the way to it, its children, its value, its stat and the lock that its children form. */
 import type { TreeView } from './answers.js'
 import { childrenPanel } from './children-panel.js'
 import { button, type Content, form, h, update } from './dom.js'

@@ -3,7 +3,6 @@
  *
  * - A save names the version that the difference was made against, so it never overwrites an unseen change.
  * - After a conflict the draft stays. The operator sees the other client's change, and decides.
- * Before: value-panel.ts. After: line-difference.ts, api.ts.
  */
 import type { Failure, ValueView } from './answers.js'
 import { change, read } from './api.js'

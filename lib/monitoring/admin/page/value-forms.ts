@@ -3,7 +3,6 @@
  *
  * - A value that is opened for editing and left alone gives the same bytes. A form that cannot do so is not offered.
  * - JSON is laid out token by token, so numbers beyond 2⁵³ and repeated keys stay as they are.
- * Before: value-panel.ts, value-editor.ts.
  */
 
 export type Form = 'JSON' | 'Text' | 'Hex'

@@ -1,7 +1,6 @@
 /**
  * The value of a znode as JSON, text or hex. It follows the znode, except while it is being edited.
  * A panel with a draft is kept, so the draft is still there after a visit to another screen.
- * Before: tree-screen.ts. After: value-editor.ts, value-forms.ts.
  */
 import type { Failure, ValueView } from './answers.js'
 import { read } from './api.js'

@@ -1,4 +1,4 @@
-/** The parts that several screens share: tables, badges, links, figures in words. After: dom.ts. */
+/** The parts that several screens share: tables, badges, links, figures in words. */
 import type { Rows } from '../../../model/messages/inspection.js'
 import type { Failure } from './answers.js'
 import { type Content, h } from './dom.js'

@@ -1,4 +1,4 @@
-/** The dialogs that create and delete a znode. Before: tree-screen.ts. After: api.ts. */
+/** The dialogs that create and delete a znode. */
 import type { Failure, TreeView } from './answers.js'
 import { change } from './api.js'
 import { button, type Content, form, h, replace } from './dom.js'

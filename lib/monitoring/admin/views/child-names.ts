@@ -3,7 +3,6 @@
  *
  * - A kept list serves until the znode's `pzxid` changes. Under a busy parent it serves for RELIST_MS more.
  * - The caller has just read the znode's stat, which needs the same permission as the list.
- * Before: tree-view.ts, lock-view.ts.
  */
 import type { Client } from '../../../client/client.js'
 import type { Stat } from '../../../client/values/stat.js'

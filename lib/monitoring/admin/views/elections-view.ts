@@ -1,7 +1,6 @@
 /**
  * The time line of elections: the roles of each member that was asked, and one election for each epoch among them.
  * Each member's times are those of its own wall clock.
- * Before: views.ts. After: host/status/role-history.ts has recorded the roles.
  */
 
 import type { Election, ElectionsView } from '../page/answers.js'

@@ -1,7 +1,6 @@
 /**
  * The members as the admin page shows them, out of what some of them have answered.
  * What a member says of itself wins. The others add its links, its lag if they lead, and why they miss it.
- * Before: views.ts.
  */
 import type { InspectedMember } from '../../../model/messages/inspection.js'
 import type { EnsembleView, MemberView, Problem } from '../page/answers.js'

@@ -1,7 +1,7 @@
 /**
  * Locks, elections and semaphores with their holders and queues, read from the names of their contenders.
  * As in the recipes, Curator and kazoo, the lowest number holds, and readers hold until the first writer.
- * Before: views.ts, tree-view.ts. The layouts are those of recipes/lease/wait-queue.ts and recipes/locks/permits.ts.
+ * The layouts are those of recipes/lease/wait-queue.ts and recipes/locks/permits.ts.
  */
 import { contenderOf, type Rows } from '../../../model/messages/inspection.js'
 import { joinPath, nameOf, parentOf, validatePath } from '../../../model/tree/path.js'

@@ -1,7 +1,4 @@
-/**
- * What the views of the tree read with, and how they pass over a znode that is gone or may not be read.
- * Before: tree-view.ts, lock-view.ts.
- */
+/** What the views of the tree read with, and how they pass over a znode that is gone or may not be read. */
 import type { Client } from '../../../client/client.js'
 import type { Stat } from '../../../client/values/stat.js'
 import { type ErrorCode, hasCode } from '../../../model/errors.js'

@@ -1,7 +1,6 @@
 /**
  * One znode for the admin page: its stat, ACL and owner, one page of its children, and the lock that they form.
  * The value is a view of its own. The page fetches it when `mzxid` changes.
- * Before: views.ts. After: child-names.ts, lock-view.ts.
  */
 import type { Client } from '../../../client/client.js'
 import { ZooKeeperError } from '../../../model/errors.js'

@@ -1,7 +1,6 @@
 /**
  * The views of the admin page by name, and the parameters that they take. A view is plain data (page/answers.ts).
  * All open pages share one round of questions to the members.
- * Before: admin-service.ts. After: ensemble-view.ts, elections-view.ts, tree-view.ts, lock-view.ts, merged-lists.ts.
  */
 
 import { FILTER_LENGTH_MAX, type Inspections } from '../../../model/messages/inspection.js'

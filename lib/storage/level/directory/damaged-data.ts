@@ -5,7 +5,7 @@
  * - `damaged/ready` says that a new log and tree have been made in their place.
  * - Setting aside can break off anywhere, and then begins again.
  * - One rename ends the repair, so no crash makes the member look whole too early.
- * Before: level-parts.ts, level-storage.ts (endRepair). docs/format.md "Damaged data".
+ * docs/format.md "Damaged data".
  */
 import { mkdir, readdir, readFile, rename, rm } from 'node:fs/promises'
 import path from 'node:path'

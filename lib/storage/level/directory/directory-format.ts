@@ -2,7 +2,6 @@
  * Raises the format in the identity file before the first logged member list reaches the log or the tree.
  * An earlier release would not notice a list in a checkpoint, and would vote by the list of its options. It reads the
  * identity before it changes or repairs anything, and refuses this format with DATA_TOO_NEW.
- * Before: level-storage.ts. After: identity.ts.
  */
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'

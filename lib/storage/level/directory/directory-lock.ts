@@ -4,7 +4,6 @@
  * - The lock of an empty LevelDB database, which keeps out earlier releases. On POSIX it belongs to the process, which
  *   loses it by closing any descriptor of the file LOCK: after a copy of the directory, or a second attempt to lock it.
  * The lock of log/ does not serve: LevelDB takes it as it reads the database, which table-check.ts must verify first.
- * Before: data-directory.ts, level-parts.ts (replaceDamaged), offline-directory.ts.
  */
 import { mkdir, rm } from 'node:fs/promises'
 import path from 'node:path'

@@ -4,7 +4,6 @@
  * - Error messages name the owner from it.
  * - It reveals a copy of an open directory. Beside the original, both would acknowledge writes as one peer.
  * - In a copy of the files, `owner` and `lock/held` are not the ones that `owner` describes.
- * Before: data-directory.ts, which holds the lock; cli/offline/examination.ts.
  */
 import { createHash } from 'node:crypto'
 import { readdir, readFile, readlink, stat, writeFile } from 'node:fs/promises'

@@ -1,5 +1,5 @@
 /**
- * The total size of a directory's files, for reports of a peer's disk use. Used by level-storage.ts.
+ * The total size of a directory's files, for reports of a peer's disk use.
  * LevelDB makes and deletes files all the time. A file that disappears during the count counts as 0.
  */
 import { readdir, stat } from 'node:fs/promises'

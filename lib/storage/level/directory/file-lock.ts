@@ -6,7 +6,6 @@
  * - On Linux the command `flock` locks the descriptor that it inherits. The lock outlives the command.
  * - Without `flock`, a socket with an abstract name stands in. Other containers do not see it.
  * - Windows needs none: LevelDB opens its file LOCK there exclusively.
- * Before: directory-lock.ts.
  */
 import { spawn } from 'node:child_process'
 import { closeSync, constants, fstatSync, openSync } from 'node:fs'

@@ -2,7 +2,6 @@
  * Notes: small texts in files beside the databases. docs/format.md "Notes".
  * - A note is replaced whole or not at all. Its last line is the CRC32 of its text.
  * - It needs no open store, so a peer can have one before it has an id. A repair leaves it in place.
- * Before: level-storage.ts.
  */
 import { readFile } from 'node:fs/promises'
 import path from 'node:path'

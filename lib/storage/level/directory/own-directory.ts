@@ -3,7 +3,6 @@
  * - Nothing in an existing directory is changed, not even its mode, until it is known to be this peer's.
  * - The peer's own directory is private, because it holds the passwords of sessions.
  * - If another user owns the given directory, such as the root of a volume, the data go into a directory below it.
- * Before: level-parts.ts, offline-directory.ts. After: data-directory.ts locks it.
  */
 import { chmod, mkdir, readdir, readFile, realpath, stat } from 'node:fs/promises'
 import path from 'node:path'

@@ -4,7 +4,6 @@
  * - A file and its name are durable before the index names it.
  * - The last file that was given up is overwritten by the next one. New pages of the system's cache took two to ten
  *   times the CPU time (measured).
- * Before: level-znode-history.ts. After: history-index.ts.
  */
 import { constants, open, readdir, rename } from 'node:fs/promises'
 import path from 'node:path'

@@ -1,7 +1,4 @@
-/**
- * Reads a history of the first layout, with one LevelDB entry for each state. docs/format.md "Znode history".
- * Before: level-znode-history.ts, which writes each piece anew and deletes its former entries in the same batch.
- */
+/** Reads a history of the first layout, with one LevelDB entry for each state. docs/format.md "Znode history". */
 import { asBuffer, CborReader } from '../../../model/codec/cbor-reader.js'
 import { openEnvelope } from '../../../model/codec/checksum.js'
 import { readSession } from '../../../model/codec/field-codec.js'

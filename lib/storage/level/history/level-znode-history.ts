@@ -4,7 +4,7 @@
  *   and comes again with the log.
  * - It belongs to one generation of the tree. It begins anew after a snapshot, a gap, a repair or damage.
  * - A peer needs none of it, so its tables are not verified at a start.
- * Before: level-storage.ts. After: history-files.ts, history-index.ts. The rules: ../../znode-history.ts.
+ * The rules: ../../znode-history.ts.
  */
 import { rm } from 'node:fs/promises'
 import path from 'node:path'

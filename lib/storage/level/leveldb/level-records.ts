@@ -2,7 +2,7 @@
  * Reads the records of a MANIFEST or a write-ahead file, which have the same format.
  * - A crash may have torn the last record. LevelDB ignores it, and so does this reader.
  * - Everything else is damage. That includes a block of zeros between records, which LevelDB ignores.
- * Before: manifest.ts, write-ahead-backup.ts. Source: LevelDB doc/log_format.md, db/log_reader.cc.
+ * Source: LevelDB doc/log_format.md, db/log_reader.cc.
  */
 import { Malformed } from './byte-reader.js'
 import { maskedCrc32c, viewOf } from './crc32c.js'

@@ -4,7 +4,7 @@
  * - All keys of such a block are groups up to the checkpoint, and another such group follows it.
  * - So none of its groups has an entry after the checkpoint.
  * - A block that was half blanked in a crash is still damaged, and the next start blanks it again.
- * Before: data-directory.ts. docs/format.md "LevelDB's own files".
+ * docs/format.md "LevelDB's own files".
  */
 import { open } from 'node:fs/promises'
 import type { CheckpointRecord } from '../tree/checkpoint-record.js'

@@ -1,7 +1,7 @@
 /**
  * Reads LevelDB's MANIFEST: the changes that lead to the current set of tables, one synced record after another.
  * The result is the state after one of the records, with all records before it.
- * Before: table-check.ts. After: level-records.ts. Source: LevelDB db/version_edit.cc, db/version_set.cc.
+ * Source: LevelDB db/version_edit.cc, db/version_set.cc.
  */
 import { ByteReader, Malformed } from './byte-reader.js'
 import { recordsIn } from './level-records.js'

@@ -1,7 +1,4 @@
-/**
- * Loads LevelDB at run time. Its native part lies beside its package, so a bundler must not inline the package.
- * Before: database.ts, directory-lock.ts.
- */
+/** Loads LevelDB at run time. Its native part lies beside its package, so a bundler must not inline the package. */
 import { createRequire } from 'node:module'
 import type * as LevelPackage from 'level'
 import { ZooKeeperError } from '../../../model/errors.js'

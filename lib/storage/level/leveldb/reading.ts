@@ -2,7 +2,6 @@
  * Reads LevelDB entries in slices of up to 1000 entries or 1 MiB. The next slice is read while the caller uses this
  * one.
  * A caller that works on a slice for long must yield to other work (time-slice.ts).
- * Used by log-scan.ts, received-tree.ts, single-nodes.ts and tree-reader.ts.
  */
 import type { Database } from './database.js'
 import type { KeyRange } from './keys.js'

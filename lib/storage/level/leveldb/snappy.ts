@@ -3,7 +3,7 @@
  * - It never reads past the input, nor writes past `maxBytes` or the length that the input announces.
  * - It accepts that length only if the input can produce so much.
  * - Input that is not Snappy returns undefined. Nothing throws.
- * Used by table-file.ts. Source: google/snappy, format_description.txt.
+ * Source: google/snappy, format_description.txt.
  */
 
 /** A copy takes three bytes of input and produces up to 64. */

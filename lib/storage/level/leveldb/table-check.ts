@@ -4,7 +4,7 @@
  * - So each start reads all tables before LevelDB does, also after a clean stop: disks rot at rest.
  * - One thread verifies 2 GB a second; a million znodes of 100 B are 150 MB. LevelDB then finds them in the cache.
  * - LevelDB does verify write-ahead files. Log and tree notice what it drops of them (D1, D9).
- * Before: data-directory.ts, while it holds the lock. docs/format.md "LevelDB's own files".
+ * docs/format.md "LevelDB's own files".
  */
 import { open, readdir, readFile } from 'node:fs/promises'
 import path from 'node:path'

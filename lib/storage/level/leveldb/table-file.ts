@@ -3,7 +3,7 @@
  * LevelDB verifies none of them before it reads. A zeroed page can end the process by an assertion (test/faults/damage).
  * - A table that passes has no gap: blocks in the order of the index, a filter, the metaindex, the index, the footer.
  * - Each of its blocks has a correct checksum.
- * Used by table-check.ts and lost-blocks.ts. Source: LevelDB doc/table_format.md, table/format.cc.
+ * Source: LevelDB doc/table_format.md, table/format.cc.
  */
 import { ByteReader, Malformed } from './byte-reader.js'
 import { maskedCrc32c, viewOf } from './crc32c.js'

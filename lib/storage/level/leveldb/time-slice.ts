@@ -1,7 +1,6 @@
 /**
  * Limits how long work on the tree or the log runs before it yields: 4 ms by the host's clock.
  * Some callers also limit entries and bytes (tree-store.ts), but the time that these take depends on the machine.
- * Used by code that walks a whole tree or log: log-scan.ts, received-tree.ts, tree-reader.ts, tree-store.ts.
  */
 import { yieldToOthers } from './database.js'
 

@@ -5,7 +5,7 @@
  * - LevelDB's LOG says what it has read. If something is missing, the start is refused, and the folder stays.
  * - A start that finds the folder gives LevelDB the files again, under new numbers. Reading them twice changes nothing:
  *   they have the newest operations, in the same order.
- * Before: database.ts. After: table-check.ts. Source: LevelDB db/db_impl.cc, db/log_reader.cc.
+ * Source: LevelDB db/db_impl.cc, db/log_reader.cc.
  */
 import { copyFile, link, mkdir, readdir, readFile, rename, rm } from 'node:fs/promises'
 import path from 'node:path'

@@ -4,7 +4,6 @@
  * A power cut may lose the file until then, and LevelDB opens without it and reports nothing (test/faults/powercut).
  * - When `around` resolves, the file that the write went to has a durable name.
  * - Most writes cost nothing more. The directory is read only when LevelDB's buffer may be full since the last file.
- * Before: database.ts, after each synced write. After: durable-file.ts.
  */
 import { syncDirectory } from '../directory/durable-file.js'
 import { numberOf, writeAheadFilesOf } from './write-ahead-backup.js'

@@ -4,7 +4,7 @@
  * - LevelDB writes at its own position, and skips zeros when it reads.
  * - Zeros go behind the end of the file, and only while LevelDB does not write. So they never cover a record.
  * - Everything else here decides only about speed.
- * Before: database.ts. Source: LevelDB util/env_posix.cc, db/log_reader.cc.
+ * Source: LevelDB util/env_posix.cc, db/log_reader.cc.
  */
 import { open } from 'node:fs/promises'
 import path from 'node:path'

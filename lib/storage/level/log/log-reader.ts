@@ -4,7 +4,6 @@
  * - A group is decoded once. What a full batch has no room for begins the next batch.
  * - That rest is dropped if the log was cut or replaced meanwhile.
  * - Every entry follows the one before it. Otherwise the read fails: a reader never sees a gap.
- * Before: log-store.ts. After: log-scan.ts.
  */
 import { recordOf } from '../../../model/codec/record.js'
 import { ZooKeeperError } from '../../../model/errors.js'

@@ -3,7 +3,6 @@
  * - A torn end is cut. If an acknowledged entry is lost, opening fails.
  * - Bad records from before the checkpoint only shorten the history. Their txns are not decoded: the tree has them.
  * - `required` is the later of durable mark and checkpoint.
- * Before: LogStore.open. After: log-validator.ts judges what counts.
  */
 import { decodeGroup, decodeGroupHeaders } from '../../../model/codec/record.js'
 import { ZooKeeperError } from '../../../model/errors.js'

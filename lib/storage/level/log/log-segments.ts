@@ -2,7 +2,6 @@
  * Tracks the size of the log in segments of about SEGMENT_BYTES.
  * Retention can then delete the oldest segments without reading them, and without an object per group.
  * Segments exist only in memory. The scan of the log rebuilds them when the store opens.
- * Before: log-store.ts, log-scan.ts. After: log-retention.ts.
  */
 import type { ProposalHeader } from '../../../model/messages/proposal.js'
 import { isAfter, isAtMost, type Zxid } from '../../../model/zxid.js'

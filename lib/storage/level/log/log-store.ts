@@ -5,7 +5,6 @@
  * - Groups at or before the base, or of another generation, are void. They are cleared in the background.
  * - A purge syncs the new base before it deletes.
  * - LevelDB shows a value only after its sync, so readers see durable entries only.
- * Before: the host's log writer. After: recovery (log-scan.ts), readers (log-reader.ts).
  */
 import { CborWriter } from '../../../model/codec/cbor-writer.js'
 import { decodeGroup, encodeGroup } from '../../../model/codec/record.js'

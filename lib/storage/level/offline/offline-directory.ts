@@ -4,7 +4,6 @@
  * - LevelDB writes when it opens, so it opens copies in a private folder. That folder is removed even at an early exit.
  * - Hard links would not do. Over a cut MANIFEST, LevelDB truncated tables to reuse their numbers (28 of 35 opens).
  * - The locks are a peer's (directory-lock.ts). `lockOf` takes LevelDB's own.
- * Before: cli/offline/examination.ts. After: log-examination.ts, tree-examination.ts.
  */
 import { rmSync } from 'node:fs'
 import {

@@ -4,7 +4,7 @@
  * - From then on no peer starts or repairs, because there is no `identity`. The new one is moved in last.
  * - Each move is synced before the next. An interrupted replacement continues by its plan and skips finished moves.
  * - The caller holds the directory's lock (offline-directory.ts), which is not moved.
- * Before: cli/offline/recover.ts. docs/format.md "Recovery".
+ * docs/format.md "Recovery".
  */
 import { mkdir, readdir, readFile, rename, rm } from 'node:fs/promises'
 import path from 'node:path'

@@ -4,7 +4,7 @@
  *   hundreds of znodes.
  * - All others become single znodes, which tree-packer.ts may pack later.
  * - Carrying a chunk over a second time leaves the same tree.
- * Before: tree-store.ts. After: packs.ts. docs/format.md "Checkpoints".
+ * docs/format.md "Checkpoints".
  */
 import { SnapshotChunkReader } from '../../../model/codec/snapshot-chunk.js'
 import type { SessionId } from '../../../model/ids.js'

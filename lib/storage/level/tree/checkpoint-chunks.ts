@@ -1,7 +1,6 @@
 /**
  * Encodes the changes of a checkpoint as snapshot chunks: znodes in the order of their paths, then sessions.
  * An empty value means "deleted". It yields to other work between slices.
- * Before: tree-store.ts. After: carry-over.ts.
  */
 import { SnapshotChunkWriter, type SnapshotEntryKind } from '../../../model/codec/snapshot-chunk.js'
 import { encodeSession, encodeZnode } from '../../../model/codec/tree-codec.js'

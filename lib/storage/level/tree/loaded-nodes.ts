@@ -1,7 +1,4 @@
-/**
- * Decodes the znodes of a tree as they are read from disk, into the table that the replica then uses.
- * Before: tree-reader.ts, received-tree.ts. After: core/tree/loaded-znodes.ts.
- */
+/** Decodes the znodes of a tree as they are read from disk, into the table that the replica then uses. */
 
 import { LoadedZnodes } from '../../../core/tree/loaded-znodes.js'
 import type { SnapshotChunkReader } from '../../../model/codec/snapshot-chunk.js'

@@ -3,7 +3,7 @@
  * - A chunk is stored as it came, as a pack, and decoded once. Reading back compares checksums.
  * - Every chunk's checksum is verified before anything of it is written.
  * - Chunks out of order are accepted. Their znodes are stored one by one and read back like a tree at a start.
- * Before: level-storage.ts, tree-store.ts. docs/format.md "Snapshot switch".
+ * docs/format.md "Snapshot switch".
  */
 import { crc32 } from '../../../model/codec/checksum.js'
 import { SnapshotChunkReader, SnapshotChunkWriter } from '../../../model/codec/snapshot-chunk.js'

@@ -1,6 +1,4 @@
-/**
- * Reads znodes that are stored one by one, each under its own key. Used by tree-reader.ts and tree-packer.ts.
- */
+/** Reads znodes that are stored one by one, each under its own key. */
 import { ZooKeeperError } from '../../../model/errors.js'
 import type { Database } from '../leveldb/database.js'
 import type { KeyRange } from '../leveldb/keys.js'

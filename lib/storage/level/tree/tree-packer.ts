@@ -2,7 +2,6 @@
  * Merges single znodes into packs, where enough of them have come together over several checkpoints.
  * - A step replaces a range of paths in one synced batch, so the tree is the same before, after and in a crash.
  * - Steps and checkpoints take turns, so no checkpoint writes a znode that a step is about to delete.
- * Before: level-storage.ts, in the background after a checkpoint. After: packs.ts.
  */
 
 import { type Database, type Operation, writeBatch } from '../leveldb/database.js'

@@ -5,8 +5,6 @@
  * - `write` costs as much as the change, not as the tree.
  * - Every write is synced before the next step that relies on it (database.ts says why).
  * - level-storage.ts makes the calls one at a time. Readers use a LevelDB snapshot.
- * Before: level-storage.ts. After: checkpoint-chunks.ts, carry-over.ts, tree-reader.ts, tree-packer.ts,
- * received-tree.ts.
  */
 import { asBuffer } from '../../../model/codec/cbor-reader.js'
 import { ZooKeeperError } from '../../../model/errors.js'

@@ -1,7 +1,4 @@
-/**
- * Writes the trace context of a request after its body. Only a vivarium server gets it.
- * Before: dialect.ts. After: ../../jute/extensions.ts.
- */
+/** Writes the trace context of a request after its body. Only a vivarium server gets it. */
 import { type ClientRequest, traceOf } from '../../../model/messages/request.js'
 import { traceTrailer } from '../../jute/extensions.js'
 import { Level, type Partner } from '../dialects/server-capabilities.js'

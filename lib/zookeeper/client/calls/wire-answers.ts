@@ -1,6 +1,6 @@
 /**
  * Reads the bodies of answers as values of `model/`. The frequent ones are read field by field, without a record.
- * Before: wire-calls.ts, write-calls.ts. The layouts: records.ts.
+ * The layouts: records.ts.
  */
 import { type ReplyCode, zookeeperCodes } from '../../../model/errors.js'
 import { type SessionId, sessionIdFromWords } from '../../../model/ids.js'

@@ -1,7 +1,4 @@
-/**
- * Writes the requests of a client in ZooKeeper's protocol: the counterpart of translate.ts.
- * Before: the dialects. After: write-calls.ts, wire-answers.ts, records.ts.
- */
+/** Writes the requests of a client in ZooKeeper's protocol: the counterpart of translate.ts. */
 
 import type { MemberChange } from '../../../model/members/member-list.js'
 import type { AddWatchMode, ClientRequest, ReadStep, RemoveWatchType } from '../../../model/messages/request.js'

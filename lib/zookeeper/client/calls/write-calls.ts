@@ -1,7 +1,4 @@
-/**
- * Writes on the wire, alone and as the steps of a multi.
- * Before: wire-calls.ts. After: records.ts, extensions.ts.
- */
+/** Writes on the wire, alone and as the steps of a multi. */
 
 import type { CreateRequest, MultiStep } from '../../../model/messages/request.js'
 import { type CreatedResponse, DONE, errorResponse, type StepResponse } from '../../../model/messages/response.js'

@@ -1,7 +1,6 @@
 /**
  * A dialect gives the requests of a client the meaning that they have at a peer, whichever server answers them.
  * Dialects are layers. This file has the lowest, watch-modes.ts and old-server.ts have the others.
- * Before: wire-attachment.ts. After: wire-connection.ts.
  */
 import { ANY_VERSION, type ClientRequest } from '../../../model/messages/request.js'
 import { DONE } from '../../../model/messages/response.js'

@@ -3,7 +3,6 @@
  *
  * - Later requests wait for one that takes several round trips. So they take effect in order (C2).
  * - Later answers wait until an event has been looked into. So it comes before all that reflect its change (W1).
- * Before: wire-attachment.ts. After: one-shot-watches.ts, dialect.ts.
  */
 import type { ChannelEvent } from '../../../client/channel/channel.js'
 import type { AddWatchMode, ClientRequest, ReadStep } from '../../../model/messages/request.js'

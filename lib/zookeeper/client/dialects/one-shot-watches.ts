@@ -4,7 +4,6 @@
  * - The events are the differences between two readings. So no lasting change is missed, but several may become one.
  * - The caller lets each call finish before the next.
  * - The server keeps a watch that is not wanted any more until it fires.
- * Before: old-server.ts.
  */
 
 import type { AddWatchMode, ClientRequest } from '../../../model/messages/request.js'

@@ -1,7 +1,6 @@
 /**
  * The server at the other end of a connection, and which requests it knows.
  * A server closes the connection after a request that it does not know, so such a request is never sent.
- * Before: handshake.ts finds the level out. After: dialect.ts.
  */
 import type { SessionId } from '../../../model/ids.js'
 import type { ClientRequest } from '../../../model/messages/request.js'

@@ -4,7 +4,6 @@
  *
  * - The server has the recursive watch of such a path. `childrenChanged` is derived from the events of the children.
  * - The path is never without a watch. The client ignores events that it has no watch for.
- * Before: wire-attachment.ts. After: dialect.ts.
  */
 
 import type { AddWatchMode, ClientRequest } from '../../../model/messages/request.js'

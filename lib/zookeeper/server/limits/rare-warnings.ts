@@ -1,7 +1,4 @@
-/**
- * Rate limit for warnings that clients can cause at will. Each kind is logged at most once a minute.
- * Used by client-port.ts and admission.ts.
- */
+/** Rate limit for warnings that clients can cause at will. Each kind is logged at most once a minute. */
 import { ZooKeeperError } from '../../../model/errors.js'
 
 export type Warn = (message: string, fields: Readonly<Record<string, unknown>>) => void

@@ -4,7 +4,7 @@
  * - With the option off (0), nothing waits and nothing is counted.
  * - When a connection ends, its requests leave the queue. Only a closeSession stays, ORPHANS_MAX of them at most.
  * - A free place is used at once. `requestThrottleStallMs` is only the time between two checks for late requests.
- * Before: outstanding-requests.ts. After: the channel. ZooKeeper: RequestThrottler.
+ * ZooKeeper: RequestThrottler.
  */
 import type { ClientClock } from '../../../client/channel/channel.js'
 import type { ClientPortLimits } from './client-port-limits.js'

@@ -5,7 +5,6 @@
  * - Requests go on in order. One can always go on when nothing is unsent.
  * - The size of an answer is estimated from the last ones: few requests go on at first, many after small answers.
  * - A read that can have a large answer always counts as large. A `multiRead` goes on alone.
- * Used by client-connection.ts.
  */
 import { OpCode } from '../../jute/op-codes.js'
 import type { WireRequest } from '../wire-request.js'

@@ -3,7 +3,6 @@
  *
  * - There are never more than `max` tokens.
  * - The caller passes the time, in monotonic milliseconds. No timer runs here.
- * Used by admission.ts (rates) and client-connection.ts (connection tokens).
  */
 import type { ClientPortLimits, ConnectionTokenWeights } from './client-port-limits.js'
 

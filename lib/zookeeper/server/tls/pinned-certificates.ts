@@ -1,7 +1,7 @@
 /**
  * Clients' own certificates in a trust store, as ZooKeeper's guide puts them there. Java accepts each as it is.
  * OpenSSL accepts only a self-signed one, and only the first of each subject, so a renewed one would be refused.
- * Before: tls-handshakes.ts. The handshake has proved that the client has the key.
+ * The handshake has proved that the client has the key.
  */
 import { X509Certificate } from 'node:crypto'
 import type { TlsSettings } from './tls-settings.js'

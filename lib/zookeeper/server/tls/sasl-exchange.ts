@@ -4,7 +4,7 @@
  *
  * - A connection has one attempt. A failure ends it with AUTH_FAILED.
  * - The last step becomes an `auth` request. So the identity takes effect in order, and the audit sees both outcomes.
- * Before: client-connection.ts. After: auth/digest-md5-server.ts, auth/sasl.ts. ZooKeeper: ZooKeeperServer.processSasl.
+ * ZooKeeper: ZooKeeperServer.processSasl.
  */
 import { randomBytes } from 'node:crypto'
 import { hasCode } from '../../../model/errors.js'

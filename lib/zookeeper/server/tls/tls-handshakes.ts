@@ -3,7 +3,7 @@
  *
  * - A certificate that is not trusted ends the connection, also with `clientAuth: 'want'`.
  * - The limits for connections without a session bound the time and the number of handshakes (accepted-socket.ts).
- * Before: accepted-socket.ts. After: client-connection.ts. ZooKeeper: NettyServerCnxnFactory.
+ * ZooKeeper: NettyServerCnxnFactory.
  */
 import type { Socket } from 'node:net'
 import { createServer, type Server, type TLSSocket } from 'node:tls'

@@ -4,7 +4,7 @@
  * - Certificates that cannot be used change nothing. The earlier ones stay in use.
  * - Files are polled and compared by content. That also works for renames, swapped links and network file systems.
  * - Open connections are unaffected.
- * Before: client-port.ts. After: tls-settings.ts reads; tls-handshakes.ts uses. ZooKeeper: client.certReload.
+ * ZooKeeper: client.certReload.
  */
 import { X509Certificate } from 'node:crypto'
 import type { ClientClock } from '../../../client/channel/channel.js'

@@ -3,7 +3,6 @@
  *
  * - Only `ca` is trusted: neither the system's authorities nor those in the key store.
  * - Each connection makes a full handshake, so its certificate is checked against the current `ca` and `crl`.
- * Before: tls-reloader.ts. After: auth/key-store.ts.
  */
 import { constants, X509Certificate } from 'node:crypto'
 import { readFile, stat } from 'node:fs/promises'

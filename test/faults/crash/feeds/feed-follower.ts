@@ -1,7 +1,6 @@
 /**
  * The process of the feed test: a peer, writers, and a follower of `changes$` that keeps a journal.
  * A record counts as processed when its line is in the journal. The follower goes on from the token of the last line.
- * Before: feed-run.ts, which kills it. After: feed-journal.ts reads the journal.
  */
 import { openSync, writeSync } from 'node:fs'
 import { filter, firstValueFrom, ReplaySubject } from 'rxjs'

@@ -1,7 +1,6 @@
 /**
  * Kills a process that follows `changes$` with SIGKILL at random points, and starts it again with its last token.
  * In the end, all that it was told must equal what its log has committed, byte for byte (W11, W12).
- * Before: feeds.test.ts, feeds-main.ts. After: feed-follower.ts.
  */
 import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'

@@ -4,8 +4,6 @@
  * - Every state of log/ is combined with every state of tree/. The states of the mark take turns.
  * - The rows of the table predict what opening does, from the records as docs/format.md defines them.
  * - Each row must occur.
- *
- * After: crash-table.test.ts continues from the states that are found here.
  */
 import { cp, mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { expect } from 'chai'

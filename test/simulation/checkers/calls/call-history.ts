@@ -3,7 +3,6 @@
  * - The history has only what clients know.
  * - It ends with the first call that the small tree does not support, or when it is long enough.
  * - Calls that are outstanding then count as lost: their outcome is unknown.
- * Used by checkers.ts.
  */
 
 import type { MultiStep, Request } from '../../../../lib/model/messages/request.js'

@@ -1,7 +1,6 @@
 /**
  * C1, C3 to C11, C15, S1, S4, S10: compares the answers of clients with the committed sequence, the model tree and real
  * time.
- * Before: ledger.ts and model-tree.ts. Used by checkers.ts.
  */
 
 import type { SessionId } from '../../../../lib/model/ids.js'

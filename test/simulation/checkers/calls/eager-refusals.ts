@@ -2,7 +2,6 @@
  * Refusals by a peer's own replica (`eagerAclCheck`). Such an answer has no zxid and no place in the order of calls.
  * - An ACL must have forbidden the request in a state that the peer may have had.
  * - That state is committed, and not older than what the client had seen.
- * Used by attachments.ts and calls.ts.
  */
 
 import type { Request } from '../../../../lib/model/messages/request.js'

@@ -6,7 +6,6 @@
  * - A write without an answer took effect once, at any later time, or never. So did the end of a silent session.
  * Sources: Wing and Gong, "Testing and verifying concurrent objects"; Lowe, "Testing for linearizability" (seen
  * states).
- * Used by call-history.ts.
  */
 import type { SyncRequest } from '../../../../lib/model/messages/request.js'
 import type { Response } from '../../../../lib/model/messages/response.js'

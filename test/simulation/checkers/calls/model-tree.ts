@@ -2,7 +2,6 @@
  * The tree written from the documentation, executed request by request. It is slow and simple on purpose.
  * It says what a write should have answered, and what a read at any zxid should see.
  * It has no txns, overlays or replicas, so it is independent of the core.
- * Used by calls.ts, attachments.ts, eager-refusals.ts and lifetimes.ts.
  */
 
 import type { ReplyCode } from '../../../../lib/model/errors.js'

@@ -1,7 +1,7 @@
 /**
  * An immutable tree, small enough for a search to hold thousands of them. Each operation returns the next tree.
  * Answers are lines of text, both those that clients got and those that are expected.
- * It is the third definition of the operations, after core/tree and model-tree.ts. Used by linearizability.ts.
+ * It is the third definition of the operations, after core/tree and model-tree.ts.
  */
 import type { CreateRequest, MultiStep, Request } from '../../../../lib/model/messages/request.js'
 import type { Response, StepResponse } from '../../../../lib/model/messages/response.js'

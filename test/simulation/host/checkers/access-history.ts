@@ -2,7 +2,6 @@
  * Checks access by the ACLs of the committed sequence, at a moment at which the call can have been judged (C1, C5).
  * - What a session was refused, it may not do.
  * - What a session was granted, it may do.
- * Before: session-history.ts. After: proved.ts, chain.ts.
  */
 import type { Acl } from '../../../../lib/model/tree/acl.js'
 import { shown } from '../../checkers/calls/model-access.js'

@@ -4,7 +4,6 @@
  * - C16: a session that has ended changes nothing.
  * - S4: every ephemeral has a live session.
  * - S9: a session does not expire while its client is attached to a healthy ensemble.
- * Before: chain.ts.
  */
 import type { Replica } from '../../../../lib/core/replica.js'
 import { sessionIdToBigint } from '../../../../lib/model/ids.js'

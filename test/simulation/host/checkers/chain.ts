@@ -4,7 +4,6 @@
  * - The other checkers ask the chain what clients should have seen.
  * - It reads only the inputs and effects of the cores.
  * - It checks Z6, Z7, Z8, Z9, Z17 (against the disk) and C1 (a write takes effect once).
- * After: chain-rules.ts, with more rules.
  */
 import { type Stat, toStat } from '../../../../lib/client/values/stat.js'
 import type { Effect } from '../../../../lib/core/effect.js'

@@ -4,7 +4,6 @@
  * - Counters of requests, errors, watch events, sessions and elections agree with the steps of the core.
  * - At rest the gauges of clients are zero, and those of the tree are the chain's.
  * Reading metrics takes no virtual time and draws no random number, so it does not change a run.
- * Before: host-run.ts. After: the meters of lib/host/metrics/.
  */
 import type { Effect } from '../../../../lib/core/effect.js'
 import type { Input } from '../../../../lib/core/input.js'

@@ -1,7 +1,4 @@
-/**
- * Describes how a znode that was read differs from the real one, or from any possible one.
- * Used by session-history.ts and stream-history.ts.
- */
+/** Describes how a znode that was read differs from the real one, or from any possible one. */
 import type { Stat } from '../../../../lib/client/values/stat.js'
 import type { ZnodeState } from './chain.js'
 

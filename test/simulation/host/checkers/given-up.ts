@@ -1,7 +1,6 @@
 /**
  * C16 and S12 for applications in the process of a peer: the peer gives up their sessions before the leader ends them,
  * even if its machine has slept.
- * Used by host-run.ts for what applications believe, and by host-workload.ts for their calls.
  */
 import { leaseMs } from '../../../../lib/model/clock-drift.js'
 import { Violation } from '../../checkers/violation.js'

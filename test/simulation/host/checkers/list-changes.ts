@@ -2,7 +2,6 @@
  * Changes member lists by hand, correctly and incorrectly.
  * - Members stop and get other lists. Some of them start again, in any order, with the new list or the old one.
  * - Every peer that serves must have all writes that were acknowledged before (Z32).
- * Used by list-changes.test.ts.
  */
 import type { Client } from '../../../../lib/client/client.js'
 import { hasCode, ZooKeeperError } from '../../../../lib/model/errors.js'

@@ -2,7 +2,6 @@
  * C23: asks the peers that keep history for past states, and compares them with those of the chain.
  * - A peer that refuses a moment must have begun its history later.
  * - Questions go on during checkpoints, snapshots and restarts.
- * Before: host-run.ts.
  */
 import type { PastZnode } from '../../../../lib/client/channel/znode-history.js'
 import type { PeerHost } from '../../../../lib/host/peer-host.js'

@@ -2,7 +2,6 @@
  * The identities of one session's application: those it started with, and those it has proved since.
  * - A proof that is under way, or whose answer was lost, may count or not.
  * - calls/model-access.ts decides what these identities may do.
- * Before: session-history.ts reports proofs. After: the histories of calls, streams and events ask.
  */
 import type { Acl, Identities, Identity } from '../../../../lib/model/tree/acl.js'
 import { mayDo } from '../../checkers/calls/model-access.js'

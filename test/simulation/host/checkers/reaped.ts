@@ -3,7 +3,6 @@
  * - Each is a container or a TTL znode without children.
  * - Its time is over, at least by the fastest possible clock.
  * - In the end none is left over.
- * Before: chain.ts reports each txn. After: host-run.ts asks at the end.
  */
 import { CONTAINER_MARK, isMark, ttlOf } from '../../../../lib/model/tree/owner.js'
 import { Violation } from '../../checkers/violation.js'

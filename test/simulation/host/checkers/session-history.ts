@@ -4,7 +4,6 @@
  * - The rows are C1–C12, C15, C16, L2 and W1, as an application meets them.
  * - It knows only promises and observables, and whether a peer without a leader serves the session. It knows no cxids,
  *   attachments or peers.
- * After: access-history.ts, which judges permissions.
  */
 import type { WalkedZnode } from '../../../../lib/client/client.js'
 import type { SessionInfo } from '../../../../lib/client/session/session.js'

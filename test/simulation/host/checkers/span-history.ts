@@ -3,7 +3,6 @@
  * - Each call has one span. It has ended once when the call settles, with the call's outcome and error code.
  * - The zxid of a write's span is its transaction. That of a read's span is the state that it returned.
  * - Each call sends a trace context. The leader's span names that call, and ends once, also if its leader steps down.
- * Before: host-workload.ts tells of the calls. After: lib/platform/tracing/.
  */
 import { type TracingChannel, tracingChannel } from 'node:diagnostics_channel'
 import type { ZooKeeperError } from '../../../../lib/model/errors.js'

@@ -2,7 +2,6 @@
  * Reads and writes kills.json: the seeds that kill each planted bug, and the row that each violates.
  * Run `npm run test:mutants -- --discover` to write it again. A change of the core or of the world moves kills to other
  * seeds.
- * Used by kill-mutants.ts and mutants.test.ts.
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 import type { Depth } from '../../outcome.js'

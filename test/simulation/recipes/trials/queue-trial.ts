@@ -2,7 +2,6 @@
  * Callers that put items into a queue, take them, and end their deliveries in every way that there is.
  * - K7: an item is in the queue once, from its `put` until a taker says that it is done.
  * - When all faults are over, the callers empty the queue. None of them may wait while there is an item (K5).
- * After: queue-items.ts has the items.
  */
 import { text } from '../../../../lib/client/values/codec.js'
 import { Queue, type QueueItem } from '../../../../lib/recipes/index.js'

@@ -1,7 +1,4 @@
-/**
- * What each recipe gives to the simulation: the work of its callers, and its own checks. One file a recipe.
- * Before: recipe-run.ts runs all trials in one ensemble. After: lock-trial.ts and its siblings; trials.ts lists them.
- */
+/** What each recipe gives to the simulation: the work of its callers, and its own checks. One file a recipe. */
 import type { SeededRandom } from '../../../../lib/testing/seeded-random.js'
 import type { Chain, Committed } from '../../host/checkers/chain.js'
 import type { Grants } from '../grants.js'

@@ -3,7 +3,6 @@
  * - Entries are one chain from `base`, and base ≤ checkpoint ≤ last (Z30).
  * - A change is complete when its method returns.
  * - Flaws are not here but in disk-flaws.ts.
- * Before: simulated-disk.ts, which decides when to write. After: disk-opening.ts.
  * Mirrors storage/level/log/log-store.ts and tree-store.ts.
  */
 

@@ -5,7 +5,7 @@
  * - After the first failure nothing is written and nothing completes (D2).
  * - A crash, or the stop after a failure, loses the waiting writes. Of the outstanding ones it keeps a prefix or any
  *   subset, and the last may be torn.
- * Mirrors host/log/log-writer.ts and host/log/checkpointer.ts. After: simulated-store.ts, with the content of reads and writes.
+ * Mirrors host/log/log-writer.ts and host/log/checkpointer.ts.
  */
 import type { Effect } from '../../../../lib/core/effect.js'
 import type { Input } from '../../../../lib/core/input.js'

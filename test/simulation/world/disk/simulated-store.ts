@@ -3,7 +3,6 @@
  * - An operation is its steps in order. Each step leaves the disk as one completed write does.
  * - A crash or a failure may come between any two steps.
  * - Every read is verified.
- * Before: simulated-disk.ts, which has time, space and power. After: disk-opening.ts, which judges a disk at a start.
  * Mirrors storage/level/level-storage.ts.
  */
 import type { Effect } from '../../../../lib/core/effect.js'
