@@ -3,8 +3,25 @@
  * ensemble can run on virtual time (lib/testing, test/simulation).
  */
 import { uptime } from 'node:os'
-import type { ClientClock } from '../client/channel/channel.js'
 import { type Stall, WakefulClock } from './suspend-aware-clock.js'
+
+/** The client's only source of time: the host's clock, or virtual time in tests. */
+export interface ClientClock {
+  /** Monotonic milliseconds. They include the time that the machine sleeps, so leases can be over when it wakes up. */
+  now(): number
+  /** Calls back once. Returns a function that cancels it. */
+  schedule(afterMs: number, callback: () => void): () => void
+  /**
+   * Calls back after this process was blocked or suspended: in a microtask once the clock is read, and otherwise before
+   * any I/O. Returns a function that stops this. A clock without it notices no stalls.
+   */
+  onStall?(listener: () => void): () => void
+  /**
+   * For a virtual clock that advances only while the application waits. The client calls it when a wait begins, and
+   * calls the returned function when the wait ends.
+   */
+  waiting?(): () => void
+}
 
 /** The host's source of time, in milliseconds. `now` also counts while the machine sleeps. The wall clock may step. */
 export interface Clock extends ClientClock {

@@ -3,7 +3,7 @@
  * - Timers fire in the order of their time, then of their creation.
  * - All microtasks run between two timers.
  */
-import type { ClientClock } from '../../lib/client/channel/channel.js'
+import type { ClientClock } from '../../lib/platform/clock.js'
 
 interface Timer {
   readonly at: number

@@ -7,7 +7,8 @@
  * - Every wait ends with the call: at its deadline, by its signal, or with the session.
  */
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
-import type { Channel, ClientClock } from '../channel/channel.js'
+import type { ClientClock } from '../../platform/clock.js'
+import type { Channel } from '../channel/channel.js'
 import type { ClientRandom } from '../channel/retry.js'
 import { type UpdateTurn, UpdateTurns } from '../channel/update-locks.js'
 import type { CallScope, Session } from '../session/session.js'

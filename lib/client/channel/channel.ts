@@ -7,12 +7,14 @@
  * - The receiver is not called after `detached`.
  * - Identities belong to the attachment, not to the session: see `ChannelAttachment.send`.
  */
+
 import type { ErrorCode, Outcome } from '../../model/errors.js'
 import type { SessionId } from '../../model/ids.js'
 import type { ClientRequest, LookUpRequest } from '../../model/messages/request.js'
 import type { Response, ResponseAt } from '../../model/messages/response.js'
 import type { WatchEvent } from '../../model/messages/watch-event.js'
 import type { Zxid } from '../../model/zxid.js'
+import type { ClientClock } from '../../platform/clock.js'
 import type { SharedMirrors } from './shared-mirrors.js'
 import type { FollowOptions, SubtreeFeedReceiver } from './subtree-feed.js'
 import type { UpdateTurns } from './update-locks.js'
@@ -138,22 +140,4 @@ export interface Channel {
   readonly updateTurns?: UpdateTurns
   /** Shared by the clients of one process, so that their mirrors decode each value once. @default one per client */
   readonly mirrors?: SharedMirrors
-}
-
-/** The client's only source of time: the host's clock, or virtual time in tests. */
-export interface ClientClock {
-  /** Monotonic milliseconds. They include the time that the machine sleeps, so leases can be over when it wakes up. */
-  now(): number
-  /** Calls back once. Returns a function that cancels it. */
-  schedule(afterMs: number, callback: () => void): () => void
-  /**
-   * Calls back after this process was blocked or suspended: in a microtask once the clock is read, and otherwise before
-   * any I/O. Returns a function that stops this. A clock without it notices no stalls.
-   */
-  onStall?(listener: () => void): () => void
-  /**
-   * For a virtual clock that advances only while the application waits. The client calls it when a wait begins, and
-   * calls the returned function when the wait ends.
-   */
-  waiting?(): () => void
 }

@@ -1,5 +1,5 @@
 /** Pauses on the clock of a client. All of them end when the signal aborts. */
-import type { ClientClock } from '../channel/channel.js'
+import type { ClientClock } from '../../platform/clock.js'
 
 export class Pauses {
   readonly #clock: ClientClock

@@ -7,7 +7,7 @@
  */
 import type { Subscriber } from 'rxjs'
 import type { ZooKeeperError } from '../../model/errors.js'
-import type { ClientClock } from '../channel/channel.js'
+import type { ClientClock } from '../../platform/clock.js'
 
 const SLICE_MS = 5
 /** How many subscribers are told between two looks at the clock. */

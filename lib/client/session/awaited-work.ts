@@ -4,7 +4,7 @@
  */
 import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
 import { onAbort } from '../../platform/abort-listeners.js'
-import type { ClientClock } from '../channel/channel.js'
+import type { ClientClock } from '../../platform/clock.js'
 import type { CallScope } from './session.js'
 import type { SessionTimers } from './session-timers.js'
 

@@ -3,7 +3,7 @@
  * long its session is held.
  */
 import { ZooKeeperError } from '../../model/errors.js'
-import type { ClientClock } from '../channel/channel.js'
+import type { ClientClock } from '../../platform/clock.js'
 import type { ClientRandom } from '../channel/retry.js'
 import type { Client } from '../client.js'
 

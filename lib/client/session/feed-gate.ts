@@ -8,14 +8,8 @@
 import type { ErrorCode } from '../../model/errors.js'
 import type { ClientRequest } from '../../model/messages/request.js'
 import type { ResponseAt } from '../../model/messages/response.js'
-import type {
-  AttachOptions,
-  Channel,
-  ChannelAttachment,
-  ChannelEvent,
-  ChannelReceiver,
-  ClientClock,
-} from '../channel/channel.js'
+import type { ClientClock } from '../../platform/clock.js'
+import type { AttachOptions, Channel, ChannelAttachment, ChannelEvent, ChannelReceiver } from '../channel/channel.js'
 
 export interface GatedFeed {
   covers(path: string): boolean

@@ -7,7 +7,7 @@
 import { BehaviorSubject, filter, type Observable } from 'rxjs'
 import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
 import { onAbort } from '../../platform/abort-listeners.js'
-import type { ClientClock } from '../channel/channel.js'
+import type { ClientClock } from '../../platform/clock.js'
 import type { HeldSession, SessionWait } from './client-internals.js'
 import type { SessionInfo } from './session.js'
 import { endedBy } from './session-end.js'

@@ -7,7 +7,8 @@
 import { leaseMs } from '../../model/clock-drift.js'
 import type { ClientRequest, LookUpRequest } from '../../model/messages/request.js'
 import type { ResponseAt } from '../../model/messages/response.js'
-import type { AttachOptions, Channel, ChannelAttachment, ChannelReceiver, ClientClock } from '../channel/channel.js'
+import type { ClientClock } from '../../platform/clock.js'
+import type { AttachOptions, Channel, ChannelAttachment, ChannelReceiver } from '../channel/channel.js'
 
 export class LiveAttachment {
   readonly #attachment: ChannelAttachment

@@ -2,8 +2,9 @@
  * The clients that a closing peer waits for: each ends its session, which nobody could continue elsewhere.
  * So their ephemeral znodes disappear now, and not when the sessions expire.
  */
-import type { ClientClock } from '../../client/channel/channel.js'
+
 import type { ClientId } from '../../model/ids.js'
+import type { ClientClock } from '../../platform/clock.js'
 
 export class DepartingClients {
   readonly #clock: ClientClock

@@ -5,7 +5,7 @@
  * - Authentications are verified here. The core gets the identities, in order with the other requests.
  */
 
-import type { ChannelAttachment, ChannelReceiver, ClientClock } from '../../client/channel/channel.js'
+import type { ChannelAttachment, ChannelReceiver } from '../../client/channel/channel.js'
 import type { Effect } from '../../core/effect.js'
 import type { Input } from '../../core/input.js'
 import type { RareReport } from '../../core/pipeline/rare-report.js'
@@ -17,6 +17,7 @@ import type { ResponseAt } from '../../model/messages/response.js'
 import type { Identities } from '../../model/tree/acl.js'
 import type { ConnectionInfo } from '../../platform/auth/auth-scheme.js'
 import type { Authenticator } from '../../platform/auth/authenticator.js'
+import type { ClientClock } from '../../platform/clock.js'
 import { Deliveries } from '../../platform/deliveries.js'
 import type { Logger } from '../../platform/logger.js'
 import type { SubtreeFeeds } from '../feeds/subtree-feeds.js'

@@ -2,7 +2,7 @@
  * Tells the peer that the application's thread runs. The peer keeps the application's sessions alive for no other
  * reason, so code that stands still loses its locks.
  */
-import type { ClientClock } from '../../client/channel/channel.js'
+import type { ClientClock } from '../../platform/clock.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import { Backlog, backlogLimits } from './backlog.js'
 import type { ApplicationMailbox } from './mailbox.js'

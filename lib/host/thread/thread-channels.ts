@@ -2,12 +2,13 @@
  * Channels to a peer in another thread, for the application's clients. They offer all that a local channel does, except
  * look-ups without a turn.
  */
-import type { Channel, ClientClock } from '../../client/channel/channel.js'
+import type { Channel } from '../../client/channel/channel.js'
 import { SharedMirrors } from '../../client/channel/shared-mirrors.js'
 import { StopListeners } from '../../client/channel/stop-listeners.js'
 import { UpdateTurns } from '../../client/channel/update-locks.js'
 import type { ChannelHistory } from '../../client/channel/znode-history.js'
 import { isIdentities } from '../../model/messages/request-check.js'
+import type { ClientClock } from '../../platform/clock.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import { Heartbeat, heartbeatMs } from './heartbeat.js'
 import type { ApplicationMailbox } from './mailbox.js'

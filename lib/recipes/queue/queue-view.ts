@@ -5,10 +5,10 @@
  */
 import { Observable, ReplaySubject, share } from 'rxjs'
 import { op } from '../../client/calls/transaction.js'
-import type { ClientClock } from '../../client/channel/channel.js'
 import { portsOf } from '../../client/session/client-internals.js'
 import type { ZnodeEvent } from '../../client/streams/streams.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
+import type { ClientClock } from '../../platform/clock.js'
 import { answered } from '../lease/scope.js'
 import type { AnyClient } from '../lease/znodes.js'
 import type { QueueLayout } from './queue-layout.js'

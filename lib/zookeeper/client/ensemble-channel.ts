@@ -1,12 +1,7 @@
 /** The channel of one client to an ensemble by its client ports: vivarium or Apache ZooKeeper. */
-import type {
-  AttachOptions,
-  Channel,
-  ChannelAttachment,
-  ChannelReceiver,
-  ClientClock,
-} from '../../client/channel/channel.js'
+import type { AttachOptions, Channel, ChannelAttachment, ChannelReceiver } from '../../client/channel/channel.js'
 import { readableByJava } from '../../model/tree/readable-data.js'
+import type { ClientClock } from '../../platform/clock.js'
 import type { WireOptions } from './connect-options.js'
 import { ServerList } from './server-list.js'
 import type { WireParts } from './server-search.js'

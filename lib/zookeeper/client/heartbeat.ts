@@ -4,8 +4,9 @@
  * A heartbeat is a `sync`. A follower that is cut off from its leader answers pings for `syncLimit` ticks, while the
  * leader expires the session. It cannot answer a `sync`, so the client moves to another server in time.
  */
-import type { ClientClock } from '../../client/channel/channel.js'
+
 import type { SyncRequest } from '../../model/messages/request.js'
+import type { ClientClock } from '../../platform/clock.js'
 import type { Admitted } from './admission.js'
 import { plainly, withQuorumSync } from './dialects/dialect.js'
 import { Level } from './dialects/server-capabilities.js'

@@ -5,9 +5,10 @@
  * - A session that has asked for an ephemeral expires here at `heldUntil`, before the ensemble deletes it (S12).
  * - Any other session expires here when no server was heard for its timeout.
  */
-import type { ClientClock } from '../../client/channel/channel.js'
+
 import { leaseMs } from '../../model/clock-drift.js'
 import type { SessionId } from '../../model/ids.js'
+import type { ClientClock } from '../../platform/clock.js'
 
 /** A session, as a server has granted it. */
 export interface Grant {

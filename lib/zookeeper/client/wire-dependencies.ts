@@ -2,8 +2,9 @@
  * What a client over the wire needs of its machine: sockets, names, time and chance.
  * system-dependencies.ts has those of Node.js. A simulation brings its own.
  */
-import type { ClientClock } from '../../client/channel/channel.js'
+
 import type { ClientRandom } from '../../client/channel/retry.js'
+import type { ClientClock } from '../../platform/clock.js'
 
 /** Where a socket goes: one address of a host, or a Unix socket. */
 export type Endpoint =

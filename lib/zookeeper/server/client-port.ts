@@ -5,9 +5,10 @@
  * - After `close()` there is no listener, no connection and no timer.
  */
 import type { Socket } from 'node:net'
-import type { Channel, ClientClock } from '../../client/channel/channel.js'
+import type { Channel } from '../../client/channel/channel.js'
 import type { ProvedByConnection } from '../../platform/auth/auth-scheme.js'
 import type { ResolvedClientSasl } from '../../platform/auth/client-tls.js'
+import type { ClientClock } from '../../platform/clock.js'
 import { answerWord } from '../words/four-letter-words.js'
 import type { ServerFacts, ServerLists } from '../words/server-facts.js'
 import type { ServerView } from '../words/server-view.js'

@@ -3,8 +3,9 @@
  * Made by client-port.ts, used by client-connection.ts.
  */
 
-import type { Channel, ClientClock } from '../../client/channel/channel.js'
+import type { Channel } from '../../client/channel/channel.js'
 import type { ProvedByConnection } from '../../platform/auth/auth-scheme.js'
+import type { ClientClock } from '../../platform/clock.js'
 import type { Stranger } from './limits/admission.js'
 import type { ClientPortLimits, Refusal } from './limits/client-port-limits.js'
 import type { Warn } from './limits/rare-warnings.js'

@@ -1,7 +1,7 @@
 /** Where a client port listens: its TCP port, a second one for TLS, a Unix socket. All lead to one set of limits. */
 import { createServer, type Socket } from 'node:net'
-import type { ClientClock } from '../../client/channel/channel.js'
 import type { ResolvedClientTls } from '../../platform/auth/client-tls.js'
+import type { ClientClock } from '../../platform/clock.js'
 import { Listener } from '../../platform/transport/listener.js'
 import type { Warn } from './limits/rare-warnings.js'
 import { ListedPort } from './listed-port.js'

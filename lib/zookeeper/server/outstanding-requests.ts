@@ -4,9 +4,10 @@
  * - Requests reach the channel in their order. An answer always belongs to the first unanswered request (C2).
  * - The shared limits of the port count each request once when it arrives and once when it is over.
  */
-import type { ClientClock } from '../../client/channel/channel.js'
+
 import { invariant } from '../../model/invariant.js'
 import type { ClientRequest } from '../../model/messages/request.js'
+import type { ClientClock } from '../../platform/clock.js'
 import { OpCode } from '../jute/op-codes.js'
 import { refused, type Translated } from '../jute/translate.js'
 import type { ClientPortLimits } from './limits/client-port-limits.js'

@@ -7,8 +7,8 @@
  */
 import { chmodSync, lstatSync, renameSync, rmSync } from 'node:fs'
 import { resolve as resolvePath } from 'node:path'
-import type { ClientClock } from '../../client/channel/channel.js'
 import { ZooKeeperError } from '../../model/errors.js'
+import type { ClientClock } from '../../platform/clock.js'
 import type { Listener } from '../../platform/transport/listener.js'
 import { removeStale, withLock } from '../../platform/transport/socket-file.js'
 import { reasonIn } from './limits/rare-warnings.js'

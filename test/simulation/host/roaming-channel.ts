@@ -5,15 +5,10 @@
  * - Messages of one attachment keep their order in each direction.
  * - An attachment that has ended tells the application nothing more. In the end its peer learns of it, too.
  */
-import type {
-  AttachOptions,
-  Channel,
-  ChannelAttachment,
-  ChannelReceiver,
-  ClientClock,
-} from '../../../lib/client/channel/channel.js'
+import type { AttachOptions, Channel, ChannelAttachment, ChannelReceiver } from '../../../lib/client/channel/channel.js'
 import type { ClientRequest } from '../../../lib/model/messages/request.js'
 import type { Identities } from '../../../lib/model/tree/acl.js'
+import type { ClientClock } from '../../../lib/platform/clock.js'
 import type { Timeline } from '../../../lib/testing/virtual/timeline.js'
 import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
 import type { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.js'

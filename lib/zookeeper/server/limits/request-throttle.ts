@@ -6,7 +6,7 @@
  * - A free place is used at once. `requestThrottleStallMs` is only the time between two checks for late requests.
  * ZooKeeper: RequestThrottler.
  */
-import type { ClientClock } from '../../../client/channel/channel.js'
+import type { ClientClock } from '../../../platform/clock.js'
 import type { ClientPortLimits } from './client-port-limits.js'
 
 export type ThrottleLimits = Pick<ClientPortLimits, Extract<keyof ClientPortLimits, `requestThrottle${string}`>>

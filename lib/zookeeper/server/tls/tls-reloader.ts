@@ -7,9 +7,9 @@
  * ZooKeeper: client.certReload.
  */
 import { X509Certificate } from 'node:crypto'
-import type { ClientClock } from '../../../client/channel/channel.js'
 import { ZooKeeperError } from '../../../model/errors.js'
 import { CERTIFICATE_OPTIONS, type Certificates, type ResolvedClientTls } from '../../../platform/auth/client-tls.js'
+import type { ClientClock } from '../../../platform/clock.js'
 import { reasonIn, type Warn } from '../limits/rare-warnings.js'
 import { isValidAt } from './pinned-certificates.js'
 import { type Contents, contentsOf, fileOf, settingsOf, type TlsSettings } from './tls-settings.js'
