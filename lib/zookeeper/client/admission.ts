@@ -1,8 +1,8 @@
 /**
- * Gets a connection that is ready for the requests of a session, from one server.
+ * Establishes a session with one server, and returns a connection that is ready for requests.
  *
  * - A session that an attempt has opened is resumed by the next attempt, so failures leave no sessions behind.
- * - A read-only server is asked only after a round in which no server with a leader has answered.
+ * - Read-only mode is requested only after a round in which no server with a leader answered.
  * - A read-only server and an ensemble do not share sessions. A session without ephemerals is replaced by a new one.
  */
 import type { AttachOptions } from '../../client/channel/channel.js'
@@ -24,7 +24,7 @@ export interface Admitted {
 export class Admission {
   readonly #parts: WireParts
   readonly #asked: AttachOptions
-  /** The session that an earlier attempt has opened. */
+  /** The session that an earlier attempt created. */
   #opened: AttachOptions['resume']
 
   constructor(parts: WireParts, asked: AttachOptions) {
@@ -32,7 +32,7 @@ export class Admission {
     this.#asked = parts.lease.isReadOnly ? { ...asked, resume: undefined } : asked
   }
 
-  /** @param highest the server is not known to be below this level. */
+  /** @param highest the highest level that the server may still have */
   async attempt(attempt: Attempt, highest: Level = Level.zookeeper37): Promise<Admitted> {
     const { options, lease, ports } = this.#parts
     const readOnly = options.readOnly && attempt.round % 2 === 1 && !lease.hasEphemerals
@@ -49,7 +49,7 @@ export class Admission {
     const password = granted.passwd ?? new Uint8Array(PASSWORD_BYTES)
     const grant = { session, password, timeoutMs, readOnly: granted.readOnly === true, askedAt }
     if (!grant.readOnly) this.#opened = grant
-    // The server has found a leader meanwhile, so the client's own session can go on.
+    // The server has a leader again, so the client can resume its own session.
     if (readOnly && !grant.readOnly) return this.attempt({ ...attempt, round: 0 }, highest)
 
     await handshake.authenticate({ session, level: highest })
@@ -65,7 +65,7 @@ export class Admission {
   }
 }
 
-/** A server gives no reason when it turns a client away. */
+/** Adds the likely causes, since a server gives no reason when it rejects a connect request. */
 function explained(setback: Setback, isTls: boolean): never {
   if (!/has closed|ECONNRESET/.test(setback.message)) throw setback
   const last = isTls ? "refuse this client's certificate" : 'expect TLS'

@@ -1,4 +1,4 @@
-/** The options of `connect`, and their checks. All complaints come in one BAD_OPTIONS, and none shows a secret. */
+/** The options of `connect`. One BAD_OPTIONS lists all validation errors, and none of them shows a secret. */
 
 import { Chroot } from '../../client/values/chroot.js'
 import { type ClientOptions, type ResolvedOptions, resolveClientOptions } from '../../client/values/client-options.js'
@@ -8,24 +8,24 @@ import type { SaslCredentials } from '../../platform/auth/digest-md5-client.js'
 import { guardLogger, type Logger, logLevels, silentLogger } from '../../platform/logger.js'
 import { parseConnectString, type Server } from './connect-string.js'
 
-/** Keys and certificates are the content of their files. */
+/** Keys and certificates are given as file contents. */
 export interface ConnectTlsOptions {
-  /** The authorities that sign the servers' certificates, as PEM or PKCS#12. @default those that Node.js trusts */
+  /** The CAs that sign the server certificates, as PEM or PKCS#12. @default the CAs that Node.js trusts */
   readonly ca?: string | Uint8Array | readonly (string | Uint8Array)[] | undefined
-  /** Of a `ca` in PKCS#12. */
+  /** The passphrase of a PKCS#12 `ca`. */
   readonly caPassphrase?: string | undefined
   /** The client's certificate as PEM. Its subject is the client's identity in the scheme `x509`. @default none */
   readonly cert?: string | Uint8Array | undefined
   readonly key?: string | Uint8Array | undefined
   /** Key and certificate as PKCS#12, in place of `key` and `cert`. */
   readonly pfx?: Uint8Array | undefined
-  /** Of `key` or `pfx`. */
+  /** The passphrase of `key` or `pfx`. */
   readonly passphrase?: string | undefined
   /** The name that the servers' certificates must have. @default the host in the connect string */
   readonly servername?: string | undefined
 }
 
-/** Options of `connect`. A server takes no `identities` on trust: prove them by `auth`, `sasl` or `tls`. */
+/** Options of `connect`. A server does not trust `identities`: authenticate with `auth`, `sasl` or `tls`. */
 export interface ConnectOptions<T = Uint8Array> extends Omit<ClientOptions<T>, 'identities'> {
   /** How long `connect` tries to get its first session, in ms. @default `timeout` */
   readonly connectTimeoutMs?: number | undefined
@@ -33,18 +33,18 @@ export interface ConnectOptions<T = Uint8Array> extends Omit<ClientOptions<T>, '
   readonly tls?: boolean | ConnectTlsOptions | undefined
   /** Authenticates every connection by SASL, with DIGEST-MD5. @default none */
   readonly sasl?: SaslCredentials | undefined
-  /** Identities that every connection proves first, as by `addAuth`. @default none */
+  /** Credentials that every connection sends first, as by `addAuth`. @default none */
   readonly auth?: readonly { readonly scheme: string; readonly credentials: string | Uint8Array }[] | undefined
-  /** Accepts a server that has no leader and answers only reads, until a server with a leader answers. @default false */
+  /** Accepts a read-only server (one without a leader) until a server with a leader is available. @default false */
   readonly readOnly?: boolean | undefined
   /**
    * Also uses the client addresses in `/zookeeper/config`, and follows their changes. The given servers stay in use.
    * @default true once that list names the server to which the client is connected
    */
   readonly learnServers?: boolean | undefined
-  /** The longest request in bytes: the servers' `jute.maxbuffer`. @default 1_048_575 */
+  /** The maximum request size in bytes: the servers' `jute.maxbuffer`. @default 1_048_575 */
   readonly frameBytesMax?: number | undefined
-  /** Hears of connections that are made and lost. @default nothing is logged */
+  /** Logs established and lost connections. @default nothing is logged */
   readonly logger?: Logger | undefined
 }
 
@@ -60,7 +60,7 @@ export interface WireOptions {
   readonly logger: Logger
 }
 
-/** `jute.maxbuffer` of a server with default settings. A longer request would end the connection. */
+/** The default `jute.maxbuffer`. A server closes the connection on a longer request. */
 const FRAME_BYTES_MAX = 0xfffff
 
 type Check = readonly [fits: (value: unknown) => boolean, must: string]
@@ -118,7 +118,7 @@ export function resolveConnectOptions<T>(
       readOnly: options.readOnly ?? false,
       learnServers: options.learnServers,
       frameBytesMax: options.frameBytesMax ?? FRAME_BYTES_MAX,
-      // A logger that throws has no other place to be reported in.
+      // There is nowhere to report an error of the logger itself.
       logger: guardLogger(options.logger ?? silentLogger, {}, () => undefined),
     },
   }

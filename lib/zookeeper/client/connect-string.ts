@@ -1,5 +1,5 @@
 /**
- * Reads a connect string: `zk1:2181,zk2/app`, or `unix:/run/app.sock`.
+ * Parses a connect string: `zk1:2181,zk2/app`, or `unix:/run/app.sock`.
  * ZooKeeper: ConnectStringParser.
  */
 import { ZooKeeperError } from '../../model/errors.js'
@@ -17,7 +17,7 @@ export interface ConnectString {
 }
 
 /**
- * All that follows `unix:` is the path of the socket, so such a string has no chroot.
+ * Everything after `unix:` is the socket path, so such a string has no chroot.
  *
  * @example parseConnectString('zk1/app') // { servers: [{ host: 'zk1', port: 2181 }], chroot: '/app' }
  * @throws BAD_ARGUMENTS
@@ -35,7 +35,7 @@ export function parseConnectString(given: string): ConnectString {
   if (/^[a-z]+:\/\//i.test(text)) {
     // A URL may hold a password.
     const meant = /[@?]/.test(text) ? 'zk1:2181,zk2:2181/app' : text.slice(slash + 2)
-    refuse(`a connect string is no URL; write ${meant}`)
+    refuse(`a connect string is not a URL; write ${meant}`)
   }
   const list = slash < 0 ? text : text.slice(0, slash)
   const entries = list.split(',')
@@ -44,8 +44,8 @@ export function parseConnectString(given: string): ConnectString {
   const servers = entries.map(parseServer)
   const chroot = slash < 0 ? '/' : text.slice(slash)
   const wrong = validatePath(chroot)
-  if (wrong !== undefined) refuse(`${JSON.stringify(chroot)} is no chroot: ${wrong}`)
-  if (/,[^/,]+:\d/.test(chroot)) refuse('the chroot stands once, after the last server: zk1:2181,zk2:2181/app')
+  if (wrong !== undefined) refuse(`${JSON.stringify(chroot)} is not a valid chroot: ${wrong}`)
+  if (/,[^/,]+:\d/.test(chroot)) refuse('write the chroot once, after the last server: zk1:2181,zk2:2181/app')
   return { servers, chroot }
 }
 
@@ -54,7 +54,7 @@ function parseServer(text: string): Server {
   const port = Number(found?.[3] ?? PORT)
   if (found === null || port < 1 || port > 65_535)
     refuse(
-      `${JSON.stringify(text)} is no server; write host:port, like 127.0.0.1:2181 or [::1]:2181, with commas between servers`,
+      `${JSON.stringify(text)} is not a server address; write host:port, like 127.0.0.1:2181 or [::1]:2181, with commas between servers`,
     )
   return { host: (found[1] ?? found[2])!, port }
 }

@@ -1,4 +1,4 @@
-/** `connect`, as an application imports it. Its first call loads the rest: sockets, RxJS, the client. */
+/** The public `connect`. Its first call loads the implementation: sockets, RxJS and the client. */
 import type { Client } from '../../client/client.js'
 import type { ConnectOptions } from './connect-options.js'
 
@@ -7,7 +7,7 @@ import type { ConnectOptions } from './connect-options.js'
  * Rejects with BAD_ARGUMENTS (`servers`), BAD_OPTIONS, AUTH_FAILED, ABORTED, and after `connectTimeoutMs` with
  * CONNECTION_LOSS, whose message has each address that was tried and why it failed.
  *
- * @param servers `host:port` with commas between them, then a chroot if any; or `unix:` and the path of a socket.
+ * @param servers comma-separated `host:port` pairs with an optional chroot, or `unix:` and a socket path.
  * The default port is 2181.
  * @example await using zk = await connect('zk1:2181,zk2:2181/app', { codec: json })
  * @example await using zk = await connect('unix:/run/app.sock')

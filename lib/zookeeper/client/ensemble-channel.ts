@@ -1,4 +1,4 @@
-/** The channel of one client to an ensemble by its client ports: vivarium or Apache ZooKeeper. */
+/** The channel from one client to the client ports of an ensemble, vivarium or Apache ZooKeeper. */
 import type { AttachOptions, Channel, ChannelAttachment, ChannelReceiver } from '../../client/channel/channel.js'
 import { readableByJava } from '../../model/tree/readable-data.js'
 import type { ClientClock } from '../../platform/clock.js'
@@ -20,7 +20,7 @@ export class EnsembleChannel implements Channel {
 
   constructor(options: WireOptions, ports: WirePorts) {
     this.dataBytesMax = readableByJava(options.frameBytesMax)
-    // A unit takes up to three bytes, and a path of two units four more for its length.
+    // Per UTF-16 unit: up to three bytes, plus two for the length prefix of the shortest path (two units).
     this.watchPathsMax = Math.floor(this.dataBytesMax / 5)
     this.clock = ports.clock
     this.warn = options.logger.warn

@@ -1,6 +1,6 @@
 /**
- * The beginning of one connection, step by step: a session, the credentials, the level of the server.
- * Each step rejects with a `Setback` when the connection ends.
+ * The handshake of one connection: connect request, authentication, then detection of the server's level.
+ * Each step rejects with a `ConnectError` if the connection ends.
  */
 
 import type { AttachOptions } from '../../client/channel/channel.js'
@@ -18,7 +18,7 @@ import { Level, type Partner } from './dialects/server-capabilities.js'
 import { type Answer, type Answered, WireConnection } from './wire-connection.js'
 import type { Endpoint, WirePorts } from './wire-dependencies.js'
 
-/** Why an attempt has failed. */
+/** Why a connection attempt failed. */
 export class Setback extends Error {
   readonly code: ErrorCode
 
@@ -29,7 +29,7 @@ export class Setback extends Error {
 }
 
 const NO_WATCHES = { data: [], exist: [], child: [], persistent: [], persistentRecursive: [] }
-/** Requests without any effect, which the level below does not know. */
+/** No-op requests that the next lower level does not support. */
 const probes = new Map<Level, ClientRequest>([
   [Level.zookeeper36, { kind: 'setWatches', since: ZERO, ...NO_WATCHES }],
   [Level.zookeeper35, { kind: 'checkWatches', path: '/', type: 'any' }],
@@ -45,7 +45,7 @@ const WHO_ARE_YOU: WireCall<{ readonly kind: 'vivarium' | 'zookeeper37' }> = {
 
 export class Handshake {
   readonly connection: WireConnection
-  /** The server's first answer. Its `timeOut` is 0 if the session has expired. */
+  /** The connect response. Its `timeOut` is 0 if the session has expired. */
   readonly granted: Promise<records.ConnectResponse>
   readonly #options: WireOptions
   readonly #ports: WirePorts
@@ -83,7 +83,7 @@ export class Handshake {
     }
   }
 
-  /** The level of the server. Undefined if it is below that of `partner`: the server then closes the connection. */
+  /** The server's level. Undefined if it is lower than assumed; the server then closes the connection. */
   async level(partner: Partner): Promise<Level | undefined> {
     if (partner.level === Level.zookeeper34) return partner.level
     const probe = probes.get(partner.level)
@@ -108,7 +108,7 @@ export class Handshake {
     }
     const response = client.respond(await exchange(new Uint8Array(0)))
     const proof = await exchange(response).catch((setback: Setback) => {
-      // ZooKeeper 3.4 closes the connection without an answer.
+      // ZooKeeper 3.4 closes the connection without a response.
       throw setback.code === 'CONNECTION_LOSS'
         ? new Setback(`${setback.message}; is the SASL password right?`)
         : setback
@@ -122,7 +122,7 @@ export class Handshake {
 
   async #answer<R>(send: (answered: Answered<R>) => void): Promise<Answer<R>> {
     const answer = await this.#step<Answer<R>>(send)
-    // The answer itself may have ended the connection.
+    // The response itself may have closed the connection.
     if (this.#setback !== undefined && this.#setback.code !== 'CONNECTION_LOSS') throw this.#setback
     return answer
   }

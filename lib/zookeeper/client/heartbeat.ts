@@ -1,5 +1,5 @@
 /**
- * Keeps a session alive over one connection, extends its lease, and leaves a server that does not answer.
+ * Keeps a session alive over one connection, extends its lease, and disconnects from an unresponsive server.
  *
  * A heartbeat is a `sync`. A follower that is cut off from its leader answers pings for `syncLimit` ticks, while the
  * leader expires the session. It cannot answer a `sync`, so the client moves to another server in time.
@@ -14,14 +14,14 @@ import type { SessionLease } from './session-lease.js'
 import type { Answered } from './wire-connection.js'
 
 const SYNC: SyncRequest = { kind: 'sync', path: '/' }
-/** After a blocked event loop, timers run before sockets are read. This leaves time to read. */
+/** After the event loop was blocked, timers run before sockets are read. This delay lets a pending response arrive. */
 const LAST_LOOK_MS = 10
 
 export class Heartbeat {
   readonly #admitted: Admitted
   readonly #lease: SessionLease
   readonly #clock: ClientClock
-  /** From an answer to the next heartbeat. */
+  /** The time from a response to the next heartbeat. */
   readonly #pauseMs: number
   #lastSentAt: number
   #cancel = (): void => undefined
@@ -40,12 +40,12 @@ export class Heartbeat {
   }
 
   /**
-   * vivarium's leader counts a `sync` as a sign of life, and a quorum confirms it.
+   * vivarium's leader touches the session on a `sync`, and a quorum confirms the `sync`.
    *
-   * Apache ZooKeeper's leader learns of sessions only from the answers to its pings. It pings every half tick, and a
-   * session timeout is at least two ticks, so one ping lies in each pause. The `sync` is answered after that ping. The
-   * write that follows reaches the leader after the follower's answer, and a quorum confirms it. Together they prove
-   * the heartbeat before the pause. Without ephemerals nothing rests on the proof, and the write is saved.
+   * Apache ZooKeeper's leader learns of live sessions only from the followers' replies to its pings. It pings every
+   * half tick and a session timeout is at least two ticks, so each interval contains a ping. The `sync` is answered
+   * after that ping. The following write reaches the leader after the follower's reply, and a quorum confirms it.
+   * Together they prove that the leader saw the previous heartbeat. A session without ephemerals skips the write.
    */
   #beat(): void {
     const { connection, partner, grant } = this.#admitted
@@ -56,7 +56,7 @@ export class Heartbeat {
       this.#lastSentAt = sentAt
       this.#after(this.#pauseMs, () => this.#beat())
     }
-    // Half of the time that is left belongs to the next server.
+    // Keep half of the remaining time for a reconnect to another server.
     const leftMs = Math.min(this.#lease.expiresAt - sentAt, grant.timeoutMs)
     this.#awaitAnswer(sentAt, Math.max(this.#pauseMs, leftMs / 2))
     plainly(connection, partner)(grant.readOnly ? { kind: 'ping' } : SYNC, (answer, zxid) => {
@@ -65,7 +65,7 @@ export class Heartbeat {
     })
   }
 
-  /** A server that still answers earlier requests is busy, and gets more time. */
+  /** A server that still responds to earlier requests is only busy, so its timeout restarts. */
   #awaitAnswer(since: number, patienceMs: number): void {
     this.#after(since + patienceMs - this.#clock.now(), () =>
       this.#after(LAST_LOOK_MS, () => {

@@ -1,9 +1,9 @@
 /**
- * Learns the servers of an ensemble from `/zookeeper/config`, by one watch.
+ * Discovers the servers of an ensemble by watching `/zookeeper/config`.
  *
  * - Behind a tunnel or NAT, a listed address may lead to another ensemble, which would get the client's credentials.
- *   So by default the list counts only once it has named the server that the client is connected to.
- * - A client with TLS learns only ports with TLS.
+ *   So by default the list is trusted only once it has named the server that the client is connected to.
+ * - A TLS client discovers only TLS ports.
  */
 
 import { CONFIG_PATH, textIn } from '../../client/calls/member-reads.js'
@@ -18,7 +18,7 @@ import type { WireOptions } from './connect-options.js'
 import type { ServerList } from './server-list.js'
 import type { Endpoint } from './wire-dependencies.js'
 
-/** Ends with the client. @param client without a chroot */
+/** Runs until the client closes. @param client without a chroot */
 export function learnServers<T>(client: Client<T>, servers: ServerList, options: WireOptions): void {
   if (options.learnServers === false) return
   const isSecure = options.tls !== undefined
@@ -35,7 +35,7 @@ export function learnServers<T>(client: Client<T>, servers: ServerList, options:
   })
 }
 
-/** A member that states no client address is known by its host. */
+/** A member without a client address is matched by its host. */
 function isAt(member: Member, endpoint: Endpoint, isSecure: boolean): boolean {
   const stated = serverOf(clientAddressOf(member, isSecure))
   const host = (stated ?? serverOf(member.address))?.host.toLowerCase()

@@ -1,6 +1,6 @@
 /**
- * Asks servers for their role and zxid by the four-letter word `srvr`. vivarium and Apache ZooKeeper answer it by
- * default, and without a session, so also while there is no quorum.
+ * Queries servers for their role and zxid with the four-letter word `srvr`. vivarium and Apache ZooKeeper enable it by
+ * default. It needs no session, so it works without a quorum.
  */
 import { isIP } from 'node:net'
 import { clientAddressOf } from '../../model/members/member-lines.js'
@@ -13,7 +13,7 @@ const ANSWER_LENGTH_MAX = 65_536
 
 export interface MemberStatus {
   readonly server: string
-  /** The mode that the server names, or else `looking`, `unreachable` or `unknown`. */
+  /** The mode that the server reports, or else `looking`, `unreachable` or `unknown`. */
   readonly role: string
   readonly epoch?: number
   readonly zxid?: bigint
@@ -21,7 +21,7 @@ export interface MemberStatus {
   readonly connections?: number
   readonly version?: string | undefined
   readonly problem?: string
-  /** What the leader's autopilot has to say. */
+  /** The notes of the leader's autopilot. */
   readonly autopilot?: readonly string[]
 }
 
@@ -31,7 +31,7 @@ export interface Asking {
   readonly signal: AbortSignal
 }
 
-/** One status for each address of the server: a name may stand for a whole ensemble. */
+/** One status for each address of the server: a host name may resolve to a whole ensemble. */
 export async function askServer(server: Server, asking: Asking): Promise<MemberStatus[]> {
   if ('path' in server) return [await ask(server, asking)]
   let addresses: readonly string[]
@@ -46,7 +46,7 @@ export async function askServer(server: Server, asking: Asking): Promise<MemberS
   return all.filter((_, index) => isIP(addresses[index]!) === family)
 }
 
-/** How many transactions a member is behind. One that serves has all those of earlier epochs. */
+/** How many transactions a member lags behind the leader. A serving member has all those of earlier epochs. */
 export function lagOf({ zxid, role }: MemberStatus, leader: MemberStatus | undefined): number | undefined {
   if (zxid === undefined || leader?.zxid === undefined) return undefined
   if (zxid >> 32n >= leader.zxid >> 32n) return Math.max(0, Number(leader.zxid - zxid))
@@ -54,7 +54,7 @@ export function lagOf({ zxid, role }: MemberStatus, leader: MemberStatus | undef
 }
 
 /**
- * The client address of each member in the text of `/zookeeper/config`. Undefined for a member that states none.
+ * The client address of each member in the text of `/zookeeper/config`. Undefined for a member without one.
  *
  * @example clientAddresses('server.1=zk1:2888:3888:participant;0.0.0.0:2181') // ['zk1:2181']
  */
@@ -62,7 +62,7 @@ export function clientAddresses(config: string, isSecure = false): (string | und
   return readConfigText(config).members.map(member => clientAddressOf(member, isSecure))
 }
 
-/** Whether that server was asked at this `host:port`, by its name or by its address. */
+/** Whether the status came from this `host:port`, matched by host name or IP address. */
 export function isAt({ server }: MemberStatus, address: string): boolean {
   const [, port, resolved] = /:(\d+) \((\S+)\)$/.exec(server) ?? []
   return [server.split(' ')[0], resolved && formatServer({ host: resolved, port: Number(port) })].includes(address)

@@ -1,4 +1,4 @@
-/** What `connect` does: checks the options, and opens a client over a wire channel. */
+/** The implementation of `connect`: validates the options and opens a client over an `EnsembleChannel`. */
 import { type Client, openResolved } from '../../client/client.js'
 import { isFinal } from '../../client/session/session-end.js'
 import { ZooKeeperError } from '../../model/errors.js'
@@ -8,7 +8,7 @@ import { learnServers } from './listed-servers.js'
 import { systemPorts } from './system-dependencies.js'
 import type { WirePorts } from './wire-dependencies.js'
 
-/** @param given replace the ports of Node.js. */
+/** @param given overrides for the Node.js dependencies */
 export async function openConnection<T = Uint8Array>(
   servers: string,
   options: ConnectOptions<T>,

@@ -1,9 +1,9 @@
 /**
- * The servers of one client: in which order they are tried, and what it has learnt of them.
+ * The servers of one client: the order in which they are tried, and their last errors.
  *
  * - The order is random, so that clients spread over the servers. The address that was used last comes last.
- * - A name is resolved anew in each round. If that fails, its last addresses are tried.
- * - The servers of the connect string stay for ever. Those of the member list come and go with it.
+ * - Host names are resolved again in each round. If that fails, the previous addresses are tried.
+ * - The servers of the connect string always stay. Discovered servers follow the member list.
  * ZooKeeper: StaticHostProvider.
  */
 import type { ClientRandom } from '../../client/channel/retry.js'
@@ -19,7 +19,7 @@ interface Listed {
 export class ServerList {
   readonly #ports: WirePorts
   #listed: Listed[]
-  /** By address, why the last attempt failed. */
+  /** The last error of each address. */
   readonly #failures = new Map<string, string>()
   #used: Endpoint | undefined
 
@@ -42,7 +42,7 @@ export class ServerList {
     return this.#used
   }
 
-  /** Replaces the servers that were learnt before. New ones are tried first: they are the least likely to be gone. */
+  /** Replaces the discovered servers. New ones are tried first, since they are the most likely to be up. */
   learn(servers: readonly Server[]): void {
     const named = new Map(servers.map(server => [formatServer(server), server]))
     const staying = this.#listed.filter(({ server, isLearnt }) => !isLearnt || named.has(formatServer(server)))
@@ -51,7 +51,7 @@ export class ServerList {
     this.#listed = [...added.map((server): Listed => ({ server, isLearnt: true, endpoints: [] })), ...staying]
   }
 
-  /** Each address once. @param inTime rejects if a look-up takes too long. */
+  /** Yields each address once. @param withTimeout rejects if a DNS lookup takes too long */
   async *round(inTime: <R>(lookUp: () => Promise<R>) => Promise<R>): AsyncGenerator<Endpoint> {
     for (const listed of [...this.#listed]) {
       const { server } = listed
@@ -91,7 +91,7 @@ export class ServerList {
     if (!this.#failures.has(formatServer(server))) this.failed(server, what)
   }
 
-  /** Only the failures of addresses that stay are kept. */
+  /** Forgets the errors of addresses that the name no longer resolves to. */
   #resolved(listed: Listed, endpoints: readonly Endpoint[]): void {
     const former = listed.endpoints.map(formatServer)
     const staying = endpoints.map(formatServer).filter(name => former.includes(name))

@@ -1,8 +1,8 @@
 /**
- * Tries one address after the other, round after round, until an attempt succeeds or the search is stopped.
+ * Tries the addresses in rounds, until an attempt succeeds or the search is stopped.
  *
- * - Each attempt has a share of the time, so a silent server leaves time for the others.
- * - The back-off is between rounds. After `stop` no socket or timer is left.
+ * - Each attempt gets a share of the timeout, so an unresponsive server leaves time for the others.
+ * - The back-off applies between rounds. After `stop` no socket or timer is left.
  */
 import type { AttachOptions } from '../../client/channel/channel.js'
 import { backOffMs } from '../../client/channel/retry.js'
@@ -30,9 +30,9 @@ export interface Attempt {
   dial(asked: AttachOptions): Handshake
 }
 
-/** Servers raise a shorter session timeout, so it says nothing of how long they may take. */
+/** Servers raise a shorter session timeout, so such a timeout is no bound on their response time. */
 const ROUND_MS_MIN = 2000
-/** They take about as long as an election. */
+/** Rounds before the first warning. They take about as long as an election. */
 const ROUNDS_UNREPORTED = 7
 
 export class ServerSearch {
@@ -42,7 +42,7 @@ export class ServerSearch {
   #cancelTimer = (): void => undefined
   #isStopped = false
 
-  /** @param timeoutMs of the session */
+  /** @param timeoutMs the session timeout */
   constructor(parts: WireParts, timeoutMs: number) {
     this.#parts = parts
     this.#timeoutMs = timeoutMs
@@ -71,7 +71,7 @@ export class ServerSearch {
       if (this.#isStopped) throw STOPPED
       if (round === ROUNDS_UNREPORTED)
         options.logger.warn('the client finds no server with a leader, and keeps trying', { why: servers.failures })
-      // A session has several rounds before it expires.
+      // Cap the back-off, so that several rounds fit into the session timeout.
       const scale = Math.min(1, Math.max(ROUND_MS_MIN, this.#timeoutMs) / 20_000)
       const pauseMs = Math.min(backOffMs(round, ports.random), scale * backOffMs(Infinity, ports.random))
       await new Promise<void>(resolve => {
@@ -102,7 +102,7 @@ export class ServerSearch {
     }).finally(() => this.#cancelTimer())
   }
 
-  /** Later rounds are more patient, for servers that are slow and not silent. */
+  /** Later rounds have longer timeouts, for servers that are only slow. */
   #attemptMs(round: number): number {
     const { servers, options, lease, ports } = this.#parts
     const leftMs = Math.max(lease.expiresAt - ports.clock.now(), this.#timeoutMs / 2)

@@ -1,22 +1,22 @@
 /**
- * How long a client over the wire may rely on its session, over all its connections.
+ * How long a remote client may rely on its session, across reconnects.
  *
- * - `heldUntil` moves only with proof that the leader has heard of the session. An answer of a follower is no proof.
- * - A session that has asked for an ephemeral expires here at `heldUntil`, before the ensemble deletes it (S12).
- * - Any other session expires here when no server was heard for its timeout.
+ * - `heldUntil` advances only with proof that the leader touched the session. A follower's response is no proof.
+ * - A session that has requested an ephemeral expires locally at `heldUntil`, before the ensemble deletes it (S12).
+ * - Any other session expires locally when no server has sent anything for the session timeout.
  */
 
 import { leaseMs } from '../../model/clock-drift.js'
 import type { SessionId } from '../../model/ids.js'
 import type { ClientClock } from '../../platform/clock.js'
 
-/** A session, as a server has granted it. */
+/** A session from a connect response. */
 export interface Grant {
   readonly session: SessionId
   readonly password: Uint8Array
   readonly timeoutMs: number
   readonly readOnly: boolean
-  /** The leader counts the timeout from a later moment. */
+  /** When the connect request was sent. The leader starts the session timeout later than this. */
   readonly askedAt: number
 }
 
@@ -51,7 +51,7 @@ export class SessionLease {
     return this.#isAlive
   }
 
-  /** The session may have ephemerals, also after it has expired here. */
+  /** The session may own ephemerals, even after it has expired locally. */
   get hasEphemerals(): boolean {
     return this.#hasEphemerals
   }
@@ -60,14 +60,14 @@ export class SessionLease {
     return this.#grant?.readOnly === true
   }
 
-  /** The client wants a new session. */
+  /** Call before the client requests a new session. */
   forget(): void {
     this.#grant = undefined
     this.#hasEphemerals = false
     this.#isAlive = false
   }
 
-  /** A session that has expired here stays so: the client resumes it only to close it. */
+  /** A locally expired session stays expired: the client resumes it only to close it. */
   granted(grant: Grant): void {
     if (grant.session !== this.#grant?.session) this.#isAlive = true
     this.#grant = grant
@@ -79,7 +79,7 @@ export class SessionLease {
     this.#hasEphemerals = !this.isReadOnly
   }
 
-  /** A server has sent something. False if that is too late. */
+  /** Records that a server sent data. False if the lease has already expired. */
   heard(): boolean {
     const now = this.#clock.now()
     if (now >= this.expiresAt) return false
@@ -87,7 +87,7 @@ export class SessionLease {
     return true
   }
 
-  /** The leader has heard of the session at this time or later. */
+  /** Records that the leader touched the session at this time or later. */
   proved(at: number): void {
     this.#provedAt = Math.max(this.#provedAt, at)
   }

@@ -1,7 +1,4 @@
-/**
- * The sockets, names, time and chance of Node.js.
- * The interface: wire-dependencies.ts.
- */
+/** The remote client's dependencies on Node.js: sockets, DNS, clock and randomness. */
 import { lookup } from 'node:dns/promises'
 import { connect, isIP, type Socket } from 'node:net'
 import {
@@ -32,7 +29,7 @@ export function systemPorts(tls: ConnectTlsOptions | undefined): WirePorts {
   }
 }
 
-/** Node.js alone reads no trust store of Java's keytool, and ignores a `ca` that is no certificate. */
+/** Node.js cannot read a trust store from Java's keytool, and silently ignores a `ca` that is not a certificate. */
 function contextOf({ ca, caPassphrase, cert, key, pfx, passphrase }: ConnectTlsOptions): SecureContext {
   const trusted = ca && read('tls.ca', () => [ca].flat().flatMap(store => readTrustStore(store, caPassphrase)))
   const own = pfx ? read('tls.pfx', () => readKeyStore(pfx, passphrase)) : { cert, key, passphrase }
@@ -53,8 +50,8 @@ function placeOf(endpoint: Endpoint): { path: string } | { host: string; port: n
 }
 
 /**
- * All sockets of a thread read into this buffer. With a larger one, a server waits longer for the next requests while
- * long answers are read.
+ * All sockets of a thread read into this buffer. A larger one would delay the next requests while large responses are
+ * read, and leave the server idle.
  */
 let readBuffer: Buffer | undefined
 
@@ -68,13 +65,13 @@ function plainSocket(endpoint: Endpoint, handlers: SocketHandlers): Socket {
   return connect({ ...placeOf(endpoint), onread: { buffer: readBuffer, callback } })
 }
 
-/** The certificate must have the name that the application wrote. What DNS made of it proves nothing. */
+/** Verifies the certificate against the configured host name, since a DNS result cannot be trusted. */
 function secureSocket(endpoint: Endpoint, secureContext: SecureContext, servername: string | undefined): Socket {
   const name = servername ?? ('host' in endpoint ? endpoint.host : 'localhost')
   return connectTls({
     ...placeOf(endpoint),
     secureContext,
-    // RFC 6066 allows no address as a server name.
+    // RFC 6066 forbids an IP address as the server name.
     ...(isIP(name) === 0 ? { servername: name } : {}),
     checkServerIdentity: (_, certificate) => checkServerIdentity(name, certificate),
   })
@@ -82,7 +79,7 @@ function secureSocket(endpoint: Endpoint, secureContext: SecureContext, serverna
 
 type SocketError = Error & { readonly code?: string; readonly library?: string; readonly reason?: string }
 
-/** By the code or the message of an error. */
+/** Hints for TLS errors, matched against the error's code and message. */
 const TLS_REMEDIES = [
   [/before secure TLS|WRONG_VERSION_NUMBER/, 'the port may not speak TLS, or be full'],
   [/SELF_SIGNED|UNABLE_TO_(GET_ISSUER|VERIFY_LEAF)/, 'to trust this server, give its authority as ca'],
@@ -91,7 +88,7 @@ const TLS_REMEDIES = [
 ] as const
 
 function reasonOf({ code, library, reason, message }: SocketError): string {
-  // The messages of OpenSSL name its source files.
+  // OpenSSL's `message` is cluttered with its source file names.
   const why = library === undefined ? message : `TLS: ${reason}`
   const remedy = TLS_REMEDIES.find(([sign]) => sign.test(`${code} ${message}`))?.[1]
   return remedy === undefined ? why : `${why} (${remedy})`

@@ -1,8 +1,8 @@
 /**
- * The attachment of a client over the wire: it searches for a server, and lasts as long as that connection.
+ * The attachment of a remote client: it searches for a server, and lasts as long as that connection.
  *
- * - It ends with SESSION_EXPIRED when the lease does, also while no server answers.
- * - On a read-only server it is not `serving`, and it ends when a server with a leader answers.
+ * - It ends with SESSION_EXPIRED when the lease expires, even while no server is reachable.
+ * - On a read-only server it is not `serving`, and it ends as soon as a server with a leader is reachable.
  */
 import type { AttachOptions, ChannelAttachment, ChannelReceiver } from '../../client/channel/channel.js'
 import type { ErrorCode } from '../../model/errors.js'
@@ -27,7 +27,7 @@ interface Dialect {
   event(event: WatchEvent): void
 }
 
-/** No server makes this id. One with a leader answers that it has expired, any other closes the connection. */
+/** An id that no server issues. A server with a leader reports it as expired; any other closes the connection. */
 const NO_SUCH_SESSION = { session: sessionIdFromWords(0, 1), password: new Uint8Array(PASSWORD_BYTES) }
 const LAPSED = 'the ensemble has not confirmed the session within its timeout'
 
@@ -37,7 +37,7 @@ export class WireAttachment implements ChannelAttachment {
   readonly #running: { stop(): void }[] = []
   readonly #deliveries = new Deliveries<{ readonly kind: 'reply' | 'other'; tell(): void }>(
     ({ tell }) => tell(),
-    error => this.#end(`the client failed while it took an answer: ${error}`),
+    error => this.#end(`the client threw while it handled a response: ${error}`),
   )
   #dialect: Dialect | undefined
   #server: string | undefined
@@ -49,7 +49,7 @@ export class WireAttachment implements ChannelAttachment {
     this.#receiver = receiver
     const { lease, options } = parts
     if (asked.resume === undefined) lease.forget()
-    // To close the former session takes a leader. A reader does not wait for one if there is nothing to delete.
+    // Closing the expired session needs a leader. A read-only client without ephemerals does not wait for one.
     else if (options.readOnly && !lease.isAlive && !lease.hasEphemerals) {
       this.#end(LAPSED, 'SESSION_EXPIRED')
       return

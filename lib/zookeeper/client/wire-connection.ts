@@ -1,9 +1,9 @@
 /**
- * One socket to a server: asks for a session, then carries requests, answers and events.
+ * One socket to a server: sends the connect request, then carries requests, responses and watch events.
  *
- * - All requests of one turn leave in one write. None waits for an answer to another.
- * - Callers get their answers in the order of their requests. ZooKeeper sends some early: to `auth`, and refusals.
- * - A frame that the server would not take is refused here, since the server would close the connection.
+ * - Requests are pipelined. All requests of one event-loop turn go out in one write.
+ * - Callers get responses in request order, although ZooKeeper sends some early (`auth` replies and rejections).
+ * - An oversized request is rejected locally, since the server would close the connection.
  * ZooKeeper: ClientCnxn.
  */
 import type { ErrorCode } from '../../model/errors.js'
@@ -20,10 +20,10 @@ import { codeOf } from './calls/wire-answers.js'
 import type { WireCall } from './calls/wire-call.js'
 import type { Endpoint, WirePorts, WireSocket } from './wire-dependencies.js'
 
-/** The most that vivarium's `answerBytesMax` allows. Memory grows only with the bytes that arrive. */
+/** The upper bound of vivarium's `answerBytesMax`. Memory grows only with the bytes received. */
 const ANSWER_BYTES_MAX = 1024 * 1024 * 1024
 const XID_MAX = 0x7fffffff
-/** Such a server of Apache ZooKeeper sends the header of an error in place of a session. */
+/** Such an Apache ZooKeeper server sends a reply header with an error in place of a connect response. */
 const NO_READ_ONLY_SESSION = 'the server has opened no session; a read-only one needs localSessionsEnabled'
 
 /** The request was not sent. */
@@ -36,9 +36,9 @@ export type Answered<R = Response> = (answer: Answer<R>, zxid: Zxid) => void
 
 export interface ConnectionListener {
   granted?(session: records.ConnectResponse): void
-  /** Bytes have arrived, and are read next. */
+  /** Called when bytes arrive, before they are decoded. */
   heard?(): void
-  /** Answers and events of the last read are still being delivered, each in a tick of its own. */
+  /** True while responses and events of the last read are being delivered, one per tick. */
   isDelivering?(): boolean
   event?(event: WatchEvent): void
   /** Not called after `close`. */
@@ -90,7 +90,7 @@ export class WireConnection {
     return this.#stage === 'closed'
   }
 
-  /** Only after `granted`. If the connection ends first, `answered` is not called. */
+  /** Call only after `granted`. If the connection ends first, `answered` is not called. */
   send<R>(call: WireCall<R>, answered: Answered<R>): void {
     if (this.isClosed) return
     const writer = this.#writer
@@ -109,13 +109,13 @@ export class WireConnection {
     this.answerHere({ kind: 'refused', code: 'DATA_TOO_LARGE' }, answered)
   }
 
-  /** Answers a request in its turn, without the server. */
+  /** Completes a request locally, in request order. */
   answerHere<R>(answer: Answer<R>, answered: Answered<R>): void {
     this.#append(0, undefined, answered, answer)
     this.#passOn()
   }
 
-  /** Closes the connection and tells the listener. */
+  /** Closes the connection and notifies the listener. */
   fail(why: string, code: ErrorCode = 'CONNECTION_LOSS'): void {
     if (this.isClosed) return
     this.close()
@@ -143,7 +143,7 @@ export class WireConnection {
 
   readonly #flush = (): void => {
     if (this.#writer.length === 0 || this.isClosed) return
-    // The requests that those deliveries cause join this write. Otherwise each event would cost a system call.
+    // Wait for the requests that those deliveries trigger. Otherwise each event would cost a system call.
     if (this.listener.isDelivering?.()) void Promise.resolve().then(this.#flushSoon)
     else this.#socket.write(this.#writer.take())
   }
@@ -180,7 +180,7 @@ export class WireConnection {
     let asked = this.#first
     while (asked !== undefined && (asked.xid !== xid || asked.answer !== undefined)) asked = asked.next
     if (asked === undefined) reader.fail(`an answer to request ${xid}, which was not sent`)
-    // The zxid of an early answer would be ahead of the answers that are still to come.
+    // Ignore the zxid of an early response: it is ahead of the responses still outstanding.
     if (asked === this.#first && !sameZxid(zxid, NO_ZXID)) this.#zxid = later(this.#zxid, zxid)
     const code = error === 0 ? undefined : codeOf(error)
     const why = code && lastWords.get(code)
@@ -201,7 +201,7 @@ export class WireConnection {
   }
 }
 
-/** The server answers nothing after these codes. */
+/** The server sends nothing more after these codes. */
 const lastWords = new Map<ErrorCode, string>([
   ['SESSION_EXPIRED', 'the session has expired'],
   ['SESSION_MOVED', 'the session has moved to another server'],

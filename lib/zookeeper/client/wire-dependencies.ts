@@ -1,19 +1,16 @@
-/**
- * What a client over the wire needs of its machine: sockets, names, time and chance.
- * system-dependencies.ts has those of Node.js. A simulation brings its own.
- */
+/** The dependencies of a remote client: sockets, DNS, clock and randomness. The simulation supplies its own. */
 
 import type { ClientRandom } from '../../client/channel/retry.js'
 import type { ClientClock } from '../../platform/clock.js'
 
-/** Where a socket goes: one address of a host, or a Unix socket. */
+/** One resolved address of a host, or a Unix socket. */
 export type Endpoint =
   | { readonly host: string; readonly address: string; readonly port: number }
   | { readonly path: string }
 
 /** None is called before `dial` has returned, and none after `closed` or `close`. */
 export interface SocketHandlers {
-  /** The connection stands, with TLS if that was asked for. */
+  /** The connection is established, including the TLS handshake if there is one. */
   opened(): void
   /** The bytes are valid only during the call. */
   data(bytes: Uint8Array): void

@@ -1,4 +1,4 @@
-/** Adler-32, the checksum in ZooKeeper's snapshots. Node.js does not export that of zlib. Source: RFC 1950, §8.2. */
+/** Adler-32 (RFC 1950, §8.2), the checksum in ZooKeeper's snapshots. Node.js does not export zlib's. */
 
 const BASE = 65_521
 /** The most bytes that can be added before the sums need a modulo. They stay below 2³². */

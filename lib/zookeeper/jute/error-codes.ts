@@ -1,7 +1,6 @@
 /**
- * The codes of an answer as ZooKeeper numbers them.
- * A ZooKeeper client never gets vivarium's own codes.
- * It gets the nearest code of ZooKeeper, or its connection is closed.
+ * ZooKeeper's numeric error codes.
+ * A ZooKeeper client never sees vivarium's own codes: it gets the nearest ZooKeeper code, or its connection is closed.
  */
 import { type ErrorCode, type ReplyCode, zookeeperCodes } from '../../model/errors.js'
 
@@ -10,8 +9,8 @@ export function numberOfCode(code: ReplyCode): number {
 }
 
 /**
- * The answer to a request that was refused before it took effect. A limit that ZooKeeper does not have gets the code
- * with the nearest meaning. Undefined if no code fits: the connection has to be closed.
+ * The reply code for a request that was rejected before it took effect. A limit that ZooKeeper lacks maps to the
+ * nearest code. Undefined if no code fits; the connection must then be closed.
  */
 export function replyCodeOf(code: ErrorCode): ReplyCode | undefined {
   switch (code) {
@@ -33,7 +32,7 @@ const ourLimits: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'IDENTITY_LIMIT',
 ])
 
-/** Refusals that leave the session as it is. Only the client that asked is told. */
+/** Whether the code is from a vivarium limit. These fail only the request and leave the session intact. */
 export function isOurLimit(code: ErrorCode): boolean {
   return ourLimits.has(code)
 }

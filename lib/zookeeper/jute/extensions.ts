@@ -1,10 +1,10 @@
 /**
- * What vivarium adds to ZooKeeper's protocol, for its own client. Other clients and servers never notice it.
+ * vivarium's extensions to ZooKeeper's protocol, for its own client. Other clients and servers are unaffected.
  *
- * - A `whoAmI` may have a mark as its body, which ZooKeeper ignores. vivarium repeats the mark after its answer.
- * - Only a server that has repeated the mark is sent the step `CHECK_READ` in a multi.
- * - Such a server also takes a `reconfig` with the mark and the change as JSON after its record. Text cannot say all.
- * - Such a server may get a trace context after the body of a write or sync. An earlier release ignores it.
+ * - A `whoAmI` may carry a marker as its body. ZooKeeper ignores it; vivarium echoes it after the response.
+ * - Only a server that echoed the marker receives the multi step `CHECK_READ`.
+ * - Such a server also accepts a `reconfig` followed by the marker and the change as JSON, which has more fields.
+ * - Such a server may receive a trace context after the body of a write or sync. Earlier releases ignore it.
  */
 
 import { hasCode } from '../../model/errors.js'
@@ -18,7 +18,7 @@ import { type Jute, text, zxid } from './schema.js'
 /** `viv1` in ASCII. */
 const MARK = 0x76697631
 
-/** Whether the mark follows. */
+/** Whether the marker is present. */
 export const vivariumMark: Jute<boolean> = {
   bytesMin: 0,
   read: reader => reader.remaining >= 4 && reader.int() === MARK,
@@ -27,12 +27,12 @@ export const vivariumMark: Jute<boolean> = {
   },
 }
 
-/** A client cannot set the fields that only the ensemble sets. */
+/** Decoding drops the fields that only the ensemble may set. */
 export const memberChange: Jute<MemberChange> = {
   bytesMin: 4,
   read(reader: JuteReader) {
     const { join, leave, members, version } =
-      parseAs(isMemberChange, text.read(reader)) ?? reader.fail('no change of members')
+      parseAs(isMemberChange, text.read(reader)) ?? reader.fail('invalid membership change')
     return {
       ...(join && { join: join.map(withOptionsOnly) }),
       ...(leave && { leave }),
@@ -47,7 +47,7 @@ export const memberChange: Jute<MemberChange> = {
 /** `vivt` in ASCII. */
 const TRACE_MARK = 0x76697674
 
-/** The mark, `traceparent` and `tracestate`. Other bytes in its place are no context, and the request goes on. */
+/** The marker, `traceparent` and `tracestate`. Any other trailing bytes are ignored. */
 export const traceTrailer: Jute<TraceContext | undefined> = {
   bytesMin: 0,
   read(reader) {
@@ -67,7 +67,7 @@ export const traceTrailer: Jute<TraceContext | undefined> = {
   },
 }
 
-/** The type of a step that checks by zxid what a transaction has read. Its result is that of `check`. */
+/** The opcode of a multi step that validates a transaction's read by zxid. Its result is that of `check`. */
 export const CHECK_READ = 0x7601
 
 const parts: readonly ReadMark['of'][] = ['data', 'children', 'absence']
@@ -76,7 +76,7 @@ export const checkReadStep: Jute<CheckRequest & { readonly read: ReadMark }> = {
   bytesMin: 16,
   read(reader: JuteReader) {
     const path = text.read(reader)
-    const of = parts[reader.int()] ?? reader.fail('no part of a znode that a transaction reads')
+    const of = parts[reader.int()] ?? reader.fail('invalid kind of read in a check step')
     return { kind: 'check', path, version: ANY_VERSION, read: { of, zxid: reader.zxid() } }
   },
   write(writer, { path, read }) {

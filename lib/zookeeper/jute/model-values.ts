@@ -1,4 +1,4 @@
-/** Converts single values between the records of the wire and `model/`. */
+/** Converts single values between Jute records and `model/`. */
 
 import type { CreateRequest, SetDataRequest } from '../../model/messages/request.js'
 import type { Acl, AclEntry } from '../../model/tree/acl.js'
@@ -7,13 +7,13 @@ import type { Stat } from '../../model/tree/stat.js'
 import { ZERO, type Zxid } from '../../model/zxid.js'
 import { type AclRecord, type CreateRecord, NO_SESSION, type SetDataRecord, type StatRecord } from './records.js'
 
-/** An unknown flag is refused when the request has its turn. `lifetime` follows the opcode. */
+/** An unknown flag is rejected later, in request order. The opcode determines `lifetime`. */
 export function createOf({ path, data, acl, flags }: CreateRecord, lifetime?: Lifetime): CreateRequest {
   const create = { kind: 'create', path, data, acl: aclOf(acl), mode: createModeFromFlag(flags) } as const
   return lifetime === undefined ? create : { ...create, lifetime }
 }
 
-/** In reads, the empty path is a second name of the root. A watch on it never fires. */
+/** In reads, the empty path is an alias of the root. A watch on it never fires. */
 export function watchedOf({ path, watch }: { readonly path: string; readonly watch: boolean }) {
   return path === '' ? { path: '/', watch: false } : { path, watch }
 }
@@ -22,12 +22,12 @@ export function rootOr(path: string): string {
   return path === '' ? '/' : path
 }
 
-/** A missing path counts as an invalid one: BAD_ARGUMENTS, when the request has its turn. */
+/** A null path becomes an invalid one, which fails with BAD_ARGUMENTS in request order. */
 export function setDataOf({ path, data, version }: SetDataRecord): SetDataRequest {
   return { kind: 'setData', path: path ?? '', data, version }
 }
 
-/** A missing id or scheme becomes an empty one, so the ACL is refused. */
+/** A null id or scheme becomes an empty one, so the ACL is rejected. */
 export function aclOf(acl: readonly AclRecord[]): Acl {
   return acl.map(({ perms, id }) => ({ perms, scheme: id.scheme ?? '', id: id.id ?? '' }))
 }

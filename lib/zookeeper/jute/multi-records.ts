@@ -1,9 +1,9 @@
 /**
- * multi and multiRead on the wire.
+ * The encoding of multi and multiRead.
  *
- * - Each step is a header and a body. A last header ends the list. The answer has the same form.
- * - A failed step has its code twice, in its header and in its body. The answer as a whole is no error.
- * - Each step takes bytes of its own, so the length of the frame bounds the number of steps.
+ * - Each step is a header and a body. A final header ends the list. The response has the same form.
+ * - A failed step has its code twice, in its header and in its body. The reply header reports no error.
+ * - Every step takes some bytes, so the frame length bounds the number of steps.
  * - Results come in the order of the steps.
  */
 
@@ -26,7 +26,7 @@ export interface WireMulti {
 }
 
 /**
- * Undefined if a create has no ACL: ZooKeeper 3.9 then refuses the whole multi before it gets a zxid.
+ * Undefined if a create has no ACL: ZooKeeper 3.9 then rejects the whole multi before it gets a zxid.
  * A create with a TTL and without an ACL fails as a step.
  */
 export function readMulti(reader: JuteReader): WireMulti | undefined {
@@ -59,18 +59,18 @@ function readStep(type: number, reader: JuteReader): MultiStep | undefined {
     case CHECK_READ:
       return checkReadStep.read(reader)
     default:
-      return reader.fail(`no step of a multi: ${type}`)
+      return reader.fail(`invalid opcode in a multi: ${type}`)
   }
 }
 
 /**
- * In a multi, the flag of a container makes a container, whatever the opcode. An unknown flag, or one that needs a TTL,
- * makes the multi unreadable.
+ * In a multi, the container flag creates a container with any create opcode. An unknown flag, or one that needs a TTL,
+ * makes the multi malformed.
  */
 function readCreate(type: number, reader: JuteReader): CreateRequest | undefined {
   const { acl, ...record } = records.createStep.read(reader)
   const mode = createModeFromFlag(record.flags)
-  if (mode.unknown || mode.ttl) reader.fail(`no flag of a step of a multi: ${record.flags}`)
+  if (mode.unknown || mode.ttl) reader.fail(`invalid create flag in a multi: ${record.flags}`)
   if (acl === null) return undefined
   return createOf({ ...record, acl }, type === OpCode.createContainer ? { kind: 'container' } : lifetimeOf(mode))
 }
@@ -86,7 +86,7 @@ function lifetimeOf(mode: CreateMode): Lifetime | undefined {
   return mode === CONTAINER ? { kind: 'container' } : undefined
 }
 
-/** The result has a Stat beside the path for create2, for containers and for znodes with a TTL. */
+/** The result includes a Stat for create2, containers and TTL znodes. */
 function resultType(type: number, step: MultiStep): number {
   switch (step.kind) {
     case 'create':
@@ -110,7 +110,7 @@ export function readMultiRead(reader: JuteReader): readonly ReadStep[] {
     if (type === OpCode.getData) steps.push({ kind: 'getData', ...watchedOf(records.watchRequest.read(reader)) })
     else if (type === OpCode.getChildren)
       steps.push({ kind: 'getChildren', ...watchedOf(records.watchRequest.read(reader)) })
-    else reader.fail(`no step of a multiRead: ${type}`)
+    else reader.fail(`invalid opcode in a multiRead: ${type}`)
   }
 }
 

@@ -1,4 +1,4 @@
-/** ZooKeeper's numbers for requests, and for messages that answer no request. */
+/** ZooKeeper's opcodes and reserved xids. */
 import type { Zxid } from '../../model/zxid.js'
 
 export const OpCode = {
@@ -37,7 +37,7 @@ export const OpCode = {
   error: -1,
 } as const
 
-/** The names of requests in `cons` and in the AdminServer's answers. `NA` if ZooKeeper has no name. */
+/** The names of requests in `cons` and in AdminServer responses. `NA` if ZooKeeper has no name. */
 const shortNames: { readonly [K in keyof typeof OpCode]: string } = {
   create: 'CREA',
   delete: 'DELE',
@@ -81,8 +81,8 @@ export function shortNameOf(opCode: number): string {
 }
 
 /**
- * Sent where there is no zxid: −1. The order of its fields gives it a shape of its own in V8. One such large number in
- * the shape of the other zxids makes each of them three objects.
+ * The zxid −1, sent where there is none. The swapped field order gives it its own hidden class in V8. In the hidden
+ * class of the other zxids, one such large number would box both fields of every zxid.
  */
 export const NO_ZXID: Zxid = Object.freeze({ counter: 0xffffffff, epoch: 0xffffffff })
 

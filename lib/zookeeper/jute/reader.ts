@@ -1,9 +1,9 @@
 /**
- * Reads ZooKeeper's encoding: fixed-width big-endian numbers, strings and buffers after a 32-bit length, no tags.
+ * Reads Jute, ZooKeeper's encoding: fixed-width big-endian numbers, length-prefixed strings and buffers, no tags.
  *
  * - A length is checked against the remaining bytes before it is used, so a false length allocates nothing.
  * - The only error is PROTOCOL_ERROR.
- * - Buffers are copies, because the frame is a view onto the bytes of a socket.
+ * - Buffers are copied, because the frame is a view of the socket's read buffer.
  * - Bytes after the last field are ignored: a later version may add fields.
  * ZooKeeper: BinaryInputArchive.
  */
@@ -17,7 +17,7 @@ import { NO_ZXID } from './op-codes.js'
 const utf8 = new TextDecoder('utf-8', { ignoreBOM: true })
 const EMPTY = new Uint8Array(0)
 const NULL = -1
-/** A slice keeps its whole string in memory, so the strings that `texts` cuts from are short. */
+/** A slice keeps its parent string in memory, so `texts` slices only from short strings. */
 const RUN_BYTES = 256
 
 export class JuteReader {
@@ -87,7 +87,7 @@ export class JuteReader {
     return isAscii(frame, start, end) ? frame.toString('latin1', start, end) : utf8.decode(frame.subarray(start, end))
   }
 
-  /** A vector of strings that must be present. They are cut from one string, since each decoding is a native call. */
+  /** A vector of non-null strings. They are sliced from one decoded string, since each decoding is a native call. */
   texts(): string[] {
     const count = this.count(4) ?? 0
     const texts: string[] = []
@@ -96,7 +96,7 @@ export class JuteReader {
     let runStart = 0
     while (texts.length < count) {
       const length = this.#length('string')
-      if (length === NULL) this.fail('a string that is not there')
+      if (length === NULL) this.fail('unexpected null string')
       const start = this.#take(length)
       const end = this.#at
       if (end > runStart + run.length) {
@@ -112,7 +112,7 @@ export class JuteReader {
     return texts
   }
 
-  /** The number of items that follow, each of at least `bytesMin` bytes. Null for a missing vector. */
+  /** The number of items that follow, each of at least `bytesMin` bytes. Null for a null vector. */
   count(bytesMin: number): number | null {
     const count = this.int()
     if (count === NULL) return null

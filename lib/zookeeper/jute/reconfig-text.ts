@@ -1,8 +1,8 @@
 /**
- * ZooKeeper's `reconfig` request, whose lists are text, as a change of members and back.
+ * Converts between the text lists of ZooKeeper's `reconfig` request and a membership change.
  *
- * - Text that cannot be read makes a `malformed` change. The leader refuses it after its earlier checks.
- * - As in ZooKeeper, a word in place of an id or a weight is MARSHALLING_ERROR, and other errors are BAD_ARGUMENTS.
+ * - Unparsable text yields a `malformed` change. The leader rejects it after its earlier checks.
+ * - As in ZooKeeper, a non-numeric id or weight is MARSHALLING_ERROR, and other errors are BAD_ARGUMENTS.
  * ZooKeeper: PrepRequestProcessor.
  */
 
@@ -16,7 +16,7 @@ import { sameZxid } from '../../model/zxid.js'
 import { NO_ZXID } from './op-codes.js'
 import type { ReconfigRecord } from './records.js'
 
-/** Of all lists of a request together, in characters. */
+/** The limit for all lists of a request together, in characters. */
 const TEXT_MAX = 128 * 1024
 const INVALID: MemberChange = { malformed: 'BAD_ARGUMENTS' }
 const NO_NUMBER: MemberChange = { malformed: 'MARSHALLING_ERROR' }
@@ -26,7 +26,7 @@ export function changeOf(record: ReconfigRecord): MemberChange {
   return { ...listsOf(record), ...(!sameZxid(version, NO_ZXID) && { version }), source: 'text' }
 }
 
-/** Whether `recordOf` loses nothing of the change. */
+/** Whether `recordOf` can express the whole change. */
 export function fitsText({ join = [], members = join }: MemberChange): boolean {
   const fits = ({ address, electionPort, zone, standby }: Member) =>
     isHostAndPort(/^tcp:\/\/(.*)/.exec(address)?.[1]) && electionPort !== undefined && zone === undefined && !standby

@@ -1,5 +1,5 @@
 /**
- * The records of ZooKeeper's client protocol. Each is a list of its fields in the order of the wire.
+ * The records of ZooKeeper's client protocol, with their fields in wire order.
  * Names follow ZooKeeper's IDL, zookeeper.jute. translate.ts maps them to `model/`.
  */
 import type { SessionId } from '../../model/ids.js'
@@ -32,7 +32,7 @@ export interface ConnectRequest {
   readonly timeOut: number
   readonly sessionId: SessionId
   readonly passwd: Uint8Array | null
-  /** Undefined for clients before 3.4, which do not send it. The answer then leaves it out too. */
+  /** Undefined for clients before 3.4, which do not send it. The response then omits it too. */
   readonly readOnly: boolean | undefined
 }
 export interface ConnectResponse {
@@ -145,8 +145,8 @@ export interface CreateRecord {
 const createFields = { path, data, acl: list(acl), flags: int }
 export const createRequest = record<CreateRecord>(createFields)
 /**
- * The steps of a multi. A missing ACL is read as null, and the multi is refused before it gets a zxid.
- * A missing path makes the multi unreadable.
+ * The steps of a multi. A null ACL is kept, and the multi is rejected before it gets a zxid.
+ * A null path makes the multi malformed.
  */
 export const createStep = record<Omit<CreateRecord, 'acl'> & { readonly acl: readonly AclRecord[] | null }>({
   ...createFields,
@@ -196,11 +196,11 @@ export interface AuthPacket {
 }
 export const authPacket = record<AuthPacket>({ type: int, scheme: ustring, auth: buffer })
 
-/** Stands before each step of a multi and before each result. With `done` it ends the list. */
+/** Precedes each step of a multi and each result. With `done` it ends the list. */
 export const multiHeader = record<{ type: number; done: boolean; err: number }>({ type: int, done: bool, err: int })
 export const MULTI_END = { type: -1, done: true, err: -1 } as const
 
-// --- answers
+// --- responses
 
 export const pathResponse = record<{ path: string | null }>({ path: ustring })
 export const createdResponse = record<{ path: string; stat: StatRecord }>({ path, stat })

@@ -1,5 +1,5 @@
 /**
- * The grammar of ZooKeeper's messages: primitives, and the records and vectors made of them.
+ * Jute types: primitives, and the records and vectors made of them.
  *
  * - A record is its fields in order, without tags or a length. The order in the source is the order on the wire.
  * - One description serves for reading and writing.
@@ -10,7 +10,7 @@ import type { JuteReader } from './reader.js'
 import type { JuteWriter } from './writer.js'
 
 export interface Jute<T> {
-  /** The least bytes of a value. They bound the number of items in a frame before any item is read. */
+  /** The minimum encoded size. It bounds the number of items in a frame before any item is read. */
   readonly bytesMin: number
   read(reader: JuteReader): T
   write(writer: JuteWriter, value: T): void
@@ -43,10 +43,10 @@ export const session: Jute<SessionId> = {
   write: (w, id) => w.words(Number.parseInt(id.slice(0, 8), 16), Number.parseInt(id.slice(8), 16)),
 }
 
-/** A string that must be present. The encoding also allows a missing one. */
+/** A non-null string. */
 export const text: Jute<string> = {
   bytesMin: 4,
-  read: r => r.text() ?? r.fail('a string that is not there'),
+  read: r => r.text() ?? r.fail('unexpected null string'),
   write: (w, value) => w.text(value),
 }
 
@@ -67,16 +67,16 @@ export function vector<T>(item: Jute<T>): Jute<readonly T[] | null> {
   }
 }
 
-/** A missing vector reads as an empty one. */
+/** A null vector reads as an empty one. */
 export function list<T>(item: Jute<T>): Jute<readonly T[]> {
   const { bytesMin, read, write } = vector(item)
   return { bytesMin, read: reader => read(reader) ?? [], write }
 }
 
-/** A vector that must be present. */
+/** A non-null vector. */
 export function present<T>(item: Jute<T>): Jute<readonly T[]> {
   const { bytesMin, read, write } = vector(item)
-  return { bytesMin, read: reader => read(reader) ?? reader.fail('a vector that is not there'), write }
+  return { bytesMin, read: reader => read(reader) ?? reader.fail('unexpected null vector'), write }
 }
 
 export function record<T extends object>(fields: { readonly [K in keyof T]: Jute<T[K]> }): Jute<T> {

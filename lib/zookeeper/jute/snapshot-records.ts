@@ -1,7 +1,4 @@
-/**
- * The records in a snapshot of Apache ZooKeeper.
- * words/snapshot-file.ts writes them, and migration/zookeeper/snapshot-reader.ts reads them.
- */
+/** The records in an Apache ZooKeeper snapshot, which the AdminServer writes and `vivarium import` reads. */
 import type { SessionId } from '../../model/ids.js'
 import type { Zxid } from '../../model/zxid.js'
 import { type AclRecord, acl } from './records.js'
@@ -19,7 +16,7 @@ export const numberedAcl = record<{ number: number; acl: readonly AclRecord[] }>
 
 interface NodeRecord {
   readonly data: Uint8Array | null
-  /** The number of an ACL in the list before the znodes. */
+  /** The key of an ACL in the ACL cache that precedes the znodes. */
   readonly acl: number
   readonly czxid: Zxid
   readonly mzxid: Zxid
@@ -28,7 +25,7 @@ interface NodeRecord {
   readonly version: number
   readonly cversion: number
   readonly aversion: number
-  /** For containers and znodes with a TTL, ZooKeeper's marks in the same 64 bits. */
+  /** For containers and TTL znodes, these 64 bits hold ZooKeeper's sentinel values. */
   readonly ephemeralOwner: SessionId
   readonly pzxid: Zxid
 }
@@ -53,5 +50,5 @@ export const END = '/'
 export const END_BYTES = 5
 export const SEAL_BYTES = 8 + END_BYTES
 
-/** ZooKeeper's number for the ACL that allows everything to everybody. */
+/** ZooKeeper's key for OPEN_ACL_UNSAFE. */
 export const OPEN = -1

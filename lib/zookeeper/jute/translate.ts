@@ -1,10 +1,9 @@
 /**
- * Translates each request of a ZooKeeper client to `model/messages/request.ts`, and its answer back. One row per opcode.
+ * Decodes each ZooKeeper request into a `model/` request, and encodes its response. One table row per opcode.
  *
- * - An unreadable body is answered by MARSHALLING_ERROR, in its turn. Only an unreadable auth packet throws.
- * - An unknown opcode is answered by UNIMPLEMENTED, in its turn. Then the connection ends.
- * - `check` alone, createSession and deleteContainer are unknown: clients do not send them (ZOOKEEPER-2623).
- * The row that made a request writes its answer.
+ * - A malformed body gets MARSHALLING_ERROR, in request order. Only a malformed auth packet throws.
+ * - An unknown opcode gets UNIMPLEMENTED, in request order. Then the connection is closed.
+ * - A standalone `check`, createSession and deleteContainer are unknown: clients do not send them (ZOOKEEPER-2623).
  */
 
 import { hasCode, type ReplyCode, ZooKeeperError } from '../../model/errors.js'
@@ -24,15 +23,15 @@ import type { JuteWriter } from './writer.js'
 
 export interface Translated {
   readonly request: ClientRequest
-  /** The answer has this code, whatever the result of `request`, which only keeps the place in the order. */
+  /** The response has this code. `request` is then only a placeholder that keeps the request order. */
   readonly refusal?: ReplyCode
-  /** Sent in the answer in place of the zxid, if the answer has no place in the order. */
+  /** Overrides the zxid in the reply header. */
   readonly zxid?: Zxid
-  /** The connection ends after the answer. */
+  /** The connection is closed after the response. */
   readonly last?: boolean
-  /** The request shows that the client is vivarium's own (extensions.ts). */
+  /** The request has the marker of vivarium's own client (extensions.ts). */
   readonly isMarked?: boolean
-  /** Writes the body of an answer that is no error. */
+  /** Writes the body of a successful response. */
   answer(writer: JuteWriter, response: Response): void
 }
 
@@ -44,7 +43,7 @@ type Row = (reader: JuteReader) => Translated
 
 type Answered<K extends Response['kind']> = Extract<Response, { readonly kind: K }>
 
-/** @throws PROTOCOL_ERROR for an auth packet that cannot be read */
+/** @throws PROTOCOL_ERROR for a malformed auth packet */
 export function translate(opCode: number, reader: JuteReader): Translated {
   const row = rows.get(opCode)
   if (row === undefined) return UNKNOWN
@@ -52,15 +51,15 @@ export function translate(opCode: number, reader: JuteReader): Translated {
     return row(reader)
   } catch (error) {
     if (!hasCode(error, 'PROTOCOL_ERROR') || opCode === OpCode.auth) throw error
-    // A multi takes its zxid before it is read, everything else after.
+    // A multi gets its zxid before it is decoded; any other request gets it afterwards.
     return opCode === OpCode.multi ? invalid('MARSHALLING_ERROR') : refused('MARSHALLING_ERROR')
   }
 }
 
-/** Keeps the place of a request in the order. Its answer has the zxid of that moment. */
+/** A no-op that keeps a request's position in the order. Its response has the zxid of that moment. */
 const PLACE: Request = { kind: 'ping' }
 const nothing = (): void => {}
-/** The answer to an unknown opcode. */
+/** The translation of an unknown opcode. */
 export const UNKNOWN: Translated = {
   request: PLACE,
   refusal: 'UNIMPLEMENTED',
@@ -69,7 +68,7 @@ export const UNKNOWN: Translated = {
   answer: nothing,
 }
 
-/** Answered by this code in its turn, without any effect. */
+/** A request that has no effect and fails with this code, in request order. */
 export function refused(code: ReplyCode): Translated {
   return { request: PLACE, refusal: code, answer: nothing }
 }
@@ -78,10 +77,10 @@ function invalid(code: ReplyCode): Translated {
   return { request: { kind: 'invalid', code }, answer: nothing }
 }
 
-/** Writes an answer of this kind. Any other kind is a bug. */
+/** Writes a response of this kind. Any other kind is a bug. */
 function answer<K extends Response['kind']>(kind: K, write: (writer: JuteWriter, response: Answered<K>) => void) {
   return (writer: JuteWriter, response: Response): void => {
-    invariant(response.kind === kind, 'an answer of the kind that its request has')
+    invariant(response.kind === kind, 'the kind of a response matches its request')
     write(writer, response as Answered<K>)
   }
 }
@@ -101,14 +100,14 @@ const created = answer('created', (w, { path, stat }) =>
 const stat = answer('stat', (w, { stat }) => records.statResponse.write(w, { stat: statRecord(stat) }))
 const data = answer('data', (w, { data, stat }) => records.dataResponse.write(w, { data, stat: statRecord(stat) }))
 
-/** A missing scheme is an unknown one. So is `digest` without a proof; an empty proof will do. */
+/** A null scheme counts as unknown, and so does `digest` with null credentials. Empty credentials are accepted. */
 const auth: Row = reader => {
   const { scheme, auth } = records.authPacket.read(reader)
   const known = scheme === null || (scheme === 'digest' && auth === null) ? '' : scheme
   return { request: { kind: 'auth', scheme: known, auth: auth ?? new Uint8Array(0) }, zxid: ZERO, answer: nothing }
 }
 
-/** Watches of a missing path are kept under this name, as in ZooKeeper. No znode has it. */
+/** As in ZooKeeper, watches on a null path are kept under this name, which no znode can have. */
 const NO_PATH = 'null'
 
 function watchesOfType(kind: 'checkWatches' | 'removeWatches'): Row {
@@ -119,7 +118,7 @@ function watchesOfType(kind: 'checkWatches' | 'removeWatches'): Row {
   }))
 }
 
-/** Under its second name, the empty path, the root counts itself too. */
+/** For the empty path, the alias of the root, the count includes the root itself. */
 const countDescendants: Row = reader => {
   const { path } = records.pathRequest.read(reader)
   const itself = path === '' ? 1 : 0

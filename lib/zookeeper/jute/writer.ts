@@ -1,7 +1,7 @@
 /**
- * Writes ZooKeeper's encoding. Frames gather in one buffer, so a turn of the event loop ends in one write.
+ * Writes Jute. Frames accumulate in one buffer, so an event-loop turn needs only one socket write.
  *
- * - Bytes that `take` returned are never written again.
+ * - Bytes that `take` returned are never overwritten.
  * - Between frames at most a small block is kept.
  * - A frame's length is filled in when the frame ends.
  */
@@ -9,7 +9,7 @@ import { invariant } from '../../model/invariant.js'
 
 const NONE = Buffer.alloc(0)
 const BLOCK_BYTES_MIN = 1024
-/** A larger block is not kept after `take`, so one large answer does not cost its connection memory for good. */
+/** A larger block is dropped after `take`, so one large response does not pin its memory to the connection. */
 const BLOCK_BYTES_KEPT_MAX = 16 * 1024
 const NULL = -1
 /** A loop writes a string of this length faster than a native call does. */
@@ -24,13 +24,13 @@ export class JuteWriter {
 
   /**
    * @param asJava writes characters beyond U+FFFF like ZooKeeper's server: each surrogate on its own (CESU-8).
-   * Java does not read them back as they were, so stored text is written in UTF-8.
+   * Java cannot decode those back, so stored text is written in UTF-8.
    */
   constructor(asJava = false) {
     this.#asJava = asJava
   }
 
-  /** Bytes of the frames that are not taken. */
+  /** The bytes written since the last `take`. */
   get length(): number {
     return this.#at
   }
@@ -52,7 +52,7 @@ export class JuteWriter {
     return taken
   }
 
-  /** Lets go of the block, if all of it was taken. */
+  /** Releases the block if nothing is buffered. */
   rest(): void {
     if (this.#at === 0) this.#block = NONE
   }
@@ -67,12 +67,12 @@ export class JuteWriter {
   }
 
   int(value: number): void {
-    invariant((value | 0) === value, 'a signed number of 32 bits')
+    invariant((value | 0) === value, 'a signed 32-bit integer')
     const at = this.#reserve(4)
     this.#block.writeInt32BE(value, at)
   }
 
-  /** A whole number of at most 53 bits, signed. */
+  /** A signed integer of at most 53 bits. */
   long(value: number): void {
     this.words(Math.floor(value / 0x100000000), value)
   }

@@ -1,8 +1,8 @@
 /**
- * An admitted socket, from its first moment on. It becomes a connection at once, or after its TLS handshake.
+ * An admitted socket. It becomes a `ClientConnection` at once, or after its TLS handshake.
  *
- * - It counts as one without a session until it asks for one. So all limits of the port hold for handshakes too.
- * - The first byte tells TLS from plain: no frame that asks for a session and no four-letter word begins with 0x16.
+ * - It counts as sessionless until its connect request, so all limits of the port also apply to TLS handshakes.
+ * - The first byte distinguishes TLS from plaintext: no connect request or four-letter word begins with 0x16.
  */
 import type { Socket } from 'node:net'
 import type { Identities } from '../../model/tree/acl.js'
@@ -45,7 +45,7 @@ export class Arrival implements Origin {
     const socket = this.#socket
     socket.setNoDelay(true)
     if (entrance === 'plain' || entrance === 'unix') return this.#connect(socket)
-    // A client that closes its half before it is connected cannot go on.
+    // A client that half-closes at this point cannot complete the handshake.
     socket.allowHalfOpen = false
     socket.once('data', (first: Buffer) => {
       socket.pause().unshift(first)
@@ -77,7 +77,7 @@ export class Arrival implements Origin {
   }
 }
 
-/** 'close' then does all that is needed. By itself, a TLS socket stays open after an error. */
+/** Destroys the socket on an error; 'close' handlers do the clean-up. A TLS socket would otherwise stay open. */
 export function endOnError(socket: Socket): void {
   socket.on('error', destroy)
 }

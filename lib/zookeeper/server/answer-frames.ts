@@ -1,6 +1,4 @@
-/**
- * Writes the frames that a client is sent. Each call writes one whole frame. translate.ts writes the bodies of answers.
- */
+/** Encodes the frames sent to a client, one whole frame per call. translate.ts encodes the response bodies. */
 import type { ReplyCode } from '../../model/errors.js'
 import type { SessionId } from '../../model/ids.js'
 import type { Response } from '../../model/messages/response.js'
@@ -19,14 +17,14 @@ export interface GrantedSession {
   readonly timeoutMs: number
 }
 
-/** The answer to an unknown, expired or otherwise refused session. */
+/** The connect response for an unknown, expired or otherwise rejected session. */
 const REFUSED: GrantedSession = {
   session: records.NO_SESSION,
   password: new Uint8Array(records.PASSWORD_BYTES),
   timeoutMs: 0,
 }
 
-/** @param readOnly undefined for a client that does not know of read-only servers. Its answer has no such field. */
+/** @param readOnly undefined for a client without read-only support. Its connect response omits the field. */
 export function writeSession(
   writer: JuteWriter,
   granted: GrantedSession | undefined,
@@ -37,7 +35,7 @@ export function writeSession(
   records.connectResponse.write(writer, response)
 }
 
-/** The answer to a ping always has the xid of pings, whatever xid the client sent. */
+/** A ping response always has the reserved ping xid, whatever xid the client sent. */
 export function writeAnswer(
   writer: JuteWriter,
   { xid, opCode, translated }: Pick<Asked, 'xid' | 'opCode' | 'translated'>,
@@ -54,7 +52,7 @@ export function writeAnswer(
   if (code === undefined && response !== undefined) translated.answer(writer, response)
 }
 
-/** A refusal that has no place in the order of answers. */
+/** An error response that is sent out of order. */
 export function writeRefusal(
   writer: JuteWriter,
   { xid, opCode }: Pick<Asked, 'xid' | 'opCode'>,

@@ -1,11 +1,11 @@
 /**
- * One connection of a ZooKeeper client. Its stages: greeting → attaching → attached → ending.
+ * One connection of a ZooKeeper client. Its stages: preamble → attaching → attached → ending.
  *
- * - Before a session exists, only a ConnectRequest or a four-letter word is understood.
- * - Answers leave in the order of the requests, each with the xid of its request (C2).
- * - An event leaves before any answer that reflects its change, because both come from one FIFO (W1).
- * - Unreadable input ends this connection only.
- * - If the client reads slowly, its requests wait. If too many wait, it is not read from, and its session may expire.
+ * - The first message must be a connect request or a four-letter word.
+ * - Responses are sent in request order, each with the xid of its request (C2).
+ * - A watch event is sent before any response that reflects its change, because both come from one FIFO (W1).
+ * - Malformed input closes only this connection.
+ * - If the client reads slowly, its requests wait. If too many wait, reading stops, and its session may expire.
  */
 import type { Socket } from 'node:net'
 import type { ChannelAttachment, ChannelReceiver } from '../../client/channel/channel.js'
@@ -41,7 +41,7 @@ export class ClientConnection implements ChannelReceiver, FrameTaker, Asker {
   readonly #frames: IncomingFrames
   readonly #out: OutQueue
   readonly #room: AnswerRoom
-  /** Bytes that `#tell` wrote since the queue was last empty. */
+  /** Bytes that `#push` wrote since the out queue was last empty. */
   #toldBytes = 0
   #stage: 'greeting' | 'attaching' | 'attached' | 'ending' = 'greeting'
   #attachment: ChannelAttachment | undefined
@@ -49,12 +49,12 @@ export class ClientConnection implements ChannelReceiver, FrameTaker, Asker {
   #sasl: SaslExchange | undefined
   /** The client accepts read-only service, and this peer has no leader. */
   #readOnly = false
-  /** The client knows of read-only servers. */
+  /** The connect request had the `readOnly` field. */
   #knowsReadOnly = false
   readonly #asked: AskedRequests
-  /** A request that ends the connection was taken. No later one is taken. */
+  /** A request that closes the connection was received. Later requests are ignored. */
   #lastTaken = false
-  /** When bytes last left the ending connection. */
+  /** When the closing connection last sent bytes. */
   #endingSince = 0
 
   constructor(socket: Socket, origin: Origin, ports: ConnectionPorts) {
@@ -69,7 +69,6 @@ export class ClientConnection implements ChannelReceiver, FrameTaker, Asker {
     socket.on('close', () => this.#leave())
   }
 
-  /** Unanswered requests. */
   get outstanding(): number {
     return this.#asked.count
   }
@@ -78,18 +77,18 @@ export class ClientConnection implements ChannelReceiver, FrameTaker, Asker {
     return this.#stage === 'ending'
   }
 
-  /** When the connection ends if the client stays silent: its session expires, or it did not ask for one in time. */
+  /** When an idle connection ends: at the expiry of its session, or at the timeout for the connect request. */
   get endsAt(): number {
     if (this.session === undefined) return this.origin.openedAt + this.#ports.limits.sessionlessTimeoutMs
     return this.#asked.lastAt + this.timeoutMs
   }
 
-  /** Java's interest set of a selector: 1 if the connection is read from, plus 4 if bytes are unsent. */
+  /** Java's selector interest set: 1 while the socket is being read, plus 4 if bytes are unsent. */
   get interest(): number {
     return (this.#socket.isPaused() ? 0 : 1) + (this.#out.bytes > 0 ? 4 : 0)
   }
 
-  /** Closes the connection without sending the rest. Its session lives on. */
+  /** Closes the connection and drops unsent frames. The session stays alive. */
   giveUp(passed?: Refusal): void {
     if (passed !== undefined) this.#ports.refused(passed, this.origin)
     this.#leave()
@@ -106,7 +105,7 @@ export class ClientConnection implements ChannelReceiver, FrameTaker, Asker {
     else if (this.isEnding && now - this.#endingSince > frameTimeoutMs) this.giveUp()
   }
 
-  // --- what the client sends
+  // --- input from the client
 
   isBlocked(): boolean {
     if (this.#stage === 'attaching' || this.isEnding || this.#lastTaken) return true
@@ -118,7 +117,7 @@ export class ClientConnection implements ChannelReceiver, FrameTaker, Asker {
     return true
   }
 
-  /** There may be room for requests again. Ends a half-closed connection after its last answer. */
+  /** Resumes after back-pressure. Closes a half-closed connection after its last response. */
   goOn(): void {
     this.#ask()
     this.#frames.goOn()
@@ -167,7 +166,7 @@ export class ClientConnection implements ChannelReceiver, FrameTaker, Asker {
     if (this.#room.count > 0) this.#asked.touch()
   }
 
-  /** Sends the waiting requests whose answers have room. */
+  /** Submits the waiting requests whose responses fit into the out queue. */
   #ask(): void {
     const { shared } = this.#ports
     while (this.#room.count > 0) {
@@ -178,20 +177,20 @@ export class ClientConnection implements ChannelReceiver, FrameTaker, Asker {
     }
   }
 
-  /** Some bytes have left. */
+  /** Called when a socket write completes. */
   #sent(): void {
     if (this.#out.bytes === 0) this.#toldBytes = 0
     this.#endingSince = this.#ports.clock.now()
     this.goOn()
   }
 
-  /** A request has its turn. After the connection has ended, this can only be its closeSession. */
+  /** Forwards a request that has passed the throttle. On a closed connection this can only be its closeSession. */
   send(cxid: number, request: ClientRequest): void {
     this.#attachment?.send(cxid, request)
     if (this.isEnding) this.#attachment?.detach()
   }
 
-  // --- what the channel tells
+  // --- callbacks of the channel
 
   attached(granted: Parameters<ChannelReceiver['attached']>[0]): void {
     const since = this.#asked.opened()
@@ -214,12 +213,12 @@ export class ClientConnection implements ChannelReceiver, FrameTaker, Asker {
   failed(cxid: number, code: ErrorCode, outcome: Outcome): void {
     if (code === 'AUTH_FAILED' || code === 'SESSION_CLOSED_REQUIRE_SASL_AUTH') return this.#turnedAway(cxid, code)
     const replyCode = outcome === 'not-applied' && isOurLimit(code) ? replyCodeOf(code) : undefined
-    // No answer can express this failure. The client sees its connection lost.
+    // No ZooKeeper code expresses this failure, so the client sees a connection loss.
     if (replyCode === undefined || this.#asked.first?.cxid !== cxid) return this.end()
     this.#answer(this.#asked.take(cxid), this.#lastZxid, replyCode, undefined)
   }
 
-  /** Sends the refusal at once, ahead of the answers to earlier requests, and ends the connection. */
+  /** Sends the error at once, ahead of the responses to earlier requests, and closes the connection. */
   #turnedAway(cxid: number, code: ReplyCode): void {
     const asked = this.#asked.find(cxid)
     if (asked !== undefined) this.#write(writer => writeRefusal(writer, asked, code))
@@ -230,13 +229,13 @@ export class ClientConnection implements ChannelReceiver, FrameTaker, Asker {
     this.#tell(writer => writeEvent(writer, event))
   }
 
-  /** Writes a frame that cannot wait for room. Too many unread bytes of such frames end the connection. */
+  /** Writes a frame that is exempt from back-pressure. Too many unsent bytes of such frames close the connection. */
   #tell(frame: (writer: JuteWriter) => void): void {
     this.#toldBytes += this.#write(frame, 'event')
     if (this.#toldBytes > this.#ports.limits.outQueueBytesMax) this.giveUp()
   }
 
-  /** Outside a working ensemble, clients that are not read-only go elsewhere. After a stall they wait for the leader. */
+  /** Without a quorum, only read-only clients stay connected. After a stall, all wait for the leader to confirm. */
   serving(serving: boolean, confirming = false): void {
     if (!serving && !confirming && !this.#readOnly) this.end()
   }
@@ -247,9 +246,9 @@ export class ClientConnection implements ChannelReceiver, FrameTaker, Asker {
     this.end()
   }
 
-  // --- what the client is sent
+  // --- output to the client
 
-  /** Undefined for a client that does not know of read-only servers. */
+  /** Undefined for a client without read-only support. */
   get #readOnlyAsTold(): boolean | undefined {
     return this.#knowsReadOnly ? this.#readOnly : undefined
   }
@@ -278,16 +277,16 @@ export class ClientConnection implements ChannelReceiver, FrameTaker, Asker {
     return bytes
   }
 
-  // --- the end
+  // --- closing
 
-  /** Sends what is written, then closes the connection. */
+  /** Flushes the out queue, then closes the connection. */
   end(text?: string): void {
     if (this.isEnding) return
     this.#leave()
     this.#out.end(text)
   }
 
-  /** Leaves the session, which lives on without this connection. */
+  /** Detaches from the session, which stays alive. */
   #leave(): void {
     if (this.isEnding) return
     for (const { request, bytes } of this.#room.rest()) this.#asked.add(request, bytes)

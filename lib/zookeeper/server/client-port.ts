@@ -1,5 +1,5 @@
 /**
- * The port for ZooKeeper's own clients. It accepts connections, and closes those that exceed a time limit.
+ * The port for ZooKeeper clients. It accepts connections, and closes those that exceed a time limit.
  *
  * - A connection over a limit is closed. Existing connections are unaffected, except one that `sessionlessMax` evicts.
  * - After `close()` there is no listener, no connection and no timer.
@@ -29,7 +29,7 @@ import { Traffic } from './traffic.js'
 
 export interface ClientPortOptions extends ClientPortLimits, EntranceOptions {
   readonly sasl: ResolvedClientSasl | undefined
-  /** Four-letter words that are answered; '*' for all. */
+  /** The enabled four-letter words; '*' for all. */
   readonly fourLetterWords: readonly string[]
 }
 
@@ -38,20 +38,19 @@ export interface ClientPortPorts {
   readonly clock: ClientClock & LoopClock & { wall(): number }
   /** The channel for a client that connects from this address. */
   channel(address: string, proved: ProvedByConnection): Channel
-  /** That of the report, which is too costly to make for each connection. */
+  /** The same as `report().mode`. A full report is too expensive for each connection. */
   mode(): ServerFacts['mode']
   report(): ServerFacts
   readonly lists: ServerLists
   forgetProposalSizes(): void
-  /** Uniformly from [0, 1). */
+  /** A uniform random number in [0, 1). */
   chance(): number
-  /** Whether new sessions are known to this peer only. */
+  /** Whether new sessions are local sessions. */
   readonly localSessions: boolean
-  /** A limit has closed a connection from this address. */
+  /** Called when a limit has closed a connection from this address. */
   readonly refused?: (limit: string, address: string) => void
-  /** Warns the operator. */
   readonly warn: Warn
-  /** Tells the operator which certificate is in use. */
+  /** Logs which certificate is in use. */
   readonly info?: Warn
 }
 
@@ -96,12 +95,12 @@ export class ClientPort {
     await this.#entrances.open()
   }
 
-  /** The address with the actual port, also if the option was 0. */
+  /** The bound address. Its port is the actual one, even if the option was 0. */
   get address(): ListeningAddress | undefined {
     return this.#entrances.address
   }
 
-  /** The same of the port that speaks TLS. */
+  /** The bound address of the TLS port. */
   get secureAddress(): ListeningAddress | undefined {
     return this.#entrances.secureAddress
   }
@@ -132,7 +131,7 @@ export class ClientPort {
     return closed
   }
 
-  /** Takes a connection. The simulation calls it in place of a listener. */
+  /** Handles a new socket. The simulation calls this in place of a listener. */
   accept(socket: Socket, entrance: Entrance = 'plain'): void {
     const address = entrance === 'unix' ? UNIX : plainAddress(socket.remoteAddress)
     const now = this.#ports.clock.now()
@@ -180,7 +179,7 @@ export class ClientPort {
     if (this.#admission.sweep(now)) this.#cancelSweep = this.#ports.clock.schedule(SWEEP_MS, this.#sweep)
   }
 
-  /** A word that fails has an empty answer, as in ZooKeeper. */
+  /** A four-letter word that throws gets an empty response, as in ZooKeeper. */
   #word(said: Buffer): ReturnType<typeof answerWord> {
     const answer = answerWord(said, this.#ports.options.fourLetterWords, this)
     if (typeof answer !== 'object') return answer
@@ -190,7 +189,7 @@ export class ClientPort {
     })
   }
 
-  /** What four-letter words and the AdminServer may report. */
+  /** The state that four-letter words and the AdminServer report. */
   get view(): ServerView {
     const { clock, lists, forgetProposalSizes } = this.#ports
     const offset = clock.wall() - clock.now()

@@ -1,7 +1,4 @@
-/**
- * What connections need from their port. All of them share one such object: there may be thousands.
- * Made by client-port.ts, used by client-connection.ts.
- */
+/** The dependencies of client connections. All connections of a port share one object, since there may be thousands. */
 
 import type { Channel } from '../../client/channel/channel.js'
 import type { ProvedByConnection } from '../../platform/auth/auth-scheme.js'
@@ -19,7 +16,7 @@ import type { Traffic } from './traffic.js'
 export interface Origin extends Stranger {
   /** The client's IP address, or `UNIX`. */
   readonly address: string
-  /** With the port, for people: `10.0.0.1:4321`. */
+  /** The address and port, for logs and reports: `10.0.0.1:4321`. */
   readonly place: string
   readonly proved: ProvedByConnection
 }
@@ -31,18 +28,18 @@ export interface ConnectionPorts extends AskedPorts {
   readonly traffic: Traffic
   channel(origin: Origin): Channel
   sasl(origin: Origin): SaslExchange
-  /** Whether new sessions are known to this peer only. */
+  /** Whether new sessions are local sessions. */
   readonly localSessions: boolean
   /** Whether the peer serves clients now. */
   serves(): boolean
   /** Whether the peer has no leader and serves reads only. */
   readOnly(): boolean
-  /** The answer to a four-letter word. Undefined if the connection does not begin with one. Never rejects. */
+  /** The response to a four-letter word. Undefined if the bytes do not begin with one. Never rejects. */
   word(said: Buffer): Promise<string> | 'unfinished' | undefined
   /** The connection exceeded this limit and is closed. */
   refused(limit: Refusal, origin: Origin): void
   /** Logs each message at most once a minute, with a count. */
   readonly warn: Warn
-  /** The connection has asked for a session. */
+  /** Called when the connection has sent its connect request. */
   introduced(origin: Origin): void
 }

@@ -1,8 +1,8 @@
 /**
- * Splits the bytes of one client into frames, and hands them on one by one.
+ * Splits the bytes from one client into frames, and passes them to the connection one by one.
  *
- * - While the connection takes no frames, nothing is read and no time limit runs against the client.
- * - Invalid input ends the connection.
+ * - While the connection is blocked, the socket is paused and the frame timeout does not run.
+ * - Invalid input closes the connection.
  * - The announced length of an incomplete frame counts towards the limits of the port.
  */
 import type { Socket } from 'node:net'
@@ -18,15 +18,15 @@ export interface FrameTaker extends Waiting {
   readonly isEnding: boolean
   readonly origin: Pick<Origin, 'place'>
   readonly session: SessionId | undefined
-  /** True while no frame can be taken. `goOn` follows when one can. */
+  /** True while no frame can be accepted. `resume` is called when that changes. */
   isBlocked(): boolean
   take(frame: Uint8Array): void
   giveUp(passed?: Refusal): void
-  /** Sends this text only, and ends the connection. */
+  /** Sends this text and closes the connection. */
   end(text: string): void
 }
 
-/** Several messages, so that a probe every second does not hide the unreadable requests of clients. */
+/** Separate messages have separate rate limits, so a frequent probe does not hide malformed client requests. */
 const NO_CLIENT = 'a connection does not begin like one of a ZooKeeper client: it is closed'
 const TLS_CLIENT = 'a client speaks TLS at a port without it: its connection is closed'
 const UNREADABLE = 'a request is too long or cannot be read: the connection of its client is closed'
@@ -40,7 +40,7 @@ export class IncomingFrames {
   #greeting: Greeting | undefined
   /** When the incomplete frame began. */
   #since: number | undefined
-  /** The client has closed its half of the connection. Frames that came before may still wait for their turn. */
+  /** The client has half-closed the connection. Earlier frames may still be buffered. */
   #hasEnded = false
   #isOver = false
 
@@ -56,12 +56,12 @@ export class IncomingFrames {
     socket.on('end', () => this.#end())
   }
 
-  /** Every frame was taken, and no more will come. */
+  /** All frames were consumed, and no more will arrive. */
   get isOver(): boolean {
     return this.#isOver
   }
 
-  /** The client has asked for a session: its frames may be long. */
+  /** Lifts the size limit of the first frame, after the connect request. */
   established(): void {
     this.#decoder.established()
   }

@@ -19,7 +19,7 @@ export class ListedPort {
     this.#port = configured.at.port
   }
 
-  /** Connections at the port before stay open. @param port @default the configured one alone */
+  /** Connections to the previous port stay open. @param port @default only the configured port */
   use(port = this.#configured.at.port): void {
     if (port === this.#port) return
     const { name, at, warn } = this.#configured

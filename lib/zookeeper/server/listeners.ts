@@ -1,4 +1,4 @@
-/** Where a client port listens: its TCP port, a second one for TLS, a Unix socket. All lead to one set of limits. */
+/** The listeners of a client port: its TCP port, a second one for TLS, and a Unix socket. They share all limits. */
 import { createServer, type Socket } from 'node:net'
 import type { ResolvedClientTls } from '../../platform/auth/client-tls.js'
 import type { ClientClock } from '../../platform/clock.js'
@@ -8,7 +8,7 @@ import { ListedPort } from './listed-port.js'
 import { addressOf, type ListeningAddress, type ListeningPorts, listen } from './listening.js'
 import { UnixSocket } from './unix-socket.js'
 
-/** `unified` takes both plain and TLS connections. */
+/** `unified` accepts both plaintext and TLS connections. */
 export type Entrance = 'plain' | 'tls' | 'unified' | 'unix'
 
 export interface EntranceOptions {
@@ -38,7 +38,7 @@ export class Entrances {
 
   constructor(ports: EntrancePorts, accept: (socket: Socket, entrance: Entrance) => void) {
     this.#ports = ports
-    // A client may close its half after its last request and wait for the answers, as FourLetterWordMain does.
+    // A client may half-close after its last request and wait for the responses, as FourLetterWordMain does.
     const sockets = { allowHalfOpen: true, keepAlive: ports.options.keepAlive }
     const listener = (entrance: Entrance) =>
       new Listener(

@@ -6,7 +6,7 @@ import { formatAddress, parseAddress } from '../../model/tree/ip-address.js'
 import type { Listener } from '../../platform/transport/listener.js'
 import type { Warn } from './limits/rare-warnings.js'
 
-/** Stands for the address of every client at the Unix socket. */
+/** The pseudo-address of all clients of the Unix socket. */
 export const UNIX = 'unix'
 
 export interface ListeningAddress {
@@ -14,13 +14,12 @@ export interface ListeningAddress {
   readonly port: number
 }
 
-/** What `listen` needs. */
 export interface ListeningPorts {
   /** The port's name in errors: `clientPort`. */
   readonly name: string
   readonly at: ListeningAddress & Pick<ListenOptions, 'backlog'>
   readonly warn: Warn
-  /** The addresses of a host. @default the system's answer (getaddrinfo) */
+  /** Resolves a host name. @default getaddrinfo */
   readonly lookup?: (host: string) => Promise<readonly string[]>
 }
 
@@ -57,7 +56,7 @@ async function addressesOf(host: string): Promise<readonly string[]> {
   return [...new Set(addresses)]
 }
 
-/** The address with the actual port. Undefined while the listener is closed. */
+/** The bound address and port. Undefined while the listener is closed. */
 export function addressOf(listener: Listener): ListeningAddress | undefined {
   const { address } = listener
   return address && { host: address.address, port: address.port }
@@ -68,12 +67,12 @@ export function hostAndPort({ host, port }: ListeningAddress): string {
   return `${host.includes(':') ? `[${host}]` : host}:${port}`
 }
 
-/** The IPv4 address of an IPv4 client, also if the socket listens for IPv6 too. */
+/** Strips the prefix of an IPv4-mapped IPv6 address. */
 export function plainAddress(address = ''): string {
   return address.startsWith('::ffff:') ? address.slice('::ffff:'.length) : address
 }
 
-/** Where a client connects from, as Java shows it: `10.0.0.1:4321`, `[0:0:0:0:0:0:0:1]:4321`. */
+/** A client's address and port in Java's format: `10.0.0.1:4321`, `[0:0:0:0:0:0:0:1]:4321`. */
 export function placeOf({
   remoteAddress = UNIX,
   remotePort = 0,

@@ -1,10 +1,10 @@
 /**
- * The unsent frames of one connection. Those of one turn leave in one write, unless `recordPerFrame` is set.
+ * The unsent frames of one connection. Frames of one event-loop turn share a write, unless `recordPerFrame` is set.
  *
- * - Frames leave whole and in order.
- * - Events wait until the links have sent the messages of the turn. Otherwise the watchers of a change at the leader
- *   would hold up the commit, and with it the watchers at all followers.
- * - `bytes` counts what is unsent, here and in the socket. The connection decides what to do about it.
+ * - Frames are sent whole and in order.
+ * - Watch events wait until the peer links have sent this turn's messages. Otherwise the leader's watchers would delay
+ *   the COMMIT, and with it the watchers at all followers.
+ * - `bytes` counts unsent bytes, here and in the socket. The connection enforces the limit.
  */
 import type { Socket } from 'node:net'
 import { FRAME_HEADER_BYTES } from '../../platform/transport/frame.js'
@@ -25,7 +25,7 @@ export class OutQueue {
   #scheduled = false
   #isLate = false
 
-  /** @param left called when a write has left, or has failed */
+  /** @param onWritten called when a socket write completes or fails */
   constructor(socket: Socket, clock: LoopClock, left: () => void) {
     this.#clock = clock
     this.#socket = socket
@@ -40,14 +40,14 @@ export class OutQueue {
     return this.#socket.writableLength + this.#writer.length
   }
 
-  /** Writes a frame that leaves when the turn ends. Returns its length without the header. */
+  /** Queues a frame, to be flushed in a microtask. Returns its length without the header. */
   frame(write: (writer: JuteWriter) => void): number {
     if (!this.#scheduled) queueMicrotask(this.#flushSoon)
     this.#scheduled = true
     return this.#add(write)
   }
 
-  /** As `frame`, but the frame leaves after what the links have to send, unless a later answer takes it along. */
+  /** Like `frame`, but flushes after the peer links have sent, unless a later response flushes first. */
   event(write: (writer: JuteWriter) => void): number {
     if (!this.#isLate) this.#clock.afterLoop(this.#flushLate)
     this.#isLate = true
@@ -62,12 +62,12 @@ export class OutQueue {
     return this.#writer.length - before - FRAME_HEADER_BYTES
   }
 
-  /** Frees the memory that a quiet connection does not need. */
+  /** Frees the buffer of an idle connection. */
   rest(): void {
     this.#writer.rest()
   }
 
-  /** Sends all frames, then `text`, which is no frame. Then closes the connection. */
+  /** Sends all frames, then the unframed `text`. Then closes the connection. */
   end(text = ''): void {
     this.flush()
     if (text.length > 0) this.#socket.write(text)

@@ -1,8 +1,8 @@
 /**
- * The unanswered requests of one connection, in order. Some of them may wait in request-throttle.ts.
+ * The outstanding requests of one connection, in order. Some of them may be waiting in the request throttle.
  *
- * - Requests reach the channel in their order. An answer always belongs to the first unanswered request (C2).
- * - The shared limits of the port count each request once when it arrives and once when it is over.
+ * - Requests reach the channel in order. A response always belongs to the first outstanding request (C2).
+ * - The shared limits of the port count each request once on arrival and once on completion.
  */
 
 import { invariant } from '../../model/invariant.js'
@@ -25,7 +25,7 @@ export interface AskedPorts {
   readonly traffic: Pick<Traffic, 'throttledOps' | 'dropped'>
 }
 
-/** The connection, as its requests see it. */
+/** The connection that the requests belong to. */
 export interface Asker {
   readonly timeoutMs: number
   send(cxid: number, request: ClientRequest): void
@@ -62,7 +62,7 @@ export class Asked implements Throttled {
     return this.endsSession ? Number.POSITIVE_INFINITY : this.#asker.timeoutMs
   }
 
-  /** Sends the request. One that has waited too long is refused, but keeps its place in the order. */
+  /** Sends the request. One that waited too long fails with THROTTLED_OP, in request order. */
   pass(waitedMs: number): void {
     const { limits, traffic } = this.#ports
     const max = limits.throttledOpWaitMs
@@ -83,7 +83,7 @@ export class Asked implements Throttled {
   }
 }
 
-/** A ping that the connection sends for a client whose requests wait. The client gets no answer to it. */
+/** A ping that keeps the session alive while the client's requests are held back. The client gets no response. */
 export const SIGN_OF_LIFE: WireRequest = {
   xid: 0,
   opCode: OpCode.ping,
@@ -93,12 +93,12 @@ export const SIGN_OF_LIFE: WireRequest = {
 export class AskedRequests {
   readonly #ports: AskedPorts
   readonly #asker: Asker
-  /** When the client was last heard. */
+  /** When the last request arrived. */
   lastAt: number
   #isTelling = false
   #lastCxid = 0
   #asked: Asked[] = []
-  /** The new session that the connection waits for. */
+  /** The pending request for a new session. */
   #opening: Throttled | undefined
 
   constructor(ports: AskedPorts, asker: Asker) {
@@ -107,7 +107,6 @@ export class AskedRequests {
     this.lastAt = ports.clock.now()
   }
 
-  /** Unanswered requests. */
   get count(): number {
     return this.#asked.length
   }
@@ -115,14 +114,14 @@ export class AskedRequests {
     return this.#asked[0]
   }
 
-  /** A new session waits for its turn like a request. */
+  /** A new session passes through the throttle like any request. */
   open(begin: () => void): void {
     const since = this.#ports.clock.now()
     this.#opening = { since, lateAfterMs: Number.POSITIVE_INFINITY, pass: begin, drop: () => this.#asker.giveUp() }
     this.#ports.throttle.submit(this.#opening)
   }
 
-  /** The session is open. Returns when it was asked for, or undefined if the session is not new. */
+  /** Call when the session is open. Returns when it was requested, or undefined for a resumed session. */
   opened(): number | undefined {
     const since = this.#opening?.since
     if (since !== undefined) this.#ports.throttle.over()
@@ -140,7 +139,7 @@ export class AskedRequests {
     throttle.submit(asked)
   }
 
-  /** The client was heard, but its request has to wait. A ping keeps its session alive. */
+  /** Keeps the session alive with a ping when a request arrives and is held back. */
   touch(): void {
     this.lastAt = this.#ports.clock.now()
     if (this.#isTelling) return
@@ -152,7 +151,7 @@ export class AskedRequests {
     return this.#asked.find(each => each.cxid === cxid)
   }
 
-  /** Takes the request whose answer has come. `over` follows when the answer is written. */
+  /** Removes the request whose response has arrived. Call `complete` once the response is written. */
   take(cxid: number): Asked {
     const asked = this.#asked.shift()
     invariant(asked?.cxid === cxid, 'answers come in the order of the requests')
@@ -167,8 +166,8 @@ export class AskedRequests {
   }
 
   /**
-   * Drops the unanswered requests, because the connection has ended. True if a closeSession still waits for its turn:
-   * `send` follows.
+   * Drops the outstanding requests of a closed connection. True if a closeSession still waits in the throttle;
+   * `send` is then called for it later.
    */
   clear(): boolean {
     const { shared, throttle } = this.#ports
@@ -178,7 +177,7 @@ export class AskedRequests {
     const [first] = waiting
     const outlives = first?.endsSession === true && throttle.outlive(first)
     for (const each of asked) shared.freed(each.bytes)
-    // Nothing is asked after the end of a session.
+    // No request follows a closeSession.
     if (!outlives) for (const each of waiting) throttle.forget(each)
     if (this.#opening !== undefined && throttle.isWaiting(this.#opening)) throttle.forget(this.#opening)
     else this.opened()

@@ -1,8 +1,8 @@
 /**
- * Tells how a connection begins: with a frame, or with a four-letter word, which is then its only message.
+ * Detects whether a connection begins with a frame or with a four-letter word, which is then its only message.
  *
- * - Only the few bytes that may still become a word are kept.
- * - The limits for connections without a session apply: they bound its time, and the number of such connections.
+ * - Only the few bytes that may still become a four-letter word are buffered.
+ * - The limits for sessionless connections bound the duration and the number of such connections.
  */
 import type { Socket } from 'node:net'
 import type { ConnectionPorts } from './connection-dependencies.js'
@@ -15,7 +15,7 @@ export class Greeting {
   readonly #ports: Pick<ConnectionPorts, 'word' | 'traffic'>
   readonly #end: (text: string) => void
   #said: Buffer = Buffer.alloc(0)
-  /** A word was received. Its answer ends the connection. */
+  /** A four-letter word was received. Its response ends the connection. */
   isWord = false
 
   constructor(socket: Socket, ports: Pick<ConnectionPorts, 'word' | 'traffic'>, end: (text: string) => void) {
@@ -32,7 +32,7 @@ export class Greeting {
     if (answer === undefined) return this.#said
     if (answer === 'unfinished') return undefined
     this.isWord = true
-    // Stop reading: a word may take time to answer, and later bytes must not disturb it.
+    // Stop reading: the response may take time, and later bytes must not interfere.
     this.#socket.pause()
     void answer.then(text => {
       this.#end(text)

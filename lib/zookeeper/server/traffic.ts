@@ -9,21 +9,21 @@ import type { Zxid } from '../../model/zxid.js'
 export interface Answered {
   readonly opCode: number
   readonly xid: number
-  /** Zero if the answer had none. */
+  /** Zero if the response had none. */
   readonly zxid: Zxid
   readonly since: number
   readonly at: number
-  /** 0 for a new session, which is no answer to a request. */
+  /** 0 for a connect response. */
   readonly bytes: number
 }
 
 export class Traffic {
   received = 0
   sent = 0
-  /** Requests that waited too long: `throttledOps` were refused without effect, `dropped` ended their connection. */
+  /** Requests that waited too long: `throttledOps` failed without effect, `dropped` closed their connection. */
   throttledOps = 0
   dropped = 0
-  /** Lengths of answers. */
+  /** Response sizes. */
   readonly sizes = new ByteSizes()
   last: Answered | undefined
   /** The last xid that the client chose. Those below 0 are reserved. */

@@ -1,9 +1,9 @@
 /**
  * The client port as a Unix socket, on Windows as a named pipe.
  *
- * - The socket appears at its path with its final mode, whatever the umask is. It is made in the private directory of
- *   the lock, and then moved.
- * - A socket that a dead process has left is replaced. No other file is.
+ * - The socket appears at its path with its final mode, whatever the umask is. It is created in the private lock
+ *   directory and then renamed.
+ * - A stale socket of a dead process is replaced. No other file is.
  */
 import { chmodSync, lstatSync, renameSync, rmSync } from 'node:fs'
 import { resolve as resolvePath } from 'node:path'

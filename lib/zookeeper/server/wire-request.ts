@@ -1,6 +1,6 @@
 /**
- * Reads a frame as a request. The first frame of a connection asks for a session.
- * The channel refuses an invalid request at once. Here it becomes a request that is refused in its turn.
+ * Decodes a frame as a request. The first frame of a connection is the connect request.
+ * The channel would reject an invalid request at once, so it is replaced here by one that fails in request order.
  */
 import type { SessionId } from '../../model/ids.js'
 import { isTraceable } from '../../model/messages/request.js'
@@ -25,11 +25,11 @@ export interface SessionRequest {
   /** Undefined for a new session. */
   readonly resume: { readonly session: SessionId; readonly password: Uint8Array } | undefined
   readonly lastZxidSeen: Zxid
-  /** Undefined for a client that does not know of read-only servers. */
+  /** Undefined for a client without read-only support. */
   readonly readOnly: boolean | undefined
 }
 
-/** @throws PROTOCOL_ERROR if the frame is no ConnectRequest. */
+/** @throws PROTOCOL_ERROR if the frame is not a connect request. */
 export function readSessionRequest(frame: Uint8Array): SessionRequest {
   const { timeOut, lastZxidSeen, sessionId, passwd, readOnly } = records.connectRequest.read(new JuteReader(frame))
   const isNew = sessionId === records.NO_SESSION
@@ -42,7 +42,7 @@ export function readRequest(frame: Uint8Array, dataBytesMax: number): WireReques
   const reader = new JuteReader(frame)
   const { xid, type: opCode } = records.requestHeader.read(reader)
   const translated = judged(withTrace(translate(opCode, reader), reader), dataBytesMax)
-  // The frame contains a secret. The channel overwrites its own copy.
+  // The frame contains a secret. The channel zeroes its own copy.
   if (opCode === OpCode.auth) frame.fill(0)
   return { xid, opCode, translated }
 }
@@ -54,7 +54,7 @@ export function readSaslToken(frame: Uint8Array): Uint8Array {
   return records.saslToken.read(reader).token ?? new Uint8Array(0)
 }
 
-/** @param reader stands after the body. */
+/** @param reader positioned after the request body */
 function withTrace(translated: Translated, reader: JuteReader): Translated {
   const { request } = translated
   if (reader.remaining === 0 || !isTraceable(request)) return translated

@@ -1,4 +1,4 @@
-/** Writes the trace context of a request after its body. Only a vivarium server gets it. */
+/** Appends the request's trace context to its body. Only vivarium servers receive it. */
 import { type ClientRequest, traceOf } from '../../../model/messages/request.js'
 import { traceTrailer } from '../../jute/extensions.js'
 import { Level, type Partner } from '../dialects/server-capabilities.js'

@@ -1,7 +1,4 @@
-/**
- * Reads the bodies of answers as values of `model/`. The frequent ones are read field by field, without a record.
- * The layouts: records.ts.
- */
+/** Decodes response bodies into `model/` values. Frequent ones are read field by field, for speed. */
 import { type ReplyCode, zookeeperCodes } from '../../../model/errors.js'
 import { type SessionId, sessionIdFromWords } from '../../../model/ids.js'
 import type { CreatedResponse, DataResponse, Response, StatResponse } from '../../../model/messages/response.js'
@@ -16,7 +13,7 @@ const codesByNumber = new Map<number, ReplyCode>(
 )
 const aclEntries = list(records.acl)
 
-/** A code that ZooKeeper's documentation does not have is a fault of the server. */
+/** An undocumented error code counts as a server fault. */
 export function codeOf(number: number): ReplyCode {
   return codesByNumber.get(number) ?? 'RUNTIME_INCONSISTENCY'
 }

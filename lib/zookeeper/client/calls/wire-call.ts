@@ -1,4 +1,4 @@
-/** One request as it goes over the wire: its number, its body, and how to read its answer. */
+/** One encoded request: its opcode, a writer for its body and a reader for its response. */
 import { DONE, type Response } from '../../../model/messages/response.js'
 import type { Zxid } from '../../../model/zxid.js'
 import type { JuteReader } from '../../jute/reader.js'
@@ -8,7 +8,7 @@ import type { JuteWriter } from '../../jute/writer.js'
 export interface WireCall<R = Response> {
   readonly opCode: number
   write(writer: JuteWriter): void
-  /** Reads the body of an answer that is no error. */
+  /** Reads the body of a successful response. */
   readonly read: (reader: JuteReader, zxid: Zxid) => R
 }
 

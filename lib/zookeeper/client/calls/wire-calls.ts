@@ -1,4 +1,4 @@
-/** Writes the requests of a client in ZooKeeper's protocol: the counterpart of translate.ts. */
+/** Encodes client requests in ZooKeeper's protocol. translate.ts decodes them at the server. */
 
 import type { MemberChange } from '../../../model/members/member-list.js'
 import type { AddWatchMode, ClientRequest, ReadStep, RemoveWatchType } from '../../../model/messages/request.js'
@@ -23,7 +23,7 @@ const watchTypes: Record<RemoveWatchType, number> = {
   persistentRecursive: 5,
 }
 
-/** Undefined for a request that the protocol does not have. */
+/** Undefined if the protocol has no such request. */
 export function wireCall(request: ClientRequest, partner: Partner): WireCall | undefined {
   switch (request.kind) {
     case 'getData':
@@ -96,7 +96,7 @@ function reconfigCall(change: MemberChange, { level }: Partner): WireCall {
   }
 }
 
-/** In a multiRead, a list of children comes without its Stat. A `getData` before it brings that. */
+/** In a multiRead, `getChildren` returns no Stat, so a `getData` before it fetches the Stat. */
 function multiReadCall(steps: readonly ReadStep[]): WireCall {
   const calls = steps.flatMap(step => {
     const opCodes = step.kind === 'getData' ? [OpCode.getData] : [OpCode.getData, OpCode.getChildren]

@@ -1,4 +1,4 @@
-/** Writes on the wire, alone and as the steps of a multi. */
+/** Encodes writes, alone and as steps of a multi. */
 
 import type { CreateRequest, MultiStep } from '../../../model/messages/request.js'
 import { type CreatedResponse, DONE, errorResponse, type StepResponse } from '../../../model/messages/response.js'
@@ -70,7 +70,7 @@ function readResult(reader: JuteReader, zxid: Zxid, step: MultiStep, partner: Pa
   return step.kind === 'setData' ? readStat(reader) : DONE
 }
 
-/** All steps have the same time, so one that tells it tells it for those of `readPath`. */
+/** All steps share one timestamp. Copies it to the creates whose response has no Stat. */
 function withTimes(results: StepResponse[]): StepResponse[] {
   const time = results.reduce((time, result) => time || ('stat' in result ? result.stat.mtime : 0), 0)
   if (time === 0) return results
@@ -81,7 +81,7 @@ function withTimes(results: StepResponse[]): StepResponse[] {
   )
 }
 
-/** Older servers tell only the path of what they have created. The Stat follows from the request, except its times. */
+/** Older servers return only the created path. The Stat is derived from the request, except for its times. */
 function readPath(reader: JuteReader, zxid: Zxid, { data, mode }: CreateRequest, partner: Partner): CreatedResponse {
   const stat = {
     czxid: zxid,

@@ -1,6 +1,6 @@
 /**
- * A dialect gives the requests of a client the meaning that they have at a peer, whichever server answers them.
- * Dialects are layers. This file has the lowest, watch-modes.ts and old-server.ts have the others.
+ * A dialect gives requests the same semantics as at a local peer, on any server version.
+ * Dialects are layered. This file has the bottom layers; watch-modes.ts and old-server.ts build on them.
  */
 import { ANY_VERSION, type ClientRequest } from '../../../model/messages/request.js'
 import { DONE } from '../../../model/messages/response.js'
@@ -9,10 +9,10 @@ import { wireCall } from '../calls/wire-calls.js'
 import type { Answered, WireConnection } from '../wire-connection.js'
 import { Level, levelFor, type Partner } from './server-capabilities.js'
 
-/** Answers come in the order of the requests. */
+/** Responses arrive in request order. */
 export type Send = (request: ClientRequest, answered: Answered) => void
 
-/** Sends each request as it is, or refuses it with UNIMPLEMENTED. */
+/** Sends each request unchanged, or rejects it with UNIMPLEMENTED. */
 export function plainly(connection: WireConnection, partner: Partner): Send {
   return (request, answered) => {
     const call = levelFor(request) <= partner.level ? wireCall(request, partner) : undefined
@@ -25,7 +25,7 @@ const EMPTY_WRITE: ClientRequest = { kind: 'multi', steps: [{ kind: 'check', pat
 
 /**
  * A quorum confirms each `sync` (C8). Apache ZooKeeper's leader answers a `sync` alone, also when it is deposed
- * (ZOOKEEPER-2136). So it gets a write that changes nothing.
+ * (ZOOKEEPER-2136), so a no-op write is sent in its place.
  */
 export function withQuorumSync(connection: WireConnection, partner: Partner): Send {
   const send = plainly(connection, partner)
@@ -34,15 +34,15 @@ export function withQuorumSync(connection: WireConnection, partner: Partner): Se
     if (request.kind !== 'sync') return send(request, answered)
     send(EMPTY_WRITE, (answer, zxid) => {
       const result = answer.kind === 'multi' ? answer.results[0]! : answer
-      // A write that an ACL refuses is committed too.
+      // A write that fails its ACL check is committed too.
       answered(result.kind === 'error' && result.code === 'NO_AUTH' ? DONE : result, zxid)
     })
   }
 }
 
 /**
- * An identity holds from its place in the order of requests. Apache ZooKeeper adds it on arrival, also for the requests
- * that it has queued. So an `auth`, and all after it, waits for the earlier answers.
+ * An `auth` must apply only to later requests. Apache ZooKeeper applies it on arrival, also to requests that it has
+ * queued. So an `auth` and all later requests wait for the earlier responses.
  */
 export function withAuthInTurn(connection: WireConnection, send: Send): Send {
   let waiting: Parameters<Send>[] | undefined

@@ -1,8 +1,8 @@
 /**
- * The dialect of ZooKeeper 3.4 and 3.5: makes persistent watches, `multiRead` and `countDescendants` out of reads.
+ * The dialect of ZooKeeper 3.4 and 3.5: emulates persistent watches, `multiRead` and `countDescendants` with reads.
  *
- * - Later requests wait for one that takes several round trips. So they take effect in order (C2).
- * - Later answers wait until an event has been looked into. So it comes before all that reflect its change (W1).
+ * - Later requests wait for one that takes several round trips, so requests take effect in order (C2).
+ * - Later responses wait while an event is processed, so the event precedes any response that shows its change (W1).
  */
 import type { ChannelEvent } from '../../../client/channel/channel.js'
 import type { AddWatchMode, ClientRequest, ReadStep } from '../../../model/messages/request.js'
@@ -14,7 +14,7 @@ import type { Answer, Answered } from '../wire-connection.js'
 import type { Send } from './dialect.js'
 import { OneShotWatches } from './one-shot-watches.js'
 
-/** How often the steps of a `multiRead` are read before it fails. */
+/** A `multiRead` fails if its steps keep changing during this many reads. */
 const READINGS_MAX = 100
 
 export class OldServer {
@@ -48,7 +48,7 @@ export class OldServer {
     return this.#telling
   }
 
-  /** Undefined for a request that is sent as it is. */
+  /** Undefined for a request that needs no emulation. */
   #make(request: ClientRequest): Promise<Answer> | undefined {
     const watches = this.#watches
     switch (request.kind) {
@@ -70,14 +70,14 @@ export class OldServer {
     }
   }
 
-  /** The ping lets the answers to earlier requests come first. */
+  /** The ping flushes the responses to earlier requests. */
   async #change(work: () => unknown): Promise<Answer> {
     await this.#ask({ kind: 'ping' })
     await this.#inTurn(work)
     return DONE
   }
 
-  /** Two readings that agree are the state of every moment between them. */
+  /** If two consecutive reads agree, their result is a consistent snapshot. */
   async #multiRead(steps: readonly ReadStep[]): Promise<Answer> {
     if (steps.length === 0) await this.#ask({ kind: 'ping' })
     const read = () => Promise.all(steps.map(step => this.#ask(step) as Promise<ReadStepResponse>))
@@ -100,7 +100,7 @@ export class OldServer {
     return { kind: 'count', count }
   }
 
-  /** Never settles if the connection ends. Nothing but this object waits for it. */
+  /** Never settles if the connection ends. Only this object awaits it. */
   #ask(request: ClientRequest): Promise<Answer> {
     return new Promise(resolve =>
       this.#send(request, (answer, zxid) => {

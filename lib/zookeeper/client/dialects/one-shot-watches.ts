@@ -1,9 +1,9 @@
 /**
- * Persistent watches out of one-shot ones: each watched znode is read with a watch, and again whenever that fires.
+ * Emulates persistent watches: reads each watched znode with a one-shot watch, and again whenever that watch fires.
  *
- * - The events are the differences between two readings. So no lasting change is missed, but several may become one.
+ * - Events are the differences between two reads. No lasting change is missed, but several may be coalesced.
  * - The caller lets each call finish before the next.
- * - The server keeps a watch that is not wanted any more until it fires.
+ * - The server keeps a removed watch until it fires.
  */
 
 import type { AddWatchMode, ClientRequest } from '../../../model/messages/request.js'
@@ -52,7 +52,7 @@ export class OneShotWatches {
     if (this.#isInSubtree(path)) await Promise.all(children.map(name => this.#begin(joinPath(path, name))))
   }
 
-  /** @param wasThere the znode has existed since the last reading, also if it is gone by now. */
+  /** @param wasThere the znode existed at some time since the last read, even if it is deleted by now */
   async #compare(
     before: Stat | undefined,
     { path, stat, children }: Reading,
@@ -84,8 +84,8 @@ export class OneShotWatches {
   }
 
   /**
-   * The Stat is that of the later answer, when both watches are set. Only `exists` watches a missing znode, and the
-   * server would keep that watch for good. So it is used only where no parent's watch reports the creation.
+   * Returns the Stat of the later response, when both watches are set. Only `exists` watches a missing znode, and the
+   * server would keep that watch forever. So `exists` is used only where no parent's watch reports the creation.
    */
   async #read(path: string): Promise<Reading> {
     const isNamed = this.#isNamed(path)

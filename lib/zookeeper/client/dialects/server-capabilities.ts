@@ -1,12 +1,12 @@
 /**
- * The server at the other end of a connection, and which requests it knows.
- * A server closes the connection after a request that it does not know, so such a request is never sent.
+ * Which requests the connected server supports.
+ * A server closes the connection on an unknown opcode, so the client never sends one.
  */
 import type { SessionId } from '../../../model/ids.js'
 import type { ClientRequest } from '../../../model/messages/request.js'
 import { fitsText } from '../../jute/reconfig-text.js'
 
-/** Each level has the requests of those below it. */
+/** Each level supports all requests of the lower levels. */
 export const Level = { zookeeper34: 0, zookeeper35: 1, zookeeper36: 2, zookeeper37: 3, vivarium: 4 } as const
 export type Level = (typeof Level)[keyof typeof Level]
 
@@ -15,7 +15,7 @@ export interface Partner {
   readonly session: SessionId
 }
 
-/** The lowest level that knows this request. */
+/** The lowest level that supports this request. */
 export function levelFor(request: ClientRequest): Level {
   switch (request.kind) {
     case 'multi':

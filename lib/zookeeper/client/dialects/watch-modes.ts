@@ -3,7 +3,7 @@
  * that was added last (ZOOKEEPER-4466), and it removes no single mode (ZOOKEEPER-4472).
  *
  * - The server has the recursive watch of such a path. `childrenChanged` is derived from the events of the children.
- * - The path is never without a watch. The client ignores events that it has no watch for.
+ * - The path always has a watch during a switch of modes. The client ignores events that it has no watch for.
  */
 
 import type { AddWatchMode, ClientRequest } from '../../../model/messages/request.js'
@@ -16,9 +16,9 @@ export class WatchModes {
   readonly #send: Send
   readonly #tell: (event: WatchEvent) => void
   readonly #wanted: Record<AddWatchMode, Set<string>> = { persistent: new Set(), persistentRecursive: new Set() }
-  /** The paths for which the server may have only the recursive watch, as of its last answer. */
+  /** The paths for which the server may have only the recursive watch, as of its last response. */
   readonly #recursive = new Set<string>()
-  /** The path of the last event, if that was a derived one. ZooKeeper 3.9 may send the same next. */
+  /** The path of the last event, if it was derived. ZooKeeper 3.9 may send the same event next. */
   #derived: string | undefined
 
   constructor(send: Send, tell: (event: WatchEvent) => void) {

@@ -1,10 +1,10 @@
 /**
- * Admits connections to a client port, by the limits of connections and of those without a session.
+ * Admission control for a client port: limits the number and rate of connections, and the sessionless ones.
  *
  * - A connection over a limit is closed at once, as in ZooKeeper. Its client tries the next server.
- * - An address uses up its own rate before it takes from the rate of the port. The Unix socket has no such limits.
- * - A new connection evicts the oldest one without a session that has had TIME_TO_ASK_MS, or whose address has more.
- * - A connection that has asked for a session is never closed here.
+ * - The per-address rate limit applies before that of the port. The Unix socket has no per-address limits.
+ * - A new connection evicts the oldest sessionless one that is past CONNECT_GRACE_MS, or whose address has more.
+ * - A connection that has sent its connect request is never evicted.
  * - An address is forgotten about a second after its last connection.
  */
 import { causeFields } from '../../../model/health-causes.js'
@@ -13,7 +13,7 @@ import { type ClientPortLimits, type Refusal, reasonOf } from './client-port-lim
 import type { RareWarnings } from './rare-warnings.js'
 import { TokenBucket } from './token-bucket.js'
 
-/** A connection without a session. */
+/** A connection that has not sent its connect request yet. */
 export interface Stranger {
   /** Monotonic milliseconds. */
   readonly openedAt: number
@@ -35,7 +35,7 @@ interface Address {
   readonly pace: TokenBucket | undefined
 }
 
-/** A connection has this time to ask for a session, however many others arrive. */
+/** The time a connection has for its connect request, however many others arrive. */
 const TIME_TO_ASK_MS = 100
 
 export class Admission {
@@ -44,7 +44,7 @@ export class Admission {
   readonly #onRefusal: OnRefusal | undefined
   readonly #pace: TokenBucket | undefined
   readonly #byAddress = new Map<string, Address>()
-  /** Connections without a session, the oldest first, with their addresses. */
+  /** Sessionless connections with their addresses, oldest first. */
   readonly #strangers = new Map<Stranger, string>()
   #connections = 0
   #refused = 0
@@ -56,17 +56,17 @@ export class Admission {
     this.#pace = TokenBucket.perSecond(limits.connectionsPerSecondMax, now)
   }
 
-  /** How many addresses are remembered. */
+  /** The number of tracked addresses. */
   get addresses(): number {
     return this.#byAddress.size
   }
 
-  /** Connections closed by a limit that refuses, since the start. */
+  /** The number of connections refused since the start. */
   get refused(): number {
     return this.#refused
   }
 
-  /** Counts and reports a connection that its caller closes. */
+  /** Counts and logs a refused connection. The caller closes it. */
   refuse(limit: Refusal, address: string): void {
     this.#refused += 1
     this.#onRefusal?.(limit, address)
@@ -81,7 +81,7 @@ export class Admission {
     }))
   }
 
-  /** Whether one more connection from this address may enter. If so, `enter` follows. */
+  /** Whether one more connection from this address is allowed. If so, the caller must call `enter`. */
   admits(address: string, now: number): boolean {
     const limit = this.#passed(address, now)
     if (limit !== undefined) this.refuse(limit, address)
@@ -96,7 +96,7 @@ export class Admission {
     this.#strangers.set(stranger, address)
   }
 
-  /** The connection has asked for a session. */
+  /** Stops counting the connection as sessionless. */
   knows(stranger: Stranger): void {
     const address = this.#strangers.get(stranger)
     if (address === undefined) return
@@ -110,14 +110,14 @@ export class Admission {
     this.#byAddress.get(address)!.connections -= 1
   }
 
-  /** Called periodically. Forgets the addresses that no limit needs. True while some are left. */
+  /** Called periodically. Forgets the addresses that no limit needs. True while any remain. */
   sweep(now: number): boolean {
     for (const [address, { connections, pace }] of this.#byAddress)
       if (connections === 0 && (pace === undefined || pace.full(now))) this.#byAddress.delete(address)
     return this.#byAddress.size > 0
   }
 
-  /** The limit that one more connection would pass. */
+  /** The limit that one more connection would exceed. */
   #passed(address: string, now: number): Refusal | undefined {
     const { connectionsMax, connectionsPerAddressMax, sessionlessMax } = this.#limits
     if (reached(connectionsMax, this.#connections)) return 'connectionsMax'
@@ -129,10 +129,10 @@ export class Admission {
     return this.#makeRoom(from.strangers, now) ? undefined : 'sessionlessMax'
   }
 
-  /** @param strangers of the newcomer's address */
+  /** @param sessionless the number of sessionless connections from the new connection's address */
   #makeRoom(strangers: number, now: number): boolean {
     for (const [stranger, address] of this.#strangers) {
-      // Handshakes are slow when many clients reconnect at once. If they evicted each other, hardly one would finish.
+      // TLS handshakes are slow when many clients reconnect at once. If they evicted each other, few would finish.
       const hadTime = !stranger.isTls && now - stranger.openedAt >= TIME_TO_ASK_MS
       if (!hadTime && this.#byAddress.get(address)!.strangers <= strangers + 1) continue
       this.knows(stranger)

@@ -9,7 +9,7 @@
 
 /**
  * What happens over a limit. `refuse` closes a connection, counts it as rejected (mntr) and warns. `close` only closes.
- * `stop reading` and `queue` last until there is room again.
+ * `stop reading` and `queue` last until the count is below the limit again.
  */
 type Past = 'refuse' | 'refuse the oldest' | 'close' | 'close the oldest' | 'stop reading' | 'queue' | 'THROTTLED_OP'
 type Limited = readonly [counts: string, of: 'port' | 'address' | 'connection' | 'request', past: Past]
@@ -25,7 +25,7 @@ export const clientPortLimits = {
   sessionlessTimeoutMs: ['time without a session', 'connection', 'close'],
   connectionTokensMax: ['sessions at once', 'port', 'refuse'],
 
-  /** Also limits the requests that wait for room for their answers. Over it, the connection is not read from. */
+  /** Also limits the requests held back by `outQueueBytesMax`. Over it, the connection is not read. */
   frameBytesMax: ['bytes of a request', 'connection', 'close'],
   frameTimeoutMs: ['time of an incomplete request', 'connection', 'close'],
   partialBytesMax: ['bytes of incomplete requests', 'port', 'close the oldest'],
@@ -36,7 +36,7 @@ export const clientPortLimits = {
   connectionOutstandingMax: ['unanswered requests', 'connection', 'stop reading'],
   requestThrottleMax: ['requests in the peer', 'port', 'queue'],
   throttledOpWaitMs: ['time in that queue', 'request', 'THROTTLED_OP'],
-  /** Answers, unsent and expected. Events cannot wait: if they alone exceed the limit, the connection is closed. */
+  /** Unsent and expected responses. Watch events cannot wait: if they alone exceed it, the connection is closed. */
   outQueueBytesMax: ['unsent bytes', 'connection', 'queue'],
 } as const satisfies Readonly<Record<string, Limited>>
 
@@ -51,7 +51,7 @@ export function reasonOf(limit: Refusal): string {
   return of === 'address' ? `${counts} of the address` : counts
 }
 
-/** The tokens that a session costs: a new global one, a renewed one, a new local one (known to its peer only). */
+/** The token cost of a new global session, a renewed session and a new local session. */
 export interface ConnectionTokenWeights {
   readonly global: number
   readonly renew: number
@@ -72,5 +72,5 @@ export interface ClientPortLimits extends Readonly<Record<keyof Limits | Adjusti
   readonly requestThrottleDropLate: boolean
 }
 
-/** Limit for the first frame of a connection, which asks for a session. */
+/** The size limit of a connection's first frame, the connect request. */
 export const FIRST_FRAME_BYTES_MAX = 8 * 1024

@@ -1,9 +1,9 @@
 /**
- * The queue of `requestThrottleMax`. Requests of all connections enter the peer in the order of their arrival.
+ * The queue of `requestThrottleMax`. Requests of all connections enter the peer in arrival order.
  *
  * - With the option off (0), nothing waits and nothing is counted.
  * - When a connection ends, its requests leave the queue. Only a closeSession stays, ORPHANS_MAX of them at most.
- * - A free place is used at once. `requestThrottleStallMs` is only the time between two checks for late requests.
+ * - A free slot is used at once. `requestThrottleStallMs` is only the interval between checks for late requests.
  * ZooKeeper: RequestThrottler.
  */
 import type { ClientClock } from '../../../platform/clock.js'
@@ -16,7 +16,7 @@ export interface Throttled {
   readonly since: number
   /** The request is late after waiting this long. Infinity: never. */
   readonly lateAfterMs: number
-  /** The request has its turn. Call `over` when it is done. */
+  /** The request leaves the throttle. Call `release` when it completes. */
   pass(waitedMs: number): void
   /** The request waited too long. Close its connection and drop that connection's other requests. */
   drop(): void
@@ -27,7 +27,7 @@ const ORPHANS_MAX = 1000
 export class RequestThrottle {
   readonly #limits: ThrottleLimits
   readonly #clock: ClientClock
-  /** In order. */
+  /** In arrival order. */
   readonly #waiting = new Set<Throttled>()
   readonly #orphans = new Set<Throttled>()
   #inProcess = 0
@@ -49,7 +49,7 @@ export class RequestThrottle {
     this.#advance()
   }
 
-  /** `count` of the requests that had their turn are done. */
+  /** Frees the slots of `count` completed requests. */
   over(count = 1): void {
     if (this.#limits.requestThrottleMax === 0) return
     this.#inProcess -= count
@@ -72,7 +72,6 @@ export class RequestThrottle {
     return true
   }
 
-  /** The port closes. */
   close(): void {
     this.#waiting.clear()
     this.#orphans.clear()
@@ -81,7 +80,7 @@ export class RequestThrottle {
   }
 
   readonly #advance = (): void => {
-    // Passing on or dropping a request can call this again. The running loop handles it.
+    // `pass` and `drop` can re-enter this function. The running loop handles their effects.
     if (this.#advancing) return
     this.#advancing = true
     try {
@@ -103,7 +102,7 @@ export class RequestThrottle {
       }
       if (this.#inProcess >= requestThrottleMax) return
       this.#waiting.delete(first)
-      // An orphan has no connection that could report its end.
+      // An orphan takes no slot, since it has no connection that would release it.
       if (!this.#orphans.delete(first)) this.#inProcess += 1
       first.pass(waited)
     }

@@ -1,10 +1,10 @@
 /**
- * Requests of one connection that wait until there is room for their answers (`outQueueBytesMax`).
- * The connection is still read from, because its client may ping.
+ * Holds back the requests of one connection until their responses fit into `outQueueBytesMax`.
+ * The connection is still read, because its client may ping.
  *
- * - Requests go on in order. One can always go on when nothing is unsent.
- * - The size of an answer is estimated from the last ones: few requests go on at first, many after small answers.
- * - A read that can have a large answer always counts as large. A `multiRead` goes on alone.
+ * - Requests proceed in order. One can always proceed when nothing is in flight or unsent.
+ * - Response sizes are estimated from recent ones: few requests proceed at first, many after small responses.
+ * - A read that can have a large response always counts as large. A `multiRead` runs alone.
  */
 import { OpCode } from '../../jute/op-codes.js'
 import type { WireRequest } from '../wire-request.js'
@@ -19,11 +19,9 @@ export interface Heard {
 /** The default limit for the data of a znode. */
 const FIRST_BYTES = 1024 * 1024
 
-/** Lets 64 large reads go on at once, by default. Fewer would slow down a client that reads many small znodes. */
+/** By default, allows 64 large reads in flight. Fewer would slow down a client that reads many small znodes. */
 const LARGE_READ_BYTES = FIRST_BYTES / 4
-/**
- * The bytes that a read counts, whatever the last answers were. Other answers are little longer than their requests.
- */
+/** The bytes reserved for a read, whatever the estimate. Other responses are barely longer than their requests. */
 const largeReads: ReadonlyMap<number, number> = new Map([
   [OpCode.getData, LARGE_READ_BYTES],
   [OpCode.getChildren, LARGE_READ_BYTES],
@@ -39,12 +37,12 @@ export class AnswerRoom {
   #waiting: Heard[] = []
   #waitingBytes = 0
   #expected = FIRST_BYTES
-  /** Bytes counted for the large reads in progress. */
+  /** Bytes reserved for the large reads in flight. */
   #large = 0
 
   /**
-   * @param bytesMax bytes of answers, unsent and expected
-   * @param shared is told of large requests that wait here
+   * @param bytesMax the limit for unsent and expected responses
+   * @param shared counts the large requests that wait here
    */
   constructor(bytesMax: number, shared: Pick<SharedLimits, 'kept' | 'freed'>) {
     this.#bytesMax = bytesMax
@@ -69,7 +67,7 @@ export class AnswerRoom {
     this.#expected = Math.max(bytes, this.#expected / 2)
   }
 
-  /** The next request that may go on, beside `underWay` requests in progress and `unsent` bytes. */
+  /** The next request that may proceed, given `inFlight` requests and `unsent` bytes. */
   next(underWay: number, unsent: number): Heard | undefined {
     const isFree = underWay === 0 && unsent === 0
     if (!isFree && (underWay + 1) * this.#expected + unsent > this.#bytesMax) return undefined

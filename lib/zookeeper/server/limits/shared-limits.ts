@@ -1,16 +1,16 @@
 /**
- * The limits for the requests of all connections of a port together.
+ * The request limits that all connections of a port share.
  *
- * - Over `outstandingMax`, only connections without a request are read from. The others wait for room, in order.
+ * - Over `outstandingMax`, only connections without an outstanding request are read. The others wait in FIFO order.
  * - Over `partialBytesMax`, the connection whose incomplete request began first is closed.
  * - A large request over `largeRequestBytesMax` is refused: by its announced length, and again when it is complete.
  */
 import type { ClientPortLimits } from './client-port-limits.js'
 
 export interface Waiting {
-  /** There is room again. */
+  /** Called when the port is below `outstandingMax` again. */
   goOn(): void
-  /** Its incomplete request exceeds a limit. */
+  /** Called when the connection's incomplete request exceeds a limit. */
   giveUp(): void
 }
 
@@ -42,7 +42,7 @@ export class SharedLimits {
     return this.#outstanding >= this.#limits.outstandingMax
   }
 
-  /** Whether there is room for a request of this length. */
+  /** Whether a request of this length fits into `largeRequestBytesMax`. */
   admits(bytes: number): boolean {
     return !this.#isLarge(bytes) || this.#largeBytes + bytes <= this.#limits.largeRequestBytesMax
   }
@@ -52,12 +52,12 @@ export class SharedLimits {
     this.kept(bytes)
   }
 
-  /** A request of this length waits for its turn. `freed` follows. */
+  /** Counts a request of this length towards `largeRequestBytesMax`, until `free`. */
   kept(bytes: number): void {
     if (this.#isLarge(bytes)) this.#largeBytes += bytes
   }
 
-  /** A request of this length is over (`answered` follows) or has its turn (`asked` follows). */
+  /** Undoes `reserve`. The request is either complete (`answered` follows) or submitted (`submitted` follows). */
   freed(bytes: number): void {
     if (this.#isLarge(bytes)) this.#largeBytes -= bytes
   }

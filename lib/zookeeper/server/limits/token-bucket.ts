@@ -8,7 +8,7 @@ import type { ClientPortLimits, ConnectionTokenWeights } from './client-port-lim
 
 interface Refill {
   readonly max: number
-  /** `count` tokens come back in `inMs`. */
+  /** `count` tokens are added every `inMs`. */
   readonly count: number
   readonly inMs: number
   /** Whole tokens only, and none before `inMs` has passed. */
@@ -27,12 +27,12 @@ export class TokenBucket {
     this.#at = now
   }
 
-  /** `max` a second, and `max` at once after a quiet second. Undefined for 0, which is no limit. */
+  /** A rate of `max` a second, with a burst of `max`. Undefined for 0, which is no limit. */
   static perSecond(max: number, now: number): TokenBucket | undefined {
     return max === 0 ? undefined : new TokenBucket({ max, count: max, inMs: 1000, whole: false }, now)
   }
 
-  /** Adds the tokens that came back. Returns their number at this time. */
+  /** Refills the bucket and returns the number of tokens. */
   fill(now: number): number {
     const { max, count, inMs, whole } = this.#refill
     const passed = now - this.#at
@@ -43,14 +43,13 @@ export class TokenBucket {
     return this.#tokens
   }
 
-  /** False when there are too few. */
+  /** False if there are too few tokens. */
   take(now: number, cost = 1): boolean {
     if (this.fill(now) < cost) return false
     this.#tokens -= cost
     return true
   }
 
-  /** Whether the bucket is as good as a new one. */
   full(now: number): boolean {
     return this.fill(now) === this.#refill.max
   }
@@ -63,12 +62,12 @@ export type ConnectionTokenLimits = Pick<
 
 /**
  * The limit `connectionTokensMax`, like ZooKeeper's BlueThrottle. With `connectionTokensFreezeMs`, sessions are refused
- * at random before the tokens run out. So a client that always arrives last still gets in at times.
+ * at random before the tokens run out, so a client that always arrives last is not starved.
  */
 export class ConnectionTokens {
   readonly #limits: ConnectionTokenLimits
   readonly #now: () => number
-  /** Uniformly from [0, 1). */
+  /** A uniform random number in [0, 1). */
   readonly #chance: () => number
   readonly #max: number
   readonly #bucket: TokenBucket

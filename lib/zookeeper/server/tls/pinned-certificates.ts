@@ -1,6 +1,6 @@
 /**
- * Clients' own certificates in a trust store, as ZooKeeper's guide puts them there. Java accepts each as it is.
- * OpenSSL accepts only a self-signed one, and only the first of each subject, so a renewed one would be refused.
+ * Client (leaf) certificates in a trust store, where ZooKeeper's guide puts them. Java trusts each one directly.
+ * OpenSSL trusts only self-signed ones, and only the first of each subject, so it would reject a renewed one.
  * The handshake has proved that the client has the key.
  */
 import { X509Certificate } from 'node:crypto'
@@ -11,7 +11,7 @@ const CLIENT_AUTH = '1.3.6.1.5.5.7.3.2'
 export class PinnedCertificates {
   readonly #fingerprints: ReadonlySet<string>
 
-  /** None with revocation lists, which only OpenSSL reads. */
+  /** Pins nothing if there are revocation lists, which only OpenSSL checks. */
   constructor({ ca, crl }: TlsSettings) {
     const certificates = crl === undefined ? ca.map(pem => new X509Certificate(pem)) : []
     // Without the extension `keyUsage` is undefined, and every usage is allowed.

@@ -30,14 +30,14 @@ export class SaslExchange {
   /** Defined between the challenge and the response. */
   #server: DigestMd5Server | undefined
 
-  /** @param proved gets the identities of the user */
+  /** @param proved receives the identities of the authenticated user */
   constructor(options: ResolvedClientSasl | undefined, proved: ProvedByConnection, warn: Warn) {
     this.#options = options
     this.#proved = proved
     this.#warn = warn
   }
 
-  /** A challenge to send at once, or the request that ends the exchange. @param client its address, for the log */
+  /** Returns a challenge to send at once, or the request that ends the exchange. @param client for the log */
   step(token: Uint8Array, client: string): { readonly challenge: Uint8Array | null } | Translated {
     const isFirst = !this.#hasBegun
     this.#hasBegun = true
@@ -52,7 +52,7 @@ export class SaslExchange {
     }
   }
 
-  /** Null without users, as in ZooKeeper. A Java client then reports AuthFailed. Others ask again, and are refused. */
+  /** Null without users, as in ZooKeeper. A Java client then reports AuthFailed. Others retry and are refused. */
   #challenge(client: string): Uint8Array | null {
     if (this.#options === undefined) this.#warn(NO_SASL, { client })
     // Like the keys of TLS, the nonce does not come from the option `random`, which may have a seed.

@@ -1,8 +1,8 @@
 /**
- * Makes the TLS handshake on connections that the port has admitted, and finds the identity of each client.
+ * Performs the TLS handshake on admitted sockets, and derives each client's x509 identity.
  *
- * - A certificate that is not trusted ends the connection, also with `clientAuth: 'want'`.
- * - The limits for connections without a session bound the time and the number of handshakes (accepted-socket.ts).
+ * - An untrusted certificate closes the connection, even with `clientAuth: 'want'`.
+ * - The limits for sessionless connections bound the duration and the number of handshakes (accepted-socket.ts).
  * ZooKeeper: NettyServerCnxnFactory.
  */
 import type { Socket } from 'node:net'
@@ -19,7 +19,7 @@ import type { TlsSettings } from './tls-settings.js'
 /** @param x509 undefined without a certificate */
 export type Secured = (socket: TLSSocket, x509: Identities | undefined) => void
 
-/** Two messages, so that port scans do not hide the troubles of clients. */
+/** Separate messages have separate rate limits, so port scans do not hide certificate errors. */
 const FAILED = 'a TLS handshake has failed: its connection is closed'
 const REFUSED = 'the certificate of a client is refused: its connection is closed'
 
@@ -27,9 +27,9 @@ export class TlsHandshakes {
   readonly #options: ResolvedClientTls
   readonly #clock: { wall(): number }
   readonly #warn: Warn
-  /** By the two ends of the connection. Node.js documents no other way from a TLS socket to the one below it. */
+  /** Keyed by both endpoints, since Node.js documents no way to get from a TLS socket to the underlying socket. */
   readonly #waiting = new Map<string, Secured>()
-  /** It never listens. */
+  /** Only performs handshakes; it never listens. */
   #server: Server | undefined
 
   constructor(options: ResolvedClientTls, clock: { wall(): number }, warn: Warn) {
@@ -38,11 +38,11 @@ export class TlsHandshakes {
     this.#warn = warn
   }
 
-  /** For the handshakes that begin from now on. */
+  /** Applies to later handshakes. */
   use(settings: TlsSettings): void {
     const { clientAuth } = this.#options
     const pinned = new PinnedCertificates(settings)
-    // `#identitiesOf` refuses in any case. OpenSSL also tells a client that it lacks a certificate.
+    // `#identitiesOf` enforces this anyway. OpenSSL additionally alerts a client that sent no certificate.
     const asked = { requestCert: clientAuth !== 'none', rejectUnauthorized: clientAuth === 'need' && pinned.isEmpty }
     this.#server = createServer({ ...settings, ...asked })
       .on('secureConnection', socket => this.#secured(socket, pinned))
@@ -78,12 +78,12 @@ export class TlsHandshakes {
     if (!socket.authorized && !pinned.accepts(certificate, this.#clock.wall()))
       throw new Error(String(socket.authorizationError))
     const id = subjectOf(certificate.raw)
-    // All certificates without a subject would be one user.
+    // Without a subject there is no identity: all such certificates would be the same user.
     return id === '' ? undefined : withSuper({ scheme: 'x509', id }, id === this.#options.superUser)
   }
 
   #failed(error: NodeJS.ErrnoException, socket: TLSSocket): void {
-    // A closed TLS socket has lost its address. The socket below still has it, and is only used for the log.
+    // A closed TLS socket has lost its address. The underlying socket still has it; it is used only for the log.
     const client = placeOf((socket as { _parent?: Socket })._parent ?? socket)
     if (socket.authorizationError) this.#warn(REFUSED, { client, reason: String(socket.authorizationError) })
     else if (error.code !== 'ECONNRESET') this.#warn(FAILED, { client, reason: error.code ?? error.message })

@@ -1,7 +1,7 @@
 /**
- * Keeps the certificates of the client port current: when their files change, and when the application replaces them.
+ * Reloads the certificates of the client port when their files change, or when the application replaces them.
  *
- * - Certificates that cannot be used change nothing. The earlier ones stay in use.
+ * - Unusable certificates are ignored, and the previous ones stay in use.
  * - Files are polled and compared by content. That also works for renames, swapped links and network file systems.
  * - Open connections are unaffected.
  * ZooKeeper: client.certReload.
@@ -24,9 +24,9 @@ export interface ReloaderPorts {
 export class TlsReloader {
   readonly #ports: ReloaderPorts
   #options: ResolvedClientTls
-  /** What was tried last. */
+  /** The contents of the last attempt. */
   #contents: Contents = new Map()
-  /** Why the files cannot be used, as it was logged. */
+  /** The last error that was logged. */
   #trouble: string | undefined
   #queue: Promise<unknown> = Promise.resolve()
   #cancelPoll: (() => void) | undefined

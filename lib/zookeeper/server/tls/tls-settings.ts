@@ -1,7 +1,7 @@
 /**
- * Turns the option `clientPort.tls` into what node:tls takes: reads the files, opens the stores, checks the whole.
+ * Turns `clientPort.tls` into node:tls options: reads the files, opens the stores and validates the result.
  *
- * - Only `ca` is trusted: neither the system's authorities nor those in the key store.
+ * - Only `ca` is trusted, not the system's CAs or those in the key store.
  * - Each connection makes a full handshake, so its certificate is checked against the current `ca` and `crl`.
  */
 import { constants, X509Certificate } from 'node:crypto'
@@ -45,7 +45,8 @@ export async function contentsOf(options: Certificates): Promise<Contents> {
 async function contentOf(source: TlsSource): Promise<Buffer> {
   if (typeof source === 'string' || !('file' in source)) return Buffer.from(source)
   const found = await stat(source.file)
-  if (!found.isFile() || found.size > FILE_BYTES_MAX) throw new Error(`it is no file of up to ${FILE_BYTES_MAX} bytes`)
+  if (!found.isFile() || found.size > FILE_BYTES_MAX)
+    throw new Error(`it must be a file of at most ${FILE_BYTES_MAX} bytes`)
   return readFile(source.file)
 }
 
@@ -70,7 +71,7 @@ export function settingsOf(options: ResolvedClientTls, contents: Contents): TlsS
   const settings = {
     ...own,
     ca: opened('ca', content => readTrustStore(content, caPassphrase).map(asAnchor)) ?? [],
-    // One text each, since Node.js reads only the first list of a text.
+    // One string per CRL, since Node.js reads only the first CRL of a string.
     crl: opened('crl', content => [...some(pemBlocks(content, 'CRL'), 'revocation list in PEM')]),
     secureOptions: constants.SSL_OP_NO_TICKET | constants.SSL_OP_NO_RENEGOTIATION,
     honorCipherOrder: true,
@@ -86,10 +87,10 @@ export function settingsOf(options: ResolvedClientTls, contents: Contents): TlsS
   return settings
 }
 
-/** OpenSSL's mark for a certificate that is trusted for clients (`openssl x509 -addtrust clientAuth`). */
+/** OpenSSL's trust settings for client authentication (`openssl x509 -addtrust clientAuth`). */
 const TRUSTED_FOR_CLIENTS = Buffer.from('300c300a06082b06010505070302', 'hex')
 
-/** Lets a chain end at this certificate, as Java does. Without the mark, OpenSSL ends a chain only at a root. */
+/** Makes the certificate a trust anchor, as in Java. Without trust settings, OpenSSL ends a chain only at a root. */
 function asAnchor(pem: string): string {
   const marked = Buffer.concat([new X509Certificate(pem).raw, TRUSTED_FOR_CLIENTS]).toString('base64')
   return `-----BEGIN TRUSTED CERTIFICATE-----\n${marked.replaceAll(/.{1,64}/g, '$&\n')}-----END TRUSTED CERTIFICATE-----\n`
