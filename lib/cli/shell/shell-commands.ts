@@ -2,8 +2,8 @@
  * The commands of `vivarium shell`: those of the table that need a session, and those that only make sense in a shell.
  */
 import { type Command, type CommandTable, command, OPTIONAL_PATH, PATH } from '../command.js'
-import { statOf } from '../commands/data/read.js'
 import { help } from '../commands/help.js'
+import { statOf } from '../commands/znodes/read.js'
 import { connectionFlags, jsonFlag } from '../server-flags.js'
 
 export interface ShellState {

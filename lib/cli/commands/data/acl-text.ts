@@ -1,4 +1,4 @@
-/** An ACL as zkCli writes it: `world:anyone:r,digest:alice:HASH:cdrwa`. Used by the commands acl, create and multi. */
+/** An ACL as zkCli writes it: `world:anyone:r,digest:alice:HASH:cdrwa`. */
 import { type Acl, type AclEntry, Permission } from '../../../model/tree/acl.js'
 import { refuse } from '../../command.js'
 import type { Output } from '../../output.js'

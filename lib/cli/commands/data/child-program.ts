@@ -1,7 +1,4 @@
-/**
- * Starts a program of the user, without a shell, and reports its end as a shell would.
- * Before: leased-program.ts, data/update.ts.
- */
+/** Starts a program of the user, without a shell, and reports its end as a shell would. */
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process'
 import type { Call } from '../../command.js'
 import { exitCodeOfSignal } from '../../exit-codes.js'

@@ -1,7 +1,6 @@
 /**
  * Tells of the end of a lease ahead of time. A lease that runs out aborts only just before the next holder may begin,
  * and a program needs time to stop.
- * Before: leased-program.ts. After: client/session/client-internals.ts.
  */
 import type { ClientPorts } from '../../../client/session/client-internals.js'
 import { ZooKeeperError } from '../../../model/errors.js'

@@ -4,7 +4,6 @@
  * - When the lease is lost, the group gets SIGTERM, and SIGKILL after the grace period. In a partition the default
  *   period ends with the lease, before the next holder begins.
  * - When this process dies, even of SIGKILL, a guard kills the group.
- * Before: data/leases.ts. After: lease-warning.ts, child-program.ts.
  */
 import { spawn } from 'node:child_process'
 import { setTimeout as delay } from 'node:timers/promises'

@@ -1,7 +1,4 @@
-/**
- * The commands lock, elect and leader. They contend with `Lock` and `lead` of the recipes, and so with Curator.
- * After: leased-program.ts runs the program; recipes/locks/lock.ts, recipes/locks/lead.ts.
- */
+/** The commands lock, elect and leader. They contend with `Lock` and `lead` of the recipes, and so with Curator. */
 import { ZooKeeperError } from '../../../model/errors.js'
 import type { Lease } from '../../../recipes/lease/lease.js'
 import { programExitCodes } from './child-program.js'

@@ -1,7 +1,7 @@
 /**
  * `vivarium sync FOLDER PATH`: `syncFolder` as a command, over the client port of any member.
  * Changes go to standard output. Everything else goes to standard error.
- * After: folder/sync-folder.ts. docs/configuration-files.md.
+ * docs/configuration-files.md.
  */
 import type { FolderChange, FolderPass } from '../../../client/folder/folder-pass.js'
 import { type ErrorCode, ZooKeeperError } from '../../../model/errors.js'

@@ -1,4 +1,4 @@
-/** Names the parts of a JSON value that differ from another one. Used by data/sync-folder.ts. */
+/** Names the parts of a JSON value that differ from another one. */
 const TEXT_MAX = 60
 
 export interface ValueChange {

@@ -1,7 +1,6 @@
 /**
  * The lines of `vivarium watch`: the differences between the states of a stream, or its events.
  * A slow reader costs no memory: it gets the latest state, or a `gap` in place of events.
- * Before: data/watch.ts. After: the streams of client/client.ts.
  */
 import { defer, map, merge, type Observable } from 'rxjs'
 import type { Client } from '../../../client/client.js'

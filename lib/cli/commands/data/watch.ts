@@ -1,7 +1,4 @@
-/**
- * `vivarium watch`: prints changes as they come, over reconnects and new sessions.
- * After: watch-lines.ts turns the streams of the client into lines.
- */
+/** `vivarium watch`: prints changes as they come, over reconnects and new sessions. */
 import { command, PATH, refuse } from '../../command.js'
 import { serverFlags } from '../../server-flags.js'
 import { valueFields, withValue } from './znode-value.js'

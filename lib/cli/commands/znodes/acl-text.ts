@@ -1,0 +1,41 @@
+/** An ACL as zkCli writes it: `world:anyone:r,digest:alice:HASH:cdrwa`. */
+import { type Acl, type AclEntry, Permission } from '../../../model/tree/acl.js'
+import { refuse } from '../../command.js'
+import type { Output } from '../../output.js'
+
+const { CREATE, DELETE, READ, WRITE, ADMIN } = Permission
+const letters = Object.entries({ c: CREATE, d: DELETE, r: READ, w: WRITE, a: ADMIN })
+/** Of any `digestAlgorithm`: 16 bytes or more. */
+const HASH = /^[A-Za-z\d+/]{22,}={0,2}$/
+
+/** Entries end at a comma or a line feed after their permissions, so the id `CN=a,O=b` keeps its comma. */
+export function parseAcl(text: string): Acl {
+  return text
+    .trim()
+    .split(/(?<=:[a-z]{0,9})[,\r\n]\s*/i)
+    .map(entry => {
+      const [, scheme, id, given] =
+        /^([\w-]+):((?:(?!,[\w-]+:).)*):([cdrwa]*)$/.exec(entry) ??
+        refuse('each entry of an ACL is SCHEME:ID:PERMISSIONS, with permissions out of cdrwa, like world:anyone:r')
+      const perms = letters.reduce((sum, [letter, bit]) => (given!.includes(letter) ? sum | bit : sum), 0)
+      return { scheme: scheme!, id: id!, perms }
+    })
+}
+
+/** `digest:alice:secret:r` is a valid entry that admits no client. The warning leaves the password out. */
+export function warnOfPasswords(acl: Acl | undefined, out: Pick<Output, 'warn'>): void {
+  for (const { scheme, id } of acl ?? []) {
+    const [user, hash] = id.split(':')
+    if (scheme !== 'digest' || hash === undefined || HASH.test(hash)) continue
+    const remedy = 'For a password, write auth::PERMISSIONS and add --auth digest:USER:PASSWORD'
+    out.warn(`no password matches the entry for digest:${user}, because it has no hash in Base64. ${remedy}`)
+  }
+}
+
+export function permissionsOf({ perms }: AclEntry): string {
+  return letters.map(([letter, bit]) => (perms & bit ? letter : '')).join('')
+}
+
+export function formatAclEntry(entry: AclEntry): string {
+  return `${entry.scheme}:${entry.id}:${permissionsOf(entry)}`
+}

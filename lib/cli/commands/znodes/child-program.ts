@@ -1,0 +1,24 @@
+/** Starts a program of the user, without a shell, and reports its end as a shell would. */
+import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process'
+import type { Call } from '../../command.js'
+import { exitCodeOfSignal } from '../../exit-codes.js'
+
+export const programExitCodes = { 126: 'COMMAND cannot be run', 127: 'COMMAND was not found' }
+
+/** There is no child if the program cannot be started. The reason is then reported. */
+export function startProgram(
+  { program: [name, ...words], out }: Pick<Call, 'program' | 'out'>,
+  options: SpawnOptions,
+): { readonly child: ChildProcess | undefined; readonly exitCode: Promise<number> } {
+  let child: ChildProcess | undefined
+  // Node.js throws some failures of a start, and emits the others.
+  const exitCode = new Promise<number>((resolve, reject) => {
+    child = spawn(name!, words, options).on('error', reject)
+    child.once('exit', (code, signal) => resolve(code ?? exitCodeOfSignal(signal!)))
+  }).catch(({ code }: NodeJS.ErrnoException) => {
+    const message = code === 'ENOENT' ? `${name}: command not found` : `${name} cannot be run: ${code}`
+    out.remark({ kind: 'error', code, message }, message)
+    return code === 'ENOENT' ? 127 : 126
+  })
+  return { child: child?.pid === undefined ? undefined : child, exitCode }
+}

@@ -1,0 +1,97 @@
+/** The commands lock, elect and leader. They contend with `Lock` and `lead` of the recipes, and so with Curator. */
+import { ZooKeeperError } from '../../../model/errors.js'
+import type { Lease } from '../../../recipes/lease/lease.js'
+import { command, PATH } from '../../command.js'
+import { LEASE_LOST, TRY_AGAIN } from '../../exit-codes.js'
+import { serverFlags } from '../../server-flags.js'
+import { programExitCodes } from './child-program.js'
+import { programFlags, runWithLease } from './leased-program.js'
+import { reader, readFlags } from './read.js'
+
+const shared = { operands: [PATH], runsProgram: true, outsideShell: true } as const
+const leaseFlags = {
+  name: { value: 'NAME', help: 'what others see of this contender (host and process id)' },
+  ...programFlags,
+  ...serverFlags,
+} as const
+const ABOUT_COMMAND = `Signals are passed on to COMMAND, and its exit code is passed back.
+It finds a number that grows with each holder in VIVARIUM_FENCE, and the path of its znode in VIVARIUM_LEASE.`
+
+export const lock = command({
+  ...shared,
+  name: 'lock',
+  summary: 'runs a command while it holds a lock',
+  details: `If the lock is lost, COMMAND and its children are stopped.\n${ABOUT_COMMAND}`,
+  flags: {
+    wait: {
+      short: 'w',
+      value: 'MS',
+      range: [0, 2 ** 31 - 1],
+      help: 'waits so long for the lock; 0: not at all (for ever)',
+    },
+    ...leaseFlags,
+  },
+  examples: ['vivarium lock /locks/migrate -- ./migrate up', 'vivarium lock /locks/backup --wait 0 -- ./backup'],
+  exitCodes: { [TRY_AGAIN]: 'the lock was not free within --wait', [LEASE_LOST]: 'it was lost', ...programExitCodes },
+  async run(call) {
+    const { operands, flags, signal } = call
+    const path = operands[0]!
+    const { Lock } = await import('../../../recipes/locks/lock.js')
+    const zk = await call.connect()
+    const lock = new Lock(zk, path, { name: flags.name })
+    const lease = await (flags.wait === 0 ? lock.tryAcquire({ signal }) : lock.acquire({ signal, timeout: flags.wait }))
+    if (lease === undefined) throw new ZooKeeperError('OPERATION_TIMEOUT', `another client holds ${path}`, { path })
+    // The end of the session releases the lock.
+    return (await runWithLease(call, zk, lease)).exitCode
+  },
+})
+
+export const elect = command({
+  ...shared,
+  name: 'elect',
+  summary: 'runs a command while it is the leader among the candidates',
+  details: `If the leadership is lost, COMMAND and its children are stopped, and the candidate stands again.
+${ABOUT_COMMAND}`,
+  flags: { once: { help: 'ends after a loss' }, ...leaseFlags },
+  examples: ['vivarium elect /leaders/scheduler --name web-1 -- ./scheduler'],
+  exitCodes: { [LEASE_LOST]: 'the leadership was lost, with --once', ...programExitCodes },
+  async run(call) {
+    const { operands, flags } = call
+    const { lead } = await import('../../../recipes/locks/lead.js')
+    const zk = await call.connect({ onExpiry: 'renew' })
+    const last = new AbortController()
+    const options = { name: flags.name, signal: AbortSignal.any([call.signal, last.signal]) }
+    let exitCode = 0
+    const term = async (lease: Lease): Promise<void> => {
+      const end = await runWithLease(call, zk, lease)
+      exitCode = end.exitCode
+      if (!end.isLost || end.wasStopped || flags.once) last.abort()
+    }
+    try {
+      // `lead` returns if the program was stopped ahead of a loss that then did not come.
+      while (!last.signal.aborted) await lead(zk, operands[0]!, term, options)
+    } catch (error) {
+      if (!last.signal.aborted) throw error
+    }
+    return exitCode
+  },
+})
+
+export const leader = command({
+  name: 'leader',
+  summary: 'prints the name of the leader of an election, or the holder of a lock',
+  operands: [PATH],
+  flags: readFlags,
+  examples: ['vivarium leader /leaders/scheduler'],
+  exitCodes: { 1: 'there is none' },
+  async run(call) {
+    const [{ leader$ }, { stateWhere }] = await Promise.all([
+      import('../../../recipes/locks/lead.js'),
+      import('../../../recipes/lease/state-where.js'),
+    ])
+    const path = call.operands[0]!
+    const found = await stateWhere(leader$(await reader(call), path), () => true, call.signal)
+    call.out.result({ path, leader: found ?? null }, found?.name)
+    return found === undefined ? 1 : 0
+  },
+})

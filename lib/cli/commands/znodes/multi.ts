@@ -1,0 +1,80 @@
+/**
+ * `vivarium multi`: several writes as one transaction, or several reads of one moment.
+ * All steps are read and checked before the session opens.
+ */
+import type { ReadChildren, ReadOp, ReadValue } from '../../../client/calls/read-batch.js'
+import type { MultiOp } from '../../../client/calls/transaction.js'
+import { ZooKeeperError } from '../../../model/errors.js'
+import { type Call, command, refuse } from '../../command.js'
+import { exitCodeOf } from '../../exit-codes.js'
+import { linesOf, readInput } from '../../input.js'
+import { report } from '../../run.js'
+import { warnOfPasswords } from './acl-text.js'
+import { type Step, stepOf } from './multi-steps.js'
+import { reader, readFlags } from './read.js'
+import { valueFields, withValue } from './znode-value.js'
+
+export const multi = command({
+  name: 'multi',
+  knownAs: ['txn'],
+  summary: 'performs all steps or none, in one transaction',
+  details: `Each STEP, or else each line of standard input, is one of these, as in sh or as a JSON array of words:
+  create PATH [VALUE] [--file FILE] [--base64] [--sequential] [--container] [--ttl MS] [--acl ACL]
+  set PATH [VALUE] [--file FILE] [--base64] [--version N]
+  delete PATH [--version N]
+  check PATH [--version N]
+Or all steps are reads, which see the same moment:
+  get PATH
+  ls PATH
+The exit code is that of the first step that fails. Messages count the steps from 0.`,
+  operands: [{ name: 'STEP', optional: true, repeats: true }],
+  flags: { file: { short: 'f', value: 'FILE', kind: 'file', help: 'takes the steps from this file' }, ...readFlags },
+  examples: ["vivarium multi 'check /config --version 3' 'set /config/colour red'", 'vivarium multi < steps.txt'],
+  async run(call) {
+    const { operands, flags } = call
+    if (operands.length > 0 && flags.file !== undefined) refuse('STEP and --file exclude each other')
+    const lines = operands.length > 0 ? operands : linesOf(`${await readInput(call, flags.file ?? '-')}`)
+    const steps: Step[] = []
+    for (const [index, line] of lines.entries()) {
+      const step = await stepOf(line, call).catch(({ code, message }: ZooKeeperError) => {
+        const place = operands.length > 0 ? `step ${index}` : `line ${index + 1}`
+        throw new ZooKeeperError(code, message.replace(code, place))
+      })
+      if (step !== undefined) steps.push(step)
+    }
+    if (steps.length === 0) refuse('there are no steps; give them as arguments, or as lines of standard input')
+    if (steps.every(isRead)) return readAll(call, steps)
+    if (steps.some(isRead)) refuse('the steps are all writes, or all reads (get, ls)')
+    return writeAll(call, steps as MultiOp<Uint8Array>[])
+  },
+})
+
+function isRead(step: Step): step is ReadOp {
+  return step.kind === 'get' || step.kind === 'getChildren'
+}
+
+async function writeAll(call: Call<typeof readFlags>, steps: readonly MultiOp<Uint8Array>[]): Promise<number> {
+  for (const step of steps) if (step.kind === 'create') warnOfPasswords(step.options.acl, call.out)
+  const results = await (await call.connect()).multi(steps, { signal: call.signal })
+  for (const [index, { kind: step, path }] of steps.entries()) {
+    const result = results[index]
+    if (result !== undefined && 'path' in result) call.out.result({ step, ...result }, result.path)
+    else call.out.result({ step, path, stat: result })
+  }
+  return 0
+}
+
+async function readAll(call: Call<typeof readFlags>, steps: readonly ReadOp[]): Promise<number> {
+  const { out, signal } = call
+  const zk = await reader(call)
+  const results: (ReadValue<Uint8Array> | ReadChildren | ZooKeeperError)[] = await zk.multiRead(steps, { signal })
+  for (const [index, result] of results.entries()) {
+    const { path } = steps[index]!
+    if (result instanceof ZooKeeperError) report(result, out)
+    else if ('children' in result)
+      out.result({ step: 'ls', path, ...result }, [`${path}:`, ...result.children].join(' '))
+    else out.result({ step: 'get', path, ...result, ...valueFields(result.value) }, withValue(path, result.value))
+  }
+  const failed = results.find(result => result instanceof ZooKeeperError)
+  return failed === undefined ? 0 : exitCodeOf(failed)
+}

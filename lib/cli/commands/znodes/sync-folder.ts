@@ -1,0 +1,111 @@
+/**
+ * `vivarium sync FOLDER PATH`: `syncFolder` as a command, over the client port of any member.
+ * Changes go to standard output. Everything else goes to standard error.
+ * docs/configuration-files.md.
+ */
+import type { FolderChange, FolderPass } from '../../../client/folder/folder-pass.js'
+import { type ErrorCode, ZooKeeperError } from '../../../model/errors.js'
+import { command, PATH, refuse } from '../../command.js'
+import { UNAVAILABLE, USAGE } from '../../exit-codes.js'
+import type { Output } from '../../output.js'
+import { serverFlags, variableOf } from '../../server-flags.js'
+import { valueChanges } from './value-changes.js'
+
+const exitCodes: Partial<Record<ErrorCode, number>> = {
+  BAD_ARGUMENTS: USAGE,
+  BAD_OPTIONS: USAGE,
+  FOLDER_UNREADABLE: 66,
+  SOURCE_EMPTY: 66,
+}
+
+export const syncFolder = command({
+  name: 'sync',
+  summary: 'keeps a subtree in step with the configuration files of a folder',
+  details: `Each JSON, YAML, TOML and .env file is a znode of the same name, with its value as JSON.
+Runs until SIGINT or SIGTERM. It has no default server.`,
+  operands: [{ name: 'FOLDER', kind: 'file' }, PATH],
+  flags: {
+    'dry-run': { help: 'prints what would change, and changes nothing' },
+    once: { help: 'ends when both sides are in step' },
+    'to-folder': { help: 'writes the files from the znodes instead' },
+    'allow-empty': { help: 'lets an empty source empty the other side' },
+    settle: { value: 'MS', range: [1, 60_000], help: 'reads the folder when it has not changed for this time (50)' },
+    values: { help: 'prints values too, which may be secrets' },
+    ...serverFlags,
+    server: { ...serverFlags.server, help: 'HOST:PORT,…[/CHROOT] or unix:SOCKET' },
+  },
+  examples: [
+    'vivarium sync ./config /config --server 127.0.0.1:2181 --dry-run',
+    'vivarium sync /etc/app /apps/shop --server zk1:2181,zk2:2181 --once',
+    'vivarium sync ./backup /config --server 127.0.0.1:2181 --to-folder',
+  ],
+  exitCodes: {
+    0: 'in step, or ended by a signal',
+    1: 'with --once or --dry-run: some files could not be used; the others are in step',
+    64: 'wrong arguments',
+    66: 'the source is missing or empty',
+    69: 'no server answers, or the ensemble refuses',
+  },
+  exitCodeOf: error => (error instanceof ZooKeeperError && exitCodes[error.code]) || UNAVAILABLE,
+  async run({ operands: [folder, path], flags, env, out, signal, connect, workingPath }) {
+    if (workingPath === undefined && !(flags.server ?? env[variableOf('server')]))
+      refuse('vivarium sync needs --server, the client port of a member, like 127.0.0.1:2181')
+    const { 'dry-run': dryRun = false, values = false } = flags
+    const printer = new Printer(out, { dryRun, values })
+    const { syncFolder } = await import('../../../client/folder/sync-folder.js')
+    const { problems } = await syncFolder(await connect({ onExpiry: 'renew' }), folder!, path!, {
+      direction: flags['to-folder'] ? 'toFolder' : 'toTree',
+      once: flags.once ?? false,
+      dryRun,
+      allowEmpty: flags['allow-empty'] ?? false,
+      settleMs: flags.settle ?? 50,
+      signal,
+      report: pass => printer.pass(pass),
+    })
+    // A service manager takes any other code for a failed stop.
+    const isStopped = signal.aborted && !flags.once && !dryRun
+    return problems.length === 0 || isStopped ? 0 : 1
+  },
+})
+
+interface Style {
+  readonly dryRun: boolean
+  readonly values: boolean
+}
+
+class Printer {
+  readonly #out: Output
+  readonly #style: Style
+  #isFirst = true
+
+  constructor(out: Output, style: Style) {
+    this.#out = out
+    this.#style = style
+  }
+
+  pass({ changes, problems, kept }: FolderPass): void {
+    for (const change of changes) this.#out.result(this.#asJson(change), this.#asText(change))
+    for (const problem of problems) this.#out.remark({ kind: 'problem', ...problem }, problem.message)
+    for (const path of kept)
+      this.#out.remark({ kind: 'kept', path }, `${path} was changed there, and stays until its source changes`)
+    if (this.#isFirst && changes.length + problems.length + kept.length === 0)
+      this.#out.remark({ kind: 'in step' }, 'in step: nothing to change')
+    this.#isFirst = false
+  }
+
+  #asJson({ before, after, ...change }: FolderChange): object {
+    const parts = valueChanges(before, after)
+    const values = this.#style.values ? { before, after } : {}
+    return { ...change, dryRun: this.#style.dryRun, changed: parts.map(({ name }) => name), ...values }
+  }
+
+  #asText({ kind, path, before, after, overwrites }: FolderChange): string {
+    const parts = valueChanges(before, after).map(({ name, before = 'none', after = 'none' }) =>
+      this.#style.values ? `${name} ${before} -> ${after}`.trim() : name,
+    )
+    const verb = this.#style.dryRun ? `would be ${kind}` : kind
+    const hasDetails = kind === 'changed' || (this.#style.values && parts.length > 0)
+    const shown = hasDetails ? `: ${parts.join(', ') || 'its form'}` : ''
+    return `${path} ${verb}${shown}${overwrites ? ' (overwrites a change made there)' : ''}`
+  }
+}

@@ -1,0 +1,46 @@
+/** `vivarium update`: compare-and-set with a program as the function. */
+import type { ChildProcess } from 'node:child_process'
+import { command, PATH } from '../../command.js'
+import { readAll } from '../../input.js'
+import { serverFlags } from '../../server-flags.js'
+import { programExitCodes, startProgram } from './child-program.js'
+import { valueFields } from './znode-value.js'
+
+export const update = command({
+  name: 'update',
+  summary: 'pipes the value of a znode through a command, and writes the result',
+  details: `If another client writes meanwhile, COMMAND runs again, until --timeout.
+If COMMAND fails, nothing is written, and its exit code is passed on.`,
+  operands: [PATH],
+  runsProgram: true,
+  flags: serverFlags,
+  examples: ["vivarium update /config/limits -- jq -c '.burst += 10'"],
+  exitCodes: { 2: 'the znode does not exist', ...programExitCodes },
+  async run(call) {
+    const { operands, env, out, signal } = call
+    const path = operands[0]!
+    let running: ChildProcess | undefined
+    let failure = 0
+    const filtered = async (value: Uint8Array | undefined): Promise<Uint8Array | undefined> => {
+      const { child, exitCode } = startProgram(call, { stdio: ['pipe', 'pipe', 'inherit'], env })
+      running = child
+      // A program may end without reading its input.
+      child?.stdin?.on('error', () => undefined).end(value)
+      const result = child && (await readAll(child.stdout!, 'the output of the command'))
+      failure = await exitCode
+      if (failure !== 0) throw new Error(`the command has ended with ${failure}, so ${path} stays as it is`)
+      return result
+    }
+    try {
+      const { value, stat } = await (await call.connect()).update(path, filtered, { signal })
+      out.result({ path, ...valueFields(value), stat })
+    } catch (error) {
+      if (failure === 0) throw error
+      out.remark({ kind: 'failed', path, exitCode: failure }, (error as Error).message)
+    } finally {
+      running?.kill('SIGKILL')
+      running?.stdout?.destroy()
+    }
+    return failure
+  },
+})

@@ -1,0 +1,124 @@
+/** The commands that write one znode: create, set and delete. The value is read before the session opens. */
+import { once } from 'node:events'
+import type { CreateStepOptions } from '../../../client/calls/transaction.js'
+import type { Client } from '../../../client/client.js'
+import { portsOf } from '../../../client/session/client-internals.js'
+import { command, type FlagValues, PATH, refuse } from '../../command.js'
+import { serverFlags } from '../../server-flags.js'
+import { parseAcl, warnOfPasswords } from './acl-text.js'
+import { givenValue, VALUE, valueFlags } from './znode-value.js'
+
+export const versionFlag = {
+  version: { short: 'v', value: 'N', range: [-(2 ** 31), 2 ** 31 - 1], help: 'only if it has this version' },
+} as const
+
+export const kindFlags = {
+  sequential: { help: "adds the parent's next number to the path" },
+  ephemeral: { short: 'e', help: 'lives as long as the session: the command stays until SIGINT or SIGTERM' },
+  container: { help: 'is deleted some time after its last child' },
+  ttl: {
+    value: 'MS',
+    range: [1, 2 ** 40 - 1],
+    help: 'is deleted when it has no children and was not set for this time',
+  },
+  acl: { value: 'ACL', help: 'as for the command acl (world:anyone:cdrwa)' },
+} as const
+
+export function kindOf({
+  sequential,
+  ephemeral,
+  container,
+  ttl,
+  acl,
+}: FlagValues<typeof kindFlags>): CreateStepOptions {
+  return { sequential, ephemeral, container, ttl, acl: acl === undefined ? undefined : parseAcl(acl) }
+}
+
+export const create = command({
+  name: 'create',
+  knownAs: ['mkdir', 'touch'],
+  summary: 'creates a znode, and prints its path',
+  details: 'The VALUE - is standard input. Without VALUE the znode has no data.',
+  operands: [PATH, VALUE],
+  flags: {
+    ...valueFlags,
+    parents: { short: 'p', help: 'creates missing ancestors' },
+    'if-missing': { help: 'accepts an existing znode, and leaves it as it is' },
+    ...kindFlags,
+    ...serverFlags,
+  },
+  examples: [
+    'vivarium create /config/colour blue --parents',
+    'vivarium create /jobs/job- - --sequential < job.json',
+    'vivarium create /members/web-1 10.0.0.7 --ephemeral &',
+  ],
+  exitCodes: { 2: 'the parent does not exist', 3: 'the znode exists already' },
+  hints: { NO_NODE: '--parents creates missing ancestors', NODE_EXISTS: '--if-missing accepts that; set changes it' },
+  async run(call) {
+    const { operands, flags, out, signal } = call
+    const options = { ...kindOf(flags), parents: flags.parents, ifMissing: flags['if-missing'], signal }
+    warnOfPasswords(options.acl, out)
+    const value = await givenValue(call, operands[1])
+    const zk = await call.connect()
+    const path = await zk.create(operands[0]!, value, options)
+    out.result({ path }, path)
+    if (!flags.ephemeral || call.workingPath !== undefined) return
+    out.remark({ kind: 'holding', path }, `${path} exists until this command ends`)
+    await keepSession(zk, signal)
+  },
+})
+
+/** Resolves at the signal. Rejects if the session ends before. */
+async function keepSession(zk: Client, signal: AbortSignal): Promise<void> {
+  const session = await portsOf(zk).nextSession({ signal })
+  await Promise.race([once(signal, 'abort'), new Promise((_, reject) => session.onEnd(reject))])
+}
+
+export const set = command({
+  name: 'set',
+  knownAs: ['put'],
+  summary: 'sets the value of a znode',
+  details: 'Without VALUE, or with -, it reads standard input.',
+  operands: [PATH, VALUE],
+  flags: { ...valueFlags, ...versionFlag, upsert: { help: 'creates a missing znode' }, ...serverFlags },
+  examples: ['vivarium set /config/colour red --version 3', 'vivarium set /logo --upsert < logo.png'],
+  exitCodes: { 2: 'the znode does not exist', 4: 'it has another version' },
+  hints: { NO_NODE: '--upsert creates a missing znode, and create --parents its ancestors too' },
+  async run(call) {
+    const { operands, flags, out, signal } = call
+    const [path, word] = operands
+    const given = await givenValue(call, word)
+    const value = given ?? (await givenValue(call, '-'))
+    // An unset variable, or a failed program before the pipe, must not empty the znode.
+    if (given === undefined && value?.length === 0)
+      refuse("VALUE is missing, and standard input is empty. For an empty value write ''")
+    const stat = await (await call.connect()).set(path!, value, {
+      version: flags.version,
+      upsert: flags.upsert,
+      signal,
+    })
+    out.result({ path, stat })
+  },
+})
+
+export const remove = command({
+  name: 'delete',
+  knownAs: ['rm', 'rmr', 'del', 'deleteall', 'remove'],
+  summary: 'deletes a znode',
+  operands: [PATH],
+  flags: {
+    recursive: { short: 'r', help: 'deletes everything below it first, not atomically' },
+    'if-exists': { help: 'accepts a missing znode' },
+    ...versionFlag,
+    ...serverFlags,
+  },
+  examples: ['vivarium delete /config/colour --version 4', 'vivarium delete /jobs --recursive --if-exists'],
+  exitCodes: { 2: 'the znode does not exist', 4: 'it has another version', 5: 'it has children' },
+  hints: { NOT_EMPTY: '--recursive deletes its children too', NO_NODE: '--if-exists accepts that' },
+  async run({ operands: [path], flags: { recursive, version, 'if-exists': ifExists }, connect, out, signal }) {
+    // --timeout is for a silent server. A large subtree takes longer, and a lost session ends the call.
+    const timeout = recursive ? 2 ** 31 - 1 : undefined
+    await (await connect()).delete(path!, { recursive, version, ifExists, signal, timeout })
+    out.result({ path })
+  },
+})
