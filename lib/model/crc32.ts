@@ -1,5 +1,5 @@
 /**
- * CRC-32 in steps (IEEE 802.3, as in zip and in ZooKeeper's digests).
+ * Incremental CRC-32 (IEEE 802.3, as in zip and in ZooKeeper's digests).
  *
  * - Begin with `CRC_START`, mix bytes in, and end with `crcValue`.
  * - A state is a signed 32-bit integer, so V8 keeps it unboxed.
@@ -75,9 +75,7 @@ export function crcText(state: number, text: string): number {
   return crc
 }
 
-/**
- * The state after a znode's path, where its checksum begins. The root counts as an empty path (core/tree/digest.ts).
- */
+/** The CRC state after a znode's path, which begins its checksum. The root counts as empty (core/tree/digest.ts). */
 export function pathState(path: string): number {
   return path === '/' ? CRC_START : crcText(CRC_START, path)
 }

@@ -14,9 +14,7 @@ export type PeerId = Brand<number, 'PeerId'>
  */
 export type SessionId = Brand<string, 'SessionId'>
 
-/**
- * One established connection between two peers. Numbers are never reused, so a late event of an old link is recognised.
- */
+/** One established connection between two peers. Ids are never reused, so a late event of an old link is detected. */
 export type LinkId = Brand<number, 'LinkId'>
 
 /** One client attached to this peer: an in-process `Client` or a jute connection. Never reused while the peer lives. */
@@ -47,14 +45,14 @@ export function sessionIdFromBigint(value: bigint): SessionId {
   return BigInt.asUintN(64, value).toString(16).padStart(16, '0') as SessionId
 }
 
-/** Each write names its session. A string that is used again needs no formatting, and a `Map` knows its hash. */
+/** Every write carries a session id. A cached string needs no formatting, and V8 has already hashed it. */
 const RECENT = 1024
 const recentWords = new Uint32Array(2 * RECENT)
 const recentIds = new Array<SessionId | undefined>(RECENT).fill(undefined)
 
 /** Joins two unsigned 32-bit halves, the higher first. */
 export function sessionIdFromWords(high: number, low: number): SessionId {
-  // A peer counts its sessions up in the low bits. Its own id is the highest byte.
+  // The low bits are a peer's session counter. The highest byte is its peer id.
   const slot = (low + 97 * (high >>> 24)) & (RECENT - 1)
   const known = recentIds[slot]
   if (known !== undefined && recentWords[2 * slot] === high && recentWords[2 * slot + 1] === low) return known

@@ -2,9 +2,9 @@
  * Reads vivarium's subset of CBOR and refuses everything else: tags, maps, floats, indefinite lengths, long forms and
  * 64-bit integers.
  *
- * - The caller asks for the type it expects, so the sender cannot choose what is built.
+ * - The caller names the type it expects, so the sender cannot choose what is built.
  * - Nothing recurses over the input. Every length is checked against the remaining bytes before it is used.
- * - Every fault has the code given to the constructor: PROTOCOL_ERROR for the wire, DATA_CORRUPT for the disk.
+ * - Every error has the code given to the constructor: PROTOCOL_ERROR for the wire, DATA_CORRUPT for the disk.
  * - Strings and bytes are copies, because the frame may be a reused buffer (R5).
  */
 import { isUtf8 } from 'node:buffer'
@@ -39,7 +39,7 @@ export class CborReader {
     this.code = code
   }
 
-  /** Reuses the reader for another frame. A load reads a million of them. */
+  /** Reuses the reader for another frame. Loading a tree can read a million frames. */
   reset(frame: Buffer, start: number, end: number): void {
     this.frame = frame
     this.at = start
@@ -81,7 +81,7 @@ export class CborReader {
   }
 
   arrayOf(items: number): void {
-    if (this.head(0x80) !== items) this.fail('array of another length than expected')
+    if (this.head(0x80) !== items) this.fail('unexpected array length')
   }
 
   bool(): boolean {
@@ -106,7 +106,7 @@ export class CborReader {
     return new Uint8Array(this.frame.buffer, this.frame.byteOffset + start, length).slice()
   }
 
-  /** The same for the data of a znode, in a request or a txn. Short data share a buffer. */
+  /** As `bytes`, for the znode data in a request or a txn. Short values share a buffer. */
   data(): Uint8Array {
     return copyData(this.frame, this.skipBytes(), this.at)
   }
@@ -125,7 +125,7 @@ export class CborReader {
 
   /** Fails if bytes follow the last item. */
   finish(): void {
-    if (this.at !== this.end) this.fail('bytes behind the last item')
+    if (this.at !== this.end) this.fail('trailing bytes after the last item')
   }
 
   fail(why: string): never {
@@ -155,7 +155,7 @@ export class CborReader {
 
   private head(major: number): number {
     const first = this.peek()
-    if ((first & 0xe0) !== major) this.fail('another type than expected')
+    if ((first & 0xe0) !== major) this.fail('unexpected type')
     const info = first & 0x1f
     if (info < 24) {
       this.at++

@@ -1,9 +1,9 @@
 /**
- * Checks CBOR of any origin before cbor-x decodes it.
+ * Validates untrusted CBOR before cbor-x decodes it.
  *
- * - Allowed is one item: integers of up to 64 bits, floats, strings, byte strings, arrays, maps with text keys, true,
- *   false, null and undefined.
- * - Refused are tags, indefinite lengths, other simple values, invalid UTF-8 and deep nesting. With tags cbor-x would
+ * - The input is one item: integers of up to 64 bits, floats, strings, byte strings, arrays, maps with text keys,
+ *   true, false, null and undefined.
+ * - It refuses tags, indefinite lengths, other simple values, invalid UTF-8 and deep nesting. With tags cbor-x would
  *   build regular expressions, dates and shared references, and big integers in quadratic time.
  * - One loop takes linear time. Counts are checked against the remaining bytes, so decoding takes memory in proportion.
  * - Long forms are allowed, because cbor-x writes small bigints that way.
@@ -11,7 +11,7 @@
 import { isUtf8 } from 'node:buffer'
 import { ZooKeeperError } from '../errors.js'
 
-/** cbor-x recurses. It can take ten times this depth. */
+/** cbor-x recurses. Its stack has room for ten times this depth. */
 export const CBOR_DEPTH_MAX = 64
 
 /** Major types of RFC 8949. */
@@ -82,7 +82,7 @@ export function scanCbor(bytes: Buffer): void {
         refuse('a tag (dates, maps of other keys, sets and the like: turn them into plain values first)', at)
     }
   }
-  if (at !== bytes.length) refuse('bytes behind the value', at)
+  if (at !== bytes.length) refuse('trailing bytes after the value', at)
 }
 
 /** Exact up to 2⁵³. A larger value is only compared with the number of remaining bytes. */

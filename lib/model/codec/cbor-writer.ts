@@ -2,7 +2,7 @@
  * Writes vivarium's subset of CBOR (RFC 8949, docs/format.md). A value has exactly one encoding, the shortest.
  *
  * - The subset is 32-bit integers, byte and text strings, arrays, null, true and false, with definite lengths.
- * - Pieces follow one another in slabs. Bytes that were handed out are not written again before `reuse`.
+ * - Each encoded value (a piece) follows the previous one in a slab. Returned bytes are not overwritten before `reuse`.
  * - A large piece gets a buffer of its own, so that a small neighbour does not keep it alive.
  * - A value outside the subset is a programmer error: the client, jute and the decoders refuse it earlier.
  * docs/format.md and benchmarks/spikes/wire-codec.mjs say why this is not cbor-x.
@@ -17,18 +17,17 @@ export class CborWriter {
   private readonly slabBytes: number
   private readonly allocate: (bytes: number) => Buffer
   private slab: Buffer = NOTHING
-  /** All of it is the slab. Reading `slab.buffer` is a call into the runtime. */
+  /** The slab's whole ArrayBuffer, cached because reading `slab.buffer` is a call into the runtime. */
   private memory: ArrayBufferLike = NOTHING.buffer
   private view = new DataView(this.memory)
-  /** The length of the slab. */
-  private room = 0
+  private capacity = 0
   private start = 0
   private at = 0
   /** The slab contains a single large piece. */
   private alone = false
   private tail: Uint8Array | undefined
 
-  /** @param allocate gives a slab of that size, which must be all of its ArrayBuffer */
+  /** @param allocate returns a slab of that size, which must span its whole ArrayBuffer */
   constructor(slabBytes = SLAB_BYTES, allocate: (bytes: number) => Buffer = Buffer.allocUnsafeSlow) {
     this.slabBytes = slabBytes
     this.allocate = allocate
@@ -40,7 +39,7 @@ export class CborWriter {
     this.tail = undefined
   }
 
-  /** Says that nobody reads the earlier pieces any more, so their slab is filled again. */
+  /** Refills the slab from its start. Call it only when no earlier piece is in use. */
   reuse(): void {
     this.at = 0
   }
@@ -216,7 +215,7 @@ export class CborWriter {
   }
 
   private reserve(bytes: number): void {
-    if (this.at + bytes > this.room) this.renew(bytes)
+    if (this.at + bytes > this.capacity) this.renew(bytes)
   }
 
   /** Moves the unfinished piece to a new slab. Doubling the size keeps the copying linear. */
@@ -225,9 +224,9 @@ export class CborWriter {
     const needed = used + bytes
     this.alone = needed > this.slabBytes / 4
     const size = this.alone ? Math.max(needed + 1024, 2 * used) : this.slabBytes
-    const fresh = this.allocate(size)
-    this.slab.copy(fresh, 0, this.start, this.at)
-    this.use(fresh)
+    const next = this.allocate(size)
+    this.slab.copy(next, 0, this.start, this.at)
+    this.use(next)
     this.start = 0
     this.at = used
   }
@@ -236,6 +235,6 @@ export class CborWriter {
     this.slab = slab
     this.memory = slab.buffer
     this.view = new DataView(this.memory)
-    this.room = slab.length
+    this.capacity = slab.length
   }
 }

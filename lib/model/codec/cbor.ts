@@ -2,9 +2,9 @@
  * Encodes an application's values as CBOR. Only this file calls cbor-x. Peer messages and the log do not use it.
  *
  * - cbor-x decodes only what `scanCbor` has accepted. Encoded values pass the same scan, so stored values can be read.
- * - Every fault is CODEC_ERROR.
+ * - Every error is CODEC_ERROR.
  * - cbor-x keeps state between calls. So calls are synchronous, and a failure replaces the encoder and decoder.
- * client/ may not import this file. It is handed over by `makeCodec('cbor', encodeCborValue, decodeCborValue)`.
+ * client/ may not import this file. It is injected by `makeCodec('cbor', encodeCborValue, decodeCborValue)`.
  */
 import { Decoder, Encoder } from 'cbor-x'
 import { hasCode, ZooKeeperError } from '../errors.js'

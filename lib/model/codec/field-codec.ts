@@ -27,7 +27,7 @@ export function readZxid(reader: CborReader, known?: Zxid): Zxid {
   return known !== undefined && known.counter === counter && known.epoch === epoch ? known : { epoch, counter }
 }
 
-/** Two items, and two more for `system` if it is known. Earlier releases do not count that sum. */
+/** Two items, and two more for `system` if it is known. Earlier releases do not compute that sum. */
 export function writeStateDigest(writer: CborWriter, value: StateDigest): void {
   writeDigest(writer, value)
   if (value.system !== undefined) writeDigest(writer, value.system)
@@ -70,7 +70,7 @@ export function readSession(reader: CborReader): SessionId {
   return sessionIdFromWords(reader.uint(), reader.uint())
 }
 
-/** One item: null, or an array of two. A mark has 64 bits, like a session. */
+/** One item: null, or an array of two. A container or TTL sentinel has 64 bits, like a session id. */
 export function writeOwner(writer: CborWriter, owner: Owner | undefined): void {
   if (owner === undefined) {
     writer.null()
@@ -182,11 +182,11 @@ export function readPeerId(reader: CborReader): PeerId {
 }
 
 /**
- * An array of lists. Each list is an array with three items per voter: id, weight, and the group plus one (0 for none).
+ * An array of voter sets. Each is an array with three items per voter: id, weight, and the group plus one (0 for none).
  */
-export function writeElectorates(writer: CborWriter, electorates: readonly Electorate[]): void {
-  writer.array(electorates.length)
-  for (const voters of electorates) {
+export function writeElectorates(writer: CborWriter, voterSets: readonly Electorate[]): void {
+  writer.array(voterSets.length)
+  for (const voters of voterSets) {
     writer.array(3 * voters.length)
     for (const { id, weight = 1, group } of voters) {
       writer.uint(id)
@@ -205,11 +205,11 @@ function readVoter(reader: CborReader): Voter {
   return { id, weight, ...(group === 0 ? {} : { group: group - 1 }) }
 }
 
-/** Writes one of a few words as its index in `choices`. */
+/** Writes an enum value as its index in `choices`. */
 export function writeChoice<T extends string>(writer: CborWriter, choices: readonly T[], value: T): void {
-  const place = choices.indexOf(value)
-  invariant(place >= 0, `not one of the choices: ${value}`)
-  writer.uint(place)
+  const index = choices.indexOf(value)
+  invariant(index >= 0, `not one of the choices: ${value}`)
+  writer.uint(index)
 }
 
 export function readChoice<T extends string>(reader: CborReader, choices: readonly T[]): T {

@@ -1,15 +1,18 @@
 /**
- * Encodes replaced states of znodes into pieces, and finds them again. docs/format.md "Znode history".
- * - A piece has whole txns.
+ * Encodes the replaced states of znodes into pieces, and looks them up. docs/format.md "Znode history".
+ * A txn is never split between two pieces.
  */
+
 import type { HistoryPiece, PieceSummary, ReplacedQuery } from '../tree/history-piece.js'
 import type { ReplacedZnode } from '../tree/replaced-znode.js'
 import { isAfter, sameZxid, ZERO, type Zxid } from '../zxid.js'
-import { asBuffer } from './cbor-reader.js'
+import { asBuffer, CborReader } from './cbor-reader.js'
 import { CborWriter } from './cbor-writer.js'
-import { readFormerStates } from './former-states.js'
+import { uint32At } from './checksum.js'
+import { readSession, readZxid } from './field-codec.js'
 import { FILTER_BYTES, mayHavePath } from './path-filter.js'
-import { COLUMNS_MARK, readColumns, StateColumns } from './state-columns.js'
+import { COLUMNS_MAGIC, readColumns, StateColumns } from './state-columns.js'
+import { readZnode, SharedParts } from './tree-codec.js'
 
 const PIECE_CHANGES = 500
 const PIECE_BYTES = 256 * 1024
@@ -17,7 +20,7 @@ const PIECE_BYTES = 256 * 1024
 const SLAB_BYTES = 2 * 1024 * 1024
 /** Enough for the states of one checkpoint, with the default of `checkpointLogBytes`. */
 const SPARE_SLABS_MAX = 16
-/** Filters live long. Allocated one by one, they slowed every other `malloc` of the process (measured). */
+/** Filters are long-lived. Allocated one by one, they slowed down all other `malloc` calls (measured). */
 const FILTERS_AT_ONCE = 128
 const BYTES_EACH = 64
 
@@ -27,18 +30,18 @@ export class PieceWriter {
   #writer = this.#newWriter()
   #emptyFilters = new Uint8Array(0)
   #full: HistoryPiece[] = []
-  /** The open piece, for the questions until the next state. */
-  #shown: HistoryPiece | undefined
+  /** The open piece, encoded for queries. Valid until the next `add`. */
+  #encodedOpen: HistoryPiece | undefined
   #last: Zxid = ZERO
   #time = 0
   #bytes = 0
 
-  /** In the order of zxids. */
+  /** States must be added in zxid order. */
   add(replaced: ReplacedZnode): void {
     const { path, before, zxid, time } = replaced
     if ((this.#open.count >= PIECE_CHANGES || this.#bytes >= PIECE_BYTES) && !sameZxid(zxid, this.#last)) this.#finish()
     this.#open.add(replaced)
-    this.#shown = undefined
+    this.#encodedOpen = undefined
     this.#last = zxid
     this.#time = time
     this.#bytes += path.length + (before?.data?.length ?? 0) + BYTES_EACH
@@ -47,8 +50,8 @@ export class PieceWriter {
   /** Everything since the last `take`. */
   get pieces(): readonly HistoryPiece[] {
     if (this.#open.count === 0) return this.#full
-    this.#shown ??= this.#encodeOpen(new CborWriter(), new Uint8Array(FILTER_BYTES))
-    return [...this.#full, this.#shown]
+    this.#encodedOpen ??= this.#encodeOpen(new CborWriter(), new Uint8Array(FILTER_BYTES))
+    return [...this.#full, this.#encodedOpen]
   }
 
   /** Call it between two txns. Later pieces share no slab with these. */
@@ -61,8 +64,8 @@ export class PieceWriter {
   }
 
   /**
-   * Lets later pieces overwrite what one `take` has returned. A new slab costs page faults, and brings the next full
-   * garbage collection nearer.
+   * Lets later pieces overwrite what one `take` returned. A new slab costs page faults and hastens the next full
+   * garbage collection.
    */
   recycle(taken: readonly HistoryPiece[]): void {
     for (const { states } of taken)
@@ -102,7 +105,7 @@ export class PieceWriter {
 }
 
 /**
- * The pieces that may have states for a query, in its order.
+ * The pieces that may contain states for a query, in the query's order.
  * @example for (const piece of piecesFor(kept, query)) yield statesIn(piece.states, query)
  */
 export function piecesFor<Piece extends PieceSummary>(pieces: readonly Piece[], query: ReplacedQuery): Piece[] {
@@ -115,16 +118,40 @@ export function piecesFor<Piece extends PieceSummary>(pieces: readonly Piece[], 
   return newestFirst ? found.reverse() : found
 }
 
-/** The states of one piece that a query asks for, in its order. Throws DATA_CORRUPT. */
+/** The states of one piece that match a query, in the query's order. Throws DATA_CORRUPT. */
 export function statesIn(states: Uint8Array, query: ReplacedQuery): ReplacedZnode[] {
   const below = belowOf(query.path)
   const wanted = (path: string, zxid: Zxid) =>
     (path === query.path || (query.recursive && path.startsWith(below))) && isAfter(zxid, query.after)
-  const read = states[0] === COLUMNS_MARK ? readColumns : readFormerStates
+  const read = states[0] === COLUMNS_MAGIC ? readColumns : readLegacyStates
   const found = read(asBuffer(states), wanted)
   return query.newestFirst ? found.reverse() : found
 }
 
 function belowOf(path: string): string {
   return path === '/' ? '/' : `${path}/`
+}
+
+/**
+ * As `readColumns`, for the legacy layout, which has one length-prefixed state after another.
+ * Such pieces are never converted: a storage keeps the bytes that it was given.
+ */
+function readLegacyStates(frame: Buffer, wanted: (path: string, zxid: Zxid) => boolean): ReplacedZnode[] {
+  const reader = new CborReader(frame, 0, 0, 'DATA_CORRUPT')
+  const shared = new SharedParts()
+  const found: ReplacedZnode[] = []
+  for (let end = 0; end < frame.length; ) {
+    const start = end + 4
+    end = start + uint32At(frame, end)
+    if (end > frame.length) reader.fail('a replaced state longer than its piece')
+    reader.reset(frame, start, end)
+    const path = reader.text()
+    const zxid = readZxid(reader)
+    if (!wanted(path, zxid)) continue
+    const time = reader.uint53()
+    const session = readSession(reader)
+    const before = reader.at === end ? undefined : readZnode(frame, reader.at, end, 0, shared)
+    found.push({ path, before, zxid, time, session })
+  }
+  return found
 }

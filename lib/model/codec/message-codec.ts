@@ -3,7 +3,7 @@
  *
  * - A proposal's record and a snapshot's chunk are the last item. They are sent as a separate part, without a copy.
  * - A decoded message contains only copies, so the frame may be reused at once.
- * - Every fault in a frame is a PROTOCOL_ERROR. The peer closes the link that it came by.
+ * - Every malformed frame is a PROTOCOL_ERROR. The peer closes the link that it arrived on.
  */
 
 import { hasCode, ZooKeeperError } from '../errors.js'
@@ -82,7 +82,7 @@ const messages = new UnionCodec<PeerMessage>({
       writeZxid(writer, message.zxid)
       writer.uint(message.epoch)
       writer.uint(message.round)
-      if (addedToVote(message) > 0) writer.uint(standingOf(message))
+      if (addedToVote(message) > 0) writer.uint(voterStateFlags(message))
       if (message.promised !== undefined) writer.uint(message.promised)
       if (message.electorates) return writeElectorates(writer, message.electorates)
       if (message.lists === undefined) return
@@ -93,18 +93,18 @@ const messages = new UnionCodec<PeerMessage>({
       const role = readChoice(reader, roles)
       const leader = readPeerId(reader)
       const zxid = readZxid(reader)
-      const said = { kind: 'notification', role, leader, zxid, epoch: reader.uint(), round: reader.uint() } as const
-      if (added === 0) return said
-      const standing = reader.uint()
-      const ofLists = added - (standing & 8 ? 2 : 1)
-      if (standing > 15 || (standing === 0 && added === 1) || ofLists < 0 || ofLists > 2)
-        return reader.fail('unknown standing')
+      const common = { kind: 'notification', role, leader, zxid, epoch: reader.uint(), round: reader.uint() } as const
+      if (added === 0) return common
+      const flags = reader.uint()
+      const ofLists = added - (flags & 8 ? 2 : 1)
+      if (flags > 15 || (flags === 0 && added === 1) || ofLists < 0 || ofLists > 2)
+        return reader.fail('invalid voter-state flags')
       return {
-        ...said,
-        ...(standing & 1 ? { fresh: true } : {}),
-        ...(standing & 2 ? { blank: true } : {}),
-        ...(standing & 4 ? { origin: true } : {}),
-        ...(standing & 8 ? { promised: reader.uint() } : {}),
+        ...common,
+        ...(flags & 1 ? { fresh: true } : {}),
+        ...(flags & 2 ? { blank: true } : {}),
+        ...(flags & 4 ? { origin: true } : {}),
+        ...(flags & 8 ? { promised: reader.uint() } : {}),
         ...(ofLists === 1 ? { electorates: readElectorates(reader) } : {}),
         ...(ofLists === 2 ? { lists: { epoch: reader.uint(), electorates: readElectorates(reader) } } : {}),
       }
@@ -142,7 +142,7 @@ const messages = new UnionCodec<PeerMessage>({
       if (added === 0) return { kind: 'ackEpoch', currentEpoch, lastZxid, counted }
       return reader.bool()
         ? { kind: 'ackEpoch', currentEpoch, lastZxid, counted, setAside: true }
-        : reader.fail('what is not so is left out')
+        : reader.fail('setAside must be omitted when false')
     },
   },
   diff: {
@@ -167,7 +167,7 @@ const messages = new UnionCodec<PeerMessage>({
       writeStateDigest(writer, message.digest)
     },
     read(reader, added) {
-      if (added === 1) return reader.fail('half a digest')
+      if (added === 1) return reader.fail('incomplete digest')
       const [zxid, time] = [readZxid(reader), reader.uint53()]
       return { kind: 'snapshotBegin', zxid, time, digest: readStateDigest(reader, added > 0) }
     },
@@ -206,8 +206,8 @@ const messages = new UnionCodec<PeerMessage>({
       if (message.former) writeElectorates(writer, message.former)
     },
     read(reader, added) {
-      const said = { kind: 'newLeader', epoch: reader.uint(), zxid: readZxid(reader) } as const
-      return added === 0 ? said : { ...said, former: readElectorates(reader) }
+      const common = { kind: 'newLeader', epoch: reader.uint(), zxid: readZxid(reader) } as const
+      return added === 0 ? common : { ...common, former: readElectorates(reader) }
     },
   },
   ackNewLeader: {
@@ -258,7 +258,7 @@ const messages = new UnionCodec<PeerMessage>({
       const number = reader.uint()
       const touched = readSessions(reader)
       if (added === 0) return { kind: 'pong', number, touched }
-      if (added !== 4 && added !== 6) return reader.fail('half a mark')
+      if (added !== 4 && added !== 6) return reader.fail('incomplete state checksum')
       const mark = { zxid: readZxid(reader), digest: readStateDigest(reader, added === 6) }
       return { kind: 'pong', number, touched, mark }
     },
@@ -280,7 +280,7 @@ const messages = new UnionCodec<PeerMessage>({
       const cxid = reader.uint53()
       const identities = readIdentities(reader)
       const request = readRequest(reader)
-      const local = added % 2 === 0 ? {} : { local: reader.uint() === 1 || reader.fail('neither local nor not') }
+      const local = added % 2 === 0 ? {} : { local: reader.uint() === 1 || reader.fail('invalid local flag') }
       return {
         kind: 'request',
         session,
@@ -358,9 +358,7 @@ function systemItems({ system }: StateDigest): number {
 /** The type requires every kind: a new message does not compile until peer-protocol.ts has its row. */
 const versions: { readonly [K in PeerMessage['kind']]: { readonly since: number } } = messageVersions
 
-/**
- * Returns the message without the fields that this version does not know. Undefined if it does not know the message.
- */
+/** Strips the fields that this protocol version does not know. Undefined if it does not know the message. */
 function asKnownTo(protocol: number, message: PeerMessage): PeerMessage | undefined {
   const { since, ...fields } = versions[message.kind]
   if (since > protocol) return undefined
@@ -377,14 +375,14 @@ function without<T>(value: T, [name, ...inner]: readonly string[]): T {
   return (inner.length === 0 ? rest : { ...rest, [name]: without(field, inner) }) as T
 }
 
-function standingOf({ fresh, blank, origin, promised }: Notification): number {
+function voterStateFlags({ fresh, blank, origin, promised }: Notification): number {
   return (fresh ? 1 : 0) + (blank ? 2 : 0) + (origin ? 4 : 0) + (promised === undefined ? 0 : 8)
 }
 
-/** The number of items after the round. Any other of them needs the standing before it. */
+/** The number of optional items after the round. The voter-state flags come first if there is any other. */
 function addedToVote(message: Notification): number {
   const others = (message.promised === undefined ? 0 : 1) + (message.electorates ? 1 : message.lists ? 2 : 0)
-  return others > 0 || standingOf(message) !== 0 ? 1 + others : 0
+  return others > 0 || voterStateFlags(message) !== 0 ? 1 + others : 0
 }
 
 function readRecord(reader: CborReader): Proposal {

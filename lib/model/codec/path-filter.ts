@@ -1,7 +1,7 @@
 /**
- * A Bloom filter of paths, so that a question about one znode or subtree reads few pieces of a history.
- * - A path that was added is always found, and so is each of its beginnings that ends with a slash.
- * - With 500 siblings in it, one other path of 200 is found by mistake.
+ * A Bloom filter of paths, so that a query for one znode or subtree reads few pieces of the znode history.
+ * - An added path is always found, and so is each of its prefixes that ends with a slash.
+ * - With 500 siblings in the filter, the false-positive rate is 1 in 200.
  * docs/format.md "Znode history".
  */
 export const FILTER_BYTES = 1024
@@ -28,7 +28,7 @@ export function addPath(filter: Uint8Array, paths: string, start: number, end: n
   }
 }
 
-/** @param text a path, or with a slash at its end any path below it */
+/** @param text a path, or a prefix with a trailing slash that stands for any path below it */
 export function mayHavePath(filter: Uint8Array, text: string): boolean {
   let hash = FNV_START
   for (let at = 0; at < text.length; at++) hash = Math.imul(hash ^ text.charCodeAt(at), FNV_PRIME)

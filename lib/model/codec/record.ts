@@ -1,6 +1,5 @@
 /**
- * Encodes a proposal as a record, and the records of one group commit as a group. docs/format.md "Record" has the
- * layout.
+ * Encodes a proposal as a record, and the records of one group commit as a group. docs/format.md "Record".
  *
  * - The leader encodes a record once. Every follower and every log gets the same bytes, also when DIFF resends them.
  * - `proposal.record` is exactly what `recordOf` would encode. The decoder refuses every other form.
@@ -80,7 +79,7 @@ export function decodeRecordIn(frame: Buffer, start: number, end: number): Propo
 function readRecord(frame: Buffer, start: number, end: number, record: Uint8Array): Proposal {
   const bodyEnd = openRecord(frame, start, end)
   const txn = readTxn(new CborReader(frame, start + HEADER_BYTES, bodyEnd, 'DATA_CORRUPT'))
-  if (frame[start] !== txnSince(txn)) throw corrupt('record of another version than its txn has')
+  if (frame[start] !== txnSince(txn)) throw corrupt('record version does not match its txn')
   return {
     zxid: zxidAt(frame, start + ZXID_AT),
     previous: zxidAt(frame, start + PREVIOUS_AT),
@@ -106,7 +105,8 @@ function openRecord(frame: Buffer, start: number, end: number): number {
   const bodyEnd = openEnvelope(frame, start, end, PROTOCOL_HIGHEST, 'record', false, PROTOCOL_LOWEST)
   const body = start + HEADER_BYTES
   if (bodyEnd < body) throw corrupt('record shorter than its header')
-  if (uint32At(frame, start + BODY_LENGTH_AT) !== bodyEnd - body) throw corrupt('record of another length than it says')
+  if (uint32At(frame, start + BODY_LENGTH_AT) !== bodyEnd - body)
+    throw corrupt('record length does not match its header')
   if (frame[start + 1] !== 0) throw new ZooKeeperError('DATA_TOO_NEW', `record with flags ${frame[start + 1]}`)
   return bodyEnd
 }
@@ -145,14 +145,14 @@ function readGroup<Entry>(frame: Buffer, read: (frame: Buffer, start: number, en
   const entries: Entry[] = []
   let at = 5
   for (let i = 0; i < count; i++) {
-    if (end - at < 4) throw corrupt('group with fewer records than it says')
+    if (end - at < 4) throw corrupt('group has fewer records than its count')
     const length = uint32At(frame, at)
     at += 4
     if (length > end - at) throw corrupt('record longer than its group')
     entries.push(read(frame, at, at + length))
     at += length
   }
-  if (at !== end) throw corrupt('bytes behind the last record of a group')
+  if (at !== end) throw corrupt('trailing bytes after the last record of a group')
   return entries
 }
 

@@ -25,7 +25,7 @@ import {
 } from './field-codec.js'
 import { type Shapes, UnionCodec } from './union-codec.js'
 
-/** By number. */
+/** The index is the wire value. */
 const readParts: readonly ReadMark['of'][] = ['absence', 'data', 'children']
 
 const stepShapes: Shapes<MultiStep> = {
@@ -85,7 +85,7 @@ const stepShapes: Shapes<MultiStep> = {
 
 const steps = new UnionCodec<MultiStep>(stepShapes)
 
-/** The numbers for a container, and for a TTL out of range, which the leader refuses. */
+/** Wire values for a container, and for an out-of-range TTL, which the leader refuses. */
 const CONTAINER_NUMBER = 0
 const NO_TTL_NUMBER = Number.MAX_SAFE_INTEGER
 
@@ -166,7 +166,7 @@ const requests = new UnionCodec<ForwardableRequest>({
       if (added === 0) return { kind: 'reconfig' }
       return {
         kind: 'reconfig',
-        change: parseExactlyAs(isMemberChange, reader.text()) ?? reader.fail('no change of members'),
+        change: parseExactlyAs(isMemberChange, reader.text()) ?? reader.fail('invalid membership change'),
       }
     },
   },
@@ -203,5 +203,5 @@ export function writeTrace(writer: CborWriter, request: ForwardableRequest): voi
 /** Returns the request with the trace context that follows. */
 export function readTrace(reader: CborReader, request: ForwardableRequest): ForwardableRequest {
   const trace = { traceparent: reader.text(), tracestate: reader.text() }
-  return isTraceable(request) && isTraceContext(trace) ? { ...request, trace } : reader.fail('a wrong trace context')
+  return isTraceable(request) && isTraceContext(trace) ? { ...request, trace } : reader.fail('invalid trace context')
 }

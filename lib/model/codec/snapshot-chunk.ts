@@ -1,5 +1,5 @@
 /**
- * A snapshot between two stores, in chunks of whole entries. docs/format.md "Snapshot chunk" has the layout.
+ * Encodes a snapshot for transfer between two stores, in chunks of whole entries. docs/format.md "Snapshot chunk".
  *
  * - An entry is the key and the stored value of a znode or session, as on disk.
  * - A chunk has at most 256 KiB. A larger entry gets its own: a znode's data may have 1 MiB, a frame 4 MiB.
@@ -71,7 +71,7 @@ export class SnapshotChunkWriter {
 }
 
 /**
- * Reads a chunk entry by entry, as positions in its bytes. An object is made only for what the caller asks for.
+ * Reads a chunk entry by entry, as offsets into its bytes. It allocates only what the caller requests.
  * The constructor verifies the checksum of the whole chunk. Throws DATA_CORRUPT or DATA_TOO_NEW.
  */
 export class SnapshotChunkReader {
@@ -99,11 +99,11 @@ export class SnapshotChunkReader {
   next(): boolean {
     let at = this.valueEnd
     if (this.#left === 0) {
-      if (at !== this.#end) throw corrupt('bytes behind the last entry')
+      if (at !== this.#end) throw corrupt('trailing bytes after the last entry')
       return false
     }
     this.#left--
-    if (this.#end - at < ENTRY_OVERHEAD) throw corrupt('fewer entries than it says')
+    if (this.#end - at < ENTRY_OVERHEAD) throw corrupt('fewer entries than its count')
     const kind = kinds[this.frame[at]!]
     if (kind === undefined) throw corrupt('unknown kind of entry')
     this.kind = kind
@@ -121,7 +121,6 @@ export class SnapshotChunkReader {
     return true
   }
 
-  /** The key of this entry. */
   key(): string {
     const { frame, keyStart, keyEnd } = this
     for (let at = keyStart; at < keyEnd; at++) if (frame[at]! > 0x7f) return readKey(frame, keyStart, keyEnd)
@@ -139,10 +138,7 @@ export class SnapshotChunkReader {
   }
 }
 
-/**
- * Decodes a chunk, after its checksum was verified. Values are views onto the chunk.
- * Throws DATA_CORRUPT or DATA_TOO_NEW.
- */
+/** Verifies and decodes a chunk. Values are views onto the chunk. Throws DATA_CORRUPT or DATA_TOO_NEW. */
 export function decodeSnapshotChunk(bytes: Uint8Array): readonly SnapshotEntry[] {
   const reader = new SnapshotChunkReader(bytes)
   const entries: SnapshotEntry[] = []

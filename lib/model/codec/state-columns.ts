@@ -1,8 +1,8 @@
 /**
- * The layout of the states in a piece of history. docs/format.md "Znode history".
- * - A write only notes numbers and joins strings, which V8 copies later, for a whole piece at once. Encoding each state
- *   by itself took twice the time in profiles.
- * - It refers to no znode, so the garbage collector has few past objects to carry along.
+ * The columnar layout of the states in a piece of znode history. docs/format.md "Znode history".
+ * - A write only stores numbers and concatenates strings, which V8 flattens later, once per piece. Encoding each state
+ *   separately took twice as long in profiles.
+ * - The columns reference no znode, so replaced znodes can be garbage-collected early.
  */
 import { sessionIdFromWords } from '../ids.js'
 import type { ReplacedState, ReplacedZnode } from '../tree/replaced-znode.js'
@@ -13,11 +13,11 @@ import type { CborWriter } from './cbor-writer.js'
 import { readAcl, readOwner, writeAcl, writeOwner } from './field-codec.js'
 import { addPath } from './path-filter.js'
 
-/** The first byte. The former layout begins with a length, which is never that large. */
-export const COLUMNS_MARK = 0xff
+/** The first byte. The legacy layout begins with a length, which is never that large. */
+export const COLUMNS_MAGIC = 0xff
 const COLUMNS = 5
 
-/** Where the numbers of a state are in its row. */
+/** Byte offsets in the row of a state. */
 const ZXID = 0
 const TIME = 8
 const PATH_LENGTH = 16
@@ -32,28 +32,28 @@ const ROW_BYTES = 64
 const ROWS_AT_FIRST = 512
 const SESSION_BYTES = 8
 
-/** In place of a length of data. */
+/** Sentinels for the data length. */
 const NULL_DATA = -1
 const NO_ZNODE = -2
 
-/** An ACL and an owner. They hold from the state with the number `from` on. */
-interface Rights extends Pick<ReplacedState, 'acl' | 'owner'> {
+/** An ACL and an owner. They apply from the state with index `from` on. */
+interface AccessRun extends Pick<ReplacedState, 'acl' | 'owner'> {
   readonly from: number
 }
 
-/** Collects the states of one piece. Each piece has its own: V8 stores new strings faster in a young object. */
+/** Collects the states of one piece. Each piece gets a new one: V8 stores new strings faster in a young object. */
 export class StateColumns {
   #rows: DataView
   #count = 0
   #paths = ''
   #sessions = ''
-  /** The data up to the last long one, and the short ones after it. */
+  /** `#earlierData` has the data up to the last long value, `#data` the short values after it. */
   #earlierData: Uint8Array[] = []
   #data = ''
-  #rights: Rights[] = []
-  #lastRights: Rights | undefined
+  #accessRuns: AccessRun[] = []
+  #lastAccessRun: AccessRun | undefined
 
-  /** @param former of the piece before. It gives up its rows, unless a large txn has made them grow. */
+  /** @param former the columns of the previous piece. Their row buffer is reused unless a large txn made it grow. */
   constructor(former?: StateColumns) {
     const fits = former !== undefined && former.#count <= ROWS_AT_FIRST
     this.#rows = fits ? former.#rows : new DataView(new ArrayBuffer(ROWS_AT_FIRST * ROW_BYTES))
@@ -88,9 +88,9 @@ export class StateColumns {
     rows.setInt32(row + AVERSION, before.aversion)
     if (typeof data === 'string') this.#data += data
     else if (data !== null) this.#addLong(data)
-    if (this.#lastRights?.acl === acl && this.#lastRights.owner === owner) return
-    this.#lastRights = { from, acl, owner }
-    this.#rights.push(this.#lastRights)
+    if (this.#lastAccessRun?.acl === acl && this.#lastAccessRun.owner === owner) return
+    this.#lastAccessRun = { from, acl, owner }
+    this.#accessRuns.push(this.#lastAccessRun)
   }
 
   /** Adds all paths to a filter (path-filter.ts). */
@@ -103,15 +103,15 @@ export class StateColumns {
   }
 
   write(writer: CborWriter): void {
-    writer.fixed8(COLUMNS_MARK)
+    writer.fixed8(COLUMNS_MAGIC)
     writer.array(COLUMNS)
     writer.bytes(new Uint8Array(this.#rows.buffer, 0, this.#count * ROW_BYTES))
     writer.longText(this.#paths)
     writer.bytes(Buffer.from(this.#sessions, 'hex'))
     if (this.#earlierData.length === 0) writer.latin1(this.#data)
     else writer.joinedBytes([...this.#earlierData, bytesOfData(this.#data)!])
-    writer.array(this.#rights.length)
-    for (const { from, acl, owner } of this.#rights) {
+    writer.array(this.#accessRuns.length)
+    for (const { from, acl, owner } of this.#accessRuns) {
       writer.array(3)
       writer.uint(from)
       writeOwner(writer, owner)
@@ -139,7 +139,7 @@ export function readColumns(frame: Buffer, wanted: (path: string, zxid: Zxid) =>
   const paths = reader.text()
   const sessions = readView(reader)
   const allData = frame.subarray(reader.skipBytes(), reader.at)
-  const rights = Array.from({ length: reader.array() }, () => readRights(reader))
+  const accessRuns = Array.from({ length: reader.array() }, () => readAccessRun(reader))
   reader.finish()
   const count = sessions.byteLength / SESSION_BYTES
   if (!Number.isInteger(count) || rows.byteLength !== count * ROW_BYTES) reader.fail('columns of different lengths')
@@ -154,7 +154,7 @@ export function readColumns(frame: Buffer, wanted: (path: string, zxid: Zxid) =>
     const pathStart = pathEnd
     pathEnd += rows.getUint32(row + PATH_LENGTH)
     dataEnd += Math.max(dataLength, 0)
-    if (rights[held + 1]?.from === state) held += 1
+    if (accessRuns[held + 1]?.from === state) held += 1
     const path = paths.slice(pathStart, pathEnd)
     const zxid = getZxid(rows, row + ZXID)
     if (!wanted(path, zxid)) continue
@@ -163,7 +163,7 @@ export function readColumns(frame: Buffer, wanted: (path: string, zxid: Zxid) =>
     let before: ReplacedState | undefined
     if (dataLength !== NO_ZNODE) {
       const data = dataLength === NULL_DATA ? null : copyOf(allData.subarray(dataEnd - dataLength, dataEnd))
-      before = stateIn(rows, row, data, rights[held] ?? reader.fail('a past state without an ACL'))
+      before = stateIn(rows, row, data, accessRuns[held] ?? reader.fail('a replaced state without an ACL'))
     }
     found.push({ path, before, zxid, time: rows.getFloat64(row + TIME), session })
   }
@@ -171,7 +171,7 @@ export function readColumns(frame: Buffer, wanted: (path: string, zxid: Zxid) =>
   return found
 }
 
-function stateIn(rows: DataView, row: number, data: ZnodeData, { acl, owner }: Rights): ReplacedState {
+function stateIn(rows: DataView, row: number, data: ZnodeData, { acl, owner }: AccessRun): ReplacedState {
   return {
     data,
     acl,
@@ -192,7 +192,7 @@ function readView(reader: CborReader): DataView {
 }
 
 /** The ACL is frozen, because states share it. */
-function readRights(reader: CborReader): Rights {
+function readAccessRun(reader: CborReader): AccessRun {
   reader.arrayOf(3)
   const from = reader.uint()
   const owner = readOwner(reader)

@@ -14,7 +14,7 @@ import { CBOR_DEPTH_MAX } from './cbor-scan.js'
 export function storable(value: unknown, key = '', depth = 0): unknown {
   if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return value
   if (tagOf(value) === 'ArrayBuffer') return new Uint8Array(value as ArrayBuffer)
-  if (depth === CBOR_DEPTH_MAX) throw new TypeError(`nested over ${CBOR_DEPTH_MAX} deep, or in a circle`)
+  if (depth === CBOR_DEPTH_MAX) throw new TypeError(`nested over ${CBOR_DEPTH_MAX} deep, or circular`)
   const { toJSON } = value as { toJSON?: unknown }
   if (typeof toJSON === 'function' && tagOf(value) !== 'Date') {
     const json: unknown = toJSON.call(value, key)

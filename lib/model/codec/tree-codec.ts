@@ -113,7 +113,7 @@ export function encodeZnode(znode: Znode): Uint8Array {
 }
 
 /**
- * Decodes a znode. Data is a copy of exactly its size, in the form that a tree keeps.
+ * Decodes a znode. Data is a copy of exactly its size, in the tree's in-memory form.
  * Throws DATA_CORRUPT or DATA_TOO_NEW.
  */
 export function decodeZnode(bytes: Uint8Array, shared = new SharedParts()): Znode {
@@ -170,7 +170,7 @@ export function readZnode(
   const aversion = reader.int()
   const owner = readOwner(reader)
   if (frame[start] !== (isMark(owner) ? ZNODE_VERSION : FIRST_ZNODE_VERSION))
-    reader.fail('znode of another version than its owner has')
+    reader.fail('znode version does not match its owner')
   const acl = shared.read(reader, contentEnd)
   return { data, acl, czxid, mzxid, pzxid, ctime, mtime, version, cversion, aversion, owner, content }
 }

@@ -133,7 +133,7 @@ const txns = new UnionCodec<Txn>({
       const session = readSession(reader)
       if (added === 0) return { kind: 'closeSession', session }
       const items = reader.array()
-      if (items % 3 !== 0) return reader.fail('a list of deleted znodes of another length')
+      if (items % 3 !== 0) return reader.fail('incomplete list of deleted znodes')
       const deletes: { path: string; replaces: Zxid }[] = []
       for (let at = 0; at < items; at += 3) deletes.push({ path: reader.text(), replaces: readZxid(reader) })
       return { kind: 'closeSession', session, deletes }
@@ -149,7 +149,7 @@ const txns = new UnionCodec<Txn>({
     },
     read: reader => ({
       kind: 'reconfig',
-      list: parseExactlyAs(isLoggedList, reader.text()) ?? reader.fail('no member list'),
+      list: parseExactlyAs(isLoggedList, reader.text()) ?? reader.fail('invalid member list'),
       replaces: readZxid(reader),
       follows: readZxid(reader),
     }),

@@ -13,7 +13,7 @@ export interface Shape<T> {
   readonly type: number
   /** The number of items after the type. */
   readonly items: number
-  /** Optional items at the end, which a later version added: their highest number, and how many this value has. */
+  /** Optional trailing items that a later version added: their maximum count, and the count for this value. */
   readonly added?: { readonly max: number; of(value: T): number }
   write(writer: CborWriter, value: T): void
   /** `added`: the number of optional items present. */
@@ -50,7 +50,7 @@ export class UnionCodec<U extends { readonly kind: string }> {
     const shape = type < this.byType.length ? this.byType[type] : undefined
     if (shape === undefined) return reader.fail('unknown type number')
     const added = items - 1 - shape.items
-    if (added < 0 || added > (shape.added?.max ?? 0)) return reader.fail('another number of items than its type has')
+    if (added < 0 || added > (shape.added?.max ?? 0)) return reader.fail('wrong number of items for its type')
     return shape.read(reader, added)
   }
 }

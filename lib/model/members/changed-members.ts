@@ -1,9 +1,9 @@
 /**
- * The members after a change, and why a change is invalid.
+ * Computes and validates the member list that results from a membership change.
  *
- * - Members leave first. An entry then replaces the one with its id, and keeps what its source cannot say.
- * - Only new addresses are checked for conflicts, and not those that hosts report: a dead member may still have them.
- * The leader decides by this (core/operations/writes/reconfig.ts). A client explains a refusal by it.
+ * - Removals come first. An entry then replaces the one with its id, and keeps the fields its source cannot express.
+ * - Only new addresses are checked for conflicts. Those that hosts report are exempt: a dead member may hold them.
+ * The leader validates a reconfig with this (core/operations/writes/reconfig.ts). Clients use it to explain a refusal.
  */
 import type { Member } from './ensemble-config.js'
 import { hostAndPortOf, isWildcard } from './member-lines.js'
@@ -31,35 +31,35 @@ export function changedMembers(present: readonly Member[], change: MemberChange)
 export function changeComplaints(present: readonly Member[], change: MemberChange): string[] {
   const { join = [], members, source } = change
   const next = changedMembers(present, change)
-  const places = next.flatMap(member => placesOf(member).map(place => [place, member.id] as const))
+  const addresses = next.flatMap(member => addressesOf(member).map(address => [address, member.id] as const))
   const entries = members ?? join
   if (new Set(entries.map(({ id }) => id)).size < entries.length) return ['an id is given twice']
-  const complaints = entries.flatMap(entry => {
+  const errors = entries.flatMap(entry => {
     const before = present.find(({ id }) => id === entry.id)
-    const wrong = [...entryComplaints(entry), ...(source === undefined ? [] : conflicts(entry, before, places))]
-    if (source === 'text') wrong.push(...textComplaints(entry, before, members === undefined))
-    return wrong.map(complaint => `member ${entry.id}: ${complaint}`)
+    const found = [...entryComplaints(entry), ...(source === undefined ? [] : conflicts(entry, before, addresses))]
+    if (source === 'text') found.push(...serverLineErrors(entry, before, members === undefined))
+    return found.map(error => `member ${entry.id}: ${error}`)
   })
   if (source === 'text' && members === undefined && !present.every(isPlain))
-    complaints.push('a list with groups or weights changes only as a whole')
-  // Kept fields can make an entry longer than a txn may have it.
-  if (!next.every(isMember)) complaints.push('an entry is too long')
-  return [...complaints, ...listComplaints(next)]
+    errors.push('a list with groups or weights changes only as a whole')
+  // The kept fields can push an entry over the size limit of a txn.
+  if (!next.every(isMember)) errors.push('an entry is too long')
+  return [...errors, ...listComplaints(next)]
 }
 
 function conflicts(
   entry: Member,
   before: Member | undefined,
-  places: readonly (readonly [string, number])[],
+  addresses: readonly (readonly [string, number])[],
 ): string[] {
-  const known = before === undefined ? [] : placesOf(before)
-  const added = placesOf(entry).filter(place => !known.includes(place))
-  const [place, other] = places.find(([place, id]) => id !== entry.id && added.includes(place)) ?? []
-  return place === undefined ? [] : [`${place} is an address of member ${other}`]
+  const known = before === undefined ? [] : addressesOf(before)
+  const added = addressesOf(entry).filter(address => !known.includes(address))
+  const [address, other] = addresses.find(([address, id]) => id !== entry.id && added.includes(address)) ?? []
+  return address === undefined ? [] : [`${address} is an address of member ${other}`]
 }
 
-/** Other ports than the peers' may repeat on wildcard and loopback addresses, as in ZooKeeper. */
-function placesOf({ address, electionPort, clientAddress, secureClientAddress }: Member): string[] {
+/** As in ZooKeeper, only the peer port must be unique on wildcard and loopback addresses. */
+function addressesOf({ address, electionPort, clientAddress, secureClientAddress }: Member): string[] {
   const peers = hostAndPortOf(address)
   const election = peers && { host: peers.host, port: electionPort ?? peers.port }
   const others = [peers, election, hostAndPortOf(clientAddress), hostAndPortOf(secureClientAddress)]
@@ -67,8 +67,8 @@ function placesOf({ address, electionPort, clientAddress, secureClientAddress }:
   return [address, ...others.flatMap(at => (at === undefined || isLocal(at.host) ? [] : [`${at.host}:${at.port}`]))]
 }
 
-/** ZooKeeper's rules for a line. One that shows a port twice in `/zookeeper/config` may stay so. */
-function textComplaints(entry: Member, before: Member | undefined, isJoining: boolean): string[] {
+/** ZooKeeper's rules for a server line. A member that already shows one port twice in `/zookeeper/config` is exempt. */
+function serverLineErrors(entry: Member, before: Member | undefined, isJoining: boolean): string[] {
   const port = hostAndPortOf(entry.address)?.port
   const hadOnePort = before?.address === entry.address && (before.electionPort ?? port) === port
   if (port !== undefined && entry.electionPort === port && !hadOnePort) return ['its two ports must differ']

@@ -12,9 +12,9 @@ export interface Member {
   readonly weight?: number
   /** The group of this participant. A quorum needs more than half of the groups. @default all in one group */
   readonly group?: number
-  /** The place that fails together with this member: a rack, an availability zone. */
+  /** The member's failure domain: a rack, an availability zone. */
   readonly zone?: string
-  /** The data directory that this member is. Without it, any directory with this id is. */
+  /** The id of the member's data directory. If unset, any directory may use this member id. */
   readonly incarnation?: string
   /** Where ZooKeeper's clients reach this member, as `host:port`: plain, and by TLS. */
   readonly clientAddress?: string
@@ -23,11 +23,11 @@ export interface Member {
   readonly electionPort?: number
   /** An observer that the autopilot may promote. */
   readonly standby?: boolean
-  /** It has said goodbye. */
+  /** The member has announced a graceful leave. */
   readonly leaving?: boolean
 }
 
-/** Each voter more makes a write dearer. Further members observe. */
+/** Each further voter makes a write more expensive, so members beyond this number are observers. */
 export const VOTERS_MAX = 7
 
 /**
@@ -43,7 +43,7 @@ export interface EnsembleConfig {
 /** A voter's weight and group, as in `Member`. */
 export type Voter = Pick<Member, 'id' | 'weight' | 'group'>
 
-/** The voters of one member list, in ascending order of id. A quorum is taken among them. */
+/** The voters of one member list, in ascending order of id. Quorums are counted among them. */
 export type Electorate = readonly Voter[]
 
 export function votersOf(config: Pick<EnsembleConfig, 'members'>): ReadonlySet<PeerId> {
@@ -56,7 +56,7 @@ export function electorateOf({ members }: Pick<EnsembleConfig, 'members'>): Elec
     .map(({ id, weight = 1, group }) => ({ id, weight, ...(group === undefined ? {} : { group }) }))
 }
 
-/** True when both lists have the same voters with the same weights and groups. */
+/** True when both sets have the same voters with the same weights and groups. */
 export function sameElectorate(one: Electorate, other: Electorate): boolean {
   const isSame = (voter: Voter, index: number) => {
     const { id, weight = 1, group } = other[index]!

@@ -7,8 +7,8 @@ import { entryComplaints } from './member-rules.js'
 
 export interface MemberOptions {
   /**
-   * Where the other members dial this one, such as `tcp://10.0.0.1:2888`. A wildcard (`tcp://0.0.0.0:2888`) may stand
-   * for a member itself, if that is so at every member.
+   * Where the other members dial this one, such as `tcp://10.0.0.1:2888`. A member's own entry may be a wildcard
+   * (`tcp://0.0.0.0:2888`), if every member is configured that way.
    */
   readonly address: string
   /** Observers follow and serve, and do not vote. @default 'participant' */
@@ -21,7 +21,7 @@ export interface MemberOptions {
    * @default none
    */
   readonly group?: number
-  /** A place that fails as a whole, such as a rack. Autopilot spreads the voters over zones. @default none */
+  /** A failure domain, such as a rack. Autopilot spreads the voters over zones. @default none */
   readonly zone?: string
   /** Autopilot may promote this observer. @default false */
   readonly standby?: boolean
@@ -42,7 +42,7 @@ export type MemberEntries = Readonly<Record<number, string | MemberOptions>>
 
 /** The members of an ensemble at one moment. */
 export interface MemberList {
-  /** The zxid of the change that made this list. `0n` for a list that only the options have. */
+  /** The zxid of the change that made this list. `0n` for a static list from the options. */
   readonly version: bigint
   /** By id. `reconfigure` and `Peer.open` take these entries as they are. */
   readonly members: Readonly<Record<number, MemberOptions & { readonly role: MemberRole }>>
@@ -60,8 +60,8 @@ const names: ReadonlySet<string> = new Set<keyof MemberOptions>([
   'electionPort',
 ])
 
-/** The entries with a valid id, address and role, by id. @param option names `given` in the complaints. */
-export function readEntries(given: MemberEntries, option: string, complaints: string[]): Member[] {
+/** The entries with a valid id, address and role, by id. @param option the name of `given` in validation errors */
+export function readEntries(given: MemberEntries, option: string, errors: string[]): Member[] {
   return Object.entries(given).flatMap(([key, value]) => {
     const id = Number(key)
     const fields = typeof value === 'object' && value !== null && !Array.isArray(value) ? value : { address: value }
@@ -71,7 +71,7 @@ export function readEntries(given: MemberEntries, option: string, complaints: st
     const hasId = isPeerId(id) && String(id) === key
     if (!hasId) wrong.unshift(`the id must be a whole number from 1 to ${MAX_PEER_ID}`)
     if (unknown.length > 0) wrong.push(`${unknown.join(', ')} is not an option`)
-    complaints.push(...wrong.map(complaint => `${option}.${key}: ${complaint}`))
+    errors.push(...wrong.map(error => `${option}.${key}: ${error}`))
     const { address, role } = member
     return hasId && entryComplaints({ id, address, role }).length === 0 ? [member] : []
   })

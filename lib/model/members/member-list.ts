@@ -1,6 +1,6 @@
 /**
- * The member list as the log has it, and a request to change it.
- * - It is JSON in a txn, and in the znode at MEMBERS_PATH once that is applied. So checkpoints and snapshots have it.
+ * The dynamic configuration (the member list stored in the log), and a request to change it.
+ * - It is JSON in a txn. Once applied, it is the data of MEMBERS_PATH, so checkpoints and snapshots include it.
  * - Unknown fields are kept, so replicas of different releases store the same bytes.
  */
 
@@ -12,11 +12,11 @@ import type { EnsembleConfig, Member } from './ensemble-config.js'
 export const MEMBERS_PATH = '/zookeeper/vivarium-members'
 
 export interface LoggedList extends EnsembleConfig {
-  /** The list before, while a change of voters is under way. Every decision then needs a quorum of both. */
+  /** The previous list, during a joint configuration. Every decision then needs a quorum of both lists. */
   readonly former?: readonly Member[]
-  /** The id after which new ones are given. It only moves forward, from 254 on to 1. */
+  /** New member ids are assigned after this one. It only moves forward, and wraps from 254 to 1. */
   readonly lastId?: PeerId
-  /** Random, made with the first list. It tells apart ensembles of one name. */
+  /** A random id chosen at bootstrap. It distinguishes ensembles with the same name. */
   readonly founding?: string
 }
 
@@ -26,18 +26,18 @@ export interface MemberChange {
   readonly leave?: readonly PeerId[]
   /** The whole list. `join` and `leave` are then ignored. */
   readonly members?: readonly Member[]
-  /** The version that the present list must have. */
+  /** The version that the current list must have. */
   readonly version?: Zxid
-  /** The form in which a user has given the entries (changed-members.ts). @default they are exact, from a host */
+  /** The format in which a user gave the entries (changed-members.ts). @default complete entries, from a host */
   readonly source?: 'options' | 'text'
-  /** The client's peer cannot use the entries. The leader answers with this code, after its earlier checks. */
+  /** The client's peer could not parse the entries. The leader replies with this code, after its earlier checks. */
   readonly malformed?: 'BAD_ARGUMENTS' | 'MARSHALLING_ERROR'
 }
 
-/** With this, the longest list fits into a frame. */
+/** Keeps the longest list within one frame. */
 const MEMBER_CHARACTERS_MAX = 2048
 
-/** Negative if `one` is earlier in the log. Both lists of a change of voters have one version. */
+/** Negative if `one` is earlier in the log. A joint configuration and the list that ends it share one version. */
 export function compareLists(one: LoggedList, other: LoggedList): number {
   return compareZxid(one.version, other.version) || Number(!one.former) - Number(!other.former)
 }

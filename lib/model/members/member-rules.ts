@@ -36,28 +36,28 @@ export function isHostAndPort(value: unknown): boolean {
 /** The fields of `member` may have any type. */
 export function entryComplaints(member: Member): string[] {
   const { address, role, weight, group } = member
-  const complaints: string[] = []
-  if (!isLine(address, 1024)) complaints.push("the address must be a string such as 'tcp://10.0.0.1:2888'")
-  if (role !== 'participant' && role !== 'observer') complaints.push("role must be 'participant' or 'observer'")
+  const errors: string[] = []
+  if (!isLine(address, 1024)) errors.push("the address must be a string such as 'tcp://10.0.0.1:2888'")
+  if (role !== 'participant' && role !== 'observer') errors.push("role must be 'participant' or 'observer'")
   if (role === 'observer' && (weight !== undefined || group !== undefined))
-    complaints.push('an observer has neither weight nor group')
+    errors.push('an observer has neither weight nor group')
   for (const [field, fits, must] of optionalFields)
-    if (member[field] !== undefined && !fits(member[field])) complaints.push(`${field} must be ${must}`)
-  return complaints
+    if (member[field] !== undefined && !fits(member[field])) errors.push(`${field} must be ${must}`)
+  return errors
 }
 
 /** 1 to 7 members vote. All participants have a group, or none has. */
 export function listComplaints(members: readonly Member[]): string[] {
-  const complaints: string[] = []
+  const errors: string[] = []
   const participants = members.filter(({ role }) => role === 'participant')
   const without = participants.filter(({ group }) => group === undefined)
   if (without.length > 0 && without.length < participants.length)
-    complaints.push(`members ${without.map(({ id }) => id).join(', ')} have no group, but others have`)
+    errors.push(`members ${without.map(({ id }) => id).join(', ')} have no group, but others have`)
   const voters = votersOf({ members }).size
   if (voters > VOTERS_MAX)
-    complaints.push(`members has ${voters} participants, but at most ${VOTERS_MAX} may vote: make the others observers`)
-  if (voters === 0) complaints.push('members has no participant that votes')
-  return complaints
+    errors.push(`members has ${voters} participants, but at most ${VOTERS_MAX} may vote: make the others observers`)
+  if (voters === 0) errors.push('members has no participant that votes')
+  return errors
 }
 
 /** Whether the member has the default weight and no group. */

@@ -1,8 +1,8 @@
 /**
  * Reads members in ZooKeeper's format, from a configuration file, a `reconfig` request or `/zookeeper/config`.
  *
- * - `server.N=host:port:port[:role][;[[host:]clientPort][;[host:]securePort]]`: peers meet at the first port.
- * - `server.N=scheme://…:role` names a member of another transport than TCP.
+ * - `server.N=host:port:port[:role][;[[host:]clientPort][;[host:]securePort]]`: peers connect to the first port.
+ * - `server.N=scheme://…:role` names a member on a transport other than TCP.
  * - `group.G=N:N:…` and `weight.N=W`: with one of these, every participant is in exactly one group.
  * member-lines.ts writes the same format. ZooKeeper: QuorumServer.
  */
@@ -24,7 +24,7 @@ export const SERVER_FORM = 'host:port:port[:observer][;[host:]clientPort]'
 const TCP_SERVER = /^(\[[^\]]+\]|[^:]+):(\d{1,5}):(\d{1,5})(?::(participant|observer))?$/i
 const OTHER_SERVER = /^(\w+:\/\/.+):(participant|observer)$/
 
-/** The peer that is this server of ZooKeeper. Server 0 is peer 254, since peers are counted from 1. */
+/** The peer id for a ZooKeeper server id. Server 0 is peer 254, since peer ids start at 1. */
 export function peerOf(text: string): PeerId | undefined {
   const id = whole(text) === 0 ? MAX_PEER_ID : whole(text)
   return isPeerId(id) ? id : undefined
@@ -46,7 +46,7 @@ export function readMembers(lines: ServerLines, idOf: IdOf = peerOf): Member[] {
   return withShares(members, lines, idOf)
 }
 
-/** What follows `server.N=`. Undefined if it has another form. */
+/** Parses the value of `server.N=`. Undefined if it is malformed. */
 export function parseServer(value: string): Omit<Member, 'id'> | undefined {
   const [peers = '', client = '', secure = '', ...more] = value.split(';').map(part => part.trim())
   const [, host, port, electionPort, tcpRole] = TCP_SERVER.exec(peers) ?? []
@@ -78,8 +78,8 @@ export function linesIn(text: string): ServerLines & { readonly values: Readonly
 }
 
 /**
- * The text of `/zookeeper/config` of any server, without the lines that cannot be read. Ids are taken as they are. Of
- * several addresses (`a|b`) the last one counts.
+ * Parses `/zookeeper/config` of any server, and skips malformed lines. Server ids are not mapped. Of several addresses
+ * (`a|b`) the last one counts.
  */
 export function readConfigText(text: string): EnsembleConfig {
   const lines = linesIn(text.replace(/^(server\.\d+=).*\|/gm, '$1'))

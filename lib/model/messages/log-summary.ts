@@ -1,6 +1,4 @@
-/**
- * A summary of a log. Counters have no gaps within an epoch (Z5), so sync needs only the first and last of each epoch.
- */
+/** A summary of a log. Counters have no gaps within an epoch (Z5), so sync needs only each epoch's first and last. */
 import type { Electorate } from '../members/ensemble-config.js'
 import type { Zxid } from '../zxid.js'
 
@@ -20,26 +18,25 @@ export interface HistorySummary {
 export interface Epochs {
   /** The highest epoch promised to a leader. */
   readonly accepted: number
-  /** The epoch of the last leader whose complete history this peer has stored. 0 for a fresh disk (Z29). */
+  /** The epoch of the last leader whose complete log this peer has stored. 0 before the first sync (Z29). */
   readonly current: number
   /**
-   * Set by `vivarium recover`: the ensemble begins anew with the data of this member. Only with `current` 0.
+   * Set by `vivarium recover`: the ensemble restarts from this member's data. Only with `current` 0.
    * It stays until the peer adopts a current epoch.
    */
   readonly origin?: true
   /**
-   * The electorates whose quorums the current epoch rests on. The last one is the member list that established the
-   * epoch.
-   * Former lists precede it until the epoch is known to be established.
-   * Absent on a fresh disk, and in stores that earlier releases wrote.
-   * With `current` 0 it marks a first start and holds the voters of that start (core/election/bootstrap.ts).
+   * The voter sets whose quorums the current epoch depends on. The last one established the epoch.
+   * Earlier sets precede it until the epoch is known to be established.
+   * Absent on an empty disk, and in stores that earlier releases wrote.
+   * With `current` 0 it records a bootstrap and holds the initial voters (core/election/bootstrap.ts).
    */
   readonly electorates?: readonly Electorate[]
 }
 
-/** The member lists before the present one, as this peer knows them at `epoch` (core/quorum/list-change.ts). */
+/** The voter sets before the current one, as this peer knows them at `epoch` (core/quorum/list-change.ts). */
 export interface FormerLists {
   readonly epoch: number
-  /** Empty: the present list is in effect. */
+  /** Empty if the current list is in effect. */
   readonly electorates: readonly Electorate[]
 }

@@ -1,7 +1,7 @@
 /**
  * All messages between two peers, election included. They are plain data. codec/message-codec.ts has the bytes.
  * - One link carries all of them in order.
- * - The relationship of a leader and a learner ends with its link. So an old message is never taken for a newer one.
+ * - A leader-learner relationship ends with its link, so a stale message is never mistaken for a current one.
  */
 
 import type { RefusalCode } from '../errors.js'
@@ -19,7 +19,7 @@ export type RoleName = 'looking' | 'following' | 'leading' | 'observing'
 /** Fast leader election: the sender's state and its vote. */
 export interface Notification {
   readonly kind: 'notification'
-  /** 'repairing': looking, with a damaged history. Its vote does not count (E7). */
+  /** 'repairing': looking, with a damaged log. Its vote does not count (E7). */
   readonly role: RoleName | 'repairing'
   /** The vote: the candidate, with its last zxid and current epoch. */
   readonly leader: PeerId
@@ -27,32 +27,24 @@ export interface Notification {
   readonly epoch: number
   /** The sender's logical clock. */
   readonly round: number
-  /**
-   * The sender has never taken a leader's history: its disk is new or wiped. It counts in no quorum, except as `blank`
-   * says (Z29).
-   */
+  /** The sender has never synced: its disk is new or wiped. It counts in no quorum, but see `blank` (Z29). */
   readonly fresh?: true
-  /**
-   * The sender's log and tree are empty. If this is so for all voters, it is the ensemble's first start, and all count.
-   */
+  /** The sender's log and tree are empty. If all voters are blank, the ensemble is bootstrapping, and all count. */
   readonly blank?: true
-  /** An operator has declared that the ensemble starts again from the sender's data. */
+  /** An operator has declared that the ensemble restarts from the sender's data. */
   readonly origin?: true
-  /** The epoch that a blank voter has accepted, if that is above its current one. A founder accepts it too. */
+  /** The epoch that a blank voter has accepted, if above its current one. An initial voter accepts it too. */
   readonly promised?: number
-  /**
-   * The former member lists that the sender knows, as of its current epoch. Absent from fresh disks and earlier
-   * releases.
-   */
+  /** The earlier voter sets that the sender knows at its current epoch. Empty disks and earlier releases omit it. */
   readonly lists?: FormerLists
-  /** In place of `lists`, where the log has the member list: see `Vote`. A leader names those in force now. */
+  /** Replaces `lists` under a dynamic configuration: see `Vote`. A leader sends the voter sets now in force. */
   readonly electorates?: readonly Electorate[]
 }
 
 /** learner → leader: I follow (or observe) you. ZooKeeper's FOLLOWERINFO / OBSERVERINFO. */
 export interface LearnerInfo {
   readonly kind: 'learnerInfo'
-  /** A voter that is being repaired observes until it is whole. */
+  /** A voter under repair observes until its data are restored. */
   readonly role: MemberRole
   readonly acceptedEpoch: number
 }
@@ -61,16 +53,16 @@ export interface LeaderInfo {
   readonly kind: 'leaderInfo'
   readonly epoch: number
 }
-/** learner → leader: epoch accepted; here is my history's end. ACKEPOCH. */
+/** learner → leader: epoch accepted; my log ends here. ACKEPOCH. */
 export interface AckEpoch {
   readonly kind: 'ackEpoch'
   readonly currentEpoch: number
   readonly lastZxid: Zxid
-  /** False for an answer that counts in no quorum: the epoch was accepted before, or the disk is fresh. */
+  /** False if the ack counts in no quorum: the epoch was accepted before, or the learner has never synced. */
   readonly counted: boolean
   /**
-   * The learner's state is known to be wrong, but its log is sound. It needs a snapshot when a quorum can do without it
-   * (Z31).
+   * The learner's tree is known to be wrong, but its log is intact. It needs a snapshot as soon as a quorum can do
+   * without it (Z31).
    */
   readonly setAside?: true
 }
@@ -80,8 +72,8 @@ export interface Diff {
   readonly after: Zxid
 }
 /**
- * leader → learner: remove the entries after `after`, or after your last entry before it. Then say with another
- * `ackEpoch` where your log ends. The leader may have entries of an epoch that the learner has only begun.
+ * leader → learner: remove the entries after `after`, or after your last entry before it. Then report the end of your
+ * log in another `ackEpoch`. The leader may have more entries of an epoch than the learner.
  */
 export interface Truncate {
   readonly kind: 'truncate'
@@ -112,20 +104,20 @@ export interface Inform {
   readonly kind: 'inform'
   readonly proposal: Proposal
 }
-/** leader → learner: that was my history, up to `zxid`. NEWLEADER. */
+/** leader → learner: you now have my log up to `zxid`. NEWLEADER. */
 export interface NewLeader {
   readonly kind: 'newLeader'
   readonly epoch: number
   readonly zxid: Zxid
-  /** Member lists whose quorums this epoch still needs; left out when the present one is in effect. */
+  /** Earlier voter sets whose quorums this epoch still needs. Omitted when the current list is in effect. */
   readonly former?: readonly Electorate[]
 }
-/** learner → leader: your history is on my disk, and so is your epoch. ACK of NEWLEADER. */
+/** learner → leader: your log and your epoch are on my disk. ACK of NEWLEADER. */
 export interface AckNewLeader {
   readonly kind: 'ackNewLeader'
   readonly epoch: number
 }
-/** leader → learner: a quorum has my history; serve. UPTODATE. */
+/** leader → learner: a quorum has my log; start serving. UPTODATE. */
 export interface UpToDate {
   readonly kind: 'upToDate'
   readonly committed: Zxid
@@ -142,24 +134,22 @@ export interface Commit {
 }
 export interface Ping {
   readonly kind: 'ping'
-  /** Counts up; the pong repeats it. */
+  /** A sequence number, which the pong echoes. */
   readonly number: number
-  /**
-   * The last ping that both a quorum and this learner have answered. What the learner reported with that pong is safe.
-   */
+  /** The last ping that both a quorum and this learner have answered. What that pong reported is safe. */
   readonly heard: number
 }
 export interface Pong {
   readonly kind: 'pong'
   readonly number: number
-  /** Sessions whose clients were heard since the last pong. */
+  /** Sessions whose clients were active since the last pong. */
   readonly touched: readonly SessionId[]
-  /** The digest of this learner's state at its last mark (Z31). */
+  /** This learner's latest state checksum (Z31). */
   readonly mark?: StateMark
 }
 /**
  * leader → learner: your state at `zxid` differs from mine, so serve no clients (Z31).
- * - `judged` is true: more voters have my state than another. Yours is wrong until you have a snapshot.
+ * - `judged` is true: more voters share my state than any other. Yours is wrong until you install a snapshot.
  * - `judged` is false: it is undecided which state is wrong.
  */
 export interface Diverged {
@@ -173,7 +163,7 @@ export interface ForwardedRequest {
   readonly session: SessionId
   readonly cxid: number
   readonly identities: Identities
-  /** Its session is one of the sender's own (session/local-sessions.ts). */
+  /** The session is local to the sender (session/local-sessions.ts). */
   readonly local?: true
   readonly request: ForwardableRequest
 }
@@ -191,7 +181,7 @@ export interface Synced {
   readonly cxid: number
   readonly zxid: Zxid
 }
-/** learner → leader: a client wants to go on with this session here. REVALIDATE. */
+/** learner → leader: a client wants to resume this session here. REVALIDATE. */
 export interface Revalidate {
   readonly kind: 'revalidate'
   readonly session: SessionId

@@ -1,5 +1,5 @@
 /**
- * Paths at which `getData` asks the connected peer about itself. No znode is behind them.
+ * Virtual paths at which `getData` queries the connected peer about itself. They are not znodes.
  * A read needs no new opcode, so it works over every channel, and other servers answer it with NO_NODE.
  * Answered by host/clients/peer-reads.ts. docs/format.md "Reads that a peer answers itself".
  */

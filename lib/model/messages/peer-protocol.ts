@@ -1,11 +1,8 @@
 /**
  * The version of the peer protocol that introduced each request, transaction and message.
- *
- * Always holds:
  * - A link speaks the highest version that both of its ends know. A peer sends nothing newer on it.
  * - A leader proposes no transaction that a linked peer cannot read, or that a member could not on its last link.
- * docs/format.md has the bytes.
- * Read by core/pipeline/forward.ts, core/pipeline/leader/prepare.ts, codec/record.ts and codec/message-codec.ts.
+ * docs/format.md has the encodings.
  */
 import { isMark } from '../tree/owner.js'
 import type { ForwardableRequest } from './request.js'
@@ -14,7 +11,7 @@ import type { Txn } from './txn.js'
 export const PROTOCOL_LOWEST = 1
 export const PROTOCOL_HIGHEST = 5
 
-/** Peers of this version and later can have their member list in the log. */
+/** The first version that supports dynamic configuration. */
 export const LOGGED_LISTS_SINCE = 5
 
 /** The version for each kind. It is a function where the value's fields decide. */
@@ -88,7 +85,7 @@ export const messageVersions = {
 /** Leaders of this version and later accept the writes of local sessions, which only the client's own peer knows. */
 const LOCAL_SESSIONS_SINCE = 2
 
-/** Voters of this version and later save that they took part in the first start of their ensemble. */
+/** Voters of this version and later persist that they took part in the bootstrap of their ensemble. */
 export const FOUNDERS_SINCE = 4
 
 /** The first version whose leaders know this request. `local`: only the client's own peer knows its session. */

@@ -20,5 +20,5 @@ export interface Proposal {
   record?: Uint8Array
 }
 
-/** What a log needs of an entry that nobody will apply: its place in the chain, and its age. */
+/** What a log needs of an entry that will not be applied: its position in the chain, and its age. */
 export type ProposalHeader = Pick<Proposal, 'zxid' | 'previous' | 'time'>

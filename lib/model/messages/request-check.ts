@@ -1,10 +1,9 @@
 /**
- * Checks that a peer can encode a request. Otherwise the encoder would stop the peer, so this backs up each client's
- * checks.
+ * Checks that a peer can encode a request. It backs up each client's checks, since an encoder error stops the peer.
  *
- * - Refused are text without a UTF-8 form, versions beyond signed 32 bits, and transactions longer than a frame.
+ * - It refuses text without a UTF-8 form, versions beyond signed 32 bits, and transactions longer than a frame.
  * - `requestBytes` is at most 2 MiB plus the slack. The record is at most about 1.5 times that and fits into a frame.
- * - Whether a request is allowed is decided by the leader in core/operations.
+ * - The leader decides in core/operations whether a request is allowed.
  *
  * ZooKeeper: jute.maxbuffer bounds the whole request, not its data alone.
  */
@@ -19,9 +18,7 @@ import { isTraceContext } from './trace-context.js'
 
 /** The bytes that paths, ACLs and all steps of a multi may take together, beyond the limit for data. */
 export const REQUEST_SLACK_BYTES = 64 * 1024
-/**
- * The bytes that `auth` entries may add to the ACLs of one request, all steps together. The record still fits a frame.
- */
+/** The bytes that expanding `auth` entries may add to all ACLs of one request. The record still fits into a frame. */
 export const ACL_GROWTH_MAX = 512 * 1024
 /** Estimates for the headers, versions and flags of one step, and for one ACL entry. */
 const STEP_BYTES = 32
@@ -39,7 +36,7 @@ export function isTooLarge(request: Request, dataBytesMax: number): boolean {
   return requestBytes(request) > dataBytesMax + REQUEST_SLACK_BYTES
 }
 
-/** An estimate of the request's bytes in messages and in the log, rather too high. */
+/** A generous estimate of the request's size in messages and in the log. */
 export function requestBytes(request: Request): number {
   if (request.kind === 'multi') {
     let sum = 0

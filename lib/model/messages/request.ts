@@ -14,7 +14,7 @@ import type { TraceContext } from './trace-context.js'
 /** −1 matches every version. */
 export const ANY_VERSION = -1
 
-/** A request that can take a trace context to the leader. A step of a multi has none. */
+/** A request that can carry a trace context to the leader. A step of a multi has none. */
 interface Traceable {
   readonly trace?: TraceContext | undefined
 }
@@ -78,7 +78,7 @@ export interface CreateSessionRequest {
 export interface CloseSessionRequest {
   readonly kind: 'closeSession'
 }
-/** The leader makes it for a container or TTL znode that is out of use. ZooKeeper: deleteContainer. */
+/** The leader makes it for an expired container or TTL znode. ZooKeeper: deleteContainer. */
 export interface ReapRequest {
   readonly kind: 'reap'
   readonly path: string
@@ -174,16 +174,14 @@ export interface SetWatchesRequest {
 export interface PingRequest {
   readonly kind: 'ping'
 }
-/**
- * A peer makes it after it has verified an `auth`. A client never sends it. The identities are added to the client's.
- */
+/** A peer makes it after verifying an `auth`, to add these identities to the client's. A client never sends it. */
 export interface AuthenticatedRequest {
   readonly kind: 'authenticated'
   readonly identities: Identities
 }
 /**
  * An identity that a client claims, with a secret as proof.
- * The connected peer verifies it and overwrites its bytes. The secret reaches no core, log or other peer.
+ * The connected peer verifies the secret and then zeroes it. The secret reaches no core, log or other peer.
  */
 export interface AuthRequest {
   readonly kind: 'auth'

@@ -1,6 +1,6 @@
 /**
- * What a leader tells about a request with a trace context: when it took the request, and how that ended.
- * Both are effects of the core. They have no data of a znode and no identity of a client.
+ * What a leader reports about a traced request: when it received the request, and the outcome.
+ * Both are effects of the core. They contain no znode data and no client identity.
  */
 import type { ErrorCode, Outcome } from '../errors.js'
 import type { PeerId, SessionId } from '../ids.js'
@@ -13,7 +13,7 @@ export type SpanOutcome = 'ok' | Outcome
 
 export interface SpanBegan {
   readonly kind: 'spanBegan'
-  /** Differs from that of every other open span of this peer. */
+  /** Unique among the open spans of this peer. */
   readonly span: number
   readonly trace: TraceContext
   readonly operation: TraceableRequest['kind']

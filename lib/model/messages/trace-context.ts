@@ -1,5 +1,5 @@
 /**
- * The W3C trace context that a write or a sync takes to the leader. It never enters a transaction or the disk.
+ * The W3C trace context that a write or a sync carries to the leader. It never enters a transaction or the disk.
  * Source: W3C Trace Context, level 1, sections 3.2 and 3.3.
  */
 
@@ -10,7 +10,7 @@ export interface TraceContext {
   readonly tracestate: string
 }
 
-/** The length that W3C asks every system to pass on. */
+/** The length that W3C requires every system to propagate. */
 const TRACESTATE_LENGTH_MAX = 512
 /** An upper bound of the bytes that a context adds to a request. */
 export const TRACE_BYTES_MAX = 55 + TRACESTATE_LENGTH_MAX + 12
@@ -21,8 +21,8 @@ const TRACEPARENT_LENGTH = 55
 const PRINTABLE = /^[\t\x20-\x7e]*$/
 
 /**
- * Reads the two headers. Undefined without a valid `traceparent`. A `tracestate` that is no printable ASCII is dropped.
- * One that is too long loses whole entries at its end.
+ * Parses the two headers. Undefined without a valid `traceparent`. A `tracestate` that is not printable ASCII is
+ * dropped. One that is too long loses whole entries at its end.
  */
 export function traceContextOf(traceparent: unknown, tracestate: unknown): TraceContext | undefined {
   if (typeof traceparent !== 'string' || !TRACEPARENT.test(traceparent)) return undefined

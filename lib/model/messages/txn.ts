@@ -58,18 +58,18 @@ export interface CloseSessionTxn {
   readonly kind: 'closeSession'
   readonly session: SessionId
   /**
-   * The ephemerals, for those who read the log without the tree of that time. Absent in logs of earlier releases, and
-   * if the list would be too long for a record.
+   * The deleted ephemerals, for log readers that lack the tree of that time. Absent in logs of earlier releases, and if
+   * the list would be too long for a record.
    */
   readonly deletes?: readonly Omit<DeleteTxn, 'kind'>[]
 }
-/** A member list. It is in force at a peer as soon as its log has it (core/quorum/member-lists.ts). */
+/** A new member list. It takes effect at a peer as soon as it is logged there (core/quorum/member-lists.ts). */
 export interface ReconfigTxn {
   readonly kind: 'reconfig'
   readonly list: LoggedList
-  /** The zxid of the reconfig txn before. Zero for the first. */
+  /** The zxid of the previous reconfig txn. Zero for the first. */
   readonly replaces: Zxid
-  /** The version of the list before. It is that of `list` in the txn that ends a change of voters. */
+  /** The version of the previous list. It equals that of `list` in the txn that ends a joint configuration. */
   readonly follows: Zxid
 }
 /** A failed write. It takes a zxid and changes nothing. */

@@ -1,6 +1,6 @@
 import type { Zxid } from '../zxid.js'
 
-/** The kinds of change that a watch reports. jute/ has ZooKeeper's EventType numbers. */
+/** The kinds of change that a watch reports. zookeeper/jute/ has ZooKeeper's EventType numbers. */
 export type WatchEventType = 'created' | 'deleted' | 'dataChanged' | 'childrenChanged'
 
 /** The event of a watch: a znode, its change and the transaction. */

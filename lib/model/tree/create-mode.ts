@@ -3,18 +3,18 @@
  *
  * - The flag decides what is checked: ephemeral, sequential, TTL.
  * - The kind of request decides which znode is written.
- * - vivarium's own client always sends a flag and a kind that fit. A ZooKeeper client may not.
+ * - vivarium's own client always sends a matching flag and kind. A ZooKeeper client may not.
  */
 export interface CreateMode {
   readonly ephemeral: boolean
   readonly sequential: boolean
-  /** Flags 5 and 6: the request must bring a TTL. */
+  /** Flags 5 and 6: the request must carry a TTL. */
   readonly ttl?: true
-  /** The flag does not exist. The leader refuses the request in its turn. */
+  /** The flag is unknown. The leader refuses the request, in order with the session's other writes. */
   readonly unknown?: true
 }
 
-/** When the leader deletes a znode that no client deletes. */
+/** When the leader deletes a znode on its own. */
 export type Lifetime =
   /** When its last child is gone. If the leader sets `containerNeverUsedMs`, also when it never had a child. */
   | { readonly kind: 'container' }

@@ -12,7 +12,7 @@ export interface Digest {
   readonly low: number
 }
 
-/** The digest of a whole state: the sum that every release counts, and a second one that later releases added. */
+/** The digest of a whole state: the sum that every release computes, and a second one that later releases added. */
 export interface StateDigest extends Digest {
   /** The znodes below `/zookeeper/`. Checkpoints before version 3 and peers before protocol 3 do not have it. */
   readonly system?: Digest
@@ -43,7 +43,7 @@ export function subtractFromDigest(digest: Digest, part: number): Digest {
   return low < 0 ? { high: (digest.high - 1) >>> 0, low: low >>> 0 } : { high: digest.high, low }
 }
 
-/** Digests of disjoint parts make the digest of the whole. */
+/** The digest of the union of two disjoint sets of parts. */
 export function addDigests(a: Digest, b: Digest): Digest {
   const low = a.low + b.low
   return { high: (a.high + b.high + (low > 0xffffffff ? 1 : 0)) >>> 0, low: low >>> 0 }

@@ -1,10 +1,10 @@
 import type { Zxid } from '../zxid.js'
 
-/** What is known of a piece without reading its states. */
+/** The metadata of a piece, available without decoding its states. */
 export interface PieceSummary {
   /** The txn of the last state. */
   readonly last: Zxid
-  /** Of that txn. */
+  /** The time of that txn. */
   readonly time: number
   readonly changes: number
   /** As `historyKept.bytes` counts them. */
@@ -13,7 +13,7 @@ export interface PieceSummary {
   readonly filter: Uint8Array
 }
 
-/** The states that some whole txns have replaced. A history grows and shrinks by pieces. */
+/** The states that a run of whole txns replaced. The znode history grows and shrinks by pieces. */
 export interface HistoryPiece extends PieceSummary {
   /** Encoded, in the order of zxids. `statesIn` reads them. */
   readonly states: Uint8Array
@@ -21,10 +21,10 @@ export interface HistoryPiece extends PieceSummary {
 
 export interface ReplacedQuery {
   readonly path: string
-  /** Also what is below the path. */
+  /** Includes the descendants of the path. */
   readonly recursive: boolean
-  /** Only what later txns have replaced. */
+  /** Only states that were replaced after this zxid. */
   readonly after: Zxid
-  /** The last of these come first. @default the first come first */
+  /** @default false: oldest first */
   readonly newestFirst?: boolean
 }

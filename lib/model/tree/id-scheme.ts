@@ -1,7 +1,7 @@
 /**
- * The rules of one authentication scheme for ids in ACLs. How a client proves an id is in auth/auth-scheme.ts.
+ * The rules of one authentication scheme for ids in ACLs. platform/auth/auth-scheme.ts verifies credentials.
  *
- * Always holds: the methods are pure. The same arguments give the same answer at any time and on every peer.
+ * The methods are pure: the same arguments give the same result at any time and on every peer.
  * The leader applies these rules to writes for all replicas, and each peer to the reads of its own clients.
  * So all peers of an ensemble must have the same schemes.
  * ZooKeeper: AuthenticationProvider.
@@ -13,7 +13,7 @@ export interface IdScheme {
   acceptsId(id: string): boolean
   /** Whether `identity` matches an entry for `id`. Compare the whole identity (CVE-2023-44981). */
   matches(id: string, identity: string): boolean
-  /** Whether an identity proves who the client is, so that `auth` entries stand for it. An address does not. */
+  /** Whether an identity authenticates the client, so that `auth` entries expand to it. An IP address does not. */
   readonly authenticates: boolean
   /** The name to show in logs and to other clients: neither a secret nor the hash of one. */
   userName(identity: string): string

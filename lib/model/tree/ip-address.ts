@@ -5,7 +5,7 @@
  * - IPv4 numbers are read as by Java's Integer.parseInt: `010` is ten, not eight. ZooKeeper accepted ACLs that way.
  */
 
-/** Returns 4 or 16 bytes, or undefined if the text is no address. */
+/** Returns 4 or 16 bytes, or undefined if the text is not an address. */
 export function parseAddress(text: string): readonly number[] | undefined {
   return text.includes(':') ? parseV6(text) : parseV4(text)
 }
@@ -36,7 +36,7 @@ function parseV4(text: string): number[] | undefined {
   return bytes.length === 4 && bytes.every(byte => byte >= 0 && byte <= 255) ? bytes : undefined
 }
 
-/** NaN if the text is no whole number. */
+/** NaN if the text is not an integer. */
 export function parseNumber(text: string): number {
   return text.length <= 11 && /^[+-]?\d+$/.test(text) ? Number(text) + 0 : Number.NaN
 }

@@ -1,10 +1,10 @@
 /**
  * The owner of a znode: 64 bits, written like a session id. ZooKeeper: `ephemeralOwner`.
  *
- * - It is the session of an ephemeral, or a mark that says how a container or TTL znode ends.
- * - Snapshots, txns and digests contain the mark. Clients see such a znode without an owner.
- * - No session id equals a mark: its top byte is a peer id, at most 254. core/session/session-ids.ts skips the id that
- *   marks containers.
+ * - It is the session of an ephemeral, or a sentinel that identifies a container or TTL znode.
+ * - Snapshots, txns and digests contain the sentinel. Clients see such a znode without an owner.
+ * - No session id equals a sentinel: its top byte is a peer id, at most 254. core/session/session-ids.ts skips the
+ *   container sentinel.
  */
 import type { Brand, SessionId } from '../ids.js'
 
@@ -37,7 +37,7 @@ export function sessionOf(owner: Owner | undefined): SessionId | undefined {
   return owner === undefined || isMark(owner) ? undefined : owner
 }
 
-/** The TTL in milliseconds. The mark must not be a container's. */
+/** The TTL in milliseconds. Not for the container sentinel. */
 export function ttlOf(mark: LifetimeMark): number {
   return Number.parseInt(mark.slice(TTL_PREFIX.length), 16)
 }

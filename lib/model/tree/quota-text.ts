@@ -4,7 +4,7 @@
  * - Without hard limits: `count=2,bytes=30`. With them: `count=2,bytes=30=;byteHardLimit=40;countHardLimit=5`.
  * - Clients write limits and read both, so the form is exactly ZooKeeper's. Its odd `=` made older releases ignore the
  *   rest.
- * - Any text can be read. A part that is no pair of a name and a whole number is ignored.
+ * - Parsing never fails. A part that is not a pair of a name and an integer is ignored.
  */
 export interface QuotaNumbers {
   /** −1: no limit, or unknown. */

@@ -1,5 +1,3 @@
-/** The largest znode data that every client can read. */
-
 /**
  * The largest data that a Java client can read.
  * The client refuses an answer of `jute.maxbuffer` bytes or more. Some versions accept exactly that many.

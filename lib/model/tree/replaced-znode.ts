@@ -10,7 +10,7 @@ export interface ReplacedZnode {
   readonly path: string
   /** Undefined if the txn created the znode. */
   readonly before: ReplacedState | undefined
-  /** Of the txn, like `time` and `session`. */
+  /** `zxid`, `time` and `session` are those of the replacing txn. */
   readonly zxid: Zxid
   readonly time: number
   readonly session: SessionId

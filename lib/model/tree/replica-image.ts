@@ -1,6 +1,4 @@
-/**
- * The replicated state as storage reads and writes it: all of it (an image), or the changes since the last checkpoint.
- */
+/** The replicated state as storage sees it: all of it (an image), or the changes since the last checkpoint. */
 
 import type { SessionId } from '../ids.js'
 import type { Zxid } from '../zxid.js'
@@ -36,6 +34,6 @@ export interface ReplicaChanges {
   readonly digest: StateDigest
   readonly nodes: ReadonlyMap<string, Znode | undefined>
   readonly sessions: ReadonlyMap<SessionId, SessionRecord | undefined>
-  /** What these changes have replaced, in the order of zxids. Only with `historyKept`. */
+  /** The states that these changes replaced, in zxid order. Only with `historyKept`. */
   readonly replaced?: readonly HistoryPiece[] | undefined
 }

@@ -13,7 +13,7 @@ export interface Stat {
   readonly mtime: number
   /** Signed 32 bits, wraps. */
   readonly version: number
-  /** The value for clients, children created + deleted: 2 × stored − numChildren. */
+  /** As clients see it, children created + deleted: 2 × stored − numChildren. */
   readonly cversion: number
   readonly aversion: number
   /** The session that owns an ephemeral; undefined for every other znode. */

@@ -7,6 +7,6 @@ export interface TouchedZnode {
   readonly before: Znode | undefined
   /** Undefined if the txn deleted it. */
   readonly after: Znode | undefined
-  /** Of `after` at that moment, for its Stat. */
+  /** The child count of `after` at that moment, for its Stat. */
   readonly numChildren: number
 }

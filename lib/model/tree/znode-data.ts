@@ -21,9 +21,7 @@ export function dataOfText(text: string): ZnodeData {
   return keepData(new TextEncoder().encode(text))
 }
 
-/**
- * Copies the data at bytes[start, end) for a request or a txn. Those live briefly: a tree keeps short data as a string.
- */
+/** Copies bytes[start, end) for a request or a txn. The copy is short-lived: a tree keeps short data as a string. */
 export function copyData(bytes: Uint8Array, start: number, end: number): Uint8Array {
   const length = end - start
   const view = new Uint8Array(bytes.buffer, bytes.byteOffset + start, length)

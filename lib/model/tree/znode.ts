@@ -19,7 +19,7 @@ export interface Znode {
   /** The stored form: the number of children ever created. */
   readonly cversion: number
   readonly aversion: number
-  /** The session of an ephemeral, or the mark of a container or TTL znode. */
+  /** The session of an ephemeral, or the sentinel of a container or TTL znode. */
   readonly owner: Owner | undefined
 }
 
