@@ -62,11 +62,11 @@ async function clientPortOf(resolved: ResolvedPeerOptions): Promise<((host: Peer
 /** What the client port gets of a peer with the option `clientPort`. The simulation uses it too. */
 export function clientPortPorts(host: PeerHost, resolved: ResolvedPeerOptions): ClientPortPorts {
   const { clientPort, clock, random, protocol } = resolved
-  const facts = new PeerFacts(host, resolved, VERSION)
+  const facts = new PeerFacts(host, VERSION)
   return {
     options: clientPort!,
     clock,
-    channel: (address, proved) => host.parts.channels.channel({ address, proved, embedded: false }),
+    channel: (address, proved) => host.channel({ address, proved, embedded: false }),
     mode: () => facts.mode,
     report: () => facts.report(),
     lists: facts,

@@ -1,32 +1,25 @@
 /**
  * The program of the peer's thread: opens the peer as any other, and serves it to the application until it has ended.
  */
-import { type MessagePort, workerData } from 'node:worker_threads'
+import { workerData } from 'node:worker_threads'
 import type { Blueprint } from '../transports/blueprint.js'
 import { type IpcOptions, ipc } from '../transports/ipc/index.js'
 import { type TcpOptions, tcp } from '../transports/tcp/index.js'
 import { openLocalPeer } from './compose.js'
 import { resolvePeerOptions } from './host/options/peer-options.js'
 import { PeerMailbox } from './host/thread/mailbox.js'
-import { answerOver, type CallLine, hangUp } from './host/thread/node/blocking-calls.js'
+import { answerOver, hangUp } from './host/thread/node/blocking-calls.js'
 import { paced } from './host/thread/node/paced-port.js'
+import type { WorkerData } from './host/thread/node/peer-worker.js'
 import { pack } from './host/thread/packed.js'
 import { servePeer } from './host/thread/peer-server.js'
 import { relayedFind, relayedSignal } from './host/thread/relayed-join.js'
 import { relayedAudit, relayedLogger, relaySpans } from './host/thread/relayed-output.js'
 import { answersOf } from './host/thread/synchronous-reads.js'
-import type { CrossingOptions } from './host/thread/thread-options.js'
 import { systemClock } from './platform/clock.js'
 import type { Transport } from './platform/transport/transport.js'
 
-export interface WorkerSetup {
-  readonly options: CrossingOptions
-  readonly opener: string
-  readonly messages: MessagePort
-  readonly calls: CallLine
-}
-
-async function run({ options, opener, messages, calls }: WorkerSetup): Promise<void> {
+async function run({ options, opener, messages, calls }: WorkerData): Promise<void> {
   process.once('exit', () => hangUp(calls))
   // The process may exit while the peer opens. The other questions come only afterwards.
   const answers = { exit: () => process.exit() }

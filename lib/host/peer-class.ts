@@ -1,9 +1,8 @@
 /** The class behind `instanceof Peer`. It lets the package be imported without the code of a peer (lib/peer.ts). */
-import { knownClass, type MemberKind } from '../platform/known-class.js'
-import type { OpenedPeer } from './peer.js'
+import { knownClass } from '../platform/known-class.js'
 
-/** `view` is a field of each peer. */
-const members: Readonly<Record<Exclude<keyof OpenedPeer, 'view'>, MemberKind>> = {
+/** The members of `OpenedPeer`, except for the instance field `view`. peer.ts checks this list at compile time. */
+export const peerMembers = {
   id: 'getter',
   clientPort: 'getter',
   secureClientPort: 'getter',
@@ -25,6 +24,6 @@ const members: Readonly<Record<Exclude<keyof OpenedPeer, 'view'>, MemberKind>> =
   leave: 'method',
   close: 'method',
   [Symbol.asyncDispose]: 'method',
-}
+} as const
 
-export const PeerClass = knownClass('Peer', members)
+export const PeerClass = knownClass('Peer', peerMembers)

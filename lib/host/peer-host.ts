@@ -1,18 +1,18 @@
 /**
- * Runs the core: drain the inbox → step each input → perform its effects, in order → flush what gathered.
+ * A running peer: its core, the parts that perform the core's effects, and its lifecycle from start to close.
  *
- * - `step` is never re-entered. All effects of a step are performed before the next input.
- * - The core does nothing after `stop`.
- * - An error thrown inside a turn is a bug: the peer fails (INTERNAL).
- * - A long turn is cut (turns.ts), so that I/O and timers go on.
+ * - `step` is never re-entered, and the core does nothing after it has stopped.
+ * - An error thrown inside a batch is a bug: the peer fails with INTERNAL.
  */
+
+import type { Channel } from '../client/channel/channel.js'
 import type { Input } from '../core/input.js'
 import type { ErrorCode } from '../model/errors.js'
 import { causeFields, failure } from '../model/health-causes.js'
 import { sameZxid, ZERO } from '../model/zxid.js'
 import { guardLogger, type Logger } from '../platform/logger.js'
 import type { SnapshotHeader, Storage, StorageSizes } from '../storage/storage.js'
-import { Inbox } from './inbox.js'
+import type { ChannelOptions } from './clients/local-channel.js'
 import { Lifecycle } from './lifecycle.js'
 import type { RecoveredPeer } from './log/recovery.js'
 import { WholeState } from './log/whole-state.js'
@@ -20,10 +20,10 @@ import type { ResolvedPeerOptions } from './options/peer-options.js'
 import { PeerParts } from './peer-parts.js'
 import type { AutopilotReport } from './status/autopilot-report.js'
 import { inspect } from './status/inspector.js'
-import { reportUpgrade } from './status/upgrade-report.js'
+import type { Inspected, Question } from './status/peer-inspection.js'
+import type { StatusSource } from './status/status-source.js'
 import type { SteppedCore } from './stepped-core.js'
 import { Stepper } from './stepper.js'
-import { Turns } from './turns.js'
 
 /** A part that ends when the peer begins to close: a listening port for clients, or autopilot. */
 export interface Endpoint {
@@ -33,80 +33,82 @@ export interface Endpoint {
 }
 
 /** The part of `closeTimeoutMs` for which a closing peer stays for others in need. The rest is for the handover. */
-const STAYS_FOR = 0.8
+const LINGER_SHARE = 0.8
 /** The part of that time for which its own clients may end their sessions. */
-const CLIENTS_END_FOR = 0.25
+const END_SESSIONS_SHARE = 0.25
 
-export class PeerHost {
+export class PeerHost implements StatusSource {
+  readonly options: ResolvedPeerOptions
   readonly core: SteppedCore
   readonly parts: PeerParts
+  readonly links: PeerParts['links']
+  readonly monitors: StatusSource['monitors']
   readonly logger: Logger
-  /** Set when the user's logger threw: part of health(). */
+  readonly damage: string | undefined
   loggerFailure: unknown
   /** Set by autopilot, which then calls `publish`. */
   autopilot: AutopilotReport | undefined
-  /** The damage that was found at the start. It may be repaired by now. */
-  readonly damage: string | undefined
-  readonly #options: ResolvedPeerOptions
   readonly #storage: Storage
-  readonly #inbox = new Inbox()
   readonly #lifecycle = new Lifecycle()
   readonly #changeListeners = new Set<() => void>()
   readonly #endpoints: Endpoint[] = []
-  readonly #turns: Turns
   readonly #stepper: Stepper
   #changed = false
   #coreStopped: (() => void) | undefined
-  #stopped = false
   #teardown: Promise<void> = Promise.resolve()
   #closing: Promise<void> | undefined
 
   constructor(options: ResolvedPeerOptions, storage: Storage, recovered: RecoveredPeer, core: SteppedCore) {
+    const { clock } = options
+    this.options = options
     this.core = core
-    this.#options = options
     this.damage = recovered.damage?.reason
     this.#storage = storage
-    this.#turns = new Turns(options.clock, () => this.#turn())
     this.logger = guardLogger(options.logger, { peer: options.id }, error => {
       this.loggerFailure = error
+    })
+    const markChanged = (): void => {
+      this.#changed = true
+    }
+    this.#stepper = new Stepper({
+      core,
+      clock,
+      parts: () => this.parts,
+      stalled: markChanged,
+      batchEnded: () => this.#flush(),
+      failed: error => this.fail('INTERNAL', error instanceof Error ? error.message : String(error), error),
     })
     this.parts = new PeerParts({
       options,
       storage,
       recovered,
+      core,
       logger: this.logger,
-      replica: () => core.replica,
-      upgrade: () => reportUpgrade(options.id, core.status, this.parts.links.state),
-      inspect: question => inspect(this, options, question),
-      loggedHistory: () => core.log,
-      heldUntil: session => core.heldUntil(session, options.clock.now()),
+      inspect: question => this.inspect(question),
+      heldUntil: session => core.heldUntil(session, clock.now()),
       lookUp: (client, request) => {
-        const now = options.clock.now()
-        if (this.#stopped || !this.#turns.mayLookUp() || this.parts.stalls.isKnownUntold) return undefined
+        const now = clock.now()
+        if (!this.#stepper.mayLookUp() || this.parts.stalls.isKnownUntold) return undefined
         const found = core.lookUp(client, request, now)
         if (found !== undefined) this.parts.meters?.requests.answeredAtOnce(request.kind)
         return found
       },
       push: input => this.push(input),
       offer: input => {
-        const taken = !this.#stopped && this.#inbox.offer(input)
-        if (taken) this.#turns.schedule()
-        if (input.kind === 'request') this.parts.meters?.requests.offered(input, taken)
-        return taken
+        const accepted = this.#stepper.offer(input)
+        if (input.kind === 'request') this.parts.meters?.requests.offered(input, accepted)
+        return accepted
       },
       changed: () => this.publish(),
-      statusChanged: () => {
-        this.#changed = true
-      },
-      stop: error => {
-        if (error !== undefined) this.#fail(error.code, error.message)
-        else this.#stop()
-      },
+      statusChanged: markChanged,
+      stop: error => (error === undefined ? this.#stop() : this.fail(error.code, error.message)),
     })
-    const stalled = (): void => {
-      this.#changed = true
-    }
-    this.#stepper = new Stepper({ core, inbox: this.#inbox, parts: this.parts, clock: options.clock, stalled })
+    this.links = this.parts.links
+    this.monitors = this.parts
+  }
+
+  get clientCount(): number {
+    return this.parts.channels.size
   }
 
   get lifecycle(): Pick<Lifecycle, 'state' | 'error' | 'ended' | 'refusal'> {
@@ -135,20 +137,36 @@ export class PeerHost {
       await endpoint.open()
     } catch (error) {
       // A peer that fails closes its endpoints, including one that is about to open.
-      if (this.#stopped) return
+      if (this.#stepper.stopped) return
       await this.close()
       throw error
     }
     // The peer has failed meanwhile and closed its endpoints, perhaps before this one was open.
-    if (this.#stopped) await endpoint.close()
+    if (this.#stepper.stopped) await endpoint.close()
   }
 
-  /** The bytes that the store has on its disk; 0 without a disk. */
+  channel(options?: ChannelOptions): Channel {
+    return this.parts.channels.channel(options)
+  }
+
+  endSessions(limitMs: number): Promise<number> {
+    return this.parts.channels.endSessions(limitMs)
+  }
+
+  inspect(question: Question): Inspected {
+    return inspect(this, this.parts, question)
+  }
+
+  isServing(): boolean {
+    if (!this.parts.stalls.isUntold) return this.core.status.serving
+    this.push({ kind: 'tick' })
+    return false
+  }
+
   async storageSizes(): Promise<StorageSizes> {
     return (await this.#storage.sizes?.()) ?? { tree: 0, log: 0 }
   }
 
-  /** Zxid and time of the last checkpoint. Undefined if there has been none. */
   async lastCheckpoint(): Promise<Pick<SnapshotHeader, 'zxid' | 'time'> | undefined> {
     const checkpoint = await this.#storage.readSnapshot()
     const { zxid, time } = checkpoint
@@ -163,9 +181,7 @@ export class PeerHost {
   }
 
   push(input: Input): void {
-    if (this.#stopped) return
-    this.#inbox.push(input)
-    this.#turns.schedule()
+    this.#stepper.push(input)
   }
 
   /** Calls `listener` in its own microtask after a change of what status shows. Returns a function that stops this. */
@@ -201,14 +217,14 @@ export class PeerHost {
       // The clients of the endpoints find another peer while this one drains.
       for (const endpoint of this.#endpoints) endpoint.close().catch(() => {})
       this.publish()
-      const cancel = this.#options.clock.schedule(this.#options.closeTimeoutMs, () => {
-        const { closeTimeoutMs } = this.#options
+      const cancel = this.options.clock.schedule(this.options.closeTimeoutMs, () => {
+        const { closeTimeoutMs } = this.options
         const late = `the peer did not stop within ${closeTimeoutMs} ms (closeTimeoutMs); stopping now`
         this.logger.warn(`${late}. Followers may miss its last proposals`)
         this.#stop()
       })
-      const stayMs = this.#options.closeTimeoutMs * STAYS_FOR
-      const waitedMs = await this.parts.channels.endSessions(stayMs * CLIENTS_END_FOR)
+      const stayMs = this.options.closeTimeoutMs * LINGER_SHARE
+      const waitedMs = await this.endSessions(stayMs * END_SESSIONS_SHARE)
       this.push({ kind: 'close', stayMs: stayMs - waitedMs })
       await stopped
       cancel()
@@ -217,18 +233,11 @@ export class PeerHost {
     await this.#teardown
   }
 
-  #turn(): void {
-    if (this.#stopped) return
-    try {
-      if (this.#stepper.stepAll()) this.#turns.continueAfterLoop()
-      if (this.#stopped) return
-      this.parts.log.flush()
-      this.parts.feeds.tell()
-      this.parts.links.setPaused(this.#inbox.congested || this.parts.log.congested)
-    } catch (error) {
-      this.#fail('INTERNAL', error instanceof Error ? error.message : String(error), error)
-      return
-    }
+  #flush(): void {
+    const { log, feeds, links } = this.parts
+    log.flush()
+    feeds.tell()
+    links.setPaused(this.#stepper.congested || log.congested)
     if (this.#changed) this.publish()
   }
 
@@ -237,8 +246,8 @@ export class PeerHost {
     for (const listener of this.#changeListeners) queueMicrotask(listener)
   }
 
-  #fail(code: ErrorCode, message: string, cause?: unknown): void {
-    if (this.#stopped) return
+  fail(code: ErrorCode, message: string, cause?: unknown): void {
+    if (this.#stepper.stopped) return
     this.#lifecycle.fail(code, message, cause)
     this.parts.audit.stopped(code)
     const fields = { ...causeFields(failure({ code, message }).code), code, message }
@@ -248,26 +257,24 @@ export class PeerHost {
 
   /** Ends the peer for good: takes no further input, detaches the clients and releases everything. */
   #stop(): void {
-    if (this.#stopped) return
-    this.#stopped = true
+    if (this.#stepper.stopped) return
     this.#stepper.stop()
     this.parts.alarm.cancel()
-    this.#inbox.clear()
-    this.#teardown = this.#letGo()
+    this.#teardown = this.#release()
     // close() rejects with this error. If the peer stops by itself, only the log has it.
     this.#teardown.catch((error: unknown) => this.logger.error('this peer could not be closed cleanly', { error }))
     this.#coreStopped?.()
     this.parts.channels.close('CLOSED')
-    this.parts.spans.close(this.#options.clock.now())
+    this.parts.spans.close(this.options.clock.now())
     this.publish()
   }
 
-  async #letGo(): Promise<void> {
+  async #release(): Promise<void> {
     this.parts.snapshots.close()
     const results = await Promise.allSettled([
       ...this.#endpoints.map(endpoint => endpoint.close()),
       this.parts.space.stop(),
-      this.parts.history.close(),
+      this.parts.logSender.close(),
       this.parts.feeds.close(),
       this.parts.log.stop(),
       this.parts.checkpointer.stop(),
@@ -275,7 +282,7 @@ export class PeerHost {
     ])
     results.push(...(await Promise.allSettled([this.#storage.close()])))
     // Lets the clients and listeners be told first: close() resolves last.
-    await new Promise<void>(resolve => this.#options.clock.afterLoop(resolve))
+    await new Promise<void>(resolve => this.options.clock.afterLoop(resolve))
     if (this.#lifecycle.state === 'running') this.#lifecycle.enter('closing')
     if (!this.#lifecycle.ended) this.#lifecycle.enter('closed')
     this.publish()

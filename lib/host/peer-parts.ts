@@ -5,14 +5,8 @@
  * (perform.ts).
  */
 
-import type { Input } from '../core/input.js'
 import type { PeerStatus } from '../core/peer-status.js'
-import type { Replica } from '../core/replica.js'
-import type { ErrorCode } from '../model/errors.js'
-import type { ClientId, SessionId } from '../model/ids.js'
-import type { HistorySummary } from '../model/messages/log-summary.js'
-import type { LookUpRequest } from '../model/messages/request.js'
-import type { ResponseAt } from '../model/messages/response.js'
+import type { Access } from '../core/tree/access.js'
 import { Authenticator } from '../platform/auth/authenticator.js'
 import type { Logger } from '../platform/logger.js'
 import { systemPoolProbe } from '../platform/pool-probe.js'
@@ -21,6 +15,7 @@ import type { Storage } from '../storage/storage.js'
 import { Alarm } from './alarm.js'
 import { BackupService } from './backup/backup-service.js'
 import { Audit } from './clients/audit.js'
+import type { LocalChannelPorts } from './clients/local-attachment.js'
 import { LocalChannels } from './clients/local-channel.js'
 import { RootAccess } from './clients/root-access.js'
 import { SubtreeFeeds } from './feeds/subtree-feeds.js'
@@ -37,42 +32,34 @@ import { screened } from './members/member-changes.js'
 import { Meters } from './metrics/meters.js'
 import { accessOf, schemesOf } from './options/auth-options.js'
 import type { ResolvedPeerOptions } from './options/peer-options.js'
-import type { PerformPorts } from './perform.js'
+import type { EffectTargets } from './perform.js'
 import { CommitWatch } from './status/commit-watch.js'
-import { LeaderLog } from './status/leader-log.js'
 import type { Inspect } from './status/peer-inspection.js'
 import { ProposalSizes } from './status/proposal-sizes.js'
 import { Symptoms } from './status/recent-events.js'
-import { RoleHistory } from './status/role-history.js'
+import { LeaderLog, RoleHistory } from './status/role-history.js'
 import { StallWatch } from './status/stall-watch.js'
-import type { UpgradeReport } from './status/upgrade-report.js'
+import { reportUpgrade } from './status/upgrade-report.js'
+import type { SteppedCore } from './stepped-core.js'
 
-/** What the parts need from their peer. */
-export interface PartsOwner {
+interface PartsDependencies extends Pick<LocalChannelPorts, 'push' | 'offer' | 'heldUntil' | 'lookUp'> {
   readonly options: ResolvedPeerOptions
   readonly storage: Storage
   readonly recovered: RecoveredPeer
   readonly logger: Logger
-  readonly replica: () => Replica
-  readonly upgrade: () => UpgradeReport
+  readonly core: Pick<SteppedCore, 'replica' | 'log' | 'status'>
   readonly inspect: Inspect
-  readonly loggedHistory: () => HistorySummary
-  /** The end of the core's lease on the session of an embedded client. */
-  heldUntil(session: SessionId): number | undefined
-  /** Answers an embedded client's look-up without a turn. Undefined if it needs one. */
-  lookUp(client: ClientId, request: LookUpRequest): ResponseAt | undefined
-  /** Queues an input for the next turn of the core. */
-  push(input: Input): void
-  /** False when the peer has too much to do, or has stopped. */
-  offer(input: Input): boolean
-  /** The status of the peer has changed. */
-  changed(): void
-  statusChanged(status: PeerStatus): void
-  /** The core has ended. With an error, the peer has failed. */
-  stop(error: { readonly code: ErrorCode; readonly message: string } | undefined): void
+  /** Publishes a change of the links or of the disk space at once. */
+  readonly changed: () => void
+  /** The status of the core has changed. The host publishes it after the batch. */
+  readonly statusChanged: () => void
+  /** The core has stopped. With an error, the peer has failed. */
+  readonly stop: EffectTargets['stop']
 }
 
-export class PeerParts {
+export class PeerParts implements EffectTargets {
+  readonly logger: Logger
+  readonly access: Access
   readonly audit: Audit
   readonly rootAccess: RootAccess
   readonly channels: LocalChannels
@@ -82,7 +69,7 @@ export class PeerParts {
   readonly links: Links
   readonly checkpointer: Checkpointer
   readonly snapshots: SnapshotReceiver
-  readonly history: HistorySender
+  readonly logSender: HistorySender
   readonly log: LogWriter
   readonly space: DiskSpace
   readonly commits: CommitWatch
@@ -94,73 +81,67 @@ export class PeerParts {
   /** Undefined with `metrics: false`. */
   readonly meters: Meters | undefined
   readonly alarm: Alarm
-  /** Where the effects of the core go. */
-  readonly ports: PerformPorts
+  readonly stop: EffectTargets['stop']
+  readonly ports: Pick<EffectTargets, 'stop'> = this
+  readonly #leaderLog: LeaderLog
+  readonly #onStatusChanged: () => void
 
-  constructor(owner: PartsOwner) {
-    const { options, storage, recovered, logger } = owner
-    const push = (input: Input) => owner.push(input)
+  constructor(host: PartsDependencies) {
+    const { options, storage, recovered, logger, core, push, changed } = host
+    const { clock } = options
+    const replica = () => core.replica
+    const afterLoop = (callback: () => void) => clock.afterLoop(callback)
     const [access, authenticator] = [accessOf(options), new Authenticator(schemesOf(options))]
-    this.symptoms = new Symptoms(options.clock)
-    this.roles = new RoleHistory(options.clock)
-    const meters = options.metrics ? new Meters(options.clock) : undefined
+    this.logger = logger
+    this.access = access
+    this.stop = host.stop
+    this.#onStatusChanged = host.statusChanged
+    this.#leaderLog = new LeaderLog(logger)
+    this.symptoms = new Symptoms(clock)
+    this.roles = new RoleHistory(clock)
+    const meters = options.metrics ? new Meters(clock) : undefined
     this.meters = meters
-    this.audit = new Audit({
-      peer: options.id,
-      access,
-      listener: options.audit,
-      wall: () => options.clock.wall(),
-      logger: logger,
-    })
-    this.rootAccess = new RootAccess({
-      access,
-      authenticator,
-      audit: this.audit,
-      rootAcl: () => owner.replica().tree.get('/')!.acl,
-    })
-    const { replica } = owner
+    const audit = new Audit({ peer: options.id, access, listener: options.audit, wall: () => clock.wall(), logger })
+    this.audit = audit
+    this.rootAccess = new RootAccess({ access, authenticator, audit, rootAcl: () => replica().tree.get('/')!.acl })
     this.past = storage.znodeHistory && new ZnodePast({ store: () => storage.znodeHistory!, replica, access })
     this.feeds = new SubtreeFeeds({
       storage,
-      replica: owner.replica,
-      log: owner.loggedHistory,
+      replica,
+      log: () => core.log,
       logGrown: () => this.log.grown(),
-      afterLoop: callback => options.clock.afterLoop(callback),
+      afterLoop,
       push,
       access,
       logger,
     })
     const backups = new BackupService({
       ensemble: options.ensemble,
-      clock: options.clock,
+      clock,
       logger,
       access,
       permits: ({ identities, address }) => this.rootAccess.refusalOf('backup', identities, address) === undefined,
       checkpoint: () => this.checkpointer.take().then(() => storage.readSnapshot()),
     })
+    const upgrade = () => reportUpgrade(options.id, core.status, this.links.state)
     this.channels = new LocalChannels({
-      peerReads: {
-        backups,
-        upgrade: owner.upgrade,
-        inspect: owner.inspect,
-        afterLoop: next => options.clock.afterLoop(next),
-      },
+      peerReads: { backups, upgrade, inspect: host.inspect, afterLoop },
       followSubtree: (...feed) => this.feeds.follow(...feed),
       past: this.past,
-      offer: input => owner.offer(screened(input, options)),
+      offer: input => host.offer(screened(input, options)),
       push,
-      clock: options.clock,
-      heldUntil: session => owner.heldUntil(session),
-      lookUp: (client, request) => owner.lookUp(client, request),
-      logger: logger,
+      clock,
+      heldUntil: host.heldUntil,
+      lookUp: host.lookUp,
+      logger,
       dataBytesMax: options.protocol.dataBytesMax,
-      audit: this.audit,
+      audit,
       authenticator,
       enforceAuthSchemes: options.enforceAuthSchemes,
     })
     watchHistory(recovered, { storage, logger, input: push, symptoms: this.symptoms })
     this.checkpointer = new Checkpointer({
-      clock: options.clock,
+      clock,
       storage,
       input: input => {
         if (input.kind === 'checkpointed') meters?.log.checkpointed()
@@ -172,14 +153,14 @@ export class PeerParts {
     this.links = new Links({
       options,
       incarnation: recovered.identity.place ?? recovered.identity.incarnation,
-      logger: logger,
+      logger,
       members: recovered.members,
       storage,
       listCommitted: () => push({ kind: 'listCommitted' }),
       linked: (peer, link, protocol) => push({ kind: 'linked', peer, link, protocol }),
       unlinked: (peer, link) => {
         this.snapshots.linkClosed(link)
-        this.history.linkClosed(link)
+        this.logSender.linkClosed(link)
         push({ kind: 'unlinked', peer, link })
       },
       message: (link, message) => push({ kind: 'message', link, message }),
@@ -188,7 +169,7 @@ export class PeerParts {
         chunk: (link, bytes) => this.snapshots.chunk(link, bytes),
         end: link => this.snapshots.end(link),
       },
-      changed: () => owner.changed(),
+      changed,
     })
     this.snapshots = new SnapshotReceiver({
       storage,
@@ -196,7 +177,7 @@ export class PeerParts {
       pause: link => this.links.pause(link),
       resume: link => this.links.resume(link),
     })
-    this.history = new HistorySender({
+    this.logSender = new HistorySender({
       storage,
       send: (link, message) => this.links.stream(link, message),
       drained: link => this.links.drained(link),
@@ -205,8 +186,8 @@ export class PeerParts {
       input: push,
     })
     const probe = options.poolProbe ?? systemPoolProbe()
-    this.commits = new CommitWatch({ clock: options.clock, probe, logger: logger })
-    this.stalls = new StallWatch({ clock: options.clock, logger, probe, protocol: options.protocol })
+    this.commits = new CommitWatch({ clock, probe, logger })
+    this.stalls = new StallWatch({ clock, logger, probe, protocol: options.protocol })
     this.log = new LogWriter({
       storage,
       writing: group => {
@@ -228,37 +209,22 @@ export class PeerParts {
     this.space = new DiskSpace({
       freeBytes: storage.freeBytes?.bind(storage),
       volumeBytes: storage.volumeBytes?.bind(storage),
-      clock: options.clock,
-      logger: logger,
+      clock,
+      logger,
       input: push,
-      changed: () => owner.changed(),
+      changed,
       freeBytesMin: options.diskFreeBytesMin,
     })
-    const leaderLog = new LeaderLog(logger)
-    this.alarm = new Alarm(options.clock, () => push({ kind: 'tick' }))
-    this.ports = {
-      links: this.links,
-      log: this.log,
-      checkpointer: this.checkpointer,
-      history: this.history,
-      channels: this.channels,
-      feeds: this.feeds,
-      past: this.past,
-      logger: logger,
-      audit: this.audit,
-      spans: this.spans,
-      meters,
-      statusChanged: status => {
-        this.channels.serving(status.serving, status.confirming)
-        this.feeds.serving(status.serving)
-        if (status.serving) this.checkpointer.review()
-        this.links.follow(status)
-        leaderLog.statusChanged(status)
-        this.roles.statusChanged(status)
-        owner.statusChanged(status)
-      },
-      wakeAt: at => this.alarm.set(at),
-      stop: error => owner.stop(error),
-    }
+    this.alarm = new Alarm(clock, () => push({ kind: 'tick' }))
+  }
+
+  statusChanged(status: PeerStatus): void {
+    this.channels.serving(status.serving, status.confirming)
+    this.feeds.serving(status.serving)
+    if (status.serving) this.checkpointer.review()
+    this.links.follow(status)
+    this.#leaderLog.statusChanged(status)
+    this.roles.statusChanged(status)
+    this.#onStatusChanged()
   }
 }

@@ -30,7 +30,7 @@ import type { MetricsOptions } from './metrics/metrics-options.js'
 import { MetricsReader } from './metrics/metrics-reader.js'
 import { certificateChanges } from './options/client-tls-options.js'
 import type { ResolvedPeerOptions } from './options/peer-options.js'
-import { PeerClass } from './peer-class.js'
+import { PeerClass, peerMembers } from './peer-class.js'
 import type { PortAddress, RunningPeer } from './running-peer.js'
 import { offerInspection } from './status/peer-inspection.js'
 import type { MemberReport, StatusReport } from './status/status-report.js'
@@ -325,6 +325,8 @@ export class OpenedPeer extends PeerClass {
   }
 }
 
+type Declared = Exclude<keyof OpenedPeer, 'view'>
+peerMembers satisfies Record<Declared, string> & Record<Exclude<keyof typeof peerMembers, Declared>, never>
 fillKnownClass(PeerClass, OpenedPeer)
 
 function sameMembers(a: readonly MemberReport[], b: readonly MemberReport[]): boolean {

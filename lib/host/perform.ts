@@ -7,6 +7,7 @@ import type { PeerStatus } from '../core/peer-status.js'
 import { unreachable } from '../model/invariant.js'
 import type { Logger } from '../platform/logger.js'
 import type { LeaderSpans } from '../platform/tracing/leader-spans.js'
+import type { Alarm } from './alarm.js'
 import type { Audit } from './clients/audit.js'
 import type { LocalChannels } from './clients/local-channel.js'
 import type { SubtreeFeeds } from './feeds/subtree-feeds.js'
@@ -19,11 +20,11 @@ import type { Meters } from './metrics/meters.js'
 
 type Stop = Extract<Effect, { readonly kind: 'stop' }>
 
-export interface PerformPorts {
+export interface EffectTargets {
   readonly links: Pick<Links, 'send' | 'disconnect'>
   readonly log: Pick<LogWriter, 'submit'>
   readonly checkpointer: Pick<Checkpointer, 'submit'>
-  readonly history: Pick<HistorySender, 'sendHistory' | 'sendSnapshot'>
+  readonly logSender: Pick<HistorySender, 'sendHistory' | 'sendSnapshot'>
   readonly channels: Pick<LocalChannels, 'perform'>
   readonly feeds: Pick<SubtreeFeeds, 'followed' | 'applied'>
   /** Undefined without `historyKept`. */
@@ -34,12 +35,12 @@ export interface PerformPorts {
   /** Undefined with `metrics: false`. */
   readonly meters: Meters | undefined
   readonly statusChanged: (status: PeerStatus) => void
-  readonly wakeAt: (monotonicMs: number) => void
+  readonly alarm: Pick<Alarm, 'set'>
   readonly stop: (error: Stop['error']) => void
 }
 
-export function perform(effect: Effect, ports: PerformPorts): void {
-  const { meters } = ports
+export function perform(effect: Effect, targets: EffectTargets): void {
+  const { meters } = targets
   switch (effect.kind) {
     case 'reply':
       meters?.requests.answered(
@@ -47,79 +48,79 @@ export function perform(effect: Effect, ports: PerformPorts): void {
         effect.cxid,
         effect.response.kind === 'error' ? effect.response.code : undefined,
       )
-      ports.channels.perform(effect)
+      targets.channels.perform(effect)
       return
     case 'fail':
       meters?.requests.answered(effect.client, effect.cxid, effect.code)
-      ports.channels.perform(effect)
+      targets.channels.perform(effect)
       return
     case 'notify':
       meters?.requests.notified()
-      ports.channels.perform(effect)
+      targets.channels.perform(effect)
       return
     case 'attached':
     case 'detachClient':
-      ports.channels.perform(effect)
+      targets.channels.perform(effect)
       return
     case 'send':
       if (effect.message.kind === 'diff') meters?.roles.giving('diff')
-      ports.links.send(effect.link, effect.message)
+      targets.links.send(effect.link, effect.message)
       return
     case 'append':
       meters?.log.appending(effect.op, effect.proposals)
-      ports.log.submit(effect)
+      targets.log.submit(effect)
       return
     case 'truncate':
     case 'installSnapshot':
       meters?.roles.taking(effect.kind === 'truncate' ? 'truncate' : 'snapshot')
-      ports.log.submit(effect)
+      targets.log.submit(effect)
       return
     case 'saveEpochs':
-      ports.log.submit(effect)
+      targets.log.submit(effect)
       return
     case 'checkpoint':
       meters?.log.checkpointing()
-      ports.checkpointer.submit(effect)
+      targets.checkpointer.submit(effect)
       return
     case 'sendHistory':
-      ports.history.sendHistory(effect)
+      targets.logSender.sendHistory(effect)
       return
     case 'sendSnapshot':
       meters?.roles.giving('snapshot')
-      ports.history.sendSnapshot(effect)
+      targets.logSender.sendSnapshot(effect)
       return
     case 'disconnect':
-      ports.links.disconnect(effect.link, effect.reason)
+      targets.links.disconnect(effect.link, effect.reason)
       return
     case 'wakeAt':
-      ports.wakeAt(effect.at)
+      targets.alarm.set(effect.at)
       return
     case 'statusChanged':
       meters?.roles.statusChanged(effect.status)
-      ports.statusChanged(effect.status)
+      targets.statusChanged(effect.status)
       return
     case 'report':
-      ports.logger[effect.level](effect.message)
+      targets.logger[effect.level](effect.message)
       return
     case 'audit':
-      ports.audit.decided(effect.event)
+      targets.audit.decided(effect.event)
       return
     case 'spanBegan':
     case 'spanEnded':
-      ports.spans.perform(effect)
+      targets.spans.perform(effect)
       return
     case 'followed':
-      ports.feeds.followed(effect.replaced)
-      if (effect.replaced) ports.past?.restart()
+      targets.feeds.followed(effect.replaced)
+      if (effect.replaced) targets.past?.restart()
       return
     case 'applied':
-      ports.feeds.applied(effect)
+      targets.feeds.applied(effect)
       return
     case 'replaced':
-      ports.past?.add(effect.states)
+      targets.past?.add(effect.states)
       return
     case 'stop':
-      ports.stop(effect.error)
+      targets.stop(effect.error)
       return
     default:
       unreachable(effect)

@@ -14,8 +14,8 @@ import type { Reading } from './metrics/readings.js'
 import type { ResolvedPeerOptions } from './options/peer-options.js'
 import type { PeerHost } from './peer-host.js'
 import { reportHealth } from './status/health-report.js'
-import { type Inspected, inspect, type Question } from './status/inspector.js'
-import { isServing, reportStatus, type StatusReport } from './status/status-report.js'
+import type { Inspected, Question } from './status/peer-inspection.js'
+import { reportStatus, type StatusReport } from './status/status-report.js'
 
 export interface PortAddress {
   readonly host: string
@@ -94,7 +94,7 @@ export class LocalPeer implements RunningPeer {
   }
 
   channel(identities: Identities | undefined): Channel {
-    return this.host.parts.channels.channel({ identities })
+    return this.host.channel({ identities })
   }
 
   async replaceCertificates(changes: CertificateChanges): Promise<void> {
@@ -104,7 +104,7 @@ export class LocalPeer implements RunningPeer {
   }
 
   status(): StatusReport {
-    return reportStatus(this.host, this.#options)
+    return reportStatus(this.host)
   }
 
   reported(): StatusReport {
@@ -112,11 +112,11 @@ export class LocalPeer implements RunningPeer {
   }
 
   health(): Health {
-    return reportHealth(this.host, this.#options)
+    return reportHealth(this.host)
   }
 
   inspect(question: Question): Inspected {
-    return inspect(this.host, this.#options, question)
+    return this.host.inspect(question)
   }
 
   readings(): Promise<readonly Reading[]> {
@@ -124,7 +124,7 @@ export class LocalPeer implements RunningPeer {
   }
 
   isServing(): boolean {
-    return isServing(this.host)
+    return this.host.isServing()
   }
 
   onChange(listener: (status: StatusReport) => void): () => void {

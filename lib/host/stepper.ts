@@ -1,69 +1,138 @@
 /**
- * Steps the core through the inputs that wait, and performs the effects of each step before the next.
+ * Runs the core in batches. A batch steps the queued inputs and performs the effects of each step before the next.
  *
- * - The clock is read at the beginning and after every STEPS_PER_CLOCK steps.
- * - It gives up after TURN_MS_MAX, so that I/O and timers go on.
+ * - A batch runs in a microtask. After BATCHES_PER_LOOP batches, the next one waits for I/O and timers.
+ * - A batch yields to I/O and timers after BATCH_MS_MAX.
+ * - The clock is read at the start of a batch and after every STEPS_PER_CLOCK steps.
  */
-import type { Now } from '../core/input.js'
+import type { Input, Now } from '../core/input.js'
 import type { Clock } from '../platform/clock.js'
-import type { Inbox } from './inbox.js'
-import type { PeerParts } from './peer-parts.js'
-import { perform } from './perform.js'
+import { Inbox } from './inbox.js'
+import { type EffectTargets, perform } from './perform.js'
+import type { StallWatch } from './status/stall-watch.js'
 import type { SteppedCore } from './stepped-core.js'
 
-export interface StepperPorts {
-  readonly core: SteppedCore
-  readonly inbox: Inbox
-  readonly parts: PeerParts
-  readonly clock: Pick<Clock, 'now' | 'wall'>
-  /** The process has stood still, which the status shows. */
+interface StepperDependencies {
+  readonly core: Pick<SteppedCore, 'step'>
+  readonly clock: Pick<Clock, 'now' | 'wall' | 'afterLoop'>
+  /** Read for each batch, since the parts are created after the stepper. */
+  readonly parts: () => EffectTargets & { readonly stalls: Pick<StallWatch, 'take'> }
   readonly stalled: () => void
+  /** Flushes what the batch has produced. */
+  readonly batchEnded: () => void
+  readonly failed: (error: unknown) => void
 }
 
+const BATCHES_PER_LOOP = 64
+const BATCH_MS_MAX = 10
 const STEPS_PER_CLOCK = 64
-const TURN_MS_MAX = 10
+/** A look-up outside a batch counts as this fraction of a batch. */
+const LOOK_UP_COST = 1 / 16
 
 export class Stepper {
-  readonly #ports: StepperPorts
+  readonly #dependencies: StepperDependencies
+  readonly #inbox = new Inbox()
+  #scheduled = false
+  #running = false
   #stopped = false
+  #batchesThisLoop = 0
 
-  constructor(ports: StepperPorts) {
-    this.#ports = ports
+  constructor(dependencies: StepperDependencies) {
+    this.#dependencies = dependencies
   }
 
-  /** No further effect is performed, also of the present step. */
+  get stopped(): boolean {
+    return this.#stopped
+  }
+
+  get congested(): boolean {
+    return this.#inbox.congested
+  }
+
+  push(input: Input): void {
+    if (this.#stopped) return
+    this.#inbox.push(input)
+    this.#schedule()
+  }
+
+  /** For client requests. False if the inbox is full or the peer has stopped. */
+  offer(input: Input): boolean {
+    const accepted = !this.#stopped && this.#inbox.offer(input)
+    if (accepted) this.#schedule()
+    return accepted
+  }
+
+  /** False inside a batch, after `stop`, and when I/O and timers must run first. */
+  mayLookUp(): boolean {
+    if (this.#stopped || this.#running || this.#batchesThisLoop >= BATCHES_PER_LOOP) return false
+    this.#batchesThisLoop += LOOK_UP_COST
+    return true
+  }
+
+  /** Drops the queued inputs and the remaining effects of the current step. */
   stop(): void {
     this.#stopped = true
+    this.#inbox.clear()
   }
 
-  /** Returns true if the time is up and inputs still wait. */
-  stepAll(): boolean {
-    const { core, inbox, parts } = this.#ports
+  #schedule(): void {
+    if (this.#scheduled) return
+    this.#scheduled = true
+    if (this.#batchesThisLoop++ < BATCHES_PER_LOOP) queueMicrotask(this.#run)
+    else this.#dependencies.clock.afterLoop(this.#runAfterLoop)
+  }
+
+  readonly #runAfterLoop = (): void => {
+    this.#batchesThisLoop = 0
+    this.#run()
+  }
+
+  readonly #run = (): void => {
+    this.#scheduled = false
+    if (this.#stopped) return
+    this.#running = true
+    try {
+      this.#stepAll()
+      if (!this.#stopped) this.#dependencies.batchEnded()
+    } catch (error) {
+      this.#dependencies.failed(error)
+    } finally {
+      this.#running = false
+    }
+  }
+
+  #stepAll(): void {
+    const { core, clock } = this.#dependencies
+    const parts = this.#dependencies.parts()
+    const inbox = this.#inbox
     let now = this.#now()
-    const deadline = now.monotonic + TURN_MS_MAX
+    const deadline = now.monotonic + BATCH_MS_MAX
     let steps = 0
     for (let input = inbox.take(); input !== undefined; input = inbox.take()) {
       parts.meters?.requests.stepping(input)
       for (const effect of core.step(input, now)) {
-        perform(effect, parts.ports)
-        if (this.#stopped) return false
+        perform(effect, parts)
+        if (this.#stopped) return
       }
       if (++steps % STEPS_PER_CLOCK !== 0) continue
       now = this.#now()
-      if (now.monotonic >= deadline && inbox.length > 0) return true
+      if (now.monotonic < deadline || inbox.length === 0) continue
+      this.#scheduled = true
+      clock.afterLoop(this.#runAfterLoop)
+      return
     }
-    return false
   }
 
-  /** If this process stood still until now, the core hears of that before anything else (C20). */
+  /** If this process has just stalled, the core gets that input before any other (C20). */
   #now(): Now {
-    const { clock, inbox, parts } = this.#ports
+    const { clock, parts, stalled } = this.#dependencies
+    const { stalls, meters } = parts()
     const monotonic = clock.now()
-    const stall = parts.stalls.take(monotonic)
-    parts.meters?.timeIs(monotonic, stall !== undefined)
+    const stall = stalls.take(monotonic)
+    meters?.timeIs(monotonic, stall !== undefined)
     if (stall !== undefined) {
-      inbox.putFirst(stall)
-      this.#ports.stalled()
+      this.#inbox.putFirst(stall)
+      stalled()
     }
     return { monotonic, wall: clock.wall() }
   }

@@ -12,9 +12,9 @@ import type { RareReport } from '../../core/pipeline/rare-report.js'
 import type { ErrorCode } from '../../model/errors.js'
 import type { ClientId, SessionId } from '../../model/ids.js'
 import { type AuthRequest, type ClientRequest, isLookUp, type LookUpRequest } from '../../model/messages/request.js'
-import { requestRefusal } from '../../model/messages/request-check.js'
+import { isIdentities, requestRefusal, utf8Bytes } from '../../model/messages/request-check.js'
 import type { ResponseAt } from '../../model/messages/response.js'
-import type { Identities } from '../../model/tree/acl.js'
+import { IDENTITIES_MAX, IDENTITY_BYTES_MAX, type Identities, joinedIdentities } from '../../model/tree/acl.js'
 import type { ConnectionInfo } from '../../platform/auth/auth-scheme.js'
 import type { Authenticator } from '../../platform/auth/authenticator.js'
 import type { ClientClock } from '../../platform/clock.js'
@@ -24,7 +24,6 @@ import type { SubtreeFeeds } from '../feeds/subtree-feeds.js'
 import type { ZnodePast } from '../feeds/znode-history.js'
 import type { Audit } from './audit.js'
 import { type PeerReadPorts, PeerReads, peerPathOf } from './peer-reads.js'
-import { provedIdentities } from './proved-identities.js'
 
 export type ClientEffect = Extract<Effect, { readonly kind: 'attached' | 'reply' | 'fail' | 'notify' | 'detachClient' }>
 export type Serving = { readonly kind: 'serving'; readonly serving: boolean; readonly confirming: boolean }
@@ -235,4 +234,33 @@ export class LocalAttachment implements ChannelAttachment {
         return
     }
   }
+}
+
+interface Proved {
+  readonly identities: Identities
+  /** The new identities together with the client's earlier ones. */
+  readonly all: Identities
+}
+
+/**
+ * Verifies an `auth` request. The number and size of identities are bounded, since every request carries them (R2).
+ * AUTH_FAILED: the credentials are invalid. IDENTITY_LIMIT: the client would have too many identities.
+ */
+function provedIdentities(
+  authenticator: Pick<Authenticator, 'authenticate'>,
+  { scheme, auth }: AuthRequest,
+  known: Identities,
+  { address, proved }: ConnectionInfo,
+): Proved | 'AUTH_FAILED' | 'IDENTITY_LIMIT' {
+  if (typeof scheme !== 'string' || !(auth instanceof Uint8Array)) return 'AUTH_FAILED'
+  const identities = authenticator.authenticate(scheme, auth, { address, ...(proved && { proved }) })
+  // A custom scheme can return anything.
+  if (!isIdentities(identities)) return 'AUTH_FAILED'
+  const all = joinedIdentities(known, identities)
+  return all.length > known.length && exceedsLimits(all) ? 'IDENTITY_LIMIT' : { identities, all }
+}
+
+function exceedsLimits(all: Identities): boolean {
+  const bytes = all.reduce((sum, { scheme, id }) => sum + utf8Bytes(scheme) + utf8Bytes(id), 0)
+  return all.length > IDENTITIES_MAX || bytes > IDENTITY_BYTES_MAX
 }

@@ -11,7 +11,7 @@ import { type Identities, TRUSTED } from '../../model/tree/acl.js'
 import { isZxid } from '../../model/zxid.js'
 import type { ConnectionInfo } from '../../platform/auth/auth-scheme.js'
 import { ipIdentities } from '../../platform/auth/ip.js'
-import { DepartingClients } from './departing-clients.js'
+import type { ClientClock } from '../../platform/clock.js'
 import {
   type AttachmentPorts,
   type Caller,
@@ -139,4 +139,36 @@ export class LocalChannels {
 function isSound({ timeoutMs, resume, lastZxidSeen }: AttachOptions): boolean {
   if (!Number.isSafeInteger(timeoutMs) || !isZxid(lastZxidSeen)) return false
   return resume === undefined || (isSessionId(resume.session) && resume.password instanceof Uint8Array)
+}
+
+/**
+ * The embedded clients that a closing peer waits for. Their sessions cannot move to another peer, so each client closes
+ * its own. Their ephemeral znodes are then deleted at once, without waiting for the sessions to expire.
+ */
+class DepartingClients {
+  readonly #clock: ClientClock
+  readonly #clients = new Set<ClientId>()
+  #allLeft: () => void = () => undefined
+
+  constructor(clock: ClientClock) {
+    this.#clock = clock
+  }
+
+  /** Resolves with the elapsed time when all of these clients have detached, or after `limitMs`. */
+  wait(clients: Iterable<ClientId>, limitMs: number): Promise<number> {
+    for (const client of clients) this.#clients.add(client)
+    if (this.#clients.size === 0) return Promise.resolve(0)
+    const since = this.#clock.now()
+    return new Promise(resolve => {
+      const cancel = this.#clock.schedule(limitMs, () => resolve(limitMs))
+      this.#allLeft = () => {
+        cancel()
+        resolve(Math.min(this.#clock.now() - since, limitMs))
+      }
+    })
+  }
+
+  left(client: ClientId): void {
+    if (this.#clients.delete(client) && this.#clients.size === 0) this.#allLeft()
+  }
 }

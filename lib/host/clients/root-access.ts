@@ -26,7 +26,11 @@ export interface Proof {
   readonly address: string
 }
 
-const EACH = [Permission.READ, Permission.WRITE, Permission.CREATE, Permission.DELETE, Permission.ADMIN]
+const PERMISSIONS = [Permission.READ, Permission.WRITE, Permission.CREATE, Permission.DELETE, Permission.ADMIN]
+
+export function permitsAll(access: Pick<Access, 'permits'>, acl: Acl, identities: Identities): boolean {
+  return PERMISSIONS.every(permission => access.permits(acl, identities, permission))
+}
 
 export class RootAccess {
   readonly #ports: RootAccessPorts
@@ -47,7 +51,7 @@ export class RootAccess {
     address: string | undefined,
   ): 'AUTH_FAILED' | 'NO_AUTH' | undefined {
     const { access, audit, rootAcl } = this.#ports
-    const may = EACH.every(permission => access.permits(rootAcl(), identities, permission))
+    const may = permitsAll(access, rootAcl(), identities)
     const refusal = identities.length === 0 ? 'AUTH_FAILED' : may ? undefined : 'NO_AUTH'
     audit.administered(operation, refusal ?? 'OK', identities, address)
     return refusal

@@ -90,3 +90,9 @@ type MetricType = 'gauge' | 'counter' | 'histogram' | 'summary'
 export type MetricName<Type extends MetricType = MetricType> = {
   [Name in keyof typeof catalog]: (typeof catalog)[Name][0] extends Type ? Name : never
 }[keyof typeof catalog]
+
+/** The label names that vivarium uses. An application's labels must differ from them. */
+export const OWN_LABELS = [
+  ...(['cause', 'code', 'ensemble', 'id', 'kind', 'le', 'member', 'method'] as const),
+  ...(['operation', 'part', 'quantile', 'reason', 'role', 'station', 'thread'] as const),
+] as const

@@ -1,6 +1,5 @@
 /** What `peer.metrics()` gives: plain data that survives JSON, with the types and names of Prometheus. */
-import type { MetricName } from './catalog.js'
-import type { OWN_LABELS } from './metrics-options.js'
+import type { MetricName, OWN_LABELS } from './catalog.js'
 
 export type MetricLabels = Readonly<Record<string, string>>
 

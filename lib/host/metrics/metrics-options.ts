@@ -1,5 +1,6 @@
 /** The options of `peer.metrics()` and `metricsHandler()`, and their checks. */
 import { ZooKeeperError } from '../../model/errors.js'
+import { OWN_LABELS } from './catalog.js'
 import type { MetricLabels } from './metric.js'
 
 export interface MetricsOptions {
@@ -18,11 +19,8 @@ export interface MetricsOptions {
 const LABELS_MAX = 16
 const VALUE_LENGTH_MAX = 1024
 const NAME = /^[a-zA-Z]\w{0,63}$/
-/** The labels that samples have already. */
-export const OWN_LABELS = [
-  ...(['cause', 'code', 'ensemble', 'id', 'kind', 'le', 'member', 'method'] as const),
-  ...(['operation', 'part', 'quantile', 'reason', 'role', 'station', 'thread'] as const),
-] as const
+
+export { OWN_LABELS }
 
 /** Throws BAD_OPTIONS with every complaint. */
 export function checkMetricsOptions(options: MetricsOptions, known: readonly string[]): void {

@@ -10,7 +10,9 @@ import { votersOf } from '../../model/members/ensemble-config.js'
 import type { HistorySummary } from '../../model/messages/log-summary.js'
 import type { Zxid } from '../../model/zxid.js'
 import type { Clock } from '../../platform/clock.js'
-import type { PeerHost } from '../peer-host.js'
+import type { Logger } from '../../platform/logger.js'
+import { leaderFigures, leaderGauges, peerFigures, peerGauges } from '../status/peer-figures.js'
+import type { StatusSource } from '../status/status-source.js'
 import { type Reading, value } from './readings.js'
 import { PatientRead } from './timed-read.js'
 
@@ -21,7 +23,7 @@ export interface PortCounts {
 }
 
 export interface PeerReadingsPorts {
-  readonly host: PeerHost
+  readonly host: StatusSource & { readonly logger: Logger }
   readonly clock: Pick<Clock, 'now' | 'schedule'>
   /** Undefined without a client port. */
   readonly port: () => PortCounts | undefined
@@ -44,10 +46,10 @@ export class PeerReadings {
 
   /** Never rejects. A peer that has ended gives no readings. */
   async read(): Promise<readonly Reading[]> {
-    const { lifecycle, parts } = this.#ports.host
+    const { lifecycle, monitors } = this.#ports.host
     const files = lifecycle.ended ? [] : await this.#files.read()
     if (lifecycle.ended) return []
-    return [...(files ?? []), ...this.#gauges(), ...this.#leadership(), ...(parts.meters?.read() ?? [])]
+    return [...(files ?? []), ...this.#gauges(), ...this.#leadership(), ...(monitors.meters?.read() ?? [])]
   }
 
   async #measureFiles(): Promise<Reading[]> {
@@ -67,19 +69,12 @@ export class PeerReadings {
 
   *#gauges(): Generator<Reading> {
     const { host, clock } = this.#ports
-    const { replica, counts, status } = host.core
-    const { space } = host.parts
-    // ZooKeeper has its root under two names, and counts both.
-    yield value('zk_znode_count', replica.tree.size + 1)
-    yield value('zk_ephemerals_count', replica.tree.ephemerals.count)
-    yield value('zk_approximate_data_size', replica.tree.bytes)
-    yield value('zk_watch_count', counts.watches)
-    yield value('zk_global_sessions', replica.sessions.size)
-    yield value('zk_local_sessions', counts.localSessions)
-    yield value('zk_num_alive_connections', counts.clients)
-    yield value('zk_outstanding_requests', counts.outstanding)
-    yield value('zk_uptime', Math.floor(clock.now() - this.#openedAt))
-    yield value('zk_quorum_size', votersOf(status.appliedList).size)
+    const { space } = host.monitors
+    const figures = peerFigures(host, clock.now() - this.#openedAt)
+    for (const [name, figure] of peerGauges(figures)) yield value(`zk_${name}`, figure)
+    yield value('zk_num_alive_connections', figures.clients)
+    yield value('zk_outstanding_requests', figures.outstanding)
+    yield value('zk_quorum_size', figures.quorumSize)
     if (space.freeBytes !== undefined) {
       yield value('vivarium_disk_free_bytes', space.freeBytes)
       yield value('vivarium_disk_free_min_bytes', space.freeBytesMin)
@@ -92,22 +87,15 @@ export class PeerReadings {
   }
 
   *#leadership(): Generator<Reading> {
-    const { core, parts } = this.#ports.host
-    const { leadership, status } = core
+    const { host, clock } = this.#ports
+    const { leadership, status, log } = host.core
     if (leadership === undefined) return
-    const sizes = parts.proposalSizes.of(status.epoch)
-    yield value('zk_learners', leadership.learners.length)
-    yield value('zk_synced_followers', leadership.followers)
-    yield value('zk_synced_observers', leadership.observers)
-    yield value('zk_pending_syncs', leadership.pendingSyncs)
-    yield value('zk_leader_uptime', Math.floor(this.#ports.clock.now() - leadership.since))
-    yield value('zk_last_proposal_size', sizes.last)
-    yield value('zk_min_proposal_size', sizes.min)
-    yield value('zk_max_proposal_size', sizes.max)
+    const figures = leaderFigures(host, leadership.learners.length, clock.now())
+    for (const [name, figure] of leaderGauges(figures)) yield value(`zk_${name}`, figure)
     const voters = votersOf(status.appliedList)
     for (const { peer, acked } of leadership.learners)
       if (voters.has(peer))
-        yield value('vivarium_member_lag_transactions', entriesAfter(acked, core.log), { member: String(peer) })
+        yield value('vivarium_member_lag_transactions', entriesAfter(acked, log), { member: String(peer) })
   }
 }
 

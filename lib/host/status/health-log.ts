@@ -5,13 +5,14 @@
  * - One peer speaks about another member: the leader. About the leader, the member with the smallest id speaks.
  * - A cause that its own part logs at once is left out.
  */
+
+import type { PeerStatus } from '../../core/peer-status.js'
 import type { Health, HealthCause, HealthCode } from '../../model/health-causes.js'
 import type { Logger } from '../../platform/logger.js'
-import type { ResolvedPeerOptions } from '../options/peer-options.js'
-import type { Endpoint, PeerHost } from '../peer-host.js'
+import type { Link } from '../links/link.js'
 import { reportHealth, silentAfterMs } from './health-report.js'
-import { callRoll } from './peer-probe.js'
 import { reportStatus, type StatusReport } from './status-report.js'
+import type { StatusSource } from './status-source.js'
 
 const LOOK_MS = 500
 const GONE_AFTER_MS = 1000
@@ -114,16 +115,18 @@ function speakerOn(member: number, { status: { leader, members } }: HealthLook):
   return Math.min(...members.filter(({ id, connected }) => connected && id !== leader).map(({ id }) => id))
 }
 
+type Host = StatusSource & { readonly logger: Logger; readonly links: { readonly all: readonly Link[] } }
+
 /** The looks of one peer, until it begins to close. That is its last line. */
-export function healthLog(host: PeerHost, options: ResolvedPeerOptions): Endpoint {
+export function healthLog(host: Host, options: Pick<StatusSource['options'], 'clock' | 'protocol'>) {
   const log = new HealthLog(host.logger)
   let cancel: (() => void) | undefined
   const look = (): void => {
     cancel = options.clock.schedule(LOOK_MS, look)
-    const [now, askAfterMs] = [options.clock.now(), silentAfterMs(options) / 2]
-    callRoll({ status: host.core.status, links: host.parts.links.all, now, lookMs: LOOK_MS, askAfterMs })
-    const { causes } = reportHealth(host, options)
-    log.look(now, { causes, status: reportStatus(host, options), logged: host.parts.commits.warned })
+    const now = options.clock.now()
+    probePeers(host.core.status, host.links.all, now, silentAfterMs(options) / 2)
+    const { causes } = reportHealth(host)
+    log.look(now, { causes, status: reportStatus(host), logged: host.monitors.commits.warned })
   }
   return {
     open: async () => {
@@ -135,5 +138,32 @@ export function healthLog(host: PeerHost, options: ResolvedPeerOptions): Endpoin
       cancel?.()
       cancel = undefined
     },
+  }
+}
+
+const PROBES_SINCE_PROTOCOL = 5
+/** A reply looks like a probe. A peer that sent either within this time does not reply, so the exchange ends. */
+const ECHO_MS = 2000
+
+/**
+ * Lets a learner whose leader is silent find out whether the other members are reachable.
+ *
+ * - Both the probe and its reply repeat the sender's last election notification, which is a no-op for the other core.
+ * - Nothing is sent while the leader responds. TCP keep-alive detects a dead machine only on an idle connection.
+ * - Only `health()` depends on the replies. Members below protocol 5 do not reply, and are not probed.
+ */
+function probePeers(
+  { role, phase, leader }: PeerStatus,
+  links: readonly Link[],
+  now: number,
+  probeAfterMs: number,
+): void {
+  if (role === 'leading' || phase !== 'broadcast') return
+  const missesLeader = links.some(link => link.peer === leader && link.silentMs(now) >= probeAfterMs)
+  for (const link of links) {
+    if (link.peer === leader || link.protocolHighest < PROBES_SINCE_PROTOCOL) continue
+    const silentMs = link.silentMs(now)
+    if (missesLeader && (link.owesAnswer || silentMs >= probeAfterMs)) link.ask(now)
+    else if (link.hasAnswered && silentMs < LOOK_MS && now - link.repeatedAt > ECHO_MS) link.repeatNotification(now)
   }
 }

@@ -12,39 +12,39 @@ import { failure, type Health, type HealthCause, healthOf, obstacle, remark } fr
 import type { PeerId } from '../../model/ids.js'
 import { votersOf } from '../../model/members/ensemble-config.js'
 import { displaced } from '../links/link-errors.js'
-import type { ResolvedPeerOptions } from '../options/peer-options.js'
-import type { PeerHost } from '../peer-host.js'
 import { linkCauses } from './link-causes.js'
 import { reportStatus, type StatusReport } from './status-report.js'
+import type { StatusSource } from './status-source.js'
 
 /** A member is silent after four missed pings, but not before a busy machine could have answered. */
 const SILENT_TICKS = 2
 const SILENT_MS_MIN = 2000
 
-export function silentAfterMs({ protocol }: ResolvedPeerOptions): number {
+export function silentAfterMs({ protocol }: Pick<StatusSource['options'], 'protocol'>): number {
   return Math.max(SILENT_TICKS * protocol.tickMs, SILENT_MS_MIN)
 }
 
-export function reportHealth(host: PeerHost, options: ResolvedPeerOptions): Health {
-  const status = reportStatus(host, options)
-  const blocking = obstacleOf(status, host, options)
+export function reportHealth(host: StatusSource): Health {
+  const status = reportStatus(host)
+  const blocking = blockingCause(status, host)
   return healthOf([
     ...(blocking === undefined ? [] : [blocking]),
-    ...remarksOnVoters(status, host, options),
-    ...remarksOnLinks(status, host, options),
-    ...remarksOnPeer(status, host, options),
+    ...voterWarnings(status, host),
+    ...linkWarnings(status, host),
+    ...peerWarnings(status, host),
   ])
 }
 
 /** Why the peer does not serve. The first cause that holds counts. */
-function obstacleOf(status: StatusReport, host: PeerHost, options: ResolvedPeerOptions): HealthCause | undefined {
+function blockingCause(status: StatusReport, host: StatusSource): HealthCause | undefined {
+  const { options } = host
   const { state, error, serving, diverged, role, phase, firstStart, listChange } = status
   if (error !== undefined) return failure(error)
   if (state === 'repairing')
     return obstacle('disk-damaged', `damaged, waiting for a leader to repair it: ${host.damage}`)
   if (state !== 'running') return obstacle('not-running', `the peer is ${state}`)
   const notServing = (code: HealthCause['code'], why: string) => obstacle(code, `not serving: ${why}`)
-  if (host.parts.links.known.displaced) return notServing('duplicate-id', displaced(options.id).message)
+  if (host.links.known.displaced) return notServing('duplicate-id', displaced(options.id).message)
   if (diverged)
     return notServing('diverged', `${role}, the replica differs from the ensemble's and waits for a snapshot`)
   if (firstStart !== undefined) return notServing('first-start', describeWait(options.id, firstStart))
@@ -56,11 +56,8 @@ function obstacleOf(status: StatusReport, host: PeerHost, options: ResolvedPeerO
   return notServing(phase === 'synchronization' ? 'catching-up' : 'no-quorum', `${role}, no established leader`)
 }
 
-function* remarksOnVoters(
-  { serving, firstStart, members, reconfiguring }: StatusReport,
-  host: PeerHost,
-  options: ResolvedPeerOptions,
-): Generator<HealthCause> {
+function* voterWarnings(status: StatusReport, host: StatusSource): Generator<HealthCause> {
+  const { serving, firstStart, members, reconfiguring } = status
   const { damagedVoters, freshVoters } = host.core.status
   const quorum = quorumOf(host.core.status.list)
   const isLostWithout = (gone: readonly PeerId[]) =>
@@ -70,7 +67,7 @@ function* remarksOnVoters(
     const why = lost ? 'no quorum is left without them' : 'they do not vote until they are repaired'
     yield remark('voter-damaged', `damaged voters: ${damagedVoters.join(', ')}; ${why}`)
   }
-  const others = freshVoters.filter(id => id !== options.id)
+  const others = freshVoters.filter(id => id !== status.id)
   if (others.length > 0 && firstStart === undefined) {
     const lost = !serving && isLostWithout(freshVoters)
     const why = lost ? 'no quorum is left without them' : 'they do not count until they have it'
@@ -82,15 +79,14 @@ function* remarksOnVoters(
     yield remark('not-member', 'this peer is no member: it follows without a vote')
 }
 
-function remarksOnLinks(status: StatusReport, host: PeerHost, options: ResolvedPeerOptions): HealthCause[] {
-  const { role, phase, leader, members } = status
+function linkWarnings({ role, phase, leader, members }: StatusReport, host: StatusSource): HealthCause[] {
+  const { options, links, monitors } = host
   const { notificationMaxMs } = options.protocol
-  const { links, stalls } = host.parts
   const pingsMs = silentAfterMs(options)
   const learners = host.core.leadership?.learners ?? []
   // Messages wait unread while this process stands still.
   const silentMs = (member: PeerId) =>
-    Math.min(links.silenceOf(member)?.silentMs(options.clock.now()) ?? 0, stalls.awakeMs)
+    Math.min(links.silenceOf(member)?.silentMs(options.clock.now()) ?? 0, monitors.stalls.awakeMs)
   const missesLeader = role === 'looking' || (leader !== undefined && silentMs(leader) >= pingsMs)
   const patienceMs = (member: PeerId): number => {
     if (missesLeader && links.silenceOf(member)?.owesAnswer) return pingsMs
@@ -106,12 +102,9 @@ function remarksOnLinks(status: StatusReport, host: PeerHost, options: ResolvedP
   return linkCauses({ members, patienceMs, silentMs })
 }
 
-function* remarksOnPeer(
-  { state }: StatusReport,
-  host: PeerHost,
-  { watchesWarnAbove }: ResolvedPeerOptions,
-): Generator<HealthCause> {
-  const { space, commits, stalls, symptoms } = host.parts
+function* peerWarnings({ state }: StatusReport, host: StatusSource): Generator<HealthCause> {
+  const { space, commits, stalls, symptoms } = host.monitors
+  const { watchesWarnAbove } = host.options
   if (space.low) {
     const [free, least] = [space.freeBytes ?? 0, space.freeBytesMin].map(mebibytes)
     const figures = `${free} MiB free, of at least ${least} (diskFreeBytesMin)`

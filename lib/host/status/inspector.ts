@@ -5,44 +5,36 @@
  * - A path is shown only to a caller that may list its parent (CVE-2024-23944).
  */
 
-import type { InspectedMember, Inspections, Topic } from '../../model/messages/inspection.js'
-import { type Identities, Permission, TRUSTED } from '../../model/tree/acl.js'
+import type { Access } from '../../core/tree/access.js'
+import type { InspectedMember } from '../../model/messages/inspection.js'
+import { Permission, TRUSTED } from '../../model/tree/acl.js'
 import { parentOf } from '../../model/tree/path.js'
 import { formatZxid } from '../../model/zxid.js'
-import type { BackupCaller } from '../backup/backup-service.js'
-import { accessOf } from '../options/auth-options.js'
-import type { ResolvedPeerOptions } from '../options/peer-options.js'
-import type { PeerHost } from '../peer-host.js'
+import type { Audit } from '../clients/audit.js'
+import { permitsAll } from '../clients/root-access.js'
 import { reportHealth } from './health-report.js'
 import { type ListPorts, listEphemerals, listLines, listSessions, listWatches } from './inspected-lists.js'
+import type { Inspected, Question } from './peer-inspection.js'
 import { reportStatus } from './status-report.js'
-
-export interface Question {
-  readonly topic: Topic
-  readonly filter: string
-  /** Undefined for all rights. */
-  readonly identities?: Identities | undefined
-  readonly address?: BackupCaller['address']
-}
-
-/** Undefined if the caller may not ask. */
-export type Inspected = Inspections[Topic] | undefined
+import type { StatusSource } from './status-source.js'
 
 const lists = { sessions: listSessions, ephemerals: listEphemerals, watches: listWatches, lines: listLines }
-const EACH = [Permission.READ, Permission.WRITE, Permission.CREATE, Permission.DELETE, Permission.ADMIN]
 
-export function inspect(host: PeerHost, options: ResolvedPeerOptions, question: Question): Inspected {
+export function inspect(
+  peer: StatusSource,
+  { access, audit }: { readonly access: Access; readonly audit: Pick<Audit, 'administered'> },
+  question: Question,
+): Inspected {
   const { topic, filter, identities = TRUSTED, address } = question
-  const access = accessOf(options)
-  const { tree } = host.core.replica
-  if (!EACH.every(permission => access.permits(tree.get('/')!.acl, identities, permission))) {
-    host.parts.audit.administered('inspect', 'NO_AUTH', identities, address)
+  const { tree } = peer.core.replica
+  if (!permitsAll(access, tree.get('/')!.acl, identities)) {
+    audit.administered('inspect', 'NO_AUTH', identities, address)
     return undefined
   }
-  if (topic === 'member') return inspectMember(host, options)
+  if (topic === 'member') return inspectMember(peer)
   const ports: ListPorts = {
-    core: host.core,
-    member: options.id,
+    core: peer.core,
+    member: peer.options.id,
     nameOf: identity => `${identity.scheme}:${access.userName(identity)}`,
     shows(path) {
       // A watch may wait for a path whose parents are missing.
@@ -54,9 +46,9 @@ export function inspect(host: PeerHost, options: ResolvedPeerOptions, question: 
   return lists[topic](ports, filter)
 }
 
-function inspectMember(host: PeerHost, options: ResolvedPeerOptions): InspectedMember {
-  const { id, ensemble, state, role, serving, leader, epoch, members, clients } = reportStatus(host, options)
-  const { replica, counts, leadership } = host.core
+function inspectMember(peer: StatusSource): InspectedMember {
+  const { id, ensemble, state, role, serving, leader, epoch, members, clients } = reportStatus(peer)
+  const { replica, counts, leadership } = peer.core
   const acked = new Map(leadership?.learners.map(learner => [learner.peer, formatZxid(learner.acked)]))
   return {
     ...{ id, ensemble, state, role, serving, leader, epoch, clients },
@@ -64,12 +56,12 @@ function inspectMember(host: PeerHost, options: ResolvedPeerOptions): InspectedM
     znodes: replica.tree.size,
     sessions: replica.sessions.size,
     watches: counts.watches,
-    causes: reportHealth(host, options).causes,
+    causes: reportHealth(peer).causes,
     links: members.map(({ id, address, role, connected, trouble }) => ({
       ...{ id, address, connected, trouble },
       votes: role !== 'observer',
       acked: acked.get(id),
     })),
-    roles: host.parts.roles.changes,
+    roles: peer.monitors.roles.changes,
   }
 }

@@ -2,7 +2,19 @@
  * Lets the admin page inspect the application's peer, without a public method on `Peer`.
  * The key is a registered symbol, so another copy of this package finds it too.
  */
-import type { Inspected, Question } from './inspector.js'
+import type { Inspections, Topic } from '../../model/messages/inspection.js'
+import type { Identities } from '../../model/tree/acl.js'
+
+export interface Question {
+  readonly topic: Topic
+  readonly filter: string
+  /** Undefined grants all rights. */
+  readonly identities?: Identities | undefined
+  readonly address?: string | undefined
+}
+
+/** Undefined if the caller lacks permission. */
+export type Inspected = Inspections[Topic] | undefined
 
 const INSPECT = Symbol.for('vivarium.inspect')
 

@@ -1,9 +1,6 @@
 /**
- * The sizes of the proposals of one leadership, as encoded records. They are counted when a group has become durable.
- * By then each record has been encoded for the store or for a follower.
- *
- * - The sizes are those of one epoch. In its own epoch, the log of a leader has only what that leader has proposed.
- * ZooKeeper: Leader's proposalStats.
+ * The encoded sizes of the proposals of one epoch (ZooKeeper: Leader's proposalStats). In its own epoch, a leader's log
+ * holds only its own proposals. Sizes are counted when a group is durable, since each record is encoded by then.
  */
 import { ByteSizes } from '../../model/byte-sizes.js'
 import type { Proposal } from '../../model/messages/proposal.js'
@@ -16,7 +13,7 @@ export class ProposalSizes {
 
   logged(group: readonly Proposal[]): void {
     for (const { zxid, record } of group) {
-      // A lone peer with its log in memory encodes no records.
+      // A standalone peer with an in-memory log encodes no records.
       if (record === undefined) continue
       if (zxid.epoch !== this.#epoch) this.#sizes.reset()
       this.#epoch = zxid.epoch

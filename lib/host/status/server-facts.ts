@@ -1,68 +1,52 @@
 /**
- * The facts that a peer gives to four-letter words and to commands of the AdminServer: its status, and what its replica
- * holds. They are made on request, from counters. Only the lists iterate over data.
+ * What a peer reports to four-letter words and to the AdminServer. `report` reads counters only. The cost of the lists
+ * grows with the data, so only the commands that print a list request it.
  */
 import { configText } from '../../core/quorum/config-text.js'
 import type { SessionId } from '../../model/ids.js'
-import { type EnsembleConfig, votersOf } from '../../model/members/ensemble-config.js'
+import type { EnsembleConfig } from '../../model/members/ensemble-config.js'
 import type { StateMark } from '../../model/tree/digest.js'
 import { sameZxid, ZERO, type Zxid } from '../../model/zxid.js'
 import { openDescriptors, processEnvironment } from '../../platform/process-facts.js'
 import type { StorageSizes } from '../../storage/storage.js'
-import type { ResolvedPeerOptions } from '../options/peer-options.js'
-import type { PeerHost } from '../peer-host.js'
 import { autopilotLines } from './autopilot-report.js'
+import { leaderFigures, peerFigures } from './peer-figures.js'
 import { type MemberReport, reportStatus } from './status-report.js'
+import type { StatusSource } from './status-source.js'
 
 type Listening = Readonly<Record<'address' | 'secureAddress', { readonly port: number } | undefined>>
 
-const NOBODY = { followers: 0, observers: 0, pendingSyncs: 0, deadlines: [] } as const
+export type ServerFacts = ReturnType<PeerFacts['report']>
+export type ServerLists = Omit<PeerFacts, 'report' | 'mode'>
 
 export class PeerFacts {
-  readonly #host: PeerHost
-  readonly #options: ResolvedPeerOptions
+  readonly #host: StatusSource
   readonly #version: string
   readonly #startedAt: number
 
-  constructor(host: PeerHost, options: ResolvedPeerOptions, version: string) {
+  constructor(host: StatusSource, version: string) {
     this.#host = host
-    this.#options = options
     this.#version = version
-    this.#startedAt = options.clock.now()
+    this.#startedAt = host.options.clock.now()
   }
 
   report() {
-    const { replica, counts } = this.#host.core
-    const { tree, sessions } = replica
+    const { core, links, options, autopilot } = this.#host
     const { mode } = this
+    const now = options.clock.now()
+    const linked = () => links.state.filter(({ connected }) => connected).length
     return {
+      ...peerFigures(this.#host, now - this.#startedAt),
       version: this.#version,
       mode,
-      leader: this.#host.core.status.leader,
-      zxid: replica.zxid as Zxid,
-      // ZooKeeper has its root under two names, and counts both.
-      znodes: tree.size + 1,
-      dataBytes: tree.bytes,
-      ephemerals: tree.ephemerals.count,
-      watches: counts.watches,
-      sessions: sessions.size,
-      localSessions: counts.localSessions,
-      uptimeMs: this.#options.clock.now() - this.#startedAt,
-      quorumSize: votersOf(this.#list).size,
-      autopilot: autopilotLines(this.#host.autopilot),
-      leadership: mode === 'leader' ? this.#leadership() : undefined,
-    } as const
+      leader: core.status.leader,
+      zxid: core.replica.zxid,
+      autopilot: autopilotLines(autopilot),
+      leadership: mode === 'leader' ? leaderFigures(this.#host, linked(), now) : undefined,
+    }
   }
 
-  #leadership() {
-    const { core, parts } = this.#host
-    const { links, proposalSizes } = parts
-    const { since, deadlines: _, ...counts } = core.leadership ?? { since: this.#options.clock.now(), ...NOBODY }
-    const learners = links.state.filter(({ connected }) => connected).length
-    const uptimeMs = this.#options.clock.now() - since
-    return { ...counts, learners, uptimeMs, proposalSizes: proposalSizes.of(core.status.epoch) }
-  }
-
+  /** The monotonic times at which idle sessions expire, in no order. Undefined unless this peer leads. */
   deadlines() {
     return this.#host.core.leadership?.deadlines
   }
@@ -71,6 +55,7 @@ export class PeerFacts {
     return this.#host.core.replica.sessions.all()
   }
 
+  /** Sessions with the paths of their data watches. */
   watched(): Iterable<readonly [SessionId, ReadonlySet<string>]> {
     return this.#host.core.watched()
   }
@@ -80,6 +65,7 @@ export class PeerFacts {
     for (const owner of ephemerals.owners()) yield [owner, ephemerals.of(owner)]
   }
 
+  /** Digests of the state, each with the zxid of its last txn. They are equal on all peers that have that zxid. */
   digests(): Iterable<StateMark> {
     return this.#host.core.marks
   }
@@ -101,7 +87,7 @@ export class PeerFacts {
     { address, secureAddress }: Listening,
     { tree, log }: StorageSizes,
   ): Iterable<readonly [name: string, value: string | number]> {
-    const { protocol, clientPort, dataDir, id } = this.#options
+    const { protocol, clientPort, dataDir, id } = this.#host.options
     yield ['clientPort', address?.port ?? -1]
     yield ['secureClientPort', secureAddress?.port ?? -1]
     yield ['dataDir', dataDir ?? '']
@@ -114,7 +100,7 @@ export class PeerFacts {
     yield ['maxSessionTimeout', protocol.sessionTimeoutMaxMs]
     yield ['clientPortListenBacklog', -1]
     yield ['serverId', id]
-    if (this.#alone) return
+    if (this.#isStandalone) return
     yield ['initLimit', protocol.initLimitTicks]
     yield ['syncLimit', protocol.syncLimitTicks]
     yield ['electionAlg', 3]
@@ -122,12 +108,13 @@ export class PeerFacts {
     yield ['peerType', role === 'observer' ? 1 : 0]
   }
 
+  /** The text of /zookeeper/config. Undefined for a standalone peer. */
   membership(): string | undefined {
-    return this.#alone ? undefined : configText(this.#list)
+    return this.#isStandalone ? undefined : configText(this.#list)
   }
 
   members(): Iterable<MemberReport> {
-    return this.#alone ? [] : reportStatus(this.#host, this.#options).members
+    return this.#isStandalone ? [] : reportStatus(this.#host).members
   }
 
   checkpoint(): Promise<{ readonly zxid: Zxid; readonly time: number } | undefined> {
@@ -138,15 +125,16 @@ export class PeerFacts {
     return this.#host.core.status.appliedList
   }
 
-  get #alone(): boolean {
+  get #isStandalone(): boolean {
     return this.#list.members.length === 1 && sameZxid(this.#list.version, ZERO)
   }
 
+  /** Undefined while the peer serves no clients. */
   get mode(): 'standalone' | 'leader' | 'follower' | 'observer' | 'read-only' | undefined {
     const { serving, readOnly, role } = this.#host.core.status
     if (!serving) return readOnly ? 'read-only' : undefined
-    if (this.#alone) return 'standalone'
-    if (role === 'leading') return this.#options.clientPort?.leaderServes === false ? undefined : 'leader'
+    if (this.#isStandalone) return 'standalone'
+    if (role === 'leading') return this.#host.options.clientPort?.leaderServes === false ? undefined : 'leader'
     return role === 'observing' ? 'observer' : 'follower'
   }
 }

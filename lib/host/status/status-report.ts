@@ -2,19 +2,17 @@
  * The status of a peer, one plain value for its application and its operator: the core's status, the links, the
  * lifecycle.
  */
-import type { FirstStartWait, ListChangeWait, PeerPhase } from '../../core/peer-status.js'
+import type { FirstStartWait, ListChangeWait, PeerStatus } from '../../core/peer-status.js'
 import type { ZooKeeperError } from '../../model/errors.js'
 import type { PeerId } from '../../model/ids.js'
 import type { MemberRole } from '../../model/members/ensemble-config.js'
 import { type MemberList, shownList } from '../../model/members/member-entries.js'
-import type { RoleName } from '../../model/messages/messages.js'
 import { sameZxid, zxidToBigint } from '../../model/zxid.js'
 import type { LifecycleState } from '../lifecycle.js'
-import type { ResolvedPeerOptions } from '../options/peer-options.js'
-import type { PeerHost } from '../peer-host.js'
 import type { AutopilotReport } from './autopilot-report.js'
 import type { CommitTimes } from './commit-watch.js'
 import type { StallTimes } from './stall-watch.js'
+import type { StatusSource } from './status-source.js'
 import { reportUpgrade, type UpgradeReport } from './upgrade-report.js'
 
 export interface MemberReport {
@@ -29,7 +27,7 @@ export interface MemberReport {
   readonly trouble: string | undefined
 }
 
-export interface StatusReport {
+export interface StatusReport extends Pick<PeerStatus, 'role' | 'phase' | 'leader' | 'epoch'> {
   readonly id: PeerId
   readonly ensemble: string
   /**
@@ -39,10 +37,6 @@ export interface StatusReport {
   readonly state: LifecycleState | 'repairing'
   /** Why the peer has failed. */
   readonly error: ZooKeeperError | undefined
-  readonly role: RoleName
-  readonly phase: PeerPhase
-  readonly leader: PeerId | undefined
-  readonly epoch: number
   /**
    * Whether reads are current and writes are taken. After a stall it is false until the leader has confirmed that it
    * still leads.
@@ -87,10 +81,11 @@ export interface StatusReport {
   readonly clients: number
 }
 
-export function reportStatus(host: PeerHost, options: ResolvedPeerOptions): StatusReport {
-  const { role, phase, leader, epoch, diverged, repairing, logged, committed, applied } = host.core.status
-  const { firstStartWait, listChangeWait, list, appliedList } = host.core.status
-  const { state, error } = host.lifecycle
+export function reportStatus(peer: StatusSource): StatusReport {
+  const { options, core, monitors } = peer
+  const { role, phase, leader, epoch, diverged, repairing, logged, committed, applied } = core.status
+  const { firstStartWait, listChangeWait, list, appliedList } = core.status
+  const { state, error } = peer.lifecycle
   const alive = state === 'running' || state === 'closing'
   return {
     id: options.id,
@@ -101,35 +96,30 @@ export function reportStatus(host: PeerHost, options: ResolvedPeerOptions): Stat
     phase,
     leader: alive ? leader : undefined,
     epoch,
-    serving: alive && isServing(host),
+    serving: alive && peer.isServing(),
     diverged,
     logged: zxidToBigint(logged),
     committed: zxidToBigint(committed),
     applied: zxidToBigint(applied),
     firstStart: alive ? firstStartWait : undefined,
     listChange: alive ? listChangeWait : undefined,
-    members: reportMembers(host, options),
+    members: reportMembers(peer),
     memberList: shownList(appliedList),
     reconfiguring: appliedList.former !== undefined || !sameZxid(list.version, appliedList.version),
-    upgrade: reportUpgrade(options.id, host.core.status, host.parts.links.state),
-    storageLow: alive && host.parts.space.low,
-    commits: host.parts.commits.times,
-    stalls: host.parts.stalls.times,
-    autopilot: host.autopilot,
-    clients: host.parts.channels.size,
+    upgrade: reportUpgrade(options.id, core.status, peer.links.state),
+    storageLow: alive && monitors.space.low,
+    commits: monitors.commits.times,
+    stalls: monitors.stalls.times,
+    autopilot: peer.autopilot,
+    clients: peer.clientCount,
   }
 }
 
-/** Whether reads are current. False also right after a stall, when the core has not heard of it. */
-export function isServing(host: PeerHost): boolean {
-  if (!host.parts.stalls.isUntold) return host.core.status.serving
-  host.push({ kind: 'tick' })
-  return false
-}
+export const isServing = (host: Pick<StatusSource, 'isServing'>): boolean => host.isServing()
 
-function reportMembers(host: PeerHost, options: ResolvedPeerOptions): MemberReport[] {
-  const links = new Map(host.parts.links.state.map(link => [link.peer, link]))
-  return host.core.status.appliedList.members.map(({ id, address, role }) => {
+function reportMembers({ options, core, links: { state } }: StatusSource): MemberReport[] {
+  const links = new Map(state.map(link => [link.peer, link]))
+  return core.status.appliedList.members.map(({ id, address, role }) => {
     const self = id === options.id
     const link = links.get(id)
     return { id, address, role, self, connected: self || link?.connected === true, trouble: link?.trouble }

@@ -6,9 +6,9 @@
  *   deadline is told too early by the time of one crossing, and never too late.
  */
 import type { Channel } from '../../client/channel/channel.js'
+import type { Input } from '../../core/input.js'
 import { invariant } from '../../model/invariant.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
-import type { PeerHost } from '../peer-host.js'
 import { Backlog, backlogLimits } from './backlog.js'
 import { heartbeatMs } from './heartbeat.js'
 import type { PeerMailbox } from './mailbox.js'
@@ -17,17 +17,23 @@ import { answerCall } from './promised-calls.js'
 import { ServedAttachment } from './served-attachment.js'
 import { ServedFeed } from './served-feed.js'
 
+interface Host {
+  push(input: Input): void
+  channel(options: { readonly identities: Rights }): Channel
+}
+type Options = Pick<ResolvedPeerOptions, 'clock' | 'protocol'>
+
 export class ChannelServer {
   readonly #mailbox: PeerMailbox
-  readonly #host: PeerHost
-  readonly #options: ResolvedPeerOptions
+  readonly #host: Host
+  readonly #options: Options
   readonly #attachments = new Map<number, ServedAttachment>()
   readonly #feeds = new Map<number, ServedFeed>()
   /** By how much the application's clock is ahead at least. */
   #leadMs = Number.NEGATIVE_INFINITY
   #cancelSharing: (() => void) | undefined
 
-  constructor(mailbox: PeerMailbox, host: PeerHost, options: ResolvedPeerOptions, limits = backlogLimits) {
+  constructor(mailbox: PeerMailbox, host: Host, options: Options, limits = backlogLimits) {
     invariant(options.protocol.ownThread, 'this peer would keep the sessions of an application that stands still')
     this.#mailbox = mailbox
     this.#host = host
@@ -60,7 +66,7 @@ export class ChannelServer {
   }
 
   #channel(identities: Rights): Channel {
-    return this.#host.parts.channels.channel({ identities })
+    return this.#host.channel({ identities })
   }
 
   #attach(asked: Of<'attach'>, events: Backlog): void {

@@ -12,7 +12,11 @@ import { packStatus } from './packed.js'
 import { answerCall } from './promised-calls.js'
 
 /** Settles as `close()` does, when the peer has closed or failed and nothing of it is left. */
-export async function servePeer(mailbox: PeerMailbox, peer: LocalPeer, options: ResolvedPeerOptions): Promise<void> {
+export async function servePeer(
+  mailbox: PeerMailbox,
+  peer: LocalPeer,
+  options: Pick<ResolvedPeerOptions, 'clock' | 'protocol' | 'transport'>,
+): Promise<void> {
   new ChannelServer(mailbox, peer.host, options)
   mailbox.on({ certificates: ({ id, changes }) => answerCall(mailbox, id, () => peer.replaceCertificates(changes)) })
   mailbox.on({ goodbye: ({ id, timeoutMs }) => answerCall(mailbox, id, () => peer.sayGoodbye(timeoutMs)) })

@@ -3,8 +3,9 @@
  * two turns, while the application's waits. So the answers are of this moment, and the tree exists only once.
  */
 
+import type { ReplicaView } from '../clients/replica-view.js'
 import type { RunningPeer } from '../running-peer.js'
-import type { Question } from '../status/inspector.js'
+import type { Question } from '../status/peer-inspection.js'
 import { packStatus } from './packed.js'
 
 export function answersOf(peer: RunningPeer) {
@@ -32,3 +33,18 @@ export type Ask = <Name extends keyof Answers>(
   name: Name,
   ...given: Parameters<Answers[Name]>
 ) => ReturnType<Answers[Name]>
+
+/** `peer.view` of a peer in another thread. Each look-up blocks on that thread and returns a copy. */
+export function threadView(ask: Ask): ReplicaView {
+  return {
+    get zxid() {
+      return ask('zxid')
+    },
+    get digest() {
+      return ask('digest')
+    },
+    get: path => ask('get', path),
+    exists: path => ask('exists', path),
+    children: path => ask('children', path),
+  }
+}

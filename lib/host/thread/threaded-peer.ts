@@ -14,15 +14,14 @@ import { refusalOf } from '../lifecycle.js'
 import type { Reading } from '../metrics/readings.js'
 import { PatientRead } from '../metrics/timed-read.js'
 import type { Addresses, CertificateChanges, RunningPeer } from '../running-peer.js'
-import type { Inspected, Question } from '../status/inspector.js'
+import type { Inspected, Question } from '../status/peer-inspection.js'
 import type { StatusReport } from '../status/status-report.js'
 import type { ApplicationMailbox } from './mailbox.js'
 import type { Of, Rights } from './messages.js'
 import { unpackStatus } from './packed.js'
-import type { Ask } from './synchronous-reads.js'
+import { type Ask, threadView } from './synchronous-reads.js'
 import { type ThreadChannelOptions, ThreadChannels } from './thread-channels.js'
 import { crossingCopy } from './thread-options.js'
-import { threadView } from './thread-view.js'
 
 /** `error` is what `Peer.open` or `close` rejects with. `death`: the thread has ended before its peer. */
 export interface ThreadEnd {

@@ -4,16 +4,17 @@
  * A command changes only statistics and the trace mask, and tells no data of znodes.
  * ZooKeeper: Commands.
  */
+
+import type { LeaderFigures } from '../../host/status/peer-figures.js'
+import type { ServerFacts } from '../../host/status/server-facts.js'
 import { formatZxid } from '../../model/zxid.js'
 import { NO_ZXID } from '../jute/op-codes.js'
 import { leader, observers, votingView, zabState } from './ensemble-answers.js'
 import type { JsonObject } from './json-text.js'
-import { longOfDigest, longOfZxid } from './longs.js'
 import { monitored } from './mntr.js'
-import type { LeadershipFacts, ServerFacts } from './server-facts.js'
 import { forgetConnections, forgetTraffic, type ServerView } from './server-view.js'
 import { atLength, briefly, connections, dump, watches, watchesByPath, watchSummary } from './session-answers.js'
-import { Fraction } from './word-text.js'
+import { Fraction, longOfDigest, longOfZxid } from './word-text.js'
 
 export interface Command {
   /** The first one is the command's name in its answer. */
@@ -141,7 +142,7 @@ async function statistics(view: ServerView, report: ServerFacts): Promise<JsonOb
   }
 }
 
-function bufferSizes({ last, min, max }: LeadershipFacts['proposalSizes']): JsonObject {
+function bufferSizes({ last, min, max }: LeaderFigures['proposalSizes']): JsonObject {
   return { last_buffer_size: last, min_buffer_size: min, max_buffer_size: max }
 }
 

@@ -3,8 +3,9 @@
  * The leader lists when each session expires. Other peers know only the timeouts.
  * ZooKeeper: SessionTrackerImpl and LearnerSessionTracker, ExpiryQueue.
  */
+
+import type { ServerLists } from '../../host/status/server-facts.js'
 import type { ClientConnection } from '../server/client-connection.js'
-import type { ServerLists } from './server-facts.js'
 import type { ServerView } from './server-view.js'
 import { dated, hexOf, indented } from './word-text.js'
 

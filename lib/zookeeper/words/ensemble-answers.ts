@@ -2,10 +2,12 @@
  * What the AdminServer's commands tell of the ensemble: its members, its leader, and the state of this peer.
  * In read-only mode a peer answers as if it had no ensemble.
  */
+
+import type { ServerFacts } from '../../host/status/server-facts.js'
+import type { MemberReport } from '../../host/status/status-report.js'
 import { formatZxid } from '../../model/zxid.js'
 import { hostAndPort } from '../server/listening.js'
 import type { JsonObject } from './json-text.js'
-import type { MemberFacts, ServerFacts } from './server-facts.js'
 import type { ServerView } from './server-view.js'
 
 export function leader(view: ServerView, report: ServerFacts): JsonObject {
@@ -62,7 +64,7 @@ export function zabState(view: ServerView, report: ServerFacts): JsonObject {
   }
 }
 
-function membersOf({ lists }: ServerView, { mode }: ServerFacts): readonly MemberFacts[] {
+function membersOf({ lists }: ServerView, { mode }: ServerFacts): readonly MemberReport[] {
   return mode === 'read-only' ? [] : [...lists.members()]
 }
 
@@ -71,6 +73,6 @@ function clientAddress({ address }: ServerView): string {
   return address === undefined ? '' : hostAndPort(address)
 }
 
-function placeOf({ address }: MemberFacts): string {
+function placeOf({ address }: MemberReport): string {
   return address.replace(/^\w+:\/\//, '')
 }

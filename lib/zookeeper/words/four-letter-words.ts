@@ -6,17 +6,18 @@
  * - The answers of dump, cons, stat, wchs, wchc and wchp cost more with more sessions or watches. They are answered
  *   only if the operator allows them (CVE-2017-5637).
  */
+
+import type { LeaderFigures } from '../../host/status/peer-figures.js'
+import type { ServerFacts } from '../../host/status/server-facts.js'
 import { formatZxid, type Zxid } from '../../model/zxid.js'
 import { NO_ZXID } from '../jute/op-codes.js'
 import type { ClientConnection } from '../server/client-connection.js'
 import { dumped } from './dump.js'
 import { isTooLong, TOO_LONG } from './long-lists.js'
-import { longOfDigest } from './longs.js'
 import { monitored } from './mntr.js'
-import type { LeadershipFacts, ServerFacts } from './server-facts.js'
 import { forgetConnections, forgetTraffic, type ServerView, watchCounts, watchersByPath } from './server-view.js'
 import { sessionFacts } from './session-facts.js'
-import { Fraction, hexOf, indented, lines } from './word-text.js'
+import { Fraction, hexOf, indented, lines, longOfDigest } from './word-text.js'
 
 const WORD_BYTES = 4
 /** Length of the argument of `stmk`. */
@@ -104,7 +105,7 @@ function version({ version, mode }: ServerFacts): string {
   return `Zookeeper version: ${version}\n${mode === 'read-only' ? 'READ-ONLY mode; serving only read-only clients\n' : ''}`
 }
 
-function statistics(view: ServerView, { mode, zxid, znodes, leadership, autopilot = [] }: ServerFacts): string {
+function statistics(view: ServerView, { mode, zxid, znodes, leadership, autopilot }: ServerFacts): string {
   const { min, average, max } = view.traffic.latency
   return lines([
     `Latency min/avg/max: ${min}/${new Fraction(average)}/${max}`,
@@ -120,7 +121,7 @@ function statistics(view: ServerView, { mode, zxid, znodes, leadership, autopilo
   ])
 }
 
-function sizes({ last, min, max }: LeadershipFacts['proposalSizes']): string {
+function sizes({ last, min, max }: LeaderFigures['proposalSizes']): string {
   return `${last}/${min}/${max}`
 }
 

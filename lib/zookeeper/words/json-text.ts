@@ -2,6 +2,8 @@
  * Formats JSON like ZooKeeper's AdminServer. 64-bit numbers such as session ids are written in full, which
  * `JSON.stringify` cannot do.
  */
+
+import type { ServerResponse } from 'node:http'
 import { Fraction } from './word-text.js'
 
 export type Json = null | boolean | number | bigint | string | Fraction | readonly Json[] | JsonObject
@@ -24,4 +26,14 @@ export function jsonText(value: Json, indent = ''): string {
 /** `Array.isArray` alone does not distinguish a readonly list from an object. */
 function isList(value: readonly Json[] | JsonObject): value is readonly Json[] {
   return Array.isArray(value)
+}
+
+/** Sends a complete HTTP response, with its content length. */
+export function answer(response: ServerResponse, status: number, type?: string, text = ''): void {
+  response.writeHead(status, { ...(type && { 'content-type': type }), 'content-length': Buffer.byteLength(text) })
+  response.end(text)
+}
+
+export function answerJson(response: ServerResponse, status: number, value: JsonObject): void {
+  answer(response, status, 'application/json', jsonText(value))
 }

@@ -2,7 +2,7 @@
  * Estimates the length of a list of all ephemerals or watches before its text is made.
  * Such a list can exceed the memory, and all clients wait while it is built.
  */
-import type { ServerLists } from './server-facts.js'
+import type { ServerLists } from '../../host/status/server-facts.js'
 
 /** Limit of one answer, in characters. */
 const LISTED_MAX = 16 * 1024 * 1024

@@ -1,5 +1,7 @@
 /** The figures of `mntr`, with ZooKeeper's names and in its order: those of the port, of the peer and of a leader. */
-import type { LeadershipFacts, ServerFacts } from './server-facts.js'
+
+import { type LeaderFigures, leaderGauges, peerGauges } from '../../host/status/peer-figures.js'
+import type { ServerFacts } from '../../host/status/server-facts.js'
 import type { ServerView } from './server-view.js'
 import { Fraction } from './word-text.js'
 
@@ -12,7 +14,7 @@ export async function monitored(view: ServerView, report: ServerFacts): Promise<
   return [
     ['version', report.version],
     ['server_state', report.mode ?? 'null'],
-    ...member(report),
+    ...peerState(report),
     ['avg_latency', new Fraction(average)],
     ['max_latency', max],
     ['min_latency', min],
@@ -27,21 +29,15 @@ export async function monitored(view: ServerView, report: ServerFacts): Promise<
     ['max_client_response_size', sizes.max],
     ['min_client_response_size', sizes.min],
     ['outstanding_requests', view.outstanding],
-    ['znode_count', report.znodes],
-    ['watch_count', report.watches],
-    ['ephemerals_count', report.ephemerals],
-    ['approximate_data_size', report.dataBytes],
-    ['global_sessions', report.sessions],
-    ['local_sessions', report.localSessions],
-    ['uptime', Math.floor(report.uptimeMs)],
+    ...peerGauges(report),
     ...(descriptors === undefined ? [] : openFiles(descriptors)),
     ...(report.mode === 'standalone' ? [] : [['quorum_size', report.quorumSize] as const]),
-    ...(report.leadership === undefined ? [] : led(report.leadership)),
+    ...(report.leadership === undefined ? [] : leaderMetrics(report.leadership)),
   ]
 }
 
 /** A peer that serves clients is always in the last phase of Zab. */
-function member({ mode, leader }: ServerFacts): Metric[] {
+function peerState({ mode, leader }: ServerFacts): Metric[] {
   if (mode === 'leader') return [['peer_state', 'leading - broadcast']]
   if (mode === 'follower') return [['peer_state', 'following - broadcast']]
   if (mode !== 'observer') return []
@@ -58,17 +54,8 @@ function openFiles({ open, max }: { readonly open: number; readonly max: number 
   ]
 }
 
-/** There are no non-voting followers. */
-function led({ learners, followers, observers, pendingSyncs, uptimeMs, proposalSizes }: LeadershipFacts): Metric[] {
-  return [
-    ['learners', learners],
-    ['synced_followers', followers],
-    ['synced_non_voting_followers', 0],
-    ['synced_observers', observers],
-    ['pending_syncs', pendingSyncs],
-    ['leader_uptime', Math.floor(uptimeMs)],
-    ['last_proposal_size', proposalSizes.last],
-    ['max_proposal_size', proposalSizes.max],
-    ['min_proposal_size', proposalSizes.min],
-  ]
+/** `synced_non_voting_followers` is always 0. */
+function leaderMetrics(figures: LeaderFigures): Metric[] {
+  const [learners, followers, ...others] = leaderGauges(figures)
+  return [learners, followers, ['synced_non_voting_followers', 0], ...others]
 }

@@ -2,11 +2,12 @@
  * What the operator may learn of a server, and which statistics can be reset. Four-letter words and the AdminServer's
  * commands present the same facts in two forms.
  */
+
+import type { ServerFacts, ServerLists } from '../../host/status/server-facts.js'
 import type { SessionId } from '../../model/ids.js'
 import type { ClientConnection } from '../server/client-connection.js'
 import type { ListeningAddress } from '../server/listening.js'
 import type { Traffic } from '../server/traffic.js'
-import type { ServerFacts, ServerLists } from './server-facts.js'
 
 export interface ServerView {
   readonly traffic: Traffic

@@ -2,9 +2,9 @@
 import { NO_ZXID } from '../jute/op-codes.js'
 import type { ClientConnection } from '../server/client-connection.js'
 import type { JsonObject } from './json-text.js'
-import { longOfSession, longOfZxid } from './longs.js'
 import { type ServerView, watchCounts, watchersByPath } from './server-view.js'
 import { sessionFacts } from './session-facts.js'
+import { longOfSession, longOfZxid } from './word-text.js'
 
 export function connections(
   view: ServerView,

@@ -9,7 +9,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { pipeline } from 'node:stream/promises'
 import { formatZxid } from '../../model/zxid.js'
 import { plainAddress } from '../server/listening.js'
-import { answerJson } from './http-answer.js'
+import { answerJson } from './json-text.js'
 import { SnapshotFile, type SnapshotSource } from './snapshot-file.js'
 
 export interface SnapshotPorts {

@@ -1,4 +1,7 @@
 /** Formats the answers to four-letter words: lines, and numbers and dates as Java writes them. */
+import type { SessionId } from '../../model/ids.js'
+import type { Digest } from '../../model/tree/digest.js'
+import { type Zxid, zxidToBigint } from '../../model/zxid.js'
 
 export function lines(all: readonly string[]): string {
   return all.map(line => `${line}\n`).join('')
@@ -29,4 +32,17 @@ export class Fraction {
 export function dated(wallMs: number): string {
   const [weekday, day, month, year, time] = new Date(wallMs).toUTCString().split(/,? /)
   return `${weekday} ${month} ${day} ${time} UTC ${year}`
+}
+
+/** ZooKeeper prints session ids, zxids and digests as Java's signed `long`. */
+export function longOfSession(session: SessionId): bigint {
+  return BigInt.asIntN(64, BigInt(`0x${session}`))
+}
+
+export function longOfZxid(zxid: Zxid): bigint {
+  return BigInt.asIntN(64, zxidToBigint(zxid))
+}
+
+export function longOfDigest({ high, low }: Digest): bigint {
+  return BigInt.asIntN(64, (BigInt(high) << 32n) | BigInt(low))
 }

@@ -2,17 +2,24 @@
  * Starts the worker thread of a peer, and sees to its end. The thread is ended from here when its peer has released
  * everything. Any other end is a death: an uncaught error, no memory left, `terminate()`.
  */
-import { MessageChannel, Worker } from 'node:worker_threads'
-import { ZooKeeperError } from '../../../model/errors.js'
-import type { WorkerSetup } from '../../../worker-main.js'
+import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads'
+import { hasCode, ZooKeeperError } from '../../../model/errors.js'
 import { ApplicationMailbox } from '../mailbox.js'
 import { unpack } from '../packed.js'
+import type { Ask } from '../synchronous-reads.js'
 import type { CrossingOptions } from '../thread-options.js'
 import type { PeerThread, ThreadEnd } from '../threaded-peer.js'
-import { askOver, hangUp } from './blocking-calls.js'
+import { askOver, type CallLine, hangUp } from './blocking-calls.js'
 import { paced } from './paced-port.js'
-import { endAtExit } from './process-exit.js'
 import { workerScript } from './worker-script.js'
+
+/** The `workerData` of worker-main.ts. */
+export interface WorkerData {
+  readonly options: CrossingOptions
+  readonly opener: string
+  readonly messages: MessagePort
+  readonly calls: CallLine
+}
 
 export function startWorker(options: CrossingOptions, opener: string): PeerThread {
   // Not the worker's own port: modules that the process preloads into each thread may use that.
@@ -47,7 +54,7 @@ export function startWorker(options: CrossingOptions, opener: string): PeerThrea
   return { mailbox, ask, ended }
 }
 
-function spawn(workerData: WorkerSetup): Worker {
+function spawn(workerData: WorkerData): Worker {
   const { options, messages, calls } = workerData
   const [script, name] = [workerScript(), `vivarium ${options.data.id ?? 'peer'}`]
   try {
@@ -55,5 +62,32 @@ function spawn(workerData: WorkerSetup): Worker {
   } catch (cause) {
     const why = `thread: true, but this process cannot start a thread: ${(cause as Error).message}`
     throw new ZooKeeperError('BAD_OPTIONS', why, { cause })
+  }
+}
+
+/**
+ * When the process exits, each open peer's thread is stopped between two batches. Node.js would interrupt it anywhere.
+ * LevelDB's binding leaks an iterator whose creation is interrupted, and then aborts the process.
+ */
+const threads = new Set<Ask>()
+
+/** Returns a function to call when the thread has ended. */
+function endAtExit(ask: Ask): () => void {
+  if (threads.size === 0) process.on('exit', endAll)
+  threads.add(ask)
+  return () => {
+    threads.delete(ask)
+    if (threads.size === 0) process.off('exit', endAll)
+  }
+}
+
+function endAll(): void {
+  for (const ask of threads) {
+    try {
+      ask('exit')
+    } catch (error) {
+      // CLOSED is the expected result. A thread that does not respond is left to Node.js.
+      if (!hasCode(error, 'CLOSED') && !hasCode(error, 'OPERATION_TIMEOUT')) throw error
+    }
   }
 }

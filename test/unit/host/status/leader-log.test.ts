@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { LeaderLog } from '../../../../lib/host/status/leader-log.js'
+import { LeaderLog } from '../../../../lib/host/status/role-history.js'
 import { Peer } from '../../../../lib/index.js'
 import { type LogFields, silentLogger } from '../../../../lib/platform/logger.js'
 import { memory, memoryNetwork } from '../../../../transports/memory/index.js'
