@@ -1,5 +1,5 @@
 /**
- * The API of an application: a session on an ensemble. It has promises, observables and async iterables.
+ * The client that applications use. api/ documents its methods by subject.
  *
  * - Calls take effect and are answered in the order in which they were made (C2).
  * - Some calls send several requests: `parents`, `upsert`, `recursive`, `update`, `walk`. Their later requests come
@@ -75,7 +75,7 @@ export interface Data<T> {
   /** Undefined for a znode without data. */
   readonly value: T | undefined
   readonly stat: Stat
-  /** The last transaction that the answering replica had applied. */
+  /** The last transaction that the replica had applied when it replied. */
   readonly zxid: bigint
 }
 /** What `walk` yields. */
@@ -95,7 +95,7 @@ export interface CreateOptions extends CallOptions {
   readonly acl?: Acl | undefined
   /** Creates missing ancestors, without data and with the same ACL. @default false */
   readonly parents?: boolean | undefined
-  /** Accepts an existing znode, whatever its data. @default false */
+  /** Succeeds if the znode exists, whatever its data. @default false */
   readonly ifMissing?: boolean | undefined
 }
 export interface VersionOptions extends CallOptions {
@@ -107,9 +107,9 @@ export interface SetOptions extends VersionOptions {
   readonly upsert?: boolean | undefined
 }
 export interface DeleteOptions extends VersionOptions {
-  /** Deletes everything below it first. Not atomic. @default false */
+  /** Deletes the descendants first. Not atomic. @default false */
   readonly recursive?: boolean | undefined
-  /** Accepts a missing znode. @default false */
+  /** Succeeds if the znode is missing. @default false */
   readonly ifExists?: boolean | undefined
 }
 
@@ -142,7 +142,7 @@ const stepNames: ReadonlyMap<string, ReadonlySet<string>> = new Map([
   ['check', new Set(['version'])],
 ])
 
-/** What all views of one session share. */
+/** The state that all views of one session share. */
 interface Shared {
   readonly session: Session
   readonly streams: Streams
@@ -155,7 +155,7 @@ interface Shared {
  * A session on an ensemble.
  *
  * Every call takes `{ signal, timeout }` (ms). Besides its own codes it may reject with CONNECTION_LOSS (no answer),
- * ABORTED, SESSION_EXPIRED, CLOSED, OVERLOADED, BAD_ARGUMENTS, NO_AUTH. `error.outcome` tells whether a write took
+ * ABORTED, SESSION_EXPIRED, CLOSED, OVERLOADED, BAD_ARGUMENTS, NO_AUTH. `error.outcome` says whether a write took
  * effect.
  *
  * @example
@@ -182,7 +182,7 @@ export class Client<T = Uint8Array> extends ClientClass implements AsyncDisposab
   /**
    * Creates a znode and resolves with its final path.
    * Rejects with NODE_EXISTS, NO_NODE (no parent), NO_CHILDREN_FOR_EPHEMERALS, INVALID_ACL, DATA_TOO_LARGE,
-   * CODEC_ERROR. With `ttl` also with UNIMPLEMENTED, where TTL znodes are switched off.
+   * CODEC_ERROR. With `ttl`, also with UNIMPLEMENTED if TTL znodes are disabled.
    *
    * @example
    * await zk.create('/a/b', { size: 1 }, { parents: true })
@@ -202,8 +202,8 @@ export class Client<T = Uint8Array> extends ClientClass implements AsyncDisposab
 
   /**
    * A znode's value, Stat and zxid, from the connected replica. Rejects with NO_NODE, CODEC_ERROR.
-   * Like every read it takes `{ atLeast: zxid }`, which waits until the replica has that transaction, and
-   * `{ fresh: true }`, which sees every write that has returned before, from any client.
+   * Like every read it takes `{ atLeast: zxid }`, which waits until the replica has applied that transaction, and
+   * `{ fresh: true }`, which sees every write of any client that completed before the call.
    *
    * @example const { value, stat } = await zk.get('/config')
    * @example const { value } = await zk.get('/config', { fresh: true })
@@ -242,8 +242,8 @@ export class Client<T = Uint8Array> extends ClientClass implements AsyncDisposab
   /**
    * Reads a value, calls `change`, and writes the result if the version is still the same. Otherwise it tries again,
    * until its timeout. Resolves with the written value.
-   * `change` may run several times and may be asynchronous. If it throws, the call rejects with that.
-   * Updates of one znode by the clients of one peer take turns, so any number may be called at once.
+   * `change` may run several times and may be asynchronous. If it throws, the call rejects with that error.
+   * The clients of one peer serialize their updates of a znode, so any number may be called at once.
    * Rejects with NO_NODE, DATA_TOO_LARGE, CODEC_ERROR.
    *
    * @example await zk.update('/counter', count => (count ?? 0) + 1)
@@ -307,7 +307,7 @@ export class Client<T = Uint8Array> extends ClientClass implements AsyncDisposab
   }
 
   /**
-   * How many znodes are below this one. Rejects with NO_NODE.
+   * The number of descendants of a znode. Rejects with NO_NODE.
    *
    * @example if ((await zk.countDescendants('/jobs')) > 1000) …
    */
@@ -325,7 +325,7 @@ export class Client<T = Uint8Array> extends ClientClass implements AsyncDisposab
   }
 
   /**
-   * Several reads of one moment: no write comes between them. Resolves with one result for each step. The result of a
+   * Several reads of one state: no write comes between them. Resolves with one result for each step. The result of a
    * failed step is a ZooKeeperError; the other steps are not affected.
    *
    * @example
@@ -349,8 +349,8 @@ export class Client<T = Uint8Array> extends ClientClass implements AsyncDisposab
   }
 
   /**
-   * Every znode of a subtree: the top one first, parents before children, siblings by name. It is not a snapshot: each
-   * znode is read when it is reached, and one that disappears meanwhile is left out. `timeout` holds for each znode.
+   * Every znode of a subtree: the root first, parents before children, siblings by name. It is not a snapshot: each
+   * znode is read when it is reached, and one that is deleted meanwhile is skipped. `timeout` applies to each znode.
    * Throws NO_NODE, CODEC_ERROR.
    *
    * @example for await (const { path, value } of zk.walk('/config')) console.log(path, value)
@@ -391,8 +391,8 @@ export class Client<T = Uint8Array> extends ClientClass implements AsyncDisposab
   }
 
   /**
-   * Adds an identity, which `auth` proves. It holds for all later calls, also after a reconnect, and `auth` entries in
-   * this client's ACLs stand for it.
+   * Authenticates with the credentials `auth` and adds that identity. It applies to all later calls, also after a
+   * reconnect, and ACL entries of the scheme `auth` expand to it.
    * Rejects with AUTH_FAILED, which ends the client, and with IDENTITY_LIMIT past 64 identities, which does not.
    *
    * @example
@@ -410,8 +410,8 @@ export class Client<T = Uint8Array> extends ClientClass implements AsyncDisposab
   }
 
   /**
-   * All steps or none, in one transaction. Resolves with one result for each step.
-   * Rejects with the code of the failed step, its place in `error.index`, and its path.
+   * Applies all steps atomically, in one transaction. Resolves with one result for each step.
+   * Rejects with the code and path of the failed step, and its position in `error.index`.
    *
    * @example
    * const [created, stat] = await zk.multi([op.create('/a', 1), op.set('/b', 2, { version: 3 }), op.check('/c')])
@@ -427,9 +427,9 @@ export class Client<T = Uint8Array> extends ClientClass implements AsyncDisposab
   }
 
   /**
-   * Runs a function that reads and writes by its view, as one transaction. All writes take effect at the end, together.
-   * If anything that it has read has changed by then, nothing is written and the function runs again. Resolves with its
-   * result, and rejects with what it throws.
+   * Runs a function as one optimistic transaction. The function reads and writes through its view, and all writes are
+   * committed atomically at the end. If anything that it read has changed by then, nothing is written and the function
+   * runs again. Resolves with the function's result, and rejects with what it throws.
    * Rejects with BAD_VERSION after `attemptsMax` runs (100), and with the codes of `multi`.
    *
    * @example
@@ -448,7 +448,7 @@ export class Client<T = Uint8Array> extends ClientClass implements AsyncDisposab
 
   /**
    * Waits until the connected replica has applied everything that was committed before the call. The next read of this
-   * client sees every write that had returned, from any client. Resolves with the last zxid of the replica.
+   * client sees every completed write of any client. Resolves with the last zxid of the replica.
    *
    * @example await zk.sync(); const { value } = await zk.get('/config')
    */
@@ -477,7 +477,7 @@ export class Client<T = Uint8Array> extends ClientClass implements AsyncDisposab
   }
 
   /**
-   * The sorted names of a znode's children, now and after each that is created or deleted. Otherwise like `data$`.
+   * The sorted names of a znode's children, now and after each child is created or deleted. Otherwise like `data$`.
    *
    * @example zk.children$('/members').subscribe(({ children }) => …)
    */
@@ -487,8 +487,8 @@ export class Client<T = Uint8Array> extends ClientClass implements AsyncDisposab
 
   /**
    * All znodes of a subtree by path, now and after every change, the whole map each time.
-   * The entries may be of neighbouring zxids. An entry is replaced when its value changes; what children or an ACL
-   * change in its Stat shows with the next value. Otherwise like `data$`.
+   * The entries may have been read at slightly different zxids. An entry is replaced when its value changes. Until
+   * then its Stat does not reflect changes of children or ACL. Otherwise like `data$`.
    *
    * @example zk.subtree$('/config').subscribe(({ znodes }) => console.log(znodes.get('/config/dark')?.value))
    */
@@ -497,9 +497,8 @@ export class Client<T = Uint8Array> extends ClientClass implements AsyncDisposab
   }
 
   /**
-   * A live copy of a subtree, which is read synchronously. Resolves when it is complete. It lives until its `close()`,
-   * and as long as the client.
-   * Rejects with CONNECTION_LOSS if the subtree is not complete within `timeout`.
+   * A live copy of a subtree, for synchronous reads. Resolves when it is loaded. It runs until it or the client is
+   * closed. Rejects with CONNECTION_LOSS if the subtree is not loaded within `timeout`.
    *
    * @example
    * const config = await zk.mirror('/config', { codec: json })
@@ -513,8 +512,8 @@ export class Client<T = Uint8Array> extends ClientClass implements AsyncDisposab
   }
 
   /**
-   * Each event of a znode, from the subscription on. With `recursive` each event of its subtree, without
-   * `childrenChanged`. After a reconnect, `gap` says that events may be missing.
+   * Each watch event of a znode, from the subscription on. With `recursive`, each event of its subtree except
+   * `childrenChanged`. After a reconnect, a `gap` event reports that events may be missing.
    *
    * @example zk.events$('/jobs', { recursive: true }).subscribe(({ type, path, zxid }) => …)
    */
@@ -524,13 +523,13 @@ export class Client<T = Uint8Array> extends ClientClass implements AsyncDisposab
   }
 
   /**
-   * Every committed change of a subtree: first a snapshot of all znodes, then each transaction, in order, none missing
-   * and none twice. The changes of a `multi` come together. Goes on over reconnects and changes of leader.
-   * Each record has a `token`. With the last one as `since`, a later feed goes on after it, also after a restart. If
-   * this peer has no longer everything since, `resynchronised` comes first, with the whole subtree.
+   * Every committed change of a subtree: first a snapshot of all znodes, then each transaction, in order, without gaps
+   * or duplicates. The changes of a `multi` come together. Survives reconnects and leader changes.
+   * Each record has a `token`. Pass the last one as `since` to resume after it, also after a restart. If this peer's
+   * log does not reach back that far, the first record is `resynchronised`, with the whole subtree.
    * `recursive: false` follows the znode alone. Data that do not decode are reported as `invalid`.
-   * Throws BAD_ARGUMENTS, and INVALID_TOKEN for a damaged token or one of another path. Errors with INVALID_TOKEN if the
-   * token is of another ensemble, and with SESSION_EXPIRED. Completes on `close()`.
+   * Throws BAD_ARGUMENTS, and INVALID_TOKEN for a token that is damaged or belongs to another path. Errors with
+   * INVALID_TOKEN if the token comes from another ensemble, and with SESSION_EXPIRED. Completes on `close()`.
    * A client of `connect` gets no transactions: each new state is a record `resynchronised`.
    *
    * @example
@@ -579,9 +578,9 @@ export class Client<T = Uint8Array> extends ClientClass implements AsyncDisposab
   }
 
   /**
-   * What changed a znode, the latest first: when, by which session, and its state before and after. It reaches as far
-   * back as this peer's `historyKept`, and to the last snapshot that the peer has received.
-   * Rejects with UNIMPLEMENTED if the peer keeps no history or the client is of `connect`, and with NO_AUTH.
+   * The changes of a znode, the latest first: time, session, and the state before and after. The history is limited by
+   * this peer's `historyKept`, and by the last snapshot that the peer has received.
+   * Rejects with UNIMPLEMENTED if the peer keeps no history or the client comes from `connect`, and with NO_AUTH.
    *
    * @example for (const { time, after } of await zk.history('/config')) console.log(new Date(time), after?.value)
    */
@@ -593,8 +592,8 @@ export class Client<T = Uint8Array> extends ClientClass implements AsyncDisposab
 
   /**
    * The value and Stat that a znode had right after a transaction. Undefined if it did not exist.
-   * Rejects with HISTORY_PURGED if the history begins later. The message names the earliest zxid. Also with
-   * UNIMPLEMENTED, NO_AUTH.
+   * Rejects with UNIMPLEMENTED, NO_AUTH, and with HISTORY_PURGED if the history begins later. The message of
+   * HISTORY_PURGED names the earliest zxid.
    *
    * @example const before = await zk.getAt('/config', stat.mzxid - 1n)
    */
@@ -603,8 +602,8 @@ export class Client<T = Uint8Array> extends ClientClass implements AsyncDisposab
   }
 
   /**
-   * Every znode of a subtree that differs between two transactions, in the order of paths. Znodes that this client may
-   * not read are left out. Rejects as `getAt` does.
+   * Every znode of a subtree that differs between two transactions, sorted by path. Omits znodes that this client may
+   * not read. Rejects as `getAt` does.
    *
    * @example for (const { kind, path } of await zk.diff(yesterday, today, '/config')) console.log(kind, path)
    */
@@ -615,9 +614,9 @@ export class Client<T = Uint8Array> extends ClientClass implements AsyncDisposab
   }
 
   /**
-   * Gives a znode the data that it had right after a transaction: sets, creates or deletes it. With `recursive` the whole
-   * subtree, in one `multi`. Resolves with the changed paths.
-   * Missing ancestors are restored too. ACLs of existing znodes stay as they are, and ephemerals are left alone.
+   * Restores a znode to its state right after a transaction: sets, creates or deletes it. With `recursive`, restores
+   * the whole subtree in one `multi`. Resolves with the changed paths.
+   * Missing ancestors are restored too. Ephemeral znodes and the ACLs of existing znodes are not changed.
    * Rejects with BAD_VERSION if another client sets a znode meanwhile; then nothing has changed. Also with the codes of
    * `getAt` and `multi`.
    *
@@ -672,8 +671,8 @@ export class Client<T = Uint8Array> extends ClientClass implements AsyncDisposab
   }
 
   /**
-   * The session now, and each new one. With `onExpiry: 'renew'`, put back here what belonged to the last session: its
-   * ephemeral znodes. Completes when the client has ended.
+   * The current session, and each new one. With `onExpiry: 'renew'`, recreate ephemeral znodes here. Completes when
+   * the client has ended.
    *
    * @example zk.session$.subscribe(() => zk.create('/members/me', address, { ephemeral: true }).catch(log))
    */
@@ -682,8 +681,8 @@ export class Client<T = Uint8Array> extends ClientClass implements AsyncDisposab
   }
 
   /**
-   * The session's id (as in `stat.ephemeralOwner`) and negotiated timeout in ms. While the client has no session, those
-   * of the last one.
+   * The session's id (as in `stat.ephemeralOwner`) and negotiated timeout in ms. Between two sessions, the values of
+   * the previous one.
    *
    * @example zk.session.id
    */
@@ -692,8 +691,8 @@ export class Client<T = Uint8Array> extends ClientClass implements AsyncDisposab
   }
 
   /**
-   * Ends the session and its ephemeral znodes, after the calls made before. Observables complete. May be called again,
-   * and never rejects. If the ensemble cannot be told, the session expires there.
+   * Closes the session after the earlier calls, which deletes its ephemeral znodes. Observables complete. Idempotent,
+   * and never rejects. If the ensemble is unreachable, the session expires there.
    *
    * @example await zk.close()
    */
@@ -717,7 +716,7 @@ export class Client<T = Uint8Array> extends ClientClass implements AsyncDisposab
     return span === undefined ? this.#run(options, names, act) : this.#runTraced(options, names, act, span)
   }
 
-  /** Undefined without a subscriber. */
+  /** Undefined unless the tracing channel has a subscriber. */
   #span(operation: CallOperation, path: string | undefined): TracedCall | undefined {
     return callChannel.hasSubscribers ? new TracedCall(operation, path, this.session.id) : undefined
   }
@@ -804,7 +803,7 @@ export async function openClient<T = Uint8Array>(
   return openResolved(channel, resolveClientOptions(options), random)
 }
 
-/** The same with options that are checked already. Internal. */
+/** Like `openClient`, with options that are already validated. Internal. */
 export async function openResolved<T>(
   channel: Channel,
   resolved: ResolvedOptions<T>,

@@ -1,7 +1,3 @@
-/**
- * One znode of a client, with a codec and type of its own. It has the client's calls, without the path.
- * It has no state and lives as long as the client.
- */
 import type { Observable } from 'rxjs'
 import type { ReadOptions } from './calls/freshness.js'
 import type { Client, CreateOptions, Data, DeleteOptions, SetOptions } from './client.js'
@@ -10,6 +6,9 @@ import type { CallOptions } from './values/client-options.js'
 import type { Stat } from './values/stat.js'
 
 /**
+ * One znode of a client, with its own codec and type. It has the client's calls without the path argument. It is
+ * stateless, and usable as long as the client.
+ *
  * @example
  * const limit = zk.at('/config/limit', json as Codec<number>)
  * await limit.set(10, { upsert: true })

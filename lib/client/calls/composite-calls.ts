@@ -2,7 +2,7 @@
  * Calls that send several requests: creating with parents, upsert, deleting and walking a subtree. None is atomic.
  *
  * - All steps of a call share its deadline and signal, so every loop ends.
- * - Other clients may change the tree between two steps. If a step is refused for that reason, the call reads again.
+ * - Other clients may change the tree between two steps. If a step fails for that reason, the call reads again.
  */
 import { type ErrorCode, hasCode, ZooKeeperError } from '../../model/errors.js'
 import { joinPath, parentOf } from '../../model/tree/path.js'
@@ -24,7 +24,7 @@ export async function createWithParents(
   for (;;) {
     const created = await except('NO_NODE', requests.create(path, data, options, scope, finalPath))
     if (created !== undefined) return created
-    // Upwards, because the client may lack the permission to create the ancestors that exist.
+    // Go bottom-up: the client may lack the CREATE permission on ancestors that already exist.
     const parent = parentOf(requests.serverPath(path))
     await except('NODE_EXISTS', createWithParents(requests.whole, parent, null, { acl: options.acl }, scope))
   }
@@ -70,7 +70,7 @@ export async function deleteSubtree(
     below.reverse()
     for (let first = 0; first < below.length; first += DELETES_AT_ONCE) {
       const some = below.slice(first, first + DELETES_AT_ONCE)
-      // Sent together, they still take effect in this order.
+      // The deletes are pipelined, so they still take effect in this order.
       await Promise.all(
         some.map(found => except('NOT_EMPTY', except('NO_NODE', requests.delete(found, undefined, scope)))),
       )
@@ -80,7 +80,7 @@ export async function deleteSubtree(
 
 /**
  * Yields every znode of a subtree: parents before their children, siblings by name.
- * A znode that is deleted meanwhile is left out.
+ * Skips a znode that is deleted during the walk.
  */
 export async function* walkSubtree(
   requests: Requests,
@@ -110,7 +110,7 @@ async function* walkPaths(requests: Requests, root: string, scope: CallScope): A
   }
 }
 
-/** Undefined (or `instead`) in place of one expected refusal. */
+/** Resolves with `instead` if the call fails with `code`. */
 async function except<R, I = undefined>(code: ErrorCode, call: Promise<R>, instead?: I): Promise<R | I | undefined> {
   try {
     return await call

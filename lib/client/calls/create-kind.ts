@@ -1,8 +1,7 @@
-/** Checks which options of a `create` go together. */
 import { isTtl, TTL_MAX_MS } from '../../model/tree/owner.js'
 import type { CreateStepOptions } from './transaction.js'
 
-/** Returns why these options contradict each other, or undefined. */
+/** Returns a validation error if the options of a `create` contradict each other. */
 export function unfitKind({ ephemeral, sequential, container, ttl }: CreateStepOptions): string | undefined {
   if (container && (ephemeral || sequential || ttl !== undefined))
     return 'a container is neither ephemeral nor sequential, and has no ttl'

@@ -1,9 +1,9 @@
 /**
- * How new an answer has to be: `atLeast` and `fresh`. Without them, a read is answered from the replica as it is.
+ * The read options `atLeast` and `fresh`. Without them, a read gets the replica's current state.
  *
- * - A read is sent right behind a `sync` of its own, so it keeps its place among the calls (C2).
- * - The peer confirms all syncs that wait at the same time with one heartbeat of a quorum. Nothing is logged.
- * - A read whose sync has failed fails, too.
+ * - The read is pipelined behind its own `sync`, so it keeps its position among the session's calls (C2).
+ * - The peer confirms all pending syncs with one quorum heartbeat. Nothing is logged.
+ * - If the sync fails, the read fails.
  */
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import type { ResponseAt } from '../../model/messages/response.js'
@@ -15,14 +15,14 @@ import { badArguments, type CallOptions } from '../values/client-options.js'
 /** Options of a read. */
 export interface ReadOptions extends CallOptions {
   /**
-   * The answer reflects this transaction: the read waits until this replica has it. Any `zxid` that a client has seen
-   * will do, also one of another process. After `timeout` the read rejects with OPERATION_TIMEOUT.
+   * The read waits until the replica has applied this transaction. Any `zxid` that a client has seen is valid, also
+   * one from another process. After `timeout` the read rejects with OPERATION_TIMEOUT.
    * @default whatever the replica has, and never less than this session has seen
    */
   readonly atLeast?: bigint | undefined
   /**
    * The answer reflects every write that had returned when the read began, from any client: the read is linearizable.
-   * It takes a round trip to the leader, and one of the leader to a quorum.
+   * It costs one round trip to the leader, and one from the leader to a quorum.
    * @default false
    */
   readonly fresh?: boolean | undefined
@@ -42,7 +42,7 @@ export function freshnessOf({ atLeast, fresh = false }: ReadOptions): Freshness 
   return { atLeast: atLeast === undefined ? undefined : zxidFromBigint(atLeast), fresh }
 }
 
-/** Makes a read whose answer is new enough. `read` may be called several times. */
+/** Runs a read that satisfies `atLeast` and `fresh`. `read` may be called several times. */
 export function readFreshly<R>(
   session: Session,
   { atLeast, fresh }: Freshness,
@@ -54,7 +54,7 @@ export function readFreshly<R>(
   return fresh ? readSynced(session, ZERO, scope, read) : read(scope)
 }
 
-/** What was committed somewhere is here after one sync. Other zxids are waited for. */
+/** One sync is enough for a committed zxid. For any other zxid, retries with back-off until the deadline. */
 async function readReached<R>(
   session: Session,
   atLeast: Zxid,
@@ -87,7 +87,7 @@ function readSynced<R>(
   let isSynced = false
   let failure: unknown
   const synced = ({ response }: ResponseAt): void => {
-    // Both answers may come in one turn, before a rejection could arrive.
+    // Both replies may arrive in one event-loop turn, before a rejection handler could run.
     if (response.kind === 'error') failure = replyError(response, 'sync', undefined)
     else isSynced = true
   }

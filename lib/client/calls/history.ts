@@ -1,7 +1,7 @@
 /**
- * The past of znodes: `history`, `getAt`, `diff` and `restoreAt`. The connected peer answers, as far as it keeps history.
- * - These reads do not wait for the session's other calls. `restoreAt` is a write like any other.
- * - Data that do not decode are reported with their state, and do not fail the call.
+ * Znode history: `history`, `getAt`, `diff` and `restoreAt`. The connected peer answers from the history it retains.
+ * - These reads are not ordered with the session's other calls. `restoreAt` is an ordinary write.
+ * - Data that fail to decode are reported as `invalid` and do not fail the call.
  */
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { sessionIdToBigint } from '../../model/ids.js'
@@ -18,10 +18,10 @@ import type { Stat } from '../values/stat.js'
 import type { Requests } from './requests.js'
 import type { CreateStepOptions } from './transaction.js'
 
-/** The Stat of a past state. Nothing is kept of its children. */
+/** The Stat of a past state. The history does not record the fields about children. */
 export type PastStat = Omit<Stat, 'pzxid' | 'cversion' | 'numChildren'>
 
-/** A state that a znode had. */
+/** A past state of a znode. */
 export interface PastData<T> {
   /** Undefined for a znode without data, and for data that do not decode. */
   readonly value: T | undefined
@@ -30,12 +30,12 @@ export interface PastData<T> {
   readonly invalid?: ZooKeeperError
 }
 
-/** How a znode differs between two moments. */
+/** How a znode differs between two zxids. */
 export interface ZnodeDiff<T> {
-  /** `aclChanged`: its data were not set. */
+  /** `aclChanged`: only the ACL changed, not the data. */
   readonly kind: 'created' | 'changed' | 'aclChanged' | 'deleted'
   readonly path: string
-  /** Undefined if it did not exist. */
+  /** Undefined if the znode did not exist. */
   readonly before: PastData<T> | undefined
   readonly after: PastData<T> | undefined
 }
@@ -45,7 +45,7 @@ export interface ZnodeChange<T> extends ZnodeDiff<T> {
   readonly zxid: bigint
   /** The leader's wall clock in milliseconds. */
   readonly time: number
-  /** The session that asked for it, or that has ended; 0n for a znode whose time was over. */
+  /** The session that sent the request, or that ended. 0n if the leader deleted an expired container or TTL znode. */
   readonly session: bigint
 }
 
@@ -55,7 +55,7 @@ export interface HistoryOptions extends CallOptions {
 }
 
 export interface RestoreOptions extends CallOptions {
-  /** Also everything below the path. @default false */
+  /** Also restores the descendants. @default false */
   readonly recursive?: boolean | undefined
 }
 
@@ -100,7 +100,7 @@ export class PastReader<T> {
     return found.map(each => this.#diff(each))
   }
 
-  /** All in one multi, each step with the version that was compared. */
+  /** Restores in one multi. Each step is conditional on the version that was compared. */
   async restore(path: string, zxid: bigint, recursive: boolean, scope: CallScope): Promise<string[]> {
     const server = this.#requests.path(path)
     const then = checkedZxid('restoreAt', zxid)
@@ -126,7 +126,7 @@ export class PastReader<T> {
     return paths
   }
 
-  /** With their states of then, the highest first. An empty parent in their place would lose the ACL. */
+  /** Returns the missing ancestors as they were at `then`, top-down. Empty new parents would lose the ACLs. */
   async #missingAncestors(path: string, then: Zxid, scope: CallScope): Promise<ZnodeDifference[]> {
     const missing: ZnodeDifference[] = []
     const whole = this.#requests.whole
@@ -141,7 +141,7 @@ export class PastReader<T> {
   }
 
   #restoring({ path: server, before, after }: ZnodeDifference): MultiStep | undefined {
-    // Ephemerals belong to sessions, not to the past.
+    // An ephemeral znode belongs to its session, so it is neither restored nor deleted.
     if (sessionOf(before?.owner) !== undefined || sessionOf(after?.owner) !== undefined) return undefined
     const path = this.#chroot.toClient(server)
     if (before === undefined) return this.#requests.deleteStep(path, after!.version)

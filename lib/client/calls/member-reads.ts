@@ -1,6 +1,6 @@
 /**
- * The committed member list, as a client reads it. vivarium has a logged list in full in its own znode. Otherwise, and
- * on Apache ZooKeeper, the text of `/zookeeper/config` has it. A chroot has no effect here.
+ * Reads the committed member list. vivarium keeps a dynamic configuration in full in a znode of its own. Without one,
+ * and on Apache ZooKeeper, the list is parsed from `/zookeeper/config`. The chroot does not apply.
  */
 import { combineLatest, distinctUntilChanged, map, type Observable } from 'rxjs'
 import { type MemberList, shownList } from '../../model/members/member-entries.js'

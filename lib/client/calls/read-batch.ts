@@ -1,7 +1,3 @@
-/**
- * The steps of a multiRead as values, and the types of their results. All steps read the same state of the replica.
- * Always holds: a failed step has an error as its result. The other steps are not affected.
- */
 import type { ZooKeeperError } from '../../model/errors.js'
 import type { Stat } from '../values/stat.js'
 
@@ -28,7 +24,7 @@ export interface ReadChildren {
   readonly stat: Stat
 }
 
-/** The results of a multiRead: one per step, of the step's type or an error, in order. */
+/** The results of a multiRead, in the order of its steps. The result of a failed step is its error. */
 export type MultiReadResults<T, Ops extends readonly ReadOp[]> = {
   -readonly [K in keyof Ops]: (Ops[K] extends GetStep ? ReadValue<T> : ReadChildren) | ZooKeeperError
 }

@@ -1,5 +1,3 @@
-/** Says why a change of members was refused, and what to do. The answer of a server has only a code. */
-
 import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
 import { changeComplaints, changedMembers } from '../../model/members/changed-members.js'
 import { type EnsembleConfig, votersOf } from '../../model/members/ensemble-config.js'
@@ -21,7 +19,7 @@ const advice: { readonly [Code in ErrorCode]?: string } = {
     'electionPort, no zone or standby, and weights and groups only in the whole list',
 }
 
-/** @param list as read after the refusal. */
+/** Adds the cause and the remedy to the server's bare error code. @param list the member list, read afterwards */
 export function explainRefusal(code: ErrorCode, change: MemberChange, list: EnsembleConfig | undefined): Error {
   return new ZooKeeperError(code, `reconfigure: ${(list && byList(code, change, list)) || advice[code] || 'refused'}`)
 }

@@ -1,8 +1,8 @@
 /**
- * A change of members, from the application's arguments to the moment at which it is wholly in effect.
+ * Validates a reconfiguration, sends it, and waits until it is complete.
  *
- * - The request is sent once. A refusal is explained by the list that the client reads afterwards.
- * - A change of voters is answered while the former voters still count. The call waits until they do not.
+ * - The request is sent once. If it is refused, the client reads the member list to explain why.
+ * - The reply to a change of voters comes during the joint configuration. The call waits until that has ended.
  */
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { isPeerId, MAX_PEER_ID, type PeerId } from '../../model/ids.js'
@@ -19,15 +19,15 @@ import { explainRefusal } from './reconfig-refusal.js'
 export interface ReconfigureOptions extends CallOptions {
   /** New members by id. An entry replaces the one with the same id. @default none */
   readonly join?: MemberEntries | undefined
-  /** The ids of members that leave, before the others join. An unknown id is ignored. @default none */
+  /** The ids of members to remove, applied before `join`. An unknown id is ignored. @default none */
   readonly leave?: readonly number[] | undefined
   /** The whole new list. Excludes `join` and `leave`. */
   readonly members?: MemberEntries | undefined
-  /** The version that the present list must have. @default any */
+  /** The version that the current list must have. @default any */
   readonly version?: bigint | undefined
 }
 
-/** @throws BAD_ARGUMENTS with every complaint */
+/** @throws BAD_ARGUMENTS with all validation errors */
 export function readChange(options: ReconfigureOptions): MemberChange {
   if (!isPlainObject(options)) throw badArguments('reconfigure takes an object, such as { leave: [3] }')
   const { join, leave, members, version, ...call } = options
@@ -53,7 +53,7 @@ export function readChange(options: ReconfigureOptions): MemberChange {
   }
 }
 
-/** Resolves with the list that the change has made, or a later one. */
+/** Resolves with the resulting member list, or a later one. */
 export async function changeMembers(session: Session, change: MemberChange, scope: CallScope): Promise<LoggedList> {
   const response = await session
     .request({ kind: 'reconfig', change }, undefined, scope, ({ response }) => response)
@@ -61,7 +61,7 @@ export async function changeMembers(session: Session, change: MemberChange, scop
       throw hasCode(error, 'UNIMPLEMENTED') ? explainRefusal('UNIMPLEMENTED', change, undefined) : error
     })
   if (response.kind === 'error') {
-    // The refusal counts, also if the list cannot be read.
+    // Report the refusal even if the list cannot be read.
     throw explainRefusal(response.code, change, await readList(session, scope).catch(() => undefined))
   }
   if (response.kind !== 'data') throw unexpectedReply(response.kind, 'reconfig')
@@ -78,7 +78,7 @@ async function inEffect(session: Session, version: Zxid, scope: CallScope): Prom
       const list = await readList(session, scope)
       if (list.former === undefined || isAfter(list.version, version)) return list
     } catch (error) {
-      // A leader that was removed hands over, and connections end with that.
+      // A removed leader hands over its leadership, which drops the connections.
       if (!hasCode(error, 'CONNECTION_LOSS')) throw error
     }
     if (attempt > 0)

@@ -1,10 +1,10 @@
 /**
- * One method per request of a client. It checks paths and sizes, adds and removes the chroot, and turns the answer into
- * a value or an error.
+ * One method per request. Each validates paths and sizes, applies the chroot, and turns the reply into a value or an
+ * error.
  *
  * - A request that cannot succeed is refused before it is sent.
- * - Each method sends one request and settles in the turn of its answer.
- * - Data is bytes here.
+ * - Each method sends one request and settles in the microtask that delivers its reply.
+ * - Data are bytes at this layer. The caller applies the codec.
  */
 
 import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
@@ -38,8 +38,8 @@ export interface Bytes {
 export type StepResult = Created | Stat | undefined
 
 /**
- * An error code that the caller accepts as a result. It settles in the turn of its answer, like every other answer.
- * Otherwise a later call could settle first (C2).
+ * A result to return in place of one error code. It is applied when the reply is delivered: with a `catch` on the
+ * promise, a later call could settle first (C2).
  */
 export interface Content<R> {
   readonly with: ErrorCode
@@ -123,7 +123,7 @@ export class Requests {
   /** The ephemerals of this session at and below `prefix`. */
   ephemerals(prefix: string, scope: CallScope): Promise<string[]> {
     const path = this.path(prefix)
-    // The replica compares only text, so `/a` also matches `/ab`.
+    // The replica matches by string prefix, so `/a` also matches `/ab`.
     const inside = path === '/' ? '/' : `${path}/`
     return this.#ask({ kind: 'getEphemerals', prefix: path }, prefix, scope, response => {
       if (response.kind !== 'paths') return unexpected(response, 'getEphemerals')
@@ -228,12 +228,12 @@ export class Requests {
     return { kind: 'check', path: this.path(path), version }
   }
 
-  /** Fails with BAD_VERSION if what was read has changed. `zxid` is as in `ReadMark`. */
+  /** A step that fails with BAD_VERSION if the read state has changed. See `ReadMark` for `zxid`. */
   unchangedStep(path: string, of: ReadMark['of'], zxid = 0n): MultiStep {
     return { kind: 'check', path: this.path(path), version: ANY_VERSION, read: { of, zxid: zxidFromBigint(zxid) } }
   }
 
-  /** Checks a path and returns it with the chroot. */
+  /** Validates a path and prepends the chroot. */
   path(path: string): string {
     const wrong = typeof path === 'string' ? validatePath(path) : 'a path must be a string'
     if (wrong !== undefined) throw badArguments(wrong, path)
@@ -268,7 +268,7 @@ export class Requests {
     })
   }
 
-  /** Paths and ACLs count too, and so do all steps of a multi together: a request must fit into one message. */
+  /** The whole request must fit into one message, including its paths, its ACLs and all steps of a multi. */
   #checkWhole(request: Request, path: string | undefined): void {
     const most = this.#session.dataBytesMax
     if (!isTooLarge(request, most)) return

@@ -1,9 +1,9 @@
 /**
- * An optimistic transaction as a function: it reads, decides and writes, and runs again if what it has read has changed.
+ * Optimistic transactions: a function reads and writes, and runs again if its read set has changed.
  *
- * - The leader checks all reads and makes all writes in one multi. So the transaction takes place at one moment.
- * - A function that throws, or only reads, is checked too: no decision rests on a state that never was.
- * - Only the leader's refusal of a check repeats it. A lost answer rejects with its outcome.
+ * - One multi validates all reads and applies all writes, so the transaction is atomic.
+ * - The reads of a function that throws or only reads are validated too. No result rests on an inconsistent state.
+ * - Only a failed check causes a retry. If the reply is lost, the call rejects and reports the outcome.
  */
 
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
@@ -49,7 +49,7 @@ export function transact<T, R>(
   })
 }
 
-/** `path` is that of the client, `lostAt` that of the server. */
+/** The znode that another client has changed. `path` is the client's path, `lostAt` the server's. */
 interface Lost {
   readonly lostAt: string
   readonly path: string
@@ -74,7 +74,7 @@ async function run<R>(
   return (await commit(done, done.writes, scope)) ?? { result }
 }
 
-/** Returns the place of what has changed since it was read, or undefined if the writes have taken effect. */
+/** Returns the conflict, or undefined if the writes were committed. */
 async function commit(done: ReadsAndWrites, writes: readonly Step[], scope: CallScope): Promise<Lost | undefined> {
   const { requests, checks } = done
   try {
@@ -91,7 +91,7 @@ async function commitByVersions(
   scope: CallScope,
 ): Promise<Lost | undefined> {
   const readOf = ({ step }: Step) => (step as CheckRequest).read?.of
-  // The checks of missing znodes create children, so lists of children are checked before them.
+  // An absence check creates a child, so it must come after the checks of child lists.
   const sorted = [...checks].sort((a, b) => Number(readOf(a) === 'absence') - Number(readOf(b) === 'absence'))
   const made = await new VersionChecks(requests, scope).stepsFor(
     sorted.map(({ step }) => step as CheckRequest),
@@ -101,7 +101,7 @@ async function commitByVersions(
   if (outdated !== undefined) return lostAt(requests, outdated.path)
   const standIns = sorted.flatMap(({ path }, at) => made[at]!.map(step => ({ path, step })))
   return send(requests, standIns, writes, scope).catch((error: ZooKeeperError) => {
-    // The create of a znode that was read as missing is its own check.
+    // For a znode that was read as missing, the transaction's own create serves as the check.
     const wasMissing = checks.some(check => check.path === error.path && readOf(check) === 'absence')
     const creates = writes.filter(({ path, step }) => path === error.path && step.kind === 'create')
     if (error.code !== 'NODE_EXISTS' || !wasMissing || creates.length > 1) throw error
@@ -135,7 +135,7 @@ async function send(
     if (index === undefined) throw error
     if (index < checks.length && (code === 'BAD_VERSION' || code === 'NO_NODE' || code === 'NODE_EXISTS'))
       return lostAt(requests, paths[index]!)
-    // Without the index: the application does not know these steps.
+    // Omit the index: it refers to steps that the application never sees.
     throw new ZooKeeperError(code, `transact: ${steps[index]!.step.kind} ${path}`, { path, outcome, cause: error })
   }
 }

@@ -1,9 +1,9 @@
 /**
- * What the function of `transact` gets: reads that are remembered, and writes that wait for the end.
+ * The view that `transact` passes to its function. It records reads and buffers writes.
  *
- * - Each znode is read once. The function sees its own writes on top.
- * - A read becomes a check of what it returned: the data, the list of children, or whether there is a znode.
- * - Nothing is written before `steps` go out as one multi.
+ * - Each znode is read once. The function reads its own writes.
+ * - Each read adds a check of what it returned: the data, the list of children, or the znode's existence.
+ * - Nothing is written until the commit sends all checks and writes as one multi.
  */
 import { hasCode } from '../../model/errors.js'
 import type { MultiStep } from '../../model/messages/request.js'
@@ -14,7 +14,7 @@ import { type Codec, decodeValue, encodeValue } from '../values/codec.js'
 import type { Requests } from './requests.js'
 import type { CreateStepOptions } from './transaction.js'
 
-/** The options of `view.create`. The path of a sequential znode is not known before the end, so there are none. */
+/** The options of `view.create`. `sequential` is excluded, because the path would be unknown until the commit. */
 export type CreateInTransaction = Omit<CreateStepOptions, 'sequential'>
 
 const createNames = new Set(['ephemeral', 'container', 'ttl', 'acl'])
@@ -31,7 +31,7 @@ export class ReadsAndWrites {
   readonly requests: Requests
   readonly checks: Step[] = []
   readonly writes: Step[] = []
-  /** The function has ended. What it reads or writes now would have no effect. */
+  /** The function has returned. Later reads and writes would have no effect. */
   over = false
   readonly #scope: CallScope
   readonly #data = new Map<string, Promise<Data>>()
@@ -90,8 +90,8 @@ export class ReadsAndWrites {
 }
 
 /**
- * The tree as one transaction sees it. Its writes take effect together at the end, if nothing that it has read has
- * changed until then.
+ * The tree as one transaction sees it. Its writes are committed atomically at the end, unless a znode that it read has
+ * changed.
  */
 export class TransactionView<T> {
   readonly #done: ReadsAndWrites
@@ -120,7 +120,7 @@ export class TransactionView<T> {
   }
 
   /**
-   * Creates a znode at the end. `transact` rejects with NODE_EXISTS if there is one, with NO_NODE without a parent.
+   * Creates a znode at commit. `transact` rejects with NODE_EXISTS if it exists, and with NO_NODE without a parent.
    *
    * @example view.create('/jobs/one', job, { ephemeral: true })
    */
@@ -130,13 +130,13 @@ export class TransactionView<T> {
     this.#open().write(path, this.#done.requests.createStep(path, bytes, options), { bytes })
   }
 
-  /** Sets a value at the end. `transact` rejects with NO_NODE if there is no znode. @example view.set('/stock', 3) */
+  /** Sets a value at commit. `transact` rejects with NO_NODE if there is no znode. @example view.set('/stock', 3) */
   set(path: string, value: T | undefined): void {
     const bytes = this.#encoded(path, value)
     this.#open().write(path, this.#done.requests.setStep(path, bytes), { bytes })
   }
 
-  /** Deletes a znode at the end. `transact` rejects with NO_NODE or NOT_EMPTY. @example view.delete('/jobs/one') */
+  /** Deletes a znode at commit. `transact` rejects with NO_NODE or NOT_EMPTY. @example view.delete('/jobs/one') */
   delete(path: string): void {
     this.#open().write(path, this.#done.requests.deleteStep(path), undefined)
   }

@@ -1,8 +1,8 @@
 /**
- * The steps of a multi as values, and the types of their results. ZooKeeper: multi.
+ * The steps of `multi` and `multiRead`, and the types of their results.
  *
- * - A step has its value unencoded, so the same steps work with every codec.
- * - Steps are checked when they are given to a client, not before.
+ * - A step holds its value unencoded, so the same steps work with every codec.
+ * - The client validates steps when it is given them. `op` validates nothing.
  */
 import type { Acl } from '../../model/tree/acl.js'
 import type { Stat } from '../values/stat.js'
@@ -41,13 +41,13 @@ export interface CheckStep extends Step<undefined> {
 export type MultiOp<T> = CreateStep<T> | SetStep<T> | DeleteStep | CheckStep
 
 export interface CreateStepOptions {
-  /** @default false */
+  /** The znode is deleted when this session ends. @default false */
   readonly ephemeral?: boolean | undefined
-  /** @default false */
+  /** Appends the parent's next sequence number, ten digits, to the path. @default false */
   readonly sequential?: boolean | undefined
-  /** Is deleted some time after its last child. Excludes every other kind. @default false */
+  /** The znode is deleted some time after its last child. Excludes every other kind. @default false */
   readonly container?: boolean | undefined
-  /** Is deleted when it has no children and was not set for this many ms. Excludes `ephemeral`. @default never */
+  /** In ms. The znode is deleted once it is childless and unmodified this long. Excludes `ephemeral`. @default never */
   readonly ttl?: number | undefined
   /** @default every client has all rights */
   readonly acl?: Acl | undefined

@@ -1,9 +1,9 @@
 /**
- * Read-modify-write: reads a value, lets the application make the new one, and writes it if the version is the same.
+ * Read-modify-write: reads a value, lets the application compute the new one, and writes it if the version matches.
  *
- * - Updates of one znode by clients of one process take turns (update-locks.ts), so they do not conflict.
- * - After a conflict with another process, an update waits for a random time before it reads again.
- * - A change that takes long gives up its turn, so the other updates need not wait for it.
+ * - Clients of one process take a lock per znode (update-locks.ts), so their updates do not conflict.
+ * - After a conflict with another process, an update backs off for a random time and reads again.
+ * - A slow change function loses the lock, so it does not block other updates.
  * - Every wait ends with the call: at its deadline, by its signal, or with the session.
  */
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
@@ -16,10 +16,7 @@ import { isThenable } from '../values/schema.js'
 import type { Stat } from '../values/stat.js'
 import type { Bytes, Requests } from './requests.js'
 
-/**
- * How long an asynchronous change keeps its turn. The time doubles after each conflict, so that a slow change succeeds
- * too.
- */
+/** How long an asynchronous change may hold the lock. It doubles after each conflict, so a slow change succeeds too. */
 const PATIENCE_MS = 100
 /**
  * The back-off after a conflict is at most the duration of the attempt times a factor. The factor doubles with each
@@ -27,7 +24,7 @@ const PATIENCE_MS = 100
  */
 const ROUNDS_MAX = 16
 
-/** `lostAt`: the server's path of the znode that another client has changed meanwhile. */
+/** `lostAt`: the server path of the znode on which the attempt had a conflict. */
 export type Attempt<R> = { readonly result: R } | { readonly lostAt: string }
 
 const NO_TURN: UpdateTurn = { begins: undefined, pass: () => undefined }
@@ -67,8 +64,8 @@ export class Updates {
   }
 
   /**
-   * Repeats `attempt` until it has a result. `line` is the znode whose turn the first attempt waits for, if any. Each
-   * later attempt waits for the turn of the znode at which the one before has lost.
+   * Repeats `attempt` until it has a result. The first attempt locks `lockPath`, if given. Each retry locks the znode
+   * on which the previous attempt had a conflict.
    */
   async compete<R>(
     line: string | undefined,
@@ -94,7 +91,7 @@ export class Updates {
     }
   }
 
-  /** Waits for the application. If that takes long, the next update begins meanwhile. */
+  /** Awaits the application's promise, and releases the lock if that takes too long. */
   async #patiently<R>(
     made: PromiseLike<R>,
     turn: UpdateTurn,

@@ -1,10 +1,10 @@
 /**
  * The checks of `transact` for Apache ZooKeeper, whose `multi` compares only versions.
  *
- * - All reads are compared by zxid first, at one moment. For a transaction that writes nothing, that is all.
- * - The steps made here cover the round trip from then to the commit. They miss only a znode that is deleted and
- *   created again within it, and has the same version again.
- * - They leave no znode behind, but watches report those that they create and delete.
+ * - First one multiRead compares all reads by zxid. That is enough for a read-only transaction.
+ * - The steps built here cover the round trip from that read to the commit. They miss only a znode that is deleted and
+ *   recreated in that window and reaches the same version.
+ * - The steps leave no znode behind, but watches fire for the probe znodes that they create and delete.
  */
 import { ZooKeeperError } from '../../model/errors.js'
 import type { CheckRequest, MultiStep } from '../../model/messages/request.js'
@@ -27,7 +27,7 @@ export class VersionChecks {
     this.#scope = scope
   }
 
-  /** For each check, the steps that stand for it. Undefined for a check that fails already. */
+  /** Returns the substitute steps for each check, or undefined for a check that already fails. */
   async stepsFor(checks: readonly CheckRequest[], writes: readonly MultiStep[]): Promise<(MultiStep[] | undefined)[]> {
     const [, found] = await Promise.all([this.#requests.sync('/', this.#scope), this.#read(checks)])
     return Promise.all(
@@ -54,7 +54,7 @@ export class VersionChecks {
     })
   }
 
-  /** Only a missing znode can be created. If the transaction creates it anyway, that is the check. */
+  /** Proves absence by creating and deleting the znode. If the transaction creates it anyway, that is the check. */
   async #absent(path: string, writes: readonly MultiStep[]): Promise<MultiStep[]> {
     if (writes.find(step => step.path === path)?.kind === 'create') return []
     const parent = await this.#requests.exists(parentOf(path), this.#scope)
@@ -64,8 +64,8 @@ export class VersionChecks {
   }
 
   /**
-   * No child is gone if each exists. None is new if a sequential child gets the expected number, which is the number of
-   * children ever created. `cversion` counts their creations and their deletions.
+   * No child was deleted if each still exists. None was added if a sequential probe gets the expected number: the count
+   * of children ever created. `cversion` counts both creations and deletions.
    */
   #sameChildren(path: string, { children, stat }: ChildrenResponse): MultiStep[] {
     const requests = this.#requests

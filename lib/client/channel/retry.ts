@@ -3,8 +3,8 @@
  *
  * - Jitter spreads the clients of a lost peer, so that they do not all reconnect at once.
  * - Randomness comes from the injected source, time from the channel's clock.
- * - Only what took no effect or is safe to repeat is retried: attaching, watching, and reading for a stream. A call of
- *   the application is never retried.
+ * - Only operations that had no effect or are idempotent are retried: attaching, setting watches, and the reads of a
+ *   stream. A call of the application is never retried.
  */
 import type { ErrorCode } from '../../model/errors.js'
 

@@ -1,23 +1,23 @@
 /**
- * The mirrors of all clients of one peer. A mirror takes the value of a znode from another one that has it, so that each
- * version is decoded once and kept once.
+ * The mirrors of all clients of one peer. A mirror reuses a value that another mirror has decoded, so each version of a
+ * znode is decoded once and stored once.
  *
- * - They share by codec. `withSchema` makes a new one each time: keep it for mirrors that should share.
- * - A mirror asks only for what its own client has read.
+ * - Values are shared per codec object. Each `withSchema` call makes a new codec, so reuse its result to share.
+ * - A mirror looks up only znodes that its own client has read.
  */
 import type { Codec } from '../values/codec.js'
 import type { Stat } from '../values/stat.js'
 
-/** What one mirror can give to others. */
+/** The decoded values that a mirror shares. */
 export interface DecodedZnodes {
-  /** The valid value of a znode in this version. Undefined if the mirror has another one or none. */
+  /** The valid value of this version of a znode. Undefined if the mirror has another version or none. */
   versionOf(path: string, stat: Stat): { readonly value: unknown } | undefined
 }
 
 export class SharedMirrors {
   readonly #mirrors = new Map<Codec<unknown>, Set<DecodedZnodes>>()
 
-  /** Returns a function that takes the mirror out. */
+  /** Returns a function that removes the mirror. */
   add(codec: Codec<unknown>, mirror: DecodedZnodes): () => void {
     const others = this.#mirrors.get(codec) ?? new Set()
     this.#mirrors.set(codec, others.add(mirror))
@@ -27,7 +27,7 @@ export class SharedMirrors {
     }
   }
 
-  /** @param path the replica's. */
+  /** @param path the server path */
   find(codec: Codec<unknown>, path: string, stat: Stat): { readonly value: unknown } | undefined {
     for (const mirror of this.#mirrors.get(codec) ?? []) {
       const found = mirror.versionOf(path, stat)

@@ -1,6 +1,6 @@
 /**
- * The callbacks of `Channel.onStopped`: those of clients that are between two attachments.
- * A client may hear that it has lost its attachment only after the replica has stopped. Its callback is called too.
+ * The callbacks of `Channel.onStopped`, for clients that are between attachments.
+ * A client may learn of its lost attachment only after the replica has stopped, so a late callback is called too.
  */
 export class StopListeners {
   readonly #callbacks = new Set<() => void>()

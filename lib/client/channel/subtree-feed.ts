@@ -1,9 +1,9 @@
 /**
- * What a channel tells of a subtree: one snapshot, then each committed transaction that changes it.
+ * A channel's feed of a subtree: one snapshot, then each committed transaction that changes it.
  *
- * - Nothing is missing and nothing comes twice. Where that cannot be kept, a new snapshot says so.
+ * - There are no gaps and no duplicates. If a gap is unavoidable, a new snapshot marks it.
  * - The changes of one transaction stay together, in their order.
- * - Paths are the replica's. The client applies its chroot.
+ * - Paths are server paths. The client applies its chroot.
  * - The bytes may be the replica's own: never change them.
  */
 import type { ZooKeeperError } from '../../model/errors.js'
@@ -17,7 +17,7 @@ export interface CommittedChange {
   readonly path: string
   /** The new data. Undefined for `deleted`. */
   readonly data: Uint8Array | null | undefined
-  /** The data before. Undefined for `created`, and where it is no longer known. Never a guess. */
+  /** The previous data. Undefined for `created`, and if they are no longer known. */
   readonly previous: Uint8Array | null | undefined
   /** After the transaction. Undefined for `deleted`, and for changes that were read from the log (`since`). */
   readonly stat: Stat | undefined
@@ -27,9 +27,9 @@ export interface CommittedTransaction {
   readonly zxid: Zxid
   /** The leader's wall clock in milliseconds. */
   readonly time: number
-  /** The session that asked for it, or that has ended. Undefined for the leader's own: reaped znodes. */
+  /** The session that sent the request, or that ended. Undefined if the leader reaped a znode. */
   readonly session: SessionId | undefined
-  /** Those of one `multi` together. */
+  /** More than one for a `multi`, for example. */
   readonly changes: readonly CommittedChange[]
 }
 
@@ -38,41 +38,38 @@ export interface FollowedZnode {
   readonly stat: Stat
 }
 
-/**
- * Gets the calls in order, none before `followSubtree` has returned, and none after it was told to stop.
- * It must not throw.
- */
+/** Called in order, never before `followSubtree` has returned or after the feed was stopped. Must not throw. */
 export interface SubtreeFeedReceiver {
   /**
    * The whole subtree at `zxid`. Transactions after it follow. Without `since` this is the first call.
-   * `resynchronised`: transactions are missing before it. A znode that the receiver has and the snapshot has not was
-   * deleted meanwhile.
-   * @param time that of the transaction `zxid`, in wall-clock milliseconds. @default unknown
+   * `resynchronised`: transactions before it are missing. The receiver must delete every znode that is not in
+   * `znodes`.
+   * @param time the wall-clock time of the transaction `zxid`, in milliseconds. @default unknown
    */
   snapshot(zxid: Zxid, znodes: ReadonlyMap<string, FollowedZnode>, why: 'begin' | 'resynchronised', time?: number): void
-  /** A batch of those that touch the subtree, in the order of their zxids. */
+  /** A batch of transactions that touch the subtree, in zxid order. */
   transactions(list: readonly CommittedTransaction[]): void
-  /** Whether the replica is cut off from a working ensemble. Later transactions may exist while it is. */
+  /** Whether the replica is cut off from a working ensemble. While it is, newer transactions may exist. */
   stale(stale: boolean): void
-  /** The last call. Undefined when the replica has closed. */
+  /** The last call. `error` is undefined if the replica has closed. */
   ended(error: ZooKeeperError | undefined): void
 }
 
 export interface FollowOptions {
   /**
-   * Goes on after this transaction, without a first snapshot. The log may no longer reach back so far. Then the first
-   * call is a snapshot that is `resynchronised`.
+   * Resumes after this transaction, without an initial snapshot. If the log does not reach back that far, the first
+   * call is a `resynchronised` snapshot.
    * @default begins with a snapshot
    */
   readonly since?: Zxid | undefined
   /**
-   * The time of that transaction. If the log has another one there, the feed ends with INVALID_TOKEN: `since` is of
-   * another ensemble.
+   * The time of the transaction `since`. If the log has a different time, `since` comes from another ensemble, and
+   * the feed ends with INVALID_TOKEN.
    * @default not compared
    */
   readonly sinceTime?: number | undefined
   /** False for the znode at the path alone. @default true */
   readonly recursive?: boolean | undefined
-  /** The receiver keeps only the present state. If it falls behind, it wants a snapshot and no log. @default false */
+  /** The receiver keeps only the current state. If it lags, it gets a snapshot in place of a replay. @default false */
   readonly presentOnly?: boolean | undefined
 }

@@ -1,33 +1,28 @@
 /**
- * One queue per znode for the updates of all clients of a process.
+ * One FIFO lock per znode, for the updates of all clients of a process. The peer owns the locks.
  *
- * - Without it, each round of n updates has one winner, and the other n − 1 read, change and write in vain.
- * - Updates run in the order in which they came. An update that gives up while it waits delays no other.
- * - An empty queue is removed.
- * The peer owns the queues. Its channels pass them to its clients.
+ * - Without it, each round of n updates has one winner, and the other n − 1 must retry.
+ * - An update that gives up while it waits delays no other.
+ * - A lock without holder or waiters is removed.
  */
 
 export interface UpdateTurn {
-  /** Resolves when all earlier updates have passed. Undefined if there are none. */
+  /** Resolves when all earlier updates have released the lock. Undefined if there are none. */
   readonly begins: Promise<void> | undefined
-  /** Lets the next update begin. Idempotent. */
+  /** Releases the lock, or leaves its wait queue. Idempotent. */
   readonly pass: () => void
 }
 
 export class UpdateTurns {
-  /** For each path, resolves when the last update in the queue has passed. */
+  /** For each path, resolves when the last update in the wait queue has released the lock. */
   readonly #lines = new Map<string, Promise<void>>()
 
-  /** The number of znodes with a queue. */
+  /** The number of locked znodes. */
   get size(): number {
     return this.#lines.size
   }
 
-  /**
-   * Joins the queue of a znode.
-   *
-   * @example const { begins, pass } = turns.take('/counter'); try { await begins; … } finally { pass() }
-   */
+  /** @example const { acquired, release } = locks.request('/a'); try { await acquired; … } finally { release() } */
   take(path: string): UpdateTurn {
     const begins = this.#lines.get(path)
     let pass = (): void => undefined

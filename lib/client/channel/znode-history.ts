@@ -1,8 +1,8 @@
 /**
- * What a channel tells of the past of znodes, for `historyKept`.
- * - Paths are the replica's. The client applies its chroot.
+ * A channel's access to the znode history (`historyKept`).
+ * - Paths are server paths. The client applies its chroot.
  * - The bytes may be the replica's own: never change them.
- * - A question before the beginning of the history rejects with HISTORY_PURGED, which names the earliest zxid.
+ * - A query for a zxid older than the history rejects with HISTORY_PURGED, which names the earliest zxid.
  */
 
 import type { SessionId } from '../../model/ids.js'
@@ -10,7 +10,7 @@ import type { Acl } from '../../model/tree/acl.js'
 import type { Owner } from '../../model/tree/owner.js'
 import type { Zxid } from '../../model/zxid.js'
 
-/** A state that a znode had. Its children are not part of it. */
+/** A past state of a znode, without its children. */
 export interface PastZnode {
   readonly data: Uint8Array | null
   readonly acl: Acl
@@ -23,7 +23,7 @@ export interface PastZnode {
   readonly owner: Owner | undefined
 }
 
-/** A difference between two moments. Undefined where the znode did not exist. */
+/** A znode at two zxids. A state is undefined if the znode did not exist. */
 export interface ZnodeDifference {
   readonly path: string
   readonly before: PastZnode | undefined
@@ -44,6 +44,6 @@ export interface ChannelHistory {
   at(path: string, zxid: Zxid): Promise<PastZnode | undefined>
   /** The last `limit` changes, the latest first. */
   changes(path: string, limit: number): Promise<readonly PastChange[]>
-  /** What has changed in a subtree after `from`, up to `to`. In the order of paths. @param to by default now */
+  /** The changes in a subtree after `from` and up to `to`, sorted by path. @param to by default the last zxid */
   differences(path: string, from: Zxid, to: Zxid | undefined): Promise<readonly ZnodeDifference[]>
 }

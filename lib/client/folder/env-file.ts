@@ -3,8 +3,8 @@
  *
  * - `'…'` and `` `…` `` keep their text. In `"…"`, `\n` is a line end. Quoted values may span lines.
  * - Variables are not expanded: `$HOME` stays `$HOME`.
- * - What those programs skip or cut silently is an error here: a line without `=`, an open quote, text after a closing
- *   quote, and a `#` within a value without quotes.
+ * - What those programs silently skip or truncate is an error here: a line without `=`, an open quote, text after a
+ *   closing quote, and a `#` within an unquoted value.
  */
 import { FileFault, placeOf } from './file-fault.js'
 

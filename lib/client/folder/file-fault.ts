@@ -1,7 +1,7 @@
 /** Why the text of a file cannot be used, and where. */
 export class FileFault extends Error {
   override readonly name = 'FileFault'
-  /** Counted from 1, as editors do. Undefined if the fault has no place. */
+  /** Counted from 1, as editors do. Undefined if the error has no position. */
   readonly line: number | undefined
   readonly column: number | undefined
   readonly #cause: string
@@ -15,7 +15,7 @@ export class FileFault extends Error {
     this.#cause = cause
   }
 
-  /** The same fault, with a cause that no editor shows: text copied from web pages may have other spaces. */
+  /** Adds a hint if the line has a no-break space. Text copied from web pages may, and editors do not show it. */
   inText(text: string): FileFault {
     const line = this.line === undefined ? '' : (text.split('\n')[this.line - 1] ?? '')
     if (!line.includes('\u00a0')) return this
@@ -23,7 +23,7 @@ export class FileFault extends Error {
   }
 }
 
-/** The place of a character in a text, counted from 1. Line ends are LF, CRLF or CR. */
+/** The line and column of a character, counted from 1. Line ends are LF, CRLF or CR. */
 export function placeOf(text: string, offset: number): { readonly line: number; readonly column: number } {
   const lines = text.slice(0, offset).split(/\r\n?|\n/)
   return { line: lines.length, column: lines.at(-1)!.length + 1 }

@@ -1,5 +1,5 @@
 /**
- * Files of every format to JSON text and back. A znode holds JSON, whatever the format of its file.
+ * Converts files of every format to JSON text and back. A znode holds JSON, whatever the format of its file.
  *
  * - A value that JSON cannot hold exactly is an error, because the change would go unnoticed.
  * - The parsers of YAML and TOML load when the first such file appears.
@@ -32,7 +32,7 @@ export async function jsonOf(bytes: Uint8Array, format: FileFormat): Promise<str
   if (bytes.length === 0) throw new FileFault('the file is empty; delete it to delete its znode')
   const { parse } = await loaders[format]()
   const text = textOf(bytes)
-  // CR alone ends no line in YAML and TOML. A file with such line ends would be one comment.
+  // In YAML and TOML a lone CR does not end a line. A file with such line ends could parse as one comment.
   const lines = format === 'json' ? text : text.replace(/\r\n?/g, '\n')
   try {
     return JSON.stringify(parse(lines))
@@ -49,7 +49,7 @@ export async function jsonOf(bytes: Uint8Array, format: FileFormat): Promise<str
  */
 export async function fileText(json: string, format: FileFormat): Promise<string> {
   const written = (await loaders[format]()).format(JSON.parse(json))
-  // Without this check, a file that reads differently would come back as a change.
+  // A file that does not round-trip would show up as a change in the next pass.
   if (format !== 'env' && (await jsonOf(Buffer.from(written), format)) !== json)
     throw new FileFault(`${format.toUpperCase()} cannot hold this value as it is`)
   return written

@@ -8,13 +8,13 @@ const formats: readonly (readonly [RegExp, FileFormat])[] = [
   [/\.toml$/i, 'toml'],
   [/\.env$/i, 'env'],
 ]
-/** `.env` has variants for a stage or a machine. Every other hidden file is no configuration. */
+/** `.env` has variants per environment or machine. All other hidden files are ignored. */
 const DOTENV = /^\.env(?:\.[\w-]+)*$/i
-/** Back-ups, swap files and files that a program has not finished. */
+/** Backups, swap files and partly written files. */
 const LEFT_BY_PROGRAMS = /~$|\.(?:sw[a-p]|tmp|temp|part|bak|backup|orig|rej|old|save)$/i
 
 /**
- * The format of a configuration file, by its name. Undefined if the file is no configuration.
+ * The format of a configuration file, by its name. Undefined for any other file.
  *
  * @example formatOf('limits.YML') // 'yaml'
  * @example formatOf('.limits.json.swp') // undefined

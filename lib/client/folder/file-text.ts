@@ -24,7 +24,7 @@ export function textOf(bytes: Uint8Array): string {
   }
 }
 
-/** Configuration begins with an ASCII character, so the zero bytes around it tell the encoding without a byte order mark. */
+/** Configuration begins with an ASCII character. Without a byte order mark, its zero bytes reveal the encoding. */
 function encodingOf([a, b, c, d]: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
   if ((a === 0 && b === 0) || (b === 0 && c === 0 && d === 0) || (a === 0xff && b === 0xfe && c === 0 && d === 0)) {
     throw new FileFault('the encoding is UTF-32; save the file as UTF-8')

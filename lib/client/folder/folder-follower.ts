@@ -1,8 +1,8 @@
 /**
- * Runs a pass whenever the folder or the subtree has changed, until it is told to end.
+ * Runs a pass whenever the folder or the subtree has changed, until its signal aborts.
  *
- * - Watchers make it fast. A regular look finds what they miss, as on network volumes.
- * - A pass that fails is reported once and repeated after a second. Only the end of the client ends the sync.
+ * - File watchers give low latency. Polling finds the changes that they miss, as on network volumes.
+ * - A failed pass is reported once and retried after a second. Only the end of the client ends the sync with an error.
  */
 import type { Client } from '../client.js'
 import { type FolderPass, problemOf } from './folder-pass.js'
@@ -13,7 +13,7 @@ import type { Pauses } from './pauses.js'
 
 /** The folder is listed this often, even if no watcher reports a change. */
 const LOOK_MS = 1000
-/** After a listing that took long, the pause is longer too, so that looking takes 5 % of the time at most. */
+/** A slow listing lengthens the interval, so that polling takes at most 5 % of the time. */
 const PAUSE_PER_LISTING = 20
 const NOTHING: FolderPass = { changes: [], problems: [], kept: [] }
 
@@ -59,7 +59,7 @@ export class FolderFollower {
     }
   }
 
-  /** Undefined if `signal` has ended it. */
+  /** Undefined if `signal` aborted the pass. */
   async #passOrProblem(client: Client<unknown>, signal: AbortSignal | undefined): Promise<FolderPass | undefined> {
     try {
       return await this.#sync.pass()

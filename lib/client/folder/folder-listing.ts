@@ -3,7 +3,7 @@
  * and deployments often switch a link to the next release.
  *
  * - Two listings with the same `state` have the same files with the same content.
- * - What cannot be read is listed with its reason, so that it is never taken for deleted.
+ * - An unreadable entry is listed with its reason, so that it is never mistaken for a deleted one.
  */
 import type { BigIntStats } from 'node:fs'
 import { readdir, stat } from 'node:fs/promises'
@@ -12,13 +12,13 @@ import { validatePath } from '../../model/tree/path.js'
 import { FileFault } from './file-fault.js'
 import { formatOf, isConfigurationFolder } from './file-names.js'
 
-/** More than that is no configuration, but a folder given by mistake, or links that lead in circles. */
+/** More entries suggest a wrong folder, or links that form cycles. */
 const ENTRIES_MAX = 100_000
 
 export interface Listing {
   /** Changes whenever a file or folder is added, removed or written. */
   readonly state: string
-  /** Folders by their path below the root: `''`, `gateway`. The value is the identity on disk. */
+  /** Folders by their path below the root: `''`, `gateway`. The value is the device and inode number. */
   readonly folders: ReadonlyMap<string, string>
   /** Files by their path below the root: `gateway/limits.json`. The value changes whenever the file is written. */
   readonly files: ReadonlyMap<string, string>
@@ -27,7 +27,7 @@ export interface Listing {
 }
 
 /**
- * Lists a folder and all below it, in the order of names.
+ * Lists a folder recursively, sorted by name.
  *
  * @example [...(await listFolder('./config')).files.keys()] // ['gateway/limits.json', 'logging.json']
  * @throws the error of Node.js when the folder itself is missing or cannot be read
@@ -39,7 +39,7 @@ export async function listFolder(root: string): Promise<Listing> {
 
   const enter = async (path: string, stats: BigIntStats, above: readonly string[]): Promise<void> => {
     const place = `${stats.dev}:${stats.ino}`
-    if (above.includes(place)) return // a link to a folder that it lies in
+    if (above.includes(place)) return // a link to one of its own ancestors
     const names = (await readdir(join(root, path))).sort()
     folders.set(path, place)
     const found = await Promise.all(names.map(name => look(join(root, path, name), name)))
@@ -62,7 +62,7 @@ export async function listFolder(root: string): Promise<Listing> {
   return { state, folders, files, unreadable }
 }
 
-/** Undefined if the entry is no configuration, a text if it cannot be used. */
+/** Returns undefined if the entry is not configuration, and the reason if it cannot be used. */
 async function look(location: string, name: string): Promise<BigIntStats | string | undefined> {
   if (formatOf(name) === undefined && !isConfigurationFolder(name)) return undefined
   try {
@@ -80,7 +80,7 @@ export function markOf(stats: BigIntStats): string {
   return `${stats.dev}:${stats.ino} ${stats.size} ${stats.mtimeNs} ${stats.ctimeNs}`
 }
 
-/** Deleted since its folder was read, or a link that leads nowhere. */
+/** True for an entry that was deleted after its folder was read, and for a dangling link. */
 export function isMissing(error: unknown): boolean {
   return (error as NodeJS.ErrnoException).code === 'ENOENT'
 }

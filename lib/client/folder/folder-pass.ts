@@ -7,7 +7,7 @@ export interface FolderChange {
   /** The znode. */
   readonly path: string
   readonly file: string
-  /** The value that is replaced. Undefined if there was none, or if it was no JSON. */
+  /** The previous value. Undefined if there was none, or if it was not JSON. */
   readonly before: unknown
   /** Undefined if deleted. */
   readonly after: unknown
@@ -22,7 +22,7 @@ export interface FolderProblem {
   /** Begins with the file, or with the znode if its data are at fault. */
   readonly message: string
   readonly file: string
-  /** Counted from 1. Undefined if the fault has no place. */
+  /** Counted from 1. Undefined if the problem has no position. */
   readonly line: number | undefined
   readonly column: number | undefined
 }
@@ -30,7 +30,7 @@ export interface FolderProblem {
 export interface FolderPass {
   readonly changes: readonly FolderChange[]
   readonly problems: readonly FolderProblem[]
-  /** Changes of another program in the target that stay until the source changes too: znodes, or files. */
+  /** The target's znodes or files that another program has changed. They stay until the source changes too. */
   readonly kept: readonly string[]
 }
 

@@ -1,8 +1,8 @@
 /**
- * The files of a sync: reads a folder that holds still, and writes files.
+ * The file side of a sync: reads a folder once it is stable, and writes files.
  *
- * - A folder is read when it has not changed for a while. That takes longer if a file ends within a line, since half
- *   of a YAML, TOML or .env file is often valid.
+ * - A folder is read when it has not changed for a while. The wait is longer if a file lacks its final line end,
+ *   since half of a YAML, TOML or .env file is often valid.
  * - A file is parsed again only after it has changed.
  * - A file is written under another name and then renamed, so programs never read half of it.
  */
@@ -14,12 +14,12 @@ import { formatOf } from './file-names.js'
 import { isMissing, type Listing, listFolder, markOf } from './folder-listing.js'
 import type { Contents, PlannedChange } from './sync-plan.js'
 
-/** A larger file is no configuration, and its znode would be too large. */
+/** A larger file would not fit into a znode. */
 const FILE_BYTES_MAX = 16 * 1024 * 1024
-/** After this many attempts, files that still change are left out, so that they do not hold up the others. */
+/** After this many attempts, files that are still changing are skipped, so that they do not block the others. */
 const ATTEMPTS_MAX = 20
 const READ_AT_ONCE = 32
-/** How long the writer of a file that ends within a line may pause. */
+/** The extra wait for the writer of a file that lacks its final line end. */
 const OPEN_LINE_MS = 1000
 
 export interface FolderContent {
@@ -29,13 +29,13 @@ export interface FolderContent {
 }
 
 interface ReadFile {
-  /** The state of the file when it was read, as in a listing. */
+  /** The file's fingerprint when it was read, as in `Listing.files`. */
   readonly mark: string
   readonly content: string | Error
   readonly endsWithinLine?: boolean
 }
 
-/** The target has changed since it was read. The pass has to begin again. */
+/** The target has changed since it was read. The pass must restart. */
 export class TargetChanged extends Error {}
 
 export class FolderSide {
@@ -43,7 +43,7 @@ export class FolderSide {
   readonly #pause: (ms?: number) => Promise<void>
   #read: ReadonlyMap<string, ReadFile> = new Map()
 
-  /** @param pause resolves after `ms`; by default, after the time in which a file that is being written changes */
+  /** @param pause resolves after `ms`, by default after `settleMs` */
   constructor(root: string, pause: (ms?: number) => Promise<void>) {
     this.root = root
     this.#pause = pause
@@ -69,7 +69,7 @@ export class FolderSide {
   }
 
   /**
-   * The caller lists the folder again afterwards, and so finds a writer that has gone on meanwhile.
+   * The caller lists the folder again afterwards, which detects a concurrent writer.
    * @param before files that differ from this listing are still being written
    */
   async #readFiles(listing: Listing, before: Listing): Promise<FolderContent> {
@@ -116,7 +116,7 @@ export class FolderSide {
   }
 
   /**
-   * Writes or deletes one file. Rejects with TargetChanged if the file is not as `listing` has it, with FileFault if
+   * Writes or deletes one file. Rejects with TargetChanged if the file differs from `listing`, with FileFault if
    * its format cannot hold the value, and with the errors of Node.js.
    */
   async write({ name, json }: PlannedChange, listing: Listing): Promise<void> {

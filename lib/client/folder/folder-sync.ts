@@ -2,7 +2,7 @@
  * One pass of a sync: reads both sides, plans, and brings the target to the state of the source.
  *
  * - A file or znode that cannot be used changes nothing. The others are synced.
- * - If the target changes between reading and writing, the pass begins again.
+ * - If the target changes between reading and writing, the pass restarts.
  * - An empty source changes nothing unless that is allowed: it may be a volume that is not mounted.
  */
 import { join } from 'node:path'
@@ -17,7 +17,7 @@ const CONFLICTS_MAX = 20
 const REFUSALS_MAX = 100
 const conflicts = ['BAD_VERSION', 'NODE_EXISTS', 'NO_NODE', 'NOT_EMPTY'] as const
 
-/** As a target, a missing folder is made with its first file. */
+/** A missing target folder counts as empty. It is created with its first file. */
 const NO_FOLDER: FolderContent = {
   listing: { state: '', folders: new Map(), files: new Map(), unreadable: new Map() },
   contents: new Map(),
@@ -37,7 +37,7 @@ export class FolderSync {
   readonly #options: FolderSyncOptions
   /** What both sides had after the last pass. */
   #agreed: Map<string, string | undefined> | undefined
-  /** Changes of this pass and of failed ones before. Some may have taken effect. */
+  /** The changes that this pass and earlier failed passes attempted. Some may have taken effect. */
   readonly #attempted = new Map<string, PlannedChange>()
   /** The state of the folder in the last pass. */
   state: string | undefined

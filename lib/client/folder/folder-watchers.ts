@@ -1,5 +1,5 @@
 /**
- * Reports changes in a set of folders at once. It only speeds up the regular listing, because watchers miss changes:
+ * Reports changes in a set of folders at once. It only complements polling, because watchers miss changes:
  * - A watch belongs to the inode of a folder.
  * - Some file systems report nothing, such as NFS and folders shared with a virtual machine.
  * - The system limits the number of watches.
@@ -35,10 +35,10 @@ export class FolderWatchers {
   #add(key: string, path: string): void {
     try {
       const watcher = watch(join(this.#root, path), () => this.#changed())
-      watcher.on('error', () => watcher.close()) // the folder is gone or cannot be watched; see the header
+      watcher.on('error', () => watcher.close()) // the folder is gone or cannot be watched; polling covers it
       this.#watchers.set(key, watcher)
     } catch {
-      // The folder cannot be watched. The next regular listing finds its changes.
+      // The folder cannot be watched. Polling finds its changes.
     }
   }
 }

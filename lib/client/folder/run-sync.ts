@@ -1,4 +1,4 @@
-/** Checks the arguments of `syncFolder`, puts its parts together and runs them. */
+/** Validates the arguments of `syncFolder` and runs the sync. */
 
 import { ZooKeeperError } from '../../model/errors.js'
 import { isAcl } from '../../model/messages/request-check.js'

@@ -1,5 +1,5 @@
 /**
- * Parses JSON configuration that people write.
+ * Parses hand-written JSON configuration.
  * - An error names the line and the cause, the same in every version of Node.js.
  * - A number that JavaScript would change is an error, because the change would go unnoticed.
  */

@@ -1,18 +1,15 @@
-/**
- * The function `syncFolder`, as an application imports it. The first call loads the rest. docs/configuration-files.md has
- * the rules of a sync.
- */
+/** `syncFolder` loads its implementation on the first call. docs/configuration-files.md has the rules of a sync. */
 
 import type { Acl } from '../../model/tree/acl.js'
 import type { Client } from '../client.js'
 import type { FolderPass } from './folder-pass.js'
 
 export interface SyncFolderOptions {
-  /** Which side is brought to the state of the other one. @default 'toTree' */
+  /** Which side is the target of the sync. @default 'toTree' */
   readonly direction?: 'toTree' | 'toFolder' | undefined
-  /** Ends after one pass. @default false: goes on until `signal` aborts */
+  /** Ends after one pass. @default false: runs until `signal` aborts */
   readonly once?: boolean | undefined
-  /** Only finds out what one pass would change. @default false */
+  /** Only reports what one pass would change. @default false */
   readonly dryRun?: boolean | undefined
   /** Lets an empty source empty the target. @default false, as the source may be a volume that is not mounted */
   readonly allowEmpty?: boolean | undefined
@@ -22,7 +19,7 @@ export interface SyncFolderOptions {
   readonly acl?: Acl | undefined
   /** Ends the sync. */
   readonly signal?: AbortSignal | undefined
-  /** Gets the first pass, and then each that has changed something or has other problems than the one before. */
+  /** Gets the first pass, and then each pass that made changes or whose problems differ from the previous pass. */
   readonly report?: ((pass: FolderPass) => void) | undefined
 }
 

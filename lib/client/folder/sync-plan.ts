@@ -2,7 +2,7 @@
  * Decides what a sync changes. Pure: three maps from names to JSON text, without any I/O.
  *
  * - In the first pass the source wins.
- * - After that the latest change wins. What somebody else has changed in the target stays until the source changes too.
+ * - After that the latest change wins. Another program's change in the target stays until the source changes too.
  */
 
 /** JSON text by file name below the root, such as `gateway/limits.json`. Undefined: present, but its content is unknown. */
@@ -22,7 +22,7 @@ export interface SyncPlan {
   readonly changes: readonly PlannedChange[]
   /** Names that another program has changed in the target, and that stay as they are there. */
   readonly kept: readonly string[]
-  /** What is the same on both sides. */
+  /** The entries that are equal on both sides. */
   readonly equal: ReadonlyMap<string, string>
 }
 

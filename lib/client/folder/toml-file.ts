@@ -10,7 +10,7 @@ export function parseToml(text: string): unknown {
     return value
   } catch (error) {
     if (!(error instanceof TomlError)) throw error
-    // The message goes on with a picture of the place.
+    // The further lines of the message are a source excerpt.
     const cause = error.message.split('\n', 1)[0]!.replace('Invalid TOML document: ', '')
     throw new FileFault(cause, error.line, error.column)
   }

@@ -1,8 +1,8 @@
 /**
- * The subtree of a sync: reads its configuration znodes, and writes all changes of a pass in one transaction.
+ * The tree side of a sync: reads its configuration znodes, and writes all changes of a pass in one transaction.
  *
- * - Only znodes with the name of a configuration file are read, changed or deleted, and the folders above them.
- * - Every step checks the version that was read. So nothing is lost that another client writes meanwhile.
+ * - It touches only znodes that are named like a configuration file, and their ancestors.
+ * - Every step checks the version that was read, so no concurrent write of another client is lost.
  * - Changes that do not fit into one request are written in several, folders and new values first.
  */
 
@@ -75,8 +75,8 @@ export class TreeSide {
   }
 
   /**
-   * Writes the changes. Rejects with BAD_VERSION, NODE_EXISTS, NO_NODE or NOT_EMPTY if the subtree is not as `found` has
-   * it. Other errors have the path of the znode that cannot be written, if it is one.
+   * Writes the changes. Rejects with BAD_VERSION, NODE_EXISTS, NO_NODE or NOT_EMPTY if the subtree differs from
+   * `found`. Any other error has a `path` if a single znode caused it.
    */
   async write(changes: readonly PlannedChange[], found: TreeContent, signal: AbortSignal | undefined): Promise<void> {
     if (changes.length === 0) return
@@ -120,7 +120,7 @@ export class TreeSide {
       else create(path, data)
     }
 
-    // Deepest first. A znode with children that are no configuration stays, without its value.
+    // Deepest first. A znode that still has other children is kept, and only its value is cleared.
     const remove = (path: string): void => {
       const version = znodes.get(path)?.stat.version
       steps.push(op.delete(path, { version }))

@@ -3,7 +3,7 @@
  *
  * - Plain `yes`, `no`, `on`, `off` and numbers such as `0755` are refused: YAML 1.1 reads other values than YAML 1.2.
  * - A tag that the parser does not know is refused, so no `!secret` becomes an ordinary string.
- * - A file of comments or of bare text is refused. It is mostly the beginning of a file, or a pointer of Git LFS.
+ * - A file with only comments or bare text is refused. It is usually a truncated file or a Git LFS pointer.
  */
 import { isScalar, LineCounter, parseDocument, type Scalar, stringify, visit } from 'yaml'
 import { FileFault } from './file-fault.js'
@@ -44,7 +44,7 @@ export function parseYaml(text: string): unknown {
   try {
     return document.toJS()
   } catch (error) {
-    throw new FileFault((error as Error).message) // aliases of aliases that would fill the memory
+    throw new FileFault((error as Error).message) // nested aliases that would exhaust the memory
   }
 }
 
@@ -53,7 +53,7 @@ export function formatYaml(value: unknown): string {
   return stringify(value, { compat: 'yaml-1.1', lineWidth: 0 })
 }
 
-/** Puts numbers in place of bigints, which JSON does not have. */
+/** Validates a plain scalar, and converts a bigint to a number, because JSON has no bigints. */
 function checkPlain(node: Scalar, fail: (cause: string) => never): void {
   const { value, source = '' } = node
   if (typeof value === 'string' && OTHER_IN_1_1.test(value))

@@ -2,7 +2,7 @@
  * The decoded copy of a subtree behind a mirror.
  *
  * - It changes by whole transactions, so each state of it is the subtree at one zxid.
- * - Names are relative to the top znode, whose own name is ''.
+ * - Names are relative to the root znode, whose own name is ''.
  * - Data that do not decode or do not fit their schema leave the last valid value in place.
  */
 import { ZooKeeperError } from '../../model/errors.js'
@@ -15,13 +15,13 @@ import { deepFreeze } from '../values/frozen.js'
 import { type Stat, toStat } from '../values/stat.js'
 import { VersionedMap } from './versioned-map.js'
 
-/** A znode as a mirror has it. */
+/** A znode in a mirror. */
 export interface MirroredZnode<T> {
   /** Frozen. Undefined for a znode without data. */
   readonly value: T | undefined
-  /** What children or an ACL change in it shows with the next value. */
+  /** Updated with the value. Until then it does not reflect changes of children or ACL. */
   readonly stat: Stat
-  /** Why its present data are no value. `value` is then the last valid one, if there was one. Absent for valid data. */
+  /** Why the current data are invalid. `value` is then the last valid one, if any. Absent for valid data. */
   readonly invalid?: ZooKeeperError
 }
 type Changes<T> = Map<string, MirroredZnode<T> | undefined>
@@ -35,10 +35,10 @@ export class MirrorCopy<T> implements DecodedZnodes {
   readonly #codec: Codec<T>
   readonly #chroot: Chroot
   readonly #others: SharedMirrors
-  /** Ends the sharing with other mirrors. */
+  /** Stops sharing values with other mirrors. */
   readonly leave: () => void
 
-  /** @param root the replica's path of the top znode. */
+  /** @param root the server path of the root znode. */
   constructor(root: string, codec: Codec<T>, chroot: Chroot, others: SharedMirrors) {
     this.#root = root
     this.#codec = codec
@@ -53,7 +53,7 @@ export class MirrorCopy<T> implements DecodedZnodes {
     return znode !== undefined && znode.invalid === undefined && isSameVersion(znode.stat, stat) ? znode : undefined
   }
 
-  /** Takes a whole subtree. Returns the names whose znodes have changed. */
+  /** Applies a snapshot. Returns the names of the changed znodes. */
   replace(zxid: Zxid, znodes: ReadonlyMap<string, FollowedZnode>): ReadonlySet<string> {
     const changes: Changes<T> = new Map()
     const missing = new Set(this.znodes.present.keys())
@@ -69,13 +69,13 @@ export class MirrorCopy<T> implements DecodedZnodes {
     return this.#apply(zxid, changes)
   }
 
-  /** Takes transactions, in order. Returns the names whose znodes have changed. */
+  /** Applies transactions in order. Returns the names of the changed znodes. */
   follow(transactions: readonly CommittedTransaction[]): ReadonlySet<string> {
     const changes: Changes<T> = new Map()
     for (const transaction of transactions) {
       for (const { path, data, stat } of transaction.changes) {
         const name = this.#nameOf(path)
-        // Without a Stat, the znode is gone after the transaction, also if this change has created it.
+        // No Stat means that the znode is gone after the transaction, even if this change created it.
         if (stat === undefined) changes.set(name, undefined)
         else changes.set(name, this.#decoded(name, path, data ?? null, toStat(stat), changes))
       }

@@ -3,7 +3,7 @@ import type { MirroredZnode } from './mirror-copy.js'
 import type { MapSnapshot } from './versioned-map.js'
 
 /**
- * A frozen map from name to value. The top znode is `get('')` and is not among the entries, which are sorted by name.
+ * An immutable map from name to value. Entries are sorted by name and exclude the root znode, which is `get('')`.
  *
  * @example
  * const flags = config.snapshot()
@@ -60,7 +60,7 @@ export class MirrorSnapshot<T> implements ReadonlyMap<string, T | undefined> {
     return this.entries()
   }
 
-  /** All but the top znode, whose name sorts first. */
+  /** All entries except the root, whose name sorts first. */
   #below(): readonly (readonly [string, MirroredZnode<T>])[] {
     if (this.#entries === undefined) {
       const all = this.#znodes.entries()

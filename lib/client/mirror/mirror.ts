@@ -3,7 +3,7 @@
  *
  * - Every state is the subtree at one zxid. Changes arrive as whole transactions.
  * - Values are frozen, and decoded once for all mirrors of the process.
- * - After its end, a mirror keeps its last values and says `stale`.
+ * - After it has ended, a mirror keeps its last values and its state is `stale`.
  */
 import { Observable } from 'rxjs'
 import type { ZooKeeperError } from '../../model/errors.js'
@@ -18,7 +18,7 @@ import { MirrorSnapshot } from './mirror-snapshot.js'
 import { Audience } from './subscribers.js'
 
 /**
- * `loading`: the subtree is not complete yet, and every name is missing. `live`: the mirror follows the tree. `stale`:
+ * `loading`: the subtree is not loaded yet, and every name is missing. `live`: the mirror follows the tree. `stale`:
  * the peer is cut off from a working ensemble, or the mirror has ended. There may be newer values.
  */
 export type MirrorState = 'loading' | 'live' | 'stale'
@@ -32,10 +32,10 @@ export type MirrorState = 'loading' | 'live' | 'stale'
  * config.value$('gateway').subscribe(gateway => console.log(gateway))
  */
 export class Mirror<T> implements AsyncDisposable {
-  /** The path of the top znode, as the client sees it. */
+  /** The path of the root znode, as the client sees it. */
   readonly path: string
   /**
-   * Resolves when the subtree is complete. Rejects if the mirror ends before.
+   * Resolves when the subtree is loaded. Rejects if the mirror ends first.
    *
    * @example const config = await zk.mirror('/config', { wait: false }); await config.ready
    */
@@ -55,7 +55,7 @@ export class Mirror<T> implements AsyncDisposable {
   #becameReady!: () => void
   #failed!: (error: ZooKeeperError) => void
 
-  /** Internal: mirrors come from `client.mirror(…)`. @param follow begins to call the receiver, and returns its stop. */
+  /** Internal: mirrors come from `client.mirror(…)`. @param follow starts the feed and returns its stop function. */
   constructor(
     path: string,
     copy: MirrorCopy<T>,
@@ -93,7 +93,7 @@ export class Mirror<T> implements AsyncDisposable {
   }
 
   /**
-   * The value of a znode now, undefined if there is none. Costs what the look-up of a `Map` costs.
+   * The current value of a znode, undefined if there is none. Costs one `Map` look-up.
    * Throws BAD_ARGUMENTS for a name that begins or ends with a slash.
    *
    * @example const { retries } = config.get('gateway')
@@ -114,7 +114,7 @@ export class Mirror<T> implements AsyncDisposable {
   }
 
   /**
-   * The names and values of all znodes below the top one, sorted by name. They are of one moment, also if the loop waits.
+   * The names and values of all descendants, sorted by name. They come from one snapshot, even if the loop awaits.
    *
    * @example for (const [name, value] of config.entries()) console.log(name, value)
    */
@@ -122,7 +122,7 @@ export class Mirror<T> implements AsyncDisposable {
     return this.snapshot().entries()
   }
 
-  /** The present state as a map that never changes. Copies nothing. @example const flags = config.snapshot() */
+  /** The current state as an immutable map. Copies nothing. @example const flags = config.snapshot() */
   snapshot(): MirrorSnapshot<T> {
     this.#snapshot ??= new MirrorSnapshot(zxidToBigint(this.#copy.zxid), this.#copy.znodes.snapshot())
     return this.#snapshot
@@ -141,7 +141,7 @@ export class Mirror<T> implements AsyncDisposable {
 
   /**
    * A value now and whenever it changes; undefined while the znode is missing. All subscribers get the same object.
-   * Ten thousand of them cost one decoding, and are told in slices.
+   * Ten thousand subscribers cost one decoding, and are notified in time slices.
    *
    * @example config.value$('gateway').subscribe(gateway => pool.resize(gateway.connections))
    */
@@ -166,7 +166,7 @@ export class Mirror<T> implements AsyncDisposable {
   }
 
   /**
-   * The znodes whose present data do not decode or do not fit their schema, by name, now and whenever that changes. The
+   * The znodes whose current data do not decode or do not fit their schema, by name, now and whenever that changes. The
    * mirror keeps their last valid values. The peer's logger gets a warning for each.
    *
    * @example config.invalid$.subscribe(invalid => alert.set(invalid.size > 0))
@@ -175,7 +175,7 @@ export class Mirror<T> implements AsyncDisposable {
     return this.#stream(() => this.#invalids)
   }
 
-  /** Stops following. Streams complete, and the last values stay. The client goes on. @example await config.close() */
+  /** Stops the mirror but not its client. Streams complete, and the last values stay. @example await config.close() */
   async close(): Promise<void> {
     this.#finish(undefined)
   }
@@ -201,7 +201,7 @@ export class Mirror<T> implements AsyncDisposable {
   #finish(error: ZooKeeperError | undefined): void {
     if (this.#end !== undefined) return
     this.#end = error ?? endedBy('CLOSED')
-    // Undefined while the source ends inside `follow`.
+    // `#stop` is still undefined if the feed ends inside `follow`.
     this.#stop?.()
     this.#copy.leave()
     this.#failed(this.#end)

@@ -1,4 +1,4 @@
-/** Opens a mirror for a client: its options, its source, its end with the client, and the wait until it is complete. */
+/** Opens a mirror: validates its options, starts its feed, and waits until it is loaded. It ends with its client. */
 import { ZooKeeperError } from '../../model/errors.js'
 import type { SharedMirrors } from '../channel/shared-mirrors.js'
 import type { SubtreeFeedReceiver } from '../channel/subtree-feed.js'
@@ -11,13 +11,13 @@ import type { Codec } from '../values/codec.js'
 import { Mirror } from './mirror.js'
 import { MirrorCopy } from './mirror-copy.js'
 
-/** `signal` and `timeout` hold until the mirror is complete. */
+/** `signal` and `timeout` apply until the mirror is loaded. */
 export interface MirrorOptions<T> extends CallOptions {
   /** @default the client's */
   readonly codec?: Codec<T> | undefined
   /**
-   * False resolves at once, in the state `loading`. So a service can start while the ensemble does not.
-   * @default true: resolves when the subtree is complete
+   * With false, the call resolves at once, in the state `loading`. So a service can start while the ensemble is down.
+   * @default true: resolves when the subtree is loaded
    */
   readonly wait?: boolean | undefined
 }
@@ -29,7 +29,7 @@ export interface MirrorParts {
   readonly mirrors: SharedMirrors
 }
 
-/** @param server the replica's path of the top znode. */
+/** `at.server` is the server path of the root znode. */
 export async function openMirror<T>(
   { session, streams, ports, mirrors }: MirrorParts,
   at: { readonly path: string; readonly server: string; readonly chroot: Chroot },

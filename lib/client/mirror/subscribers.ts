@@ -1,16 +1,16 @@
 /**
- * The subscribers of one state, in any number. Telling them does not hold up the process.
+ * Notifies any number of subscribers of one state without blocking the event loop.
  *
- * - A round through all subscribers pauses after `SLICE_MS`, so that heartbeats and other work have their turn.
- * - A subscriber that a round has not reached gets only the newest state. No subscriber goes back.
- * - A new subscriber gets the present state at once. The same value is not told twice in a row.
+ * - A round through all subscribers yields after `SLICE_MS`, so that heartbeats and other work can run.
+ * - A subscriber that a round has not reached yet gets only the newest state. No subscriber gets an older state.
+ * - A new subscriber gets the current state at once. The same value is never emitted twice in a row.
  */
 import type { Subscriber } from 'rxjs'
 import type { ZooKeeperError } from '../../model/errors.js'
 import type { ClientClock } from '../../platform/clock.js'
 
 const SLICE_MS = 5
-/** How many subscribers are told between two looks at the clock. */
+/** How many subscribers are notified between two clock reads. */
 const TOLD_PER_LOOK = 16
 
 interface Present<V> {
@@ -20,7 +20,7 @@ interface Present<V> {
 export class Audience<V> {
   readonly #clock: ClientClock
   readonly #read: () => Present<V> | undefined
-  /** Each subscriber with the number of the last state that it was told. */
+  /** Each subscriber, with the number of the last state that it got. */
   readonly #told = new Map<Subscriber<V>, number>()
   #present: Present<V> | undefined
   #number = 0
@@ -28,7 +28,7 @@ export class Audience<V> {
   #round: { readonly rest: Iterator<[Subscriber<V>, number]>; readonly began: number } | undefined
   #cancel = (): void => undefined
 
-  /** @param read returns the present state, or undefined while there is none. */
+  /** @param read returns the current state, or undefined while there is none. */
   constructor(clock: ClientClock, read: () => Present<V> | undefined) {
     this.#clock = clock
     this.#read = read
@@ -47,13 +47,13 @@ export class Audience<V> {
     }
   }
 
-  /** Tells the present state, if it is another one. */
+  /** Emits the current state if it has changed. */
   changed(): void {
     const now = this.#read()
     if (now === undefined || (this.#present !== undefined && Object.is(now.value, this.#present.value))) return
     this.#present = now
     this.#number++
-    // The rest of a round under way gets this state too, and the next round has those before it.
+    // A round in progress emits this state to its remaining subscribers. The next round covers the earlier ones.
     if (this.#round === undefined) this.#tellSlice()
   }
 

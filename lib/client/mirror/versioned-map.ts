@@ -1,29 +1,29 @@
 /**
- * A map with cheap snapshots, which do not change.
+ * A map with cheap immutable snapshots.
  *
- * - A snapshot copies nothing. Later changes note what they replace, and the snapshot reads those notes first.
- * - A snapshot that is kept for long makes its own copy, when the notes would need as much memory.
- * - Without snapshots nothing is noted.
+ * - A snapshot copies nothing. Later changes write undo records, which the snapshot reads first.
+ * - A long-lived snapshot makes its own copy once the undo records would need as much memory.
+ * - Without snapshots, no undo records are written.
  * Source: Baker, Shallow binding makes functional arrays fast, 1991.
  */
 
-/** Links a past state to the next one. The present has neither field. */
+/** Links a past state to the next one. The record of the current state has neither field. */
 interface Note<V> {
   /** What the next change has replaced. Undefined for keys that it has added. */
   replaced?: ReadonlyMap<string, V | undefined>
   next?: Note<V>
 }
 
-/** The most notes that one look-up in a snapshot reads. */
+/** The maximum number of undo records that one look-up in a snapshot reads. */
 const NOTES_READ_MAX = 16
-/** A snapshot of a small map reads notes at least for so many changed keys. */
+/** Even a snapshot of a small map uses undo records for this many changed keys before it makes a copy. */
 const KEYS_MIN = 64
 
 export class VersionedMap<V> {
-  /** For look-ups that cost nothing more. It changes with every change. */
+  /** The live map, for look-ups without overhead. */
   readonly present: ReadonlyMap<string, V>
   readonly #present = new Map<string, V>()
-  /** Snapshots that read notes, the oldest first, each with `#changed` at its time. */
+  /** The snapshots that read undo records, oldest first, each with the value of `#changed` when it was taken. */
   readonly #readers: { readonly snapshot: WeakRef<MapSnapshot<V>>; readonly since: number }[] = []
   #note: Note<V> = {}
   /** The number of keys changed so far. */
@@ -33,7 +33,7 @@ export class VersionedMap<V> {
     this.present = this.#present
   }
 
-  /** Applies changes as one. Undefined deletes a key. */
+  /** Applies changes atomically. Undefined deletes a key. */
   change(changes: ReadonlyMap<string, V | undefined>): void {
     this.#changed += changes.size
     this.#dismissReaders()
@@ -85,7 +85,7 @@ export class MapSnapshot<V> {
     return this.#map.get(key)
   }
 
-  /** Sorted by key, once. */
+  /** Sorted by key. The result is cached. */
   entries(): readonly (readonly [string, V])[] {
     this.copy()
     this.#sorted ??= [...this.#map].sort(([a], [b]) => (a < b ? -1 : 1))

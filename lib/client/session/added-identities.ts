@@ -1,7 +1,3 @@
-/**
- * The identities that the application has added, with their proofs. They belong to the client: every attachment gets
- * them before anything else, also that of a new session.
- */
 import type { AuthRequest } from '../../model/messages/request.js'
 
 export class AddedIdentities {

@@ -1,21 +1,20 @@
 /**
- * What the recipes and mirrors need of a client beyond its public API: its clock, its randomness, the logger, and how
- * long its session is held.
+ * What recipes and mirrors need from a client beyond its public API: its clock, its randomness, the logger, and the
+ * lease of its session.
  */
 import { ZooKeeperError } from '../../model/errors.js'
 import type { ClientClock } from '../../platform/clock.js'
 import type { ClientRandom } from '../channel/retry.js'
-import type { Client } from '../client.js'
 
-/** One session of a client. Another one has another object. */
+/** One session of a client. Each new session has a new object. */
 export interface HeldSession {
   /** As in `stat.ephemeralOwner`. */
   readonly id: bigint
   readonly timeoutMs: number
   /**
-   * On the client's clock, in ms. Before it the ensemble ends the session for nobody but its owner, if the monotonic
-   * clocks of the members drift by less than 1 %. It moves on while the session lives, and is in the past once the
-   * session has ended. Reading it costs no more than a look-up.
+   * On the client's clock, in ms. The ensemble does not expire the session before this time, provided the members'
+   * monotonic clocks drift by less than 1 %. Only its client can close it sooner. The time advances while the session
+   * lives, and is in the past once the session has ended. Cheap to read.
    */
   readonly heldUntil: number
   /**
@@ -38,15 +37,15 @@ export type LeaseLoss = 'session' | 'deadline' | 'deleted' | 'unwatched'
 export interface ClientPorts {
   readonly clock: ClientClock
   readonly random: ClientRandom
-  /** Tells the operator, by the logger of the peer. */
+  /** Writes a warning to the peer's logger. */
   warn(message: string, fields: Readonly<Record<string, unknown>>): void
-  /** Counts a lost lease. The peer that has opened the client sets it. */
+  /** Counts a lost lease. Set by the peer that opened the client. */
   leaseLost?: (reason: LeaseLoss) => void
-  /** The present session. Undefined while the client has none: it renews it, or has ended. */
+  /** The current session. Undefined while the client renews its session, and after the client has ended. */
   readonly session: HeldSession | undefined
   /**
-   * Resolves with the present session, or else with the next one. Rejects with ABORTED by the signal, with
-   * CONNECTION_LOSS at the deadline, and with the client's end.
+   * Resolves with the current session, or else with the next one. Rejects with ABORTED by the signal, with
+   * CONNECTION_LOSS at the deadline, and with the error that ends the client.
    */
   nextSession(wait: SessionWait): Promise<HeldSession>
 }
@@ -54,18 +53,17 @@ export interface ClientPorts {
 /** A registered symbol, because the recipes and the client may come from two copies of this package. */
 const PORTS = Symbol.for('vivarium.Client.ports')
 
-/** Called for every client, and for every view of one. */
+/** Called for every client and every view of one. */
 export function offerPorts(client: object, ports: ClientPorts): void {
   Object.defineProperty(client, PORTS, { value: ports })
 }
 
 /**
- * The ports of a client. Rejects anything else with BAD_ARGUMENTS.
+ * Throws BAD_ARGUMENTS if the argument is not a client.
  *
  * @example const { session, clock } = portsOf(zk)
  */
-// biome-ignore lint/suspicious/noExplicitAny: the type of a client's values does not matter here
-export function portsOf(client: Client<any>): ClientPorts {
+export function portsOf(client: object): ClientPorts {
   const ports = (client as { readonly [PORTS]?: ClientPorts } | null | undefined)?.[PORTS]
   if (ports === undefined)
     throw new ZooKeeperError(

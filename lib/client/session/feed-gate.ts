@@ -1,9 +1,9 @@
 /**
- * Holds back the answer to a write or a `sync` until the client's watched feeds have caught up with it (W14).
+ * Holds back the reply to a write or a `sync` until the client's watch-based feeds have caught up with it (W14).
  *
- * - Feeds get events, and the answers to their own reads, at once.
- * - The session gets everything in the order of the channel, so all that follows a held answer waits too (C2, W1).
- * - When the attachment ends, feeds become stale and nothing is held any longer.
+ * - Feeds get events, and the replies to their own reads, at once.
+ * - The session gets everything in channel order, so whatever follows a held reply waits too (C2, W1).
+ * - When the attachment ends, the feeds become stale and all held deliveries are released.
  */
 import type { ErrorCode } from '../../model/errors.js'
 import type { ClientRequest } from '../../model/messages/request.js'
@@ -14,7 +14,7 @@ import type { AttachOptions, Channel, ChannelAttachment, ChannelEvent, ChannelRe
 export interface GatedFeed {
   covers(path: string): boolean
   noticed(event: ChannelEvent): void
-  /** Returns a function that says whether the receiver has everything that the feed has noticed so far. */
+  /** Returns a predicate that is true once the receiver has every change that the feed has noticed so far. */
   mark(): () => boolean
   suspended(lost: boolean): void
 }
@@ -31,11 +31,11 @@ const NO_MARKS: Held['marks'] = []
 export class FeedGate {
   readonly clock: ClientClock
   readonly feeds = new Set<GatedFeed>()
-  /** The reads of feeds. */
+  /** The callbacks of the feeds' own reads, which bypass the gate. */
   readonly early = new WeakMap<ClientRequest, EarlyAnswer>()
   readonly #channel: Channel
   readonly #held: Held[] = []
-  /** The microtasks of a held delivery may still run. */
+  /** True while the microtasks of a released delivery may still run. */
   #isOpening = false
 
   constructor(channel: Channel) {
@@ -85,7 +85,7 @@ export class FeedGate {
     }
   }
 
-  /** A feed has moved on or ended. Between two held deliveries all microtasks run, as on a channel. */
+  /** Called when a feed has advanced or ended. All microtasks run between two released deliveries, as on a channel. */
   open(): void {
     if (!this.#isOpening && this.#held.length > 0) this.#releaseSoon()
   }

@@ -1,6 +1,6 @@
 /**
- * Closes a session that its client has given up. The client gives it up early, so the ensemble may still have it, with
- * its ephemeral znodes. They must be gone when the next session begins (S11).
+ * Closes a session that the client considers expired. The client's deadline is conservative, so the ensemble may still
+ * have the session and its ephemeral znodes. They must be gone before the next session begins (S11).
  */
 import { leaseMs } from '../../model/clock-drift.js'
 import type { ErrorCode } from '../../model/errors.js'
@@ -9,9 +9,9 @@ import type { AttachOptions, Channel } from '../channel/channel.js'
 import { LiveAttachment } from './live-attachment.js'
 
 /**
- * @param options with the timeout of the session.
- * @param over is called once, unless the client leaves the attachment. Without a code the session is closed, with
- * SESSION_EXPIRED it had ended.
+ * @param options with the negotiated timeout of the session.
+ * @param over is called once, unless the client leaves the attachment. No code means that the session was closed.
+ * SESSION_EXPIRED means that it had already ended.
  */
 export function closeFormer(
   channel: Channel,
@@ -23,8 +23,8 @@ export function closeFormer(
   const { clock } = channel
   const since = clock.now()
   const ended = (code?: ErrorCode): void => {
-    // The peer gives up a session that it has not heard of for so long, also here. Only the leader knows whether it has
-    // ended, so the client asks again.
+    // After a whole lease without confirmation, the peer reports expiry on its own. Only the leader knows whether
+    // the session has ended, so the client retries.
     const isGuess = code === 'SESSION_EXPIRED' && clock.now() - since >= leaseMs(options.timeoutMs)
     over(isGuess ? 'CONNECTION_LOSS' : code)
   }

@@ -1,8 +1,8 @@
 /**
- * The sessions of one client, as code that relies on a session sees them: until when it is held, and when it ends.
+ * The successive sessions of one client, for code that depends on a session's lease and on its end.
  *
- * - A listener hears of the end before any call or stream of the application does.
- * - A session that has ended is never held again.
+ * - Listeners are notified of the end before any call or stream of the application.
+ * - A session that has ended never becomes current again.
  */
 import { BehaviorSubject, filter, type Observable } from 'rxjs'
 import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
@@ -48,7 +48,7 @@ class Held implements HeldSession {
     }
   }
 
-  /** The session goes on over another attachment. */
+  /** The session continues on a new attachment. */
   continues({ timeoutMs }: SessionInfo, until: () => number): void {
     this.#timeoutMs = timeoutMs
     this.#until = until
@@ -73,7 +73,7 @@ export class HeldSessions {
     this.#clock = clock
   }
 
-  /** The present session, then each new one. Completes when the client has ended. */
+  /** The current session, then each new one. Completes when the client has ended. */
   get session$(): Observable<SessionInfo> {
     return this.#news.pipe(filter(session => session !== undefined))
   }
@@ -82,7 +82,7 @@ export class HeldSessions {
     return this.#present
   }
 
-  /** The client is attached. @param until tells how long the session is held. */
+  /** The client is attached. @param until returns the end of the session's lease. */
   attached(session: SessionInfo, until: () => number): void {
     if (this.#end !== undefined) return
     if (this.#present?.id === session.id) {
@@ -96,7 +96,7 @@ export class HeldSessions {
     this.#news.next(session)
   }
 
-  /** The present session has ended. */
+  /** The current session has ended. */
   ended(error: ZooKeeperError): void {
     const ended = this.#present
     this.#present = undefined
@@ -113,7 +113,7 @@ export class HeldSessions {
     this.#news.complete()
   }
 
-  /** Resolves with the present session, or with the next one. */
+  /** Resolves with the current session, or with the next one. */
   next({ signal, deadline }: SessionWait): Promise<HeldSession> {
     return new Promise((resolve, reject) => {
       const giveUp = (code: ErrorCode, message: string, cause?: unknown): void => {

@@ -1,8 +1,8 @@
 /**
- * A queue whose items carry their own links. An item is in one queue at most, and may leave it from any place.
+ * An intrusive doubly linked queue. An item is in at most one queue, and can be removed from any position.
  *
- * - A Set or a Map that is filled and emptied in turn allocates new tables in V8's old generation. With large answers,
- *   that starts a full garbage collection every few megabytes. This queue allocates nothing.
+ * A Set or Map that is repeatedly filled and emptied allocates new tables in V8's old generation. With large replies,
+ * that triggers a full garbage collection every few megabytes. This queue allocates nothing.
  */
 export interface Linked<Item extends Linked<Item>> {
   queue: LinkedQueue<Item> | undefined
@@ -15,7 +15,7 @@ export class LinkedQueue<Item extends Linked<Item>> {
   last: Item | undefined
   size = 0
 
-  /** Appends an item. It leaves the queue that it was in. */
+  /** Appends an item, and removes it from its previous queue. */
   push(item: Item): void {
     item.queue?.remove(item)
     item.queue = this

@@ -1,8 +1,8 @@
 /**
- * One attachment as its session sees it.
+ * Wraps one attachment for its session.
  *
- * - After `leave` or `detached` the session hears nothing more of it.
- * - It knows how long the session is held, whether its channel tells that or not.
+ * - After `leave` or `detached`, no callback reaches the session.
+ * - It tracks the session's lease, and estimates it if the channel does not report one.
  */
 import { leaseMs } from '../../model/clock-drift.js'
 import type { ClientRequest, LookUpRequest } from '../../model/messages/request.js'
@@ -44,7 +44,7 @@ export class LiveAttachment {
 
   send(cxid: number, request: ClientRequest): void {
     this.#answered.sent(cxid)
-    // A copy, because the verifier overwrites the bytes.
+    // Copy the credentials, because the verifier zeroes the bytes.
     const sent = request.kind === 'auth' ? { ...request, auth: request.auth.slice() } : request
     this.#attachment.send(cxid, sent)
   }
@@ -64,12 +64,12 @@ export class LiveAttachment {
   }
 }
 
-/** An answer proves that the replica heard of the session no earlier than when the request was sent. */
+/** A reply proves that the replica renewed the session no earlier than when the request was sent. */
 class AnsweredRequests {
   readonly #clock: ClientClock
-  /** One request without an answer, at first the one for the attachment. Others are not followed meanwhile. */
+  /** The one request in flight that is timed. At first it is the attach request. */
   #followed: { readonly cxid: number; readonly sentAt: number } | undefined
-  /** When a request was sent that has been answered. */
+  /** The send time of the last timed request that got a reply. */
   lastSentAt = Number.NEGATIVE_INFINITY
 
   constructor(clock: ClientClock) {

@@ -1,9 +1,9 @@
 /**
- * The calls of one session without an answer: first waiting, then sent.
+ * The unanswered calls of one session: first queued, then in flight.
  *
  * - Calls are sent in the order in which they were made. Each settles exactly once.
- * - An abandoned call (timeout, abort) keeps its place until its late answer arrives, so the others stay in order (C2).
- * - The number of calls and their bytes of data are limited, waiting and sent together (R2).
+ * - An abandoned call (timeout, abort) keeps its slot until its late reply arrives, so the others stay in order (C2).
+ * - The number of calls and their data bytes are limited, queued and in flight together (R2).
  * - This class has no clock: the caller passes the time.
  */
 
@@ -23,21 +23,16 @@ export interface PendingCall {
   /** Neither may throw. */
   readonly answered: (answer: ResponseAt) => void
   readonly failed: (error: ZooKeeperError) => void
-  /**
-   * A request of the client itself. It does not count towards the limits: the number of streams bounds these requests.
-   */
+  /** A request of the client itself. It is exempt from the limits, because the number of streams bounds these. */
   readonly internal?: boolean
-  /**
-   * If the attachment ends, the call is sent again on the next one and does not fail. Only for requests that are safe
-   * to repeat.
-   */
+  /** If the attachment ends, the call is resent on the next one. Only for idempotent requests. */
   readonly repeat?: boolean
 }
 
 export interface PendingLimits {
-  /** The most calls, waiting and sent. */
+  /** The maximum number of calls, queued and in flight. */
   readonly calls: number
-  /** The most calls sent. The others wait here, so that one client does not fill the queues of its peer. */
+  /** The maximum in flight. The others queue here, so that one client cannot fill the queues of its peer. */
   readonly inFlight: number
   readonly bytes: number
 }
@@ -49,7 +44,7 @@ interface Entry extends Linked<Entry> {
   settled: boolean
 }
 
-/** The error messages of refusals that come as a code alone. */
+/** Messages for failures that the channel reports as a bare code. */
 const whyRefused: ReadonlyMap<ErrorCode, string> = new Map<ErrorCode, string>([
   ['CONNECTION_LOSS', 'the connection was lost before it was answered'],
   ['SESSION_EXPIRED', whyEnded('SESSION_EXPIRED')],
@@ -69,7 +64,7 @@ export type Abandon = (code: ErrorCode, message: string, cause?: unknown) => voi
 export class PendingCalls {
   readonly #limits: PendingLimits
   readonly #waiting = new LinkedQueue<Entry>()
-  /** In the order of their numbers. */
+  /** In cxid order. */
   readonly #sent = new LinkedQueue<Entry>()
   #calls = 0
   #bytes = 0
@@ -110,7 +105,7 @@ export class PendingCalls {
     return this.#all().reduce((earliest, entry) => Math.min(earliest, deadlineOf(entry)), Number.POSITIVE_INFINITY)
   }
 
-  /** Restarts the request numbers at 1 for a new attachment. */
+  /** Restarts cxids at 1 for a new attachment. */
   restart(): void {
     this.#lastCxid = 0
     this.#taken = undefined
@@ -152,12 +147,12 @@ export class PendingCalls {
     this.#fail(entry, code, whyRefused.get(code) ?? 'refused without an answer', outcome)
   }
 
-  /** The attachment ends, and the peer has taken no request after this one. Undefined if it does not say. */
+  /** The attachment is ending, and the peer accepted no request after `cxid`. Undefined if that is unknown. */
   takenUpTo(cxid: number | undefined): void {
     this.#taken = cxid
   }
 
-  /** The attachment has ended. Sent calls fail, or wait again if they are safe to repeat. */
+  /** The attachment has ended. Calls in flight fail, or are queued again if they are idempotent. */
   lost(code: ErrorCode, message: string): void {
     const sent = this.#sent.items()
     const again = sent.filter(entry => entry.call.repeat === true && !entry.settled)
@@ -169,7 +164,7 @@ export class PendingCalls {
     }
   }
 
-  /** The session has ended, and another one may follow. Waiting calls fail, unless they are safe to repeat. */
+  /** The session has ended, and another one may follow. Queued calls fail, unless they are idempotent. */
   endWaiting(code: ErrorCode, message: string): void {
     for (const entry of this.#waiting.items()) {
       if (entry.call.repeat === true) continue
@@ -190,7 +185,7 @@ export class PendingCalls {
     return this.#sent.items().concat(this.#waiting.items())
   }
 
-  /** An answer is for the first call, and a refusal mostly for the last. So the search begins at the nearer end. */
+  /** A reply is for the oldest call, and a refusal usually for the newest. So search from the nearer end. */
   #sentAs(cxid: number): Entry | undefined {
     const { first, last } = this.#sent
     if (first === undefined) return undefined

@@ -1,11 +1,10 @@
 /**
- * The attachments of one client, one after the other: attaches, attaches again after a lost connection, and with
- * `onExpiry: 'renew'` opens the next session after one that has expired.
+ * Keeps a client attached. It reattaches after a lost connection and, with `onExpiry: 'renew'`, opens a new session
+ * after expiry.
  *
- * - A call is sent only while attached, after the identities and watches of the client.
- * - Only the channel knows the deadline that the leader confirmed. It reports expiry, or leaves that deadline behind.
- * - `lastZxidSeen` never falls, also over sessions. Only ordinary answers change it (C3).
- * ZooKeeper: sessions, client behaviour.
+ * - A call is sent only while attached, after the client's identities and watches.
+ * - Only the channel knows the deadline that the leader confirmed. It reports either expiry or that deadline.
+ * - `lastZxidSeen` never decreases, even across sessions. Only ordinary replies change it (C3).
  */
 import type { ErrorCode } from '../../model/errors.js'
 import { type SessionId, sessionIdToBigint } from '../../model/ids.js'
@@ -22,18 +21,18 @@ import { type PendingCall, PendingCalls } from './pending-calls.js'
 import type { ClientState, SessionInfo, SessionListener, SessionOptions } from './session.js'
 import { isFinal, whyEnded } from './session-end.js'
 
-/** What the attachments need of their session. */
+/** The callbacks into the session. */
 export interface AttachmentsOwner {
   listener(): SessionListener | undefined
   retryLater(attempt: number, callback: () => void): () => void
   changed(state: ClientState): void
-  /** The client is attached. @param until tells how long the session is held. */
+  /** The client is attached. @param until returns the end of the session's lease. */
   held(until: () => number): void
-  /** The session has expired, and the next one follows. */
+  /** The session has expired and will be renewed. */
   expired(): void
   /** The replica is about to close. */
   close(): void
-  /** No attachment follows. */
+  /** The client has ended for good. */
   ended(code: ErrorCode): void
 }
 
@@ -61,11 +60,11 @@ export class Attachments {
   #attachment: LiveAttachment | undefined
   #attempt = 0
   #beganAt = 0
-  /** The present session, or the last one. */
+  /** The current session, or the last one. */
   #identity: Identity | undefined
   /** The client has a session, as far as it knows. */
   #exists = false
-  /** The ensemble may still have the session that has expired for the client. */
+  /** The client considers its previous session expired, but the ensemble may still have it. */
   #hasFormer = false
   #isOver = false
   #cancelBackOff: (() => void) | undefined
@@ -90,18 +89,18 @@ export class Attachments {
     }
   }
 
-  /** There is no session to close, none on its way, and no call that waits for one. */
+  /** True if no session exists, none is being opened, and no call waits for one. */
   get isIdle(): boolean {
     const isAttaching = this.#attachment !== undefined && !this.#hasFormer
     return !this.#exists && !isAttaching && this.pending.count === 0
   }
 
-  /** Sends the calls that wait. */
+  /** Sends the queued calls. */
   flush(): void {
     if (this.attached) this.pending.sendWaiting(this.#send)
   }
 
-  /** Sends a call before those that wait. Only while attached. */
+  /** Sends a call ahead of the queued ones. Only while attached. */
   ask(call: PendingCall): void {
     this.pending.sendFirst(call, this.#send)
   }
@@ -158,7 +157,7 @@ export class Attachments {
     )
   }
 
-  /** A replica that stops ends the back-off. Its refusal then ends the client, and no timer outlives the peer (R3). */
+  /** If the replica stops, attach at once. Its refusal then ends the client, so no timer outlives the peer (R3). */
   #attachLater(): void {
     const cancelTimer = this.#owner.retryLater(this.#attempt++, () => this.attach())
     const cancelWait = this.#channel.onStopped?.(() => this.attach())
@@ -177,7 +176,7 @@ export class Attachments {
     this.#exists = true
     this.attached = true
     if (isNew) this.#beganAt = this.#channel.clock.now()
-    // A session that is renewed has to last before the back-off begins anew.
+    // After a renewal, the back-off resets only once the new session has lasted a whole timeout.
     if (!isNew || this.renewals === 0) this.#attempt = 0
     this.pending.restart()
     for (const proof of this.identities.all) this.#greet(proof)
@@ -192,9 +191,8 @@ export class Attachments {
   }
 
   /**
-   * Sends an identity or a batch of watches, which an attachment must have. If it is refused, the session leaves this
-   * attachment and tries a new one.
-   * A final code such as AUTH_FAILED would come back on every attachment. The channel then ends this one, and the
+   * Restores an identity or a batch of watches. If the peer refuses it, the session tries a new attachment.
+   * A final code such as AUTH_FAILED would recur on every attachment. The channel then ends this attachment, and the
    * session with it.
    */
   #greet(request: ClientRequest): void {
@@ -238,7 +236,7 @@ export class Attachments {
     if (!this.#isOver) this.#attachLater()
   }
 
-  /** Without a leader, the next attachment gets no answer. The session still has to end in time (C16). */
+  /** Without a leader, the next attach request gets no reply. The session must still expire on time (C16). */
   #lapseAt(heldUntil: number): void {
     const { expiresWithLease, clock } = this.#channel
     if (expiresWithLease !== true || heldUntil === Number.NEGATIVE_INFINITY) return
@@ -256,15 +254,15 @@ export class Attachments {
       this.#attachLater()
       return
     }
-    // The former session may go on, and the next one would be refused too.
+    // The former session may still be alive, and a new one would be refused for the same reason.
     if (code !== undefined && code !== 'SESSION_EXPIRED' && isFinal(code)) return this.#owner.ended(code)
     this.#hasFormer = false
     this.attach()
   }
 
   /**
-   * The session has expired. The channel first fails the requests under way, each with its outcome, and then ends the
-   * attachment. What is asked from now on belongs to the next session.
+   * The session has expired. The channel first fails the requests in flight, each with its outcome, and then ends the
+   * attachment. Later requests belong to the next session.
    */
   #onExpired(): void {
     this.attached = false

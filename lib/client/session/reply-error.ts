@@ -1,4 +1,4 @@
-/** Turns an error answer into the error that the application sees. */
+/** Turns an error reply into the error that the application sees. */
 import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
 import type { MultiStep } from '../../model/messages/request.js'
 import type { ErrorResponse, Response } from '../../model/messages/response.js'
@@ -7,7 +7,7 @@ export function replyError(response: ErrorResponse, what: string, path: string |
   return new ZooKeeperError(response.code, path === undefined ? what : `${what} ${path}`, { path })
 }
 
-/** The error for an answer whose kind does not fit the request. The channel is at fault. */
+/** The error for a reply whose kind does not match the request, which is a bug in the channel. */
 export function unexpectedReply(kind: string, what: string): ZooKeeperError {
   return new ZooKeeperError('PROTOCOL_ERROR', `${what} was answered with ${kind}`, { outcome: 'unknown' })
 }

@@ -1,6 +1,6 @@
 /**
- * The calls of the application as promises. Each settles by its answer, its deadline, its signal or the end of its
- * session, and never goes on with the next session (C16).
+ * The application's calls as promises. Each settles by its reply, its deadline, its signal or the end of its session.
+ * A call never continues in the next session (C16).
  */
 import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
 import { type AuthRequest, type ClientRequest, isLookUp } from '../../model/messages/request.js'
@@ -15,14 +15,14 @@ import type { Attachments } from './reconnector.js'
 import { endedBy, whyEnded } from './session-end.js'
 import { DeadlineTimer, type SessionTimers } from './session-timers.js'
 
-/** What holds for a call from its beginning to its end. All its steps share it. */
+/** The context of one call, shared by all its steps. */
 export interface CallScope {
   readonly signal: AbortSignal | undefined
   /** On the channel's clock. */
   readonly deadline: number
-  /** Which session of the client it belongs to, counted from 0. */
+  /** Which of the client's sessions the call belongs to, counted from 0. */
   readonly session: number
-  /** Throws if the answer, of a replica at this zxid, is not new enough. Such a read always takes its turn. */
+  /** Throws if a reply at this zxid is too old. A read with this check is always sent in order, never looked up. */
   readonly accept?: (zxid: Zxid) => void
   /** Only while the tracing channel has a subscriber. */
   readonly span: TracedCall | undefined
@@ -36,7 +36,7 @@ export class SessionCalls {
   readonly #awaited: AwaitedWork
   readonly #end: () => ZooKeeperError | undefined
 
-  /** @param end says why the client takes no more calls. */
+  /** @param end returns the error that has ended the client, if any. */
   constructor(
     attachments: Attachments,
     timers: SessionTimers,
@@ -104,7 +104,7 @@ export class SessionCalls {
   }
 
   /**
-   * The answer to a look-up that waits for nothing: all earlier calls have settled (C2). A call with a signal is sent,
+   * The synchronous fast path of a read, if all earlier calls have settled (C2). A call with a signal is always sent,
    * because the signal may abort right after the call.
    */
   lookUp(request: ClientRequest, scope: CallScope): ResponseAt | undefined {
@@ -115,7 +115,7 @@ export class SessionCalls {
 
   authenticate(request: AuthRequest, scope: CallScope): Promise<void> {
     const remember = (): void => this.#attachments.identities.add(request)
-    // Remember it before the answer: an attachment that begins meanwhile must send it before the calls after this one.
+    // Remember it before the reply: a new attachment must send it ahead of the calls that follow this one.
     remember()
     // Safe to resend: authenticating twice adds nothing.
     const call = this.request(request, undefined, scope, remember, true)
@@ -126,7 +126,7 @@ export class SessionCalls {
     return call
   }
 
-  /** Waits for the application in the middle of a call, within the deadline and signal of that call. */
+  /** Awaits `work` in the middle of a call. The call's deadline, signal and session still apply. */
   within<R>(work: PromiseLike<R>, path: string | undefined, scope: CallScope): Promise<R> {
     const end = this.#endOf(scope)
     if (end === undefined) return this.#awaited.within(work, path, scope)
@@ -135,7 +135,7 @@ export class SessionCalls {
     return Promise.reject(end)
   }
 
-  /** The session has expired, and the client goes on with the next one. */
+  /** The session has expired and will be renewed. */
   expired(): void {
     const why = whyEnded('SESSION_EXPIRED')
     this.#awaited.end('SESSION_EXPIRED', why)
@@ -149,7 +149,7 @@ export class SessionCalls {
     this.#pending.end(code, whyEnded(code))
   }
 
-  /** Why a call cannot go on, whatever its own limits say. */
+  /** The error that has ended the call's session or the client, if any. */
   #endOf({ session }: CallScope): ZooKeeperError | undefined {
     return this.#end() ?? (session === this.#attachments.renewals ? undefined : endedBy('SESSION_EXPIRED'))
   }

@@ -44,7 +44,7 @@ export class DeadlineTimer {
   #cancel = (): void => undefined
   #ended = false
 
-  /** @param expire fails the calls that are due, and returns the earliest remaining deadline, or Infinity. */
+  /** @param expire fails the overdue calls, and returns the earliest remaining deadline, or Infinity. */
   constructor(timers: SessionTimers, clock: ClientClock, expire: (now: number) => number) {
     this.#timers = timers
     this.#clock = clock

@@ -1,5 +1,5 @@
 /**
- * The session of a client over one channel, as the rest of the client sees it: its opening, its state and its end.
+ * A client's session over one channel: its opening, its state and its end.
  * After `close()` no timer, attachment or pending call is left (R3).
  */
 
@@ -25,26 +25,24 @@ import { withTraceContext } from './traced-calls.js'
 export type { CallScope }
 
 /**
- * `connecting`: not attached, and calls wait. `connected`: the peer is part of a working ensemble. `suspended`: it is
- * not, so calls wait, or reads may be stale. `expired` and `closed` are final. A client with `onExpiry: 'renew'` is
- * never `expired`, but `connecting` until it has the next session.
+ * `connecting`: not attached, and calls wait. `connected`: the peer is part of a working ensemble. `suspended`: the
+ * peer is cut off, so calls wait or reads may be stale. `expired` and `closed` are final. A client with
+ * `onExpiry: 'renew'` is never `expired`: it is `connecting` until it has the next session.
  */
 export type ClientState = 'connecting' | 'connected' | 'suspended' | 'expired' | 'closed'
 
 export interface SessionInfo {
   /** As in `stat.ephemeralOwner`. */
   readonly id: bigint
-  /** The timeout that the ensemble has set. */
+  /** The timeout that the ensemble has granted. */
   readonly timeoutMs: number
 }
 
-/** Gets the events of the session. The watches implement it. None of these methods may throw. */
+/** Receives the events of the session. `Watches` implements it. The methods must not throw. */
 export interface SessionListener {
-  /** The requests that a new attachment must get before any other. */
+  /** The requests that restore the watches on a new attachment. They are sent before any call. */
   greeting(since: Zxid): readonly Request[]
-  /**
-   * The session is attached and its watches are registered, or the replica serves again. Earlier reads may be outdated.
-   */
+  /** The session is attached with its watches restored, or the replica serves again. Earlier reads may be stale. */
   resumed(): void
   /** The session is cut off. Known states may become stale. */
   suspended(): void
@@ -95,7 +93,7 @@ export class Session {
     this.#calls = new SessionCalls(this.#attachments, this.#timers, channel.clock, () => this.end)
   }
 
-  /** Begins to attach. Resolves when attached, and rejects if that fails for good. */
+  /** Resolves when attached. Rejects after a final error, at the deadline, or by the signal. */
   async open(listener: SessionListener, scope: CallScope): Promise<void> {
     const withinMs = this.#options.openTimeoutMs ?? this.#options.timeoutMs
     this.#listener = listener
@@ -124,12 +122,11 @@ export class Session {
     return defer(() => (this.#state.value === 'closed' ? of<ClientState>('closed') : this.#state))
   }
 
-  /** The present session, or the last one while there is none. */
+  /** The current session, or the last one while there is none. */
   get info(): SessionInfo {
     return this.#attachments.info
   }
 
-  /** The present session, for code that relies on it. */
   get held(): Pick<HeldSessions, 'present' | 'next' | 'session$'> {
     return this.#held
   }
@@ -165,21 +162,21 @@ export class Session {
     return this.#attachments.attached && this.#attachments.serving
   }
 
-  /** A new error that says why the session takes no more requests. Undefined while it does. */
+  /** A new error that says why the session accepts no more requests. Undefined while it accepts them. */
   get end(): ZooKeeperError | undefined {
     if (this.#end !== undefined) return endedBy(this.#end.code)
     return this.#attachments.closing ? endedBy('CLOSED') : undefined
   }
 
-  /** What holds for a call that begins now. */
+  /** The context for a call that begins now. */
   scope(signal: AbortSignal | undefined, timeoutMs: number | undefined, span?: TracedCall): CallScope {
     const deadline = this.channel.clock.now() + (timeoutMs ?? this.#options.timeoutMs)
     return { signal, deadline, session: this.#attachments.renewals, span }
   }
 
   /**
-   * Sends a request and settles with the result of `read` in the turn of the answer. So an awaited answer is seen
-   * before a later event.
+   * Sends a request, and settles with the result of `read` in the microtask that delivers the reply. So the
+   * application sees an awaited reply before a later event.
    * Rejects with CONNECTION_LOSS at the deadline and with ABORTED by the signal. Both errors have the outcome.
    */
   request<R>(
@@ -193,34 +190,32 @@ export class Session {
   }
 
   /**
-   * Adds the identity that `request` proves. It holds for all later calls and on every later attachment. If the session
-   * expires meanwhile, the call goes on with the next one.
+   * Adds an identity for all later calls and attachments. If the session expires meanwhile, the call continues in the
+   * next one.
    */
   authenticate(request: AuthRequest, scope: CallScope): Promise<void> {
     return this.#calls.authenticate(request, scope)
   }
 
-  /** Learns how far the replica is, if that takes no turn. */
+  /** Updates `lastZxidSeen`, if the replica can answer synchronously. */
   glance(scope: CallScope): void {
     this.#calls.lookUp({ kind: 'exists', path: '/', watch: false }, scope)
   }
 
-  /** Waits for the application in the middle of a call, within the deadline and signal of that call. */
+  /** Awaits `work` in the middle of a call. The call's deadline, signal and session still apply. */
   within<R>(work: PromiseLike<R>, path: string | undefined, scope: CallScope): Promise<R> {
     return this.#calls.within(work, path, scope)
   }
 
   /**
-   * Sends a request of the client itself, before the waiting calls. Only while attached.
-   * It has no time limit: it gets an answer, or fails when the attachment ends.
+   * Sends a request of the client itself, ahead of the queued calls. Only while attached.
+   * It has no timeout: it gets a reply, or fails when the attachment ends.
    */
   ask(request: Request, answered: (answer: ResponseAt) => void, failed: (error: ZooKeeperError) => void): void {
     this.#attachments.ask({ request, answered, failed, internal: true })
   }
 
-  /**
-   * Calls back after the back-off of this attempt, unless the session ends first. Returns a function that cancels it.
-   */
+  /** Calls back after this attempt's back-off, unless the session ends first. Returns a function that cancels it. */
   retryLater(attempt: number, callback: () => void): () => void {
     return this.#timers.schedule(backOffMs(attempt, this.#random), callback)
   }

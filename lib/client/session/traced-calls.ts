@@ -1,7 +1,7 @@
 /**
  * Gives a call its span, and its writes the trace context.
  * - A traced call settles as it does without a span, one microtask later. An unhandled rejection stays unhandled.
- * - The context never makes a request too long: near the limit it is left out.
+ * - The context never pushes a request over the size limit: near the limit it is omitted.
  */
 import { type ClientRequest, isTraceable } from '../../model/messages/request.js'
 import { requestBytes } from '../../model/messages/request-check.js'

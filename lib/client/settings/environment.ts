@@ -1,10 +1,10 @@
 /**
- * The settings that the environment of the process has.
+ * Reads settings from environment variables.
  *
- * - Named one by one, or derived: with the prefix GATEWAY, `GATEWAY_MAX_RETRIES` is `maxRetries`, and
+ * - Names are listed one by one, or derived: with the prefix GATEWAY, `GATEWAY_MAX_RETRIES` is `maxRetries`, and
  *   `GATEWAY_TLS__PORT` is `tls.port`.
  * - A variable without a value counts as missing.
- * - A value is text. The schema decides whether it stands for something else.
+ * - A value is text. If the schema rejects the text, it is tried as JSON and as a boolean.
  */
 import { badArguments } from '../values/client-options.js'
 import type { Given } from './given.js'
@@ -52,7 +52,7 @@ function camelCase(words: string): string {
   return first + others.map(word => word.slice(0, 1).toUpperCase() + word.slice(1)).join('')
 }
 
-/** The first way comes again at the end, so that an error speaks of it if no way fits. */
+/** The alternative readings of a text. The first is repeated last, so that the error refers to it if none fits. */
 function otherwise(text: string): unknown[] {
   const json = asJson(text)
   const truth = TRUTH_VALUES.get(text.toLowerCase())
@@ -60,7 +60,7 @@ function otherwise(text: string): unknown[] {
   return truth === undefined ? ways : [...ways, truth, json ?? text]
 }
 
-/** The number, truth value, list or object that a text spells as JSON. */
+/** Parses a text as a JSON number, boolean, array or object. */
 function asJson(text: string): unknown {
   try {
     const value: unknown = JSON.parse(text)

@@ -1,4 +1,4 @@
-/** Says of each setting where its value came from. */
+/** Reports the source of each setting's value. */
 import type { Given, Origin } from './given.js'
 import { isPlainObject } from './plain-object.js'
 import { HIDDEN, type Secrets } from './secrets.js'
@@ -6,19 +6,19 @@ import { HIDDEN, type Secrets } from './secrets.js'
 export interface Explanation {
   /** The setting, such as `tls.port`. */
   readonly name: string
-  /** `[secret]` for a marked one. If any is marked, also for each unused one. */
+  /** `[secret]` for a secret. If there are any secrets, also for each unused setting. */
   readonly value: unknown
   /** `schema`: a default of the schema itself. */
   readonly from: Origin['from'] | 'schema'
   /** The path of the znode, or the name of the variable. */
   readonly at?: string
-  /** When the znode was last set. Everything else holds since the start of the process. */
+  /** When the znode was last set. Values from other sources are fixed since the start of the process. */
   readonly since?: Date
-  /** The schema has left it out: perhaps its name is misspelt. */
+  /** The schema has dropped the setting. Its name may be misspelt. */
   readonly unused?: true
 }
 
-/** One row for each value, by name, and one for each part that the schema has left out. */
+/** One row for each value, and one for each setting that the schema has dropped, sorted by name. */
 export function explain(value: unknown, given: Given, secrets: Secrets): Explanation[] {
   const values = valuesOf(value, [])
   const parts = given.parts()
@@ -42,14 +42,14 @@ export function explain(value: unknown, given: Given, secrets: Secrets): Explana
   return [...used, ...unused].sort((a, b) => (a.name < b.name ? -1 : 1))
 }
 
-/** All values that are no objects with fields, each with its path. */
+/** All leaf values, each with its path. */
 function valuesOf(value: unknown, path: readonly string[]): (readonly [readonly string[], unknown])[] {
   const fields = isPlainObject(value) ? Object.entries(value) : []
   if (fields.length === 0) return path.length === 0 ? [] : [[path, value]]
   return fields.flatMap(([name, part]) => valuesOf(part, [...path, name]))
 }
 
-/** Whether one path is a beginning of the other. */
+/** Whether one path is a prefix of the other. */
 function isOneLine(a: readonly string[], b: readonly string[]): boolean {
   const length = Math.min(a.length, b.length)
   return a.slice(0, length).every((name, index) => name === b[index])

@@ -1,9 +1,9 @@
 /**
- * Makes the given parts fit a schema, or says why they do not.
+ * Validates the merged sources against a schema.
  *
- * - A text of the environment or of a small znode can be read in several ways, such as `"3"` and 3. The schema
- *   decides: if it refuses one, it gets the next.
- * - Without a schema, every value must be of the kind that its default has.
+ * - A text from the environment or from a leaf znode has several readings, such as `"3"` and 3. If the schema rejects
+ *   one, the next is tried.
+ * - Without a schema, every value must have the type of its default.
  */
 
 import type { SchemaIssue } from '../../model/errors.js'
@@ -21,7 +21,7 @@ export function fitTogether<T>(given: Given, schema: StandardSchema<T>): ReturnT
   }
 }
 
-/** The schema of objects like this one. It leaves out other fields. An object without fields may have any. */
+/** Derives a schema from the defaults. It drops unknown fields, except inside an empty default object. */
 export function schemaLike<T>(defaults: T): StandardSchema<T> {
   const check = (value: unknown): { value: T } | { issues: readonly SchemaIssue[] } => {
     const issues = differences(defaults, value, [])
@@ -39,7 +39,7 @@ function differences(like: unknown, value: unknown, path: readonly string[]): Sc
   return Object.entries(like).flatMap(([name, part]) => differences(part, fields.get(name), [...path, name]))
 }
 
-/** The fields that `like` has too. */
+/** Keeps only the fields that `like` has. */
 function picked(like: unknown, value: unknown): unknown {
   if (!isPlainObject(like) || Object.keys(like).length === 0) return value
   const fields = new Map(Object.entries(value as object))

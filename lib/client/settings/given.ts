@@ -1,8 +1,8 @@
 /**
- * The parts of a settings object, each with its source. A later source replaces what an earlier one has given.
+ * Merges the sources of a settings object, and records the origin of each value. A later source overrides earlier ones.
  *
- * - Objects merge. Everything else replaces: numbers, strings, lists, null.
- * - Names may be anything, `__proto__` too: they become fields, and never reach a prototype.
+ * - Objects merge. All other values replace: numbers, strings, arrays, null.
+ * - Any name is safe, even `__proto__`: names become own fields and never reach a prototype.
  */
 import { isPlainObject } from './plain-object.js'
 
@@ -14,20 +14,20 @@ export interface Origin {
   readonly sinceMs?: number
 }
 
-/** One value that is no object, or an object without fields. */
+/** A value that is not a plain object, or an empty object. */
 export class Part {
   value: unknown
   readonly origin: Origin
   #otherwise: readonly unknown[]
 
-  /** @param otherwise other ways to read the text of the source, in the order to try: `"3"` for 3 */
+  /** @param otherwise other readings of the source text, in the order to try: `"3"` for 3 */
   constructor(value: unknown, origin: Origin, otherwise: readonly unknown[]) {
     this.value = value
     this.origin = origin
     this.#otherwise = otherwise
   }
 
-  /** Takes the next way. False if none is left. */
+  /** Switches to the next reading. Returns false if none is left. */
   readOtherwise(): boolean {
     if (this.#otherwise.length === 0) return false
     this.value = this.#otherwise[0]
@@ -36,7 +36,7 @@ export class Part {
   }
 }
 
-/** Deeper objects are one part. */
+/** A deeper object is treated as one leaf. */
 const DEPTH_MAX = 32
 
 type Fields = Map<string, Fields | Part>
@@ -44,7 +44,7 @@ type Fields = Map<string, Fields | Part>
 export class Given {
   readonly #fields: Fields = new Map()
 
-  /** @param otherwise see `Part`; only for values that are no objects. */
+  /** @param otherwise see `Part`; ignored for objects with fields. */
   put(path: readonly string[], value: unknown, origin: Origin, otherwise: readonly unknown[] = []): void {
     if (value === undefined) return
     const names = isPlainObject(value) && path.length < DEPTH_MAX ? Object.keys(value) : []
@@ -65,7 +65,7 @@ export class Given {
     return found instanceof Map ? undefined : found
   }
 
-  /** Each part with its path. */
+  /** Each leaf with its path. */
   parts(): (readonly [readonly string[], Part])[] {
     const listed = (fields: Fields, path: readonly string[]): (readonly [readonly string[], Part])[] =>
       [...fields].flatMap(([name, field]) =>
@@ -74,7 +74,7 @@ export class Given {
     return listed(this.#fields, [])
   }
 
-  /** A new object of all parts. */
+  /** Builds the merged object. */
   object(): unknown {
     const made = (fields: Fields): unknown =>
       Object.fromEntries([...fields].map(([name, field]) => [name, field instanceof Map ? made(field) : field.value]))

@@ -1,9 +1,9 @@
 /**
- * One typed object out of defaults, the tree and the environment, made again after every change of the tree.
+ * One typed object, merged from defaults, the tree and the environment, and rebuilt after every change of the tree.
  *
- * - It is always valid. While the sources do not fit the schema, the last valid object stays as a whole. So no reader
- *   gets a mixture that nobody has written.
- * - Objects are frozen, and parts that have not changed stay the same objects.
+ * - It is always valid. While the sources do not fit the schema, the whole last valid object stays. So a reader never
+ *   gets a mix of old and new values.
+ * - Objects are frozen, and unchanged parts keep their identity.
  */
 import { distinctUntilChanged, map, Observable } from 'rxjs'
 import { ZooKeeperError } from '../../model/errors.js'
@@ -47,7 +47,7 @@ export class Settings<T> implements AsyncDisposable {
   #invalid: ZooKeeperError | undefined
   #end: { readonly error: ZooKeeperError | undefined } | undefined
 
-  /** Internal: call `settings(…)`. Throws INVALID_DATA if the first sources do not fit. */
+  /** Internal: call `settings(…)`. Throws INVALID_DATA if the initial sources do not fit the schema. */
   constructor(parts: SettingsParts<T>) {
     const { mirror, ports } = parts
     this.#parts = parts
@@ -64,7 +64,7 @@ export class Settings<T> implements AsyncDisposable {
     })
   }
 
-  /** The present settings, frozen. @example gateway.value.retries */
+  /** The current settings, frozen. @example gateway.value.retries */
   get value(): T {
     return this.#valid.value
   }
@@ -94,7 +94,7 @@ export class Settings<T> implements AsyncDisposable {
   }
 
   /**
-   * Why the present sources are not valid, now and whenever that changes; undefined while they are. The last valid
+   * Why the current sources are not valid, now and whenever that changes; undefined while they are. The last valid
    * settings stay meanwhile, and the peer's logger gets a warning.
    *
    * @example gateway.invalid$.subscribe(error => alert.set(error !== undefined))

@@ -1,4 +1,4 @@
-/** Opens typed settings: checks the options and joins the sources. */
+/** Opens typed settings: validates the options and connects the sources. */
 import type { Client } from '../client.js'
 import { portsOf } from '../session/client-internals.js'
 import { badArguments, callNames, checkCallOptions, isCodec } from '../values/client-options.js'

@@ -1,6 +1,6 @@
-/** What counts as an object with fields, and how two versions of a value share what is equal. */
+/** Helpers for plain objects: detection, structural sharing and deep copy. */
 
-/** True for what JSON, a schema or a literal makes. False for lists and instances of classes. */
+/** True for an object from JSON, a schema or a literal. False for arrays and class instances. */
 export function isPlainObject(value: unknown): value is Readonly<Record<string, unknown>> {
   if (typeof value !== 'object' || value === null) return false
   const prototype: unknown = Object.getPrototypeOf(value)
@@ -9,7 +9,7 @@ export function isPlainObject(value: unknown): value is Readonly<Record<string, 
 
 const DEPTH_MAX = 64
 
-/** `now`, with every part that equals its counterpart in `before` replaced by that. So an unchanged part stays itself. */
+/** Structural sharing: returns `now`, but reuses every part of `before` that is deeply equal to its counterpart. */
 export function withSameParts(before: unknown, now: unknown, depth = 0): unknown {
   if (Object.is(before, now)) return before
   const areLists = Array.isArray(before) && Array.isArray(now)
@@ -24,7 +24,7 @@ export function withSameParts(before: unknown, now: unknown, depth = 0): unknown
   return areLists ? parts.map(([, part]) => part) : Object.fromEntries(parts)
 }
 
-/** A copy of all objects and lists. Instances of classes stay the same. */
+/** Deep-copies plain objects and arrays. Class instances are shared. */
 export function copyOf(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(copyOf)
   return isPlainObject(value)

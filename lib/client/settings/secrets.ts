@@ -1,14 +1,14 @@
 /**
- * Keeps marked settings out of everything that people read: `explain()`, errors and warnings.
+ * Redacts secret settings in `explain()`, errors and warnings.
  *
- * - A mark covers everything below its name. A mark inside a list covers the whole list.
- * - Some schema libraries quote the value in a message. A message with the beginning of a secret is replaced.
+ * - A secret's name covers everything below it. A name inside an array covers the whole array.
+ * - Some schema libraries quote the value in a message. A message that contains a prefix of a secret is replaced.
  */
 import type { SchemaIssue } from '../../model/errors.js'
 import type { Given } from './given.js'
 
 export const HIDDEN = '[secret]'
-/** A message may have cut off the rest of the value. */
+/** Only a prefix is compared, because a message may truncate the value. */
 const BEGINNING = 4
 
 export class Secrets {
@@ -26,12 +26,12 @@ export class Secrets {
     return this.#names.some(name => overlaps(name, path))
   }
 
-  /** The marks that cover none of these paths. */
+  /** The secret names that cover none of these paths. */
   unmatched(paths: readonly (readonly string[])[]): string[] {
     return this.#names.filter(name => !paths.some(path => overlaps(name, path)))
   }
 
-  /** Issues that tell no secret. */
+  /** Returns the issues with all secrets redacted. */
   hide(issues: readonly SchemaIssue[], given: Given): SchemaIssue[] {
     if (!this.any) return [...issues]
     const secrets = given.parts().flatMap(([path, { value }]) => (this.has(path) ? textsOf(value) : []))
@@ -42,13 +42,13 @@ export class Secrets {
   }
 }
 
-/** Whether the mark is at the path, above it or below it. */
+/** Whether the secret's name equals the path, or is its ancestor or descendant. */
 function overlaps(mark: string, path: readonly PropertyKey[]): boolean {
   const name = `${path.map(String).join('.')}.`
   return name.startsWith(`${mark}.`) || mark.startsWith(name)
 }
 
-/** All texts and numbers in a value. */
+/** All keys and primitives in a value, as strings. */
 function textsOf(value: unknown): string[] {
   const texts: string[] = []
   const todo = [value]

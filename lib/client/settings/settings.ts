@@ -1,4 +1,4 @@
-/** Typed settings: the call and its options. Everything else loads with the first call. */
+/** Typed settings. `settings` loads its implementation on the first call. */
 import type { Client } from '../client.js'
 import type { CallOptions } from '../values/client-options.js'
 import type { Codec } from '../values/codec.js'
@@ -6,17 +6,17 @@ import type { StandardSchema } from '../values/schema.js'
 import type { Variables } from './environment.js'
 import type { Settings } from './live-settings.js'
 
-/** `signal` and `timeout` hold until the tree has been read. */
+/** `signal` and `timeout` apply until the tree has been read. */
 export interface SettingsOptions extends CallOptions {
   /**
-   * The variables that replace what the tree has: a prefix, or a table of names.
+   * The environment variables that override the tree: a prefix, or a table of names.
    * With `'GATEWAY'`, `GATEWAY_MAX_RETRIES` is `maxRetries`, and `GATEWAY_TLS__PORT` is `tls.port`.
    *
    * @default none
    * @example { retries: 'GATEWAY_RETRIES', 'tls.port': 'HTTPS_PORT' }
    */
   readonly env?: string | Readonly<Record<string, string>> | undefined
-  /** Where the variables are. They are read once. @default process.env */
+  /** The environment variables. They are read once. @default process.env */
   readonly variables?: Variables | undefined
   /** Settings that `explain()`, errors and warnings never show, with all below them. @example ['password', 'tls.key'] */
   readonly secrets?: readonly string[] | undefined
@@ -24,14 +24,14 @@ export interface SettingsOptions extends CallOptions {
   // biome-ignore lint/suspicious/noExplicitAny: the schema checks what it decodes
   readonly codec?: Codec<any> | undefined
   /**
-   * False does not wait for the tree, so that a service can start while the ensemble does not. Until then the settings
-   * are made of defaults and environment, and `state$` says `loading`.
+   * With false, the call does not wait for the tree, so a service can start while the ensemble is down. Until the tree
+   * is loaded, the settings come from the defaults and the environment, and `state$` emits `loading`.
    * @default true
    */
   readonly wait?: boolean | undefined
 }
 
-/** The part of an object that has defaults. */
+/** A deep partial of the settings. */
 export type Defaults<T> = T extends readonly unknown[]
   ? T
   : T extends object
@@ -39,11 +39,11 @@ export type Defaults<T> = T extends readonly unknown[]
     : T
 
 /**
- * One typed object out of defaults, the tree and the environment, always valid and always current. Each source replaces
- * the values of the one before it.
+ * One typed object, merged from defaults, the tree and the environment, always valid and always current. Each source
+ * overrides the one before it.
  *
- * `path` has one JSON object, or a subtree of small znodes (`/config/gateway/tls/port` is `tls.port`), or both.
- * Without a schema, each value must be of the kind that its default has.
+ * `path` holds one JSON object, or a subtree of small znodes (`/config/gateway/tls/port` is `tls.port`), or both.
+ * Without a schema, each value must have the type of its default.
  *
  * Rejects with INVALID_DATA if the sources do not fit at the start, and with CONNECTION_LOSS if the tree cannot be read
  * within `timeout`.

@@ -1,9 +1,9 @@
 /**
- * The settings that the tree has: one JSON object in a znode, a subtree of small znodes, or both.
+ * Reads settings from the tree: one JSON object in a znode, a subtree of small znodes, or both.
  *
  * - `/config/gateway/tls/port` is the setting `tls.port`.
- * - A small znode has JSON or plain text, as other tools write it.
- * - The codec never fails. It returns what is wrong, without a part of the data, which may be secret.
+ * - A small znode holds JSON, or plain text as other tools write it.
+ * - The codec never throws. It returns a validation error that quotes no data, because they may be secret.
  */
 
 import type { SchemaIssue } from '../../model/errors.js'
@@ -13,7 +13,7 @@ import type { Codec } from '../values/codec.js'
 import type { Given, Origin } from './given.js'
 import { isPlainObject } from './plain-object.js'
 
-/** The content of a znode, which can be read in one way or two. */
+/** The decoded content of a znode with its alternative readings, or a validation error. */
 export type Content =
   | { readonly value: unknown; readonly otherwise?: readonly unknown[]; readonly wrong?: undefined }
   | { readonly wrong: string }
@@ -29,7 +29,7 @@ export const jsonOrText: Codec<Content> = contentOf('JSON or text', bytes => {
   }
 })
 
-/** Content that one codec reads. */
+/** Wraps the application's codec. */
 export function contentBy(codec: Codec<unknown>): Codec<Content> {
   return contentOf(codec.name, bytes => ({ value: codec.decode(bytes) }))
 }
@@ -48,7 +48,7 @@ function contentOf(name: string, read: (bytes: Uint8Array) => Content): Codec<Co
   return { name, encode, decode }
 }
 
-/** Puts all settings of the tree. Returns what is wrong with the znodes. */
+/** Merges all settings of the tree into `given`. Returns the validation errors of the znodes. */
 export function putTree(given: Given, tree: MirrorSnapshot<Content>, path: string): SchemaIssue[] {
   const issues: SchemaIssue[] = []
   for (const name of ['', ...tree.keys()]) {

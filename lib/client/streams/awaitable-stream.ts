@@ -1,8 +1,8 @@
 /**
- * An observable that tells `firstValueFrom` why no value will come.
+ * An observable with which `firstValueFrom` rejects with a meaningful error.
  *
  * - `close()` completes a stream. A promise that still waits for a value would then reject with RxJS's EmptyError.
- * - With this stream, and all that is piped from it, the promise rejects with the session's end instead: CLOSED.
+ * - With this stream, and any stream piped from it, the promise rejects with the session's error instead: CLOSED.
  * - All other subscribers see an ordinary observable.
  */
 import { EmptyError, Observable, Subscriber, type Subscription, throwIfEmpty } from 'rxjs'
@@ -41,7 +41,7 @@ export class AwaitableStream<T> extends Observable<T> {
 /**
  * True for the subscriber of `firstValueFrom`, which handles errors itself.
  * Applications pass functions or an observer. Operators pass a subscriber that leads to another one.
- * RxJS has no public way to tell them apart. If its fields change, promises reject with EmptyError again.
+ * RxJS has no public way to distinguish them. If its fields change, promises reject with EmptyError again.
  */
 function isPromise(observer: unknown): observer is Subscriber<unknown> {
   if (!(observer instanceof Subscriber)) return false

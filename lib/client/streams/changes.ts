@@ -1,8 +1,8 @@
 /**
  * The change feed of a subtree: one snapshot, then every committed transaction that changes it.
  *
- * - In order, none missing, none twice. Where that cannot be kept, `resynchronised` says so.
- * - Each record has a token from which a later feed goes on, also in another process.
+ * - Records are in order, without gaps or duplicates. If a gap is unavoidable, `resynchronised` marks it.
+ * - Each record has a token from which a later feed can resume, also in another process.
  * - Data that do not decode are reported with their change, and do not end the feed.
  */
 import { ZooKeeperError } from '../../model/errors.js'
@@ -29,7 +29,7 @@ export interface ChangesOptions {
 interface FeedRecord {
   /** The transaction, or the last one that the snapshot contains. */
   readonly zxid: bigint
-  /** Pass it as `since` to go on after this record. Any text column or file can keep it. */
+  /** Pass it as `since` to resume after this record. It is plain text, for a file or a database column. */
   readonly token: string
 }
 /** A znode in a snapshot. `invalid` says why its data do not decode. */
@@ -48,14 +48,14 @@ export interface TransactionRecord<T> extends FeedRecord {
   readonly type: 'transaction'
   /** The leader's wall clock in milliseconds. */
   readonly time: number
-  /** The session that asked for it, or that has ended; 0n for znodes whose time was over. */
+  /** The session that sent the request, or that ended. 0n if the leader deleted an expired container or TTL znode. */
   readonly session: bigint
   readonly changes: readonly FeedChange<T>[]
 }
 /**
  * Transactions are missing before this record: the log does not reach back, or a snapshot has replaced the replica.
- * A client of `connect` gets every change so, because a watch tells no transactions.
- * `znodes` is the whole subtree now. A znode that you have and that is not there was deleted meanwhile.
+ * A client of `connect` gets every change in this form, because a watch does not report transactions.
+ * `znodes` is the whole current subtree. Delete from your copy every path that is missing from `znodes`.
  */
 export interface ResynchronisedRecord<T> extends FeedRecord {
   readonly type: 'resynchronised'
@@ -68,7 +68,7 @@ export interface FeedChange<T> {
   readonly path: string
   /** Undefined for a deleted znode, one without data, and data that do not decode. */
   readonly value: T | undefined
-  /** The value before. Absent for `created`, and where it is not known: the log does not reach back to it. */
+  /** The previous value. Absent for `created`, and if the log does not reach back to it. */
   readonly previous?: T | undefined
   /** Why the data do not decode. */
   readonly invalid?: ZooKeeperError
@@ -77,7 +77,7 @@ export interface FeedChange<T> {
 export type ChangeRecord<T> = SnapshotRecord<T> | TransactionRecord<T> | ResynchronisedRecord<T>
 
 export interface FeedPlace<T> {
-  /** The replica's path. */
+  /** The server path. */
   readonly path: string
   readonly codec: Codec<T>
   readonly chroot: Chroot
@@ -143,7 +143,7 @@ export function followChanges<T>(
 
 const FUTURE = 'the ensemble has not come that far. It is of another one, or of one that was restored from a backup'
 
-/** A replica may lag behind the token. After a `sync` it has everything that exists. */
+/** Refuses a token that is ahead of the ensemble. A replica may only be lagging, so it compares after a `sync`. */
 function refuseFuture(session: Session, since: Zxid, refused: () => void): () => void {
   let isOver = false
   let cancel = (): void => undefined
@@ -169,7 +169,7 @@ function refuseFuture(session: Session, since: Zxid, refused: () => void): () =>
 class FeedValues<T> {
   readonly #codec: Codec<T>
   readonly #chroot: Chroot
-  /** The session of the last transaction, which is often that of the next one. */
+  /** Caches the converted session id, because consecutive transactions often share it. */
   #author: { readonly id: SessionId | undefined; readonly shown: bigint } = { id: undefined, shown: 0n }
 
   constructor(codec: Codec<T>, chroot: Chroot) {

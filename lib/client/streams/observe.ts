@@ -1,11 +1,10 @@
 /**
- * Streams of one znode's states: the present state, then every newer one, read after each event of a persistent watch.
+ * Streams of one znode's states: the current state, then every newer one, read after each event of a persistent watch.
  *
- * - A stream has at most one read under way. If anything happens meanwhile, one more follows. So the last state is
- *   never lost, a burst of changes costs at most two reads, and nothing is buffered.
- * - States never go back. An equal state is repeated only if `stale` changed.
+ * - A stream has at most one read in flight. Events during that read cause one more. So the last state is never lost,
+ *   a burst of changes costs at most two reads, and nothing is buffered.
+ * - States are monotonic. An equal state is repeated only if `stale` changed.
  * - A stream ends by unsubscribe, `close()` or a typed error.
- * subtree.ts has the stream of a subtree.
  */
 import { defer, Observable, throwError } from 'rxjs'
 import { ZooKeeperError } from '../../model/errors.js'
@@ -21,7 +20,7 @@ import type { Watches, WatchObserver } from './watches.js'
 /** A state as a replica reported it. */
 export interface Observed<S> {
   readonly state: S
-  /** The last transaction that the answering replica had applied. */
+  /** The last transaction that the replica had applied when it replied. */
   readonly zxid: Zxid
   readonly stale: boolean
 }
@@ -30,14 +29,14 @@ export interface Observed<S> {
 export interface Aspect<S> {
   readonly name: string
   request(path: string): Request
-  /** The state in an answer, or undefined if it has none. NO_NODE is passed here too. */
+  /** The state in a reply, or undefined if it has none. NO_NODE is passed here too. */
   read(response: Response): S | undefined
   /** The age of `next` relative to `last`. */
   compare(last: S, next: S): 'older' | 'same' | 'newer'
   concerns(event: 'created' | 'deleted' | 'dataChanged' | 'childrenChanged'): boolean
 }
 
-/** The shared streams of one session, by aspect and path. */
+/** The shared streams of one session, by projection and path. */
 export class Observations {
   readonly #session: Session
   readonly #watches: Watches
@@ -48,9 +47,7 @@ export class Observations {
     this.#watches = watches
   }
 
-  /**
-   * Returns one source for all subscribers to the same aspect and path. It lives from the first subscriber to the last.
-   */
+  /** Returns one source for all subscribers to this projection and path. It runs while it has subscribers. */
   observe<S>(path: string, aspect: Aspect<S>): Observable<Observed<S>> {
     return this.shared(`${aspect.name} ${path}`, sink => {
       const stream = new ZnodeStream(this.#session, path, aspect, sink)
@@ -97,7 +94,7 @@ export interface StreamSink<V> {
   complete(): void
 }
 
-/** Repeats one read whenever it is asked to, never twice at a time. Requests during a read cause one more. */
+/** Repeats one read on demand, with at most one in flight. All demands during a read cause one more read. */
 export class ConflatedRead {
   readonly #session: Session
   readonly #request: Request
@@ -178,7 +175,7 @@ class ZnodeStream<S> implements WatchObserver {
   readonly #sink: StateSink<Observed<S>>
   readonly #read: ConflatedRead
   #last: Observed<S> | undefined
-  /** False while the peer refuses the watch: changes are not reported then. */
+  /** False while the peer refuses the watch, so changes are not reported. */
   #watched = true
 
   constructor(session: Session, path: string, aspect: Aspect<S>, sink: StateSink<Observed<S>>) {
@@ -250,7 +247,7 @@ class ZnodeStream<S> implements WatchObserver {
     const last = this.#last
     const order = last === undefined ? 'newer' : this.#aspect.compare(last.state, state)
     if (order !== 'older') this.#last = { state, zxid, stale }
-    // An answer is at least as new as what the session had seen before it (C3). So it covers all newcomers so far.
+    // A reply is at least as new as anything the session saw before it (C3), so it covers all subscribers so far.
     const { newcomers } = this.#sink
     if (order === 'newer' || (order === 'same' && last?.stale !== stale)) this.#sink.next(this.#last!, newcomers)
     else this.#sink.confirm(this.#last!, newcomers)

@@ -1,10 +1,9 @@
 /**
- * The three observable aspects of a znode: its data, its existence and its children.
+ * The three observable projections of a znode: its data, its existence and its children.
  *
- * - Each has the request that reads it, the events that concern it, and the order of two states.
+ * - Each defines the request that reads it, the watch events that affect it, and the order of two states.
  * - A missing znode is a state like any other.
  * - Two states are ordered by the zxid of the observed part.
- * ZooKeeper's watch tables say which event fires when.
  */
 import type { Response } from '../../model/messages/response.js'
 import type { Stat } from '../../model/tree/stat.js'

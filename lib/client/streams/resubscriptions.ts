@@ -1,23 +1,20 @@
 /**
- * Paces subscriptions that `retry()` renews as soon as they fail.
+ * Rate-limits subscriptions that `retry()` renews as soon as they fail.
  *
- * - Some errors stay: a value that does not decode, or a session that has ended. Without a pause, such a subscription
- *   would fail again for ever or until the stack is full.
- * - After `AT_ONCE_MAX` failures in a row, a renewed subscription waits, 20 ms at first and up to 2 s later.
+ * - Some errors are permanent: a value that does not decode, or a session that has ended. Without a pause, such a
+ *   subscription would loop forever or overflow the stack.
+ * - After `AT_ONCE_MAX` consecutive failures, a renewed subscription backs off, from 20 ms up to 2 s.
  * - If the session has ended, the subscription completes.
  */
 import { concat, defer, EMPTY, Observable, tap } from 'rxjs'
 import type { Session } from '../session/session.js'
 
-/**
- * How many subscriptions of one stream may fail in a row without a pause. Each begins in the turn in which the last
- * failed.
- */
+/** How many synchronous resubscriptions of one stream may fail in a row before the back-off begins. */
 const AT_ONCE_MAX = 100
 
 export class Resubscriptions {
   readonly #session: Session
-  /** The failures in a row of each stream. Kept for one turn. */
+  /** The consecutive failures of each stream. An entry lasts until the next microtask. */
   readonly #failures = new Map<string, number>()
 
   constructor(session: Session) {

@@ -1,9 +1,8 @@
 /**
- * Resume tokens of change feeds: text that an application keeps, and gives back to go on from there.
+ * Resume tokens of change feeds: text that an application stores, and passes back to resume a feed.
  *
- * - A token names a transaction by zxid and time, so that one of another ensemble is noticed.
- * - It holds for the path that it was made for. A checksum notices damage.
- * Before and after: changes.ts.
+ * - A token identifies a transaction by zxid and time, which detects a token from another ensemble.
+ * - It is valid only for the path that it was made for. A checksum detects damage.
  */
 import { ZooKeeperError } from '../../model/errors.js'
 import { type Zxid, zxid } from '../../model/zxid.js'
@@ -38,7 +37,7 @@ export class ResumeTokens {
   readonly #scope: string
   #frame: Frame | undefined
 
-  /** @param path the replica's */
+  /** @param path the server path */
   constructor(path: string, recursive: boolean) {
     this.#path = path
     this.#scope = checksum(`${recursive ? 'subtree' : 'znode'} ${path}`)
@@ -74,7 +73,7 @@ export function invalidToken(why: string, path: string): ZooKeeperError {
   return new ZooKeeperError('INVALID_TOKEN', `changes$ cannot go on from this token: ${why}`, { path })
 }
 
-/** FNV-1a, 32 bits. It is for accidents, not against forgery. */
+/** FNV-1a, 32 bits. It detects accidental damage, not forgery. */
 function checksum(text: string): string {
   return base36(mix(FNV_START, text))
 }
@@ -85,7 +84,7 @@ function mix(start: number, text: string): number {
   return sum >>> 0
 }
 
-/** As `toString(36)`, two digits at a time. That method is slower, and much so above 2³¹. */
+/** Like `toString(36)`, two digits at a time. `toString` is slower, especially above 2³¹. */
 function base36(value: number): string {
   let text = ''
   let rest = value

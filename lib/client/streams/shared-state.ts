@@ -1,5 +1,5 @@
 /**
- * Shares one source of states among all its subscribers. It lives from the first subscriber to the last.
+ * Shares one source of states among all its subscribers. The source runs while it has subscribers.
  *
  * - A subscriber's first state is at least as new as what its session had seen when it subscribed (C4, C5).
  * - If the last state is new enough, the subscriber gets it at once. Otherwise it gets the next one read.
@@ -8,15 +8,15 @@
 import { Observable, type Subscriber } from 'rxjs'
 import type { ZooKeeperError } from '../../model/errors.js'
 
-/** Takes what a source reads. Newcomers are subscribers without a state. */
+/** Receives the states that a source reads. A subscriber is "waiting" until it has its first state. */
 export interface StateSink<V> {
-  /** Counts all newcomers so far. A read that covers `n` of them is new enough for the first `n`. */
+  /** Counts all subscriptions so far. A read that covers `n` is new enough for the first `n` of them. */
   readonly newcomers: number
-  /** A new state, for all but the newcomers that it does not cover. */
+  /** Emits a new state to all subscribers, except waiting ones that it does not cover. */
   next(state: V, covered: number): void
-  /** The last state, read again. Only the covered newcomers need it. */
+  /** The last state was read again. Emits it only to the waiting subscribers that it covers. */
   confirm(state: V, covered: number): void
-  /** The last state with another `stale`. Newcomers do not get it, since there may be a newer state. */
+  /** Emits the last state with a changed `stale`. Waiting subscribers do not get it, since a newer state may exist. */
   mark(state: V): void
   error(error: ZooKeeperError): void
   /** The client was closed. */
@@ -40,7 +40,7 @@ class SharedState<V> implements StateSink<V> {
   readonly #ended: () => void
   /** Subscribers that have the last state. */
   readonly #told = new Set<Subscriber<V>>()
-  /** Newcomers by their number. */
+  /** Waiting subscribers, by subscription number. */
   readonly #waiting = new Map<number, Subscriber<V>>()
   #source: StateSource<V> | undefined
   #over = false

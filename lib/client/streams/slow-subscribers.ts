@@ -1,9 +1,9 @@
 /**
- * Reads an observable with `for await`, at the pace of the loop. The reader chooses what happens to the values that come
- * while it works.
+ * Reads an observable with `for await`, at the pace of the loop. The reader chooses a back-pressure policy for the
+ * values that arrive while it is busy.
  *
- * - Nothing is lost silently: a full buffer ends the loop, or leaves a record in it.
- * - The end of the source comes after the values before it. An abort comes at once.
+ * - Nothing is lost silently: a full buffer ends the loop, or yields an `Overflow`.
+ * - The loop gets all buffered values before the end of the source. An abort takes effect at once.
  * - Importing this file loads no RxJS.
  */
 import type { Observable, Subscription } from 'rxjs'
@@ -11,13 +11,13 @@ import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { onAbort } from '../../platform/abort-listeners.js'
 
 /**
- * What a reader gets of the values that come while it works on another one.
+ * What a reader gets of the values that arrive while it is busy.
  *
  * | choice | the reader gets |
  * | --- | --- |
  * | `latest` | only the last of them: right for states |
  * | `{ buffer: n }` | the last `n`, after an `Overflow` that counts the lost ones |
- * | `pause` | none: it leaves the source, and subscribes again for the next value |
+ * | `pause` | none: it unsubscribes, and subscribes again for the next value |
  */
 export type SlowReader = 'latest' | 'pause' | { readonly buffer: number }
 
@@ -28,7 +28,7 @@ export interface IterateOptions<S extends SlowReader = SlowReader> {
   readonly slow?: S | undefined
 }
 
-/** Stands in a loop for values that the reader was too slow for. */
+/** Takes the place of values that were dropped because the reader was too slow. */
 export class Overflow {
   /** How many values are missing here. */
   readonly lost: number
@@ -38,7 +38,7 @@ export class Overflow {
   }
 }
 
-/** With `pause`, a source may go on after the last value that the reader has had. It is undefined at first. */
+/** With `pause`, a function can resume after the last value that the reader got. `last` is undefined at first. */
 export type Source<T> = Observable<T> | ((last: T | undefined) => Observable<T>)
 
 const WAITING_MAX = 1024
@@ -159,7 +159,7 @@ class Iteration<T> implements AsyncIterableIterator<T | Overflow> {
         if (this.#slow === 'pause') leave()
       },
       error: error => {
-        // The source was closed while the reader was away.
+        // The source was closed during a pause.
         const isClosed = last !== undefined && hasCode(error, 'CLOSED')
         if (!isOver) this.#finish(isClosed ? {} : { error })
       },
@@ -186,7 +186,7 @@ class Iteration<T> implements AsyncIterableIterator<T | Overflow> {
     if (typeof this.#slow === 'object') this.#lost++
   }
 
-  /** Gives the readers what is there. */
+  /** Settles pending `next()` calls from the buffer. */
   #serve(): void {
     while (this.#readers.length > 0) {
       if (this.#lost > 0) {
@@ -219,7 +219,7 @@ class Iteration<T> implements AsyncIterableIterator<T | Overflow> {
   }
 }
 
-/** A state stream begins with the present state. After a pause that may be the one that the reader has had. */
+/** A state stream begins with the current state. After a pause, the reader may already have that one. */
 function isSameState(last: unknown, next: unknown): boolean {
   if (Object.is(last, next)) return true
   const [a, b] = [last, next].map(state => state as Partial<Record<'stale' | 'exists' | 'zxid', unknown>> | null)

@@ -23,14 +23,14 @@ import type { Watches } from './watches.js'
 
 /** What every state has. */
 export interface StateOrigin {
-  /** The last transaction that the answering replica had applied. */
+  /** The last transaction that the replica had applied when it replied. */
   readonly zxid: bigint
   /** True while the client is cut off from a working ensemble. There may be a newer state. */
   readonly stale: boolean
 }
-/** What states with values have if the codec reports invalid data, as those of `withSchema` do. */
+/** Part of a state whose codec reports invalid data, as the codecs of `withSchema` do. */
 export interface Validity {
-  /** Why the present data are no value. `value` is undefined meanwhile. Absent for valid data. */
+  /** Why the current data are invalid. `value` is then undefined. Absent for valid data. */
   readonly invalid?: ZooKeeperError | undefined
 }
 /** What `data$` emits. `value` is undefined for a missing znode, for one without data, and for invalid data. */
@@ -53,7 +53,7 @@ export interface SubtreeZnode<T> extends Validity {
   readonly value: T | undefined
   readonly stat: Stat
 }
-/** What `subtree$` emits: every znode by its path, the top one included. Empty for a missing znode. */
+/** What `subtree$` emits: every znode by its path, including the root. Empty if the root is missing. */
 export interface SubtreeState<T> extends StateOrigin {
   readonly znodes: ReadonlyMap<string, SubtreeZnode<T>>
 }
@@ -68,7 +68,7 @@ export interface ZnodeEvent {
   readonly zxid: bigint | undefined
 }
 
-/** The streams of one session. Paths are the replica's. The caller passes its chroot. */
+/** The streams of one session. Paths are server paths. The caller passes its chroot. */
 export class Streams {
   readonly #session: Session
   readonly #watches: Watches
@@ -117,7 +117,7 @@ export class Streams {
     return this.#shown(`children$ ${path}`, states)
   }
 
-  /** The feed of the channel, or else one out of a watch. Returns a function that stops it. */
+  /** Starts the channel's own feed, or else a watch-based one. Returns a function that stops it. */
   follow(path: string, options: FollowOptions, receiver: SubtreeFeedReceiver): () => void {
     const { channel } = this.#session
     if (channel.followSubtree !== undefined) return channel.followSubtree(path, options, receiver)
@@ -191,7 +191,7 @@ export class Streams {
     return this.#shown(`changes$ ${place.path}`, records)
   }
 
-  /** Paces renewed subscriptions, and tells `firstValueFrom` why no value will come. */
+  /** Rate-limits resubscriptions, and gives `firstValueFrom` the error that ended the session. */
   #shown<V>(name: string, source: Observable<V>): Observable<V> {
     return new AwaitableStream(this.#resubscriptions.paced(name, source), () => this.#session.end)
   }

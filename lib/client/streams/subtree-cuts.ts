@@ -1,11 +1,11 @@
 /**
- * Finds states of a subtree at one zxid, from events and single reads. No request reads a whole subtree.
+ * Builds consistent cuts of a subtree (its state at one zxid) from events and single reads. No request reads a subtree.
  *
- * An event comes before every answer that reflects its change (W1). So at each answer, all that was read is current,
- * except the znodes with an event since: the dirty ones. Reads go in rounds, and a round ends in a cut.
- * - Without a dirty znode, what was read is the state at that answer.
- * - If the next round reads the dirty ones before they change again, it completes the state at the cut.
- * - Znodes that keep changing are read together at the end of a round, so that they are not dirty at its cut.
+ * An event arrives before every reply that reflects its change (W1). So at each reply, every znode read so far is
+ * current, except the dirty ones, which had an event since. Reads go in rounds, and each round ends in a cut.
+ * - If no znode is dirty, the znodes read are the state at that reply.
+ * - If the next round reads the dirty znodes before they change again, it completes the state at the cut.
+ * - Znodes that keep changing are read in one multiRead at the end of a round, so that they are clean at its cut.
  */
 
 import type { ReadStep, Request } from '../../model/messages/request.js'
@@ -17,19 +17,19 @@ import type { FollowedZnode } from '../channel/subtree-feed.js'
 
 const UNDER_WAY_MAX = 256
 const TOGETHER_MAX = 1000
-/** After so many rounds without a state, znodes are read together. */
+/** After this many rounds without a consistent state, znodes are read in one multiRead. */
 const ROUNDS_APART = 2
-/** After so many, the writers are too fast. What was read is told as it is, so that the receiver keeps up. */
+/** After this many rounds the writers are too fast. An inexact state is reported, so that the receiver keeps up. */
 const ROUNDS_MAX = 8
 
 export interface Cut {
   readonly zxid: Zxid
-  /** How many events had come. */
+  /** The number of events received up to the cut. */
   readonly events: number
 }
 
 export interface CutPorts {
-  /** A znode that is missing or unreadable is an error answer. So is a `multiRead` that is too large. */
+  /** A missing or unreadable znode gets an error reply. So does a `multiRead` that is too large. */
   read(request: Request, answered: (response: Response, zxid: Zxid) => void): void
   /**
    * @param znodes those read since the last call; undefined if missing.
@@ -41,21 +41,21 @@ export interface CutPorts {
 export class SubtreeCuts {
   events = 0
   readonly #ports: CutPorts
-  /** With the zxid from which an answer has the change. */
+  /** The dirty znodes, each with the first zxid at which a reply reflects its change. */
   readonly #dirty = new Map<string, Zxid>()
   #znodes = new Map<string, FollowedZnode | undefined>()
   #todo: ReadStep[] = []
-  /** The end of this round. */
+  /** The steps of the multiRead that ends this round. */
   #together: ReadStep[] = []
   #endsTogether = false
   #underWay = 0
   #isReading = false
-  /** The end of the round before, if this one began right then. */
+  /** The cut that ended the previous round, if this round followed it directly. */
   #cut: Cut | undefined
   /** This round has read a znode that is newer than the cut. */
   #isPastCut = false
   #rounds = 0
-  /** Of the last single read. */
+  /** The zxid of the last single read. */
   #zxid = ZERO
 
   constructor(ports: CutPorts) {
@@ -83,7 +83,7 @@ export class SubtreeCuts {
     this.#todo = [...this.#dirty.keys()].map(dataOf)
     this.#endsTogether = this.#rounds >= ROUNDS_APART && this.#znodes.size + this.#dirty.size <= TOGETHER_MAX
     if (this.#endsTogether) this.#together = [...new Set([...this.#znodes.keys(), ...this.#dirty.keys()])].map(dataOf)
-    // Dirty by a later reading than the cut: see `ChannelEvent`.
+    // An event may come from a read that is newer than the cut: see `ChannelEvent.readAt`.
     this.#isPastCut = [...this.#dirty.values()].some(from => isAfter(from, cut?.zxid ?? ZERO))
     this.#dirty.clear()
     this.#readOn()

@@ -4,8 +4,8 @@
  * - The watch is registered before the first read, so every later change is reported.
  * - Reads go in rounds: the whole subtree at first and after every gap, otherwise the changed znodes. A round has at
  *   most one emission. Changes during a round are read in the next, so the last emission is the final state.
- * - The number of reads under way is limited.
- * - The entries of one emission may have different, neighbouring zxids: no request reads a whole subtree.
+ * - The entries of one emission may have been read at different zxids: no request reads a whole subtree.
+ * - Unlike `WatchedFeed`, it fails on an unreadable znode (NO_AUTH), seeks no consistent cut, and delays no reply.
  */
 import { ZooKeeperError } from '../../model/errors.js'
 import type { Request } from '../../model/messages/request.js'
@@ -35,7 +35,7 @@ interface Round {
   readonly entries: Map<string, SubtreeEntry>
   /** True if the round reads the whole subtree. A znode that it does not find is gone. */
   readonly whole: boolean
-  /** How many newcomers had subscribed before the round began. */
+  /** The number of subscriptions when the round began. */
   readonly covered: number
   underWay: number
   changed: boolean
@@ -49,7 +49,7 @@ export class SubtreeStream implements WatchObserver, StateSource<Observed<Subtre
   readonly #dirty = new Set<string>()
   /** True until the whole subtree has been read. Single changes are not read before that. */
   #incomplete = true
-  /** False while the peer refuses the watch: changes are not reported then. */
+  /** False while the peer refuses the watch, so changes are not reported. */
   #watched = true
   #round: Round | undefined
   #last: Observed<SubtreeEntries> | undefined
@@ -84,7 +84,7 @@ export class SubtreeStream implements WatchObserver, StateSource<Observed<Subtre
 
   /**
    * The last state, without another read: a whole subtree is too much to read for one subscriber.
-   * It is current, because an event arrives before every answer that reflects its change (W1).
+   * It is current, because an event arrives before every reply that reflects its change (W1).
    */
   current(): Observed<SubtreeEntries> | undefined {
     if (this.#last === undefined || this.#behind) return undefined
@@ -179,7 +179,7 @@ export class SubtreeStream implements WatchObserver, StateSource<Observed<Subtre
     if (this.#round === undefined && this.#dirty.size > 0) this.#readDirty()
   }
 
-  /** A failed read ends its round. The whole subtree is read again, after a reconnect by `resumed`. */
+  /** A failed read ends its round. The whole subtree is read again after a back-off or a reconnect. */
   #failed(error: ZooKeeperError): void {
     this.#round = undefined
     this.#incomplete = true

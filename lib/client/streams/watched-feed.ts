@@ -1,8 +1,8 @@
 /**
- * The feed of a subtree where the channel has none: out of a watch and reads.
+ * Emulates the feed of a subtree with a watch and reads, for a channel that has no feed.
  *
- * - A watch tells no values, so transactions are conflated. Each state is told as a snapshot that is `resynchronised`.
- *   A receiver that keeps only the present gets the difference, as one transaction.
+ * - A watch carries no values, so transactions are conflated. Each state is reported as a `resynchronised` snapshot.
+ *   A receiver with `presentOnly` gets the difference instead, as one transaction.
  * - A state is the subtree at one zxid, or the feed is stale.
  * - Znodes that the client may not read are left out.
  */
@@ -30,11 +30,11 @@ export class WatchedFeed implements WatchObserver, GatedFeed {
   readonly #options: FollowOptions
   readonly #receiver: SubtreeFeedReceiver
   readonly #unwatch: () => void
-  /** What the receiver has. Undefined before the first snapshot. */
+  /** The state that the receiver has. Undefined before the first snapshot. */
   #znodes: Map<string, FollowedZnode> | undefined
-  /** Undefined while there is no watch. Each new one begins with the whole subtree. */
+  /** Undefined while there is no watch. Each new instance begins by reading the whole subtree. */
   #cuts: SubtreeCuts | undefined
-  /** How many events of `#cuts` the receiver has. */
+  /** How many events of `#cuts` the receiver's state reflects. */
   #told = NOTHING_TOLD
   #isStale = false
   #attempt = 0
@@ -71,7 +71,7 @@ export class WatchedFeed implements WatchObserver, GatedFeed {
     return () => this.#cuts !== cuts || this.#told >= events
   }
 
-  /** The gate has told of it already. */
+  /** A no-op: the gate has already passed the event to `noticed`. */
   event(): void {}
 
   resumed(): void {
@@ -131,7 +131,7 @@ export class WatchedFeed implements WatchObserver, GatedFeed {
 
   #found({ zxid, events }: Cut, read: Read, isExact: boolean): void {
     const { since, presentOnly } = this.#options
-    // The ensemble has not come that far. changes.ts refuses such a token.
+    // The token is ahead of the ensemble. changes.ts refuses it.
     if (since !== undefined && isAfter(since, zxid)) return this.#pause()
     const isFirst = this.#znodes === undefined
     this.#znodes ??= new Map()
@@ -155,7 +155,7 @@ export class WatchedFeed implements WatchObserver, GatedFeed {
   }
 }
 
-/** Brings `znodes` up to date. @param isWhole a znode that was not read is gone. */
+/** Updates `znodes` and returns the changes. @param isWhole a znode that is missing from `read` was deleted. */
 function apply(znodes: Map<string, FollowedZnode>, read: Read, isWhole: boolean): CommittedChange[] {
   const changes: CommittedChange[] = []
   for (const path of isWhole ? new Set([...znodes.keys(), ...read.keys()]) : read.keys()) {

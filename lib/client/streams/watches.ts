@@ -4,7 +4,7 @@
  * - The first observer of a path registers the watch. The last one removes it, and retries if refused (W9, W10).
  * - A watch is registered once per attachment, before its znode is read. So no change is missed.
  * - A new attachment gets all watches before any call. Then every observer reads again, because a persistent watch does
- *   not report what happened meanwhile.
+ *   not report changes that happened while detached.
  * - A subscriber that throws does not affect the others.
  * ZooKeeper: watches; ZOOKEEPER-1416 (persistent watches).
  */
@@ -16,7 +16,7 @@ import { isTransient } from '../channel/retry.js'
 import { replyError } from '../session/reply-error.js'
 import type { Session, SessionListener } from '../session/session.js'
 
-/** None of these may throw. */
+/** The methods must not throw. */
 export interface WatchObserver {
   event(event: WatchEvent): void
   /** The watch is registered, or the replica is current again. The observer must read. */
@@ -60,9 +60,7 @@ export class Watches implements SessionListener {
     return this.#watches.persistent.size + this.#watches.persistentRecursive.size
   }
 
-  /**
-   * Observes a path. `resumed` is called at once if the session is attached. Returns a function that stops observing.
-   */
+  /** Calls `resumed` at once if the session is attached. Returns a function that stops observing. */
   observe(path: string, mode: AddWatchMode, observer: WatchObserver): () => void {
     const watches = this.#watches[mode]
     let watch = watches.get(path)
@@ -144,7 +142,7 @@ export class Watches implements SessionListener {
     for (const observer of [...watch.observers]) observer.suspended(lost)
   }
 
-  /** Registers a watch. While not attached it does nothing: `greeting` registers the watch on the next attachment. */
+  /** Registers a watch. A no-op while detached: the next attachment restores all watches. */
   #register(watch: Watch): void {
     if (!this.#session.attached) return
     this.#session.ask(
@@ -195,7 +193,7 @@ export class Watches implements SessionListener {
     this.#suspend(watch, true)
     watch.cancelRetry()
     watch.cancelRetry = this.#session.retryLater(watch.attempt++, () => {
-      // Otherwise `greeting` registers it on the next attachment, and every observer is resumed then.
+      // If detached, the next attachment restores the watch and resumes every observer.
       if (!this.#session.attached) return
       this.#register(watch)
       for (const observer of [...watch.observers]) observer.resumed()

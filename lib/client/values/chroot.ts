@@ -1,7 +1,6 @@
 /**
  * The path prefix of a client. It is added to every path that is sent and removed from every path that comes back.
- * Always holds: the replica does not know it, and the application's paths do not contain it.
- * ZooKeeper: client behaviour, chroot.
+ * The replica never knows the prefix, and the application's paths never contain it.
  */
 export class Chroot {
   /** '' for the whole tree. */

@@ -14,29 +14,29 @@ export interface ClientOptions<T = Uint8Array> {
   /** How values become bytes. @default raw (Uint8Array) */
   readonly codec?: Codec<T> | undefined
   /**
-   * The wanted session timeout in ms. The ensemble clamps it to its own limits, 4 to 40 s by default.
+   * The requested session timeout in ms. The ensemble clamps it to its own limits, 4 to 40 s by default.
    * @default 10_000
    */
   readonly sessionTimeoutMs?: number | undefined
   /**
-   * What follows when the session expires. `end`: the client has ended, and every call and stream with it. `renew`: the
-   * client opens the next session by itself. Calls under way reject with SESSION_EXPIRED, later ones wait, and streams
-   * go on. Ephemeral znodes are gone: `session$` tells when to put them back.
+   * What happens when the session expires. `end`: the client ends, and with it every call and stream. `renew`: the
+   * client opens a new session. Calls in flight reject with SESSION_EXPIRED, later calls wait, and streams continue.
+   * Ephemeral znodes are gone: recreate them when `session$` emits.
    * @default 'end'
    */
   readonly onExpiry?: 'end' | 'renew' | undefined
-  /** The time limit in ms of each call that has none of its own, and of opening and closing. @default 30_000 */
+  /** The default timeout of a call, and the timeout of opening and closing, in ms. @default 30_000 */
   readonly timeout?: number | undefined
   /** The path that this client sees as `/`. It is not created. @default '/' */
   readonly chroot?: string | undefined
-  /** The most calls without an answer. One more is refused with OVERLOADED. @default 65_536 */
+  /** The maximum number of unanswered calls. Further calls are refused with OVERLOADED. @default 65_536 */
   readonly pendingCallsMax?: number | undefined
-  /** The most bytes of data in those calls together. @default 67_108_864 (64 MiB) */
+  /** The maximum total size of the data in those calls, in bytes. @default 67_108_864 (64 MiB) */
   readonly pendingBytesMax?: number | undefined
-  /** The most calls that are sent and not answered. The others wait in the client, in order. @default 1000 */
+  /** The maximum number of calls in flight. The others queue in the client, in order. @default 1000 */
   readonly inFlightMax?: number | undefined
   /**
-   * The identities of the client. ACLs are checked for them, and `addAuth` adds to them.
+   * The identities of the client. ACLs are checked against them, and `addAuth` adds to them.
    * @default all rights, as scheme `super`
    */
   readonly identities?: Identities | undefined
@@ -79,7 +79,7 @@ const known = new Set([
   'signal',
 ])
 
-/** @param complaints about options that the caller has checked itself. */
+/** @param complaints validation errors that the caller has found in its own options. */
 export function resolveClientOptions<T>(options: ClientOptions<T>, complaints: string[] = []): ResolvedOptions<T> {
   if (typeof options !== 'object' || options === null)
     throw new ZooKeeperError('BAD_OPTIONS', 'options must be an object')
@@ -138,7 +138,7 @@ export function checkCallOptions(options: object, names: ReadonlySet<string>): v
   if (!isSignal(signal)) throw badArguments('signal must be an AbortSignal')
 }
 
-/** `path` may be any value; the error has it only if it is a string. */
+/** `path` may be any value. The error includes it only if it is a string. */
 export function badArguments(message: string, path?: string): ZooKeeperError {
   return new ZooKeeperError('BAD_ARGUMENTS', message, { path: typeof path === 'string' ? path : undefined })
 }

@@ -4,7 +4,7 @@
  * - `undefined` means a znode without data. No codec sees it.
  * - If a codec throws, the call fails with CODEC_ERROR. If `encode` throws, nothing is sent.
  * - An application never gets bytes that a replica keeps.
- * compose.ts makes the cbor codec with `makeCodec`, because the client knows no encoder.
+ * compose.ts builds the cbor codec with `makeCodec`, because the client imports no encoder.
  */
 import { hasCode, type SchemaIssue, ZooKeeperError } from '../../model/errors.js'
 import { invalidData, isThenable } from './schema.js'
@@ -14,13 +14,13 @@ import { invalidData, isThenable } from './schema.js'
  * its bytes, as they may be the replica's own: copy what you keep, or use `makeCodec`, which copies.
  */
 export interface Codec<T> {
-  /** Error messages name it. */
+  /** Used in error messages. */
   readonly name: string
   encode(value: T): Uint8Array
   decode(bytes: Uint8Array): T
   /**
-   * What a state stream does with data that do not decode: if true, it reports them as `invalid` and goes on. Otherwise
-   * it ends with the error. @default false
+   * If true, a state stream reports data that do not decode as `invalid` and continues. Otherwise it ends with the
+   * error. @default false
    */
   readonly reportsInvalid?: boolean | undefined
 }
@@ -29,7 +29,7 @@ export interface Codec<T> {
  * Makes a codec of two functions. `decode` gets a copy of the bytes, so it may return views of them.
  *
  * @example const cbor = makeCodec('cbor', encodeCbor, decodeCbor)
- * @throws BAD_OPTIONS if the name is no string, or one of the others no function
+ * @throws BAD_OPTIONS unless the arguments are a string and two functions
  */
 export function makeCodec<T>(
   name: string,
@@ -65,9 +65,7 @@ export const text: Codec<string> = Object.freeze({
   decode: decodeUtf8,
 })
 
-/**
- * Values as JSON. `json as Codec<MyType>` names their type, which is not checked.
- */
+/** Values as JSON. `json as Codec<MyType>` declares their type without checking it. */
 // biome-ignore lint/suspicious/noExplicitAny: what JSON holds is known to the application alone
 export const json: Codec<any> = Object.freeze({
   name: 'json',
@@ -80,7 +78,7 @@ export const json: Codec<any> = Object.freeze({
   decode: (bytes: Uint8Array): unknown => (bytes.length === 0 ? undefined : JSON.parse(decodeUtf8(bytes))),
 })
 
-/** The bytes of a value, checked. */
+/** Encodes a value. Throws CODEC_ERROR and INVALID_DATA. */
 export function encodeValue<T>(codec: Codec<T>, value: T | undefined, path: string): Uint8Array | null {
   if (value === undefined) return null
   if (isThenable(value))
@@ -99,7 +97,7 @@ export function encodeValue<T>(codec: Codec<T>, value: T | undefined, path: stri
   throw new ZooKeeperError('CODEC_ERROR', `the ${codec.name} codec did not return a Uint8Array for ${path}`, { path })
 }
 
-/** The value of a znode's bytes. */
+/** Decodes a znode's data. Throws CODEC_ERROR and INVALID_DATA. */
 export function decodeValue<T>(codec: Codec<T>, data: Uint8Array | null, path: string): T | undefined {
   if (data === null) return undefined
   try {
@@ -113,7 +111,7 @@ export function decodeValue<T>(codec: Codec<T>, data: Uint8Array | null, path: s
   }
 }
 
-/** The value of a znode's bytes for a stream. `invalid` is there only if the codec reports invalid data. */
+/** Decodes a znode's data for a stream. Returns `invalid` if the codec has `reportsInvalid`, and throws otherwise. */
 export function decodeState<T>(
   codec: Codec<T>,
   data: Uint8Array | null,
@@ -127,7 +125,7 @@ export function decodeState<T>(
   }
 }
 
-/** Like `decodeValue`, for data that the channel has given away. `raw` copies them only if they share a buffer. */
+/** Like `decodeValue`, for data that the client owns. `raw` copies them only if they share a buffer. */
 export function decodeOwnValue<T>(codec: Codec<T>, data: Uint8Array | null, path: string): T | undefined {
   const isAlone = data !== null && data.length > 0 && data.length === data.buffer.byteLength
   return isAlone && (codec as Codec<unknown>) === raw ? (data as T) : decodeValue(codec, data, path)

@@ -1,12 +1,12 @@
 /**
- * Freezes a decoded value with all that it contains, so that any number of readers can share it.
+ * Deep-freezes a decoded value, so that any number of readers can share it.
  *
  * - Objects, arrays, maps, sets and dates are frozen. Changing one throws a TypeError.
- * - Instances of other classes stay as a schema has made them.
+ * - Instances of other classes, which a schema may create, are not frozen.
  * - JavaScript cannot freeze bytes. Readers of a shared `Uint8Array` must not change it.
  */
 
-/** What has been frozen with all its parts. An object that only `Object.freeze` has frozen is not in it. */
+/** The deeply frozen objects. `Object.isFrozen` would also be true for a shallowly frozen one. */
 const frozen = new WeakSet<object>()
 
 /** Iterative, because the nesting of stored data has no limit. */

@@ -1,10 +1,6 @@
-/**
- * The codec `raw` for a flood of short values. Each is a copy, but neighbours share an ArrayBuffer, as Buffers do.
- * One ArrayBuffer for each value takes over a third of the time in which a feed reads the log.
- */
 import { type Codec, raw } from './codec.js'
 
-/** V8 keeps shorter arrays in its heap, which is as fast. */
+/** V8 allocates shorter arrays on its heap, which is as fast as the pool. */
 const POOLED_MIN = 65
 const POOLED_MAX = 512
 const POOL_BYTES = 4096

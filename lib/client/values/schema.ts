@@ -1,17 +1,17 @@
 /**
- * Codecs that check values by a schema of zod, valibot, arktype or any other library with the Standard Schema
+ * Codecs that validate values against a schema of zod, valibot, arktype or any other library with the Standard Schema
  * interface (https://standardschema.dev).
  *
- * - A written value is checked as readers will get it: encoded, decoded, then validated. So what is accepted can be
- *   read, and the schema never sees an object of the application.
- * - The znode has the value as it was given. What a schema transforms, it transforms when the value is read.
+ * - A write is validated as readers will see it: encoded, decoded, then validated. So every accepted value can be
+ *   read, and the schema never sees the application's own object.
+ * - The znode stores the value as it was given. A schema's transforms apply when the value is read.
  */
 import { type SchemaIssue, ZooKeeperError } from '../../model/errors.js'
 import type { Codec } from './codec.js'
 
 /**
- * The part of the Standard Schema interface, version 1, that a codec uses. Declared here because it is all that its
- * package has, and the interface never changes within a version.
+ * The part of the Standard Schema interface, version 1, that a codec uses. Declared here to avoid a dependency: its
+ * package has nothing else, and the interface never changes within a version.
  */
 export interface StandardSchema<Output> {
   readonly '~standard': {
@@ -28,18 +28,18 @@ interface StandardIssue {
   readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined
 }
 
-/** The most issues that a message tells. `error.issues` has all. */
+/** The maximum number of issues in a message. `error.issues` has all. */
 const TOLD_MAX = 5
 
 /**
  * A codec whose values fit a schema. The value that a client reads is the schema's output.
  *
  * - A write of an invalid value rejects with INVALID_DATA, with `error.issues`, and nothing is sent.
- * - A read of invalid data rejects in the same way. A state stream reports them as `invalid` and goes on.
+ * - A read of invalid data rejects in the same way. A state stream reports them as `invalid` and continues.
  * - A schema with asynchronous checks is refused with CODEC_ERROR, because a codec is synchronous.
  *
  * @example const limits = zk.at('/limits', withSchema(json, z.object({ requests: z.number().int() })))
- * @throws BAD_OPTIONS if one of the two is not what it should be
+ * @throws BAD_OPTIONS unless the arguments are a codec and a Standard Schema
  */
 export function withSchema<T>(codec: Codec<unknown>, schema: StandardSchema<T>): Codec<T> {
   if (typeof codec?.encode !== 'function' || typeof codec.decode !== 'function')
@@ -65,7 +65,7 @@ export function withSchema<T>(codec: Codec<unknown>, schema: StandardSchema<T>):
   })
 }
 
-/** @throws BAD_OPTIONS if it is none */
+/** @throws BAD_OPTIONS if `schema` is not a Standard Schema */
 export function checkSchema(call: string, schema: StandardSchema<unknown>): void {
   const standard = schema?.['~standard']
   if (standard?.version !== 1 || typeof standard.validate !== 'function')

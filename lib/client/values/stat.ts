@@ -6,7 +6,7 @@ import { sessionIdToBigint } from '../../model/ids.js'
 import type { Stat as ModelStat } from '../../model/tree/stat.js'
 import { zxidToBigint } from '../../model/zxid.js'
 
-/** What the ensemble knows of a znode beside its data. */
+/** The metadata of a znode. */
 export interface Stat {
   /** The transaction that created the znode. */
   readonly czxid: bigint
