@@ -1,8 +1,8 @@
 /**
- * A decision that the application may have to account for. The peer that decides reports it once, in the same step.
- * - The leader reports writes and the ends of sessions. The connected peer reports reads.
- * - If a leader fails and takes a decision with it, the decision had no effect. The next leader decides and reports
- *   again. `zxid` tells the two reports apart.
+ * An audit event. The peer that makes the decision reports it once, in the same step.
+ * - The leader reports writes and closed sessions. The client's own peer reports reads.
+ * - A proposal that is lost with its leader had no effect. The next leader prepares and reports the request again,
+ *   under another `zxid`.
  */
 
 import type { ReplyCode } from '../model/errors.js'
@@ -12,7 +12,7 @@ import type { Identities } from '../model/tree/acl.js'
 import type { Zxid } from '../model/zxid.js'
 
 export interface Audited {
-  /** A step of a multi by its own kind. */
+  /** Each step of a multi is reported under its own kind. */
   readonly operation: RequestKind | 'deleteEphemeral'
   /** NO_AUTH: denied. For closeSession: OK, or SESSION_EXPIRED when the session expired. */
   readonly result: ReplyCode

@@ -1,8 +1,8 @@
 /**
- * What this peer may do in an election: whether it stands, whether its vote counts, and what it waits for.
- * - A damaged peer takes part without counting (election/damaged-voter.ts).
- * - So does one with a fresh disk, except at a first start (election/first-start.ts).
- * - There is no first start once a member list is in the log (quorum/member-lists.ts).
+ * This peer's eligibility in an election: whether it is a candidate, whether its vote counts, and what blocks it.
+ * - A voter with a damaged log does not count (election/damaged-voter.ts).
+ * - Nor does a voter that has never synced with a leader, except at bootstrap (election/first-start.ts).
+ * - An ensemble whose log contains a configuration never bootstraps again (quorum/member-lists.ts).
  */
 
 import type { OperationNumber, PeerId } from '../model/ids.js'
@@ -34,7 +34,7 @@ export interface CandidacySetup {
   readonly epochs: EpochKeeper
   readonly history: History
   readonly marks: StateMarks
-  /** This peer's history was damaged. It does not count until it has a leader's history. */
+  /** This peer's log was damaged. Its vote does not count until it has synced with a leader. */
   readonly damaged: boolean
 }
 
@@ -44,9 +44,9 @@ export class Candidacy implements Standing {
   readonly #isLooking: () => boolean
   readonly #founding: Founding
   #damaged: boolean
-  /** Some peer has a member list in its log. It may make this peer a voter. */
+  /** Some peer has a configuration in its log, which may make this peer a voter. */
   #heardOfList = false
-  /** The last reason for waiting that was reported. */
+  /** The last blocking cause that was logged. */
   #toldWait: string | undefined
 
   constructor(setup: CandidacySetup, heard: HeardNotifications, isLooking: () => boolean) {
@@ -61,11 +61,11 @@ export class Candidacy implements Standing {
     return this.#setup.members.quorum
   }
 
-  /** The history of this peer is damaged and not yet repaired. */
+  /** This peer's log is damaged and not yet repaired. */
   get repairing(): boolean {
     return this.#damaged
   }
-  /** What the voters say of their disks, this peer included. */
+  /** The disk state that each voter has announced, this peer included. */
   get voterStandings(): VoterStandings {
     return this.#heard.standings(this.own, this.#damaged)
   }
@@ -76,7 +76,7 @@ export class Candidacy implements Standing {
     this.#setup.port.report('info', 'repaired: this peer holds the history of the ensemble again')
   }
 
-  /** Another peer has a member list in its log. True if that changes this peer's own vote. */
+  /** Records that another peer has a configuration in its log. Returns true if that changes this peer's vote. */
   hearOfList(): boolean {
     const isNews = !this.#heardOfList
     this.#heardOfList = true
@@ -88,8 +88,8 @@ export class Candidacy implements Standing {
     const isVoter = this.#quorum.voters.has(self)
     const byOptions = members.isFixed && (isVoter || !this.#heardOfList)
     const votes = (isVoter || !byOptions) && !this.#damaged
-    // A peer with a wrong state could serve no clients, so it leaves leading to others, although its log would do
-    // (Z31). So does a peer whose log was too slow.
+    // A peer whose state has diverged could not serve clients (Z31), and one with a slow log would slow all writes.
+    // Both vote with zxid zero, so that any other candidate beats them.
     const ownVote: Vote =
       votes && !marks.diverged && !standsAside
         ? { leader: self, zxid: history.last, epoch: epochs.current }
@@ -99,14 +99,14 @@ export class Candidacy implements Standing {
     return { ...ownVote, electorates: stands ? electoratesOf(members.inForce) : [] }
   }
 
-  /** A peer that may get a vote acknowledges proposals like a voter. */
+  /** A peer that may be promoted to voter acknowledges proposals like a follower. */
   roleUnder(leader: PeerId): MemberRole {
     const { self, links } = this.#setup
     const mayGetVote = this.reconfigurable && links.protocolWith(leader) >= LOGGED_LISTS_SINCE
     return this.#damaged || !(this.#quorum.voters.has(self) || mayGetVote) ? 'observer' : 'participant'
   }
 
-  /** What a first start waits for, as far as this peer knows. Undefined when this peer has a history itself (Z29). */
+  /** What blocks the bootstrap, as far as this peer knows. Undefined once it has synced with a leader (Z29). */
   get firstStartWait(): FirstStartWait | undefined {
     const { self, members } = this.#setup
     return this.#isFresh && members.isFixed && this.#quorum.voters.has(self)
@@ -114,7 +114,7 @@ export class Candidacy implements Standing {
       : undefined
   }
 
-  /** What a changed member list waits for, as far as this peer knows. */
+  /** What blocks a changed static configuration, as far as this peer knows. */
   get listChangeWait(): ListChangeWait | undefined {
     const { self, epochs, links, members } = this.#setup
     if (!this.#isLooking() || !members.isFixed || epochs.former.length === 0) return undefined
@@ -133,17 +133,17 @@ export class Candidacy implements Standing {
     return this.#setup.members.isFixed && isFirstStart(this.voterStandings.firstStart)
   }
 
-  /** A single voter needs no mark: no other voter has to count it. */
+  /** True while the voters persist the bootstrap marker. A single voter needs none: no other voter counts on it. */
   isFounding(now: number): boolean {
     const { voters } = this.#quorum
     const { self, links, members } = this.#setup
     if (!this.#isLooking() || !members.isFixed || voters.size === 1 || !voters.has(self)) return false
     const said = [...this.#heard.all()].map(([, notification]) => notification)
     const epoch = Math.max(0, ...said.map(each => each.epoch))
-    // No epoch can follow the last one, so a peer that has promised it must not take others there.
+    // No epoch follows MAX_EPOCH, so a promise of it must not spread to other peers.
     const promised = Math.max(epoch, ...said.map(each => each.promised ?? 0).filter(each => each < MAX_EPOCH))
     const { firstStart, fresh } = this.voterStandings
-    // An earlier release never saves the mark.
+    // Earlier releases never write the marker, so the election does not wait for them.
     const late = fresh.filter(id => id === self || links.protocolWith(id) >= FOUNDERS_SINCE)
     return this.#founding.lasts({ firstStart, fresh: late }, { epoch, promised }, now)
   }
@@ -155,7 +155,7 @@ export class Candidacy implements Standing {
     return own.blank && epochs.accepted > epochs.current ? { ...own, promised: epochs.accepted } : own
   }
 
-  /** Reports why this peer's vote has no effect: once, and again when the reason changes. */
+  /** Logs why the election is blocked: once, and again when the cause changes. */
   tellWait(): void {
     const wait = this.#isLooking() ? this.firstStartWait : undefined
     const change = this.listChangeWait

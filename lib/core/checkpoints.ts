@@ -1,9 +1,8 @@
 /**
- * Takes the checkpoints of this peer's state.
- * Always holds:
- * - A checkpoint is never ahead of this peer's own log on disk (Z30). Otherwise a restart would find a tree that its log
- *   does not explain.
- * - Applying may be ahead of the log. While a checkpoint is due, it waits for the log: for one or two group commits.
+ * Decides when this peer checkpoints its state.
+ * - A checkpoint is never ahead of this peer's durable log (Z30). Otherwise a restart would find a tree with txns that
+ *   its log lacks.
+ * - Applying may run ahead of the log. While a checkpoint is due, it pauses for one or two group commits.
  */
 import type { OperationNumber } from '../model/ids.js'
 import { isAfter, type Zxid } from '../model/zxid.js'
@@ -23,7 +22,7 @@ export class Checkpoints {
     this.#replica = replica
   }
 
-  /** Takes a checkpoint of the present state, or of a slightly later one. */
+  /** Requests a checkpoint of the current state, or of a slightly later one. */
   request(): OperationNumber {
     const op = this.#due ?? this.#outbox.checkpointNumber()
     this.#due = op
@@ -31,7 +30,7 @@ export class Checkpoints {
     return op
   }
 
-  /** Takes the checkpoint that is due, if the log has everything that is applied. */
+  /** Takes the due checkpoint once every applied txn is durable in the log. */
   take(): void {
     if (this.#due === undefined || isAfter(this.#history.applied, this.#history.durable)) return
     this.#outbox.checkpoint(this.#due, this.#replica().captureChanges())

@@ -1,6 +1,6 @@
 /**
- * Everything that a peer asks of its host. Plain data. The host performs all effects of a step before the next input.
- * An effect that completes later names its completion. If it fails, the input is `storageFailed` or `unlinked` (links).
+ * The outputs of the core, as plain data. The host performs all effects of a step before it passes the next input.
+ * An asynchronous effect completes with the input below. A failure is reported as `storageFailed` or `unlinked`.
  *
  * | effect            | completion          |
  * | ----------------- | ------------------- |
@@ -34,12 +34,12 @@ import type { PeerStatus } from './peer-status.js'
 
 export type Effect =
   | { readonly kind: 'send'; readonly link: LinkId; readonly message: PeerMessage }
-  /** Close this link. The host dials again if it is the side that dials. */
+  /** Close this link. The host redials if it is the dialing side. */
   | { readonly kind: 'disconnect'; readonly link: LinkId; readonly reason: string }
   | { readonly kind: 'append'; readonly op: OperationNumber; readonly proposals: readonly Proposal[] }
   /** Remove the entries after `after` from the log. */
   | { readonly kind: 'truncate'; readonly op: OperationNumber; readonly after: Zxid }
-  /** With `endsRepair`, the store also forgets that it was damaged, once the epochs are durable. */
+  /** With `endsRepair`, the store also clears its damage flag once the epochs are durable. */
   | {
       readonly kind: 'saveEpochs'
       readonly op: OperationNumber
@@ -49,7 +49,7 @@ export type Effect =
   | { readonly kind: 'checkpoint'; readonly op: OperationNumber; readonly changes: ReplicaChanges }
   /**
    * Stream the log after `after` up to `upTo`.
-   * - As `proposal` messages the stream may go further, as far as the log is written when it gets there.
+   * - As `proposal` messages the stream may pass `upTo`, if the log has grown meanwhile.
    * - As `inform` messages, for an observer, it never goes beyond `upTo`.
    */
   | {
@@ -59,10 +59,7 @@ export type Effect =
       readonly upTo: Zxid
       readonly as: 'proposal' | 'inform'
     }
-  /**
-   * Send `snapshotBegin`, chunks and `snapshotEnd` of the last checkpoint, then the history after it as in
-   * `sendHistory`.
-   */
+  /** Send the last checkpoint (`snapshotBegin`, chunks, `snapshotEnd`), then the log after it as in `sendHistory`. */
   | { readonly kind: 'sendSnapshot'; readonly link: LinkId; readonly upTo: Zxid; readonly as: 'proposal' | 'inform' }
   /** Store the chunks that follow `begin` on `link`. Switch to them at `snapshotEnd`. */
   | {
@@ -87,7 +84,7 @@ export type Effect =
       readonly zxid: Zxid
       readonly response: Response
     }
-  /** The ensemble does not answer this request. `outcome` says whether it can still have taken effect. */
+  /** The request gets no reply from the ensemble. `outcome` says whether it may have taken effect. */
   | {
       readonly kind: 'fail'
       readonly client: ClientId
@@ -97,8 +94,8 @@ export type Effect =
     }
   | { readonly kind: 'notify'; readonly client: ClientId; readonly event: WatchEvent }
   /**
-   * The core has forgotten this client and sends it nothing more. After SESSION_EXPIRED the session is over. After
-   * CONNECTION_LOSS the client may attach again. Requests after `taken` came too late and have no effect.
+   * The core has dropped this client and sends it nothing more. After SESSION_EXPIRED the session is over. After
+   * CONNECTION_LOSS the client may reattach. Requests with a cxid above `taken` were not admitted and have no effect.
    */
   | {
       readonly kind: 'detachClient'
@@ -107,18 +104,15 @@ export type Effect =
       readonly taken?: number | undefined
     }
   | { readonly kind: 'statusChanged'; readonly status: PeerStatus }
-  /** Monotonic milliseconds. Replaces the time asked for before. */
+  /** Monotonic milliseconds. Replaces the previous wake-up time. */
   | { readonly kind: 'wakeAt'; readonly at: number }
-  /** A condition that the operator should know. */
+  /** A log line for the operator. */
   | { readonly kind: 'report'; readonly level: 'info' | 'warn' | 'error'; readonly message: string }
-  /**
-   * The answer to `follow`, and again when a snapshot has replaced the state. From here on `applied` reports each txn
-   * after the state of this moment.
-   */
+  /** Sent after `follow`, and when a snapshot has replaced the state. `applied` then reports each later txn. */
   | { readonly kind: 'followed'; readonly replaced: boolean }
-  /** Only while somebody follows the tree, and only for txns that touch it. */
+  /** Only while a feed is subscribed, and only for txns that change the tree. */
   | { readonly kind: 'applied'; readonly proposal: Proposal; readonly touched: readonly TouchedZnode[] }
-  /** Only with `keepsHistory`: the states that txns of this step have replaced, in order. */
+  /** Only with `keepsHistory`: the znode states that the txns of this step replaced, in order. */
   | { readonly kind: 'replaced'; readonly states: readonly ReplacedZnode[] }
   /** For the audit log of the application. */
   | { readonly kind: 'audit'; readonly event: Audited }

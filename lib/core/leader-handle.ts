@@ -1,8 +1,3 @@
-/**
- * The part of a leadership that the leader's request handling needs: the next zxid, proposing, the proof that it
- * still leads, and its members. service.ts makes one when the leadership is established.
- */
-
 import { LOGGED_LISTS_SINCE } from '../model/messages/peer-protocol.js'
 import type { Random } from '../model/random.js'
 import { isAfter, ZERO } from '../model/zxid.js'

@@ -1,4 +1,3 @@
-/** What a leader shows of its learners: to operators, and to the autopilot. */
 import type { LinkTable } from './link-table.js'
 import type { LeadershipStatus } from './peer-status.js'
 import type { Leader } from './zab/leader.js'

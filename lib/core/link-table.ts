@@ -1,4 +1,4 @@
-/** The live links of this peer, at most one per member. A link that the core gives up is removed at once. */
+/** The live links of this peer, at most one per member. A link that the core closes is removed at once. */
 import type { LinkId, PeerId } from '../model/ids.js'
 import { PROTOCOL_HIGHEST } from '../model/messages/peer-protocol.js'
 
@@ -16,7 +16,7 @@ export class LinkTable {
     else this.#olderProtocols.delete(peer)
   }
 
-  /** The peer at the other end. Undefined when the link was given up before. */
+  /** Returns the peer at the other end, or undefined if the link was already removed. */
   remove(link: LinkId): PeerId | undefined {
     const peer = this.#byLink.get(link)
     if (peer === undefined) return undefined

@@ -1,6 +1,6 @@
 /**
- * Collects the effects of one step, and numbers the storage operations. It knows which of the ordered ones are under
- * way, because a peer that leaves a role votes only when its storage queue is empty (E6, ZOOKEEPER-4712).
+ * Collects the effects of one step, and numbers the storage operations. It tracks the ordered ones in flight, because
+ * a peer that leaves a role must not vote until its storage queue is empty (E6, ZOOKEEPER-4712).
  */
 
 import type { LinkId, OperationNumber } from '../model/ids.js'
@@ -15,7 +15,7 @@ import type { Effect } from './effect.js'
 
 export class Outbox {
   #effects: Effect[] = []
-  /** Of the last effect `replaced`, while more states may join it. */
+  /** The states of the last `replaced` effect, while more can be appended to it. */
   #replaced: ReplacedZnode[] | undefined
   #op = 0
   /** The last operation of the ordered queue (log, epochs, snapshots), and the last that has completed. */
@@ -56,7 +56,7 @@ export class Outbox {
     this.#effects.push({ kind: 'installSnapshot', op, link, begin })
     return op
   }
-  /** The number of the next checkpoint. It is not in the ordered queue, because checkpoints run beside the log. */
+  /** Numbers the next checkpoint. Checkpoints run concurrently with the log, outside the ordered queue. */
   checkpointNumber(): OperationNumber {
     this.#op += 1
     return this.#op as OperationNumber

@@ -5,52 +5,47 @@ import type { Zxid } from '../model/zxid.js'
 
 export type PeerPhase = 'election' | 'discovery' | 'synchronization' | 'broadcast'
 
-/** The status of a peer. The host is told when it changes, except for the zxids, which are read on request. */
+/** The status of a peer. The host is notified of every change except those of the zxids, which it polls. */
 export interface PeerStatus {
   readonly peer: PeerId
   readonly role: RoleName
   readonly phase: PeerPhase
   /** Known once this peer leads or follows. */
   readonly leader: PeerId | undefined
-  /** Epoch of the leadership this peer is part of; the current epoch while it is looking. */
+  /** The epoch of this peer's leader, or its own current epoch while it is looking. */
   readonly epoch: number
   /**
-   * True in broadcast, once this peer has applied what was committed at its beginning. It takes writes, and its reads
-   * are current within the usual bounds.
+   * True in the broadcast phase, once this peer has applied what was committed when it joined. It accepts writes, and
+   * its reads are current within the usual bounds.
    */
   readonly serving: boolean
   /**
-   * This process stood still, and its leader has not yet confirmed that it still leads (C20). Reads wait until then, and
+   * This process was paused, and its leader has not confirmed its leadership since (C20). Reads wait until it has, and
    * `serving` is false.
    */
   readonly confirming: boolean
-  /** True while this peer has no leader and answers reads of clients that accept that. */
+  /** This peer has no leader, and serves reads to clients that accept read-only mode. */
   readonly readOnly: boolean
   /**
-   * The state of this peer differs from the ensemble's. It serves no clients until it has a snapshot, or is found to be
-   * right (Z31).
+   * This peer's state digest differs from the ensemble's. It serves no clients until it has installed a snapshot or its
+   * state is confirmed as correct (Z31).
    */
   readonly diverged: boolean
-  /**
-   * The history of this peer was damaged. It does not vote or serve clients until a leader has brought it up to date.
-   */
+  /** This peer's log was damaged. It does not vote or serve clients until it has synced with a leader. */
   readonly repairing: boolean
   /** Voters known to be in that state, this peer included. */
   readonly damagedVoters: readonly PeerId[]
-  /** The log of this peer was too slow to lead. It does not stand for election for a while. */
+  /** This peer stepped down because its log was slow, and is ineligible for a while. */
   readonly standsAside: boolean
-  /**
-   * Voters that have never taken a leader's history, as far as known, this peer included. They count only at the first
-   * start (Z29).
-   */
+  /** Voters known to have never synced with a leader, this peer included. They count only at bootstrap (Z29). */
   readonly freshVoters: readonly PeerId[]
-  /** What a first start waits for. Undefined once this peer has a history or a leader. */
+  /** What blocks the bootstrap. Undefined once this peer has synced or has a leader. */
   readonly firstStartWait: FirstStartWait | undefined
-  /** What a changed member list waits for. Undefined once it is in effect, or when no voter is missing. */
+  /** What blocks a changed static configuration. Undefined once it is in effect, or when no voter is missing. */
   readonly listChangeWait: ListChangeWait | undefined
-  /** The member list in force: the last in this peer's log, committed or not, or else that of its options. */
+  /** The active configuration: the last in this peer's log, committed or not, or else the static one. */
   readonly list: LoggedList
-  /** The last list that is applied, or else that of the options, whose version is zero. */
+  /** The last applied configuration, or else the static one, whose version is zero. */
   readonly appliedList: LoggedList
   /** Last proposal in this peer's log, last known to be committed, last applied. */
   readonly logged: Zxid
@@ -60,7 +55,7 @@ export interface PeerStatus {
 
 /** The status of an established leader. */
 export interface LeadershipStatus {
-  /** Voters and observers that have the whole history and get every new entry. */
+  /** The numbers of voters and observers that are synced and receive the broadcast. */
   readonly followers: number
   readonly observers: number
   readonly learners: readonly LearnerStatus[]
@@ -69,8 +64,8 @@ export interface LeadershipStatus {
   /** Monotonic time at which it was established. */
   readonly since: number
   /**
-   * The monotonic times at which sessions end unless their clients are heard, in no particular order. Read it only on
-   * request: it is as long as the number of sessions.
+   * The monotonic deadlines at which sessions expire unless they are touched, in no particular order. Iterating costs
+   * time in proportion to the number of sessions.
    */
   readonly deadlines: Iterable<readonly [at: number, sessions: ReadonlySet<SessionId>]>
 }
@@ -78,7 +73,7 @@ export interface LeadershipStatus {
 /** A peer that is linked to its leader, member or not. */
 export interface LearnerStatus {
   readonly peer: PeerId
-  /** It has the whole history and a sound state, and acknowledges new entries. It could vote. */
+  /** It is synced, has not diverged, and acknowledges proposals. So it could vote. */
   readonly inStep: boolean
   /** The end of its durable log. */
   readonly acked: Zxid
@@ -87,30 +82,30 @@ export interface LearnerStatus {
   readonly protocol: number
 }
 
-/** What a first start waits for. It waits for nothing when all lists are empty. Ids are in ascending order. */
+/** What blocks the bootstrap. Ids are in ascending order. */
 export interface FirstStartWait {
-  /** Voters that have not been heard. */
+  /** Voters that have sent no notification. */
   readonly unheard: readonly PeerId[]
-  /** Voters that have, or may have, data that a first start must not ignore. */
+  /** Voters that have, or may have, data that a bootstrap would lose. */
   readonly holding: readonly PeerId[]
   /** Members that were declared the origin. There may be only one. */
   readonly origins: readonly PeerId[]
 }
 
-/** A changed member list also needs a quorum of the former voters. Ids are in ascending order. */
+/** A changed static configuration also needs a quorum of the former voters. Ids are in ascending order. */
 export interface ListChangeWait {
-  /** The voters of the list before. */
+  /** The voters of the previous configuration. */
   readonly former: readonly PeerId[]
-  /** Former voters that are in the present list and were not heard. Enough of them must come. */
+  /** Former voters that are still members but unreachable. Enough of them must connect. */
   readonly missing: readonly PeerId[]
   /**
-   * Whether the present list contains a quorum of the former voters. If not, waiting does not help, unless another
-   * member knows a later list.
+   * Whether the new configuration contains a quorum of the former voters. If not, waiting does not help, unless another
+   * member knows a later configuration.
    */
   readonly possible: boolean
 }
 
-/** Ignores the zxids and `standsAside`, which are read on request. */
+/** Ignores the zxids and `standsAside`, which the host polls. */
 export function saysTheSame(a: PeerStatus, b: PeerStatus): boolean {
   return (
     a.role === b.role &&

@@ -1,9 +1,8 @@
 /**
- * One peer's decisions. `step(input, now)` is the only way in. This file only routes: roles.ts has the state of the
- * protocol, service.ts that of the clients, state-machine.ts the data.
- * Always holds:
+ * The core of a peer: a deterministic state machine without I/O. `step(input, now)` is the only way to change it.
+ * This file routes inputs to roles.ts (election and Zab), service.ts (clients) and state-machine.ts (replicated data).
  * - A step is never re-entered. Equal inputs give equal effects.
- * - Nothing that depends on a storage operation is said before its completion has come in as an input.
+ * - No effect that depends on a storage operation is emitted before its completion has arrived as an input.
  * - The first step starts the election. After `stop` every input is ignored.
  */
 
@@ -46,14 +45,14 @@ export interface PeerInitial {
   readonly random: Random
   /** How ACLs are checked. It must be the same on all peers. */
   readonly access: Access
-  /** The host wants the effect `replaced`. @default false */
+  /** Whether to emit the effect `replaced`, for the znode history. @default false */
   readonly keepsHistory?: boolean
   readonly recovered: {
     readonly epochs: Epochs
     readonly image: ReplicaImage
     readonly suffix: readonly Proposal[]
     readonly history: HistorySummary
-    /** Entries that this peer has acknowledged are lost. Its epochs are not. */
+    /** The log has lost entries that this peer acknowledged. The epochs are intact. */
     readonly damage?: { readonly reason: string } | undefined
   }
 }
@@ -70,22 +69,22 @@ export class PeerCore {
   readonly #roles: Roles
   readonly #service: Service
   #now: Now
-  /** How many txns may be applied before the next tick, while this peer does not serve yet. */
+  /** How many more txns may be applied before the next tick, while this peer is catching up. */
   #applicable: number
-  /** When to apply more. It does not move, because a steady stream of messages would put off the tick without end. */
+  /** When to apply the next batch. Never postponed, or a steady stream of messages would starve the tick. */
   #goesOnAt = Number.POSITIVE_INFINITY
   /** True when this peer has caught up in this step. */
   #mayServe = false
   #stepping = false
   #stopped = false
-  /** Why a role has ended in this step. The next role begins at the end of the step. */
+  /** Why the role ended during this step. The next role begins at the end of the step. */
   #ending: string | undefined
   /** A closing peer stays while the others need it. Then it leaves, and a leader hands over. */
   #closing: { readonly phase: 'stays' | 'leaves'; readonly until: number } | undefined
   #wakeAt = Number.POSITIVE_INFINITY
-  /** The last status that the host was told. */
+  /** The last status sent to the host. */
   #status: PeerStatus | undefined
-  /** The present status, computed on request. Nothing changes it between two steps. */
+  /** The current status, computed lazily and valid until the next step. */
   #statusNow: PeerStatus | undefined
 
   constructor(initial: PeerInitial, now: Now) {
@@ -132,12 +131,12 @@ export class PeerCore {
     }
   }
 
-  /** The present replicated state, read only. A snapshot replaces the object. */
+  /** The current replicated state, for reading only. Installing a snapshot replaces the object. */
   get replica(): Replica {
     return this.#state.replica
   }
 
-  /** Which entries the log has, on the disk or on their way there. */
+  /** The entries of the log, durable or still being written. */
   get log(): HistorySummary {
     return this.#history.summary
   }
@@ -190,16 +189,16 @@ export class PeerCore {
   }
 
   /**
-   * Before this time the ensemble ends the session of an embedded client for no other client. Undefined if this peer
-   * does not hold the session, or no longer.
+   * The ensemble does not expire the session of an embedded client before this time. Only its client can close it
+   * sooner. Undefined if this peer does not hold the session.
    */
   heldUntil(session: SessionId, now: number): number | undefined {
     return this.#service.heldUntil(session, now)
   }
 
   /**
-   * Answers a look-up without a step, as a step would do it now. Changes nothing. Undefined if it needs a step: its
-   * client waits for something, something is due first (C14), or the answer is an error.
+   * The fast path for reads: returns what a step would answer now, and changes nothing. Undefined if a step is needed:
+   * the client has outstanding requests, a timer is due (C14), or the answer is an error.
    */
   lookUp(id: ClientId, request: LookUpRequest, now: number): ResponseAt | undefined {
     if (this.#stopped || this.#stepping || now >= this.#wakeAt) return undefined
@@ -227,7 +226,7 @@ export class PeerCore {
     return this.#service.clients.attached()
   }
 
-  /** Digests of this peer's state at the zxids where all peers compare, as far as they are kept. */
+  /** This peer's recent state digests, taken at the zxids at which all peers compare. */
   get marks(): readonly StateMark[] {
     return this.#state.marks.all
   }
@@ -240,7 +239,7 @@ export class PeerCore {
         this.#goesOnAt = Number.POSITIVE_INFINITY
         return
       case 'stalled':
-        // An election that begins now needs no confirmation.
+        // A looking peer needs no confirmation: it syncs with the next leader anyway.
         if (this.#roles.name !== 'looking') this.#service.clients.stalled(now)
         return
       case 'heartbeat':
@@ -317,7 +316,7 @@ export class PeerCore {
     }
   }
 
-  /** The end of every step: apply what is committed, do what is due, and say when to wake up next. */
+  /** Ends every step: applies committed txns, runs the due timers, and requests the next wake-up. */
   #settle(): void {
     if (this.#stopped) return
     const now = this.#now
@@ -335,7 +334,7 @@ export class PeerCore {
     if (this.#nextToApply() !== undefined) this.#goesOnAt = Math.min(this.#goesOnAt, now.monotonic + 1)
     const closesAt = this.#closing?.until ?? Number.POSITIVE_INFINITY
     const next = Math.min(this.#roles.nextAt, this.#service.nextAt, this.#goesOnAt, closesAt)
-    // A time later than the one asked for (a leader was heard) is checked when the earlier one has come.
+    // A postponed deadline needs no effect. The earlier wake-up fires, and the new time is requested then.
     if (next !== Number.POSITIVE_INFINITY && (next < this.#wakeAt || this.#wakeAt <= now.monotonic)) {
       this.#outbox.put({ kind: 'wakeAt', at: next })
       this.#wakeAt = next
@@ -343,8 +342,8 @@ export class PeerCore {
   }
 
   /**
-   * After this process was suspended, a request may arrive before the tick. What has lapsed meanwhile ends first, so no
-   * answer relies on it (C14, Z24).
+   * After a process pause, a request may arrive before the overdue tick. Expire the role and the leases first, so that
+   * no reply relies on them (C14, Z24).
    */
   #lapse(): void {
     this.#roles.tick(this.#now.monotonic)
@@ -369,9 +368,9 @@ export class PeerCore {
   }
 
   /**
-   * Applies what is committed, in order, and answers the requests that waited for it. A quorum has it on disk, so this
-   * peer does not wait for its own (Z22). After a restart the log can be long. It is then applied in parts, one a tick,
-   * so that the process can do other work and answer pings.
+   * Applies committed txns in order, and answers the requests that waited for them. They are durable on a quorum, so
+   * this peer does not wait for its own disk (Z22). A long log after a restart is applied in batches, one per tick, so
+   * that the process can answer pings and do other work.
    */
   #apply(): void {
     for (let proposal = this.#nextToApply(); proposal !== undefined; proposal = this.#nextToApply()) {
@@ -382,7 +381,7 @@ export class PeerCore {
       const before = this.#reports.before(proposal, this.replica)
       const applied = this.#state.apply(proposal, this.#now.monotonic)
       this.#history.markApplied(proposal)
-      // Before the answer, so that a follower hears of a change first.
+      // Feeds are notified before the client gets its reply.
       if (before !== undefined) this.#reports.after(proposal, before, this.replica)
       this.#service.applied(proposal, applied)
     }
@@ -393,10 +392,7 @@ export class PeerCore {
     return next === undefined || this.#checkpoints.holdsBack(next.zxid) ? undefined : next
   }
 
-  /**
-   * Begins to serve: this peer has applied the leader's history. After this process was suspended, it does so only if
-   * its role has not lapsed meanwhile (C14).
-   */
+  /** Starts serving once this peer has caught up, unless its role has timed out during a process pause (C14). */
   #serve(): void {
     if (!this.#mayServe || this.#ending !== undefined) return
     this.#mayServe = false
@@ -420,8 +416,8 @@ export class PeerCore {
   }
 
   /**
-   * The peer stays while the other voters need it to form a quorum. Then a leader hands over: everything is committed
-   * and acknowledged, so the next leader begins with it.
+   * The peer stays while the other voters need it for a quorum. A leader then waits until all its proposals are
+   * committed and acknowledged, so that the next leader has them.
    */
   #close(): void {
     if (this.#closing === undefined) return
@@ -480,8 +476,8 @@ export class PeerCore {
       stateReplaced: () => this.#service.clients.stateReplaced(),
       diverged: () => {
         this.#service.clients.attachments.alone(this.#now.monotonic)
-        // Earlier answers from this state may be wrong. Clients lose their connection, because what they see elsewhere
-        // may differ.
+        // Earlier replies from this state may have been wrong. Detach the clients, since another peer may show them
+        // different data.
         this.#service.clients.stateReplaced()
       },
       ...this.#service.events,

@@ -4,11 +4,11 @@ import { readableByJava } from '../model/tree/readable-data.js'
 const MIB = 1024 * 1024
 const DAY_MS = 86_400_000
 
-/** Whole numbers that an application may choose. `cfg` is the key in a configuration file. */
+/** The integer options. `cfg` is the key in a configuration file. */
 export const protocolNumbers = {
   /** The unit of the protocol's timing. @default 2000 */
   tickMs: { min: 1, max: 60_000, byDefault: 2000 },
-  /** Ticks for a learner to connect and synchronise. The time to send the history does not count. @default 10 */
+  /** Ticks for a learner to connect and synchronise. The time to transfer the data does not count. @default 10 */
   initLimitTicks: { min: 1, max: 1000, byDefault: 10 },
   /** Ticks of silence after which a link counts as dead. @default 5 */
   syncLimitTicks: { min: 1, max: 1000, byDefault: 5 },
@@ -50,7 +50,7 @@ export const protocolNumbers = {
   },
 } as const
 
-/** What an application may turn on or off, with the defaults. */
+/** The boolean options, with their defaults. */
 export const protocolSwitches = {
   /** Whether TTL znodes may be created. The leader's option holds for all. @default true */
   extendedTypesEnabled: true,
@@ -67,7 +67,7 @@ export const protocolSwitches = {
    * @default false
    */
   localSessionsUpgradingEnabled: false,
-  /** Without a leader for some time, this peer answers reads of clients that ask for that. @default false */
+  /** After some time without a leader, this peer serves reads to clients that accept read-only mode. @default false */
   readOnlyModeEnabled: false,
   /**
    * This peer refuses writes that its replica's ACLs deny, and does not forward them (enableEagerACLCheck).
@@ -88,23 +88,21 @@ export const protocolSwitches = {
 type Numbers = { readonly [Name in keyof typeof protocolNumbers]: number }
 type Switches = { readonly [Name in keyof typeof protocolSwitches]: boolean }
 
-/** What an application may choose. */
+/** The options that an application can set. */
 export interface ProtocolChoices extends Numbers, Switches {}
 
 export interface ProtocolOptions extends ProtocolChoices {
-  /** Bytes of requests of this peer's clients that may be under way to the leader; more wait here. */
+  /** Bytes of client requests that this peer may have in flight to the leader. Further requests wait. */
   readonly underWayBytesMax: number
-  /** Replicas compare their digests after every so many zxids (Z31): all peers must compare at the same places. */
+  /** Replicas compare their digests at this interval of zxids (Z31). It must be the same on all peers. */
   readonly digestEvery: number
-  /** How many txns of a long log a starting peer applies before it lets its process do other work. */
+  /** How many txns a peer applies per tick while it catches up, before it yields to the event loop. */
   readonly applyAtOnce: number
-  /** A learner without any entry gets so many by DIFF. For more, a snapshot is faster. */
+  /** The longest DIFF for a learner with an empty log. Beyond it, a snapshot is faster. */
   readonly emptyDiffMax: number
-  /**
-   * How long a peer is without a leader before it serves read-only, at least one tick. A short election does not count.
-   */
+  /** The time without a leader before read-only mode begins, at least one tick, so a short election does not count. */
   readonly readOnlyAfterMs: number
-  /** The peer runs on while its application stands still. Embedded sessions then live by the input `heartbeat`. */
+  /** The peer has its own thread and outlives a blocked application. `heartbeat` then keeps embedded sessions alive. */
   readonly ownThread: boolean
 }
 
@@ -114,7 +112,7 @@ function defaultOf(name: keyof typeof protocolNumbers, tickMs: number): number {
   return typeof byDefault === 'number' ? byDefault : byDefault.ticks * tickMs
 }
 
-/** @param choices what an application has chosen, already checked. */
+/** @param choices already validated. */
 export function protocolOptions(choices: Partial<ProtocolChoices> = {}): ProtocolOptions {
   const { tickMs = protocolNumbers.tickMs.byDefault } = choices
   const names = Object.keys(protocolNumbers) as (keyof typeof protocolNumbers)[]

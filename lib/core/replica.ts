@@ -2,10 +2,10 @@
  * The replicated state of one peer: tree and sessions after the txn `zxid`.
  * Always holds:
  * - Equal txns give equal replicas (Z26). `digest` shows it in 64 bits: the sum of the stat, ACL and session digests.
- * - The znodes below `/zookeeper/` have 64 bits of their own. So the rest can be compared with earlier releases, on
- *   disks and over links.
+ * - The znodes below `/zookeeper/` have a separate digest, so that the rest stays comparable with the stores and peers
+ *   of earlier releases.
  * - Only operations/apply-txn.ts changes a replica.
- * - Images and changes are taken between two txns, so both are whole (Z27).
+ * - Images and changes are captured between two txns, so neither is fuzzy (Z27).
  */
 
 import { invariant } from '../model/invariant.js'
@@ -29,14 +29,14 @@ export class Replica {
     this.#time = time
   }
 
-  /** The system znodes, no session, no history. */
+  /** Only the system znodes, at zxid zero. */
   static empty(): Replica {
     return new Replica(new DataTree(), new SessionTable(), ZERO, 0)
   }
 
   /**
-   * Makes a replica from an image of the disk or of another peer. Reads the iterables at once. The caller checks the
-   * image by `hasDigest`.
+   * Builds a replica from a checkpoint or a snapshot, and consumes its iterables at once. The caller verifies the
+   * result with `hasDigest`.
    */
   static from(image: ReplicaImage): Replica {
     return new Replica(new DataTree(image.nodes), new SessionTable(image.sessions), image.zxid, image.time)
@@ -59,8 +59,8 @@ export class Replica {
   }
 
   /**
-   * Whether this is the state that an image with this digest was taken of. Checksums of single entries cannot prove
-   * that none is missing. A new store has no digest yet, and must be empty.
+   * Verifies a loaded image: checksums of single entries cannot prove that none is missing. A new store has no digest
+   * yet, and must be empty.
    */
   hasDigest(expected: StateDigest): boolean {
     const { digest } = this
@@ -85,7 +85,7 @@ export class Replica {
     }
   }
 
-  /** The state of this moment, whatever is applied while it is read. It makes an object of every znode. */
+  /** A copy of the current state that later txns do not affect. It allocates an object for every znode. */
   image(): ReplicaImage {
     const nodes = new Map<string, Znode>(this.tree.entries())
     const sessions = [...this.sessions.all()]

@@ -1,8 +1,8 @@
 /**
- * All transitions of a peer: looking → leading | following | observing → looking. Always holds:
- * - A role begins with nothing of the role before it: its links are closed, and its storage operations have completed.
- * - A peer casts its own vote only when its storage queue is empty (E6).
- * - Every change is announced to all linked members. So the last notification over a live link is always current.
+ * The role state machine: looking → leading | following | observing → looking. ZooKeeper: QuorumPeer.run.
+ * - A role inherits nothing from the previous one, whose links are closed and whose storage operations have completed.
+ * - A peer casts its vote only when its storage queue is empty (E6).
+ * - Every change is announced to all linked members, so the last notification on a live link is always current.
  */
 import type { LinkId, OperationNumber, PeerId } from '../model/ids.js'
 import type { LearnerInfo, Notification, PeerMessage, RoleName } from '../model/messages/messages.js'
@@ -29,7 +29,7 @@ export interface RolesSetup extends CandidacySetup {
 }
 
 type Role =
-  /** `election` is undefined while operations of the former role are not yet on the disk. */
+  /** `election` is undefined until the storage operations of the previous role have completed. */
   | { readonly kind: 'looking'; readonly election: FastLeaderElection | undefined }
   | { readonly kind: 'leading'; readonly leader: Leader }
   | { readonly kind: 'learning'; readonly learner: Learner }
@@ -37,17 +37,17 @@ type Role =
 export class Roles {
   readonly candidacy: Candidacy
   readonly #setup: RolesSetup
-  /** Of the list in force, as last announced. */
+  /** The quorum system of the active configuration, as last announced. */
   #quorum: Quorum
-  /** When this peer stands for election after all, although its log was slow. */
+  /** When a peer that is ineligible because of its slow log restarts the election. */
   #asideUntil = Number.POSITIVE_INFINITY
   readonly #handoverPause: HandoverPause
   #role: Role = { kind: 'looking', election: undefined }
   #round = 0
-  /** The vote that led to the present role. */
+  /** The vote that decided the current role. */
   #vote: Vote | undefined
   readonly #heard: HeardNotifications
-  /** Members that chose this peer before it has decided itself. */
+  /** LEARNERINFO of members that elected this peer before it finished its own election. */
   readonly #early = new Map<PeerId, { link: LinkId; info: LearnerInfo }>()
 
   constructor(setup: RolesSetup) {
@@ -69,7 +69,7 @@ export class Roles {
     if (this.#role.kind === 'looking') return 'looking'
     return this.#role.learner.role === 'observer' ? 'observing' : 'following'
   }
-  /** For operators, a follower without a vote observes. To other peers that word would say that it is damaged. */
+  /** Status shows a non-voting follower as `observing`. On the wire that role means damaged. */
   get shownName(): RoleName {
     return this.learner === undefined || this.#quorum.voters.has(this.#setup.self) ? this.name : 'observing'
   }
@@ -84,7 +84,7 @@ export class Roles {
   get diverged(): boolean {
     return this.#setup.marks.diverged || (this.learner?.suspended ?? false)
   }
-  /** It has applied what was committed when it became part of the ensemble. */
+  /** This peer has applied everything that was committed when it joined the ensemble. */
   get caughtUp(): boolean {
     return this.leader?.caughtUp ?? this.learner?.caughtUp ?? false
   }
@@ -99,8 +99,8 @@ export class Roles {
   }
 
   /**
-   * Linked voters that do not count yet, but will soon with this peer's help, when the others have no quorum without
-   * them. Empty when the others can go on without this peer, and when they cannot in any case.
+   * The linked voters that are damaged or unsynced, if the others have no quorum until this peer has helped them to
+   * sync. Empty if the others have a quorum without this peer, or would have none even then.
    */
   get neededBy(): readonly PeerId[] {
     const { damaged, fresh } = this.candidacy.voterStandings
@@ -115,7 +115,7 @@ export class Roles {
     return this.#quorum.isQuorum(counted) ? [] : others.filter(id => uncounted.has(id))
   }
 
-  /** True for a while after this peer handed over because its log was slow. It votes below all others. */
+  /** True for a while after this peer stepped down because its log was slow. Its vote loses to all others. */
   standsAside(now: number): boolean {
     return this.#handoverPause.standsAside(now)
   }
@@ -126,7 +126,7 @@ export class Roles {
     else this.#setup.port.send(link, this.#notification())
   }
 
-  /** A role that began by the list of the options cannot succeed any more. */
+  /** Ends an election or an unestablished role that is based on the static configuration: it cannot succeed. */
   onListCommitted(): void {
     const { members, events } = this.#setup
     const wasFixed = members.isFixed
@@ -136,7 +136,7 @@ export class Roles {
     else if (this.#vote?.electorates === undefined) events.roleEnded('the log of the ensemble has its member list')
   }
 
-  /** This peer has given up the link. What came over it no longer counts. */
+  /** Discards what the peer sent over a link that is now closed. */
   forget(peer: PeerId): void {
     this.#heard.forget(peer)
     this.#early.delete(peer)
@@ -156,13 +156,13 @@ export class Roles {
     if (message.kind === 'learnerInfo') {
       if (role.kind === 'looking') this.#early.set(peer, { link, info: message })
       else if (role.kind === 'leading') this.#join(role.leader, peer, link, message, now)
-      // The learner chose this peer by an old ballot. This answer keeps it from waiting in vain.
+      // The learner elected this peer from a stale vote. The notification saves it from waiting for its timeout.
       else this.#setup.port.send(link, this.#notification())
       return
     }
     if (role.kind === 'leading') role.leader.onMessage(peer, message, now)
     else if (role.kind === 'learning' && link === role.learner.link) role.learner.onMessage(message, now)
-    // Any other message was sent before its sender knew that the relationship had ended.
+    // Any other message is left over from an earlier role of this peer, and is ignored.
   }
 
   onLogged(): void {
@@ -175,7 +175,7 @@ export class Roles {
     this.leader?.onEpochsSaved(op)
     this.learner?.onEpochsSaved(op)
   }
-  /** What this peer says of its disk has changed. */
+  /** This peer's disk state has changed. */
   #onStanding(now: number): void {
     const role = this.#role
     if (role.kind === 'looking') this.#decided(role.election?.onStanding(now), now)
@@ -204,7 +204,7 @@ export class Roles {
     else if (this.#setup.outbox.drained) this.#elect(now)
   }
 
-  /** Another member list is in force. */
+  /** The active configuration has changed. */
   #onList(): void {
     this.#quorum = this.#setup.members.quorum
     this.#heard.changeVoters(this.#quorum.voters)
@@ -213,7 +213,7 @@ export class Roles {
     else this.announce()
   }
 
-  /** Begins the election anew, because this peer's own vote has changed. */
+  /** Restarts the election, because this peer's own vote has changed. */
   #lookAgain(): void {
     if (this.#role.kind !== 'looking') return
     this.#round = this.#role.election?.round ?? this.#round
@@ -238,7 +238,7 @@ export class Roles {
     this.#asideUntil = Number.POSITIVE_INFINITY
   }
 
-  /** Tells every linked member what this peer is now. */
+  /** Sends this peer's role to every linked member. */
   announce(): void {
     if (this.#role.kind === 'looking') return
     for (const [, link] of this.#setup.links.entries()) this.#setup.port.send(link, this.#notification())
@@ -246,7 +246,7 @@ export class Roles {
 
   #elect(now: number): void {
     const { self, links, port, options, members } = this.#setup
-    // The best of the others may go by a list whose voters are gone.
+    // The best other candidate may have a configuration whose voters are gone, so the wait for it is limited.
     if (!members.isFixed && this.#handoverPause.standsAside(now)) this.#asideUntil = now + options.tickMs
     const reply = (to: PeerId, notification: Notification) => {
       const link = links.linkTo(to)
@@ -302,7 +302,7 @@ export class Roles {
     }
   }
 
-  /** True when the chosen leader does something else, so this peer must not wait for it. */
+  /** True when the elected peer will not lead: it has another role, another vote or a later round. */
   #abandons(heard: Notification): boolean {
     if (heard.role === 'leading') return false
     return heard.role !== 'looking' || heard.leader !== this.learner?.leader || heard.round > this.#round
@@ -366,7 +366,7 @@ export class Roles {
     this.announce()
   }
 
-  /** Before a leader is established, it waits only for voters that follow it or still say that they will. */
+  /** True when this unestablished leader has no quorum among its followers and the voters that still back it. */
   #isDeserted(leader: Leader): boolean {
     if (leader.established) return false
     const { self } = this.#setup
@@ -379,7 +379,7 @@ export class Roles {
   }
 
   #join(leader: Leader, peer: PeerId, link: LinkId, info: LearnerInfo, now: number): void {
-    // A learner that asks twice over one link has lost its place. It gets a new place with a new link.
+    // A learner syncs once per link. It must reconnect to start over.
     if (leader.learners.has(peer)) {
       this.#setup.port.disconnect(link, 'a relationship does not outlive its link')
       leader.onUnlinked(peer)
@@ -390,8 +390,8 @@ export class Roles {
     const { lists } = this.#setup.epochs
     const { logged } = this.#setup.members
     const vote: Vote = this.#vote ?? { leader: this.#setup.self, zxid: ZERO, epoch: 0 }
-    // A newcomer joins the leader that a quorum names with one epoch. The leader names the new epoch when it sends
-    // UPTODATE, and its learners do when they receive that.
+    // A joining peer follows a leader only if a quorum names it with the same epoch. So the leader and its learners
+    // all switch to the new epoch at UPTODATE.
     const isKnown = this.leader?.caughtUp ?? this.learner?.established ?? false
     const epoch = isKnown ? this.epoch : vote.epoch
     const electorates = logged === undefined ? vote.electorates : electoratesOf(logged)

@@ -1,9 +1,8 @@
 /**
- * What a peer does for clients. Its own clients can always ask (pipeline/request-pipeline.ts). The role decides where
- * their writes go. A leader gets the writes of all clients (leader/leader-requests.ts).
- * Always holds:
- * - The leader's side lives as long as one leadership.
- * - Without a leader, clients wait, and none of their requests is lost.
+ * Connects request processing to the current role. This peer's own clients use pipeline/request-pipeline.ts in every
+ * role. Their writes go to the leader, which handles the writes of all peers in pipeline/leader/leader-requests.ts.
+ * - The leader's request state lives as long as one leadership.
+ * - Without a leader, requests wait and none is lost.
  */
 
 import type { LinkId, PeerId, SessionId } from '../model/ids.js'
@@ -39,7 +38,7 @@ export interface ServiceSetup {
   readonly history: History
   readonly state: StateMachine
   readonly members: MemberLists
-  /** The time of the present step. */
+  /** The time of the current step. */
   readonly now: () => Now
 }
 
@@ -51,7 +50,7 @@ type RequestEvents = Pick<
 
 export class Service {
   readonly clients: RequestPipeline
-  /** The disk has little room left. Requests that need more of it are refused. */
+  /** Disk space is low, so requests that need more are refused. */
   storageLow = false
   readonly #setup: ServiceSetup
   #leaderRequests: LeaderRequests | undefined
@@ -72,7 +71,7 @@ export class Service {
 
   // --- roles begin and end
 
-  /** This peer leads, and all of its history is committed. */
+  /** This peer is the established leader and has applied its whole log. */
   lead(leader: Leader): void {
     const { self, options, access, outbox, links, history, state, members, random, now } = this.#setup
     invariant(sameZxid(history.applied, history.last), 'a leader applies all of its history before it serves')
@@ -96,7 +95,7 @@ export class Service {
     this.clients.resume(this.#leaderRequests, [], now())
   }
 
-  /** The leader at the other end lets this learner serve. */
+  /** This learner has caught up with the leader at the other end of `link`. */
   follow(link: LinkId): void {
     const { outbox, links, history, now } = this.#setup
     const station = new ForwardStation(outbox, link, links.protocolOf(link), this.clients.attachments.touches)
@@ -111,13 +110,13 @@ export class Service {
     this.clients.attachments.alone(this.#setup.now().monotonic)
   }
 
-  /** Answers the peer that asked, which may be this one. */
+  /** Routes the leader's answers to the requesting peer, which may be this one. */
   #answers(leader: Leader): LeaderAnswers {
     const { self, outbox, now } = this.#setup
     return {
       answer: (to, message) => {
         if (to !== self) {
-          // A learner that has come back over another link asks again once it is active.
+          // A learner that has reconnected resends its requests once it is active.
           const learner = leader.learners.get(to)
           if (learner?.stage === 'active') outbox.send(learner.link, message)
         } else if (message.kind === 'synced') this.clients.stations.synced(message, now())

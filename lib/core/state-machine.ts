@@ -1,8 +1,6 @@
 /**
- * The replicated state of this peer (replica.ts), with what only this peer knows of it: the ages of data, and its
- * marks.
- * Always holds:
- * - It changes only by committed txns, in their order, or is replaced as a whole.
+ * The replicated state machine: the replica (replica.ts), plus local data about it (znode ages and recent digests).
+ * - The state changes only by committed txns in zxid order, or is replaced by a snapshot.
  * - A state that does not match its digest is never served.
  */
 
@@ -28,10 +26,7 @@ export class StateMachine {
   #replica: Replica
   #list: LoggedList | undefined
 
-  /**
-   * Starts with the state from the disk.
-   * @param markEvery see state-marks.ts.
-   */
+  /** @param image the last checkpoint. */
   constructor(image: ReplicaImage, config: EnsembleConfig, markEvery: number, now: number) {
     const replica = whole(image)
     if (replica === undefined) throw new ZooKeeperError('DATA_CORRUPT', NOT_WHOLE)
@@ -42,12 +37,12 @@ export class StateMachine {
     this.marks = new StateMarks(markEvery)
   }
 
-  /** The present replica. A snapshot replaces the object. */
+  /** Installing a snapshot replaces the object. */
   get replica(): Replica {
     return this.#replica
   }
 
-  /** The last member list that is applied. */
+  /** The last applied configuration. */
   get list(): LoggedList | undefined {
     return this.#list
   }
@@ -72,8 +67,8 @@ export class StateMachine {
   }
 
   /**
-   * Every tree that this peer takes over shows its own member list, or else that of the options. No digest covers
-   * `/zookeeper/config`, so its stored text is not trusted.
+   * Rewrites `/zookeeper/config` of a loaded tree from its dynamic configuration, or else from the static one. No
+   * digest covers that znode, so its stored text is not trusted.
    */
   #showConfig(): void {
     this.#list = listIn(this.#replica.tree)

@@ -1,9 +1,3 @@
-/**
- * Looks at the znodes that a txn touches, before and after it, for those who follow the tree.
- * - Nobody looks unless somebody follows. Then a write costs one comparison more.
- * - A path that a multi touches several times is listed once. The txn has the steps.
- */
-
 import { MEMBERS_PATH } from '../model/members/member-list.js'
 import type { Txn } from '../model/messages/txn.js'
 import type { TouchedZnode } from '../model/tree/touched-znode.js'
@@ -13,9 +7,9 @@ import { CONFIG_PATH } from './tree/digest.js'
 
 export type Touching = { -readonly [Field in keyof TouchedZnode]: TouchedZnode[Field] }
 
-/** The touched znodes, in order. Call it before the txn is applied. */
+/** The touched znodes in order, each once, even if a multi touches it repeatedly. */
 export function znodesBefore(txn: Txn, replica: Replica): readonly Touching[] {
-  // Most txns are of this kind. They need no list of paths.
+  // Fast path for the most common txn.
   if (txn.kind === 'setData') return [touching(txn.path, replica)]
   return allBefore(txn, replica)
 }
@@ -28,7 +22,7 @@ function touching(path: string, { tree }: Replica): Touching {
   return { path, before: tree.get(path), after: undefined, numChildren: 0 }
 }
 
-/** Completes them. Call it right after the txn is applied. */
+/** Adds the state after the txn. */
 export function touchedZnodes(touched: readonly Touching[], { tree }: Replica): readonly TouchedZnode[] {
   for (const each of touched) {
     each.after = tree.get(each.path)

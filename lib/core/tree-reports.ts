@@ -1,7 +1,8 @@
 /**
- * Tells the host what txns do to the tree, if it has asked: for feeds, and for the history of znodes.
- * - A feed gets an effect for each txn, before the answer to that txn.
- * - The history gets one effect for the txns of a step, because it listens to every write.
+ * Reports the znodes that each txn changes, with their state before and after, to feeds and to the znode history.
+ * - Runs only while a feed is subscribed or the history is kept. Otherwise a write pays one comparison.
+ * - Feeds get one effect per txn, before the reply to that txn.
+ * - The znode history gets one effect per step, because it records every write.
  */
 import type { Proposal } from '../model/messages/proposal.js'
 import type { Znode } from '../model/tree/znode.js'
@@ -29,7 +30,7 @@ export class TreeReports {
     if (this.#followed || this.#keepsHistory) this.#outbox.put({ kind: 'followed', replaced: true })
   }
 
-  /** Call it before the txn is applied. Undefined if nobody listens. */
+  /** Call it before the txn is applied. Undefined without a feed and without the znode history. */
   before({ txn }: Proposal, replica: Replica): readonly Touching[] | undefined {
     return this.#followed || this.#keepsHistory ? znodesBefore(txn, replica) : undefined
   }

@@ -1,4 +1,4 @@
-/** The votes of one kind, one per voter. A newer vote of a voter replaces the one before (E5). */
+/** A tally with the latest vote of each voter (E5). ZooKeeper: recvset and outofelection in FastLeaderElection. */
 import type { PeerId } from '../../model/ids.js'
 import type { Notification } from '../../model/messages/messages.js'
 import type { Quorum } from '../quorum/quorum.js'
@@ -13,8 +13,8 @@ export class BallotBox {
   }
 
   /**
-   * Ignores votes of peers that are no voters, and votes for such peers, unless the vote says itself who the voters
-   * are. A damaged voter loses its vote (E7).
+   * Ignores votes from and for non-voters, unless the vote carries its own voter sets. The vote of a damaged voter is
+   * removed (E7).
    */
   put(from: PeerId, ballot: Notification): void {
     if (isDamaged(ballot)) this.#ballots.delete(from)

@@ -1,27 +1,25 @@
 /**
- * A voter whose history was damaged (D3, E7). It has kept its epochs but has lost acknowledged entries.
- * - It does not vote. It learns as an observer from an established leader. Its promises and acknowledgements do not
- *   count.
- * - So only whole voters elect a leader. One of them has each entry that the damaged voter had helped to commit.
+ * A damaged voter has kept its epochs but lost log entries that it had acknowledged (D3, E7).
+ * - It does not vote, and its promises and acknowledgements do not count. It syncs as an observer.
+ * - So only intact voters elect a leader. One of them has each entry that the damaged voter helped to commit.
  * - While a majority is damaged, no new leader can be elected.
- * - It is whole again when its disk has, in this order, the committed history and the epoch of an established leader.
+ * - It is repaired once it has persisted the committed log of an established leader, and then that leader's epoch.
  */
 import type { Notification } from '../../model/messages/messages.js'
 
 /**
- * Why a repaired voter may count again: its log has every entry that it was ever counted for.
- * - Of older epochs: the leader's initial history is committed by then and has all that was committed in them. The
- *   quorum behind the leader lets nothing more be committed in them.
- * - Of the same epoch: what the voter was counted for was committed at that moment. The leader sends all that is
- *   committed.
+ * A repaired voter may count again, because its log has every entry for which its acknowledgement ever counted.
+ * - Older epochs: the leader's initial history is committed by then, and contains all that they committed. The quorum
+ *   that follows the leader commits nothing more in them.
+ * - The same epoch: an acknowledgement counts at the moment of the commit, and the leader sends all committed entries.
  *
- * The disk is then like that of a voter that has acknowledged NEWLEADER. The end of the repair is durable only after
- * the history, so a crash before that leaves the voter damaged.
+ * The disk then equals that of a voter that has acknowledged NEWLEADER. The damage flag is cleared only after the log
+ * is durable, so an earlier crash leaves the voter damaged.
  */
 
 /**
- * True when a voter says that it is damaged: 'repairing' without a leader, 'observing' with one. Not for configured
- * observers, which say 'observing' too.
+ * True when a voter announces that it is damaged: as 'repairing' without a leader, as 'observing' with one. Call it for
+ * voters only, since configured observers announce 'observing' too.
  */
 export function isDamaged(voter: Pick<Notification, 'role'> | undefined): boolean {
   return voter?.role === 'repairing' || voter?.role === 'observing'

@@ -1,6 +1,6 @@
 /**
- * How long an election waits before it repeats its notification. The wait doubles with each repeat, up to a maximum.
- * A live link loses nothing, so a repeat helps only with a peer that was not ready to listen.
+ * Exponential back-off for resending the notification. A live link loses no messages, so a resend helps only with a
+ * peer that was not ready for the first one.
  * ZooKeeper: fastleader.minNotificationInterval, maxNotificationInterval.
  */
 export class Patience {
@@ -18,7 +18,7 @@ export class Patience {
     return this.#at
   }
 
-  /** True when it is time to repeat. The next wait is twice as long. */
+  /** True when it is time to resend. Doubles the next wait, up to the maximum. */
   ended(now: number): boolean {
     if (now < this.#at) return false
     this.#waitMs = Math.min(this.#waitMs * 2, this.#maxMs)

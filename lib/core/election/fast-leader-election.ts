@@ -1,10 +1,10 @@
 /**
- * One election, from looking to a decision. Voters exchange votes in rounds and converge on the best one.
+ * One leader election. Voters exchange votes in rounds and converge on the candidate with the most up-to-date log.
  * - The round never decreases. Votes of a lower round are never adopted, and a higher round clears the tally (E2).
- * - A voter's own vote says what its disk holds (E6).
- * - A voter decides only for a candidate that a quorum backs and that it has heard itself (E3, E4).
- * - Which quorum that is depends on the candidate's member list (voting-rules.ts).
- * - A damaged voter only listens (E7). So does one with a fresh disk, except at the first start of all voters (Z29).
+ * - A voter's initial vote describes its durable state (E6).
+ * - A voter decides only for a candidate that a quorum backs and that it has heard from directly (E3, E4).
+ * - The candidate's configuration defines that quorum (voting-rules.ts).
+ * - A damaged voter only listens (E7). So does a voter that has never synced with a leader, except at bootstrap (Z29).
  * ZooKeeper: FastLeaderElection.lookForLeader.
  */
 
@@ -33,11 +33,11 @@ export interface Decision {
   readonly round: number
 }
 
-/** What this voter says of its disk, and whether all voters are at their first start (roles.ts). */
+/** This voter's disk state, and whether the ensemble is bootstrapping. Implemented by candidacy.ts. */
 export interface Standing {
   readonly own: DiskStanding
   isFirstStart(): boolean
-  /** The voters are saving the first start (bootstrap.ts). No election is decided meanwhile. */
+  /** The voters are persisting the bootstrap marker (bootstrap.ts). The election is not decided meanwhile. */
   isFounding?(now: number): boolean
 }
 
@@ -56,15 +56,15 @@ export class FastLeaderElection {
   readonly #ownVote: Vote
   /** Votes of this round, looking or not. */
   readonly #ballots: BallotBox
-  /** Votes of peers that are not looking, of any round. They lead a newcomer to the established leader. */
+  /** Votes of leading and following peers, of any round. A joining peer finds the established leader through them. */
   readonly #established: BallotBox
-  /** Peers whose last notification says that they do not stand, or are fresh. Votes for them are older than that. */
+  /** Peers that last announced that they are not candidates, or have never synced. Votes for them are stale. */
   readonly #withdrawn = new Set<PeerId>()
   readonly #fresh = new Set<PeerId>()
   readonly #patience: Patience
   #round: number
   #vote: Vote
-  /** When the wait for a better vote ends; undefined while no quorum backs the present one. */
+  /** When the wait for a better vote ends. Undefined while no quorum backs the current vote. */
   #finalizeAt: number | undefined
 
   constructor(
@@ -75,9 +75,9 @@ export class FastLeaderElection {
       options: ProtocolOptions
       repairing?: boolean
       standing?: Standing
-      /** What this peer knows of former member lists. */
+      /** The former voter sets that this peer knows (quorum/list-change.ts). */
       lists?: () => FormerLists | undefined
-      /** A member list is committed, so a candidate whose log has none cannot win. */
+      /** A configuration is committed, so a candidate whose log has none cannot win. */
       listCommitted?: boolean
     },
     ownVote: Vote,
@@ -99,7 +99,7 @@ export class FastLeaderElection {
     this.#patience = new Patience(setup.options.notificationMinMs, setup.options.notificationMaxMs, now)
   }
 
-  /** Can change during an election, when the last voter of a first start is heard. */
+  /** Whether this peer's vote counts. Can change during an election, when the last voter joins a bootstrap. */
   get #votes(): boolean {
     return this.#rules.takesPart(this.#self, this.#vote) && !this.#repairing && this.#counts(this.#standing.own)
   }
@@ -108,13 +108,11 @@ export class FastLeaderElection {
     return this.#round
   }
 
-  /** Begins the election with the first notification. */
   start(now: number): Decision | undefined {
     this.#announce()
     return this.#decide(now)
   }
 
-  /** What this peer says of itself at this moment. */
   notification(): Notification {
     const role = this.#repairing ? 'repairing' : 'looking'
     const lists = this.#vote.electorates ? undefined : this.#lists()
@@ -130,7 +128,7 @@ export class FastLeaderElection {
     if (!this.#rules.takesPart(from, heard) || heard.role === 'repairing') {
       this.#ballots.remove(from)
       this.#established.remove(from)
-      // An observer or a voter under repair asks for a leader. A voter answers, but does not count its vote (E5, E7).
+      // An observer or a damaged voter is looking for the leader. A voter replies, but does not count the vote (E5, E7).
       if (this.#votes && (heard.role === 'looking' || heard.role === 'repairing')) {
         this.#port.reply(from, this.notification())
       }
@@ -140,19 +138,19 @@ export class FastLeaderElection {
     return heard.role === 'looking' ? this.#onLooking(from, heard, now) : this.#onSettled(from, heard, now)
   }
 
-  /** A new link: the other side has not heard this vote. */
+  /** Sends the current vote over the new link. */
   onLinked(peer: PeerId, now: number): Decision | undefined {
     this.#port.reply(peer, this.notification())
     return this.#decide(now)
   }
 
-  /** There is one voter fewer to wait for. Its vote in this round stands. */
+  /** The election stops waiting for this peer. Its vote in this round remains valid. */
   onUnlinked(peer: PeerId, now: number): Decision | undefined {
     this.#established.remove(peer)
     return this.#decide(now)
   }
 
-  /** This voter's standing has changed. */
+  /** This voter's disk state has changed. */
   onStanding(now: number): Decision | undefined {
     this.#announce()
     return this.#decide(now)
@@ -166,10 +164,7 @@ export class FastLeaderElection {
     return this.#decide(now)
   }
 
-  /**
-   * True when a quorum backs a candidate that will not lead in this round. This peer has no link to it, or it is under
-   * repair, or it has no history yet.
-   */
+  /** True when a quorum backs a candidate that cannot lead in this round: it is unreachable, damaged or unsynced. */
   #isAbsent(): boolean {
     const { leader } = this.#vote
     if (leader === this.#self || (this.#candidateHeard() && !this.#isStranded())) return false
@@ -178,7 +173,7 @@ export class FastLeaderElection {
     return [this.#vote, this.#ownVote].some(vote => this.#rules.quorumFor(vote).isQuorum(this.#backers()))
   }
 
-  /** The candidate has gone, and its voters are not there. The voters of another candidate may be. */
+  /** The candidate's voter sets have no quorum of backers. Those of another candidate may have one. */
   #isStranded(): boolean {
     return this.#vote.electorates !== undefined && !this.#rules.quorumFor(this.#vote).isQuorum(this.#backers())
   }
@@ -197,12 +192,11 @@ export class FastLeaderElection {
   #onLooking(from: PeerId, heard: Notification, now: number): Decision | undefined {
     this.#established.remove(from)
     if (heard.round < this.#round) {
-      // Only a voter answers, because only its round matters. A peer without a vote would get an answer to its answer,
-      // without end.
+      // Only voters reply to a stale round. Two non-voters would reply to each other's replies forever.
       if (this.#votes) this.#port.reply(from, this.notification())
       return undefined
     }
-    // This peer knows best what it has. Another peer's vote for it may be older than the loss of its disk.
+    // Never adopt another peer's vote for this peer: it may describe a disk that this peer has lost since.
     const mayAdopt = heard.leader !== this.#self && this.#rules.canWin(heard)
     if (heard.round > this.#round) {
       this.#round = heard.round
@@ -228,8 +222,7 @@ export class FastLeaderElection {
     const said = this.#established.get(heard.leader)
     const leads = heard.leader !== this.#self && said?.role === 'leading' && this.#rules.canWin(said)
     if (leads && this.#rules.quorumFor(said).isQuorum(backers)) {
-      // Their round may be older, but the round of this peer never decreases (E2). To join, leader and epoch count, not
-      // the round.
+      // Leader and epoch identify an established ensemble. Its round may be older, and ours never decreases (E2).
       this.#round = Math.max(this.#round, heard.round)
       this.#vote = voteOf(heard)
       return { vote: this.#vote, round: this.#round }
@@ -238,8 +231,8 @@ export class FastLeaderElection {
   }
 
   /**
-   * A voter never backs a candidate that is worse than itself. But this peer may have adopted such a vote while it only
-   * listened, until the last voter of a first start was heard. With that vote the voters would wait for each other.
+   * A voter never backs a candidate that is worse than itself. This peer may have adopted such a vote while it only
+   * listened, before the last voter joined the bootstrap. Keeping that vote would deadlock the election.
    */
   #stand(): void {
     if (!this.#votes || !isBetter(this.#ownVote, this.#vote)) return
@@ -274,7 +267,7 @@ export class FastLeaderElection {
     return backers
   }
 
-  /** The candidate is this peer, or has said in this round that it votes for itself or leads (E3). */
+  /** The candidate is this peer, or has announced in this round that it votes for itself or leads (E3). */
   #candidateHeard(): boolean {
     const { leader } = this.#vote
     if (leader === this.#self) return this.#votes

@@ -1,19 +1,19 @@
 /**
- * Decides whether this is the first start of an ensemble, when no voter has a leader's history yet (Z29).
- * - A `fresh` voter has never taken a leader's history. Its disk is new or wiped, so earlier promises may be lost.
- * - So it does not count, except at a first start: every voter was heard, and none of them has anything.
- * - An operator may declare one voter the `origin`: the ensemble starts again with its data. Then all voters must be
- *   fresh, but they may hold data from an earlier attempt. Two origins contradict each other.
+ * Detects the bootstrap of an ensemble: its first start, when no voter has synced with a leader yet (Z29).
+ * - An unsynced voter (`fresh` in its notification) has a new or wiped disk, so it may have lost earlier promises.
+ * - Its vote therefore counts only at bootstrap: when every voter is reachable and has an empty log (`blank`).
+ * - An operator may declare one voter the `origin`, to restart the ensemble from its data. All voters must then be
+ *   unsynced, but may hold data from an earlier attempt. Two origins block the bootstrap.
  */
 import type { PeerId } from '../../model/ids.js'
 import type { Notification } from '../../model/messages/messages.js'
 import type { FirstStartWait } from '../peer-status.js'
 import { isDamaged } from './damaged-voter.js'
 
-/** What a voter says of its disk. */
+/** The disk state that a voter announces. */
 export type DiskStanding = Pick<Notification, 'fresh' | 'blank' | 'origin' | 'promised'>
 
-/** All possible values, made once: a peer is asked for its standing in every step. */
+/** All combinations, allocated once, because every step reads the disk state. */
 const STANDINGS: readonly DiskStanding[] = Array.from({ length: 8 }, (_, said) => ({
   ...(said & 1 ? { fresh: true } : {}),
   ...(said & 2 ? { blank: true } : {}),
@@ -27,8 +27,8 @@ export function standingOf(fresh: boolean, blank: boolean, origin: boolean): Dis
 type Said = Pick<Notification, 'role' | 'fresh' | 'blank' | 'origin'>
 
 /**
- * A restarted voter hears the others over new links, so everything in `said` is newer than the loss of its disk. If a
- * commit needed the lost disk, another voter still has it and says so.
+ * A restarted voter hears from the others over new links, so their notifications are newer than the loss of its disk.
+ * If a commit counted the lost disk, another voter still has the entry and reports a non-empty log.
  *
  * @param voters in ascending order.
  * @param said the last notification of each voter, this peer included.
@@ -53,7 +53,7 @@ export function isFirstStart({ unheard, holding, origins }: FirstStartWait): boo
   return unheard.length + holding.length === 0 && origins.length < 2
 }
 
-/** The message for the operator of a voter with a fresh disk. */
+/** The log line of an unsynced voter whose vote does not count. */
 export function describeWait(self: PeerId, { unheard, holding, origins }: FirstStartWait): string {
   if (origins.length > 1)
     return `${named(origins)} were declared the origin of the ensemble, and only one member can be: decide whose data it is to have`
@@ -68,8 +68,8 @@ function named(ids: readonly PeerId[]): string {
 }
 
 /**
- * A voter that is looking may have adopted an epoch: with an empty log, its earlier attempt failed before anything was
- * committed. A voter that follows or leads may have committed something since it said this, unless its disk is fresh.
+ * A looking voter with an empty log may have adopted an epoch in an attempt that failed before the first commit. A
+ * voter that follows or leads may have committed entries since its notification, unless it is unsynced.
  */
 function hasNothing({ role, fresh, blank }: Said): boolean {
   return blank === true && (role === 'looking' || fresh === true)

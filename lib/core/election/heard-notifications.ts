@@ -1,7 +1,7 @@
 /**
- * The last notification of each linked member, and what the voters among them say of their disks: which are damaged
- * (E7), which are fresh, and what a first start waits for (Z29). The standings always match the present notifications.
- * They are cached, because every step asks and they seldom change.
+ * The last notification of each linked member, and the voter states derived from them: which voters are damaged (E7),
+ * which have never synced, and what blocks the bootstrap (Z29). The derived states are cached, because every step reads
+ * them and they seldom change.
  */
 import type { PeerId } from '../../model/ids.js'
 import type { Notification } from '../../model/messages/messages.js'
@@ -13,7 +13,7 @@ import { type DiskStanding, waitsForFirstStart } from './first-start.js'
 export interface VoterStandings {
   /** They count in no quorum. */
   readonly damaged: readonly PeerId[]
-  /** They have never taken a leader's history. */
+  /** They have never synced with a leader. */
   readonly fresh: readonly PeerId[]
   readonly firstStart: FirstStartWait
 }
@@ -23,7 +23,7 @@ export class HeardNotifications {
   #voters: ReadonlySet<PeerId>
   readonly #words = new Map<PeerId, Notification>()
   #kept: VoterStandings | undefined
-  /** What this peer said of itself when `#kept` was computed. */
+  /** This peer's own disk state when the cache was filled. */
   #keptFor: DiskStanding = {}
   #keptForDamaged = false
 
@@ -46,7 +46,6 @@ export class HeardNotifications {
     if (this.#words.delete(peer)) this.#kept = undefined
   }
 
-  /** The last notification of one linked member. */
   get(peer: PeerId): Notification | undefined {
     return this.#words.get(peer)
   }

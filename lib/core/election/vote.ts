@@ -1,6 +1,6 @@
 /**
- * A vote names the peer that should lead, and the end of that peer's history. The order of votes is total, and all
- * peers use it (E1): the later epoch wins, then the longer log, then the larger id. ZooKeeper: totalOrderPredicate.
+ * A vote names a candidate and the end of its log. All peers use the same total order on votes (E1): the later epoch
+ * wins, then the higher zxid, then the larger id. ZooKeeper: totalOrderPredicate.
  */
 
 import type { PeerId } from '../../model/ids.js'
@@ -13,8 +13,9 @@ export interface Vote {
   /** The candidate's current epoch. */
   readonly epoch: number
   /**
-   * The candidate needs a quorum in each, by the last member list in its log. So a peer can vote without knowing that
-   * list. Absent if that log has none. Empty if the peer does not stand: it only says how far its history goes.
+   * The voter sets of the last configuration in the candidate's log. It needs a quorum in each, and a peer can vote
+   * without knowing that configuration. Absent if the log has none. Empty if the peer is not a candidate and only
+   * reports the end of its log.
    */
   readonly electorates?: readonly Electorate[]
 }

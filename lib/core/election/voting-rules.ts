@@ -1,8 +1,8 @@
 /**
- * Whose votes a candidate needs. The candidate's member list decides, not the voter's.
- * - If its log has a list, the vote names the electorates (quorum/member-lists.ts).
- * - Otherwise it has the same options as this peer. After a change by hand it also needs a quorum of the former voters
- *   (quorum/list-change.ts).
+ * Which votes a candidate needs. The candidate's configuration decides, not the voter's.
+ * - If its log contains a configuration, the vote carries the voter sets (quorum/member-lists.ts).
+ * - Otherwise it has the same static configuration as this peer. After an offline change it also needs a quorum of the
+ *   former voters (quorum/list-change.ts).
  */
 
 import type { PeerId } from '../../model/ids.js'
@@ -25,7 +25,7 @@ export class VotingRules {
     return electorates === undefined ? this.#byOptions : quorumInEach(electorates)
   }
 
-  /** Former lists in which the candidate also needs a quorum. Of two records of one epoch, the shorter is the later. */
+  /** Former voter sets in which the candidate also needs a quorum. Of two records of an epoch, the shorter is newer. */
   formerFor({ epoch, electorates }: Vote, records: readonly (FormerLists | undefined)[]): readonly Electorate[] {
     if (electorates !== undefined) return []
     let former: readonly Electorate[] | undefined
@@ -35,12 +35,12 @@ export class VotingRules {
     return former ?? []
   }
 
-  /** Where the log has the list, every peer takes part: it may have become a voter without knowing it. */
+  /** With a dynamic configuration every peer takes part: it may have become a voter without knowing it. */
   takesPart(peer: PeerId, { electorates }: Vote): boolean {
     return electorates !== undefined || this.#byOptions.voters.has(peer)
   }
 
-  /** Once a list is committed, a log without one is outdated. */
+  /** Once a configuration is committed, a log without one is out of date. */
   canWin(vote: Vote): boolean {
     return vote.electorates === undefined ? !this.#listCommitted : hasCandidate(vote)
   }

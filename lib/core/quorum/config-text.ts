@@ -1,6 +1,6 @@
 /**
  * The text of `/zookeeper/config` in ZooKeeper's format: one line per member, the version last.
- * A peer without other members has no configuration, unless the log has its list.
+ * The text is empty for a standalone peer, unless its log contains a configuration.
  * ZooKeeper: QuorumVerifier.toString.
  */
 import type { EnsembleConfig } from '../../model/members/ensemble-config.js'

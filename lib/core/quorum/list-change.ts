@@ -1,9 +1,9 @@
 /**
- * A member list that was changed while the members were stopped needs a quorum of the former list and of the new one.
- * So the next leader knows everything that was committed before (Z32). Raft calls this joint consensus.
- * - Each voter stores, with its current epoch, the electorates that this epoch rests on (`Epochs.electorates`).
- * - A candidate needs a quorum in each of them, until an epoch is established with the present list.
- * - If two voters have different records for one epoch, the shorter record is the later one.
+ * An offline change of the static configuration needs a quorum of the former voters and of the new ones. So the next
+ * leader has everything that was committed before (Z32). Raft calls this joint consensus.
+ * - Each voter stores, with its current epoch, the voter sets of that epoch (`Epochs.electorates`).
+ * - A candidate needs a quorum in each of them, until an epoch is established with the new configuration.
+ * - If two voters have different records for one epoch, the shorter record is the newer one.
  */
 
 import type { PeerId } from '../../model/ids.js'
@@ -12,14 +12,14 @@ import type { ListChangeWait } from '../peer-status.js'
 import type { Quorum } from './quorum.js'
 import { quorumAmong } from './quorum-of.js'
 
-/** True when `ids` have a quorum in each electorate. `ids` is read once. */
+/** True when `ids` have a quorum in each voter set. `ids` is iterated once. */
 export function isQuorumInEach(electorates: readonly Electorate[], ids: Iterable<PeerId>): boolean {
   if (electorates.length === 0) return true
   const distinct = new Set(ids)
   return electorates.every(each => quorumAmong(each).isQuorum(distinct))
 }
 
-/** The quorum system of a leader: the present list and, until that is in effect, each former list. */
+/** A leader's quorum system: the current voter set and, until that is in effect, each former one. */
 export function jointQuorum(present: Quorum, former: () => readonly Electorate[]): Quorum {
   return {
     voters: present.voters,
@@ -33,9 +33,8 @@ export function jointQuorum(present: Quorum, former: () => readonly Electorate[]
 }
 
 /**
- * What a changed member list waits for, as far as this peer knows. Undefined when it waits for nothing.
- *
- * @param heard voters of the present list that are linked, this peer included.
+ * What blocks a changed static configuration, as far as this peer knows. Undefined when nothing does.
+ * @param heard the current voters that are linked, this peer included.
  */
 export function waitsForFormer(
   former: readonly Electorate[],

@@ -1,13 +1,9 @@
-/**
- * The ordinary quorum system: more than half of the voters.
- * No voters, no quorum: an empty ensemble decides nothing.
- * ZooKeeper: QuorumMaj (acks > voters / 2).
- */
 import type { PeerId } from '../../model/ids.js'
 import type { Quorum } from './quorum.js'
 
 /**
- * @param voters copied: a later change of the argument changes nothing.
+ * More than half of the voters. Without voters there is no quorum. ZooKeeper: QuorumMaj.
+ * @param voters is copied.
  * @example majority([1, 2, 3] as PeerId[]).isQuorum([1, 3] as PeerId[]) // true
  */
 export function majority(voters: Iterable<PeerId>): Quorum {
@@ -16,7 +12,7 @@ export function majority(voters: Iterable<PeerId>): Quorum {
   return {
     voters: members,
     isQuorum(ids) {
-      // Only a Set is sure not to name a voter twice.
+      // Any other iterable may name a voter twice.
       const distinct = ids instanceof Set ? (ids as ReadonlySet<PeerId>) : new Set(ids)
       let present = 0
       for (const id of distinct) if (members.has(id)) present += 1

@@ -1,10 +1,9 @@
 /**
- * Which member list is in force at this peer (Z28).
- * - It is the last list in the log, committed or not. Without one it is the list of the options.
- * - A change of voters is two txns. Under the first, every decision needs a quorum of the old and of the new voters.
- *   The second names the new ones alone. It is proposed when the first is committed.
- * - So the quorums of successive lists meet, and a peer with an outdated list meets a voter that knows more.
- * Raft calls this joint consensus.
+ * The active configuration (member list) of this peer (Z28). Reconfiguration uses Raft's joint consensus.
+ * - The last configuration in the log is active, committed or not. Without one, the static one of the options is.
+ * - A change of voters takes two txns. The first is the joint configuration: every decision needs a quorum of the old
+ *   and of the new voters. The second has only the new voters, and is proposed when the first is committed.
+ * - So the quorums of successive configurations intersect, and a peer with a stale one meets a voter with a newer log.
  */
 
 import type { PeerId } from '../../model/ids.js'
@@ -21,13 +20,13 @@ export interface ListSource {
 }
 
 export class MemberLists {
-  /** The list of the options. Its version is zero. */
+  /** The static configuration, from the options. Its version is zero. */
   readonly configured: EnsembleConfig
   readonly #source: ListSource
   #heardOfCommit: boolean
   #kept: { readonly list: LoggedList; readonly quorum: Quorum } | undefined
 
-  /** @param config with a version, it is a committed list that the host has heard of. */
+  /** @param config a version other than zero means that the host knows of a committed configuration. */
   constructor(config: EnsembleConfig, source: ListSource) {
     this.configured = { version: ZERO, members: config.members }
     this.#source = source
@@ -44,14 +43,14 @@ export class MemberLists {
     return this.#source.applied() ?? this.configured
   }
 
-  /** Of the list in force. It is the same object until that changes. */
+  /** The quorum system of the active configuration. It is the same object until that changes. */
   get quorum(): Quorum {
     const list = this.inForce
     if (this.#kept?.list !== list) this.#kept = { list, quorum: quorumInEach(electoratesOf(list)) }
     return this.#kept.quorum
   }
 
-  /** Some list is committed. No peer whose log lacks one can lead any more. */
+  /** Some configuration is committed, so a peer whose log has none can never lead. */
   get isCommitted(): boolean {
     return this.#heardOfCommit || this.#source.applied() !== undefined
   }
@@ -59,14 +58,14 @@ export class MemberLists {
     this.#heardOfCommit = true
   }
 
-  /** The list of the options is in force, as far as this peer knows. */
+  /** The static configuration is active, as far as this peer knows. */
   get isFixed(): boolean {
     return !this.#heardOfCommit && this.logged === undefined
   }
 
   /**
-   * Whether a peer with this log stands for election. A removed voter does until it knows that its removal is
-   * committed. The others may still need its vote, which it gives to no shorter log.
+   * Whether a peer with this log is a candidate. A removed voter is one until it knows that its removal is committed.
+   * The others may still need its vote, which it does not give to a shorter log.
    */
   mayLead(peer: PeerId): boolean {
     const lists = [this.#source.applied() ?? [], this.#source.unapplied()].flat()
@@ -74,7 +73,7 @@ export class MemberLists {
   }
 }
 
-/** A decision under this list needs a quorum in each of them. */
+/** The voter sets of a configuration: two if it is joint. A decision needs a quorum in each. */
 export function electoratesOf({ members, former }: LoggedList): readonly Electorate[] {
   return (former === undefined ? [members] : [former, members]).map(each => electorateOf({ members: each }))
 }

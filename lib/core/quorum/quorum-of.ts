@@ -1,4 +1,3 @@
-/** The quorum system that a member list asks for: majority, or weighted where a member has a weight or a group. */
 import { type Electorate, type EnsembleConfig, electorateOf } from '../../model/members/ensemble-config.js'
 import { majority } from './majority.js'
 import type { Quorum } from './quorum.js'
@@ -14,7 +13,7 @@ export function quorumAmong(voters: Electorate): Quorum {
   return weighted(voters.map(({ id, weight = 1, group = 1 }) => ({ id, weight, group })))
 }
 
-/** A quorum of this system is one in each electorate. Without electorates there is none. */
+/** The joint quorum system: it needs a quorum in each voter set. Without voter sets there is no quorum. */
 export function quorumInEach(electorates: readonly Electorate[]): Quorum {
   if (electorates.length < 2) return quorumAmong(electorates[0] ?? [])
   const systems = electorates.map(quorumAmong)

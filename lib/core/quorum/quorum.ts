@@ -1,9 +1,8 @@
 /**
- * Says when enough voters agree. Election, discovery, synchronisation, broadcast and sync all ask this one question.
- * Always holds:
- * - Any two quorums of one system share a voter.
+ * Quorum systems: a plain majority, or a weighted one if any member has a weight or a group. Election, discovery,
+ * synchronisation, broadcast and sync all use the same interface.
+ * - Any two quorums of one system intersect.
  * - Ids of non-voters, and repeated ids, change no answer (E5).
- * Implementations: majority.ts, weighted.ts; quorum-of.ts chooses. Used directly and through committed-by.ts.
  */
 import type { PeerId } from '../../model/ids.js'
 

@@ -1,12 +1,3 @@
-/**
- * Voters with weights, in groups. A quorum has more than half of the weight in each of more than half of the groups. If
- * each group is a place, the ensemble survives the loss of one place.
- * Always holds:
- * - Any two quorums share a voter: they share a group, and each has more than half of its weight.
- * - No voter has weight 0: such a member is no voter (model/members/ensemble-config.ts).
- * - Without voters there is no quorum.
- * ZooKeeper: QuorumHierarchical.
- */
 import type { PeerId } from '../../model/ids.js'
 import type { Quorum } from './quorum.js'
 
@@ -18,7 +9,11 @@ export interface WeightedVoter {
 }
 
 /**
- * @param members copied: a later change of the argument changes nothing.
+ * More than half of the weight in each of more than half of the groups. With one group per site, the ensemble survives
+ * the loss of a site. ZooKeeper: QuorumHierarchical.
+ * - Any two quorums intersect: they share a group, and each has more than half of its weight.
+ * - A member with weight 0 is not a voter (model/members/ensemble-config.ts). Without voters there is no quorum.
+ * @param members is copied.
  * @example weighted([{ id: 1, group: 1, weight: 2 }, { id: 2, group: 1, weight: 1 }]).isQuorum([1]) // true
  */
 export function weighted(members: Iterable<WeightedVoter>): Quorum {

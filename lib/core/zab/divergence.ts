@@ -1,9 +1,9 @@
 /**
- * The leader compares the state of each learner with its own (Z31). A peer with a wrong state serves no clients.
- * - A learner that differs stops serving at once. It still logs and acknowledges: its log has its own checksums.
- * - Its state is judged wrong when a quorum agrees with the leader, and more voters agree than differ.
+ * The leader compares each learner's state digest with its own (Z31). A peer that has diverged serves no clients.
+ * - A learner whose digest differs stops serving at once. It still logs and acknowledges: logs have their own checksums.
+ * - The learner is quarantined (`setAside`) when a quorum agrees with the leader, and more voters agree than differ.
  * - It gets a snapshot (leader-synchronization.ts) once the others form a quorum without it. Until then its log counts.
- * - A leader from which more voters differ than agree steps down. It needs a snapshot itself.
+ * - If more voters differ from the leader than agree, the leader steps down and needs a snapshot itself.
  * etcd's corruption check has the same purpose.
  */
 
@@ -21,13 +21,13 @@ export class Divergence {
   }
 
   /**
-   * A learner reports its last mark. A mark that this leader has dropped or not reached yet is ignored. The digest of
-   * an earlier release does not cover the znodes below `/zookeeper/`. The rest is compared.
+   * Compares the digest in a learner's pong. Ignores a zxid that this leader has not reached or has no digest for. The
+   * digest of an earlier release omits the znodes below `/zookeeper/`, so only the rest is compared.
    */
   onMark(learner: LearnerProgress, mark: StateMark): void {
     const { marks, established } = this.#leadership
     const own = marks.at(mark.zxid)
-    // A learner that is set aside is known to be wrong: there is nothing more to learn.
+    // A quarantined learner is already known to be wrong.
     if (!established || own === undefined || learner.stage !== 'active' || learner.setAside) return
     if (sameDigest(own, mark.digest)) {
       learner.agreedAt = mark.zxid
@@ -43,7 +43,7 @@ export class Divergence {
     this.#judge()
   }
 
-  /** Drops learners that are set aside as soon as a quorum can do without them. They come back for a snapshot. */
+  /** Disconnects quarantined learners as soon as the quorum can spare them. They reconnect and get a snapshot. */
   tick(): void {
     for (const learner of this.#leadership.learners.values()) {
       if (learner.setAside && learner.stage === 'active' && this.canSpare(learner))
@@ -51,7 +51,7 @@ export class Divergence {
     }
   }
 
-  /** Whether a quorum holds the leader's history without this learner and without the others that are set aside. */
+  /** Whether a quorum is synced without this learner and without the quarantined ones. */
   canSpare(learner: LearnerProgress): boolean {
     const { quorum, self, learners } = this.#leadership
     const others = [...learners.values()].filter(
@@ -61,10 +61,10 @@ export class Divergence {
   }
 
   /**
-   * Decides whose state is wrong.
-   * - Voters count by head. A weight says how much a member's log is needed, not how reliable its memory is.
-   * - Setting a voter aside must still leave a quorum, by weight.
-   * - An agreement counts only from the disputed mark on. A voter that agreed earlier may differ since.
+   * Decides which side has diverged.
+   * - Each voter counts once. Weights say how much a member's log is needed, not how reliable its memory is.
+   * - Quarantining a voter must still leave a quorum, by weight.
+   * - A matching digest counts only at or after the disputed zxid. A voter that agreed earlier may have diverged since.
    * - One against one decides nothing. Only the leader serves until a third voter reports.
    */
   #judge(): void {

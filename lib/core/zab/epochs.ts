@@ -1,10 +1,10 @@
 /**
- * The two epochs of a peer: accepted (promised to a leader) and current (the epoch whose history it has taken).
- * Always holds:
- * - They never decrease.
+ * A peer's two persistent epochs: `accepted`, the last it has promised to a leader, and `current`, the last in which it
+ * has synced with a leader. ZooKeeper: acceptedEpoch and currentEpoch.
+ * - Neither ever decreases.
  * - current ≤ accepted at every moment, on disk too: both are saved together (Z3, ZOOKEEPER-2307).
- * - A promise counts only when the save is durable. The role that asked waits for its operation number.
- * - The electorates that the current epoch rests on are saved with it (quorum/list-change.ts).
+ * - A promise counts only once it is durable. The caller waits for the operation number that it gets back.
+ * - The voter sets of the current epoch are saved with it (quorum/list-change.ts).
  */
 
 import type { OperationNumber } from '../../model/ids.js'
@@ -19,12 +19,12 @@ export class EpochKeeper {
   readonly #port: ZabPort
   readonly #present: Electorate
   #epochs: Epochs
-  /** Undefined when the store has no lists: an earlier release wrote none, or a damaged disk has lost them. */
+  /** Undefined when the store has no voter sets: an earlier release wrote none, or a damaged disk has lost them. */
   #former: readonly Electorate[] | undefined
   #repairEnds: OperationNumber | undefined
   #founding: OperationNumber | undefined
 
-  /** @param present the voters of this peer's member list. */
+  /** @param present the voter set of this peer's static configuration. */
   constructor(port: ZabPort, epochs: Epochs, present: Electorate) {
     this.#port = port
     this.#present = present
@@ -44,20 +44,18 @@ export class EpochKeeper {
     return this.#epochs.origin === true
   }
 
-  /**
-   * The disk has neither a leader's history nor the mark of the first start. An earlier disk may have been lost (Z29).
-   */
+  /** This peer has never synced with a leader and has no bootstrap marker. It may have lost an earlier disk (Z29). */
   get fresh(): boolean {
     const { current, electorates } = this.#epochs
     return current === 0 && (electorates === undefined || this.#founding !== undefined)
   }
-  /** Fresh, and the mark of the first start is not being saved. */
+  /** This peer is unsynced, and no bootstrap marker is being written. */
   get mayFound(): boolean {
     return this.fresh && this.#founding === undefined
   }
 
   /**
-   * Saves the mark of the first start (election/bootstrap.ts).
+   * Writes the bootstrap marker (election/bootstrap.ts).
    * @param epoch saved as the accepted epoch, unless a higher one is accepted.
    */
   found(epoch: number): void {
@@ -65,30 +63,30 @@ export class EpochKeeper {
     this.#founding = this.#save({ accepted, current: 0, electorates: [this.#present] })
   }
 
-  /** True when the mark of the first start is durable with this operation. */
+  /** True when this operation has made the bootstrap marker durable. */
   founded(op: OperationNumber): boolean {
     if (op !== this.#founding) return false
     this.#founding = undefined
     return true
   }
 
-  /** Former member lists. A leader needs a quorum in each of them, besides one in the present list. */
+  /** Former voter sets. A leader needs a quorum in each of them, and in the current one. */
   get former(): readonly Electorate[] {
     return this.#former ?? NONE
   }
 
-  /** What this peer tells other voters about former lists. Undefined when it knows nothing. */
+  /** The former voter sets as announced to other voters. Undefined when they are unknown. */
   get lists(): FormerLists | undefined {
     return this.#former === undefined ? undefined : { epoch: this.current, electorates: this.#former }
   }
 
-  /** Another voter may have a later record of the same epoch: the shorter one. It is stored with the next epoch. */
+  /** Adopts another voter's record of the same epoch if it is shorter, and so newer. Saved with the next epoch. */
   hear({ epoch, electorates }: FormerLists): void {
     if (epoch !== this.current) return
     if (this.#former === undefined || electorates.length < this.#former.length) this.#former = electorates
   }
 
-  /** The repair of a damaged disk ends when this operation completes, even if the role that asked for it has ended. */
+  /** The repair of a damaged log ends when this operation completes, even if the role that started it has ended. */
   get repairEnds(): OperationNumber | undefined {
     return this.#repairEnds
   }
@@ -99,8 +97,9 @@ export class EpochKeeper {
   }
 
   /**
-   * @param former the former lists, as the leader of this epoch knows them.
-   * @param endsRepair the leader's history is on the disk, so this save ends the repair of a damaged peer.
+   * Makes the accepted epoch the current one.
+   * @param former the former voter sets, as the leader of this epoch knows them.
+   * @param endsRepair the leader's log is durable here, so this save ends the repair of a damaged peer.
    */
   adopt(epoch: number, former: readonly Electorate[], endsRepair = false): OperationNumber {
     invariant(
@@ -113,7 +112,7 @@ export class EpochKeeper {
     return op
   }
 
-  /** The current epoch is established: the present list is in effect. */
+  /** The current epoch is established, so the former voter sets are no longer needed. */
   settle(): void {
     if (this.former.length === 0) return
     this.#former = []

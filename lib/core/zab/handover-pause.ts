@@ -1,9 +1,9 @@
 /**
- * After a leader has handed over because its log was slow, it does not stand for election for a while.
- * - A peer hands over for this reason at most once in a pause. Each pause is twice as long as the one before, up to an
- *   hour. So leadership does not wander, even when one disk after the other is slow.
- * - During the pause the peer votes below all others.
- * - If no other peer comes to lead, it stands again: it may be the only one that can.
+ * The back-off after a leader has stepped down because its log was slow.
+ * - A peer steps down for this reason at most once per pause. Each pause is twice as long as the last, up to an hour.
+ *   So leadership does not flap, even when one disk after the other is slow.
+ * - During the pause the peer is ineligible: its vote loses to all others.
+ * - If no other peer becomes leader, it is eligible again, since it may be the only one that can lead.
  */
 
 /** In ticks: a minute with the default of 2 s, up to an hour. */
@@ -40,7 +40,7 @@ export class HandoverPause {
     this.#needed = true
   }
 
-  /** A leader was established. Only an earlier attempt to join had failed. */
+  /** A leader was established, so an earlier failure to join one does not matter. */
   somebodyLed(): void {
     this.#needed = false
   }

@@ -1,10 +1,10 @@
 /**
- * A leader with a slow log hands over when the logs of a quorum of the others are fast. It finishes the proposals under
- * way, leaves new requests to the next leader, steps down and stands aside (handover-pause.ts).
- * - The others must be many times faster. So a leader never hands over when all disks are slow.
+ * Leadership transfer. A leader whose log is slower than a quorum of the others finishes the proposals in flight,
+ * leaves new requests to the next leader, steps down and stays ineligible for a while (handover-pause.ts).
+ * - The others must be several times faster, so a leader never hands over when all disks are slow.
  * - It steps down when a quorum of the others has its whole log, or after one tick.
- * - A leader that is no longer a voter hands over too, when the others have the end of that change (Z28).
- * - Safety does not depend on it: an election is safe whichever peer stands.
+ * - A leader that a reconfig has removed from the voters also hands over, once the others have that change (Z28).
+ * - Safety does not depend on any of this: an election is safe with any set of candidates.
  */
 import { sameZxid } from '../../model/zxid.js'
 import type { HandoverPause } from './handover-pause.js'
@@ -32,9 +32,7 @@ export class Handover {
     this.#race = new LogRace(leadership, options.tickMs)
   }
 
-  /**
-   * True when all proposals are committed and each active voter has acknowledged them. A closing leader waits for this.
-   */
+  /** True when all proposals are committed and acknowledged by every active voter. A closing leader waits for this. */
   get everybodyHasAll(): boolean {
     const { history, learners, quorum } = this.#leadership
     if (!sameZxid(history.committed, history.last)) return false
@@ -54,7 +52,7 @@ export class Handover {
     if (!this.#pause.lasts(now)) this.#consider(now)
   }
 
-  /** It first applies its removal. Otherwise it would stand for election again. */
+  /** A removed leader first applies its removal. Otherwise it would be a candidate again. */
   #retire(now: number): void {
     const { history } = this.#leadership
     this.#retireBy ??= now + this.#tickMs

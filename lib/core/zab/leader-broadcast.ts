@@ -1,8 +1,7 @@
 /**
- * The leader's third phase: give each txn the next zxid, send it to the voters, and commit it once a quorum has it.
- * Always holds:
+ * Broadcast: the leader gives each txn the next zxid, proposes it, and commits it once a quorum has acknowledged it.
  * - Commits are in zxid order. Every proposal in flight is later than the last commit.
- * - The leader counts its own vote for a proposal only when its own log is durable, as for every voter (Z15, Z17).
+ * - The leader counts its own acknowledgement only once its log is durable, as for every voter (Z15, Z17).
  * - Nothing is committed before the leadership is established.
  * Zab paper, phase 3.
  */
@@ -23,7 +22,7 @@ export class LeaderBroadcast {
     this.#leadership = leadership
   }
 
-  /** A quorum holds the leader's history: all of it is committed. */
+  /** A quorum has acknowledged NEWLEADER, which commits the leader's whole log: the initial history of the epoch. */
   start(): void {
     const { self, history, learners } = this.#leadership
     this.#acked.set(self, history.durable)
@@ -55,7 +54,7 @@ export class LeaderBroadcast {
     }
   }
 
-  /** This peer's own log has grown. */
+  /** More of this peer's own log is durable. */
   onLogged(): void {
     this.#acked.set(this.#leadership.self, this.#leadership.history.durable)
     this.#commit()

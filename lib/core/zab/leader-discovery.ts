@@ -1,9 +1,9 @@
 /**
- * The leader's first phase: choose an epoch that is new to a quorum, and check that none of them has a newer history.
- * Always holds:
- * - The epoch is sent out only after this peer's own promise of it is durable (Z4).
- * - A voter's promise counts once, only for the leader it was made to, and only while its link lives.
- * - If a voter has a newer history, the leader steps down, unless it is already established.
+ * Discovery: the leader chooses an epoch above any that a quorum has accepted, collects their promises, and checks
+ * that none of them has a newer log.
+ * - The epoch is sent out only after the leader's own promise is durable (Z4).
+ * - A voter's promise counts once, only for the leader it was made to, and only while its link is up.
+ * - If a voter has a newer log, the leader steps down, unless it is already established.
  * Zab paper, phase 1; ZooKeeper: getEpochToPropose, waitForEpochAck.
  */
 import type { OperationNumber, PeerId } from '../../model/ids.js'
@@ -42,8 +42,7 @@ export class LeaderDiscovery {
   }
 
   onLearnerInfo(learner: LearnerProgress): void {
-    // No epoch can follow the last one. A peer that has promised it, most likely by a defect, must not take others
-    // there.
+    // No epoch follows MAX_EPOCH. A promise of it is most likely a bug, and must not spread to other peers.
     if (learner.acceptedEpoch === MAX_EPOCH)
       return this.#leadership.drop(learner, 'it has accepted the last epoch there is')
     if (learner.votes) this.#accepted.set(learner.peer, learner.acceptedEpoch)
@@ -63,24 +62,23 @@ export class LeaderDiscovery {
     this.#finish(now)
   }
 
-  /** True when the learner's history may be synchronised. */
+  /** Returns true if the learner may go on to synchronisation. */
   onAckEpoch(learner: LearnerProgress, message: AckEpoch, now: number): boolean {
     const { history, firstStart, established } = this.#leadership
     learner.setAside = message.setAside === true
-    // A fresh disk is new or wiped. What the voter promised and held before is lost, so its answer does not count
-    // (Z29). At the first start it counts, unless the voter itself says that it does not. An earlier promise of this
-    // epoch is no such reason.
+    // A new or wiped disk may have lost earlier promises and entries, so its ACKEPOCH does not count (Z29). At bootstrap
+    // it does, unless the voter sends `counted: false` for another reason than having promised this epoch before.
     const isFresh = message.currentEpoch === 0 && this.#leadership.isFresh(learner.peer)
     const promises = learner.acceptedEpoch < this.#leadership.epoch && learner.promisedBefore === undefined
     const uncounted = !message.counted && (this.#done || promises)
-    // A fresh disk may be damaged too. It joins without a vote, and has one after its repair.
+    // An unsynced disk may be damaged too. That voter joins as an observer, and votes after its repair.
     learner.fresh = isFresh && (established || !firstStart || uncounted)
     if (!established && learner.votes && !learner.fresh) {
       const newer =
         message.currentEpoch > this.#currentEpoch ||
         (message.currentEpoch === this.#currentEpoch && compareZxid(message.lastZxid, history.last) > 0)
-      // A voter whose state is set aside does not stand for election, so this leader goes on. If the others form a
-      // quorum without it, its extra entries were never committed. If they do not, this leadership times out.
+      // A quarantined voter is not a candidate, so this leader continues. If the others form a quorum without it, its
+      // extra entries were never committed. If they do not, this leadership times out.
       if (newer && !message.setAside) {
         this.#leadership.stepDown(
           `peer ${learner.peer} knows more: epoch ${message.currentEpoch}, ${formatZxid(message.lastZxid)}`,
@@ -95,7 +93,7 @@ export class LeaderDiscovery {
       }
       if (!newer && message.counted) learner.promisedBefore = this.#liveness.number + 1
     }
-    // Once this leader is established, the extra entries of a longer log are uncommitted. They are truncated.
+    // Once this leader is established, the extra entries of a longer log are known to be uncommitted, and are truncated.
     learner.stage = 'accepted'
     learner.sent = message.lastZxid
     this.#finish(now)
@@ -121,8 +119,8 @@ export class LeaderDiscovery {
         this.#leadership.drop(learner, `it has accepted epoch ${learner.acceptedEpoch}, and this is epoch ${epoch}`)
         return
       }
-      // The voter promised a later epoch to a leader that failed. Only a new leadership with an epoch above that one
-      // can take the voter in, or repair it. If several voters did so, the highest epoch is taken.
+      // The voter promised a later epoch to a leader that failed. Only a leader with a still higher epoch can sync or
+      // repair it. Accepting its epoch here makes the next discovery choose one.
       if (learner.acceptedEpoch > epochs.accepted) epochs.accept(learner.acceptedEpoch)
       this.#leadership.stepDown(`peer ${learner.peer} has accepted epoch ${learner.acceptedEpoch}`)
       return
@@ -132,12 +130,11 @@ export class LeaderDiscovery {
   }
 
   /**
-   * Discovery is done when a quorum holds its promises at one moment. Promises that came one after another are not
-   * enough, because a disk can be lost in between. So the same voters must also answer a ping that was sent after they
-   * promised.
+   * Discovery is done when a quorum holds its promises at the same time. Successive promises are not enough, because a
+   * disk can be lost in between. So the same voters must also answer a ping that was sent after they promised.
    *
-   * After that ping was sent, nothing of an earlier epoch can be committed. A voter that loses its disk later cannot
-   * help: an older leader would have to take it in, and needs a quorum of other followers for that (Z29).
+   * From that ping on, no earlier epoch can commit anything. A voter that loses its disk later cannot change this: an
+   * older leader would have to sync it first, which takes a quorum of other followers (Z29).
    */
   #finish(now: number): void {
     if (this.#done || !this.#epochDurable) return

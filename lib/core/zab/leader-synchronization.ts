@@ -1,8 +1,8 @@
 /**
- * The leader's second phase: bring a learner's log to the leader's, then send NEWLEADER. Learners that join an
- * established leader go through it too.
- * - While history streams from the log, new proposals are not queued for the learner.
- * - Near the end of the stream, the rest is sent from memory. In the same step the learner joins the broadcast, so it
+ * Synchronisation: the leader makes a learner's log equal to its own by DIFF, TRUNC or SNAP, then sends NEWLEADER.
+ * Learners that join an established leader go through it too.
+ * - While entries stream from the leader's disk, new proposals are not queued for the learner.
+ * - The last entries are sent from memory. In the same step the learner joins the broadcast, so it
  *   misses no proposal (Z25, Zab-spec-1).
  * Zab paper, phase 2; ZooKeeper: LearnerHandler.syncFollower.
  */
@@ -17,7 +17,7 @@ import { entriesUpTo, planSync } from './sync-plan.js'
 
 export class LeaderSynchronization {
   readonly #leadership: Leadership
-  /** Voters whose disks hold this leader's history and epoch (Z2). The leader is one of them. */
+  /** Voters that have persisted this leader's log and epoch (Z2), the leader included. */
   readonly #synced = new Set<PeerId>()
   #saving: OperationNumber | undefined
   /**
@@ -25,10 +25,7 @@ export class LeaderSynchronization {
    * the snapshot removes nothing (Z20, Z21).
    */
   readonly #wantSnapshot = new Set<LearnerProgress>()
-  /**
-   * Learners with a fresh disk. Each waits until a quorum of others has answered a ping that was sent after it came
-   * (Z29).
-   */
+  /** Learners with a new or wiped disk. Each waits until a quorum of others has answered a later ping (Z29). */
   readonly #fresh = new Set<LearnerProgress>()
   readonly #liveness: Liveness
   readonly #divergence: Pick<Divergence, 'canSpare'>
@@ -53,14 +50,14 @@ export class LeaderSynchronization {
       if (learner.stage === 'accepted') this.synchronize(learner)
   }
 
-  /** True when a quorum, this leader included, holds its history. */
+  /** True when a quorum, this leader included, has persisted its log and epoch. */
   get quorumSynced(): boolean {
     return this.#leadership.quorum.isQuorum(this.#synced)
   }
 
   /**
-   * True when a quorum waits only for history that is being sent. That can take long: a snapshot can be large. False
-   * while this leader's own disk is saving the epoch.
+   * True when a quorum waits only for a transfer in progress, which can take long with a large snapshot. False while
+   * this leader is still persisting its epoch.
    */
   get streaming(): boolean {
     const { self, quorum, learners } = this.#leadership
@@ -74,7 +71,7 @@ export class LeaderSynchronization {
   }
 
   synchronize(learner: LearnerProgress): void {
-    // An observer gets only what is committed, which is known when this leader is established.
+    // An observer gets only committed entries, and those are known once this leader is established.
     if (!learner.votes && !this.#leadership.established) return
     if (learner.fresh) this.#fresh.add(learner)
     else this.#begin(learner)
@@ -104,7 +101,7 @@ export class LeaderSynchronization {
     }
   }
 
-  /** Its state is wrong, or it has none and the log is long. Applying an entry costs several times loading a znode. */
+  /** The learner has diverged, or is empty and the log is long. Replaying a txn costs several times loading a znode. */
   #prefersSnapshot({ setAside, sent }: LearnerProgress): boolean {
     const { history } = this.#leadership
     return setAside || (sameZxid(sent, ZERO) && entriesUpTo(history.summary, history.applied) > this.#emptyDiffMax)
@@ -125,8 +122,8 @@ export class LeaderSynchronization {
   }
 
   /**
-   * A voter with a fresh disk has forgotten its promises, so it could help a leader that has been replaced. Before it
-   * gets history, the followers of this leader must answer a new ping. The voter itself does not count among them.
+   * A voter with a wiped disk has forgotten its promises, so it could support a deposed leader. Before it is synced,
+   * a quorum that excludes it must confirm this leader by answering a new ping.
    */
   #beginFresh(now: number): void {
     for (const learner of [...this.#fresh]) {
@@ -137,7 +134,7 @@ export class LeaderSynchronization {
     }
   }
 
-  /** Asks for a checkpoint when this leader has applied the whole log of a learner that waits for one. */
+  /** Requests a checkpoint once this leader has applied the whole log of a learner that waits for a snapshot. */
   #beginCheckpoint(): void {
     const { port, history } = this.#leadership
     if (this.#checkpointing !== undefined) return
@@ -164,8 +161,7 @@ export class LeaderSynchronization {
     learner.stage = 'synced'
     learner.acked = learner.syncedAt
     learner.fresh = false
-    // Only a voter whose promise counts is added. A voter that promised this epoch to another leader must not establish
-    // both.
+    // A voter that promised this epoch to another leader does not count, or it could establish both.
     if (learner.promisedBefore !== undefined) this.#synced.add(learner.peer)
     this.#adopt()
   }
@@ -178,11 +174,10 @@ export class LeaderSynchronization {
   }
 
   /**
-   * Lets a learner serve, once this leader takes the requests that it will send.
+   * Sends UPTODATE, once this leader is ready for the learner's requests.
    *
-   * An observer knows only what is committed. A write of its clients may have been proposed over an earlier link and
-   * not be committed yet. The observer serves only when that is decided: else it would take the write for lost and
-   * submit it again.
+   * An observer sees only committed entries. A write that it forwarded over an earlier link may be proposed but not yet
+   * committed. The observer waits for that commit, or it would consider the write lost and submit it twice.
    */
   activate(learner: LearnerProgress): void {
     const { port, history, caughtUp } = this.#leadership
@@ -192,10 +187,7 @@ export class LeaderSynchronization {
     port.send(learner.link, { kind: 'upToDate', committed: history.committed })
   }
 
-  /**
-   * An origin keeps its mark until a quorum has its data. If this attempt fails before that, the origin can start again
-   * (Z29).
-   */
+  /** An origin keeps its flag until a quorum has its data, so that it can retry if this attempt fails (Z29). */
   #adopt(): void {
     const { epochs, epoch, quorum, self } = this.#leadership
     if (this.#saving !== undefined || (epochs.origin && !quorum.isQuorum([...this.#synced, self]))) return

@@ -1,8 +1,7 @@
 /**
- * One leadership, from the election that chose this peer to its end. It passes the messages of learners to the phases,
- * which hold the protocol. It steps down when it can no longer lead.
- * Always holds:
- * - The relationship with a learner belongs to one link.
+ * The leader role, from winning an election to stepping down. It dispatches the learners' messages to the three phases
+ * of Zab: leader-discovery.ts, leader-synchronization.ts and leader-broadcast.ts.
+ * - The leader's state for a learner lives as long as one link.
  * - A message that the learner's stage does not allow closes that link and changes nothing (Z23).
  */
 import type { LinkId, OperationNumber, PeerId, SessionId } from '../../model/ids.js'
@@ -59,8 +58,8 @@ export class Leader implements Leadership {
   readonly #divergence: Divergence
   readonly #handover: Handover
   /**
-   * The time by which this leader must be established. It is put off while history is being sent to a quorum: else a
-   * new leadership would send the same history again, without end (ZOOKEEPER-2678).
+   * The deadline for becoming established. It is extended during a transfer to a quorum. Otherwise each new leader
+   * would restart the same transfer and time out again (ZOOKEEPER-2678).
    */
   #establishBy: number
   #ended = false
@@ -97,7 +96,7 @@ export class Leader implements Leadership {
     this.#discovery.start()
   }
 
-  /** A learner asks to follow or observe, now or while this peer was still looking. */
+  /** Handles LEARNERINFO, which may have arrived while this peer was still looking. */
   join(peer: PeerId, link: LinkId, info: LearnerInfo, now: number): void {
     const learner = new LearnerProgress(peer, link, info.role, info.acceptedEpoch, now)
     this.learners.set(peer, learner)
@@ -106,7 +105,7 @@ export class Leader implements Leadership {
 
   onMessage(peer: PeerId, message: PeerMessage, now: number): void {
     const learner = this.learners.get(peer)
-    // A message before learnerInfo belongs to an older relationship.
+    // A message before LEARNERINFO was meant for an earlier leadership.
     if (learner === undefined) return
     learner.heardAt = now
     if (!this.#dispatch(learner, message, now))
@@ -190,7 +189,7 @@ export class Leader implements Leadership {
     this.#broadcast.propose(place, session, cxid, time, txn)
   }
 
-  /** The ping whose answers prove that this peer leads after this moment. */
+  /** The number of a ping that, once a quorum has answered it, proves that this peer still led after `now`. */
   proof(now: number): number {
     return this.#liveness.proof(now)
   }
@@ -206,7 +205,7 @@ export class Leader implements Leadership {
   tick(now: number): void {
     const { tickMs, syncLimitTicks, initLimitTicks } = this.#setup.options
     this.#silence.step(now)
-    // Checked in every step: a ping for a sync puts off the next heartbeat, and must not put off this (Z24).
+    // Checked in every step, because the pings for syncs keep postponing the next heartbeat (Z24).
     if (this.established && this.#liveness.silentMs(now) > syncLimitTicks * tickMs)
       return this.stepDown('a quorum is silent')
     this.#catchUp()
@@ -234,7 +233,7 @@ export class Leader implements Leadership {
     this.events.roleEnded(reason)
   }
 
-  /** Ends every relationship; called by roles.ts when the role ends. */
+  /** Disconnects all learners. Called by roles.ts when the role ends. */
   end(reason: string): void {
     this.#ended = true
     for (const learner of this.learners.values()) this.port.disconnect(learner.link, reason)
@@ -248,7 +247,7 @@ export class Leader implements Leadership {
     this.onUnlinked(learner.peer)
   }
 
-  /** This peer, and those that hold its history and were heard within the last tick. A link alone proves little. */
+  /** This peer and the synced followers that sent a message within the last tick. An open link alone proves little. */
   get responsive(): PeerId[] {
     return this.#present().filter(peer => peer === this.self || this.#silence.isRecent(this.learners.get(peer)!))
   }
@@ -258,12 +257,12 @@ export class Leader implements Leadership {
     return [this.self, ...synced.map(each => each.peer)]
   }
 
-  /** Lets observers serve that waited for a commit. */
+  /** Sends UPTODATE to observers that waited for a commit. */
   #activateObservers(): void {
     for (const learner of this.learners.values()) if (!learner.votes) this.#synchronization.activate(learner)
   }
 
-  /** After a promise of the new epoch: begin the second phase, or let one more learner into it. */
+  /** Once discovery is done, starts the synchronisation phase or adds a late learner to it. */
   #advance(learner?: LearnerProgress): void {
     if (this.#ended || !this.#discovery.done) return
     if (this.phase === 'discovery') {
@@ -275,7 +274,7 @@ export class Leader implements Leadership {
   #establish(): void {
     if (this.#ended || this.established || this.phase !== 'synchronization' || !this.#synchronization.quorumSynced)
       return
-    // No other peer stood for election. This peer has the best log, but its state is wrong.
+    // This peer won because no other was a candidate. It has the best log, but its state has diverged.
     if (this.marks.diverged) return this.stepDown('its state is known to differ')
     this.established = true
     this.epochs.settle()
@@ -289,7 +288,7 @@ export class Leader implements Leadership {
     }
   }
 
-  /** Proposals begin when this leader has applied its whole history. After a restart that takes time. */
+  /** The leader proposes only after it has applied its whole log, which takes time after a restart. */
   #catchUp(): void {
     if (this.#ended || this.caughtUp || !this.established || isAfter(this.history.last, this.history.applied)) return
     this.caughtUp = true

@@ -4,11 +4,11 @@ import type { Zxid } from '../../model/zxid.js'
 import { ZERO } from '../../model/zxid.js'
 
 /**
- * How far a learner has come, in this order:
- * - joined: learnerInfo has arrived.
- * - invited: leaderInfo is sent.
- * - accepted: ackEpoch has arrived.
- * - streaming: history is being sent.
+ * The stages of a learner, in order:
+ * - joined: LEARNERINFO has arrived.
+ * - invited: LEADERINFO is sent.
+ * - accepted: ACKEPOCH has arrived.
+ * - streaming: log entries or a snapshot are being sent.
  * - streamed: NEWLEADER is sent. From here on the learner receives every proposal (Z25).
  * - synced: the learner has acknowledged NEWLEADER.
  * - active: UPTODATE is sent.
@@ -17,7 +17,7 @@ export type LearnerStage = 'joined' | 'invited' | 'accepted' | 'streaming' | 'st
 
 const order: readonly LearnerStage[] = ['joined', 'invited', 'accepted', 'streaming', 'streamed', 'synced', 'active']
 
-/** One learner of one leadership, over one link. It ends with either. */
+/** The leader's state for one learner on one link. ZooKeeper: LearnerHandler; etcd's Raft: Progress. */
 export class LearnerProgress {
   readonly peer: PeerId
   readonly link: LinkId
@@ -28,7 +28,7 @@ export class LearnerProgress {
   sent: Zxid = ZERO
   /** The end of its durable log, as it has acknowledged. Meaningful from `synced` on. */
   acked: Zxid = ZERO
-  /** The history it must hold to acknowledge NEWLEADER. */
+  /** The zxid that it must persist before it acknowledges NEWLEADER. */
   syncedAt: Zxid = ZERO
   /**
    * The leader's last proposal when the learner joined the broadcast. Writes that the learner sent over an earlier link
@@ -38,18 +38,18 @@ export class LearnerProgress {
   /** Monotonic time of its last message, and the last ping it answered. */
   heardAt: number
   pong = 0
-  /** The last mark at which its state was the leader's, and the first at which it was not (Z31). */
+  /** The last zxid at which its digest matched the leader's, and the first at which it did not (Z31). */
   agreedAt: Zxid | undefined
   differsAt: Zxid | undefined
   /** The first ping sent after it had promised this epoch over this link; undefined when it has not. */
   promisedBefore: number | undefined
-  /** Its disk is fresh. It counts only when it has this leader's history (Z29). */
+  /** Its disk is new or wiped. It counts only once it has synced with this leader (Z29). */
   fresh = false
-  /** For a learner with a fresh disk: the ping whose answers prove that this peer still led after the learner came. */
+  /** For such a learner: the ping whose answers prove that this peer still led after the learner connected. */
   proof: number | undefined
   /**
-   * Its state is known to be wrong. It logs and acknowledges, but serves no clients. It gets a snapshot when a quorum
-   * can do without it.
+   * Quarantined: its state is known to be wrong. It logs and acknowledges, but serves no clients. It gets a snapshot
+   * when the quorum can spare it.
    */
   setAside = false
 
@@ -62,8 +62,8 @@ export class LearnerProgress {
   }
 
   /**
-   * It gets proposals and acknowledges them. The quorum decides whether that counts: where the voters may change,
-   * observers do so too, and a promotion changes nothing between them and their leader.
+   * It receives and acknowledges proposals. The quorum system decides whether that counts. With a dynamic configuration
+   * observers do so too, so that a promotion needs no new synchronisation.
    */
   get votes(): boolean {
     return this.role === 'participant'

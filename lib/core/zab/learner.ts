@@ -1,10 +1,9 @@
 /**
- * One relationship with one leader, as its follower or observer.
- * Always holds:
- * - In this order: the leader's history is durable, its epoch is durable, NEWLEADER is acknowledged, proposals are
+ * The follower and observer roles: the learner's side of Zab, with one leader over one link.
+ * - In this order: the leader's log is durable, its epoch is durable, NEWLEADER is acknowledged, proposals are
  *   acknowledged (Z18, ZOOKEEPER-4643, 4646, 3911).
  * - An acknowledgement never passes the durable log (Z17). Nothing is applied before UPTODATE.
- * - A message that the stage does not allow ends the relationship and changes nothing durable (Z23).
+ * - A message that the stage does not allow ends the role and changes nothing durable (Z23).
  * - A follower logs proposals and acknowledges them. An observer logs only committed entries.
  * Zab paper, phases 1–3; ZooKeeper: Learner, Follower, Observer.
  */
@@ -22,13 +21,13 @@ import type { ZabEvents, ZabPort } from './zab-dependencies.js'
 import type { History } from './zab-log.js'
 
 type Stage =
-  /** learnerInfo sent. */
+  /** LEARNERINFO sent. */
   | 'joined'
   /** The promise of the new epoch is being saved. */
   | 'promising'
-  /** ackEpoch sent. History is arriving. */
+  /** ACKEPOCH sent. Log entries or a snapshot are arriving. */
   | 'syncing'
-  /** NEWLEADER received: history and epoch are being made durable. */
+  /** NEWLEADER received. The log and then the epoch are being persisted. */
   | 'adopting'
   /** NEWLEADER acknowledged. */
   | 'acknowledged'
@@ -42,12 +41,9 @@ export interface LearnerSetup {
   readonly epochs: EpochKeeper
   readonly marks: StateMarks
   readonly options: ProtocolOptions
-  /**
-   * The history of this peer is damaged. It observes until it holds the leader's history, then starts again in its own
-   * role (election/damaged-voter.ts).
-   */
+  /** This peer's log is damaged. It syncs as an observer, then rejoins in its own role (election/damaged-voter.ts). */
   readonly repairing?: boolean
-  /** The ensemble starts with the data of an origin, so the promise of a fresh disk counts (Z29). */
+  /** The ensemble bootstraps from the data of an origin, so the promise of an unsynced voter counts (Z29). */
   readonly firstStart: boolean
 }
 
@@ -69,7 +65,7 @@ export class Learner {
   #saving: OperationNumber | undefined
   #newLeader: NewLeader | undefined
   #acked: Zxid | undefined
-  /** What was committed when UPTODATE came. */
+  /** The commit point at UPTODATE. */
   #upToDate: Zxid | undefined
   #caughtUp = false
   #suspended = false
@@ -96,7 +92,7 @@ export class Learner {
   get link(): LinkId | undefined {
     return this.#link
   }
-  /** UPTODATE has come: this peer is part of the ensemble. */
+  /** UPTODATE has arrived: this peer is part of the ensemble. */
   get established(): boolean {
     return this.#stage === 'broadcast'
   }
@@ -154,8 +150,7 @@ export class Learner {
       case 'diverged':
         return this.#onDiverged(message.judged)
       case 'refused':
-        // Before this peer has caught up, such an answer is for a request over an earlier link. No client waits for it,
-        // and the request is sent again.
+        // Until this peer has caught up, an answer can only be for a request on an earlier link, which will be resent.
         if (this.#caughtUp) this.#events.refused(message)
         return this.established
       case 'synced':
@@ -169,7 +164,7 @@ export class Learner {
     }
   }
 
-  /** The log has grown. */
+  /** More of the log is durable. */
   onLogged(): void {
     if (this.#stage === 'adopting') this.#adopt()
     else if (this.#stage === 'acknowledged' || this.#stage === 'broadcast') this.#ack()
@@ -191,7 +186,7 @@ export class Learner {
     }
   }
 
-  /** The received snapshot is on disk and is the replica now. */
+  /** The received snapshot is durable and has replaced the replica. */
   onSnapshotInstalled(): void {
     if (this.#stage === 'adopting') this.#adopt()
   }
@@ -213,7 +208,7 @@ export class Learner {
     this.#events.roleEnded(reason)
   }
 
-  /** Ends the relationship; called by roles.ts when the role ends. */
+  /** Disconnects from the leader. Called by roles.ts when the role ends. */
   end(reason: string): void {
     this.#ended = true
     if (this.#link !== undefined) this.#port.disconnect(this.#link, reason)
@@ -304,7 +299,7 @@ export class Learner {
     return true
   }
 
-  /** History durable → epoch durable → ACK. */
+  /** Persists the epoch once the log is durable. The ACK of NEWLEADER follows in `onEpochsSaved`. */
   #adopt(): void {
     if (
       this.#saving !== undefined ||
@@ -325,7 +320,7 @@ export class Learner {
     return true
   }
 
-  /** Waits only for what was committed at UPTODATE. There can always be newer entries. */
+  /** Waits only for what was committed at UPTODATE, since under load there are always newer entries. */
   #catchUp(): void {
     if (this.#caughtUp || this.#ended || this.#upToDate === undefined) return
     if (isAfter(this.#upToDate, this.#history.applied)) return
@@ -347,7 +342,7 @@ export class Learner {
     this.#port.send(this.#link!, { kind: 'pong', number, touched, ...(mark === undefined ? {} : { mark }) })
   }
 
-  /** This peer stops serving clients. It still logs, acknowledges and applies, so the quorum does not suffer. */
+  /** Stops serving clients. This peer still logs, acknowledges and applies, so the quorum is not weakened. */
   #onDiverged(judged: boolean): boolean {
     if (!this.established) return false
     this.#suspended = true

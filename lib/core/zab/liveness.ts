@@ -1,8 +1,8 @@
 /**
- * The leader's heartbeat: a ping to every learner in each half tick, and whenever a sync needs a proof of leadership.
- * - When a quorum has answered ping n, this peer was still the leader of its epoch after it sent n (C8, C14). That
- *   answers all syncs that arrived before n.
- * - One round is under way at a time. Syncs that arrive meanwhile share the next one (ZOOKEEPER-2136).
+ * The leader's heartbeat: it pings every learner twice a tick, and whenever a sync needs a proof of leadership.
+ * - When a quorum has answered ping n, this peer still led its epoch after it sent n (C8, C14). That confirms all syncs
+ *   that arrived before n, like Raft's ReadIndex.
+ * - One round is in flight at a time. Syncs that arrive meanwhile share the next one (ZOOKEEPER-2136).
  */
 import type { PeerId } from '../../model/ids.js'
 import type { Leadership } from './leadership.js'
@@ -13,11 +13,11 @@ export class Liveness {
   #number = 0
   #nextAt: number
   #confirmed = 0
-  /** A sync waits for the round after the one under way. */
+  /** A sync waits for the round after the one in flight. */
   #wanted = false
   /** The time at which the last ping that a quorum has answered was sent. */
   #quorumAt: number
-  /** When each ping was sent that no quorum has answered. */
+  /** The send time of each ping that no quorum has answered yet. */
   readonly #sentAt = new Map<number, number>()
 
   constructor(leadership: Leadership, tickMs: number, now: number) {
@@ -41,7 +41,7 @@ export class Liveness {
     return this.#number
   }
 
-  /** The number of the ping whose answers prove that this peer leads after this moment. */
+  /** The number of a ping that, once a quorum has answered it, proves that this peer still led after `now`. */
   proof(now: number): number {
     if (this.#confirmed === this.#number) return this.ping(now)
     this.#wanted = true
@@ -57,8 +57,8 @@ export class Liveness {
   }
 
   /**
-   * How long no quorum is known to follow. It counts from the time of the ping, not of the answers. Answers may have
-   * waited unread while this process was suspended, and say nothing of the time since (C14, Z24).
+   * The time since a quorum last confirmed this leader. It counts from the ping, not from the pongs: those may have
+   * waited unread during a process pause, and prove nothing about the time since (C14, Z24).
    */
   silentMs(now: number): number {
     const silentMs = now - this.#quorumAt

@@ -1,11 +1,9 @@
 /**
- * Measures whether the leader's own log is the slow one. It takes two times of a proposal: until this peer has logged
- * it, and until a quorum of the others has.
- * Always holds:
- * - The times are those of the inputs, so equal inputs give equal results.
- * - There is at most one sample in SAMPLE_EVERY, so at most WINDOW / SAMPLE_EVERY of them.
- * - A proposal that is not logged yet counts with its age. So a log that stands still counts as slow.
- * - Slow disks everywhere are a tie.
+ * Compares the leader's log latency with its followers'. For sampled proposals it measures the time until they are
+ * durable on this peer, and on a quorum of the others.
+ * - Times come from the inputs, so equal inputs give equal results.
+ * - There is at most one sample per SAMPLE_EVERY, so at most WINDOW / SAMPLE_EVERY are kept.
+ * - A proposal that is not durable yet counts with its age, so a stalled log counts as slow.
  */
 import type { PeerId } from '../../model/ids.js'
 import { isAtMost, sameZxid, ZERO, type Zxid } from '../../model/zxid.js'
@@ -25,12 +23,10 @@ interface Sample {
   othersMs: number | undefined
 }
 
-/**
- * In ticks. With the default tick of 2 s, there is a sample every half second, and the samples of the last 10 s count.
- */
+/** In ticks. With the default tick of 2 s: one sample every half second, over the last 10 s. */
 const WINDOW = 5
 const SAMPLE_EVERY = 0.25
-/** With fewer samples, one slow moment could decide. */
+/** With fewer samples, one latency spike could decide. */
 const SAMPLES_MIN = 10
 
 export class LogRace {
@@ -74,7 +70,7 @@ export class LogRace {
     }
   }
 
-  /** True when a quorum of the others has the whole log, so one of them can lead from here. */
+  /** True when a quorum of the others has the whole log, so one of them can take over. */
   get othersHaveAll(): boolean {
     const others = this.#others()
     return others !== undefined && isAtMost(this.#leadership.history.last, others)

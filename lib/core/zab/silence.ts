@@ -1,6 +1,5 @@
 /**
- * Drops learners that are silent for too long: for syncLimit when they serve, for initLimit before that.
- * The silence of a whole quorum is judged in liveness.ts.
+ * Times out silent learners: active ones after syncLimit, others after initLimit. liveness.ts times out the quorum.
  */
 import type { ProtocolOptions } from '../protocol-options.js'
 import type { Leadership } from './leadership.js'
@@ -22,9 +21,8 @@ export class Silence {
   }
 
   /**
-   * After this process was suspended, the messages of its learners may wait unread. So learners have another tick
-   * before they count as silent. Else their links would close, and the touches of their sessions would be lost (S2).
-   * The silence of the quorum has no such delay (Z24).
+   * After a process pause, the learners' messages may still be unread, so each learner gets one more tick. Otherwise
+   * its link would close and its session touches would be lost (S2). The quorum timeout has no such grace (Z24).
    */
   step(now: number): void {
     const { tickMs, syncLimitTicks } = this.#options
@@ -35,7 +33,7 @@ export class Silence {
       learner.heardAt = Math.max(learner.heardAt, now - (syncLimitTicks - 1) * tickMs)
   }
 
-  /** Two pings go out in a tick. */
+  /** Whether the learner sent a message within the last tick, which covers two pings. */
   isRecent({ heardAt }: { readonly heardAt: number }): boolean {
     return this.#steppedAt - heardAt <= this.#options.tickMs
   }

@@ -1,14 +1,13 @@
 /**
- * What this peer knows of its own state: its digest at certain zxids (marks), and whether it differs from the others.
- * Always holds:
- * - There is a mark after every 128th zxid and after the first of an epoch. All peers mark the same places.
- * - Marks ascend by zxid. At most MARKS_MAX are kept.
- * - A snapshot that replaces the state also clears its marks and `diverged`.
+ * This peer's recent state digests, and whether its state has diverged. ZooKeeper: DataTree's digestLog.
+ * - All peers record a digest at the same zxids: the first of an epoch, and every 128th.
+ * - The digests ascend by zxid, and their number is bounded.
+ * - Installing a snapshot clears the digests and `diverged`.
  */
 import type { StateDigest, StateMark } from '../../model/tree/digest.js'
 import { sameZxid, type Zxid } from '../../model/zxid.js'
 
-/** A learner that is further behind than the oldest mark is not compared. */
+/** A learner that lags behind the oldest digest is not compared. */
 const MARKS_MAX = 256
 
 export class StateMarks {
@@ -16,14 +15,12 @@ export class StateMarks {
   #marks: StateMark[] = []
   #diverged = false
 
-  /**
-   * @param every a mark is made when the counter of a zxid is a multiple of this.
-   */
+  /** @param every a digest is recorded when the counter of a zxid is a multiple of this. */
   constructor(every: number) {
     this.#every = every
   }
 
-  /** The txn `zxid` has been applied. `digest` is called only if there is a mark at this zxid. */
+  /** The txn `zxid` has been applied. `digest` is called only if one is recorded at this zxid. */
   applied(zxid: Zxid, digest: () => StateDigest): void {
     if (zxid.counter !== 1 && zxid.counter % this.#every !== 0) return
     this.#marks.push({ zxid, digest: digest() })
@@ -45,10 +42,7 @@ export class StateMarks {
     return undefined
   }
 
-  /**
-   * This state differs from the ensemble's. It serves no clients until a snapshot replaces it. The log is sound and
-   * still counts.
-   */
+  /** This state differs from the ensemble's, and is not served until a snapshot replaces it. The log still counts. */
   get diverged(): boolean {
     return this.#diverged
   }
@@ -57,7 +51,7 @@ export class StateMarks {
     this.#diverged = true
   }
 
-  /** A snapshot is the state now. */
+  /** A snapshot has replaced the state. */
   replaced(): void {
     this.#marks = []
     this.#diverged = false

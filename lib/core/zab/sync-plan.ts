@@ -1,6 +1,6 @@
 /**
- * Chooses how a learner gets the leader's history, from the summary of the leader's log and the learner's last zxid.
- * Within an epoch a log is a prefix of what its leader proposed. So a zxid says whether the leader has the entry (Z6):
+ * Chooses how to sync a learner, from the summary of the leader's log and the learner's last zxid. Within an epoch
+ * every log is a prefix of its leader's proposals, so equal zxids mean equal entries (Z6, Raft's log matching):
  * - The learner's last entry is in the leader's log: DIFF from there.
  * - It is not, but the leader has something earlier: TRUNC to the last entry that both have, then DIFF.
  * - The leader's log begins later: SNAP.

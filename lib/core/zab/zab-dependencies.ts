@@ -1,7 +1,4 @@
-/**
- * What Zab needs from a peer: messages on links and operations on the log. The outbox turns these calls into effects.
- * Zab orders opaque proposals and knows no tree. `ZabEvents` is what it reports to the rest of the core.
- */
+/** What Zab reports to the rest of the core. Zab orders opaque proposals, and knows nothing of the tree or clients. */
 
 import type { LinkId, OperationNumber, PeerId, SessionId } from '../../model/ids.js'
 import type { Epochs } from '../../model/messages/log-summary.js'
@@ -33,28 +30,28 @@ export interface ZabPort {
 }
 
 export interface ZabEvents {
-  /** This peer's role ends; it goes back to the election. */
+  /** This peer's role ends, and it returns to the election. */
   roleEnded(reason: string): void
-  /** Learner: the leader has accepted this peer. Everything up to history.committed may be applied. */
+  /** Learner: UPTODATE has arrived. Every committed entry may be applied. */
   established(): void
   /** This peer belongs to an established ensemble and has applied what was committed when it joined. It may serve. */
   caughtUp(): void
-  /** history.committed or history.durable moved. */
+  /** The committed or the durable zxid of the log has advanced. */
   advanced(): void
-  /** A snapshot is about to arrive that replaces the state. The old state must not be served. */
+  /** A snapshot is about to replace the state. The old state must not be served. */
   stateReplaced(): void
-  /** Leader: it is about to hand over. It leaves new requests to the next leader. */
+  /** Leader: it is about to step down, and leaves new requests to the next leader. */
   handsOver(): void
   /** The state of this peer differs from the ensemble's and must not be served (Z31). */
   diverged(): void
   /** Leader: a request of a learner's client. */
   forwarded(from: PeerId, request: ForwardedRequest): void
   revalidate(from: PeerId, request: Revalidate): void
-  /** Leader: sessions whose clients a learner has heard. */
+  /** Leader: sessions whose clients were active at a learner. */
   touched(sessions: readonly SessionId[]): void
-  /** Leader: a quorum has answered ping `number`. Learner: the leader has the answers of a quorum and of this peer. */
+  /** Leader: a quorum has answered ping `number`. Learner: the leader has that quorum, and this peer's pong. */
   pinged(number: number): void
-  /** Sessions of this peer's own clients to report: with this pong, or, on the leader, at this ping. */
+  /** The local clients' sessions to touch: with this pong, or on the leader at this ping. */
   takeTouches(ping: number): readonly SessionId[]
   /** Learner: the leader's answers that are not txns. */
   refused(message: Refused): void

@@ -1,10 +1,9 @@
 /**
- * This peer's log as the core sees it: where it begins and ends, and how much of it is durable, committed and applied.
- * Always holds:
- * - base ≤ applied ≤ committed ≤ last. The log on disk may be behind `applied`, by the tail in memory at most (Z22).
+ * The core's view of this peer's log (the "history" of the Zab paper): its range, and how much of it is durable,
+ * committed and applied. The entries live in storage/. A summary by epoch is enough to plan a sync (sync-plan.ts).
+ * - base ≤ applied ≤ committed ≤ last. The durable log may lag `applied`, by at most the tail in memory (Z22).
  * - Each entry's `previous` is the entry before it (Z14, Z22).
- * - All proposals after `applied` or `durable` are in memory, and a bounded tail before, for learners nearly in sync.
- * - The entries themselves are in storage/. The summary by epochs is enough to plan a synchronisation (sync-plan.ts).
+ * - All proposals after `applied` or `durable` are in memory, and a bounded tail before them for lagging learners.
  */
 
 import type { OperationNumber } from '../../model/ids.js'
@@ -26,8 +25,8 @@ import {
 } from '../../model/zxid.js'
 
 /**
- * So many applied proposals stay in memory, for a learner that is nearly in sync. With many more, V8 treats all
- * proposals as long-lived, and collects them at a higher cost.
+ * The number of applied proposals kept in memory for learners that lag slightly. With many more, V8 promotes all
+ * proposals to the old generation, where they cost more to collect.
  */
 const TAIL_USUAL = 64
 /** Limits of the tail while a learner catches up, or this peer's disk is behind. */
@@ -44,7 +43,7 @@ interface HistoryState extends HistorySummary {
 }
 
 export class History {
-  /** Set while a learner reads the log from the disk, so that memory has what was applied meanwhile. */
+  /** Set while a learner is synced from the disk, so that the entries applied meanwhile stay in memory. */
   keepsLongTail = false
   #base: Zxid
   #ranges: EpochRange[]
@@ -55,7 +54,7 @@ export class History {
   /** Entries before and after `applied`, contiguous up to `last`. The first `#head` of them are dropped. */
   #tail: Proposal[]
   #head = 0
-  /** The log as it was, while a snapshot is being received. */
+  /** The state to restore if the snapshot in progress is aborted. */
   #before: HistoryState | undefined
   #installing: OperationNumber | undefined
   /** Bytes of the applied entries that are kept, and of the dropped entries that the array still holds. */
@@ -94,7 +93,7 @@ export class History {
   get summary(): HistorySummary {
     return { base: this.#base, ranges: this.#ranges }
   }
-  /** The member lists of the entries that are not applied, in order. */
+  /** The configurations in the unapplied entries, in order. */
   get lists(): readonly LoggedList[] {
     return this.#lists
   }
@@ -125,8 +124,8 @@ export class History {
   }
 
   /**
-   * The next proposal that is committed. Undefined when there is none, or when nothing in the full tail is durable yet.
-   * So a disk that is too slow slows its peer down, and does not fill the memory (Z22).
+   * The next committed proposal. Undefined if there is none, or if the tail is full and none of it is durable yet.
+   * That back-pressure keeps a slow disk from filling the memory (Z22).
    */
   nextToApply(): Proposal | undefined {
     const proposal = this.#tail[this.#next]
@@ -135,7 +134,7 @@ export class History {
     return isFull && !this.#mayForget ? undefined : proposal
   }
 
-  /** A learner reads from the disk what memory does not have, so the oldest entry stays until it is durable. */
+  /** The oldest entry is evicted only once it is durable, because a learner may need to read it from the disk. */
   get #mayForget(): boolean {
     return isAtMost(this.#tail[this.#head]!.zxid, this.#durable)
   }
@@ -181,7 +180,7 @@ export class History {
     return this.#tail.slice(low)
   }
 
-  /** Whether this log has this entry, or begins right after it. A zxid always stands for the same entry (Z6). */
+  /** Whether the log has this entry, or begins right after it. A zxid identifies one entry (Z6). */
   contains(zxid: Zxid): boolean {
     if (sameZxid(zxid, this.#base)) return true
     const range = this.#ranges.find(each => each.epoch === zxid.epoch)
@@ -202,9 +201,7 @@ export class History {
     this.#committed = earlier(this.#committed, after)
   }
 
-  /**
-   * The last entry that is not later than `after`. The base counts as an entry. Undefined when the log begins later.
-   */
+  /** The last entry at or before `after`. The base counts as an entry. Undefined when the log begins later. */
   lastAtMost(after: Zxid): Zxid | undefined {
     if (isAfter(this.#base, after)) return undefined
     let last = this.#base
@@ -241,7 +238,7 @@ export class History {
     return true
   }
 
-  /** The snapshot did not arrive completely. The log is again what it was before. */
+  /** The snapshot is incomplete. Restores the log as it was before. */
   snapshotAborted(op: OperationNumber): boolean {
     if (this.#before === undefined || op !== this.#installing) return false
     this.#reset(this.#before)
@@ -264,7 +261,7 @@ export class History {
     this.#droppedBytes = 0
   }
 
-  /** The disk has dropped history up to `base`. The log to which an aborted snapshot goes back is trimmed too. */
+  /** The disk has purged the log up to `base`. Also trims the log that an aborted snapshot would restore. */
   trim(base: Zxid): void {
     if (this.#before !== undefined) this.#before = { ...this.#before, ...trimmed(this.#before, base) }
     const { base: begin, ranges } = trimmed(this.summary, base)
