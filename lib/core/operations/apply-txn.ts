@@ -1,7 +1,7 @@
 /**
  * Applies one committed proposal to this replica.
- * - Every replica gets the same result: only the txn is used, no clock, no randomness, no order of a map (Z26).
- * - Applying never fails. A txn that does not fit the tree (a replay over a newer state) changes nothing.
+ * - Applying is deterministic: it uses only the txn, never a clock, randomness or the order of a map (Z26).
+ * - Applying never fails. A txn that does not fit the tree (a replay over a newer state) is a no-op.
  * - Counters never go back (Z27).
  */
 

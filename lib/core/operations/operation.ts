@@ -1,11 +1,9 @@
 /**
- * The parts of an operation. One file per operation holds them side by side:
- * - `prepare`, on the leader: checks the request against the pending state, makes every choice, returns the txn.
- * - `apply`, on every replica: applies the txn, without a choice.
- * - `answer`, for a read, on the connected peer.
- * A failed check is an error txn: it takes a zxid like any other write.
- * operations.ts is the table of all operations. The pipeline uses it by preparation.ts, apply-txn.ts and
- * answer-read.ts.
+ * The interfaces of an operation. Each operation has one file, and operations.ts lists them all.
+ * - `prepare`, on the leader: validates the request against the pending state, makes every choice, returns the txn.
+ * - `apply`, on every replica: applies the txn deterministically.
+ * - `answer`, for a read, on the client's own peer.
+ * A write that fails validation becomes an error txn, which takes a zxid like any other.
  */
 
 import type { ReplyCode } from '../../model/errors.js'
@@ -34,13 +32,13 @@ import type { PendingSessions } from './pending-sessions.js'
 export interface Requester {
   readonly session: SessionId
   readonly identities: Identities
-  /** Only the client's own peer knows the session. */
+  /** The session is local: only the client's own peer knows it. */
   readonly local?: boolean | undefined
 }
 
 /** The leader's limits and options for writes. */
 export interface PreparationLimits {
-  /** The rest of ACL_GROWTH_MAX in a multi. */
+  /** What remains of ACL_GROWTH_MAX within a multi. */
   readonly aclGrowthMax?: number
   /** Maximum bytes of data in one request, all steps of a multi together. */
   readonly dataBytesMax: number
@@ -50,25 +48,25 @@ export interface PreparationLimits {
   readonly isReadable: (txn: Txn) => boolean
   /** Whether writes over a hard quota limit are refused. */
   readonly enforceQuota: boolean
-  /** Undefined unless the members may be changed. */
+  /** Undefined unless reconfiguration is enabled. */
   readonly members?: LeaderMembers | undefined
   /** Whether a client's reconfig must leave two participants. */
   readonly standaloneEnabled?: boolean
 }
 
-/** What a leader knows of its members. */
+/** The leader's view of its configuration. */
 export interface LeaderMembers {
-  /** The list in force: the last one proposed. */
+  /** The active configuration: the last one proposed. */
   readonly list: LoggedList
-  /** The change that made it is not committed yet. */
+  /** That configuration is not committed yet. */
   readonly isChanging: boolean
-  /** The leader has a vote under it. */
+  /** The leader is a voter in it. */
   readonly isVoter: boolean
-  /** Whether a quorum of these members holds the leader's history and answers. */
+  /** Whether a quorum of these members is synced with the leader and responsive. */
   hasQuorumOf(members: readonly Member[]): boolean
   /**
-   * Whether all peers can read a txn with these members. Until the first such txn, a member without a link may come back
-   * with an earlier release. So that txn must remove it, or wait for it.
+   * Whether all peers can read a reconfig txn with these members. Before the first such txn, an unreachable member may
+   * still run an earlier release. So that txn must remove the member or wait for it.
    */
   mayLog(members: readonly Member[]): boolean
   newFounding(): string
@@ -96,7 +94,7 @@ export interface ApplyContext {
   readonly changes: TreeChange[]
 }
 
-/** What the watch registry offers for one client. */
+/** One client's view of the watch registry. */
 export interface Watches {
   watchData(path: string): void
   watchExist(path: string): void
@@ -128,15 +126,13 @@ export interface ReadContext {
   readonly answerBytesMax: number
 }
 
-/** In place of an answer that would be longer than `answerBytesMax`. */
+/** Returned instead of an answer that would exceed `answerBytesMax`. */
 export const ANSWER_TOO_LARGE = 'ANSWER_TOO_LARGE'
 export type Answer<R extends Response = Response> = R | typeof ANSWER_TOO_LARGE
 
 export interface WriteOperation<R extends WriteRequest> {
   readonly kind: 'write'
-  /**
-   * Can make the tree larger, so it is refused while disk space is low. A multi needs space if one of its steps does.
-   */
+  /** The write can grow the tree, so it is refused while disk space is low. For a multi, its steps decide. */
   readonly needsSpace: boolean
   prepare(request: R, context: PrepareContext): Txn
 }
@@ -148,7 +144,7 @@ export interface ReadOperation<R extends ReadRequest> {
   readonly kind: 'read'
   answer(request: R, context: ReadContext): Answer
 }
-/** Neither a read nor a write: it only waits for its place in the order (sync). */
+/** Neither a read nor a write: it only waits for earlier writes (sync). */
 export interface BarrierOperation {
   readonly kind: 'barrier'
 }
@@ -157,7 +153,7 @@ export function errorTxn(code: ReplyCode): ErrorTxn {
   return { kind: 'error', code }
 }
 
-/** UNIMPLEMENTED in place of a txn that a linked peer cannot read. */
+/** Replaces a txn that a linked peer cannot read by UNIMPLEMENTED. */
 export function readableTxn<T extends Txn>(txn: T, { isReadable }: PreparationLimits): T | ErrorTxn {
   return isReadable(txn) ? txn : errorTxn('UNIMPLEMENTED')
 }

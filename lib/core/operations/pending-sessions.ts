@@ -1,8 +1,6 @@
 /**
- * The live sessions of the pending state: the replicated table plus sessions whose creation or end is proposed but not
- * applied.
- * Once a session's closeSession is prepared, its later requests fail (S4).
- * Both are created when a leadership begins.
+ * The live sessions in the leader's pending state: the replicated table, plus the createSession and closeSession txns
+ * that are proposed but not applied. Once a closeSession is prepared, later requests of that session fail (S4).
  */
 import type { SessionId } from '../../model/ids.js'
 import { isAtMost, type Zxid } from '../../model/zxid.js'
@@ -26,9 +24,7 @@ export class PendingSessions {
     return this.#pending.get(session)?.live ?? this.#table.has(session)
   }
 
-  /**
-   * Whether writes of this session are accepted. For a local session (session/local-sessions.ts) its own peer decides.
-   */
+  /** Whether writes of this session are accepted. A local session is validated by its own peer. */
   speaksFor({ session, local }: { readonly session: SessionId; readonly local?: boolean | undefined }): boolean {
     return local === true || this.isLive(session)
   }

@@ -1,8 +1,8 @@
 /**
- * Turns writes into txns on the leader. Each is checked against the committed state plus everything proposed, in order
- * of arrival.
- * - A client cannot make it throw: a failed check is an error txn.
- * - It is created when a peer begins to broadcast and has applied its whole history. It ends with the leadership.
+ * Turns write requests into txns on the leader, in order of arrival. Each is validated against the applied state plus
+ * all outstanding proposals. ZooKeeper: PrepRequestProcessor.
+ * - No request can make it throw: a failed check is an error txn.
+ * - It is created when a new leader has applied its whole log, and ends with the leadership.
  * - The caller proposes every txn under the zxid it gave, in that order, and calls `committed` after applying each.
  */
 import { invariant } from '../../model/invariant.js'
@@ -25,7 +25,7 @@ import {
 import { operations } from './operations.js'
 import { PendingSessions } from './pending-sessions.js'
 
-/** The txn's place in the history. The proposal stamps `time`; preparing does not depend on it. */
+/** The txn's position in the log. `time` goes into the proposal, and preparing does not depend on it. */
 export interface Place {
   readonly zxid: Zxid
   /** Wall-clock milliseconds. */

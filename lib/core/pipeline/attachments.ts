@@ -1,5 +1,5 @@
 /**
- * The life of every attachment to this peer: how it gets its session, what keeps it alive, and how it ends.
+ * The life cycle of attachments. An attachment binds one client, and so its session, to this peer.
  * - A session has one attachment, the latest.
  * - A peer never treats a session as alive after the leader's deadline for it (C16).
  * - A wrong password does not affect the session's owner (S7).
@@ -32,7 +32,7 @@ export interface AttachmentsSetup {
   readonly options: ProtocolOptions
   readonly random: Random
   readonly outbox: Outbox
-  /** The replica of this moment: a snapshot replaces it. */
+  /** The current replica. A snapshot replaces it. */
   readonly replica: () => Replica
 }
 
@@ -65,9 +65,9 @@ export class Attachments implements AttachmentLife {
     this.local = new LocalAttachments(setup.options, clients, this, now.monotonic)
   }
 
-  // --- the leader comes and goes
+  // --- leader changes
 
-  /** The way to the leader, while there is one. */
+  /** The route to the leader. Undefined without one. */
   get submission(): Submission | undefined {
     return this.#submission
   }
@@ -91,8 +91,8 @@ export class Attachments implements AttachmentLife {
   }
 
   /**
-   * Called for each client under a new leader. True if the client's requests go on at once. Otherwise its session is
-   * attached or revalidated first, or the client is detached.
+   * Called for each client under a new leader. Returns true if its requests can continue at once. Otherwise its
+   * session is attached or revalidated first, or the client is detached.
    */
   goesOn(client: AttachedClient, now: Now): boolean {
     if (client.readOnly) this.local.endReadOnly(client)
@@ -102,7 +102,7 @@ export class Attachments implements AttachmentLife {
     return false
   }
 
-  // --- an attachment begins
+  // --- attaching
 
   /**
    * Begins an attachment. For a new session, its createSession is queued first; the caller submits it.
@@ -125,7 +125,7 @@ export class Attachments implements AttachmentLife {
     client.local = resume === undefined ? options.localSessionsEnabled : this.local.has(session)
     if (client.local) this.local.attach(client, this.#submission !== undefined, now.monotonic)
     else if (isOfNoPeer(session)) this.detach(client, 'SESSION_EXPIRED')
-    // A peer in read-only mode detaches a client whose session only a leader knows, so that it does not wait here.
+    // Only a leader can validate this session. A read-only peer detaches the client, so that it tries another peer.
     else if (this.local.readOnly && !attachment.embedded) this.detach(client, 'CONNECTION_LOSS')
     else if (resume === undefined) {
       this.#clients.bind(client)
@@ -157,14 +157,14 @@ export class Attachments implements AttachmentLife {
     this.#submission.revalidate({ kind: 'revalidate', session, password }, now)
   }
 
-  /** True while the leader is asked to continue this client's session with another attachment. */
+  /** True while another attachment is revalidating this client's session. */
   isAskedAbout(client: AttachedClient): boolean {
     return this.#questions.isAskedAbout(client)
   }
 
   /**
-   * The leader's answer about a session to be resumed. Returns the client that has the session afterwards, whether that
-   * changed or not. Its waiting requests can be submitted.
+   * Handles the leader's answer to `revalidate`. Returns the client that holds the session afterwards, changed or
+   * not, so that the caller can submit its waiting requests.
    */
   revalidated({ session, valid, proposed }: Revalidated, now: Now): AttachedClient | undefined {
     const client = this.#questions.answered(session)
@@ -175,8 +175,7 @@ export class Attachments implements AttachmentLife {
       if (former !== undefined) this.detach(former, 'SESSION_MOVED')
       this.#clients.bind(client)
       client.after = proposed
-      // The timeout that this attachment asks for, but at most the leader's: the lease must end before the leader's
-      // deadline (C16).
+      // The requested timeout, capped at the one that the leader uses: the lease must end before its deadline (C16).
       const { sessionTimeoutMinMs } = this.#setup.options
       const counted = this.#setup.replica().sessions.get(session)?.timeoutMs ?? sessionTimeoutMinMs
       client.timeoutMs = Math.min(client.timeoutMs, counted)
@@ -188,8 +187,8 @@ export class Attachments implements AttachmentLife {
 
   /** The client has its session. Its requests are submitted and answered from now on. */
   attached(client: AttachedClient, now: number): void {
-    // The lease runs from the request for the session. After slow disks it may be over, and the leader may have expired
-    // the session (C16).
+    // The lease started when the session was requested. With slow disks it may already have expired, and so may the
+    // session (C16).
     if (!client.local && this.#embedded.isTooLate(client, now)) return this.detach(client, 'SESSION_EXPIRED')
     const { session, password, timeoutMs, readOnly } = client
     client.attached = true
@@ -198,7 +197,7 @@ export class Attachments implements AttachmentLife {
     this.#setup.outbox.put({ kind: 'attached', client: client.client, session, password, timeoutMs, ...only })
   }
 
-  // --- what keeps it alive
+  // --- keep-alive
 
   /** The sessions that a learner reports to its leader. */
   get touches(): Touches {
@@ -224,13 +223,13 @@ export class Attachments implements AttachmentLife {
   }
 
   /**
-   * Before this time the ensemble ends the session of an embedded client for no other client.
+   * The ensemble does not expire the session of an embedded client before this time.
    * @param isAlone this peer is the leader and a quorum by itself.
    */
   heldUntil(session: SessionId, now: number, isAlone: boolean): number | undefined {
     const client = this.#clients.ofSession(session)
     const leased = this.#embedded.heldUntil(session)
-    // No leader knows the session, or this peer is the only one that could end it. It renews the session first.
+    // The session is local, or only this peer could expire it and would touch it first.
     const renewsFirst = isAlone && !this.#setup.options.ownThread
     const isOurs = client?.attached === true && (client.local || renewsFirst || leased === undefined)
     return isOurs ? now + leaseMs(client.timeoutMs) : leased
@@ -249,7 +248,7 @@ export class Attachments implements AttachmentLife {
     return Math.min(this.#embedded.nextAt, this.local.nextAt)
   }
 
-  // --- it ends
+  // --- detaching
 
   /** The ensemble has closed or expired this session. */
   sessionClosed(session: SessionId, code: 'CLOSED' | 'SESSION_EXPIRED'): void {
@@ -266,7 +265,7 @@ export class Attachments implements AttachmentLife {
     this.#setup.outbox.audit({ operation: 'closeSession', result, session, identities, ...nowhere })
   }
 
-  /** Ends the attachment. Its open requests fail, each with what is known of its outcome. */
+  /** Ends the attachment. Its outstanding requests fail, each with what is known of its outcome. */
   detach(client: AttachedClient, code: ErrorCode, outcome?: 'not-applied'): void {
     const { outbox } = this.#setup
     const lost = code === 'CLOSED' ? 'SESSION_EXPIRED' : code
@@ -282,7 +281,7 @@ export class Attachments implements AttachmentLife {
 
   /**
    * The client has left. Its session lives on until it expires, unless it has ended.
-   * @param comesBack the client attaches again. Until then it needs to know how long its session is held.
+   * @param comesBack the client will reattach, so its lease is kept.
    */
   left(client: AttachedClient, comesBack = false): void {
     this.local.left(client)

@@ -23,7 +23,7 @@ export type Ending = 'closed' | 'expired' | undefined
 /** What the audit needs to know of a write besides its txn. */
 export interface Circumstances {
   readonly ending: Ending
-  /** Those that are deleted with their session, in this order. */
+  /** The ephemerals that are deleted with the session, in order. */
   readonly ephemerals: readonly string[]
   /** Audit every write, not only denials and ends of sessions (`auditWrites`). */
   readonly all: boolean

@@ -1,7 +1,4 @@
-/**
- * The clients attached to this peer, each with a queue of its open requests. Answers leave in the order of requests
- * (C2).
- */
+/** The clients attached to this peer, each with its queue of outstanding requests. Replies are in FIFO order (C2). */
 
 import type { RefusalCode } from '../../model/errors.js'
 import type { ClientId, SessionId } from '../../model/ids.js'
@@ -22,11 +19,11 @@ export interface Outstanding {
   readonly local: boolean
   /** Submitted to the leader, so it can take effect. */
   submitted: boolean
-  /** The bytes that it counts for in in-flight.ts. */
+  /** Its share of the bytes in flight. */
   bytesUnderWay: number
-  /** Of a sync: it is answered once this zxid is applied here. */
+  /** For a sync: it is answered once this zxid is applied here. */
   syncedAt: Zxid | undefined
-  /** The refusal of the leader or of this peer, answered in its turn. The request takes no effect. */
+  /** Why the leader or this peer refused the request. The refusal is sent in order, and the request has no effect. */
   refusal: RefusalCode | undefined
   /** This peer refused the request by `eagerAclCheck`. */
   refusedEagerly: boolean
@@ -35,11 +32,11 @@ export interface Outstanding {
 export class AttachedClient {
   readonly client: ClientId
   readonly attachment: Attachment
-  /** Of a resumed session: at most the timeout it was created with. */
+  /** For a resumed session, at most the timeout it was created with. */
   timeoutMs: number
   session: SessionId
   password: Uint8Array
-  /** The client's identities, which grow while it is attached. The next attachment of the session begins anew. */
+  /** The client's identities, which grow while it is attached. The next attachment does not inherit them. */
   identities: Identities
   /** False until its session is created or revalidated. */
   attached = false
@@ -53,14 +50,11 @@ export class AttachedClient {
   gone = false
   /** Txns of this session up to this zxid belong to earlier attachments. */
   after: Zxid
-  /**
-   * A sync without an answer. Nothing behind it is submitted, or a read between them could see a later write of its own
-   * session.
-   */
+  /** An unanswered sync. Later writes are held back, or a read between the two could see its session's later write. */
   pendingSync: Outstanding | undefined
   /** The last request that had arrived when that sync was submitted. */
   #syncsUpTo = 0
-  /** When the leader was asked for its session, monotonic: its lease runs from here. */
+  /** The monotonic time at which its session was requested from the leader. Its lease starts here. */
   since: number
   #queue: Outstanding[] = []
   #head = 0
@@ -108,8 +102,8 @@ export class AttachedClient {
   }
 
   /**
-   * The leader has confirmed the pending sync. That holds for those behind it, too, which had arrived before it was
-   * submitted and which only reads separate from it. So all fresh reads of one moment take one round.
+   * The leader has confirmed the pending sync. That also covers later syncs which had arrived before it was submitted
+   * and are separated from it only by reads. So a batch of fresh reads takes one round trip.
    */
   syncAnswered(sync: Outstanding, zxid: Zxid): void {
     for (const entry of this.#queue.slice(this.#queue.indexOf(sync, this.#head))) {
@@ -120,7 +114,7 @@ export class AttachedClient {
     }
   }
 
-  /** True if this was the last one that waited. The requests behind it may be submitted. */
+  /** True if this was the last pending sync, so the requests behind it may be submitted. */
   syncEnds(sync: Outstanding): boolean {
     if (this.pendingSync !== sync) return false
     this.pendingSync = undefined
@@ -133,7 +127,7 @@ export class AttachedClient {
 
   shift(): void {
     this.#head += 1
-    // Answered requests stay in memory until here, with their data.
+    // Compacting releases the answered requests and their data.
     if (this.#head > 4 && this.#head * 2 > this.#queue.length) {
       this.#queue = this.#queue.slice(this.#head)
       this.#head = 0
@@ -146,7 +140,7 @@ export class ClientTable {
   readonly #bySession = new Map<SessionId, AttachedClient>()
   /** Clients with a sync that the leader has confirmed, but whose zxid is not applied here yet. */
   readonly syncing = new Set<AttachedClient>()
-  /** Open requests of all clients, bounded by `outstandingMax`. */
+  /** Outstanding requests of all clients, bounded by `outstandingMax`. */
   outstanding = 0
   readonly underWay = new UnderWay()
 
@@ -186,7 +180,7 @@ export class ClientTable {
     return entry
   }
 
-  /** The client's first request has ended. */
+  /** Removes the client's first request, which is complete. */
   shift(client: AttachedClient): void {
     if (client.first !== undefined) this.underWay.ended(client.first)
     client.shift()

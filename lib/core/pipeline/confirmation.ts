@@ -1,10 +1,9 @@
 /**
- * After this process stood still, other peers may have elected a leader unnoticed. So this peer asks its leader, which
- * may be itself, and serves nothing as current until it has the answer (C20).
- * - The leader answers a question about a session once a quorum has confirmed it (leader-requests.ts). The session of
- *   this question does not exist. So peers of every version answer it, and nothing else comes of it.
- * - What the leader had committed by then arrives before the answer. It is applied first.
- * Read by attachments.ts.
+ * During a process pause, the other peers may have elected a new leader. So afterwards this peer has its leader, which
+ * may be itself, confirm the leadership, and holds back reads until then (C20).
+ * - The probe is a `revalidate`, which the leader answers only after a quorum has confirmed it (leader-requests.ts).
+ *   It names a session that cannot exist, so peers of every release answer it, and it has no other effect.
+ * - The leader's earlier commits arrive before the answer, and are applied first.
  */
 import type { SessionId } from '../../model/ids.js'
 import type { Revalidated } from '../../model/messages/messages.js'
@@ -15,25 +14,25 @@ import type { Submission } from './submission.js'
 
 const PASSWORD = new Uint8Array(16)
 
-/** Garbage collection and late timers are no stalls. */
+/** Shorter pauses, as from garbage collection or late timers, do not count as stalls. */
 const STALL_MS_MIN = 100
 
 /**
- * How long a process stands still before its peer asks: half the time between two heartbeats, and at least 100 ms.
- * Others can elect a leader as soon as links end. A leader that runs notices that within a tick, so a shorter stall
- * makes no read much older.
+ * The shortest pause that triggers a confirmation: half the heartbeat interval, and at least 100 ms. Others can elect
+ * a leader as soon as links close. A running leader needs up to a tick to notice that, so a shorter pause adds little
+ * staleness.
  */
 export function stallMsMin({ tickMs }: Pick<ProtocolOptions, 'tickMs'>): number {
   return Math.max(STALL_MS_MIN, tickMs / 4)
 }
 
 export class Confirmation {
-  /** The process stood still, and the leader was not asked since. */
+  /** The process was paused, and no probe has been sent since. */
   #due = false
   #questions = 0
-  /** The last question is not answered yet. */
+  /** The last probe is unanswered. */
   #asked = false
-  /** The leader has answered. This peer applies up to here, and then it is current. */
+  /** The leader has answered. This peer is current once it has applied this zxid. */
   #until: Zxid | undefined
 
   /** True while this peer may be outdated without knowing it. */
@@ -56,7 +55,7 @@ export class Confirmation {
     leader.revalidate({ kind: 'revalidate', session: sessionOf(this.#questions), password: PASSWORD }, now)
   }
 
-  /** False if this is the answer to a client's question. An answer to an earlier question says nothing. */
+  /** False if the message answers a client's `revalidate`. The answer to an outdated probe is ignored. */
   answered({ session }: Revalidated, committed: Zxid): boolean {
     if (!isOfNoPeer(session)) return false
     if (!this.#asked || session !== sessionOf(this.#questions)) return true
@@ -72,7 +71,7 @@ export class Confirmation {
     return true
   }
 
-  /** There is no leader. The next one tells this peer everything anew. */
+  /** The leader is lost. Syncing with the next one makes a confirmation unnecessary. */
   alone(): void {
     this.#due = false
     this.#asked = false
@@ -83,7 +82,7 @@ export class Confirmation {
 /** Session ids begin with a peer id, which is never 0. So no session has one of these. */
 const NO_PEER = '00'
 
-/** A client's question about such an id must not reach the leader: its answer would be taken for a confirmation. */
+/** A client's `revalidate` for such an id must not reach the leader: the answer would pass for a confirmation. */
 export function isOfNoPeer(session: SessionId): boolean {
   return session.startsWith(NO_PEER)
 }

@@ -1,5 +1,5 @@
 /**
- * The option `eagerAclCheck`: a peer refuses writes that the ACLs of its own replica forbid, without asking the leader.
+ * The option `eagerAclCheck`: a peer refuses writes that its own replica's ACLs forbid, and does not forward them.
  * - The leader still checks every request that passes.
  * - The replica may lag, so a client that has just been granted access may be refused.
  * - Only single create, delete, setData and setAcl are checked, as in ZooKeeper: no multi, container or TTL znode.

@@ -26,7 +26,7 @@ export class EmbeddedSessions {
     this.#hasRun = true
   }
 
-  /** The lease would end before it begins. */
+  /** The lease would already have expired. */
   isTooLate({ attachment, timeoutMs, since }: AttachedClient, now: number): boolean {
     return attachment.embedded && since + leaseMs(timeoutMs) <= now
   }

@@ -1,8 +1,3 @@
-/**
- * Decides which clients may see a watch event (W7): those that may read the znode, by its ACL at the moment of the
- * event. For a deleted znode its last ACL counts. ZooKeeper once sent events to every watcher (CVE-2024-23944).
- */
-
 import type { ClientId } from '../../model/ids.js'
 import { type Identities, Permission } from '../../model/tree/acl.js'
 import type { TreeChange } from '../../model/tree/tree-change.js'
@@ -10,7 +5,11 @@ import type { Access } from '../tree/access.js'
 import type { DataTree } from '../tree/data-tree.js'
 import type { MayRead } from '../watch/watch-registry.js'
 
-/** @param changes of the txn. If it deleted the parent too, they have the parent's last ACL. */
+/**
+ * A client sees a watch event only if the znode's ACL lets it read at that moment (W7, CVE-2024-23944). For a deleted
+ * znode its last ACL counts.
+ * @param changes of the txn. If it deleted the parent too, they have the parent's last ACL.
+ */
 export function eventReaders(
   access: Access,
   tree: DataTree,

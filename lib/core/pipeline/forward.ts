@@ -1,6 +1,6 @@
 /**
- * A learner's way to the leader. Requests are sent unchanged, and the link keeps their order.
- * The answer is a committed proposal, or one of the few messages that are no txn: refused, synced, revalidated.
+ * Forwards a learner's requests to the leader, unchanged. The link keeps their order.
+ * The answer is a committed proposal, or one of the messages `refused`, `synced` and `revalidated`.
  */
 import type { LinkId } from '../../model/ids.js'
 import type { ForwardedRequest, Revalidate } from '../../model/messages/messages.js'

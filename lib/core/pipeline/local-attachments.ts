@@ -1,7 +1,7 @@
 /**
  * Attachments that need no leader: those of local sessions, which only this peer knows, and of clients that accept
  * read-only service while there is no leader (read-only.ts).
- * - A local session becomes an ordinary one before its first ephemeral (S10).
+ * - A local session is upgraded to a global one before its first ephemeral (S10).
  * - A client that is served without a leader is detached as soon as there is one.
  * - A local session ends when its client was silent for its timeout.
  */
@@ -15,7 +15,7 @@ import { LocalSessions } from '../session/local-sessions.js'
 import type { AttachedClient, ClientTable, Outstanding } from './clients.js'
 import { ReadOnlyMode } from './read-only.js'
 
-/** How any attachment begins and ends. */
+/** The operations that all attachments share, implemented by attachments.ts. */
 export interface AttachmentLife {
   attached(client: AttachedClient, now: number): void
   detach(client: AttachedClient, code: ErrorCode, outcome?: 'not-applied'): void
@@ -46,7 +46,7 @@ export class LocalAttachments {
     return this.#sessions.has(session)
   }
 
-  /** There is no leader. Only the first call counts. */
+  /** The leader is lost. Repeated calls do not restart the read-only timer. */
   alone(now: number): void {
     this.#readOnly.alone(now)
   }
@@ -70,7 +70,7 @@ export class LocalAttachments {
       return this.#life.detach(client, 'SESSION_EXPIRED')
     const former = this.#clients.ofSession(session)
     if (former !== undefined && former !== client) this.#life.detach(former, 'SESSION_MOVED')
-    // Detaching the former client ends the session if that client had requests under way (`left`).
+    // Detaching the former client ends the session if that client had requests in flight (`left`).
     if (!this.#sessions.has(session)) return this.#life.detach(client, 'SESSION_EXPIRED')
     this.#clients.bind(client)
     client.readOnly = !led
@@ -78,7 +78,7 @@ export class LocalAttachments {
   }
 
   /**
-   * Makes the session an ordinary one if this request creates an ephemeral, also inside a multi (S10). Returns the
+   * Upgrades the session to a global one if this request creates an ephemeral, also inside a multi (S10). Returns the
    * createSession, which must be submitted first.
    */
   upgrade(client: AttachedClient, request: Request): Outstanding | undefined {
@@ -90,7 +90,7 @@ export class LocalAttachments {
     return this.#clients.push(client, 0, { kind: 'createSession', session, timeoutMs, password })
   }
 
-  /** Ends the session without a request of its owner. */
+  /** Expires the session. */
   #end(session: SessionId): void {
     if (!this.#sessions.has(session)) return
     this.#sessions.end(session)
@@ -130,7 +130,7 @@ export class LocalAttachments {
     return Math.min(this.#sessions.nextAt, this.#readOnly.nextAt)
   }
 
-  /** The owner closes its session, in its turn. No other peer is asked. */
+  /** The client closes its local session. No other peer is involved. */
   close(client: AttachedClient): void {
     this.#sessions.end(client.session)
     this.#life.ended(client.session, client.identities, 'OK')
@@ -144,8 +144,8 @@ export class LocalAttachments {
   }
 
   /**
-   * The attachment has ended. If it had requests under way, its local session ends too: their results could not be told
-   * from those of the next attachment.
+   * The attachment has ended. If it had requests in flight, its local session ends too: their results could be
+   * confused with those of the next attachment.
    */
   left(client: AttachedClient): void {
     if (client.local && client.attached && client.outstanding().some(each => each.submitted)) this.#end(client.session)

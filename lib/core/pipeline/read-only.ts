@@ -1,7 +1,7 @@
 /**
  * Decides whether this peer serves reads without a leader (C15).
  * - It does so only for clients that accept it, after `readOnlyAfterMs`, and from a state without a known fault.
- * - It takes no update and opens only local sessions.
+ * - It accepts no writes and opens only local sessions.
  * - When there is a leader again, these clients are detached and reconnect to a working ensemble.
  */
 import type { Request } from '../../model/messages/request.js'
@@ -9,7 +9,7 @@ import type { ProtocolOptions } from '../protocol-options.js'
 
 export class ReadOnlyMode {
   readonly #afterMs: number
-  /** Undefined while there is a leader. */
+  /** When the leader was lost. Undefined while there is one. */
   #alone: number | undefined
   /** The time without a leader was long enough when `begins` was last called. */
   #due = false

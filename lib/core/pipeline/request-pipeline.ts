@@ -1,8 +1,8 @@
 /**
- * The clients' side of a peer, in every role. Here is what needs several of its parts: clients that attach and send
- * requests, and a new leader. Callers that need one part use attachments.ts or request-stages.ts directly.
- * - Requests under way when the leader was lost are answered or submitted again (requests-in-doubt.ts).
- * - Only a snapshot hides the outcome of a request: `unknown`.
+ * The client side of a peer, in every role. It coordinates attachments.ts and request-stages.ts when a client attaches
+ * or sends a request, and when the leader changes.
+ * - Requests that were in flight when the leader was lost are answered or resubmitted.
+ * - Their outcome is `unknown` only if this peer syncs by snapshot.
  */
 
 import type { ClientId, SessionId } from '../../model/ids.js'
@@ -33,9 +33,7 @@ export interface ClientSummary {
 export class RequestPipeline {
   readonly table = new ClientTable()
   readonly watches: WatchRegistry
-  /** The clients' sessions and attachments. */
   readonly attachments: Attachments
-  /** The way of a request, from admission to its answer. */
   readonly stations: RequestStations
 
   constructor(setup: AttachmentsSetup & StationsSetup, now: Now) {
@@ -44,7 +42,7 @@ export class RequestPipeline {
     this.stations = new RequestStations(setup, this.table, this.watches, this.attachments)
   }
 
-  // --- clients come, ask and go
+  // --- clients
 
   attach(id: ClientId, attachment: Attachment, now: Now): void {
     const client = this.attachments.attach(id, attachment, now)
@@ -64,12 +62,9 @@ export class RequestPipeline {
     if (client !== undefined) this.attachments.left(client)
   }
 
-  // --- the leader comes and goes
+  // --- leader changes
 
-  /**
-   * There is a leader (or this peer is one), and this peer has its history. `unapplied` is the part that is not
-   * committed yet.
-   */
+  /** This peer has synced with a leader, or leads. `unapplied` are the entries that are not committed yet. */
   resume(submission: Submission, unapplied: readonly Proposal[], now: Now): void {
     this.attachments.led(submission)
     const inDoubt = new RequestsInDoubt(unapplied)
@@ -84,7 +79,7 @@ export class RequestPipeline {
     this.attachments.confirmation.ask(submission, now)
   }
 
-  /** This process stood still. Reads wait until the leader has answered. */
+  /** This process was paused. Reads wait until the leader has confirmed its leadership. */
   stalled(now: Now): void {
     const { confirmation, submission } = this.attachments
     confirmation.stalled()
@@ -97,15 +92,12 @@ export class RequestPipeline {
     for (const client of this.table.all()) if (client.attached) this.#proceed(client, now)
   }
 
-  /**
-   * A snapshot replaces the replica. Clients are detached, since what they have seen and requested belongs to the old
-   * state.
-   */
+  /** Detaches all clients when a snapshot replaces the replica: their reads and requests refer to the old state. */
   stateReplaced(): void {
     for (const client of this.table.all()) this.attachments.detach(client, 'CONNECTION_LOSS')
   }
 
-  // --- what the ensemble says
+  // --- answers from the leader
 
   revalidated(message: Revalidated, now: Now): void {
     const client = this.attachments.revalidated(message, now)

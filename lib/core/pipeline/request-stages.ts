@@ -1,9 +1,8 @@
 /**
- * The stations of a request at the peer that its client is attached to: admit, submit, await, answer.
+ * The stages of a request at its client's own peer: admit, submit, await, answer.
  * - A client's requests are submitted and answered in order (C2).
- * - A watch event leaves before any answer that reflects its change (W1).
- * The clients' sessions: attachments.ts.
- * Between submit and await: leader-requests.ts on a leader, forward.ts on a learner.
+ * - A watch event is sent before any reply that reflects its change (W1).
+ * Between submit and await comes leader-requests.ts on a leader, and forward.ts on a learner.
  */
 
 import type { ErrorCode, ReplyCode } from '../../model/errors.js'
@@ -37,20 +36,20 @@ export interface StationsSetup {
   readonly options: ProtocolOptions
   readonly access: Access
   readonly outbox: Outbox
-  /** The replica of this moment: a snapshot replaces it. */
+  /** The current replica. A snapshot replaces it. */
   readonly replica: () => Replica
   readonly storageLow: () => boolean
 }
 
 /**
- * The stations by the role of this peer:
+ * The stages by the role of this peer:
  *
- * | role      | write, sync                                               | read                  |
- * | --------- | --------------------------------------------------------- | --------------------- |
- * | leading   | admit → prepare → propose → await commit → apply → answer | admit → turn → answer |
- * | following | admit → forward → await commit → apply → answer           | admit → turn → answer |
- * | observing | admit → forward → await commit → apply → answer           | admit → turn → answer |
- * | looking   | admit, and wait                                           | admit, and wait       |
+ * | role      | write, sync                                               | read                   |
+ * | --------- | --------------------------------------------------------- | ---------------------- |
+ * | leading   | admit → prepare → propose → await commit → apply → answer | admit → queue → answer |
+ * | following | admit → forward → await commit → apply → answer           | admit → queue → answer |
+ * | observing | admit → forward → await commit → apply → answer           | admit → queue → answer |
+ * | looking   | admit, and wait                                           | admit, and wait        |
  */
 export class RequestStations {
   readonly #setup: StationsSetup
@@ -67,7 +66,7 @@ export class RequestStations {
 
   // --- admit
 
-  /** A read is answered in the same step if its client waits for nothing. Every other request is queued. */
+  /** A read is answered in the same step if its client has nothing outstanding. Every other request is queued. */
   admit(client: AttachedClient, cxid: number, request: Request, now: Now): void {
     this.#attachments.heard(client, now)
     const atOnce = client.idle && client.attached && this.#attachments.serves(client) && isRead(request)
@@ -78,7 +77,7 @@ export class RequestStations {
     const entry = this.#clients.push(client, cxid, request)
     if (client.readOnly && isRefusedReadOnly(request, isRead(request))) entry.refusal = 'NOT_READ_ONLY'
     if (this.#setup.storageLow() && needsSpace(request)) entry.refusal = 'STORAGE_LOW'
-    // Both are queued by now, since a leader may detach its client inside `submit`.
+    // Both are queued first, since a leader may detach its client inside `submit`.
     if (upgrade !== undefined) this.#submit(client, upgrade, now)
     if (client.attached && !isRead(request)) this.#submit(client, entry, now)
     this.answerTurn(client, now)
@@ -89,8 +88,8 @@ export class RequestStations {
   }
 
   /**
-   * Refuses a request past `outstandingMax`. A client on the wire gets the refusal in its turn, or it would have to
-   * close its connection. Its port bounds how many refusals wait.
+   * Refuses a request past `outstandingMax`. A remote client gets the refusal in order, or it would have to close its
+   * connection. The client port bounds the number of queued refusals.
    */
   #refuseOneTooMany(client: AttachedClient, cxid: number, now: Now): void {
     if (client.attachment.embedded) return this.#fail(client, cxid, 'OVERLOADED')
@@ -107,7 +106,7 @@ export class RequestStations {
     } else if (client.first !== undefined) this.#submit(client, client.first, now)
   }
 
-  /** Requests under way have ended, so clients that waited for that go on. */
+  /** Resumes the clients that waited for the bytes in flight to drop. */
   goOn(now: Now): void {
     const { underWay } = this.#clients
     const { underWayBytesMax } = this.#setup.options
@@ -119,7 +118,7 @@ export class RequestStations {
     const { submission } = this.#attachments
     // A leader refuses its own client in the same step (session moved). Nothing more of that client is submitted then.
     if (client.gone || submission === undefined || entry.submitted || client.pendingSync !== undefined) return
-    // A leader alone answers a sync inside `submit`, and with it those behind it, which the caller still has in its list.
+    // A single voter answers a sync inside `submit`, along with later syncs that are still in the caller's list.
     if (entry.refusal !== undefined || entry.syncedAt !== undefined || isClosingLocally(entry)) return
     // After a stall, reads wait for the leader's confirmation. A write must not be applied before such a read (C2).
     if (this.#attachments.confirmation.open && client.first !== undefined && isRead(client.first.request)) return
@@ -141,10 +140,7 @@ export class RequestStations {
     submission.submit(forwarded, now)
   }
 
-  /**
-   * True if this peer refuses the request. The answer comes in its turn, with zxid 0, since the request has no place in
-   * the order.
-   */
+  /** True if this peer refuses the request. The reply is sent in order, with zxid 0, since there is no txn. */
   #refuseEagerly({ session }: AttachedClient, entry: Outstanding): boolean {
     const { options, access, replica, outbox } = this.#setup
     if (!options.eagerAclCheck) return false
@@ -172,8 +168,8 @@ export class RequestStations {
         } else if (proposal.txn.kind === 'createSession') this.#sessionCreated(client, now)
         this.answerTurn(client, now, true)
       } else if (client.attached && proposal.cxid !== 0 && closedSession === undefined) {
-        // Another attachment, at another peer, uses this session (S6), so this client is detached. A new leader does
-        // not know of the move. It could take a request from here after later ones of the same client (C2).
+        // The session is in use at another peer (S6), so this client is detached. A new leader does not know of the
+        // move, and could accept a request from here after later ones of the same client (C2).
         this.#attachments.detach(client, 'SESSION_MOVED')
       }
     }
@@ -224,10 +220,10 @@ export class RequestStations {
   // --- answer
 
   /**
-   * Answers the client's requests whose turn has come: reads behind the last write, syncs whose zxid is applied,
-   * refusals.
+   * Answers the requests at the head of the client's queue that are ready: reads, refusals, and syncs whose zxid is
+   * applied.
    * @param behindApplied a write of this client was just applied. The reads right behind it are answered even without a
-   * leader, since they must not see the next write of their session. That write must be first when its txn is applied,
+   * leader, since they must not see their session's next write. That write must head the queue when its txn is applied,
    * or it would seem lost and be submitted twice.
    */
   answerTurn(client: AttachedClient, now: Now, behindApplied = false): void {
@@ -257,12 +253,12 @@ export class RequestStations {
     this.#clients.syncing.delete(client)
   }
 
-  /** The answer to a look-up without a watch, if its client waits for nothing. It changes nothing. */
+  /** Answers a read without a watch, if its client has nothing outstanding. It changes nothing. */
   lookUp(client: AttachedClient, request: LookUpRequest): Response | undefined {
     const isFree = client.attachment.embedded && !client.local && client.idle && client.attached
     if (!isFree || request.watch || !this.#attachments.serves(client)) return undefined
     const response = this.#answer(client, request, client.identities)
-    // Denials are audited, in a step.
+    // A denial must be audited, which needs a step.
     return response === 'ANSWER_TOO_LARGE' || response.kind === 'error' ? undefined : response
   }
 
@@ -291,7 +287,7 @@ export class RequestStations {
   }
 }
 
-/** No other peer knows a local session, so it is closed here, in its turn. */
+/** No other peer knows a local session, so this peer closes it when the request heads the queue. */
 function isClosingLocally({ request, local }: Outstanding): boolean {
   return local && request.kind === 'closeSession'
 }

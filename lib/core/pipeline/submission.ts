@@ -1,7 +1,6 @@
 /**
- * Where a client's writes and syncs go: to the leader's stations in this peer, or over the link to the leader.
- * request-stages.ts does not know which. Without a leader there is no submission, and requests wait.
- * Implemented by leader-requests.ts and forward.ts.
+ * The route of writes and syncs to the leader: a direct call (leader-requests.ts) or a link (forward.ts). Without a
+ * leader there is no submission, and requests wait.
  */
 
 import type { ForwardedRequest, Revalidate } from '../../model/messages/messages.js'

@@ -1,10 +1,3 @@
-/**
- * Sessions that a client wanted to resume and that this leader called unknown. The former peer of such a session may
- * know it as a local one, and may be upgrading it at this moment. The client has been told that the session is over, so
- * the upgrade is refused (C16).
- * - The latest `MAX` are remembered.
- * - A question with a wrong password does not block the owner's upgrade (S7).
- */
 import type { PeerId, SessionId } from '../../model/ids.js'
 import type { ForwardedRequest, Revalidate } from '../../model/messages/messages.js'
 import { samePassword } from './same-password.js'
@@ -13,7 +6,7 @@ const MAX = 1000
 
 interface Denied {
   readonly password: Uint8Array
-  /** The peer that knew the session, once it has asked to create it. */
+  /** The peer that held the local session, once it has sent the createSession. */
   former: PeerId | undefined
 }
 
@@ -28,7 +21,7 @@ export class DeniedSessions {
     if (this.#denied.size > MAX) this.#denied.delete(this.#denied.keys().next().value!)
   }
 
-  /** Whether the request is of a denied session and comes from the peer that knew it. */
+  /** Whether the request belongs to a denied session and comes from the peer that held it. */
   refuses(from: PeerId, { session, request }: Pick<ForwardedRequest, 'session' | 'request'>): boolean {
     const denied = this.#denied.get(session)
     if (denied === undefined) return false

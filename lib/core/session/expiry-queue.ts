@@ -4,7 +4,8 @@
  * - A session expires no earlier than its timeout after its last touch (S2), and at most one tick later (S3), if
  *   `expired` is called at least once a tick.
  * - A session is reported once, and then forgotten until it is tracked again.
- * - Each leader has its own queue and tracks every session anew, so the silence of an election expires none (S9).
+ * - Each new leader restarts every timeout, since touches sent to its predecessor are lost. So an election expires no
+ *   session (S2, S9).
  * ZooKeeper: ExpiryQueue.
  */
 import type { SessionId } from '../../model/ids.js'
@@ -18,9 +19,7 @@ interface Tracked {
 export class ExpiryQueue {
   readonly #tickMs: number
   readonly #tracked = new Map<SessionId, Tracked>()
-  /**
-   * By deadline; no bucket is empty. The longest timeout in ticks bounds their number, so scanning the keys is cheap.
-   */
+  /** By deadline. No bucket is empty. The longest timeout in ticks bounds their number, so a scan is cheap. */
   readonly #buckets = new Map<number, Set<SessionId>>()
   /** The deadline of the first bucket; undefined when it has to be computed. */
   #earliest: number | undefined
@@ -94,7 +93,7 @@ export class ExpiryQueue {
     return this.#buckets
   }
 
-  /** Called in every step of a leader, so the result is kept. */
+  /** Cached, because a leader calls it in every step. */
   #first(): number | undefined {
     if (this.#earliest === undefined)
       for (const deadline of this.#buckets.keys())

@@ -3,7 +3,7 @@
  * - A lease begins when this peer *sent* the last touch that the leader is known to have. The leader counts from the
  *   arrival. The lease is also shorter than the timeout, by 1 %.
  * - So it ends before the leader can expire the session, unless the two clocks drift by more than that.
- * - A deadline never moves back while the session is held. A lost session is reported once.
+ * - A deadline never moves back while the session is held. An expired lease is reported once.
  * Flow: a pong carries touches to the leader (`sent`). A later ping shows that it arrived (`confirmed`), which renews
  * the leases from the time of sending. The leader renews the leases of its own clients at once (`renew`).
  */
@@ -20,7 +20,7 @@ interface SentPong {
   readonly sessions: readonly SessionId[]
 }
 
-/** Maximum of unconfirmed pongs that are remembered. A leader that pings confirms them, so more are not useful. */
+/** The most unconfirmed pongs that are remembered. A live leader confirms them with each ping. */
 const SENT_MAX = 32
 
 export class LocalLeases {
@@ -95,7 +95,7 @@ export class LocalLeases {
     return lease !== undefined && lease.deadline > now
   }
 
-  /** The link to the leader is closed, so the numbers of its pongs mean nothing any more. Leases run on. */
+  /** The link to the leader is closed, so its pong numbers are void. The leases keep running. */
   unlinked(): void {
     this.#sent = []
   }

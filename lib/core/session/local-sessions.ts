@@ -1,6 +1,6 @@
 /**
  * Sessions that only this peer knows: no txn, nothing on disk, no expiry by the leader. They own no ephemerals (S10)
- * and end with this peer. A local session that needs more is upgraded to an ordinary one.
+ * and end with this peer. A local session that needs more is upgraded to a global one.
  * - A session ends no earlier than its timeout after its last touch, by this peer's monotonic clock.
  * - A session of an embedded client is touched as long as the client is attached.
  * ZooKeeper: LocalSessionTracker.
@@ -16,7 +16,7 @@ interface LocalSession {
 
 export class LocalSessions {
   readonly #sessions = new Map<SessionId, LocalSession>()
-  /** No session ends before this time. Touches only move deadlines away, so it is computed again when it has passed. */
+  /** No session expires before this time. Touches only extend deadlines, so it is recomputed when it has passed. */
   #lookAt = Number.POSITIVE_INFINITY
 
   open(session: SessionId, password: Uint8Array, timeoutMs: number, now: number): void {
@@ -28,9 +28,7 @@ export class LocalSessions {
     return this.#sessions.has(session)
   }
 
-  /**
-   * Resumes the session with the timeout of the new attachment. False for a wrong password, which changes nothing (S7).
-   */
+  /** Resumes the session with the new attachment's timeout. False for a wrong password, which changes nothing (S7). */
   resume(session: SessionId, password: Uint8Array, timeoutMs: number, now: number): boolean {
     const known = this.#sessions.get(session)
     if (known === undefined || !samePassword(known.password, password)) return false

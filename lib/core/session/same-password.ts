@@ -1,4 +1,4 @@
-/** Compares two passwords. The time depends only on their length, so it reveals no bytes (S7). */
+/** Compares passwords in constant time for a given length, so timing reveals no bytes (S7). */
 export function samePassword(a: Uint8Array, b: Uint8Array): boolean {
   if (a.length !== b.length) return false
   let difference = 0

@@ -3,7 +3,7 @@
  *
  *   8 bits peer id | 40 bits from the wall clock at start (ms) | 16 bits counter, carrying upwards
  *
- * The class says why they are unique (S1). ZooKeeper: SessionTrackerImpl.initializeNextSessionId.
+ * ZooKeeper: SessionTrackerImpl.initializeNextSessionId.
  */
 
 import { isPeerId, type PeerId, type SessionId } from '../../model/ids.js'
@@ -18,12 +18,12 @@ const CONTAINER_MARK = '8000000000000000'
  * - The top byte is the peer id, so ids of different peers never collide.
  * - The wall clock gives all but the lowest 8 of its 40 bits, in steps of 256 ms. A random number fills 23 of the 24
  *   bits below.
- * - Within one life of the peer the 56 bits count up.
- * - A later life starts in a later step of the clock. The highest of the 24 bits starts clear, so the earlier life
+ * - Within one run of the peer the 56 bits count up.
+ * - A later run starts in a later step of the clock. The highest of the 24 bits starts clear, so the earlier run
  *   reaches that step only after 2²³ sessions in 256 ms.
- * - The clock can land in the same step again: it was set back, or the peer restarted within 256 ms. The chance of a
- *   collision is then (sessions of both lives) / 2²³. `isTaken` still excludes live sessions. What remains is the id of
- *   a dead session, and no live session has its password.
+ * - The clock can land in the same step again: it was set back, or the peer restarted within 256 ms. The probability
+ *   of a collision is then (sessions of both runs) / 2²³. `isTaken` still excludes live sessions. At worst the id of
+ *   a closed session is reused, with a different password.
  * - The clock's 40 bits wrap after 34.8 years.
  */
 export class SessionIds {
@@ -32,7 +32,7 @@ export class SessionIds {
   #high: number
   #low: number
 
-  /** @param wall milliseconds since 1970, read once, when this peer's life begins. */
+  /** @param wall milliseconds since 1970, read once when this peer starts. */
   constructor(peer: PeerId, wall: number, random: Random) {
     invariant(isPeerId(peer), 'a session id begins with a peer id')
     const step = Math.floor(wall / 256) >>> 0

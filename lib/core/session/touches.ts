@@ -1,8 +1,6 @@
 /**
- * The sessions that a learner has heard of since its last pong, to be reported to the leader. Each is reported once per
- * pong, so a busy client costs as much as a quiet one.
- * The leader's expiry-queue.ts is touched with them. local-leases.ts
- * remembers the time of sending.
+ * The sessions whose clients were active at this learner since its last pong. The next pong reports each once, so a
+ * busy client costs as much as a quiet one. The leader touches them in its expiry queue.
  */
 import type { SessionId } from '../../model/ids.js'
 

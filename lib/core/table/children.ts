@@ -1,6 +1,6 @@
 /**
  * The children of each znode: a ring of their rows, oldest first.
- * - The names are made when somebody first asks for them, and kept up to date from then on.
+ * - The set of names is built on first use, and kept up to date from then on.
  * - A child may come before its parent, as in an image.
  */
 import { nameOf, parentOf } from '../../model/tree/path.js'
@@ -23,7 +23,7 @@ export class Children {
   readonly #rings = new Map<string, Ring>()
   readonly #next = new Column()
   readonly #previous = new Column()
-  /** Siblings mostly come one after another. */
+  /** A cache: siblings are mostly added one after another. */
   #lastAddedTo: Ring | undefined
 
   constructor(paths: Paths) {

@@ -24,7 +24,7 @@ const PATH = 60
 /** A loop writes a shorter path faster than a native call does. */
 const LOOP_MAX = 48
 
-/** What a record leaves out. Neighbours mostly share one such object. */
+/** The fields kept outside the record. Consecutive znodes mostly share one such object. */
 export interface Beside {
   readonly acl: Acl
   readonly owner: Owner | undefined
@@ -32,7 +32,7 @@ export interface Beside {
   readonly data: Uint8Array | null | undefined
 }
 
-/** Returns `known` if it fits. */
+/** Reuses `known` if it has the same fields. */
 export function besideOf({ acl, owner, data: kept }: StoredZnode, known: Beside | undefined): Beside {
   const data = typeof kept === 'string' ? undefined : kept
   return known?.acl === acl && known.owner === owner && known.data === data ? known : { acl, owner, data }

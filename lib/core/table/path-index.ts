@@ -1,7 +1,7 @@
 /**
- * Finds the row of a path: a hash table with chains, which holds no path itself.
- * - The hash is a CRC-32, so a client can choose paths that collide. A chain therefore has a greatest length, and
- *   further paths go into a Map, whose hash has a secret seed.
+ * Finds the row of a path: a chained hash table that stores no paths itself.
+ * The hash is a CRC-32, so a client can choose paths that collide. Chains are therefore bounded, and further paths
+ * overflow into a Map, whose hash has a secret seed.
  */
 import { pathState } from '../../model/crc32.js'
 import { Column, NO_ROW, type Row } from './column.js'

@@ -1,7 +1,7 @@
 /**
  * Memory for one record of bytes per row. Records are appended to slabs, which are large buffers.
- * - A slab of which half is released is emptied: its other records move. So at most half is wasted.
- * - A record may move at every `reserve` and `release`. Ask for its place afterwards, and keep no view of it.
+ * - A slab that is half released is compacted: its live records move. So at most half of the memory is wasted.
+ * - A record may move at every `reserve` and `release`. Look up its position afterwards, and keep no view of it.
  */
 import { Column, type Row } from './column.js'
 
@@ -29,7 +29,7 @@ export class Slabs {
   readonly #freeNumbers: number[] = []
   readonly #numbers = new Column()
   readonly #heads = new Column()
-  /** Slabs that wait to be emptied. */
+  /** Slabs that wait to be compacted. */
   readonly #sparse: CountedSlab[] = []
   #bytes = 0
   /** Where new records go. */

@@ -1,8 +1,8 @@
 /**
  * A map from paths to znodes that keeps them as bytes, outside the JavaScript heap. Objects take twice the memory, and
  * the garbage collector would walk them all.
- * - Every znode has a row, and a packed record. Only the znodes in recent use are objects.
- * - A change replaces the object. Its record is outdated until the table forgets the object.
+ * - Every znode has a row and a packed record. Recently used znodes are also cached as objects.
+ * - The cache is write-back: a change replaces the object, and the record is stale until the object is evicted.
  * - So two look-ups of an unchanged znode return equal objects, but not always the same one.
  */
 import type { StoredZnode } from '../../model/tree/znode.js'
@@ -11,7 +11,7 @@ import { type Beside, besideOf, pack, packedSize, unpack, unpackPath } from './p
 import { PathIndex } from './path-index.js'
 import { Slabs } from './slabs.js'
 
-/** Packing so many takes some 3 ms. */
+/** The size of the cache. Packing that many znodes takes about 3 ms. */
 const RECENT_MAX = 4096
 
 interface Recent {
@@ -86,7 +86,7 @@ export class ZnodeTable {
     }
   }
 
-  /** Packs the znodes that have changed, and forgets all objects. */
+  /** Writes back the changed znodes and empties the cache. */
   packAll(): void {
     for (const [path, { row, znode, isPacked }] of this.#recent) if (!isPacked) this.#packAgain(row, path, znode)
     this.#recent = new Map()

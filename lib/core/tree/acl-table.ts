@@ -1,6 +1,6 @@
 /**
- * Gives equal ACLs the same object, since a million znodes mostly share a handful of lists.
- * - The table is a bounded cache. It may forget a list, and equal lists are then two objects, which costs only memory.
+ * Interns ACLs, since a million znodes mostly share a handful of lists.
+ * - The table is a bounded cache. After an eviction equal lists may be two objects, which costs only memory.
  * - Returned lists are frozen. A list that was not frozen is copied, so its caller cannot change a znode's ACL.
  */
 import { type Acl, OPEN_ACL_UNSAFE, READ_ACL_UNSAFE } from '../../model/tree/acl.js'
@@ -40,7 +40,7 @@ function isFrozen(acl: Acl): boolean {
   return Object.isFrozen(acl) && acl.every(Object.isFrozen)
 }
 
-/** A length goes before each text, so no two lists have the same key. */
+/** Each string has a length prefix, so no two lists have the same key. */
 function keyOf(acl: Acl): string {
   let key = ''
   for (const { perms, scheme, id } of acl) key += `${perms},${scheme.length},${scheme}${id.length},${id}`

@@ -166,8 +166,8 @@ export class DataTree {
   }
 
   /**
-   * Undefined if it does not exist. A newer znode stays as it is. Its czxid and aversion show that, since setAcl leaves
-   * no zxid.
+   * Undefined if it does not exist. A newer znode stays as it is. Since setAcl leaves no zxid, czxid and aversion show
+   * whether it is newer.
    */
   setAcl(path: string, acl: Acl, aversion: number, zxid: Zxid): Znode | undefined {
     const old = this.#nodes.get(path)
@@ -221,7 +221,7 @@ export class DataTree {
   captureDirty(): Map<string, Znode | undefined> {
     const captured = this.#dirty
     this.#dirty = new Map()
-    // An outdated record may hold on to long data.
+    // A stale record may keep large data alive.
     this.#nodes.packAll()
     return captured
   }

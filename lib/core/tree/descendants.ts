@@ -1,14 +1,9 @@
-/**
- * Counts the znodes below one. No counter is kept for it, and the cost is bounded in every tree.
- * A small subtree is walked. A large one is summed over the znodes that have children, which are few.
- * ZooKeeper: DataTree.getAllChildrenNumber.
- */
 import type { DataTree } from './data-tree.js'
 
-/** The largest subtree that is walked. */
+/** A subtree up to this size is walked. A larger one is summed over the znodes that have children, which are few. */
 const WALKED_MAX = 1000
 
-/** @param path of a znode that exists. */
+/** Takes bounded time without a counter per znode. The znode must exist. ZooKeeper: DataTree.getAllChildrenNumber. */
 export function countDescendants(tree: DataTree, path: string): number {
   if (path === '/') return tree.size - 1
   return countSmall(tree, path) ?? countLarge(tree, path)

@@ -116,7 +116,7 @@ function listChecksum(acl: Acl): number {
   return checksum
 }
 
-/** A length goes before each text, so that no two lists give the same bytes. */
+/** Each string has a length prefix, so no two lists give the same bytes. */
 function computeListChecksum(acl: Acl): number {
   let crc = crcInt32(CRC_START, acl.length)
   for (const { perms, scheme, id } of acl) {

@@ -2,7 +2,6 @@
  * The ephemeral znodes of each session, which closing the session deletes.
  * - The index is derived from the znodes, so it is the same on every replica (S4, S5).
  * - No session has an empty set.
- * Kept by tree-contents.ts; read by tree-overlay.ts and close-session.
  */
 import type { SessionId } from '../../model/ids.js'
 

@@ -1,10 +1,9 @@
 /**
- * Since when this peer has known the data of each container and TTL znode, by its monotonic clock. The leader takes
- * their age from here.
+ * The age of each container and TTL znode: the monotonic time since this peer first saw its current data. Every peer
+ * tracks it, and the leader's reaper reads it.
  * - The times in a Stat are not used: they come from wall clocks, and setting a clock must not end a lifetime.
  * - A lifetime is never cut short. It starts again if the leader's process is younger than the data.
  * - There is at most one entry per path of `tree.mortal`.
- * Kept on every peer by state-machine.ts, as txns are applied; read by reaper.ts.
  */
 import type { TreeChange } from '../../model/tree/tree-change.js'
 import type { Znode } from '../../model/tree/znode.js'

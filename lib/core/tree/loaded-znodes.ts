@@ -1,5 +1,5 @@
 /**
- * The znodes of an image, in the form that a tree then takes over. A storage fills it slice by slice while it reads.
+ * The znodes of an image, already indexed so that a tree can adopt them. A storage adds them in slices while it reads.
  * Copying a million znodes afterwards would stop the event loop for a second.
  */
 import { invariant } from '../../model/invariant.js'
@@ -12,7 +12,7 @@ import { TreeContents } from './tree-contents.js'
 export class LoadedZnodes implements ImageNodes {
   #contents: TreeContents | undefined = new TreeContents()
 
-  /** Takes loaded znodes over, and the image has none afterwards. Copies all others. */
+  /** Moves the contents out of an instance of this class, which is then unusable. Copies any other iterable. */
   static contentsOf(nodes: ImageNodes): TreeContents {
     if (!(nodes instanceof LoadedZnodes)) return copied(nodes)
     const { contents } = nodes

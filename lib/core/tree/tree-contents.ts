@@ -1,7 +1,7 @@
 /**
- * The znodes of a tree, and what follows from them: children, ephemerals, digest and size.
+ * The znodes of a tree, and the data derived from them: children, ephemerals, digest and size.
  * - All of these agree with the znodes after every call.
- * - It knows no rule of a txn. A child may be added before its parent.
+ * - It enforces no rules of txns. A child may be added before its parent.
  */
 import { isMark } from '../../model/tree/owner.js'
 import type { StoredZnode } from '../../model/tree/znode.js'
@@ -21,7 +21,7 @@ export class TreeContents {
   readonly ephemerals = new Ephemerals()
   /** Containers and TTL znodes. */
   readonly mortal = new Set<string>()
-  /** Of all paths and data. */
+  /** The size of all paths and data. */
   bytes = 0
 
   /** Returns false, and changes nothing, if the path is there already. */

@@ -46,8 +46,8 @@ interface Change {
 }
 
 /**
- * V8 links each outgrown table of a Map to the next. Once one of them is old, all later ones and their entries become
- * old too, until a full collection. A new Map ends that chain.
+ * V8 links each outgrown table of a Map to the next. Once one is in the old generation, all later ones and their
+ * entries are promoted too, until a full collection. Replacing the Map after this many commits breaks the chain.
  */
 const COMMITS_A_MAP = 256
 

@@ -1,8 +1,6 @@
 /**
  * One client's view of the watch registry: its operations register, remove and restore watches here.
- * It holds only the client's id and ends with the client. Using it afterwards would leak entries, so it is a bug (W9).
- * Made by watch-registry.ts; used by reads/get-data.ts, exists, get-children, add-watch, remove-watches,
- * check-watches, set-watches.
+ * It ends when the client leaves. Using it afterwards would leak entries, and fails an invariant (W9).
  */
 import type { ClientId } from '../../model/ids.js'
 import { invariant } from '../../model/invariant.js'
@@ -95,8 +93,11 @@ export class ClientWatches {
   }
 
   /**
-   * After a reconnect: sends the missed events at once (zxid undefined) and registers all other watches again. See
-   * missed-events.ts.
+   * Restores watches after a reconnect. A standard watch fires at once if its kind of change happened after the last
+   * zxid that the client saw. Every other watch is registered again. As in ZooKeeper's DataTree.setWatches:
+   * - An existence watch misses a znode that was created and deleted in the gap.
+   * - A znode that was deleted and created again is one dataChanged.
+   * - These events have no zxid, since no single txn caused them.
    * If `mayRead` forbids an event, its watch is removed without an event, as when it fires.
    */
   restore(request: SetWatchesRequest, look: Look, mayRead: (path: string) => boolean): void {

@@ -1,8 +1,3 @@
-/**
- * Standard watches: each sends one event and is removed (W3).
- * There are two tables, as in ZooKeeper: getData and exists register in `data`, getChildren in `child`. A client may
- * have one of each on the same path.
- */
 import type { ClientId } from '../../model/ids.js'
 import { WatchTable } from './watch-table.js'
 

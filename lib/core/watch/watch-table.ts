@@ -65,7 +65,7 @@ export class WatchTable {
     return this.#paths.get(client) ?? []
   }
 
-  /** Pairs. */
+  /** The number of pairs. */
   get size(): number {
     return this.#size
   }

@@ -1,7 +1,3 @@
-/**
- * Answers a read from this peer's own replica. The answer's zxid is the replica's.
- * The watch is registered in the same step, so no change falls between the answer and the watch (W2).
- */
 import type { ReadRequest } from '../../../model/messages/request.js'
 import type { Answer, ReadContext, ReadOperation } from '../operation.js'
 import { operations } from '../operations.js'

@@ -8,7 +8,7 @@ import type { ReadStepResponse } from '../../../model/messages/response.js'
 const RESULT_BYTES = 96
 /** The length prefix of a text on the wire. */
 const TEXT_HEAD_BYTES = 4
-/** Of a text that is not empty. */
+/** The smallest non-empty string. */
 export const TEXT_BYTES_MIN = TEXT_HEAD_BYTES + 1
 
 /** Stops counting beyond `enough`. Text counts by its UTF-16 units. */

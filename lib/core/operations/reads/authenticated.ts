@@ -1,7 +1,7 @@
 /**
  * authenticated: the client has proved another identity to its peer (auth/authenticator.ts).
- * - The identity applies to the requests behind this one as soon as this one arrives (pipeline/clients.ts). The answer
- *   comes in its turn.
+ * - The identity applies to all later requests as soon as this one arrives (pipeline/clients.ts). The reply is sent
+ *   in order.
  * - Nothing is replicated: identities belong to the attachment, not to the session.
  */
 import type { AuthenticatedRequest } from '../../../model/messages/request.js'

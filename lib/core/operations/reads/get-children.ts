@@ -17,7 +17,7 @@ export function answerGetChildren(
   const znode = tree.get(path)
   if (znode === undefined) return NO_NODE
   if (!access.permits(znode.acl, identities, Permission.READ)) return errorResponse('NO_AUTH')
-  // Many names take long to make, so their number is judged first.
+  // Building many names is expensive, so their number is checked first.
   if (tree.childCount(path) * TEXT_BYTES_MIN > answerBytesMax) return ANSWER_TOO_LARGE
   if (textsBytes(tree.childrenOf(path), answerBytesMax) > answerBytesMax) return ANSWER_TOO_LARGE
   if (watch) watches.watchChild(path)

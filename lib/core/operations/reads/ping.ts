@@ -1,4 +1,4 @@
-/** ping: answered in its turn. The pipeline touches the session when the request arrives. */
+/** ping: answered in order. The pipeline touches the session when the request arrives. */
 import type { PingRequest } from '../../../model/messages/request.js'
 import { DONE } from '../../../model/messages/response.js'
 import type { ReadOperation } from '../operation.js'

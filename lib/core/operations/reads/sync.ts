@@ -1,4 +1,4 @@
-/** sync: only a place in the order. The pipeline answers it when everything before it is applied here (C4). */
+/** sync: a barrier. The pipeline answers it when all earlier writes are applied on this peer (C4). */
 import type { BarrierOperation } from '../operation.js'
 
 export const sync: BarrierOperation = { kind: 'barrier' }

@@ -1,6 +1,6 @@
 /**
- * The txn that puts a member list into the log. quorum/member-lists.ts says what it means for the quorums.
- * - Every such txn writes the znode with the list. The first txn of a change also writes `/zookeeper/config`.
+ * The reconfig txn, which puts a configuration into the log. quorum/member-lists.ts explains its effect on quorums.
+ * Every such txn writes the znode with the member list. The first txn of a change also writes `/zookeeper/config`.
  */
 
 import { MAX_PEER_ID, type PeerId } from '../../../model/ids.js'
@@ -28,7 +28,7 @@ interface ListPlace {
   readonly zxid: Zxid
 }
 
-/** Begins a change. If the voters stay the same, it is the whole change. */
+/** Begins a change: with a joint configuration if the voters change, otherwise with the final one. */
 export function beginChange(leader: LeaderMembers, members: readonly Member[], place: ListPlace): ReconfigTxn {
   const { list: before } = leader
   const added = members.filter(({ id }) => !before.members.some(each => each.id === id))
@@ -43,12 +43,12 @@ export function beginChange(leader: LeaderMembers, members: readonly Member[], p
   return listTxn(list, before.version, place)
 }
 
-/** Ids go round. A member that returns must not set the round back: the next ids belong to others that may return. */
+/** Ids wrap around. A returning member must not move `lastId` back: the next ids belong to others that may return. */
 function laterId(last: PeerId, id: PeerId): PeerId {
   return (id - last + MAX_PEER_ID) % MAX_PEER_ID <= MAX_PEER_ID / 2 ? id : last
 }
 
-/** Ends a change of voters, whose first txn is committed. */
+/** Leaves the joint configuration, once that is committed. */
 export function endChange({ former: _, ...list }: LoggedList, place: ListPlace): ReconfigTxn {
   return listTxn(list, list.version, place)
 }

@@ -1,8 +1,8 @@
 /**
  * reap: the leader deletes an empty container or an expired TTL znode. It needs no session and no permission, and is
  * applied as a delete.
- * core/pipeline/leader/reaper.ts chose the znode by the applied state. The check is repeated here on the pending state: a new child,
- * new data or another znode at the same path prevents the delete.
+ * pipeline/leader/reaper.ts chose the znode from the applied state. The check is repeated here on the pending state:
+ * a new child, new data or another znode at the same path prevents the delete.
  * ZooKeeper: PrepRequestProcessor, OpCode.deleteContainer.
  */
 

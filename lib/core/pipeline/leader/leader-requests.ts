@@ -1,8 +1,7 @@
 /**
  * The leader's side of all requests, from its own clients and from learners. It prepares and proposes writes, answers
  * syncs, moves and expires sessions, and deletes unused containers and expired TTL znodes.
- * There is one instance per leadership, made when it is established and every committed txn is applied.
- * Answers leave through `LeaderAnswers`.
+ * There is one instance per leadership, created once the leader is established and has applied its whole log.
  */
 import type { RefusalCode } from '../../../model/errors.js'
 import type { PeerId, SessionId } from '../../../model/ids.js'
@@ -31,7 +30,7 @@ export interface LeaderAnswers {
   answer(to: PeerId, message: Refused | Synced | Revalidated): void
 }
 
-/** What the leadership offers to the stations. */
+/** What request processing needs from the Zab leader. */
 export interface LeaderHandle extends Proposer {
   /**
    * `proof` is the ping that proves, once a quorum has answered it, that this peer leads after `now`. `confirmedPing`
@@ -51,15 +50,11 @@ export class LeaderRequests implements Submission {
   readonly #station: PrepareStation
   readonly #spans: TracedRequests
   readonly #barrier = new SyncBarrier()
-  /**
-   * Questions about a session whose closeSession is proposed. They are answered when it is committed. If this
-   * leadership ends before, the next leader is asked.
-   */
+  /** Revalidations of sessions whose closeSession is proposed. Answered at its commit, or resent to the next leader. */
   #ending: { readonly from: PeerId; readonly session: SessionId }[] = []
   /**
-   * Questions about sessions, answered once a heartbeat proves that this peer still leads. A deposed leader that does
-   * not know it could resume a session that its successor has ended (C16). It could also call a session unknown that
-   * its successor has created (S2).
+   * Revalidations that wait for a heartbeat to prove that this peer still leads. A deposed leader could otherwise
+   * resume a session that its successor has closed (C16), or deny one that its successor has created (S2).
    */
   #asked: { readonly from: PeerId; readonly question: Revalidate; readonly proof: number }[] = []
   readonly #denied = new DeniedSessions()
@@ -91,13 +86,13 @@ export class LeaderRequests implements Submission {
     this.#housekeeping = new Housekeeping(setup.options.tickMs, setup.replica.sessions.all(), now.monotonic)
     this.#reaper = new Reaper(setup.replica.tree, setup.ages, setup.options, now.monotonic)
     this.#members = setup.members
-    // An ensemble with data waits for its operator: no earlier release reads a log with a list.
+    // An ensemble with data waits for its operator, because no earlier release can read a log with a configuration.
     const isNew = sameZxid(setup.leader.lastProposed, ZERO) && setup.lowestProtocol() >= LOGGED_LISTS_SINCE
     if (isNew && setup.options.reconfigEnabled) this.#station.logList(setup.members, now)
     this.endChange(now)
   }
 
-  /** Ends a change of voters once it is committed. A leader that has lost its vote proposes nothing after that. */
+  /** Leaves the joint configuration once it is committed. A leader that is no longer a voter then stops proposing. */
   endChange(now: Now): void {
     const members = this.#members
     if (members.list.former !== undefined && !members.isChanging) this.#station.logList(members, now)
@@ -132,8 +127,7 @@ export class LeaderRequests implements Submission {
       if (code !== undefined) return this.#refuse(from, request, span, code)
       if (span !== undefined && !sameZxid(before, this.#leader.lastProposed))
         this.#spans.proposed(span, this.#leader.lastProposed)
-      // The deadline runs from now, not from when the txn is applied here: this peer's own disk may be slow or stuck
-      // (S3).
+      // The timeout starts now, not when the txn is applied here: this peer's own disk may be slow or stuck (S3).
       if (request.request.kind === 'createSession')
         this.#housekeeping.opened(session, request.request.timeoutMs, now.monotonic)
     } else if (!this.#station.ownedBy(from, session)) {
@@ -188,7 +182,7 @@ export class LeaderRequests implements Submission {
     this.#housekeeping.touch(session, now.monotonic)
   }
 
-  /** Called in every step, so at least at every heartbeat, as the expiry queue needs it. */
+  /** Called in every step, so at least once per heartbeat, as the expiry queue requires. */
   expire(now: Now): void {
     if (this.#draining) return
     for (const session of this.#housekeeping.expired(now.monotonic)) this.#station.close(session, now)
@@ -199,7 +193,7 @@ export class LeaderRequests implements Submission {
     return this.#draining ? Number.POSITIVE_INFINITY : Math.min(this.#housekeeping.nextAt, this.#reaper.nextAt)
   }
 
-  /** Something was committed, or a heartbeat was confirmed: answers the syncs and questions that are due. */
+  /** After a commit or a confirmed heartbeat, answers the syncs and revalidations that waited for it. */
   advanced(): void {
     const { confirmedPing } = this.#leader
     const proved = this.#asked.filter(each => each.proof <= confirmedPing)
@@ -244,8 +238,8 @@ export class LeaderRequests implements Submission {
   }
 
   /**
-   * The session continues at the peer `to`. The syncs of its former attachment are refused: the next attachment may
-   * count from 1 again, and would take their answers for its own (C8).
+   * The session moves to the peer `to`. The syncs of its former attachment are refused: the new attachment may reuse
+   * their cxids, and would mistake their answers for its own (C8).
    */
   #moved(session: SessionId, to: PeerId): void {
     this.#station.moved(session, to)

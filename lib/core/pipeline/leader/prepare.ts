@@ -1,9 +1,9 @@
 /**
- * The leader's stations for a write: check the session's owner, check the request against the pending state, propose.
+ * The leader's stages for a write: check the session's owner, validate against the pending state, propose.
  * There is one instance per leadership.
  * - Requests are prepared in the order of arrival.
- * - A session's requests are taken from one peer only, the one where it was last created or revalidated (S6).
- * - Every request taken here gets a zxid, even if it fails (C7). A refusal is sent at once, in the order of the link.
+ * - A session's requests are accepted from one peer only, the one where it was last created or revalidated (S6).
+ * - Every accepted request gets a zxid, even if it fails (C7). A refusal is sent at once, in the order of the link.
  */
 import type { RefusalCode } from '../../../model/errors.js'
 import type { PeerId, SessionId } from '../../../model/ids.js'
@@ -47,7 +47,7 @@ export interface PrepareSetup {
   readonly lowestProtocol: () => number
 }
 
-/** The session of the leader's own requests, in place of a client's. */
+/** The session id of the leader's own requests. */
 const NO_SESSION = '0000000000000000' as SessionId
 
 export class PrepareStation {
@@ -104,12 +104,12 @@ export class PrepareStation {
     this.#propose(0, { kind: 'closeSession' }, { session, identities: [] }, now)
   }
 
-  /** The leader's own request, for a znode that is out of use. */
+  /** The leader's own request, for an unused container or an expired TTL znode. */
   reap(request: ReapRequest, now: Now): void {
     this.#propose(0, request, { session: NO_SESSION, identities: [] }, now)
   }
 
-  /** The leader's own txn: the first member list of an ensemble, or the end of a change of voters. */
+  /** The leader's own txn: the first configuration of an ensemble, or the one that ends a joint configuration. */
   logList(members: LeaderMembers, now: Now): void {
     const zxid = this.#proposer.nextZxid()
     if (zxid === undefined) return

@@ -1,6 +1,6 @@
 /**
  * Finds unused containers and TTL znodes for the leader to delete.
- * - It looks once per interval, only at the paths of `tree.mortal`, in slices, and deletes at most so many a minute.
+ * - It scans the paths of `tree.mortal` once per interval, in slices, and limits the deletions per minute.
  * - A container is unused when it had children and has none, or never had any for `containerNeverUsedMs`.
  * - A TTL znode is unused when it has no children and its data are older than its TTL, by this peer's monotonic clock
  *   (tree/lifetime-ages.ts).
@@ -20,7 +20,7 @@ export type ReaperOptions = Pick<
 >
 
 const MINUTE_MS = 60_000
-/** The time between two slices of one look. */
+/** The time between two slices of a scan. */
 const PAUSE_MS = 100
 /** The number of paths in one slice. */
 const SLICE = 1000
@@ -31,7 +31,7 @@ export class Reaper {
   readonly #options: ReaperOptions
   readonly #pauseMs: number
   readonly #reapedPerSlice: number
-  /** The paths that this look has not reached. The set may change meanwhile. */
+  /** The paths that the current scan has not reached. The set may change meanwhile. */
   #ahead: Iterator<string> | undefined
   #lookedAt: number
   #nextAt: number
@@ -47,7 +47,7 @@ export class Reaper {
     this.#nextAt = now + containerCheckIntervalMs
   }
 
-  /** Each path once per look. The caller proposes the deletions. */
+  /** Returns each path once per scan. The caller proposes the deletions. */
   due(now: number): readonly ReapRequest[] {
     if (now < this.nextAt) return []
     if (this.#ahead === undefined) {

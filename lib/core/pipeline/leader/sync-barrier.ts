@@ -14,7 +14,7 @@ export interface WaitingSync {
   readonly zxid: Zxid
   /** The ping that proves the leadership. */
   readonly proof: number
-  /** Of a traced sync (traced-requests.ts). */
+  /** Set for a traced sync (traced-requests.ts). */
   readonly span?: number | undefined
 }
 

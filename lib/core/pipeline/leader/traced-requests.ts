@@ -16,7 +16,7 @@ import type { Now } from '../../input.js'
 export interface SpanPorts {
   readonly self: PeerId
   readonly put: (effect: SpanBegan | SpanEnded) => void
-  /** The time of the present step. */
+  /** The time of the current step. */
   readonly now: () => Now
 }
 

@@ -1,8 +1,8 @@
 /**
  * The time that a leader writes into its txns: wall-clock milliseconds, never less than in the txn before (C12).
- * - A wall clock that jumps more than AHEAD_MS ahead of the monotonic one is reported and not followed, since the times
- *   of txns cannot go back.
- * - If it stays ahead for BELIEVED_MS, it is followed: the machine slept, or the clock was corrected.
+ * - A forward jump of more than AHEAD_MS against the monotonic clock is logged and ignored, since txn times could not
+ *   follow a later correction back.
+ * - If the jump persists for BELIEVED_MS, it is accepted: the machine slept, or the clock was corrected.
  * - The wall clock at the start of a leadership is trusted, since there is nothing to compare it with.
  * Leases and expiry never use the wall clock.
  */
