@@ -88,6 +88,16 @@ export function healthOf(causes: readonly HealthCause[]): Health {
   return { ok: !causes.some(({ blocking }) => blocking), reasons: causes.map(({ message }) => message), causes }
 }
 
+/**
+ * The reasons with which the core closes the link to a peer that has stopped answering. The host recognises these
+ * constants and reports `member-silent`, whatever their wording.
+ */
+export const silenceReasons = {
+  quorum: 'a quorum is silent',
+  leader: 'the leader is silent',
+  learner: 'the learner is silent',
+} as const
+
 /** How Node, LevelDB on POSIX and LevelDB on Windows say that a volume or a quota is used up. */
 const NO_SPACE = /ENOSPC|EDQUOT|No space left|quota exceeded|not enough space/i
 

@@ -7,22 +7,30 @@ import { hasCode } from '../../model/errors.js'
 import { MAX_PEER_ID } from '../../model/ids.js'
 import { sameZxid, ZERO } from '../../model/zxid.js'
 import { submitChange } from '../members/member-changes.js'
+import type { MemberHost } from '../members/member-host.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
-import type { PeerHost } from '../peer-host.js'
-import { isServing } from '../status/status-report.js'
 import { entryFor, entryOf, isCurrent, isForeign } from './entries.js'
-import { answerOn, EXCHANGE_MS } from './exchange.js'
+import { answerOn, EXCHANGE_MS, type ExchangePorts } from './exchange.js'
 import { type Answer, type Applicant, type Inquiry, type MemberStanding, refused } from './messages.js'
 
+type AdmissionOptions = ExchangePorts & Pick<ResolvedPeerOptions, 'id' | 'random'>
+
 export class Admission {
-  readonly #host: PeerHost
-  readonly #options: ResolvedPeerOptions
+  readonly #host: MemberHost
+  readonly #options: AdmissionOptions
+  readonly #isServing: () => boolean
   readonly #founders: MemberStanding['founders']
   #isBusy = false
 
-  constructor(host: PeerHost, options: ResolvedPeerOptions, founders?: MemberStanding['founders']) {
+  constructor(
+    host: MemberHost,
+    options: AdmissionOptions,
+    isServing: () => boolean,
+    founders?: MemberStanding['founders'],
+  ) {
     this.#host = host
     this.#options = options
+    this.#isServing = isServing
     this.#founders = founders
   }
 
@@ -33,7 +41,7 @@ export class Admission {
 
   /** Never rejects. */
   async admit(applicant: Applicant): Promise<Answer> {
-    if (!isServing(this.#host)) return refused('it has no quorum')
+    if (!this.#isServing()) return refused('it has no quorum')
     if (this.#isBusy) return refused('it is admitting another peer')
     this.#isBusy = true
     const answer = await this.#enter(applicant).catch(error =>
@@ -56,7 +64,7 @@ export class Admission {
       kind: 'member',
       id: this.#options.id,
       list: committed ?? appliedList,
-      serving: isServing(this.#host),
+      serving: this.#isServing(),
       founders: committed === undefined && epoch === 0 ? this.#founders : undefined,
     }
   }

@@ -22,7 +22,10 @@ export type Discover = (signal: AbortSignal) => Promise<Discovered>
 
 const DISCOVERY_MS = 10_000
 
-export function discoverer({ join, clock, transport }: ResolvedPeerOptions, lookUp: LookUp): Discover {
+export function discoverer(
+  { join, clock, transport }: Pick<ResolvedPeerOptions, 'join' | 'clock' | 'transport'>,
+  lookUp: LookUp,
+): Discover {
   const find = join?.find
   if (find === undefined) return async () => ({ addresses: [] })
   const discover: Discover = async signal => {

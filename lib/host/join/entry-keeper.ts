@@ -8,24 +8,26 @@
 import { sameZxid, ZERO } from '../../model/zxid.js'
 import { pause } from '../../platform/waits.js'
 import { Redial } from '../links/redial.js'
+import type { MemberHost } from '../members/member-host.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
-import type { PeerHost } from '../peer-host.js'
 import type { Admission } from './admission.js'
 import type { Discover } from './discovery.js'
 import { entryOf, isCurrent } from './entries.js'
-import { asker } from './exchange.js'
+import { asker, type ExchangePorts } from './exchange.js'
 import { type Answer, type Applicant, refused } from './messages.js'
 import { Survey } from './probe.js'
 import { waitLog } from './wait-log.js'
 
 export interface EntryKeeperPorts {
-  readonly host: PeerHost
-  readonly options: ResolvedPeerOptions
+  readonly host: MemberHost
+  readonly options: ExchangePorts & Pick<ResolvedPeerOptions, 'id' | 'random' | 'autopilot'>
   readonly admission: Admission
   readonly discover: Discover
   readonly self: Applicant
   /** Aborts when the peer closes or fails. */
   readonly signal: AbortSignal
+  /** Fails the peer. */
+  readonly stop: (error: { readonly code: 'DUPLICATE_PEER'; readonly message: string }) => void
 }
 
 /** How often a peer that does not serve asks the others whether it is a member. */
@@ -92,7 +94,7 @@ export class EntryKeeper {
       if (answer.kind === 'refused') log(answer.reason)
       if (answer.kind !== 'displaced') continue
       const message = `this peer was removed, and another member has the id ${id}. Open it again to get a new id`
-      host.parts.ports.stop({ code: 'DUPLICATE_PEER', message })
+      this.#ports.stop({ code: 'DUPLICATE_PEER', message })
     }
     this.#isApplying = false
   }

@@ -15,7 +15,7 @@ import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { Discover } from './discovery.js'
 import type { EarlierData } from './earlier-data.js'
 import { isForeign } from './entries.js'
-import { asker } from './exchange.js'
+import { asker, type ExchangePorts } from './exchange.js'
 import type { Reception } from './join-listener.js'
 import { JoinNote, type Noted } from './join-state.js'
 import { foreignData, Newcomer } from './joining-peer.js'
@@ -25,7 +25,7 @@ import { Survey } from './probe.js'
 import { waitLog } from './wait-log.js'
 
 export interface SeatSearchPorts {
-  readonly options: ResolvedPeerOptions
+  readonly options: ExchangePorts & Pick<ResolvedPeerOptions, 'join' | 'random'>
   readonly home: Home
   readonly reception: Reception
   readonly discover: Discover

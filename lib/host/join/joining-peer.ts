@@ -9,7 +9,7 @@ import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import { FoundingBallot } from './ballot.js'
 import type { Discover } from './discovery.js'
 import { type EarlierData, seatInFixedList } from './earlier-data.js'
-import { asker } from './exchange.js'
+import { asker, type ExchangePorts } from './exchange.js'
 import { chooseFounders, doubtIn, named, obstacleAmong, seatAmong } from './initial-voters.js'
 import type { JoinNote } from './join-state.js'
 import { Acquaintances } from './known-addresses.js'
@@ -18,7 +18,7 @@ import { applicantOf } from './peer-description.js'
 import { Survey, type View } from './probe.js'
 
 export interface NewcomerPorts {
-  readonly options: ResolvedPeerOptions
+  readonly options: ExchangePorts & Pick<ResolvedPeerOptions, 'join'>
   readonly discover: Discover
   readonly note: JoinNote
   readonly volatile: boolean

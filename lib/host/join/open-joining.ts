@@ -41,7 +41,7 @@ export async function openJoining(given: ResolvedPeerOptions, ports: JoinPorts):
   }
   if (given.join === undefined || given.join.isListed) {
     const peer = await open(given)
-    new Admission(peer.host, given).open()
+    new Admission(peer.host, given, () => peer.isServing()).open()
     return peer
   }
 
@@ -62,10 +62,18 @@ export async function openJoining(given: ResolvedPeerOptions, ports: JoinPorts):
     const { host } = peer
     host.loggerFailure ??= loggerFailure
     const founders = sameZxid(list.version, ZERO) ? pledges.chosen : undefined
-    const admission = new Admission(host, options, founders)
+    const admission = new Admission(host, options, () => peer.isServing(), founders)
     admission.open()
     const self = applicantOf(options, { id, incarnation }, peer.addresses())
-    new EntryKeeper({ host, options, admission, discover, self, signal }).start()
+    new EntryKeeper({
+      host,
+      options,
+      admission,
+      discover,
+      self,
+      signal,
+      stop: error => host.parts.ports.stop(error),
+    }).start()
     return peer
   } catch (error) {
     await reception.close()

@@ -6,7 +6,7 @@ import type { Applicant } from './messages.js'
 
 /** @param ports the client ports, once they listen. */
 export function applicantOf(
-  { transport, join }: ResolvedPeerOptions,
+  { transport, join }: Pick<ResolvedPeerOptions, 'transport' | 'join'>,
   { id, incarnation }: Pick<Applicant, 'id' | 'incarnation'>,
   { clientPort, secureClientPort }: Addresses = {},
 ): Applicant {

@@ -12,22 +12,24 @@ import type { Member } from '../../model/members/ensemble-config.js'
 import { hostOf } from '../links/link-errors.js'
 import type { Move } from '../links/own-address.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
-import type { Endpoint, PeerHost } from '../peer-host.js'
-import { submitChange } from './member-changes.js'
+import { type ChangeOptions, submitChange } from './member-changes.js'
+import type { MemberHost } from './member-host.js'
+
+type CorrectionOptions = ChangeOptions & Pick<ResolvedPeerOptions, 'clock'>
 
 /** Lets members that return together be corrected together. It is also the pause after a failure. */
 const PAUSE_MS = 500
 const PAUSE_MS_MAX = 30_000
 
-export class AddressCorrections implements Endpoint {
-  readonly #host: PeerHost
-  readonly #options: ResolvedPeerOptions
+export class AddressCorrections {
+  readonly #host: MemberHost
+  readonly #options: CorrectionOptions
   readonly #closing = new AbortController()
   #cancel: (() => void) | undefined
   #underWay: Promise<void> | undefined
   #pauseMs = PAUSE_MS
 
-  constructor(host: PeerHost, options: ResolvedPeerOptions) {
+  constructor(host: MemberHost, options: CorrectionOptions) {
     this.#host = host
     this.#options = options
   }

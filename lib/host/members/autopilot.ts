@@ -10,11 +10,20 @@ import { hasCode } from '../../model/errors.js'
 import { sameZxid, ZERO } from '../../model/zxid.js'
 import type { ResolvedAutopilot } from '../options/autopilot-options.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
-import type { Endpoint, PeerHost } from '../peer-host.js'
 import type { AutopilotReport } from '../status/autopilot-report.js'
 import { decide, type Step } from './decide.js'
-import { submitChange } from './member-changes.js'
+import { type ChangeOptions, submitChange } from './member-changes.js'
 import { Sightings } from './member-health.js'
+import type { MemberHost } from './member-host.js'
+
+type PeerOptions = ChangeOptions & Pick<ResolvedPeerOptions, 'id' | 'clock' | 'protocol' | 'autopilot'>
+
+interface AutopilotHost extends MemberHost {
+  /** Autopilot sets it, and then calls `publish`. */
+  autopilot: AutopilotReport | undefined
+  publish(): void
+  openEndpoint(endpoint: Pick<Autopilot, 'open' | 'close'>): Promise<void>
+}
 
 const LOOK_EVERY_MS_MAX = 250
 const DECISIONS_KEPT = 10
@@ -30,13 +39,13 @@ interface Term {
 }
 
 /** Does nothing without the option `autopilot`. It ends when the host begins to close. */
-export function startAutopilot(host: PeerHost, options: ResolvedPeerOptions): Promise<void> | undefined {
+export function startAutopilot(host: AutopilotHost, options: PeerOptions): Promise<void> | undefined {
   return options.autopilot && host.openEndpoint(new Autopilot(host, options, options.autopilot))
 }
 
-class Autopilot implements Endpoint {
-  readonly #host: PeerHost
-  readonly #peer: ResolvedPeerOptions
+class Autopilot {
+  readonly #host: AutopilotHost
+  readonly #peer: PeerOptions
   readonly #options: ResolvedAutopilot
   #report: AutopilotReport
   #term: Term | undefined
@@ -44,7 +53,7 @@ class Autopilot implements Endpoint {
   #cancelLook: (() => void) | undefined
   #unlisten: (() => void) | undefined
 
-  constructor(host: PeerHost, peer: ResolvedPeerOptions, options: ResolvedAutopilot) {
+  constructor(host: AutopilotHost, peer: PeerOptions, options: ResolvedAutopilot) {
     this.#host = host
     this.#peer = peer
     this.#options = options

@@ -11,9 +11,16 @@ import type { PeerId } from '../../model/ids.js'
 import { votersOf } from '../../model/members/ensemble-config.js'
 import type { LoggedList } from '../../model/members/member-list.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
-import type { PeerHost } from '../peer-host.js'
-import type { RunningPeer } from '../running-peer.js'
-import { submitChange } from './member-changes.js'
+import { type ChangeOptions, submitChange } from './member-changes.js'
+import type { MemberHost } from './member-host.js'
+
+type LeaveOptions = ChangeOptions & Pick<ResolvedPeerOptions, 'id' | 'clock' | 'autopilot'>
+
+/** A peer in this thread or in another. */
+interface LeavingPeer extends Pick<MemberHost, 'lifecycle'> {
+  sayGoodbye(timeoutMs: number): Promise<void>
+  close(): Promise<void>
+}
 
 const LEAVE_NAMES = new Set(['timeout'])
 const RETRY_MS = 100
@@ -21,7 +28,11 @@ const RETRY_MS = 100
 const CLIENTS_END_FOR = 0.25
 
 /** What `peer.leave` does. A call that is refused leaves the peer running. */
-export async function leave(peer: RunningPeer, options: ResolvedPeerOptions, call: CallOptions): Promise<void> {
+export async function leave(
+  peer: LeavingPeer,
+  options: Pick<ResolvedPeerOptions, 'protocol' | 'closeTimeoutMs'>,
+  call: CallOptions,
+): Promise<void> {
   checkCallOptions(call, LEAVE_NAMES)
   const refusal = peer.lifecycle.refusal()
   if (refusal !== undefined) throw refusal
@@ -38,7 +49,7 @@ export async function leave(peer: RunningPeer, options: ResolvedPeerOptions, cal
 }
 
 /** Rejects with OPERATION_TIMEOUT, or the code with which the peer has ended. */
-export async function sayGoodbye(host: PeerHost, options: ResolvedPeerOptions, timeoutMs: number): Promise<void> {
+export async function sayGoodbye(host: MemberHost, options: LeaveOptions, timeoutMs: number): Promise<void> {
   const { id, clock, autopilot } = options
   const deadline = clock.now() + timeoutMs
   const leftMs = () => Math.ceil(deadline - clock.now())
@@ -73,7 +84,7 @@ function mayGo(id: PeerId, list: LoggedList): boolean {
   return isLast || others.length === list.members.length
 }
 
-function nextChange(host: PeerHost, { clock }: ResolvedPeerOptions, limitMs: number): Promise<void> {
+function nextChange(host: MemberHost, { clock }: LeaveOptions, limitMs: number): Promise<void> {
   return new Promise(resolve => {
     if (host.lifecycle.ended) return resolve()
     const end = (): void => {
@@ -86,7 +97,7 @@ function nextChange(host: PeerHost, { clock }: ResolvedPeerOptions, limitMs: num
   })
 }
 
-function unanswered(host: PeerHost, timeoutMs: number, cause: unknown): ZooKeeperError {
+function unanswered(host: MemberHost, timeoutMs: number, cause: unknown): ZooKeeperError {
   const { peer, serving, leader } = host.core.status
   const why = serving ? `its leader, peer ${leader}, has not released it` : 'it has no leader'
   const last = cause instanceof Error ? ` (${cause.message})` : ''

@@ -6,15 +6,15 @@
 import type { EnsembleConfig } from '../../model/members/ensemble-config.js'
 import { hostAndPortOf } from '../../model/members/member-lines.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
-import type { PeerHost } from '../peer-host.js'
+import type { MemberHost } from './member-host.js'
 
 interface Movable {
   useListed(port: number | undefined, securePort: number | undefined): void
 }
 
 export function followListedPorts(
-  host: PeerHost,
-  { id, config, clientPort }: ResolvedPeerOptions,
+  host: Pick<MemberHost, 'core' | 'onChange'>,
+  { id, config, clientPort }: Pick<ResolvedPeerOptions, 'id' | 'config' | 'clientPort'>,
   port: Movable,
 ): void {
   const portsIn = ({ members }: EnsembleConfig) => {

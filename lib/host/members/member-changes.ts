@@ -12,17 +12,17 @@ import type { Input } from '../../core/input.js'
 import type { Member } from '../../model/members/ensemble-config.js'
 import type { LoggedList, MemberChange } from '../../model/members/member-list.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
-import type { PeerHost } from '../peer-host.js'
+import type { MemberHost } from './member-host.js'
 
-type Options = Pick<ResolvedPeerOptions, 'random' | 'transport'>
+export type ChangeOptions = Pick<ResolvedPeerOptions, 'random' | 'transport'>
 
 /**
  * Resolves with the new list, or a later one, when the former voters are not needed any more.
  * Rejects as `peer.reconfigure` does, by default after 30 s. It repeats no request.
  */
 export function submitChange(
-  host: Pick<PeerHost, 'parts'>,
-  options: Options,
+  host: Pick<MemberHost, 'parts'>,
+  options: ChangeOptions,
   change: MemberChange,
   call: CallOptions = {},
 ): Promise<LoggedList> {
@@ -32,7 +32,7 @@ export function submitChange(
 /** The same over a channel, which may lead to another thread. */
 export async function submitOver(
   channel: Channel,
-  { random, transport }: Options,
+  { random, transport }: ChangeOptions,
   change: MemberChange,
   { signal, timeout }: CallOptions,
 ): Promise<LoggedList> {
@@ -52,7 +52,10 @@ export async function submitOver(
  * Adds to a client's reconfig what the core does not know: this peer is standalone, or cannot dial an address. The
  * request then fails in its turn.
  */
-export function screened(input: Input, { transport, protocol, reconfigAsked }: ResolvedPeerOptions): Input {
+export function screened(
+  input: Input,
+  { transport, protocol, reconfigAsked }: Pick<ResolvedPeerOptions, 'transport' | 'protocol' | 'reconfigAsked'>,
+): Input {
   if (input.kind !== 'request' || input.request.kind !== 'reconfig') return input
   if (reconfigAsked && !protocol.reconfigEnabled)
     return { ...input, request: { kind: 'invalid', code: 'UNIMPLEMENTED' } }
@@ -63,7 +66,7 @@ export function screened(input: Input, { transport, protocol, reconfigAsked }: R
 
 function foreignEntry(
   { join = [], members = join }: MemberChange,
-  transport: Options['transport'],
+  transport: ChangeOptions['transport'],
 ): Member | undefined {
   return members.find(({ address }) => transport?.understands(address) !== true)
 }

@@ -7,10 +7,16 @@
 import { type HealthCause, remark } from '../../model/health-causes.js'
 import type { PeerId } from '../../model/ids.js'
 import { codeOfTrouble } from '../links/link-errors.js'
-import type { MemberReport } from './status-report.js'
+
+interface LinkedMember {
+  readonly id: PeerId
+  readonly self: boolean
+  readonly connected: boolean
+  readonly trouble: string | undefined
+}
 
 export interface LinkFacts {
-  readonly members: readonly Pick<MemberReport, 'id' | 'self' | 'connected' | 'trouble'>[]
+  readonly members: readonly LinkedMember[]
   /** For how long a linked member has sent nothing. */
   readonly silentMs: (member: PeerId) => number
   /** How long a healthy member may send nothing. Infinity for one that owes this peer no messages. */
