@@ -8,7 +8,6 @@
  */
 import { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
-import { ZooKeeperError } from '../lib/model/errors.js'
 import { invariant } from '../lib/model/invariant.js'
 import { FrameDecoder } from '../lib/platform/transport/frame.js'
 import {
@@ -18,6 +17,7 @@ import {
   FRAME_BYTES_MAX,
   SEND_BYTES_MAX,
 } from '../lib/platform/transport/transport.js'
+import { transportError, withHealthCode, wrapError } from '../lib/platform/transport/transport-errors.js'
 import { WriteBatch } from './write-batch.js'
 
 /** Above this mark `send` returns false. At or below it `drained` is called. */
@@ -87,9 +87,7 @@ export class StreamLink implements Connection {
       frameBytesMax: FRAME_BYTES_MAX + overheadBytes,
     })
     socket.on('error', error => {
-      this.#error ??= new ZooKeeperError('TRANSPORT_FAILED', `connection with ${this.remote}: ${error.message}`, {
-        cause: error,
-      })
+      this.#error ??= wrapError('TRANSPORT_FAILED', `connection with ${this.remote}`, error)
     })
     // Not every stream does so by itself: sockets of an HTTP server do not. There are no half-open connections here.
     socket.once('end', () => socket.end())
@@ -126,7 +124,7 @@ export class StreamLink implements Connection {
     const buffered = this.bufferedBytes
     if (buffered <= SEND_MARK_BYTES) return true
     if (buffered > SEND_BYTES_MAX) {
-      this.#fail(new ZooKeeperError('OVERLOADED', `${this.remote} does not read: ${buffered} bytes wait to be sent`))
+      this.#fail(transportError('OVERLOADED', `${this.remote} does not read: ${buffered} bytes wait to be sent`))
       return false
     }
     this.#wanted = true
@@ -211,7 +209,7 @@ export class StreamLink implements Connection {
     try {
       return this.#decoder.next()
     } catch (error) {
-      this.#fail(error as Error)
+      this.#fail(withHealthCode(error as Error, 'link-refused'))
       return undefined
     }
   }
@@ -225,7 +223,7 @@ export class StreamLink implements Connection {
       this.#frameTimer = undefined
       if (this.#ending || this.#socketClosed || !this.#decoder.midFrame) return
       if (this.#pausedWithin || this.#decoder.completed !== begun) this.#watchFrame()
-      else this.#fail(new ZooKeeperError('PROTOCOL_ERROR', `a frame of ${this.remote} stays incomplete`))
+      else this.#fail(transportError('PROTOCOL_ERROR', `a frame of ${this.remote} stays incomplete`))
     }, this.#options.frameMs ?? FRAME_MS)
     this.#frameTimer.unref()
   }
@@ -280,7 +278,7 @@ export class StreamLink implements Connection {
     this.#told = true
     clearImmediate(this.#resuming)
     const own = this.#ending && !this.#failed
-    const error = this.#error ?? new ZooKeeperError('TRANSPORT_FAILED', `${this.remote} closed the connection`)
+    const error = this.#error ?? transportError('TRANSPORT_FAILED', `${this.remote} closed the connection`)
     this.#handlers.closed(own ? undefined : error)
   }
 }

@@ -9,6 +9,7 @@ import type { ListenOptions, Server, ServerOpts, Socket } from 'node:net'
 import { ZooKeeperError } from '../lib/model/errors.js'
 import { Listener } from '../lib/platform/transport/listener.js'
 import type { Connection } from '../lib/platform/transport/transport.js'
+import { dialAborted, transportClosed, transportError, wrapError } from '../lib/platform/transport/transport-errors.js'
 import { StreamLink, type StreamLinkOptions } from './stream-link.js'
 
 const STRANGERS_MAX = 100
@@ -62,7 +63,7 @@ export class StreamSockets {
 
   /** Reserves the only listener at once, so a second `listen` is refused even while the first is in progress. */
   reserve(): void {
-    if (this.#closing !== undefined) throw new ZooKeeperError('TRANSPORT_FAILED', 'this transport is closed')
+    if (this.#closing !== undefined) throw transportClosed()
     if (this.#listens) throw new ZooKeeperError('BAD_OPTIONS', 'this transport listens already')
     this.#listens = true
   }
@@ -79,7 +80,7 @@ export class StreamSockets {
 
   async listen(listening: Listening, accept: (connection: Connection) => void): Promise<void> {
     const { server, event, at, address } = listening
-    if (this.closed) throw new ZooKeeperError('TRANSPORT_FAILED', 'this transport is closed')
+    if (this.closed) throw transportClosed()
     const listener = new Listener(server, listening.sockets)
     this.#listener = listener
     server.maxConnections = CONNECTIONS_MAX
@@ -97,7 +98,7 @@ export class StreamSockets {
     try {
       await listener.listen(`cannot listen at ${address}`, at)
     } catch (error) {
-      if (this.closed) throw new ZooKeeperError('TRANSPORT_FAILED', 'this transport is closed', { cause: error })
+      if (this.closed) throw transportClosed(error)
       throw error
     }
   }
@@ -105,8 +106,8 @@ export class StreamSockets {
   dial(dialing: Dialing): Promise<StreamLink> {
     const { address, event, signal } = dialing
     return new Promise((resolve, reject) => {
-      if (signal.aborted) return reject(new ZooKeeperError('ABORTED', `dialling ${address} was aborted`))
-      if (this.closed) return reject(new ZooKeeperError('TRANSPORT_FAILED', 'this transport is closed'))
+      if (signal.aborted) return reject(dialAborted(address))
+      if (this.closed) return reject(transportClosed())
       const socket = dialing.open()
       const settle = () => {
         this.#dials.delete(fail)
@@ -124,10 +125,9 @@ export class StreamSockets {
         refuse(error)
         socket.destroy()
       }
-      const onAbort = () => fail(new ZooKeeperError('ABORTED', `dialling ${address} was aborted`))
-      const onError = (cause: Error) =>
-        fail(new ZooKeeperError('TRANSPORT_FAILED', `cannot reach ${address}: ${cause.message}`, { cause }))
-      const onClose = () => fail(new ZooKeeperError('TRANSPORT_FAILED', `cannot reach ${address}: it closed at once`))
+      const onAbort = () => fail(dialAborted(address))
+      const onError = (cause: Error) => fail(wrapError('TRANSPORT_FAILED', `cannot reach ${address}`, cause))
+      const onClose = () => fail(transportError('TRANSPORT_FAILED', `cannot reach ${address}: it closed at once`))
       const onReady = () => {
         let identity: readonly string[] | undefined
         try {
@@ -154,7 +154,7 @@ export class StreamSockets {
 
   async #close(): Promise<void> {
     const unbound = this.#listener?.close()
-    for (const fail of [...this.#dials]) fail(new ZooKeeperError('TRANSPORT_FAILED', 'this transport is closed'))
+    for (const fail of [...this.#dials]) fail(transportClosed())
     for (const socket of this.#strangers.values()) socket.destroy()
     for (const link of this.#links) link.close()
     const cut = setTimeout(() => {

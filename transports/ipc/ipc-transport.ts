@@ -7,6 +7,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { ZooKeeperError } from '../../lib/model/errors.js'
 import { isOwnSocket, removeStale, withLock } from '../../lib/platform/transport/socket-file.js'
 import type { Connection, Transport } from '../../lib/platform/transport/transport.js'
+import { transportError } from '../../lib/platform/transport/transport-errors.js'
 import { withBlueprint } from '../blueprint.js'
 import { StreamSockets } from '../stream-sockets.js'
 import { complaintAboutPath, formatIpcAddress, parseIpcAddress } from './ipc-address.js'
@@ -86,10 +87,10 @@ class IpcTransport implements Transport {
   async dial(address: string, { signal }: { readonly signal: AbortSignal }): Promise<Connection> {
     const path = parseIpcAddress(address)
     if (path === undefined) {
-      throw new ZooKeeperError('TRANSPORT_FAILED', `'${address}' is no address of this transport: ipc:///path`)
+      throw transportError('TRANSPORT_FAILED', `'${address}' is no address of this transport: ipc:///path`)
     }
     if (!onWindows && !signal.aborted && !isOwnSocket(path)) {
-      throw new ZooKeeperError('TRANSPORT_FAILED', `cannot reach ${address}: there is no socket of this user`)
+      throw transportError('TRANSPORT_FAILED', `cannot reach ${address}: there is no socket of this user`)
     }
     return this.#sockets.dial({ address, signal, event: 'connect', open: () => connect({ path }) })
   }

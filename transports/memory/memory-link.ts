@@ -5,7 +5,7 @@
  * - A receiver that pauses fills the sender's buffer. Destroying an end drops the frames in transit.
  * - Handlers are never called from within a call of either owner. `closed` is called exactly once.
  */
-import { ZooKeeperError } from '../../lib/model/errors.js'
+
 import { invariant } from '../../lib/model/invariant.js'
 import {
   type Connection,
@@ -14,6 +14,7 @@ import {
   FRAME_BYTES_MAX,
   SEND_BYTES_MAX,
 } from '../../lib/platform/transport/transport.js'
+import { transportError } from '../../lib/platform/transport/transport-errors.js'
 
 const SEND_MARK_BYTES = 1024 * 1024
 /** Counted for each frame besides its bytes, so that empty frames are not free. */
@@ -88,7 +89,7 @@ export class MemoryLink implements Connection {
     this.#bufferedBytes += length + FRAME_OVERHEAD_BYTES
     if (this.#bufferedBytes <= SEND_MARK_BYTES) return true
     if (this.#bufferedBytes > SEND_BYTES_MAX) {
-      this.#failure = new ZooKeeperError(
+      this.#failure = transportError(
         'OVERLOADED',
         `${this.remote} does not read: ${this.#bufferedBytes} bytes wait to be sent`,
       )
@@ -165,7 +166,7 @@ export class MemoryLink implements Connection {
     else if (this.#head < this.#inbox.length) this.#schedule()
     else if (this.#otherEnded) {
       this.#ending = true
-      this.#tellClosed(new ZooKeeperError('TRANSPORT_FAILED', `${this.remote} closed the connection`))
+      this.#tellClosed(transportError('TRANSPORT_FAILED', `${this.remote} closed the connection`))
     }
   }
 

@@ -6,6 +6,7 @@
  */
 import { ZooKeeperError } from '../../lib/model/errors.js'
 import type { Connection, Transport } from '../../lib/platform/transport/transport.js'
+import { dialAborted, transportClosed, transportError } from '../../lib/platform/transport/transport-errors.js'
 import { MemoryLink } from './memory-link.js'
 import type { MemoryListener, MemoryNetwork } from './memory-network.js'
 
@@ -63,7 +64,7 @@ class MemoryTransport implements Transport {
   }
 
   async listen(accept: (connection: Connection) => void): Promise<void> {
-    if (this.#closing !== undefined) throw closedError()
+    if (this.#closing !== undefined) throw transportClosed()
     if (this.#listening) throw new ZooKeeperError('BAD_OPTIONS', 'this transport listens already')
     const { listeners } = this.#network
     if (listeners.has(this.#name)) throw new ZooKeeperError('PORT_IN_USE', `${this.address} is taken in this network`)
@@ -79,9 +80,8 @@ class MemoryTransport implements Transport {
 
   dial(address: string, { signal }: { readonly signal: AbortSignal }): Promise<Connection> {
     return new Promise((resolve, reject) => {
-      const aborted = () => new ZooKeeperError('ABORTED', `dialling ${address} was aborted`)
-      if (signal.aborted) return reject(aborted())
-      if (this.#closing !== undefined) return reject(closedError())
+      if (signal.aborted) return reject(dialAborted(address))
+      if (this.#closing !== undefined) return reject(transportClosed())
       const settle = () => {
         clearImmediate(turn)
         this.#dials.delete(fail)
@@ -91,12 +91,12 @@ class MemoryTransport implements Transport {
         settle()
         reject(error)
       }
-      const onAbort = () => fail(aborted())
+      const onAbort = () => fail(dialAborted(address))
       const turn = setImmediate(() => {
         settle()
         const listener = this.#listenerAt(address)
         if (listener === undefined) {
-          reject(new ZooKeeperError('TRANSPORT_FAILED', `cannot reach ${address}: no peer listens there`))
+          reject(transportError('TRANSPORT_FAILED', `cannot reach ${address}: no peer listens there`))
           return
         }
         resolve(this.#connect(address, listener))
@@ -113,7 +113,7 @@ class MemoryTransport implements Transport {
 
   async #close(): Promise<void> {
     if (this.#listening) this.#network.listeners.delete(this.#name)
-    for (const fail of [...this.#dials]) fail(closedError())
+    for (const fail of [...this.#dials]) fail(transportClosed())
     for (const link of this.#links) link.close()
     await new Promise<void>(resolve => {
       this.#onEmpty = resolve
@@ -140,8 +140,4 @@ class MemoryTransport implements Transport {
     this.#links.delete(link)
     if (this.#links.size === 0) this.#onEmpty?.()
   }
-}
-
-function closedError(): ZooKeeperError {
-  return new ZooKeeperError('TRANSPORT_FAILED', 'this transport is closed')
 }

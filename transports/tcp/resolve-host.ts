@@ -10,7 +10,7 @@ import { readFileSync } from 'node:fs'
 import { isIP } from 'node:net'
 import { hostname } from 'node:os'
 import { join } from 'node:path'
-import { ZooKeeperError } from '../../lib/model/errors.js'
+import { transportError } from '../../lib/platform/transport/transport-errors.js'
 import { fullNames } from './search-domains.js'
 
 const { SystemRoot = 'C:\\Windows' } = process.env
@@ -73,9 +73,9 @@ export async function searchDns<T>(
   } finally {
     signal?.removeEventListener('abort', cancel)
   }
-  if (signal?.aborted) throw new ZooKeeperError('ABORTED', `resolving ${host} was aborted`)
+  if (signal?.aborted) throw transportError('ABORTED', `resolving ${host} was aborted`)
   const asked = names.length === 1 ? '' : ` (asked for ${names.join(', ')})`
-  throw new ZooKeeperError('TRANSPORT_FAILED', `${host} has no address${asked}`, { cause })
+  throw transportError('TRANSPORT_FAILED', `${host} has no address${asked}`, { cause })
 }
 
 /** The addresses that the text of a hosts file gives a (lower case) name, IPv4 first. */

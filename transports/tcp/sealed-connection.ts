@@ -15,6 +15,7 @@ import {
   FIRST_FRAME_BYTES_MAX,
   FRAME_BYTES_MAX,
 } from '../../lib/platform/transport/transport.js'
+import { healthCodeOf, transportError } from '../../lib/platform/transport/transport-errors.js'
 import { FrameSeal } from './frame-seal.js'
 import { SecretExchange } from './secret-exchange.js'
 import { otherRole, type Role, type SessionKeys, type SharedSecret } from './shared-secret.js'
@@ -61,7 +62,7 @@ export class SealedConnection implements Connection {
     const exchangeMs = options.exchangeMs ?? EXCHANGE_MS
     this.#deadline = setTimeout(() => {
       const message = `the shared secret was not proven within ${exchangeMs} ms`
-      this.#error = new ZooKeeperError('HANDSHAKE_REFUSED', message)
+      this.#error = transportError('HANDSHAKE_REFUSED', message, { health: 'member-silent' })
       link.destroy()
       this.#settle(this.#error)
     }, exchangeMs)
@@ -141,7 +142,7 @@ export class SealedConnection implements Connection {
       this.#handlers?.frame(frame)
       return
     }
-    this.#error = new ZooKeeperError(
+    this.#error = transportError(
       'PROTOCOL_ERROR',
       `a frame of ${this.remote} is not authentic: changed, repeated or out of its order`,
     )
@@ -168,9 +169,8 @@ export class SealedConnection implements Connection {
     else {
       const why = error?.message ?? 'this side closed the connection'
       const code = error instanceof ZooKeeperError ? error.code : 'TRANSPORT_FAILED'
-      this.#error = new ZooKeeperError(code, `before the shared secret was proven: ${why}`, {
-        cause: error,
-      })
+      const health = healthCodeOf(error) === 'member-silent' ? 'member-silent' : 'wrong-secret'
+      this.#error = transportError(code, `before the shared secret was proven: ${why}`, { health, cause: error })
       this.#closedWith = { error: this.#error }
       this.#settle(this.#error)
     }

@@ -17,6 +17,7 @@ import {
   isRefusal,
   writeHandshakeHead,
 } from '../../lib/platform/transport/handshake.js'
+import { transportError } from '../../lib/platform/transport/transport-errors.js'
 import {
   NONCE_BYTES,
   type Nonces,
@@ -29,6 +30,8 @@ import {
 
 /** How many frames each side sends. */
 export const EXCHANGE_FRAMES = 2
+
+const WRONG_SECRET = { health: 'wrong-secret' } as const
 
 export interface ExchangeStep {
   /** Send this frame. */
@@ -76,7 +79,7 @@ export class SecretExchange {
   #takeProof(frame: Uint8Array, nonces: Nonces): ExchangeStep {
     const theirs = decode(handshakeKinds.proof, frame, PROOF_BYTES)
     if (!this.#secret.proves(theirs, otherRole(this.#role), nonces)) {
-      throw new ZooKeeperError('HANDSHAKE_REFUSED', 'the other side has another shared secret')
+      throw transportError('HANDSHAKE_REFUSED', 'the other side has another shared secret', WRONG_SECRET)
     }
     const keys = this.#secret.sessionKeys(nonces)
     return this.#role === 'acceptor' ? { reply: this.#proof(nonces), keys } : { keys }
@@ -98,10 +101,14 @@ function encode(kind: number, body: Uint8Array): Uint8Array {
 function decode(kind: number, frame: Uint8Array, length: number): Uint8Array {
   const found = handshakeKindOf(frame)
   if (found === handshakeKinds.hello) {
-    throw new ZooKeeperError('HANDSHAKE_REFUSED', 'this side asks for the shared secret, the other one has none')
+    throw transportError(
+      'HANDSHAKE_REFUSED',
+      'this side asks for the shared secret, the other one has none',
+      WRONG_SECRET,
+    )
   }
   if (found !== kind || frame.length !== HANDSHAKE_HEAD_BYTES + length) {
-    throw new ZooKeeperError('PROTOCOL_ERROR', 'malformed exchange of the shared secret')
+    throw transportError('PROTOCOL_ERROR', 'malformed exchange of the shared secret', WRONG_SECRET)
   }
   return frame.slice(HANDSHAKE_HEAD_BYTES)
 }

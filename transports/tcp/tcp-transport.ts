@@ -18,6 +18,13 @@ import {
 } from 'node:tls'
 import { hasCode, ZooKeeperError } from '../../lib/model/errors.js'
 import type { Connection, RefusedConnection, Transport } from '../../lib/platform/transport/transport.js'
+import {
+  dialAborted,
+  transportClosed,
+  transportError,
+  withHealthCode,
+  wrapError,
+} from '../../lib/platform/transport/transport-errors.js'
 import { StreamSockets } from '../stream-sockets.js'
 import { SEAL_BYTES } from './frame-seal.js'
 import { resolveHost } from './resolve-host.js'
@@ -104,7 +111,7 @@ export class TcpTransport implements Transport {
   async dial(address: string, { signal }: { readonly signal: AbortSignal }): Promise<Connection> {
     const target = parseTcpAddress(address)
     if (target === undefined) {
-      throw new ZooKeeperError('TRANSPORT_FAILED', `'${address}' is no address of this transport: tcp://host:port`)
+      throw transportError('TRANSPORT_FAILED', `'${address}' is no address of this transport: tcp://host:port`)
     }
     const { host, port } = target
     const { tls, secret } = this.#options
@@ -147,7 +154,7 @@ export class TcpTransport implements Transport {
       const onAbort = () => {
         link.destroy()
         settle()
-        reject(new ZooKeeperError('ABORTED', `dialling ${address} was aborted`))
+        reject(dialAborted(address))
       }
       const settle = () => signal.removeEventListener('abort', onAbort)
       if (signal.aborted) return onAbort()
@@ -158,7 +165,7 @@ export class TcpTransport implements Transport {
         settled: (connection, error) => {
           settle()
           if (error === undefined) resolve(connection)
-          else reject(new ZooKeeperError(error.code, `cannot reach ${address}: ${error.message}`, { cause: error }))
+          else reject(wrapError(error.code, `cannot reach ${address}`, error))
         },
       })
     })
@@ -171,7 +178,7 @@ export class TcpTransport implements Transport {
       return await this.#resolveHost(host, AbortSignal.any([signal, this.#closing.signal]))
     } catch (error) {
       if (!signal.aborted && this.#sockets.closed) {
-        throw new ZooKeeperError('TRANSPORT_FAILED', 'this transport is closed', { cause: error })
+        throw transportClosed(error)
       }
       throw error
     }
@@ -194,7 +201,11 @@ export class TcpTransport implements Transport {
     if (refusal === undefined) return names
     const { remoteAddress = '' } = socket
     refuse(socket as TLSSocket, raw, refusal, this.#refusals)
-    refused({ remote: remoteAddress, names, error: new ZooKeeperError('HANDSHAKE_REFUSED', refusal) })
+    refused({
+      remote: remoteAddress,
+      names,
+      error: transportError('HANDSHAKE_REFUSED', refusal, { health: 'wrong-certificate' }),
+    })
     return undefined
   }
 
@@ -203,8 +214,11 @@ export class TcpTransport implements Transport {
     const { names, refusal } = judge(socket as TLSSocket, accepted)
     if (refusal === undefined) return names
     refuse(socket as TLSSocket, this.#raw.get(socket), refusal, this.#refusals)
-    const cause = new ZooKeeperError('HANDSHAKE_REFUSED', refusal)
-    throw new ZooKeeperError('TRANSPORT_FAILED', `${address} is not trusted: ${refusal}`, { cause })
+    const cause = transportError('HANDSHAKE_REFUSED', refusal, { health: 'wrong-certificate' })
+    throw transportError('TRANSPORT_FAILED', `${address} is not trusted: ${refusal}`, {
+      health: 'wrong-certificate',
+      cause,
+    })
   }
 
   #createServer(refused: (connection: RefusedConnection) => void): Server {
@@ -232,7 +246,7 @@ export class TcpTransport implements Transport {
       refused({
         remote: remoteAddress,
         names: [],
-        error: new ZooKeeperError('HANDSHAKE_REFUSED', why, { cause: error }),
+        error: transportError('HANDSHAKE_REFUSED', why, { health: 'wrong-certificate', cause: error }),
       })
     })
     return server
@@ -255,7 +269,7 @@ export class TcpTransport implements Transport {
     // The TLS socket reports the error too.
     raw.on('error', () => undefined)
     const deadline = setTimeout(() => {
-      socket.destroy(new Error('the TLS handshake took too long'))
+      socket.destroy(withHealthCode(new Error('the TLS handshake took too long'), 'member-down'))
     }, TLS_HANDSHAKE_MS)
     const settled = () => clearTimeout(deadline)
     socket.once('secureConnect', settled)

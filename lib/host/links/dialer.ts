@@ -7,7 +7,9 @@
 import { hasCode } from '../../model/errors.js'
 import { invariant } from '../../model/invariant.js'
 import type { Connection } from '../../platform/transport/transport.js'
+import { healthCodeOf } from '../../platform/transport/transport-errors.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
+import type { LastError } from './link-errors.js'
 import { Redial } from './redial.js'
 
 export interface DialerPorts extends Pick<ResolvedPeerOptions, 'clock' | 'random' | 'transport'> {
@@ -17,7 +19,7 @@ export interface DialerPorts extends Pick<ResolvedPeerOptions, 'clock' | 'random
   /** Called in the same turn in which the transport hands out the connection. */
   readonly connected: (connection: Connection) => void
   /** The next attempt is scheduled. @param distrusted one side does not trust the other: an operator must act */
-  readonly failed: (reason: string, distrusted: boolean) => void
+  readonly failed: (error: LastError, distrusted: boolean) => void
 }
 
 const DIAL_MS_MAX = 5000
@@ -81,7 +83,8 @@ export class Dialer {
         settled()
         const isRefusal = [error, (error as Error).cause].some(each => hasCode(each, 'HANDSHAKE_REFUSED'))
         this.dialLater(isRefusal ? undefined : UNANSWERED_GROWTH)
-        this.#ports.failed(error instanceof Error ? error.message : String(error), isRefusal)
+        const text = error instanceof Error ? error.message : String(error)
+        this.#ports.failed({ text, health: healthCodeOf(error) }, isRefusal)
       },
     )
   }

@@ -9,11 +9,12 @@ import type { Connection } from '../../platform/transport/transport.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { DialTarget } from './dial-targets.js'
 import { Dialer } from './dialer.js'
+import type { LastError } from './link-errors.js'
 
 export interface DialersPorts extends Pick<ResolvedPeerOptions, 'clock' | 'random' | 'transport'> {
   /** The address is left alone until `done` is called. */
   readonly connected: (connection: Connection, expected: PeerId | undefined, done: () => void) => void
-  readonly failed: (address: string, expected: PeerId | undefined, reason: string, distrusted: boolean) => void
+  readonly failed: (address: string, expected: PeerId | undefined, error: LastError, distrusted: boolean) => void
 }
 
 export class Dialers {
@@ -55,7 +56,7 @@ export class Dialers {
         this.#shakingHands.add(address)
         this.#ports.connected(connection, target().peer, () => this.#shakingHands.delete(address))
       },
-      failed: (reason, distrusted) => this.#ports.failed(address, target().peer, reason, distrusted),
+      failed: (error, distrusted) => this.#ports.failed(address, target().peer, error, distrusted),
     })
   }
 }

@@ -6,11 +6,14 @@ import type { PeerId } from '../../model/ids.js'
 import type { EnsembleConfig } from '../../model/members/ensemble-config.js'
 import { encodeRefusal, refusalCodeOf } from '../../platform/transport/handshake.js'
 import type { Connection } from '../../platform/transport/transport.js'
+import { defaultHealthCode, healthCodeOf } from '../../platform/transport/transport-errors.js'
 import { isListedByHand, isWildcard } from './own-address.js'
 
 export interface Complaint {
   readonly code: ErrorCode
   readonly message: string
+  /** @default defaultHealthCode(code) */
+  readonly health?: HealthCode | undefined
   /** The other side comes to the same result when it gets this side's roster. */
   readonly isInList?: boolean
 }
@@ -18,26 +21,27 @@ export interface Complaint {
 /** The two peers have another connection, or a peer has dialled itself. Neither side reports this code. */
 export const SURPLUS: Complaint = { code: 'CLOSED', message: 'this connection is not needed' }
 
-/** The message of an error begins with its code. A complaint has the code in a field of its own. */
-export function complaintOf(error: unknown, otherwise: ErrorCode): Complaint {
-  if (!(error instanceof ZooKeeperError))
-    return { code: otherwise, message: error instanceof Error ? error.message : String(error) }
-  return { code: error.code, message: error.message.slice(error.code.length + 2) }
+/** Why a peer has no link. `text` is public as `status.members[].trouble`. */
+export interface LastError {
+  readonly text: string
+  readonly health: HealthCode
 }
 
-/** The first match counts. The reasons come as text, also from the other side and from earlier releases. */
-const troubleCodes: readonly (readonly [RegExp, HealthCode])[] = [
-  [/MEMBERS_MISMATCH/, 'wrong-list'],
-  [/DUPLICATE_PEER/, 'duplicate-id'],
-  [/(?:the|no) certificate |the TLS handshake failed/, 'wrong-certificate'],
-  [/ is silent| within \d+ ms| was aborted|ETIMEDOUT|EHOSTUNREACH|ENETUNREACH|send queue is full/, 'member-silent'],
-  [/ shared secret/, 'wrong-secret'],
-  [/HANDSHAKE_REFUSED|ENSEMBLE_MISMATCH|PROTOCOL_ERROR|OVERLOADED/, 'link-refused'],
-]
+/** Converts a thrown error. The message of a ZooKeeperError begins with its code, which is split off. */
+export function complaintOf(error: unknown, otherwise: ErrorCode): Complaint {
+  if (error instanceof ZooKeeperError)
+    return { code: error.code, message: error.message.slice(error.code.length + 2), health: healthCodeOf(error) }
+  const message = error instanceof Error ? error.message : String(error)
+  return { code: otherwise, message, health: healthCodeOf(error, `${otherwise}: ${message}`) }
+}
 
-/** The cause behind the `trouble` of a member without a link. */
-export function codeOfTrouble(trouble = ''): HealthCode {
-  return troubleCodes.find(([words]) => words.test(trouble))?.[1] ?? 'member-down'
+export function lastErrorOf({ code, message, health = defaultHealthCode(code) }: Complaint, suffix = ''): LastError {
+  return { text: `${code}: ${message}${suffix}`, health }
+}
+
+/** False for a member that is only down or silent, which is routine and gets no warning. */
+export function isMisconfigured(health: HealthCode): boolean {
+  return health !== 'member-down' && health !== 'member-silent'
 }
 
 export function refusalOf({ code, message }: Complaint): Uint8Array {
@@ -53,7 +57,8 @@ export function tooOld(other: string): Complaint {
 }
 
 export function wrongName(peer: PeerId, address = 'no address'): Complaint {
-  return { code: 'HANDSHAKE_REFUSED', message: `the certificate does not speak for peer ${peer} (${address})` }
+  const message = `the certificate does not speak for peer ${peer} (${address})`
+  return { code: 'HANDSHAKE_REFUSED', message, health: 'wrong-certificate' }
 }
 
 export function displaced(peer: PeerId): Complaint {

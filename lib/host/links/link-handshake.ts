@@ -107,7 +107,11 @@ export class LinkHandshake {
 
   start(): void {
     this.#cancelDeadline = this.#ports.options.clock.schedule(DEADLINE_MS, () => {
-      this.#fail(undefined, { code: 'TRANSPORT_FAILED', message: `no hello within ${DEADLINE_MS} ms` })
+      this.#fail(undefined, {
+        code: 'TRANSPORT_FAILED',
+        message: `no hello within ${DEADLINE_MS} ms`,
+        health: 'member-silent',
+      })
     })
     this.#connection.start({
       frame: bytes => this.#stage.frame(bytes),

@@ -14,7 +14,7 @@ import { discard } from './dialer.js'
 import { Dialers } from './dialers.js'
 import type { KnownMembers } from './known-members.js'
 import type { Link } from './link.js'
-import { type Complaint, complaintOf, hostOf, SURPLUS } from './link-errors.js'
+import { type Complaint, complaintOf, hostOf, lastErrorOf, SURPLUS } from './link-errors.js'
 import { type Dialled, type Greeting, type InquiryHandler, LinkHandshake } from './link-handshake.js'
 import type { Rosters } from './membership-views.js'
 import type { Neighbours } from './neighbours.js'
@@ -66,9 +66,10 @@ export class LinkMaker {
       ...options,
       connected: (connection, expected, done) => this.#shakeHands(connection, { expected }, done),
       // It is routine that a peer is down. A peer that is not trusted needs an operator.
-      failed: (address, expected, reason, distrusted) => {
-        if (expected !== undefined) neighbours.trouble(expected, reason, distrusted ? 'warn' : 'debug')
-        else if (distrusted) this.#strangers.refused(address, [], { code: 'HANDSHAKE_REFUSED', message: reason })
+      failed: (address, expected, error, distrusted) => {
+        if (expected !== undefined) return neighbours.trouble(expected, error, distrusted ? 'warn' : 'debug')
+        const health = error.health === 'member-down' ? undefined : error.health
+        if (distrusted) this.#strangers.refused(address, [], { code: 'HANDSHAKE_REFUSED', message: error.text, health })
       },
     })
   }
@@ -146,7 +147,7 @@ export class LinkMaker {
     if (peer === undefined || !neighbours.has(peer)) return this.#strangers.refused(remote, identity, complaint)
     // Incoming connections have another port each time. Without it the text stays the same, and is logged once.
     const where = dialled === undefined ? '' : ` (${remote})`
-    neighbours.trouble(peer, `${complaint.code}: ${complaint.message}${where}`, 'warn', remote)
+    neighbours.trouble(peer, lastErrorOf(complaint, where), 'warn', remote)
   }
 
   /** A reason to refuse a link with this peer, although both sides agree on the ensemble. */

@@ -6,15 +6,17 @@
  * - Snapshot chunks go to the store, never to the core.
  */
 import { decodeMessage } from '../../model/codec/message-codec.js'
+import { type HealthCode, silenceReasons } from '../../model/health-causes.js'
 import type { LinkId, PeerId } from '../../model/ids.js'
 import type { PeerMessage } from '../../model/messages/messages.js'
 import { isRefusal, refusalIn } from '../../platform/transport/handshake.js'
 import { decodeRoster, encodeRoster, isRoster, type Roster } from '../../platform/transport/membership-view.js'
 import type { Connection, ConnectionHandlers } from '../../platform/transport/transport.js'
+import { healthCodeOf } from '../../platform/transport/transport-errors.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import { KnownMembers, type KnownMembersPorts, type ListStatus } from './known-members.js'
 import { Link } from './link.js'
-import { type Complaint, refusalOf } from './link-errors.js'
+import { type Complaint, type LastError, lastErrorOf, refusalOf } from './link-errors.js'
 import type { Greeting, InquiryHandler } from './link-handshake.js'
 import { LinkMaker, type LinkMakerPorts } from './link-maker.js'
 import { Rosters } from './membership-views.js'
@@ -36,6 +38,9 @@ export interface LinksPorts extends KnownMembersPorts {
   /** What `state` shows has changed. */
   readonly changed: () => void
 }
+
+const QUEUE_FULL: LastError = { text: 'its send queue is full', health: 'member-silent' }
+const down = (text: string): LastError => ({ text, health: 'member-down' })
 
 export class Links {
   readonly known: KnownMembers
@@ -68,6 +73,11 @@ export class Links {
   /** Of each other member, and of each linked peer that is no member. */
   get state(): readonly LinkState[] {
     return this.#neighbours.state
+  }
+
+  /** The health code of a member that has no link. */
+  causeOf(peer: PeerId): HealthCode {
+    return this.#neighbours.causeOf(peer)
   }
 
   /** Undefined without a link. */
@@ -113,7 +123,7 @@ export class Links {
     const link = this.#links.get(id)
     if (link === undefined) return true
     const roomLeft = link.send(message)
-    if (link.overfull) this.#drop(link, 'its send queue is full', 'destroy')
+    if (link.overfull) this.#drop(link, QUEUE_FULL, 'destroy')
     return roomLeft
   }
 
@@ -123,7 +133,8 @@ export class Links {
 
   disconnect(id: LinkId, reason: string): void {
     const link = this.#links.get(id)
-    if (link !== undefined) this.#drop(link, reason, 'close')
+    const health = Object.values<string>(silenceReasons).includes(reason) ? 'member-silent' : 'member-down'
+    if (link !== undefined) this.#drop(link, { text: reason, health }, 'close')
   }
 
   pause(link: LinkId): void {
@@ -147,7 +158,7 @@ export class Links {
   async close(): Promise<void> {
     this.#closed = true
     this.#maker.close()
-    for (const link of [...this.#links.values()]) this.#end(link, 'this peer closes', 'close')
+    for (const link of [...this.#links.values()]) this.#end(link, down('this peer is closing'), 'close')
     await Promise.all([this.#ports.options.transport?.close(), this.known.saved()])
   }
 
@@ -160,7 +171,7 @@ export class Links {
       for (const link of this.#links.values()) {
         if (link.told !== news) link.sendFrame(encodeRoster(this.#rosters.to(link.peer)))
         link.told = news
-        if (link.overfull) this.#end(link, 'its send queue is full', 'destroy')
+        if (link.overfull) this.#end(link, QUEUE_FULL, 'destroy')
       }
     }
     this.#neighbours.follow()
@@ -172,7 +183,7 @@ export class Links {
     const { clock, linkQueueBytesMax } = this.#ports.options
     const old = this.#neighbours.linkTo(hello.peer)
     if (old !== undefined) {
-      this.#end(old, 'replaced by a newer connection', 'destroy')
+      this.#end(old, down('replaced by a newer connection'), 'destroy')
       this.#neighbours.replaced(hello.peer, clock.now())
     }
     const id = ++this.#lastLink as LinkId
@@ -195,7 +206,12 @@ export class Links {
     return {
       frame: bytes => this.#frame(link, bytes),
       drained: () => link.onDrained(),
-      closed: error => this.#drop(link, error?.message ?? 'the other side closed it', 'destroy'),
+      closed: error =>
+        this.#drop(
+          link,
+          { text: error?.message ?? 'the other side closed it', health: healthCodeOf(error) },
+          'destroy',
+        ),
     }
   }
 
@@ -207,18 +223,18 @@ export class Links {
       message = isRoster(bytes) ? decodeRoster(bytes) : decodeMessage(bytes)
     } catch (error) {
       // The other side may still refuse after this one has agreed.
-      const reason = isRefusal(bytes) ? refusalIn(bytes) : error instanceof Error ? error.message : String(error)
-      this.#drop(link, reason, 'destroy')
+      const text = isRefusal(bytes) ? refusalIn(bytes) : error instanceof Error ? error.message : String(error)
+      this.#drop(link, { text, health: isRefusal(bytes) ? healthCodeOf(text) : 'link-refused' }, 'destroy')
       return
     }
     if (!('kind' in message)) return this.#onRoster(link, message)
     switch (message.kind) {
       case 'snapshotChunk':
         if (!this.#ports.snapshots.chunk(link.id, message.bytes))
-          this.#drop(link, 'a snapshot chunk out of place', 'destroy')
+          this.#drop(link, down('unexpected snapshot chunk'), 'destroy')
         return
       case 'snapshotEnd':
-        if (!this.#ports.snapshots.end(link.id)) this.#drop(link, 'a snapshot end out of place', 'destroy')
+        if (!this.#ports.snapshots.end(link.id)) this.#drop(link, down('unexpected end of a snapshot'), 'destroy')
         return
       case 'snapshotBegin':
         this.#ports.snapshots.begin(link.id)
@@ -238,23 +254,23 @@ export class Links {
   #refuse(link: Link, complaint: Complaint | undefined): void {
     if (complaint === undefined) return
     link.sendFrame(refusalOf(complaint))
-    this.#end(link, `${complaint.code}: ${complaint.message}`, 'close', 'warn')
+    this.#end(link, lastErrorOf(complaint), 'close', 'warn')
   }
 
-  #drop(link: Link, reason: string, how: 'close' | 'destroy'): void {
+  #drop(link: Link, error: LastError, how: 'close' | 'destroy'): void {
     if (!link.open) return
-    this.#end(link, reason, how)
+    this.#end(link, error, how)
     this.#review()
   }
 
   /** The only way a link ends. */
-  #end(link: Link, reason: string, how: 'close' | 'destroy', level: 'debug' | 'warn' = 'debug'): void {
+  #end(link: Link, error: LastError, how: 'close' | 'destroy', level: 'debug' | 'warn' = 'debug'): void {
     if (!link.open) return
     link.onClosed()
     this.#links.delete(link.id)
     if (how === 'close') link.close()
     else link.destroy()
-    this.#neighbours.unlinked(link.peer, reason, level)
+    this.#neighbours.unlinked(link.peer, error, level)
     this.#ports.unlinked(link.peer, link.id)
     this.#maker.linkEnded(link)
   }

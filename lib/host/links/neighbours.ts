@@ -5,13 +5,13 @@
  * - The same trouble is logged once, since a peer that is down is dialled for hours.
  * - Only a refusal is a warning. health-log.ts reports a member that is down or silent, at one peer.
  */
-import { causeFields } from '../../model/health-causes.js'
+import { causeFields, type HealthCode } from '../../model/health-causes.js'
 import type { PeerId } from '../../model/ids.js'
 import type { Logger } from '../../platform/logger.js'
 import { TWINS, TwinAlarm } from './duplicate-detector.js'
 import type { KnownMembers } from './known-members.js'
 import type { Link } from './link.js'
-import { codeOfTrouble } from './link-errors.js'
+import { isMisconfigured, type LastError } from './link-errors.js'
 
 /** The link with one peer, as operators see it. */
 export interface LinkState {
@@ -37,7 +37,7 @@ class Neighbour {
   link: Link | undefined
   protocolHighest: number | undefined
   /** Since the last link, the newest last. */
-  troubles: readonly string[] = []
+  troubles: readonly LastError[] = []
 }
 
 /** A peer is dialled at several addresses, each with a trouble of its own. */
@@ -58,7 +58,7 @@ export class Neighbours {
     return [...this.#all].map(([peer, { link, troubles, protocolHighest }]) => ({
       peer,
       connected: link !== undefined,
-      trouble: link === undefined ? troubles.at(-1) : undefined,
+      trouble: link === undefined ? troubles.at(-1)?.text : undefined,
       address: link?.address ?? this.#known.listedAddress(peer),
       protocolHighest,
     }))
@@ -66,6 +66,10 @@ export class Neighbours {
 
   get guests(): number {
     return [...this.#all.keys()].filter(peer => !this.#known.entries.has(peer)).length
+  }
+
+  causeOf(peer: PeerId): HealthCode {
+    return this.#all.get(peer)?.troubles.at(-1)?.health ?? 'member-down'
   }
 
   has(peer: PeerId): boolean {
@@ -90,9 +94,9 @@ export class Neighbours {
     neighbour.troubles = []
   }
 
-  unlinked(peer: PeerId, reason: string, level: 'debug' | 'warn'): void {
+  unlinked(peer: PeerId, error: LastError, level: 'debug' | 'warn'): void {
     this.#of(peer).link = undefined
-    this.trouble(peer, reason, level)
+    this.trouble(peer, error, level)
   }
 
   /** A new connection has replaced the live link of this peer. */
@@ -101,17 +105,17 @@ export class Neighbours {
       this.#ports.logger.warn('a peer runs twice', { member: peer, why: TWINS, ...causeFields('duplicate-id') })
   }
 
-  trouble(peer: PeerId, why: string, level: 'debug' | 'warn', remote?: string): void {
+  trouble(peer: PeerId, error: LastError, level: 'debug' | 'warn', remote?: string): void {
+    const { text: why, health } = error
     const neighbour = this.#all.get(peer)
-    if (neighbour === undefined || neighbour.troubles.at(-1) === why) return
-    const others = neighbour.troubles.filter(each => each !== why)
+    if (neighbour === undefined || neighbour.troubles.at(-1)?.text === why) return
+    const others = neighbour.troubles.filter(({ text }) => text !== why)
     if (this.#known.isFixed || others.length === neighbour.troubles.length) {
-      const code = codeOfTrouble(why)
-      const isRefusal = level === 'warn' && code !== 'member-down' && code !== 'member-silent'
-      const fields = { to: peer, why, ...(remote !== undefined && { remote }), ...(isRefusal && causeFields(code)) }
+      const isRefusal = level === 'warn' && isMisconfigured(health)
+      const fields = { to: peer, why, ...(remote !== undefined && { remote }), ...(isRefusal && causeFields(health)) }
       this.#ports.logger[isRefusal ? 'warn' : 'debug']('no link', fields)
     }
-    neighbour.troubles = [...others, why].slice(-TROUBLES_KEPT)
+    neighbour.troubles = [...others, error].slice(-TROUBLES_KEPT)
     this.#ports.changed()
   }
 

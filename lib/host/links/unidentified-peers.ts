@@ -10,14 +10,14 @@ import { causeFields } from '../../model/health-causes.js'
 import type { PeerId } from '../../model/ids.js'
 import type { Clock } from '../../platform/clock.js'
 import type { Logger } from '../../platform/logger.js'
-import { type Complaint, codeOfTrouble } from './link-errors.js'
+import { type Complaint, isMisconfigured, type LastError, lastErrorOf } from './link-errors.js'
 
 export interface StrangersPorts {
   readonly clock: Pick<Clock, 'now'>
   readonly logger: Logger
   /** Members without a link that dial this peer, by the host of their address. */
   readonly awaited: () => Iterable<{ readonly peer: PeerId; readonly host: string | undefined }>
-  readonly trouble: (peer: PeerId, trouble: string, level: 'warn' | 'debug') => void
+  readonly trouble: (peer: PeerId, error: LastError, level: 'warn' | 'debug') => void
 }
 
 const QUIET_MS = 60_000
@@ -32,22 +32,21 @@ export class Strangers {
   }
 
   /** @param names those that the connection claims or has proven */
-  refused(remote: string, names: readonly string[], { code, message }: Complaint): void {
+  refused(remote: string, names: readonly string[], complaint: Complaint): void {
     const { clock, logger, awaited, trouble } = this.#ports
+    const error = lastErrorOf(complaint)
     const now = clock.now()
     const suspects = [...awaited()].filter(({ host }) => host !== undefined && names.includes(host))
     for (const { peer } of suspects) {
       const isQuiet = now - (this.#warnedAt.get(peer) ?? Number.NEGATIVE_INFINITY) < QUIET_MS
       if (!isQuiet) this.#warnedAt.set(peer, now)
-      trouble(peer, `${code}: ${message}`, isQuiet ? 'debug' : 'warn')
+      trouble(peer, error, isQuiet ? 'debug' : 'warn')
     }
     if (suspects.length > 0) return
-    const level = code === this.#lastRefused ? 'debug' : 'warn'
-    this.#lastRefused = code
-    const why = `${code}: ${message}`
-    const cause = codeOfTrouble(why)
+    const level = complaint.code === this.#lastRefused ? 'debug' : 'warn'
+    this.#lastRefused = complaint.code
     // A connection that only ends or stays silent, such as a port scan, says nothing about a member.
-    const fields = cause === 'member-down' || cause === 'member-silent' ? {} : causeFields(cause)
-    logger[level]('a connection was refused', { remote, why, ...fields })
+    const fields = isMisconfigured(error.health) ? causeFields(error.health) : {}
+    logger[level]('a connection was refused', { remote, why: error.text, ...fields })
   }
 }

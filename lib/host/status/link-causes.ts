@@ -4,9 +4,9 @@
  * - A member is silent only if it owes messages: as the leader or a follower of this peer, in an election, or asked.
  * - From here a frozen member and a cut network look alike. Only a peer that hears no member at all says `cut-off`.
  */
-import { type HealthCause, remark } from '../../model/health-causes.js'
+import { type HealthCause, type HealthCode, remark } from '../../model/health-causes.js'
 import type { PeerId } from '../../model/ids.js'
-import { codeOfTrouble } from '../links/link-errors.js'
+import { healthCodeOf } from '../../platform/transport/transport-errors.js'
 
 interface LinkedMember {
   readonly id: PeerId
@@ -17,17 +17,23 @@ interface LinkedMember {
 
 export interface LinkFacts {
   readonly members: readonly LinkedMember[]
+  /** Why a member has no link. */
+  readonly causeOf?: (member: PeerId) => HealthCode
   /** For how long a linked member has sent nothing. */
   readonly silentMs: (member: PeerId) => number
   /** How long a healthy member may send nothing. Infinity for one that owes this peer no messages. */
   readonly patienceMs: (member: PeerId) => number
 }
 
-export function linkCauses({ members, silentMs, patienceMs }: LinkFacts): HealthCause[] {
+export function linkCauses({ members, causeOf, silentMs, patienceMs }: LinkFacts): HealthCause[] {
   const others = members.filter(({ self }) => !self)
   const causes = others.flatMap(({ id, connected, trouble }) => {
     if (!connected)
-      return remark(codeOfTrouble(trouble), `no link with peer ${id}${trouble === undefined ? '' : `: ${trouble}`}`, id)
+      return remark(
+        causeOf?.(id) ?? healthCodeOf(trouble),
+        `no link with peer ${id}${trouble === undefined ? '' : `: ${trouble}`}`,
+        id,
+      )
     const ms = silentMs(id)
     if (ms < patienceMs(id)) return []
     const what = `peer ${id} has been silent for ${Math.round(ms / 1000)} s`

@@ -9,12 +9,14 @@
  */
 
 import { type ErrorCode, type ownCodes, ZooKeeperError } from '../../model/errors.js'
+import type { HealthCode } from '../../model/health-causes.js'
 import { isPeerId, type PeerId } from '../../model/ids.js'
 import { invariant } from '../../model/invariant.js'
 import type { EnsembleConfig, MemberRole } from '../../model/members/ensemble-config.js'
 import { fnv1a64 } from './fnv1a64.js'
 import { memberLines } from './member-lines.js'
 import { FIRST_FRAME_BYTES_MAX } from './transport.js'
+import { transportError } from './transport-errors.js'
 
 export interface Hello {
   /** The range of peer protocol versions this side speaks, 1 … 65535. */
@@ -246,15 +248,15 @@ function readHead(bytes: Uint8Array, kind: number, bytesMin: number): DataView {
   if (bytes.length < HEAD_BYTES || bytes.length > FIRST_FRAME_BYTES_MAX) throw malformed('length')
   if (view.getUint32(0) !== MAGIC) throw malformed('magic: this is no vivarium peer')
   if (view.getUint8(4) === handshakeKinds.nonce)
-    throw malformed('the other side has a shared secret, this one has none')
+    throw malformed('the other side has a shared secret, this one has none', 'wrong-secret')
   if (view.getUint8(4) !== kind) throw malformed('kind')
   if (view.getUint8(5) !== LAYOUT_VERSION) throw malformed(`layout version ${view.getUint8(5)}`)
   if (bytes.length < bytesMin) throw malformed('length')
   return view
 }
 
-function malformed(what: string): ZooKeeperError {
-  return new ZooKeeperError('PROTOCOL_ERROR', `malformed handshake: ${what}`)
+function malformed(what: string, health: HealthCode = 'link-refused'): ZooKeeperError {
+  return transportError('PROTOCOL_ERROR', `malformed handshake: ${what}`, { health })
 }
 
 function readText(bytes: Uint8Array): string {

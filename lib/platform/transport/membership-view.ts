@@ -6,7 +6,6 @@
  * - Unknown fields are ignored, so a later release may add some.
  */
 
-import { ZooKeeperError } from '../../model/errors.js'
 import { isPeerId, type PeerId } from '../../model/ids.js'
 import { votersOf } from '../../model/members/ensemble-config.js'
 import {
@@ -20,6 +19,7 @@ import {
 } from '../../model/members/member-list.js'
 import { sameZxid, ZERO } from '../../model/zxid.js'
 import { HANDSHAKE_HEAD_BYTES, handshakeKindOf, handshakeKinds, writeHandshakeHead } from './handshake.js'
+import { transportError } from './transport-errors.js'
 
 export interface Roster {
   /** Of the data directory, as in `Member`. The hello has another one for each copy of the directory. */
@@ -67,7 +67,7 @@ export function encodeRoster(roster: Roster): Uint8Array {
 export function decodeRoster(frame: Uint8Array): Roster {
   const text = isRoster(frame) ? new TextDecoder().decode(frame.subarray(HANDSHAKE_HEAD_BYTES)) : ''
   const roster = parseAs(hasRosterShape, text)
-  if (roster === undefined) throw new ZooKeeperError('PROTOCOL_ERROR', 'malformed roster')
+  if (roster === undefined) throw transportError('PROTOCOL_ERROR', 'malformed roster')
   const { incarnation, membersHash, list, address, yours, left, moved } = roster
   return { incarnation, membersHash, list, address, yours, left, moved }
 }

@@ -1,7 +1,7 @@
 import { expect } from 'chai'
-import { codeOfTrouble } from '../../../lib/host/links/link-errors.js'
 import { failure } from '../../../lib/model/health-causes.js'
 import { logLine } from '../../../lib/platform/logger.js'
+import { healthCodeOf } from '../../../lib/platform/transport/transport-errors.js'
 
 describe('the code of a cause', () => {
   for (const [trouble, code] of [
@@ -17,7 +17,7 @@ describe('the code of a cause', () => {
     ['DUPLICATE_PEER: two peers have the id 2', 'duplicate-id'],
     ["ENSEMBLE_MISMATCH: this is ensemble 'a', that is 'b'", 'link-refused'],
   ] as const)
-    it(`is ${code} for ${trouble}`, () => expect(codeOfTrouble(trouble)).to.equal(code))
+    it(`is ${code} for ${trouble}`, () => expect(healthCodeOf(trouble)).to.equal(code))
 
   it('of a failed peer tells a full disk from a broken one and from damage', () => {
     const codes = [

@@ -18,7 +18,7 @@ describe('refused strangers', () => {
       { peer: 2 as PeerId, host: 'two' },
       { peer: 3 as PeerId, host: 'three' },
     ],
-    trouble: (peer, trouble, level) => told.push(`${level} ${peer}: ${trouble}`),
+    trouble: (peer, { text }, level) => told.push(`${level} ${peer}: ${text}`),
   })
   const refused = (names: readonly string[], message: string) => {
     told.length = 0

@@ -1,0 +1,174 @@
+import { expect } from 'chai'
+import {
+  complaintOf,
+  differentLists,
+  displaced,
+  lastErrorOf,
+  refusalOf,
+  SURPLUS,
+  superseded,
+  tooOld,
+  wrongName,
+} from '../../../../lib/host/links/link-errors.js'
+import { Links } from '../../../../lib/host/links/links.js'
+import { resolvePeerOptions } from '../../../../lib/host/options/peer-options.js'
+import { linkCauses } from '../../../../lib/host/status/link-causes.js'
+import type { HealthCode } from '../../../../lib/model/health-causes.js'
+import type { PeerId } from '../../../../lib/model/ids.js'
+import { silentLogger } from '../../../../lib/platform/logger.js'
+import {
+  decodeHello,
+  encodeHello,
+  encodeRefusal,
+  type RefusalCode,
+  refusalIn,
+} from '../../../../lib/platform/transport/handshake.js'
+import { healthCodeOf, wrapError } from '../../../../lib/platform/transport/transport-errors.js'
+import { until } from '../../../../lib/testing/compliance/until.js'
+import { memory, memoryNetwork } from '../../../../transports/memory/index.js'
+import { SecretExchange } from '../../../../transports/tcp/secret-exchange.js'
+import { type Role, SharedSecret } from '../../../../transports/tcp/shared-secret.js'
+import { judge } from '../../../../transports/tcp/tls-verdict.js'
+import { ManualClock } from '../manual-clock.js'
+
+const [ONE, TWO] = [1, 2] as [PeerId, PeerId]
+const incarnation = '0'.repeat(32)
+
+function thrownBy(action: () => unknown): Error {
+  try {
+    action()
+  } catch (error) {
+    return error as Error
+  }
+  throw new Error('nothing was thrown')
+}
+
+const exchange = (secret: string, role: Role) => new SecretExchange(new SharedSecret(Buffer.from(secret)), role)
+
+/** The errors of the shared secret. Each is also sent to the other side. */
+const secretErrors: Record<string, () => Error> = {
+  'another secret': () => {
+    const [dialler, acceptor] = [exchange('one', 'dialler'), exchange('two', 'acceptor')]
+    return thrownBy(() => acceptor.take(dialler.take(acceptor.take(dialler.opening()!).reply!).reply!))
+  },
+  'no secret at the dialler': () => {
+    const versions = { protocolLowest: 1, protocolHighest: 1 }
+    const membersHash = '0'.repeat(16)
+    const hello = encodeHello({ ...versions, ensemble: 'a', peer: TWO, incarnation, membersHash, role: 'observer' })
+    return thrownBy(() => exchange('one', 'acceptor').take(hello))
+  },
+  'no secret at the acceptor': () => thrownBy(() => decodeHello(exchange('one', 'dialler').opening()!)),
+  'a malformed exchange': () => thrownBy(() => exchange('one', 'acceptor').take(new Uint8Array(1))),
+}
+
+/** The code that health() reports for peer 1 at peer 2, whose dial fails with this error. */
+async function reportedFor(error: Error): Promise<HealthCode | undefined> {
+  const clock = new ManualClock()
+  const transport = memory({ network: memoryNetwork(), name: '2' })
+  transport.dial = () => Promise.reject(error)
+  const members = { 1: 'memory://1', 2: 'memory://2' }
+  const links = new Links({
+    options: resolvePeerOptions({ id: 2, dataDir: ':memory:', transport, members, clock }),
+    incarnation,
+    members: { incarnation, hasHistory: false },
+    storage: {},
+    logger: silentLogger,
+    listCommitted() {},
+    linked() {},
+    unlinked() {},
+    message() {},
+    snapshots: { begin() {}, chunk: () => true, end: () => true },
+    changed() {},
+  })
+  await links.start()
+  clock.advance(0)
+  await until('the dial has failed', () => links.state[0]?.trouble === error.message)
+  const [cause] = linkCauses({
+    members: [{ id: ONE, self: false, connected: false, trouble: error.message }],
+    causeOf: member => links.causeOf(member),
+    silentMs: () => 0,
+    patienceMs: () => 1,
+  })
+  await links.close()
+  return cause?.code
+}
+
+describe('the health code of a link error', () => {
+  describe('survives a reworded message', () => {
+    const reworded = (error: Error) => Object.assign(error, { message: 'other words: DUPLICATE_PEER' })
+
+    for (const [name, make] of Object.entries(secretErrors))
+      it(`for ${name}`, async () => {
+        const wrapped = wrapError('TRANSPORT_FAILED', 'cannot reach it', reworded(make()))
+        expect(await reportedFor(reworded(wrapped))).to.equal('wrong-secret')
+      })
+
+    for (const [signal, code] of [
+      [AbortSignal.abort(), 'member-silent'],
+      [new AbortController().signal, 'member-down'],
+    ] as const)
+      it(`for a dial that ends with ${code}`, async () => {
+        const transport = memory({ network: memoryNetwork(), name: '2' })
+        const error = await transport.dial('memory://1', { signal }).catch(error => error)
+        expect(await reportedFor(reworded(error))).to.equal(code)
+      })
+
+    it('for a refusal of the handshake', () => {
+      const codes = [wrongName(TWO), differentLists(ONE, TWO), displaced(TWO), tooOld('peer 2')].map(
+        error => lastErrorOf({ ...error, message: 'the shared secret is silent' }).health,
+      )
+      expect(codes).to.deep.equal(['wrong-certificate', 'wrong-list', 'duplicate-id', 'link-refused'])
+    })
+  })
+
+  it('comes from the text if Node.js or another transport made the error', async () => {
+    const unreachable = wrapError('TRANSPORT_FAILED', 'cannot reach it', new Error('connect EHOSTUNREACH 10.0.0.1:1'))
+    expect(await reportedFor(unreachable)).to.equal('member-silent')
+    expect(await reportedFor(new Error('the certificate has expired'))).to.equal('wrong-certificate')
+  })
+
+  // Frozen: these are the texts of the releases 0.1 and 0.2.
+  const sentByEarlierReleases: readonly (readonly [RefusalCode, string, HealthCode])[] = [
+    ['MEMBERS_MISMATCH', 'peers 1 and 2 have different lists of members', 'wrong-list'],
+    ['MEMBERS_MISMATCH', 'peer 4 is not a member here', 'wrong-list'],
+    ['DUPLICATE_PEER', 'two peers have the id 2', 'duplicate-id'],
+    ['DUPLICATE_PEER', 'another peer 2, with other data, is connected to peer 1', 'duplicate-id'],
+    ['HANDSHAKE_REFUSED', 'the certificate does not speak for peer 2 (tcp://b:1)', 'wrong-certificate'],
+    ['HANDSHAKE_REFUSED', 'the certificate CN=b (b) has expired: it was valid until 2020', 'wrong-certificate'],
+    ['HANDSHAKE_REFUSED', 'no certificate was shown', 'wrong-certificate'],
+    ['HANDSHAKE_REFUSED', 'HANDSHAKE_REFUSED: the other side has another shared secret', 'wrong-secret'],
+    ['HANDSHAKE_REFUSED', 'this side asks for the shared secret, the other one has none', 'wrong-secret'],
+    ['PROTOCOL_ERROR', 'malformed handshake: the other side has a shared secret, this one has none', 'wrong-secret'],
+    ['PROTOCOL_ERROR', 'no common protocol version: 1 … 2 here, 3 … 4 there', 'link-refused'],
+    ['ENSEMBLE_MISMATCH', "this is ensemble 'a', that is 'b'", 'link-refused'],
+    ['HANDSHAKE_REFUSED', 'peer 1 was dialled, peer 3 answered', 'link-refused'],
+    ['OVERLOADED', 'peer 1 has 32 links with peers that are no members', 'link-refused'],
+    ['CLOSED', 'the peer at this address has not joined yet', 'member-down'],
+  ]
+  for (const [code, reason, health] of sentByEarlierReleases)
+    it(`is ${health} if an earlier release refuses with: ${reason}`, () => {
+      const frame = encodeRefusal({ code, reason })
+      const inHandshake = thrownBy(() => decodeHello(frame))
+      expect(complaintOf(inHandshake, 'PROTOCOL_ERROR').health).to.equal(health)
+      expect(healthCodeOf(refusalIn(frame)), 'on an established link').to.equal(health)
+    })
+
+  it('is the same at the receiver of a refusal, which has only the text', () => {
+    const errors = [
+      ...[wrongName(TWO), differentLists(ONE, TWO), displaced(TWO), superseded(TWO), tooOld('peer 2'), SURPLUS],
+      ...Object.values(secretErrors).map(make => complaintOf(make(), 'PROTOCOL_ERROR')),
+    ]
+    for (const error of errors)
+      expect(healthCodeOf(refusalIn(refusalOf(error))), error.message).to.equal(lastErrorOf(error).health)
+    for (const [certificate, authorized] of [
+      [{}, false],
+      [{ raw: [] }, false],
+      [{ raw: [] }, true],
+    ]) {
+      const socket = { getPeerCertificate: () => certificate, authorized, isSessionReused: () => false }
+      const reason = judge(socket as never, ['b']).refusal!
+      const frame = encodeRefusal({ code: 'HANDSHAKE_REFUSED', reason })
+      expect(healthCodeOf(refusalIn(frame)), reason).to.equal('wrong-certificate')
+    }
+  })
+})
