@@ -1,6 +1,6 @@
 /**
- * How to make a transport once more in another thread. Sockets cannot cross threads, but the options of `tcp()` and
- * `ipc()` can. The application's own object then never listens.
+ * Lets another thread recreate a transport. Sockets cannot cross threads, but the options of `tcp()` and `ipc()` can.
+ * The application's own transport object then never listens.
  */
 import type { Transport } from '../lib/platform/transport/transport.js'
 
@@ -18,12 +18,12 @@ export function withBlueprint(transport: Transport, blueprint: Blueprint): Trans
   return Object.defineProperty(transport, BLUEPRINT, { value })
 }
 
-/** Undefined for any other transport, also one that wraps `tcp()`: its own code would be left behind. */
+/** Undefined for any other transport, including a wrapper around `tcp()`, whose code cannot cross threads. */
 export function blueprintOf(transport: Transport): Blueprint | undefined {
   return Reflect.get(transport, BLUEPRINT)?.(transport)
 }
 
-/** Shows the address at which the other thread listens. With port 0 it was not known before. */
+/** Sets `address` to the one at which the other thread listens. With port 0 it was not known before. */
 export function listensAt(transport: Transport, address: string): void {
   Reflect.defineProperty(transport, 'address', { value: address })
 }

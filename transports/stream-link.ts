@@ -1,7 +1,7 @@
 /**
  * A connection over a byte stream: a TCP, TLS or local socket. tcp/ and ipc/ differ only in how they get the socket.
  *
- * - All frames of a turn of the event loop leave in one write. Back-pressure works in both directions.
+ * - All frames of an event-loop turn are sent in one write. Back-pressure works in both directions.
  * - `closed` is called exactly once, after the last frame, and never from within a call of the owner.
  * - After `close` or `destroy` no frame is delivered.
  * - A frame that stays incomplete for 10 s (slowloris) ends the connection.
@@ -20,7 +20,7 @@ import {
 import { transportError, withHealthCode, wrapError } from '../lib/platform/transport/transport-errors.js'
 import { WriteBatch } from './write-batch.js'
 
-/** Above this mark `send` returns false. At or below it `drained` is called. */
+/** The high-water mark: above it `send` returns false. At or below it `drained` is called. */
 const SEND_MARK_BYTES = 1024 * 1024
 /** How long `close` waits for the other side to receive the rest. */
 const LINGER_MS = 5_000
@@ -32,13 +32,13 @@ export interface StreamLinkOptions {
   readonly identity?: readonly string[] | undefined
   /** Limit for the time from a frame's first byte to its last. @default 10000 */
   readonly frameMs?: number
-  /** How many frames of the other side are limited to FIRST_FRAME_BYTES_MAX, because it is unknown. @default 1 */
+  /** How many initial frames of the unidentified other side are limited to FIRST_FRAME_BYTES_MAX. @default 1 */
   readonly greetingFrames?: number
   /** Bytes that an owner may add to each frame, above the limits. @default 0 */
   readonly overheadBytes?: number
-  /** The socket is closed. The transport forgets this link. */
+  /** Called when the socket has closed, so that the transport can forget this link. */
   onClosed(link: StreamLink): void
-  /** The last of the greeting frames has arrived. */
+  /** Called when the last of the `greetingFrames` has arrived. */
   onFirstFrame?(): void
 }
 
@@ -57,7 +57,7 @@ export class StreamLink implements Connection {
   #delivering = false
   #resuming: NodeJS.Immediate | undefined
   #frameTimer: NodeJS.Timeout | undefined
-  /** Paused at some time since the timer was set. Then this side was slow, not the other. */
+  /** Whether this side has paused since the timer was set. If so, the delay is not the other side's fault. */
   #pausedWithin = false
 
   // Sending
@@ -89,7 +89,7 @@ export class StreamLink implements Connection {
     socket.on('error', error => {
       this.#error ??= wrapError('TRANSPORT_FAILED', `connection with ${this.remote}`, error)
     })
-    // Not every stream does so by itself: sockets of an HTTP server do not. There are no half-open connections here.
+    // Prevents half-open connections. Some streams, such as the sockets of an HTTP server, do not end by themselves.
     socket.once('end', () => socket.end())
     socket.once('close', this.#onSocketClosed)
   }
@@ -142,7 +142,7 @@ export class StreamLink implements Connection {
     for (let i = 0; i < last; i++) socket.write(slices[i]!)
     socket.write(slices[last]!, this.#onWritten)
     if (last > 0) socket.uncork()
-    // A socket has copied what it has written. Another stream may have handed the very bytes on.
+    // A socket has copied the bytes that it has written. Another stream may still refer to them.
     if (socket instanceof Socket && socket.writableLength === 0) this.#batch.reuse()
   }
 
@@ -166,7 +166,7 @@ export class StreamLink implements Connection {
     if (!this.#paused) return
     this.#paused = false
     if (this.#delivering) return
-    // Later, because a caller does not expect frames from within its own call.
+    // Deferred, because a caller does not expect frames from within its own call.
     this.#resuming ??= setImmediate(() => {
       this.#resuming = undefined
       this.#deliver()
@@ -239,7 +239,7 @@ export class StreamLink implements Connection {
     }
     this.#flush()
     this.#socket.end()
-    // Read on until the other side ends. A socket that closes with unread bytes resets the connection, and sent frames
+    // Keep reading until the other side ends. Closing a socket with unread bytes resets the connection, and sent frames
     // may be lost.
     this.#socket.resume()
     this.#linger = setTimeout(() => this.#socket.destroy(), LINGER_MS)
@@ -255,7 +255,7 @@ export class StreamLink implements Connection {
     this.#socket.destroy()
   }
 
-  /** Ends the connection because of an error, not by the owner's wish. */
+  /** Ends the connection because of an error. */
   #fail(error: Error): void {
     this.#error ??= error
     if (this.#ending || this.#socketClosed) return

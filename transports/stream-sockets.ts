@@ -21,7 +21,7 @@ export interface Listening {
   readonly server: Server
   /** The event that hands out sockets that are ready for frames. */
   readonly event: 'connection' | 'secureConnection'
-  /** One place for each address. */
+  /** One entry for each address. */
   readonly at: readonly ListenOptions[]
   /** The options with which `server` makes its sockets. */
   readonly sockets?: ServerOpts

@@ -6,9 +6,7 @@
  */
 import { FRAME_HEADER_BYTES, writeFrameHeader } from '../lib/platform/transport/frame.js'
 
-/**
- * Parts of at least this size are written as they are. Smaller ones are copied, which is cheaper than a longer writev.
- */
+/** Parts of at least this size are not copied. For smaller ones, a copy is cheaper than a longer writev. */
 const OWN_WRITE_BYTES = 16 * 1024
 /** Blocks begin small, because many connections send little. They double as they fill up. */
 const BLOCK_BYTES_MIN = 4 * 1024
@@ -56,8 +54,8 @@ export class WriteBatch {
   }
 
   /**
-   * Says that nobody reads the taken bytes any more, so their block is filled again. New blocks count towards V8's next
-   * full collection, although they die young.
+   * Call this when the taken bytes are no longer referenced, so that their block is refilled. New blocks would bring
+   * V8's next full collection closer, although they are short-lived.
    */
   reuse(): void {
     if (this.#bytes > 0) return

@@ -1,9 +1,9 @@
 /**
- * The causes that `health()` names: a stable code for each thing that can be wrong, and the operator's next step.
- *
- * - A code keeps its meaning in later releases, which may add codes. The words of a message may change.
- * - Each code is a heading of docs/troubleshooting.md.
+ * The causes that `health()` reports: a stable code for each problem, and the operator's next step.
  * The log, the probes, the metrics and the admin page show them.
+ *
+ * - A code keeps its meaning in later releases, which may add codes. The wording of a message may change.
+ * - Each code is a heading of docs/troubleshooting.md.
  */
 import type { ErrorCode } from './errors.js'
 import type { PeerId } from './ids.js'
@@ -48,14 +48,14 @@ const nextSteps = {
 
 export type HealthCode = keyof typeof nextSteps
 
-/** Every code that `health()` of this release can name. */
+/** Every code that `health()` of this release can report. */
 export const healthCodes = Object.freeze(Object.keys(nextSteps)) as readonly HealthCode[]
 
-/** One thing that is wrong. */
+/** One problem. */
 export interface HealthCause {
   /** Stable, and a heading of docs/troubleshooting.md. */
   readonly code: HealthCode
-  /** The words of `reasons`, with figures. They may quote other peers, so show them as text. */
+  /** The same text as in `reasons`. It may quote other peers, so escape it before you display it. */
   readonly message: string
   /** What the operator can do. */
   readonly next: string
@@ -68,13 +68,13 @@ export interface HealthCause {
 export interface Health {
   /** Alive and part of a working ensemble. */
   readonly ok: boolean
-  /** What is wrong, and what is only noteworthy (then `ok` is still true). */
+  /** The problems, including mere warnings, which leave `ok` true. */
   readonly reasons: readonly string[]
   /** The same for programs: one cause for each reason, in the same order. */
   readonly causes: readonly HealthCause[]
 }
 
-/** A cause for which the peer does not serve. */
+/** A cause that keeps the peer from serving. */
 export function obstacle(code: HealthCode, message: string): HealthCause {
   return { code, message, next: nextSteps[code], blocking: true }
 }
@@ -98,10 +98,10 @@ export const silenceReasons = {
   learner: 'the learner is silent',
 } as const
 
-/** How Node, LevelDB on POSIX and LevelDB on Windows say that a volume or a quota is used up. */
+/** The errors of Node.js, and of LevelDB on POSIX and Windows, for a full volume or an exhausted quota. */
 const NO_SPACE = /ENOSPC|EDQUOT|No space left|quota exceeded|not enough space/i
 
-/** How the reason of a failed peer begins. */
+/** The prefix of a failed peer's reason. */
 export const FAILED = 'failed: '
 
 /** The cause of a peer that has failed with this error. */
@@ -111,7 +111,7 @@ export function failure({ code, message }: { readonly code: ErrorCode; readonly 
   return obstacle(named, `${FAILED}${message}`)
 }
 
-/** The fields by which a line of the log names its cause. */
+/** The log fields that name a cause. */
 export function causeFields(code: HealthCode): { readonly health: HealthCode; readonly next: string } {
   return { health: code, next: nextSteps[code] }
 }

@@ -5,7 +5,7 @@ import { isAbsolute } from 'node:path'
 
 const SCHEME = 'ipc://'
 const PIPE = '\\\\.\\pipe\\'
-/** The room in `sockaddr_un` before its final NUL. A longer path would be cut silently and name another socket. */
+/** The capacity of `sockaddr_un` without the final NUL. A longer path is silently truncated to another socket's. */
 const PATH_BYTES_MAX = process.platform === 'linux' ? 107 : 103
 
 export function formatIpcAddress(path: string): string {
@@ -20,7 +20,7 @@ export function parseIpcAddress(address: string, platform: NodeJS.Platform = pro
   return complaintAboutPath(path, platform) === undefined ? path : undefined
 }
 
-/** What is wrong with the path of a socket. Undefined if it is valid. */
+/** The validation error for the path of a socket. Undefined if it is valid. */
 export function complaintAboutPath(path: unknown, platform: NodeJS.Platform = process.platform): string | undefined {
   if (typeof path !== 'string' || path === '') return 'path must be a text'
   if (path.includes('\0')) return 'path must not contain NUL'

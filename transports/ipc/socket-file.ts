@@ -22,7 +22,7 @@ export function prepareDirectory(path: string): void {
   if (!found.isDirectory() || !isOurs(found) || (found.mode & 0o077) !== 0) {
     throw new ZooKeeperError(
       'BAD_OPTIONS',
-      `${directory} must be a directory of this user with mode 0700, for others could reach the socket otherwise`,
+      `${directory} must be a directory of this user with mode 0700, so that no other user can reach the socket`,
     )
   }
 }

@@ -17,7 +17,7 @@ import {
 import { transportError } from '../../lib/platform/transport/transport-errors.js'
 
 const SEND_MARK_BYTES = 1024 * 1024
-/** Counted for each frame besides its bytes, so that empty frames are not free. */
+/** Added to the size of each frame, so that empty frames also count towards the limits. */
 const FRAME_OVERHEAD_BYTES = 4
 
 export class MemoryLink implements Connection {
@@ -176,7 +176,7 @@ export class MemoryLink implements Connection {
     this.#head = 0
   }
 
-  /** A frame of the other end was delivered, so its send buffer has room again. */
+  /** Frees room in the other end's send buffer after one of its frames was delivered. */
   #credit(bytes: number): void {
     const other = this.#other!
     other.#bufferedBytes -= bytes

@@ -1,5 +1,5 @@
 /**
- * Connects peers within one process: for first steps, for tests, for `:memory:` ensembles.
+ * Connects peers within one process, for experiments, tests and `:memory:` ensembles.
  *
  * - Networks share nothing.
  * - Frames are copied. Events come in later turns of the event loop, as from a socket.

@@ -2,8 +2,8 @@
  * The seal after every frame of a connection with a shared secret: a MAC over the frame's number, length and bytes.
  *
  * - Frames count from 0 in each direction. Each direction of each connection has its own key.
- * - So a frame that is replayed, omitted, moved, changed, reflected or taken from another connection does not open.
- * - After a frame that does not open, no frame opens.
+ * - So a frame that is replayed, omitted, reordered, changed, reflected or taken from another connection is rejected.
+ * - After a rejected frame, all later frames are rejected too.
  * - A seal authenticates. It does not encrypt.
  */
 import { createHmac, type KeyObject, timingSafeEqual } from 'node:crypto'
@@ -14,7 +14,7 @@ export const SEAL_BYTES = 16
 /** Frame number (8 bytes), length (4 bytes). */
 const HEAD_BYTES = 12
 
-/** Seals or opens the frames of one direction of one connection. */
+/** Seals or verifies the frames of one direction of one connection. */
 export class FrameSeal {
   readonly #key: KeyObject
   readonly #head = Buffer.alloc(HEAD_BYTES)

@@ -1,7 +1,7 @@
 /**
  * Resolves a host name: literals and `localhost`, then the hosts file, then DNS with the search domains of resolv.conf.
  *
- * - Each dial resolves anew, because pods move.
+ * - Each dial resolves again, because pods move.
  * - `getaddrinfo` is not used. It would compete with the log's fsyncs for the four threads of libuv's pool.
  * - The two files are small and are read synchronously, for the same reason.
  */
@@ -17,7 +17,7 @@ const { SystemRoot = 'C:\\Windows' } = process.env
 const HOSTS_FILE = process.platform === 'win32' ? join(SystemRoot, 'System32', 'drivers', 'etc', 'hosts') : '/etc/hosts'
 const RESOLV_CONF = '/etc/resolv.conf'
 const DNS_TIMEOUT_MS = 2_000
-/** No name server has answered, so none will answer for the next name. */
+/** These errors mean that no name server answers, so trying the next name is pointless. */
 const SILENT = [dns.TIMEOUT, dns.CONNREFUSED]
 
 /** Replaces the system's configuration for DNS. */

@@ -1,6 +1,6 @@
 /**
  * The addresses of all peers behind a name: its A and AAAA records with one port, or its SRV records.
- * Priority and weight of SRV records are ignored, since every peer is asked.
+ * Priority and weight of SRV records are ignored, because every peer is contacted.
  */
 import { type NameService, resolveHost, searchDns } from './resolve-host.js'
 import { formatTcpAddress, isHostName } from './tcp-address.js'

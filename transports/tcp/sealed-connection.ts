@@ -1,9 +1,9 @@
 /**
  * A connection between two peers that share a secret: first the exchange, then frames with a seal each.
  *
- * - Before the other side has proven the secret, no frame reaches the owner, and none of the owner's leaves.
+ * - Until the other side has proven the secret, no frame is delivered to the owner or sent for it.
  * - The exchange may take 5 s in all.
- * - A frame that does not open ends the connection with PROTOCOL_ERROR. No later frame is delivered.
+ * - A frame with a wrong seal ends the connection with PROTOCOL_ERROR. No later frame is delivered.
  * - The link underneath provides back-pressure and orderly closing.
  */
 import { ZooKeeperError } from '../../lib/model/errors.js'
@@ -149,7 +149,7 @@ export class SealedConnection implements Connection {
     this.#link.destroy()
   }
 
-  /** Tells the other side why, if it still reads. */
+  /** Sends the reason to the other side, and closes. */
   #refuse(error: ZooKeeperError): void {
     this.#error = error
     this.#link.send([encodeRefusal({ code: refusalCodeOf(error.code), reason: error.message })])

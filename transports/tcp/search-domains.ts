@@ -9,7 +9,7 @@
 const NDOTS_MAX = 15
 
 /**
- * The names to ask for, in this order, until one has an address.
+ * The names to query, in this order, until one has an address.
  *
  * @example fullNames('zoo-1', 'search a.example b.example', '') // ['zoo-1.a.example', 'zoo-1.b.example', 'zoo-1']
  * @param resolvConf the text of resolv.conf. The last `search` or `domain` counts.

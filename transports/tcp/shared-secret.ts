@@ -17,7 +17,7 @@ const NONE = new Uint8Array(0)
 
 export type Role = 'dialler' | 'acceptor'
 
-/** Fresh random bytes of each side, `NONCE_BYTES` each. */
+/** New random bytes from each side, `NONCE_BYTES` each. */
 export interface Nonces {
   readonly dialler: Uint8Array
   readonly acceptor: Uint8Array

@@ -1,4 +1,4 @@
-/** Parses and formats `tcp://host:port`. IPv6 literals stand in brackets, as in URLs. */
+/** Parses and formats `tcp://host:port`. IPv6 literals are in brackets, as in URLs. */
 import { isIP, isIPv6 } from 'node:net'
 
 export interface HostAndPort {

@@ -1,5 +1,5 @@
 /**
- * Checks the options of `tcp()`. One BAD_OPTIONS lists all complaints.
+ * Validates the options of `tcp()`. One BAD_OPTIONS lists all errors.
  *
  * - Outside loopback a peer needs authentication, unless `insecure: true` is given.
  *   Otherwise any host could join the quorum (CVE-2018-8012).

@@ -37,8 +37,8 @@ import { complaintAboutAuthorities, warningsAboutCertificate } from './tls-mater
 import { judge, refuse } from './tls-verdict.js'
 
 /**
- * The link of two followers can be idle for hours. Only a probe shows that the other machine has crashed and restarted,
- * if that machine cannot dial by itself.
+ * The link between two followers can be idle for hours. If the other machine restarts after a crash and cannot dial,
+ * only a keep-alive probe detects that the link is dead.
  */
 const KEEP_ALIVE = { keepAlive: true, keepAliveInitialDelay: 10_000 } as const
 /** Socket options of a plain server. A TLS server sets the same on each connection. */
@@ -55,7 +55,7 @@ export class TcpTransport implements Transport {
   readonly #closing = new AbortController()
   /** The TCP socket under each dialled TLS socket. */
   readonly #raw = new WeakMap<Socket, Socket>()
-  /** Ends each connection that is still being told why it was refused. */
+  /** For each refused connection that is still sending its reason, a function that closes it. */
   readonly #refusals = new Set<() => void>()
   readonly warnings: readonly string[]
   #port: number
@@ -125,7 +125,7 @@ export class TcpTransport implements Transport {
           open: () => this.#open(ip, port, host),
           ...(tls === undefined
             ? {}
-            : { identify: (socket: Socket) => this.#recognise(socket, tls.names ?? [host], address) }),
+            : { identify: (socket: Socket) => this.#verifyServer(socket, tls.names ?? [host], address) }),
         })
         return secret === undefined ? link : await this.#prove(link, secret, address, signal)
       } catch (error) {
@@ -137,7 +137,7 @@ export class TcpTransport implements Transport {
     throw failure
   }
 
-  /** A connection that does not prove the secret is handed to the owner closed: with the reason, without a frame. */
+  /** If a connection does not prove the secret, the owner gets it already closed, with the reason and no frames. */
   #demand(link: Connection, secret: SharedSecret, accept: (connection: Connection) => void): void {
     new SealedConnection(link, {
       secret,
@@ -210,7 +210,7 @@ export class TcpTransport implements Transport {
   }
 
   /** The names that the dialled peer has proven. Throws TRANSPORT_FAILED, with the refusal as its cause. */
-  #recognise(socket: Socket, accepted: readonly string[], address: string): readonly string[] {
+  #verifyServer(socket: Socket, accepted: readonly string[], address: string): readonly string[] {
     const { names, refusal } = judge(socket as TLSSocket, accepted)
     if (refusal === undefined) return names
     refuse(socket as TLSSocket, this.#raw.get(socket), refusal, this.#refusals)
@@ -227,7 +227,7 @@ export class TcpTransport implements Transport {
     const server = createTlsServer({
       ...credentials(tls),
       requestCert: true,
-      // Otherwise Node.js would close the connection without a reason. #admit decides, and tells both sides.
+      // Otherwise Node.js would close the connection without a reason. #admit decides, and reports to both sides.
       rejectUnauthorized: false,
       // A session that began without a certificate must not be resumed as a trusted one.
       secureOptions: constants.SSL_OP_NO_TICKET,
@@ -240,7 +240,7 @@ export class TcpTransport implements Transport {
     server.on('tlsClientError', (error: NodeJS.ErrnoException, socket: TLSSocket) => {
       const { remoteAddress = '' } = socket
       socket.destroy()
-      // A connection that closes without a frame is a health check, or a peer that has given up.
+      // A connection that closes without sending anything is a health check, or a cancelled dial.
       if (error.code === 'ECONNRESET') return
       const why = `the TLS handshake failed: ${error.message}`
       refused({
@@ -258,11 +258,11 @@ export class TcpTransport implements Transport {
     const socket = tlsConnect({
       socket: raw,
       secureContext: this.#context,
-      // As on the accepting side: #recognise decides, and tells both sides.
+      // As on the accepting side: #verifyServer decides, and reports to both sides.
       rejectUnauthorized: false,
       // Server Name Indication carries DNS names only.
       ...(isIP(host) === 0 ? { servername: host } : {}),
-      // #recognise checks the name too.
+      // #verifyServer checks the name too.
       checkServerIdentity: () => undefined,
     })
     this.#raw.set(socket, raw)
@@ -283,7 +283,7 @@ function secureContext({ tls }: ResolvedTcpOptions): SecureContext | undefined {
   try {
     return createSecureContext(credentials(tls))
   } catch (cause) {
-    // The cause names what OpenSSL disliked, never the key itself.
+    // OpenSSL's message names the problem, and never contains the key.
     throw new ZooKeeperError('BAD_OPTIONS', `tcp(): tls: ${(cause as Error).message}`, { cause })
   }
 }

@@ -5,14 +5,14 @@ import { resolveTcpOptions, type TcpOptions } from './tcp-options.js'
 import { TcpTransport } from './tcp-transport.js'
 
 /**
- * A transport over TCP. Members' addresses are `tcp://host:port`; IPv6 literals stand in brackets.
+ * A transport over TCP. Members' addresses are `tcp://host:port`, with IPv6 literals in brackets.
  *
  * @example
  * const transport = tcp({ port: 2888 })                                            // loopback
  * const transport = tcp({ port: 2888, host: '10.0.0.1', tls: { key, cert, ca } })  // elsewhere: mutual TLS
  * const transport = tcp({ port: 2888, host: '10.0.0.1', secret })                  // or a secret: no encryption
  *
- * Throws BAD_OPTIONS with all complaints.
+ * Throws BAD_OPTIONS, which lists all invalid options.
  * `listen` rejects with PORT_IN_USE, TRANSPORT_FAILED, or BAD_OPTIONS if tls.ca holds no certificate.
  * `dial` rejects with TRANSPORT_FAILED, ABORTED, or HANDSHAKE_REFUSED if one side did not prove the secret.
  */
@@ -21,7 +21,7 @@ export function tcp(options: TcpOptions): Transport {
   return withBlueprint(transport, { kind: 'tcp', options: copyOf(options) })
 }
 
-/** The application may zero its secrets once it has the transport. */
+/** Copies the secrets, because the application may zero them once it has the transport. */
 function copyOf({ port, host, advertise, insecure, secret, tls }: TcpOptions): unknown {
   const own = (value: string | Uint8Array | undefined) => (value instanceof Uint8Array ? new Uint8Array(value) : value)
   const ownTls = tls && { key: own(tls.key), cert: own(tls.cert), ca: own(tls.ca), names: tls.names?.slice() }

@@ -26,7 +26,7 @@ function causeOf(ca: string | Uint8Array, text: string): string {
     return 'it seems to be in DER; convert it to PEM (openssl x509 -inform DER)'
   if (text.trim() === '') return 'it is empty'
   if (text.includes('PRIVATE KEY-----')) return 'it is a private key'
-  if (text.includes('-----BEGIN')) return 'what is there cannot be read'
+  if (text.includes('-----BEGIN')) return 'its content cannot be read'
   return text.includes('\n') ? 'it is not PEM' : 'it is not PEM; give the content of the file, not its name'
 }
 
@@ -53,7 +53,7 @@ function missingIssuer(
   authorities: readonly X509Certificate[],
 ): string | undefined {
   let last = own
-  // At most one step for each certificate: issuers may form a circle.
+  // At most one step for each certificate, because issuers may form a cycle.
   for (let step = 0; step <= sent.length; step++) {
     const isIssuer = (each: X509Certificate) => last.checkIssued(each)
     if (authorities.some(each => each.fingerprint256 === last.fingerprint256 || isIssuer(each))) return undefined

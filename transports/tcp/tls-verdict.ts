@@ -1,5 +1,5 @@
 /**
- * Checks the certificate of the other side of a TLS connection, and tells both sides what is wrong with it.
+ * Verifies the certificate of the other side of a TLS connection, and reports a refusal to both sides.
  *
  * - Names are proven only by a certificate that OpenSSL has verified against `tls.ca` in a full handshake.
  * - A refused side gets one frame with the reason. Its own frames are ignored.
@@ -13,7 +13,7 @@ import { namesOf, provesOneOf } from './tls-identity.js'
 export interface Verdict {
   /** The names in the certificate. Proven only without a `refusal`. */
   readonly names: readonly string[]
-  /** What is wrong, for the logs of both sides. */
+  /** The reason for both sides' logs. It must contain "the certificate " or "no certificate " (transport-errors.ts). */
   readonly refusal: string | undefined
 }
 

@@ -1,6 +1,6 @@
 /**
- * Checks that the records of a backup are one whole tree. It keeps only the ancestors of the present path.
- * - Paths are valid and rise, and each znode has a parent that is not ephemeral.
+ * Checks that the records of a backup form one complete tree. It keeps only the ancestors of the current path.
+ * - Paths are valid and ascending, and each znode has a parent that is not ephemeral.
  * - The znodes add up to the digest that the peer had in memory.
  */
 
@@ -42,7 +42,7 @@ export class BackupCheck {
   readonly #collected: Map<string, Znode> | undefined
   readonly #shared = new SharedParts()
   readonly #digest = new TreeDigest()
-  /** Paths that the last one begins with. `/a-b` lies between `/a` and `/a/b`, so these are more than its ancestors. */
+  /** The earlier paths that are prefixes of the last one. `/a-b` sorts between `/a` and `/a/b`, so `/a` must stay. */
   readonly #beginnings: string[] = []
   #last = ''
   #head: BackupHead | undefined

@@ -1,6 +1,6 @@
 /**
- * The secret in the key of a backup. Text gives the same secret as a string, in a variable and in a file of any editor.
- * Backups are opened by these rules for ever: a change here is a change of format. No message shows a key.
+ * Derives the secret from a backup key. The same text gives the same secret from a string, a variable or a file.
+ * These rules are part of the backup format and must not change. No message shows a key.
  */
 import { isUtf8 } from 'node:buffer'
 import { ZooKeeperError } from '../../model/errors.js'

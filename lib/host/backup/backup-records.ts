@@ -1,6 +1,6 @@
 /**
  * The records of a backup as bytes: a head, the znodes in chunks, an end. docs/format.md "Backup".
- * A peer sends a failure in place of a record. No file has one.
+ * A peer may send a failure instead of a record. A file never contains one.
  */
 import { asBuffer, CborReader } from '../../model/codec/cbor-reader.js'
 import { CborWriter } from '../../model/codec/cbor-writer.js'

@@ -1,7 +1,7 @@
 /**
  * The backups that clients are reading from this peer. Each is a new checkpoint, frozen while it is read.
- * - The peer makes one record ahead of its client, each in a turn of the event loop of its own.
- * - A read waits for a short time only, since the client's heartbeats wait behind it.
+ * - The peer prepares one record ahead of its client, each in its own event-loop turn.
+ * - A read waits only briefly, because the client's heartbeats queue behind it.
  * - A checkpoint is released when its client has finished, has left, or has been idle for too long.
  * take-backup.ts is the client.
  */
@@ -26,7 +26,7 @@ export interface BackupPorts {
   readonly access: Access
   /** Whether the client has every permission on the root. */
   permits(caller: BackupCaller): boolean
-  /** A checkpoint of this moment or a later one. */
+  /** Takes a checkpoint of the current state or a later one. */
   checkpoint(): Promise<SnapshotReader>
 }
 
@@ -39,7 +39,7 @@ interface Transfer {
   cancelIdle?: () => void
 }
 
-/** For the application, and as many for the client port: its clients cannot keep the application from a backup. */
+/** The application and the client port each have this limit, so remote clients cannot block a local backup. */
 const TRANSFERS_MAX = 2
 const WAIT_MS_MAX = 50
 const IDLE_MS_MAX = 300_000
@@ -56,7 +56,7 @@ export class BackupService {
     this.#ports = ports
   }
 
-  /** The record with this number, or no bytes if it is not made yet. Number 0 begins a backup. Never rejects. */
+  /** The record with this number, or no bytes if it is not ready yet. Number 0 begins a backup. Never rejects. */
   async read(client: object, index: number, caller: BackupCaller): Promise<Uint8Array> {
     const refusal = index === 0 && !this.#transfers.has(client) ? this.#begin(client, caller) : undefined
     const record = refusal ?? (await this.#take(client, index))
@@ -76,7 +76,7 @@ export class BackupService {
     if (!this.#ports.permits(caller)) return failure('NO_AUTH', 'a backup needs every permission on /')
     const isRemote = caller.address !== undefined
     if ([...this.#transfers.values()].filter(other => other.isRemote === isRemote).length >= TRANSFERS_MAX)
-      return failure('OVERLOADED', `${TRANSFERS_MAX} backups of this peer are under way. Try again later`)
+      return failure('OVERLOADED', `${TRANSFERS_MAX} backups of this peer are in progress. Try again later`)
     const records = this.#records(caller)
     this.#transfers.set(client, { isRemote, records, index: 0, next: this.#make(records) })
     return undefined

@@ -1,7 +1,7 @@
 /**
  * Turns a checkpoint into the records of a backup, one chunk at a time.
  * - Sessions and their passwords never leave the peer.
- * - A backup shows nothing that its client could not read znode by znode. It fails at the first such znode.
+ * - A backup contains only what its client could read znode by znode. It fails at the first unreadable znode.
  */
 
 import { sessionChecksum } from '../../core/session/session-checksum.js'

@@ -6,7 +6,7 @@ import { HEADER_BYTES, openHeader } from './backup-header.js'
 import { decodeBackupRecord } from './backup-records.js'
 
 /**
- * @param collected gets every znode. They count only if the promise resolves.
+ * @param collected gets every znode. They are valid only if the promise resolves.
  * Rejects with FILE_INVALID, BACKUP_TRUNCATED, BACKUP_DAMAGED, BACKUP_KEY_WRONG, DATA_TOO_NEW, or as `source` does.
  */
 export async function readBackup(
@@ -45,7 +45,7 @@ class Input {
     return bytes
   }
 
-  /** Fewer bytes only at the end of the file. */
+  /** Returns fewer bytes only at the end of the file. */
   async upTo(length: number): Promise<Buffer> {
     const bytes = Buffer.alloc(length)
     for (let filled = 0; ; ) {

@@ -1,4 +1,4 @@
-/** What `peer.backup` does: pipes a backup into the application's stream, through a client of its own. */
+/** Implements `peer.backup`: pipes a backup into the application's stream, through a client of its own. */
 import { Writable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import type { Client } from '../../client/client.js'
@@ -10,8 +10,8 @@ import { takeBackup } from './take-backup.js'
 
 export interface BackupOptions {
   /**
-   * Encrypts the backup: text or the contents of a key file, of at least 16 bytes. Space around text does not count.
-   * `undefined` is refused, since it often is a missing variable of the environment. @default no encryption
+   * Encrypts the backup: text or the contents of a key file, of at least 16 bytes. Text is trimmed.
+   * `undefined` is refused, because it is often an unset environment variable. @default no encryption
    */
   readonly key?: string | Uint8Array
   readonly signal?: AbortSignal | undefined

@@ -2,7 +2,7 @@
  * Reads a backup from the peer of a client, record by record, and makes the bytes of its file.
  * - A sync comes first, so the backup has every write that any member had acknowledged.
  * - The end is written only after all znodes have been checked. A failed backup is always a truncated file.
- * - The key stays on this side.
+ * - The key is never sent to the peer.
  */
 import type { Client } from '../../client/client.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
@@ -11,7 +11,7 @@ import { BackupCheck, type BackupSummary } from './backup-check.js'
 import { newHeader } from './backup-header.js'
 import { decodeBackupRecord } from './backup-records.js'
 
-/** Yields the bytes of the file, and returns what it holds. */
+/** Yields the bytes of the file, and returns its summary. */
 export async function* takeBackup(
   zk: Client,
   secret: Uint8Array | undefined,

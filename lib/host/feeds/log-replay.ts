@@ -1,9 +1,9 @@
 /**
- * Reads committed transactions of a subtree from the log of this peer, for a receiver that was away.
+ * Replays a subtree's committed transactions from this peer's log, for a subscription that resumes after `since`.
  *
- * - Only what is applied is read: a log may end with entries that are never committed.
- * - The entry `since` must be the one that the receiver knows. A log without it belongs to another ensemble.
- * - Where the log has lost something, the reader says so and does not go on.
+ * - Only applied entries are read, because a log may end with entries that are never committed.
+ * - The entry `since` must match the one that the receiver knows. A log without it belongs to another ensemble.
+ * - If the log lacks entries or information, the replay stops and reports that.
  */
 import type { CommittedChange, CommittedTransaction } from '../../client/channel/subtree-feed.js'
 import { hasCode } from '../../model/errors.js'
@@ -26,7 +26,7 @@ export interface LogReplayPorts {
   readonly afterLoop: (callback: () => void) => void
 }
 
-/** `joined`: the follower is live. `gone`: transactions are missing. `foreign`: `since` is of another ensemble. */
+/** `joined`: the subscription is live. `gone`: transactions are missing. `foreign`: `since` is another ensemble's. */
 export type ReplayEnd = 'joined' | 'gone' | 'foreign'
 
 export class LogReplay {
@@ -35,7 +35,7 @@ export class LogReplay {
   readonly #joins: () => boolean
   readonly #values: LoggedValues
 
-  /** @param joins whether the follower goes on without the log. It is asked after each batch. */
+  /** @param joins called after each batch. Returns true if the subscription has gone live. */
   constructor(ports: LogReplayPorts, follower: Follower, since: Zxid, joins: () => boolean) {
     this.#ports = ports
     this.#follower = follower
@@ -43,7 +43,7 @@ export class LogReplay {
     this.#values = new LoggedValues(ports.storage, ports.log, path => follower.covers(path), since)
   }
 
-  /** Undefined if the follower has left meanwhile. */
+  /** Undefined if the subscription has ended meanwhile. */
   async run(since: Zxid): Promise<ReplayEnd | undefined> {
     const { log, logGrown } = this.#ports
     if (!reachesBack(log(), since)) return 'gone'
@@ -88,13 +88,13 @@ export class LogReplay {
         if (end >= 0) return at
       }
     } catch (error) {
-      // Entries that were not committed were cut off and replaced. Those up to `at` are committed.
+      // Uncommitted entries were truncated and replaced. Those up to `at` are committed.
       if (!hasCode(error, 'HISTORY_CONFLICT')) throw error
     }
     return at
   }
 
-  /** Undefined if the log does not say what a txn has deleted. */
+  /** Undefined if the log does not record which znodes a txn has deleted. */
   async #transactions(entries: readonly Proposal[]): Promise<readonly CommittedTransaction[] | undefined> {
     const list: CommittedTransaction[] = []
     const wanted: Wanted[] = []
@@ -116,7 +116,7 @@ export class LogReplay {
     return list
   }
 
-  /** Whether the log has the entry that the receiver knows. At the very beginning of the log nothing can be compared. */
+  /** Whether the log has the entry that the receiver knows. The base of the log cannot be compared, and passes. */
   async #knows(since: Zxid): Promise<boolean> {
     const log = this.#ports.log()
     if (sameZxid(log.base, since)) return true
@@ -126,7 +126,7 @@ export class LogReplay {
     if (sinceTime === undefined) return true
     for await (const [entry] of this.#ports.storage.readHistory(before))
       return entry !== undefined && sameZxid(entry.zxid, since) && entry.time === sinceTime
-    // It is applied, but not on this disk yet: it cannot be compared.
+    // The entry is applied but not yet on this disk, so it cannot be compared.
     return true
   }
 }

@@ -1,9 +1,9 @@
 /**
- * What znodes held before a change that is read from the log. A change names the version that it replaces, by its
- * zxid, and only that version counts: a value is exact or undefined.
+ * Finds the previous value for a change that is replayed from the log. A change names the version that it replaces by
+ * its zxid, and only that version is used. So a value is either exact or undefined.
  *
- * - Versions that the reader has passed are remembered.
- * - Older ones are looked up in the log: one by one, and after many in passes that read no entry twice.
+ * - Versions that the replay has passed are cached.
+ * - Older ones are looked up in the log one by one. After LOOK_UPS_MAX, scans that read no entry twice take over.
  */
 import type { HistorySummary } from '../../model/messages/log-summary.js'
 import { earlier, isAfter, isAtMost, sameZxid, type Zxid, zxid } from '../../model/zxid.js'
@@ -12,7 +12,7 @@ import { loggedChanges } from './txn-changes.js'
 
 /** A look-up decodes up to 256 KiB of log: some milliseconds. */
 const LOOK_UPS_MAX = 100
-/** Bytes of data that are remembered, counted with 100 more for each znode. */
+/** The size of the cache. Each znode counts with its data and 100 bytes. */
 const REMEMBERED_BYTES_MAX = 64 * 1024 * 1024
 
 interface Version {
@@ -30,13 +30,13 @@ export class LoggedValues {
   readonly #storage: Pick<Storage, 'readHistory'>
   readonly #log: () => HistorySummary
   readonly #covers: (path: string) => boolean
-  /** The log after this entry has been passed. */
+  /** All entries after this one have been scanned or replayed. */
   #passed: Zxid
   readonly #versions = new Map<string, Version>()
   #bytes = 0
   #lookUps = 0
 
-  /** @param since where the reader begins. */
+  /** @param since where the replay begins. */
   constructor(
     storage: Pick<Storage, 'readHistory'>,
     log: () => HistorySummary,
@@ -58,13 +58,13 @@ export class LoggedValues {
     this.#versions.set(path, { zxid, data })
   }
 
-  /** Undefined if this version is not remembered. */
+  /** Undefined if this version is not cached. */
   version(path: string, zxid: Zxid): Version | undefined {
     const version = this.#versions.get(path)
     return version !== undefined && sameZxid(version.zxid, zxid) ? version : undefined
   }
 
-  /** Looks up what is not remembered. */
+  /** Looks up values that are not cached. */
   async find(wanted: readonly Wanted[]): Promise<void> {
     const { base } = this.#log()
     const kept = wanted.filter(({ replaces }) => isAfter(replaces, base))
@@ -84,7 +84,7 @@ export class LoggedValues {
     }
   }
 
-  /** Reads from the oldest wanted version to what has been passed, and remembers the last version of each znode. */
+  /** Scans from the oldest wanted version up to `#passed`, and caches the last version of each znode. */
   async #passOver(wanted: readonly Wanted[]): Promise<void> {
     const end = this.#passed
     const older = wanted.filter(({ replaces }) => isAtMost(replaces, end))

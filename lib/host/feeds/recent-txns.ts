@@ -1,7 +1,7 @@
 /**
- * The txns that were applied last, for followers that come from the log: it ends a little before the present.
+ * The most recently applied txns. They bridge the gap between the end of the durable log and the live feed.
  * - It has every txn after `from` that touches the tree.
- * - It is bounded. A follower that is too far behind reads on.
+ * - It is bounded. A subscription that is too far behind keeps reading the log.
  */
 import type { Proposal } from '../../model/messages/proposal.js'
 import type { TouchedZnode } from '../../model/tree/touched-znode.js'

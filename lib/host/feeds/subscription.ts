@@ -1,8 +1,8 @@
 /**
- * One receiver that follows a subtree, with how far it has come.
+ * One receiver's subscription to a subtree, with its position.
  *
- * - It gets the changes of one txn together, and those of one turn in one call.
- * - After `end` it is not called any more. One that throws is ended, and harms no other.
+ * - The receiver gets the changes of one txn together, and the txns of one batch of steps in one call.
+ * - It is not called after `end`. A receiver that throws is ended, and does not affect the others.
  */
 import type {
   CommittedChange,
@@ -30,7 +30,7 @@ export type FollowerPhase = 'waiting' | 'reading' | 'live' | 'ended'
 
 export class Follower {
   phase: FollowerPhase = 'waiting'
-  /** Before it is live: everything up to here was told. Undefined before a first snapshot. */
+  /** Until it is live: the zxid up to which everything was delivered. Undefined before the first snapshot. */
   at: Zxid | undefined
   readonly path: string
   readonly recursive: boolean
@@ -67,7 +67,7 @@ export class Follower {
     return path === this.path || (this.recursive && path.slice(0, this.#below.length) === this.#below)
   }
 
-  /** Queues a change. Those of one txn follow one another. */
+  /** Queues a change. The changes of one txn must be queued consecutively. */
   take(change: CommittedChange, proposal: Proposal): void {
     if (this.#zxid !== proposal.zxid) {
       this.#zxid = proposal.zxid
@@ -77,13 +77,13 @@ export class Follower {
     this.#changes.push(change)
   }
 
-  /** Tells what was read from the log up to `at`. */
+  /** Delivers txns that were read from the log up to `at`. */
   replayed(list: readonly CommittedTransaction[], at: Zxid): void {
     this.at = at
     if (list.length > 0) this.#tell(() => this.#receiver.transactions(list))
   }
 
-  /** Tells what is queued. */
+  /** Delivers the queued txns. */
   flush(): void {
     if (this.#queue.length === 0) return
     const list = this.#queue
@@ -92,7 +92,7 @@ export class Follower {
     this.#tell(() => this.#receiver.transactions(list))
   }
 
-  /** Tells the whole subtree as it is now. What is queued is part of it. */
+  /** Delivers the current state of the whole subtree, which includes the queued changes. */
   snapshot({ tree, zxid, time }: Pick<Replica, 'tree' | 'zxid' | 'time'>, why: 'begin' | 'resynchronised'): void {
     this.#queue = []
     this.#zxid = undefined
@@ -105,8 +105,8 @@ export class Follower {
   }
 
   /**
-   * Whether nothing in the subtree has changed after `at`. A deletion shows in the parent, or in the nearest ancestor
-   * that is left.
+   * Whether the subtree is unchanged since `at`. A deletion shows in the pzxid of the parent, or of the nearest
+   * remaining ancestor.
    */
   isQuiet(tree: DataTree, at: Zxid): boolean {
     if (!tree.has(this.path)) {

@@ -1,10 +1,9 @@
 /**
- * Feeds of the clients in this process: each follows a subtree of this replica.
+ * The change feeds of the clients in this process. Each subscribes to a subtree of this replica.
  *
- * - The core reports what it applies only while there are followers.
- * - Followers are told at the end of a turn: before any client gets an answer that reflects the change, and never
- *   inside a step.
- * - A follower that was away reads the log (log-replay.ts) and joins the others without a gap or a repetition.
+ * - The core reports applied txns only while there are subscriptions.
+ * - Changes are delivered after a batch of steps, never inside one, and before any response that reflects them.
+ * - A resumed subscription reads the log (log-replay.ts), and goes live without a gap or a duplicate.
  * - If the log does not reach back, or a snapshot has replaced the replica, it gets the whole subtree.
  */
 import type { CommittedChange, FollowOptions, SubtreeFeedReceiver } from '../../client/channel/subtree-feed.js'
@@ -33,16 +32,16 @@ export class SubtreeFeeds {
   readonly #ports: SubtreeFeedsPorts
   readonly #followers = new Set<Follower>()
   readonly #waiting = new Set<Follower>()
-  /** Have queued changes. */
+  /** The subscriptions with queued changes. */
   readonly #due = new Set<Follower>()
-  /** The live ones, by the path that they follow. */
+  /** The live subscriptions, by path. */
   readonly #live = new Map<string, Set<Follower>>()
-  /** The live ones that may not read everything. */
+  /** The live subscriptions that need ACL checks. */
   readonly #restricted = new Set<Follower>()
   readonly #replays = new Set<Promise<void>>()
-  /** While a follower reads the log. */
+  /** Set while any subscription reads the log. */
   #recent: RecentTxns | undefined
-  /** Every txn after the present state will be reported. */
+  /** True once the core has confirmed that it reports every further txn. */
   #reported = false
   #replaced = false
   #stale = false
@@ -72,7 +71,7 @@ export class SubtreeFeeds {
     return () => this.#leave(follower)
   }
 
-  // --- what the core says, inside a turn
+  // --- effects of the core, during a batch of steps
 
   followed(replaced: boolean): void {
     this.#reported = this.#followers.size > 0
@@ -88,9 +87,9 @@ export class SubtreeFeeds {
     }
   }
 
-  // --- at the end of a turn
+  // --- after a batch of steps
 
-  /** Tells the followers what the turn has brought. The replica is at the state after all that was reported. */
+  /** Delivers the changes of the batch. The replica has applied exactly the txns that were reported. */
   tell(): void {
     if (this.#replaced) {
       this.#replaced = false
@@ -114,14 +113,14 @@ export class SubtreeFeeds {
   /** Ends all feeds. Resolves when none reads the log any more. */
   async close(): Promise<void> {
     this.#closed = true
-    // Not inside the turn in which the peer stops.
+    // Receivers must not be called inside the step in which the peer stops.
     await Promise.resolve()
     for (const follower of this.#followers) follower.end()
     this.#followers.clear()
     await Promise.all(this.#replays)
   }
 
-  // --- one follower
+  // --- one subscription
 
   #begin(follower: Follower): void {
     const replica = this.#ports.replica()
@@ -136,7 +135,7 @@ export class SubtreeFeeds {
       if (follower.sinceTime === undefined || follower.sinceTime === time) this.#join(follower)
       else return this.#refuse(follower)
     } else if (follower.mayRead !== undefined) {
-      // The log does not say which ACL a znode had.
+      // The log does not record which ACL a znode had.
       this.#resynchronise(follower)
     } else this.#replay(follower, since)
     if (this.#stale) follower.stale(true)
@@ -164,7 +163,7 @@ export class SubtreeFeeds {
     this.#replays.add(run)
   }
 
-  /** Goes on with what was applied after the entries of the log. False if some of that must still be read there. */
+  /** Switches from the log to the recent txns, and goes live. Returns false if they do not reach back far enough. */
   #joinFromLog(follower: Follower): boolean {
     const txns = this.#recent?.after(follower.at!)
     if (txns === undefined) return false
@@ -183,7 +182,7 @@ export class SubtreeFeeds {
   }
 
   #refuse(follower: Follower): void {
-    const why = 'this ensemble has no such transaction: the token is of another one'
+    const why = 'this ensemble has no such transaction: the token is from another ensemble'
     follower.end(new ZooKeeperError('INVALID_TOKEN', why, { path: follower.path }))
     this.#leave(follower)
   }
@@ -211,7 +210,7 @@ export class SubtreeFeeds {
     this.#ports.push({ kind: 'follow', follow: false })
   }
 
-  /** Looks only at followers of a changed path and of its ancestors. */
+  /** Visits only the subscriptions to a changed path and to its ancestors. */
   #distribute(txn: AppliedTxn): void {
     for (const change of appliedChanges(txn.proposal.txn, txn.touched)) {
       for (let path = change.path; ; path = parentOf(path)) {

@@ -1,9 +1,9 @@
 /**
- * The changes of a txn, as followers of the tree get them.
+ * Converts a txn to the changes that subscriptions deliver.
  *
- * - A multi has one change for each of its steps, in their order. Checks and failed steps are none.
- * - `seenBy` is for clients that may not read everything. A znode that an ACL shows or hides is created or deleted for
- *   them.
+ * - A multi has one change for each of its steps, in order. Checks and failed steps yield none.
+ * - `seenBy` is for clients that may not read everything. They see a znode as created or deleted when an ACL change
+ *   reveals or hides it.
  */
 import type { CommittedChange } from '../../client/channel/subtree-feed.js'
 import { configData, endsChange } from '../../core/operations/writes/list-txn.js'
@@ -17,7 +17,7 @@ import type { Znode } from '../../model/tree/znode.js'
 import { bytesOfData } from '../../model/tree/znode-data.js'
 import { sameZxid, ZERO, type Zxid } from '../../model/zxid.js'
 
-/** A change as the log has it: it names the version that it replaces, not its data. */
+/** A change as recorded in the log, which names the replaced version but lacks its data. */
 export interface LoggedChange {
   readonly kind: CommittedChange['kind']
   readonly path: string
@@ -27,7 +27,7 @@ export interface LoggedChange {
   readonly replaces: Zxid | undefined
 }
 
-/** Undefined if the log does not say what the txn has deleted. */
+/** Undefined if the log does not record which znodes the txn has deleted. */
 export function loggedChanges(txn: Txn): readonly LoggedChange[] | undefined {
   if (txn.kind === 'closeSession') return txn.deletes?.map(deletion)
   if (txn.kind === 'reconfig') return listChanges(txn)

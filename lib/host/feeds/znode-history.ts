@@ -1,9 +1,9 @@
 /**
- * The past of znodes, for `historyKept`: what the store has up to the last checkpoint, and in memory what came later.
+ * The znode history for `historyKept`. States up to the last checkpoint are in the store, and later ones in memory.
  *
- * - A state is known by what replaced it. The state that nothing has replaced is the present one.
- * - A question is answered as of one moment. If a checkpoint moves states to the disk meanwhile, it is asked again.
- * - A client needs READ by the ACL of the state that it asks for, and by the latest one of the znode.
+ * - A state is indexed by the txn that replaced it. The current state is read from the tree.
+ * - A query sees one consistent moment. If a checkpoint moves states to the disk meanwhile, the query restarts.
+ * - A client needs READ in the ACL of the requested state, and in the znode's latest ACL.
  */
 import type { ChannelHistory, PastChange, PastZnode, ZnodeDifference } from '../../client/channel/znode-history.js'
 import type { Replica } from '../../core/replica.js'
@@ -31,31 +31,31 @@ type MayRead = (znode: ReplacedState | undefined) => boolean
 
 export class ZnodePast {
   readonly #ports: ZnodePastPorts
-  /** Since the last checkpoint that the core has asked for. */
+  /** The states since the last checkpoint that the core has requested. */
   #latest = new PieceWriter()
-  /** On their way to the disk, a list for each checkpoint. */
+  /** The states that are being written, one list for each checkpoint. */
   #leaving: (readonly HistoryPiece[])[] = []
-  /** Changes whenever states move, or are gone. */
+  /** Incremented whenever states move to the disk or are dropped. */
   #round = 0
 
   constructor(ports: ZnodePastPorts) {
     this.#ports = ports
   }
 
-  // --- what the core and the checkpointer say
+  // --- calls from the core and the checkpointer
 
   add(states: readonly ReplacedZnode[]): void {
     for (const state of states) if (!isSystem(state.path)) this.#latest.add(state)
   }
 
-  /** What the next checkpoint brings to the disk. */
+  /** The states that the next checkpoint writes. */
   take(): readonly HistoryPiece[] {
     const taken = this.#latest.take()
     this.#leaving.push(taken)
     return this.#ports.store().copiesPieces ? taken : taken.map(piece => ({ ...piece, states: piece.states.slice() }))
   }
 
-  /** The oldest of what was taken is on the disk. */
+  /** Called when the oldest list from `take` is durable. */
   written(): void {
     this.#latest.recycle(this.#leaving.shift() ?? [])
     this.#round += 1
@@ -73,7 +73,7 @@ export class ZnodePast {
     return this.#ports.store().since
   }
 
-  // --- questions
+  // --- queries
 
   of(identities: Identities): ChannelHistory {
     const mayRead: MayRead = znode =>
@@ -157,7 +157,7 @@ export class ZnodePast {
     })
   }
 
-  /** Shows the first `limit` of the states that were replaced, as `#visit` does. */
+  /** Passes the first `limit` replaced states to `see`, with the consistency of `#visit`. */
   #some<R>(query: ReplacedQuery, limit: number, see: (replaced: readonly ReplacedZnode[]) => R): Promise<R> {
     let stored: ReplacedZnode[] = []
     const begin = () => {
@@ -167,7 +167,7 @@ export class ZnodePast {
     return this.#visit(query, begin, batches => {
       const recent: ReplacedZnode[] = []
       for (const batch of batches) if (recent.push(...batch) >= limit) break
-      // What is being written may have been read from the disk already.
+      // States that are being written may already have been read from the disk.
       const first = recent.at(query.newestFirst ? -1 : 0)?.zxid
       const older = first === undefined ? stored : stored.filter(({ zxid }) => isAfter(first, zxid))
       return see((query.newestFirst ? [...recent, ...older] : [...older, ...recent]).slice(0, limit))
@@ -175,10 +175,10 @@ export class ZnodePast {
   }
 
   /**
-   * Gives the states on the disk to a visitor, until it returns true, and then those in memory to `end`. Both are in the
-   * order of the query. States that are being written may come twice.
-   * @param begin makes the visitor, also when the reading begins again
-   * @param end may read the present state, which is of the same moment
+   * Passes the states on the disk to a visitor until it returns true, and then those in memory to `end`. Both are in
+   * the order of the query. States that are being written may appear twice.
+   * @param begin makes the visitor, and is called again if the query restarts
+   * @param end may read the current tree, which is consistent with the visited states
    */
   async #visit<R>(
     query: ReplacedQuery,

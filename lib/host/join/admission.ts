@@ -1,6 +1,6 @@
 /**
- * A member's answers to inquiries. It adds an applicant by a reconfiguration that names the version of the list, so
- * two members never give out the same id. The applicant repeats what is refused.
+ * Answers join requests on a member. It adds the joining peer by a reconfiguration that is conditional on the version
+ * of the list, so two members never assign the same id. The joining peer retries a refused request.
  */
 
 import { hasCode } from '../../model/errors.js'
@@ -76,7 +76,7 @@ export class Admission {
     const limit = { timeout: EXCHANGE_MS }
     if (entry === 'full') return refused(`all ${MAX_PEER_ID} ids are taken: remove members that are gone`)
     if (entry === 'displaced') {
-      // The applicant gives up its data on this answer. An empty change proves that the list is the present one.
+      // The joining peer sets its data aside on this response. So an empty change first proves the list current.
       await submitChange(this.#host, this.#options, { version }, limit)
       return { kind: 'displaced' }
     }

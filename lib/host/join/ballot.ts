@@ -1,8 +1,9 @@
 /**
- * Decides the founders: single-decree Paxos (Lamport, "Paxos Made Simple") in which a quorum is a proposer's whole view.
- * - Peers that will not be founders vote too. So six peers that expect three cannot form two ensembles.
- * - If two views have one directory in common, both ballots decide the same founders, or one fails.
- * - A proposer that crashes holds nothing: a higher ballot takes over its plan.
+ * Chooses the initial voters by single-decree Paxos (Lamport, "Paxos Made Simple"). The quorum of a ballot is every
+ * peer that its proposer has found.
+ * - Peers that will not be initial voters are acceptors too. So six peers that expect three cannot form two ensembles.
+ * - If two quorums share a data directory, both ballots choose the same voters, or one of them fails.
+ * - A crashed proposer blocks nothing: a higher ballot takes over its proposal.
  */
 import { compareBallots } from './join-state.js'
 import type { Ask, Ballot, Founder, Pledges, Question } from './messages.js'
@@ -13,14 +14,14 @@ export class FoundingBallot {
   readonly #acceptors: View['newcomers']
   readonly #ballot: Ballot
 
-  /** @param acceptors with the proposer, whose incarnation is `by`. */
+  /** @param acceptors includes the proposer, whose incarnation is `by` */
   constructor(ask: Ask, acceptors: View['newcomers'], by: string) {
     this.#ask = ask
     this.#acceptors = acceptors
     this.#ballot = { round: 1 + Math.max(...acceptors.map(({ pledges }) => pledges.promised?.round ?? 0)), by }
   }
 
-  /** Resolves with the founders, which may be those of an earlier ballot. Undefined if an acceptor does not agree. */
+  /** Resolves with the initial voters, which may be an earlier ballot's. Undefined if any acceptor does not agree. */
   async decide(wanted: readonly Founder[], signal: AbortSignal): Promise<readonly Founder[] | undefined> {
     const ballot = this.#ballot
     const promises = await this.#askAll({ kind: 'prepare', ballot }, signal)
@@ -33,7 +34,7 @@ export class FoundingBallot {
     return votes.every(({ accepted }) => this.#isOwn(accepted?.ballot)) ? founders : undefined
   }
 
-  /** Another directory at the address of an acceptor does not count for it. */
+  /** A response from another data directory at an acceptor's address does not count. */
   #askAll(question: Question, signal: AbortSignal): Promise<Pledges[]> {
     return Promise.all(
       this.#acceptors.map(async ({ at, self }) => {

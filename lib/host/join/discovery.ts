@@ -1,6 +1,6 @@
 /**
- * Turns the option `join` into addresses, anew at each call.
- * A name that fails does not hide the addresses of the other seeds. It is reported, so that no peer founds meanwhile.
+ * Resolves the option `join` to addresses, without caching.
+ * A name that fails does not hide the other seeds' addresses. The failure is reported, because it forbids a bootstrap.
  */
 
 import { aborted, within } from '../../platform/waits.js'
@@ -8,7 +8,7 @@ import { complaintAboutSeeds, nameIn, SEEDS_MAX, type SeedName } from '../option
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import { reasonOf } from './messages.js'
 
-/** The port to DNS. Resolves with addresses of the transport, and settles when the signal aborts. */
+/** The DNS lookup. Resolves with addresses of the transport, and settles when the signal aborts. */
 export type LookUp = (name: SeedName, signal: AbortSignal) => Promise<readonly string[]>
 
 export interface Discovered {

@@ -1,6 +1,6 @@
 /**
- * A directory that has data but has never joined: it was restored, or it ran with a fixed list.
- * It keeps its id, and the voters stay those that its data rest on.
+ * Handles a data directory that has data but has never joined: it was restored, or it ran with a fixed list.
+ * It keeps its id, and the voter set stays the one that committed its data.
  */
 
 import type { PeerId } from '../../model/ids.js'
@@ -18,13 +18,13 @@ export interface EarlierData {
 }
 
 /**
- * The list of a running member, or else the list that all former voters put together. Each of them gets the same one.
- * A text says what is missing. Undefined: there are members, and their lists do not have this directory.
+ * Returns the list of a running member, or else a list built from all former voters, which each of them builds alike.
+ * A string is the reason to wait. Undefined means that there are members, and none of them lists this directory.
  */
 export function seatInFixedList(data: EarlierData, { members, newcomers }: View): Seat | string | undefined {
   const { id, incarnation, epochs } = data
   const voters = epochs.electorates?.at(-1) ?? []
-  // The voters cannot have changed without a lone voter.
+  // If this peer was the only voter, the voter set cannot have changed without it.
   const isLone = voters.length === 1 && voters[0]!.id === id
   const running = members
     .filter(member => member.id !== id && (!isLone || sameElectorate(electorateOf(member.list), voters)))

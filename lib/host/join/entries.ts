@@ -1,8 +1,8 @@
 /**
- * The entry that an applicant gets in the list of members. Pure functions.
- * - A directory has one entry, however often it applies. It keeps its role, weight and group. The leader
- *   corrects addresses.
- * - A new entry is a standby observer. Ids go round, so that a freed one is reused as late as possible.
+ * Computes a joining peer's entry in the member list. Pure functions.
+ * - A data directory has one entry, however often it joins. It keeps its role, weight and group. The leader corrects
+ *   addresses.
+ * - A new entry is a standby observer. Ids are assigned round-robin, so a freed one is reused as late as possible.
  */
 
 import { MAX_PEER_ID, type PeerId } from '../../model/ids.js'
@@ -12,7 +12,7 @@ import type { Applicant } from './messages.js'
 
 const STATED = ['incarnation', 'zone', 'clientAddress', 'secureClientAddress'] as const
 
-/** An entry from a fixed list has no incarnation, and is known by its id. */
+/** An entry from a fixed list has no incarnation, and is matched by its id. */
 export function entryOf(
   { members }: LoggedList,
   { id, incarnation }: Pick<Applicant, 'id' | 'incarnation'>,
@@ -26,7 +26,7 @@ export function isCurrent(entry: Member | undefined, applicant: Applicant): bool
   return STATED.every(name => applicant[name] === undefined || applicant[name] === entry[name])
 }
 
-/** 'displaced': another directory has the applicant's id. 'full': no id is free. */
+/** 'displaced': another data directory has the peer's id. 'full': no id is free. */
 export function entryFor(list: LoggedList, applicant: Applicant): Member | 'displaced' | 'full' {
   const present = entryOf(list, applicant)
   if (present !== undefined) {
@@ -38,7 +38,7 @@ export function entryFor(list: LoggedList, applicant: Applicant): Member | 'disp
   return id === undefined ? 'full' : { ...applicant, id, role: 'observer', standby: true }
 }
 
-/** Whether data of this founding are from another ensemble than the list. */
+/** Whether data with this bootstrap id (`founding`) belong to another ensemble than the list. */
 export function isForeign(list: LoggedList, founding: string | undefined): boolean {
   return founding !== undefined && list.founding !== undefined && founding !== list.founding
 }

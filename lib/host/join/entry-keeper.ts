@@ -1,8 +1,8 @@
 /**
  * Keeps a running peer in the list of members.
- * - After a start it brings its entry up to date: client addresses, zone, and a goodbye of an earlier run.
- * - A peer that was removed while it was away applies again, with its id.
- * - A peer that has seen its removal, or has said goodbye, stays out until its next start.
+ * - After a start it updates its entry: client addresses, zone, and the `leaving` flag of an earlier run.
+ * - A peer that was removed while it was away joins again, with the same id.
+ * - A peer that has seen its own removal, or is leaving, stays out until its next start.
  */
 
 import { sameZxid, ZERO } from '../../model/zxid.js'
@@ -30,14 +30,14 @@ export interface EntryKeeperPorts {
   readonly stop: (error: { readonly code: 'DUPLICATE_PEER'; readonly message: string }) => void
 }
 
-/** How often a peer that does not serve asks the others whether it is a member. */
+/** How often a peer that does not serve checks with the others whether it is still a member. */
 const ASK_EVERY_MS = 5000
-/** Autopilot may remove a peer for its absence just as it returns. So soon after, a removal does not count as seen. */
+/** Autopilot may remove an absent peer just as it returns. A removal within this time does not count as seen. */
 const RETURNED_MS = 5000
 
 export class EntryKeeper {
   readonly #ports: EntryKeeperPorts
-  /** Since when the peer serves and is listed without a break. */
+  /** Since when the peer has continuously been serving and listed. */
   #presentSince: number | undefined
   #wasPresent = false
   #wasCurrent = false
@@ -105,7 +105,7 @@ export class EntryKeeper {
     const listed = host.core.status.list.members.map(({ address }) => address)
     const { addresses } = await discover(signal)
     const member = await new Survey(options.clock, ask).servingMember([...addresses, ...listed], signal)
-    if (member === undefined || !this.#mustApply) return refused('no member that it can reach has a quorum')
+    if (member === undefined || !this.#mustApply) return refused('no reachable member has a quorum')
     return ask(member.at, { kind: 'admit', founding: host.parts.links.known.committed?.founding }, signal)
   }
 }

@@ -1,5 +1,5 @@
 /**
- * One inquiry and its answer, over a connection of the peers' transport. So its secret or TLS applies.
+ * One join request and its response. They use a connection of the peers' transport, so its secret or TLS applies.
  * - Each direction has two frames, a head and the message, because a first frame is limited to 4 KiB.
  * - Both sides close the connection within a deadline.
  */
@@ -40,7 +40,7 @@ export function asker({ ensemble, clock, transport }: ExchangePorts, self: () =>
     })
 }
 
-/** The handlers for a connection whose head has arrived. */
+/** The handlers for an incoming connection whose head frame has arrived. */
 export function answerOn(connection: Connection, ports: ExchangePorts, respond: Respond): ConnectionHandlers {
   const cancelDeadline = ports.clock.schedule(EXCHANGE_MS, () => connection.destroy())
   const answerTo = async (bytes: Uint8Array): Promise<Answer> => {

@@ -1,6 +1,6 @@
 /**
- * Finds the seat of a directory: in the directory itself, or as a newcomer.
- * - A directory that has a seat needs no other peer. It gives the seat up only if a quorum says that another has its id.
+ * Finds a data directory's member id and list: stored in the directory, or else by joining.
+ * - A stored membership needs no other peer. It is given up only if a quorum confirms that another peer has the id.
  * - The directory is locked while the search reads or writes it.
  */
 
@@ -34,7 +34,7 @@ export interface SeatSearchPorts {
 
 export type Seated = Required<Noted>
 
-/** How long a restart asks whether its seat is still its own. */
+/** How long a restarting peer tries to verify that its id is still its own. */
 const RETURN_MS = 2000
 
 export class SeatSearch {
@@ -50,7 +50,7 @@ export class SeatSearch {
       for (let identity = await home.take(); ; identity = undefined) {
         const seated = await this.#find(identity)
         if (seated !== undefined) return seated
-        logger.warn('this directory has no seat in the ensemble: the peer sets its data aside, and joins with a new id')
+        logger.warn('these data belong to no member; moving them to before-rejoin/ and joining with a new id')
         await home.setAside()
       }
     } finally {
@@ -58,7 +58,7 @@ export class SeatSearch {
     }
   }
 
-  /** Undefined if the data of the directory are in the way. */
+  /** Undefined if the directory's data must be set aside first. */
   async #find(identity: StorageIdentity | undefined): Promise<Seated | undefined> {
     const noted = await this.#read(identity)
     const heard = identity && (await readMembersNote(this.#ports.home.storage(identity.peer)))
@@ -74,7 +74,7 @@ export class SeatSearch {
     const { home, options, logger } = this.#ports
     const text = await home.readNote('join').catch(error => {
       if (identity === undefined || !hasCode(error, 'DATA_CORRUPT')) throw error
-      logger.warn('the note on joining is damaged: this peer goes by its data', { error })
+      logger.warn("the metadata file 'join' is damaged; this peer takes its membership from its data", { error })
       return undefined
     })
     const noted = text === undefined ? undefined : (JSON.parse(text) as Noted)
@@ -105,7 +105,7 @@ export class SeatSearch {
     const ask = asker(options, () => applicantOf(options, { id, incarnation }))
     return within(options.clock, RETURN_MS, options.join!.signal, async signal => {
       const { addresses } = await discover(signal)
-      // If all members have moved, the addresses in their lists are silent, and would hold up each start.
+      // Probe only discovered addresses. If all members have moved, their listed ones would delay each start.
       const askFound: Ask = async (at, ...rest) => (addresses.includes(at) ? ask(at, ...rest) : refused('not asked'))
       const member = await new Survey(options.clock, askFound).servingMember(addresses, signal)
       if (member === undefined) return false
@@ -126,7 +126,7 @@ export class SeatSearch {
     let why = 'no peer has answered yet'
     const isOver = await within(clock, timeoutMs, outer, async signal => {
       await reception.answerWith(async inquiry =>
-        signal.aborted ? refused('it starts or stops') : newcomer.answer(inquiry, inquiry.from),
+        signal.aborted ? refused('it is starting or stopping') : newcomer.answer(inquiry, inquiry.from),
       )
       while (!signal.aborted) {
         const wait = await newcomer.attempt(signal)

@@ -1,4 +1,4 @@
-/** Whether a view allows a new ensemble, and which peers found it. Pure functions. */
+/** Decides whether a probe's result allows a bootstrap, and chooses the initial voters. Pure functions. */
 import type { PeerId } from '../../model/ids.js'
 import { ZERO } from '../../model/zxid.js'
 import type { Founder, NewcomerStanding, Seat } from './messages.js'
@@ -6,7 +6,7 @@ import type { View } from './probe.js'
 
 const NAMED_MAX = 5
 
-/** Why an ensemble may exist although no member of a started one has answered. */
+/** A reason to suspect an existing ensemble, although none of its running members has answered. */
 export function doubtIn({ newcomers, silent }: View): string | undefined {
   const witness = newcomers.find(({ pledges }) => pledges.witness)
   const unheard = silent.length === 0 ? undefined : `no answer from ${named(silent)}`
@@ -14,7 +14,7 @@ export function doubtIn({ newcomers, silent }: View): string | undefined {
   return `the ensemble exists, as ${witness.self.address} has seen, but ${unheard ?? 'join finds no member'}`
 }
 
-/** Why these peers cannot found an ensemble of `expect` voters. */
+/** The reason why these peers cannot bootstrap an ensemble of `expect` voters, if there is one. */
 export function obstacleAmong(newcomers: readonly NewcomerStanding[], expect: number): string | undefined {
   const candidates = candidatesAmong(newcomers)
   const other = candidates.find(each => each.expect !== expect)
@@ -28,7 +28,7 @@ export function obstacleAmong(newcomers: readonly NewcomerStanding[], expect: nu
   return undefined
 }
 
-/** Takes a restored directory first, with its id. Then it takes a peer of the zone that has the fewest founders. */
+/** Takes a restored directory first, with its id. Each further voter comes from the zone with the fewest so far. */
 export function chooseFounders(newcomers: readonly NewcomerStanding[], expect: number): readonly Founder[] {
   const left = candidatesAmong(newcomers)
   const founders: Founder[] = []

@@ -1,6 +1,6 @@
 /**
- * The transport of a peer that listens before it has an id. It answers inquiries until the host listens, which then
- * gets all new connections. The listening port stays open in between.
+ * The transport of a peer that listens before it has an id. It answers join requests until the host calls `listen`.
+ * The host then gets all new connections. The port stays open during the handover.
  */
 import { encodeRefusal } from '../../platform/transport/handshake.js'
 import type { Connection, ConnectionHandlers, Transport } from '../../platform/transport/transport.js'

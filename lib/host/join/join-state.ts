@@ -1,7 +1,7 @@
 /**
- * What a directory remembers of joining: its incarnation, its pledges, and at last its seat. docs/format.md "Notes".
- * - `value` shows a change only when it is on disk, so no peer hears of a pledge that a crash could take back.
- * - Changes happen one at a time. After a failed one, all others fail.
+ * The metadata file `join`: a directory's incarnation, its acceptor state, and finally its membership (docs/format.md).
+ * - `value` shows a change only once it is durable, so no other peer sees a promise that a crash could undo.
+ * - Changes are written one at a time. After one has failed, all later ones fail.
  */
 import type { Home } from '../../storage/home.js'
 import type { Ballot, Plan, Pledges, Seat } from './messages.js'
@@ -36,7 +36,7 @@ export class JoinNote {
     return this.#change(pledges => (isOpenTo(ballot, pledges) ? { pledges: { promised: ballot, accepted: plan } } : {}))
   }
 
-  /** From now on this directory takes part in no ballot. */
+  /** Records a fact after which this directory takes part in no further ballot. */
   learn(fact: Pick<Pledges, 'chosen' | 'witness'>): Promise<void> {
     return this.#change(pledges => ({ pledges: { ...pledges, ...fact } }))
   }
@@ -45,7 +45,7 @@ export class JoinNote {
     return this.#change(() => ({ seat, incarnation }))
   }
 
-  /** Waits for the changes under way. Rejects if one has failed. */
+  /** Waits for the changes in flight. Rejects if one has failed. */
   saved(): Promise<void> {
     return this.#last
   }

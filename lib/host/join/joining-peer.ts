@@ -1,7 +1,7 @@
 /**
- * A peer without a seat. In each attempt it surveys the peers that it can find, and joins, founds or waits.
- * - A directory that has seen the ensemble never founds one, and keeps the peers that ask it from founding.
- * - It founds only with `bootstrap`, when discovery works and every address of its view has answered.
+ * A peer that is not a member yet. In each attempt it probes the peers it can find, and joins, bootstraps or waits.
+ * - A directory that has seen the ensemble never bootstraps one, and prevents the peers that probe it from doing so.
+ * - It bootstraps only with the option `bootstrap`, when discovery works and every probed address has answered.
  */
 
 import { ZooKeeperError } from '../../model/errors.js'
@@ -25,10 +25,10 @@ export interface NewcomerPorts {
   readonly data: EarlierData | undefined
 }
 
-/** What the peer waits for. Undefined when it has its seat, or when its data can get none. */
+/** The reason to wait. Undefined when the peer has its membership, or when its data can never get one. */
 type Wait = string | undefined
 
-/** How long a view must stay the same before a ballot. Peers that start together find each other meanwhile. */
+/** How long the set of peers must be stable before a ballot, so that peers which start together find each other. */
 const SETTLE_MS = 1000
 
 export class Newcomer {
@@ -81,7 +81,7 @@ export class Newcomer {
   async #resume(data: EarlierData, view: View): Promise<Wait> {
     const seat = seatInFixedList(data, view)
     if (seat !== undefined) return typeof seat === 'string' ? seat : this.#sit(seat)
-    // No other peer has the data of a lone voter.
+    // The data of a single voter exist nowhere else, so they must not be set aside.
     if ((data.epochs.electorates?.at(-1)?.length ?? 1) === 1) throw foreignData(view.members[0]!.at)
     return view.members.some(({ serving }) => serving) ? undefined : 'the members do not list it, and have no quorum'
   }
@@ -100,26 +100,26 @@ export class Newcomer {
   async #found({ newcomers }: View, signal: AbortSignal): Promise<Wait> {
     const { options, note } = this.#ports
     const { expect, find } = options.join!
-    if (expect === undefined) return 'join finds no member, and without bootstrap this peer founds no ensemble'
+    if (expect === undefined) return 'join finds no member, and without bootstrap this peer starts no ensemble'
     const obstacle = obstacleAmong(newcomers, expect)
     if (obstacle !== undefined) return obstacle
     const [peers, now] = [newcomers.map(({ self }) => self.incarnation).join(), options.clock.now()]
     if (peers !== this.#settling.peers) this.#settling = { peers, since: now }
     const wanted = chooseFounders(newcomers, expect)
-    // One proposer avoids duels. Safety does not depend on it.
+    // A single proposer avoids duelling ballots. Safety does not depend on it.
     const { incarnation, address } = wanted[0]!
-    const waits = `${address} is to propose the founders`
+    const waits = `waiting for ${address} to propose the initial voters`
     if (incarnation !== this.#self.incarnation) return waits
     if (find !== undefined && now - this.#settling.since < SETTLE_MS) return waits
     const chosen = await new FoundingBallot(this.#survey.ask, newcomers, incarnation).decide(wanted, signal)
-    if (chosen === undefined) return 'not all peers have agreed on the founders'
+    if (chosen === undefined) return 'not all peers have agreed on the initial voters'
     await note.learn({ chosen })
     return this.#follow(chosen, undefined)
   }
 
   /**
-   * The first election needs every founder. One without a disk cannot move, so it has ended if this peer has its
-   * address. This peer then takes its place, like a voter with a wiped disk (Z29).
+   * The first election needs every initial voter. One without a disk cannot move, so it has exited if this peer has its
+   * address. This peer then takes over its id, like a voter with a wiped disk (Z29).
    */
   async #follow(chosen: readonly Founder[], doubt: string | undefined): Promise<Wait> {
     const { incarnation, address } = this.#self
@@ -127,7 +127,7 @@ export class Newcomer {
     const own =
       chosen.find(founder => founder.incarnation === incarnation) ??
       chosen.find(founder => mayInherit && founder.volatile && founder.address === address)
-    if (own === undefined) return doubt ?? `the founders must all start: ${named(chosen.map(each => each.address))}`
+    if (own === undefined) return doubt ?? `the initial voters must all start: ${named(chosen.map(each => each.address))}`
     await this.#ports.note.learn({ chosen })
     return this.#sit(seatAmong(chosen, own.id), own.incarnation)
   }

@@ -20,7 +20,7 @@ export class Acquaintances {
     return [...this.#metAt.keys()]
   }
 
-  /** Keeps one address over the limit, by which a survey sees that it is incomplete. */
+  /** Keeps one address more than the limit, so that a probe can detect that it is incomplete. */
   meet(address: string): void {
     if (this.#metAt.has(address) || this.#metAt.size <= SEEDS_MAX) this.#metAt.set(address, this.#clock.now())
   }

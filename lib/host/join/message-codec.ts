@@ -1,5 +1,5 @@
 /**
- * Inquiries and answers as JSON. docs/format.md "Inquiries".
+ * Join requests and responses as JSON (docs/format.md).
  * - Each field is checked. Unknown fields are dropped, so a later release can add some.
  * - No text has control characters, because texts are logged.
  */

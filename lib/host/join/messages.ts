@@ -1,26 +1,26 @@
 /**
- * What peers ask each other outside a link, and what they answer. docs/format.md "Inquiries".
- * message-codec.ts has the bytes.
+ * The requests that peers send each other outside a link, and their responses (docs/format.md).
+ * The field names and the values of `kind` are part of the wire format and of the metadata file `join`.
  */
 
 import type { PeerId } from '../../model/ids.js'
 import type { Member } from '../../model/members/ensemble-config.js'
 import type { LoggedList } from '../../model/members/member-list.js'
 
-/** What a peer wants its entry in the list to say. */
+/** A peer's description of itself, from which its entry in the member list is made. */
 export interface Applicant extends Pick<Member, 'address' | 'zone' | 'clientAddress' | 'secureClientAddress'> {
   readonly incarnation: string
-  /** The id that its directory has already. */
+  /** The id that its data directory already has. */
   readonly id?: PeerId | undefined
 }
 
 export interface Founder extends Applicant {
   readonly id: PeerId
-  /** Its data end with its process. */
+  /** True if its data are in memory only. */
   readonly volatile: boolean
 }
 
-/** Numbers an attempt to found. `by` is the incarnation of the proposer. */
+/** A Paxos ballot number. `by` is the incarnation of the proposer. */
 export interface Ballot {
   readonly round: number
   readonly by: string
@@ -31,18 +31,18 @@ export interface Plan {
   readonly founders: readonly Founder[]
 }
 
-/** What binds a peer without an id. It is on disk before another peer hears of it. */
+/** The Paxos acceptor state of a joining peer. It is durable before another peer sees it. */
 export interface Pledges {
-  /** The peer accepts no plan of a lower ballot. */
+  /** The peer accepts no proposal of a lower ballot. */
   readonly promised?: Ballot
   readonly accepted?: Plan
-  /** The founders are decided. */
+  /** The initial voters, once they are chosen. */
   readonly chosen?: readonly Founder[]
   /** The peer has seen that the ensemble exists. */
   readonly witness?: boolean
 }
 
-/** A place in an ensemble: all that a host needs for its start. */
+/** A member id and the member list, which is all that a host needs to start. */
 export interface Seat {
   readonly id: PeerId
   readonly list: LoggedList
@@ -52,7 +52,7 @@ export type Question =
   | { readonly kind: 'survey' }
   | { readonly kind: 'prepare'; readonly ballot: Ballot }
   | { readonly kind: 'accept'; readonly plan: Plan }
-  /** `founding` is from the list of the applicant's data. */
+  /** `founding` is the bootstrap id in the list of the sender's data. */
   | { readonly kind: 'admit'; readonly founding?: string | undefined }
 
 export type Inquiry = Question & { readonly ensemble: string; readonly from: Applicant }
@@ -63,7 +63,7 @@ export interface NewcomerStanding {
   readonly volatile: boolean
   /** From `bootstrap`. */
   readonly expect?: number | undefined
-  /** The addresses that it has discovered, and those of the peers that have asked it. */
+  /** The addresses that it has discovered, and those of the peers that have contacted it. */
   readonly knows: readonly string[]
   readonly pledges: Pledges
 }
@@ -71,7 +71,7 @@ export interface NewcomerStanding {
 export interface MemberStanding extends Seat {
   readonly kind: 'member'
   readonly serving: boolean
-  /** Only while it waits for the other founders. */
+  /** The initial voters. Set only while it waits for the others among them. */
   readonly founders?: readonly Founder[] | undefined
 }
 
@@ -80,9 +80,9 @@ export type Standing = NewcomerStanding | MemberStanding
 export type Answer =
   | Standing
   | { readonly kind: 'admitted'; readonly seat: Seat }
-  /** The applicant's id belongs to another directory. */
+  /** The sender's id belongs to another data directory. */
   | { readonly kind: 'displaced' }
-  /** Also stands for an answer that did not come. */
+  /** Also used locally when no response has arrived. */
   | { readonly kind: 'refused'; readonly reason: string }
 
 /** Never rejects. */

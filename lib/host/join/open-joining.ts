@@ -1,5 +1,5 @@
 /**
- * Opens a peer that has `join` or `bootstrap`: finds its seat, and opens an ordinary peer with that id and list.
+ * Opens a peer that has `join` or `bootstrap`: finds its id and member list, and opens an ordinary peer with them.
  * If that fails, directory and transport are released.
  */
 
@@ -23,7 +23,7 @@ export interface JoinPorts {
   readonly open: (options: ResolvedPeerOptions) => Promise<LocalPeer>
 }
 
-/** Also for a peer with `members` and `reconfigEnabled`, which admits newcomers. */
+/** Also opens a peer with `members` and `reconfigEnabled`, because that peer admits joining peers. */
 export async function openJoining(given: ResolvedPeerOptions, ports: JoinPorts): Promise<LocalPeer> {
   const discover = discoverer(given, ports.lookUp)
   const ending = new AbortController()

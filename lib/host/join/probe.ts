@@ -1,6 +1,6 @@
 /**
- * Asks addresses for their standing, then the addresses that those peers know, and so on.
- * It ends when all have answered or failed, or at the first member that serves.
+ * Requests the state of the peers at some addresses, then of the addresses that those peers know, and so on.
+ * It ends when all have answered or failed, or at the first serving member.
  */
 import type { Clock } from '../../platform/clock.js'
 import { within } from '../../platform/waits.js'
@@ -10,10 +10,10 @@ import { type Ask, type MemberStanding, type NewcomerStanding, whyNot } from './
 export type Found<Standing> = Standing & { readonly at: string }
 
 export interface View {
-  /** One for each directory, under however many addresses it has answered. In ascending order of incarnation. */
+  /** One for each data directory, even if it answered at several addresses. Sorted by incarnation. */
   readonly newcomers: readonly Found<NewcomerStanding>[]
   readonly members: readonly Found<MemberStanding>[]
-  /** Each address without a standing, with the reason. */
+  /** Each address that reported no state, with the reason. */
   readonly silent: readonly string[]
 }
 

@@ -1,10 +1,10 @@
 /**
- * Which addresses a peer dials, and how soon.
+ * Decides which addresses a peer dials, and how soon.
  *
- * - With a fixed list, the larger id of a pair dials the listed address, and nothing else is dialled.
- * - Otherwise a member without a link is dialled at each address that is known for it, side by side. The smaller id
- *   waits a little, so that two dials seldom cross.
- * - A peer that is no member is not dialled, except by a peer that searches for its ensemble.
+ * - With a fixed list, the larger id of each pair dials the listed address. No other address is dialled.
+ * - Otherwise a member without a link is dialled at all its known addresses in parallel. The smaller id waits a
+ *   little, so that two dials seldom cross.
+ * - A non-member is dialled only by a peer that is searching for its ensemble.
  */
 import type { PeerId } from '../../model/ids.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
@@ -17,16 +17,16 @@ export interface DialTarget {
   readonly peer: PeerId | undefined
   /** False while the member has a link. The target stays, and with it the back-off of its dialer. */
   readonly wanted: boolean
-  /** The shortest pause before an attempt. */
+  /** The minimum delay before an attempt. */
   readonly waitMs: number
 }
 
 const SMALLER_WAITS_MS = 250
-/** Longer than the longest pause of redial.ts: the other peer may be of a release that refuses the smaller id. */
+/** Exceeds the maximum back-off of redial.ts, because an older release refuses a dial from the smaller id. */
 const SMALLER_WAITS_UNLOGGED_MS = 1500
 const ADDRESSES_PER_MEMBER_MAX = 6
 
-/** By address. */
+/** The targets, keyed by address. */
 export function dialTargets(
   options: Pick<ResolvedPeerOptions, 'id' | 'config' | 'transport'>,
   known: KnownMembers,
@@ -61,7 +61,7 @@ export function dialTargets(
   const given = known.status.serving ? [] : config.members.filter(member => member.id !== id)
   for (const address of [...given.map(member => member.address), ...seeds]) {
     const target = targets.get(address)
-    // A linked member that has not said where it is counts as being at its listed address.
+    // A linked member that has not reported its address is assumed to be at its listed one.
     const isCovered = target?.wanted || links.some(link => link.peer === target?.peer && link.address === undefined)
     if (!isCovered && !taken.has(address) && canDial(options, address))
       targets.set(address, { peer: undefined, wanted: true, waitMs: SMALLER_WAITS_MS })

@@ -1,8 +1,8 @@
 /**
- * Dials one address until it answers: at once the first time, then after the pauses of redial.ts.
+ * Dials one address until it answers: immediately the first time, then with the back-off of redial.ts.
  *
- * - One attempt or one pause is under way at a time. An attempt ends within DIAL_MS_MAX.
- * - After stop() neither timer nor attempt is left.
+ * - Either one attempt is in flight or one timer is pending. An attempt ends within DIAL_MS_MAX.
+ * - stop() leaves no timer and no attempt.
  */
 import { hasCode } from '../../model/errors.js'
 import { invariant } from '../../model/invariant.js'
@@ -14,25 +14,25 @@ import { Redial } from './redial.js'
 
 export interface DialerPorts extends Pick<ResolvedPeerOptions, 'clock' | 'random' | 'transport'> {
   readonly address: string
-  /** The shortest pause before the next attempt. */
+  /** The minimum delay before the next attempt. */
   readonly waitMs: () => number
-  /** Called in the same turn in which the transport hands out the connection. */
+  /** Called in the event-loop turn in which the transport returns the connection. */
   readonly connected: (connection: Connection) => void
-  /** The next attempt is scheduled. @param distrusted one side does not trust the other: an operator must act */
+  /** Called after the next attempt is scheduled. `distrusted` means that authentication failed, on either side. */
   readonly failed: (error: LastError, distrusted: boolean) => void
 }
 
 const DIAL_MS_MAX = 5000
 /**
- * Where nobody answers, the pauses grow slowly. Such an attempt is cheap, and a member that starts again waits for the
- * next one: for under a tenth of the time that it was away.
+ * The back-off grows slowly while the address does not answer. Such attempts are cheap, and a restarted member then
+ * waits less than a tenth of its downtime for the next one.
  */
 const UNANSWERED_GROWTH = 1.1
 
 export class Dialer {
   readonly #ports: DialerPorts
   readonly #redial: Redial
-  /** Cancels the pause or the attempt under way. */
+  /** Cancels the pending timer or the attempt in flight. */
   #cancel: (() => void) | undefined
 
   constructor(ports: DialerPorts) {
@@ -40,7 +40,7 @@ export class Dialer {
     this.#redial = new Redial(ports.random)
   }
 
-  /** @param growth see redial.ts */
+  /** @param growth the factor by which the back-off grows */
   dialLater(growth?: number): void {
     if (this.#cancel !== undefined) return
     const pause = Math.max(this.#redial.next(growth), this.#ports.waitMs())

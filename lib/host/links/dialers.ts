@@ -1,8 +1,8 @@
 /**
  * Keeps one dialer for each address of dial-targets.ts.
  *
- * - An address has one pause, attempt or handshake under way at a time.
- * - Without targets neither timer nor attempt is left.
+ * - An address has at most one timer, attempt or handshake in flight.
+ * - Without targets, no timer and no attempt is left.
  */
 import type { PeerId } from '../../model/ids.js'
 import type { Connection } from '../../platform/transport/transport.js'
@@ -12,7 +12,7 @@ import { Dialer } from './dialer.js'
 import type { LastError } from './link-errors.js'
 
 export interface DialersPorts extends Pick<ResolvedPeerOptions, 'clock' | 'random' | 'transport'> {
-  /** The address is left alone until `done` is called. */
+  /** The address is not dialled again until `done` is called. */
   readonly connected: (connection: Connection, expected: PeerId | undefined, done: () => void) => void
   readonly failed: (address: string, expected: PeerId | undefined, error: LastError, distrusted: boolean) => void
 }

@@ -1,8 +1,8 @@
 /**
- * The members as far as this peer knows them: by its options, by its log, and by what other peers have told it.
+ * This peer's knowledge of the members, from its options, its log and the membership views of other peers.
  *
- * - `committed` only moves to newer versions. Once there is one, the list of the options names no member.
- * - A peer with a fixed list writes no note.
+ * - `committed` only moves to newer versions. Once it is set, the list in the options no longer defines members.
+ * - A peer with a fixed list writes no metadata file.
  */
 import type { PeerStatus } from '../../core/peer-status.js'
 import type { PeerId } from '../../model/ids.js'
@@ -34,7 +34,7 @@ export interface KnownMembersPorts {
   readonly members: RecoveredMembers
   readonly storage: Pick<Storage, 'saveNote'>
   readonly logger: Logger
-  /** Another peer has told of a committed list, and this peer knew of none. */
+  /** Called when another peer reports a committed list, and this peer knew of none. */
   readonly listCommitted: () => void
 }
 
@@ -70,7 +70,7 @@ export class KnownMembers {
     return this.#status
   }
 
-  /** The entries of each peer in all lists that count, those of newer lists first. */
+  /** Each peer's entries in all lists that are in effect, newest list first. */
   get entries(): ReadonlyMap<PeerId, readonly Member[]> {
     return this.#entries
   }
@@ -81,7 +81,7 @@ export class KnownMembers {
     return this.#own
   }
 
-  /** The list is that of the options, and this peer will not change it. */
+  /** True if the list comes from the options and cannot be reconfigured. */
   get isFixed(): boolean {
     return this.#committed === undefined && !this.#ports.options.protocol.reconfigEnabled
   }
@@ -91,7 +91,7 @@ export class KnownMembers {
     return !this.allows(this.#ports.options.id, this.#ports.members.incarnation)
   }
 
-  /** False if the committed list, and a later one in the log, have this id for other data directories only. */
+  /** False if the committed list, and any later one in the log, assign this id only to other data directories. */
   allows(peer: PeerId, incarnation: string): boolean {
     const base = this.#committed ?? this.#ports.options.config
     const lists = isAfter(this.#status.list.version, base.version) ? [base, this.#status.list] : [base]
@@ -99,7 +99,7 @@ export class KnownMembers {
     return entries.length === 0 || entries.some(entry => (entry.incarnation ?? incarnation) === incarnation)
   }
 
-  /** By the newest list that has this peer. */
+  /** The address in the newest list that has this peer. */
   listedAddress(peer: PeerId): string | undefined {
     return this.#entries.get(peer)?.[0]?.address
   }
@@ -108,7 +108,7 @@ export class KnownMembers {
     return this.#seen.get(peer)
   }
 
-  /** Takes the core's status. True if links may have to change. */
+  /** Applies the core's status. Returns true if links may have to change. */
   follow(status: ListStatus): boolean {
     const { list, appliedList, serving, role } = this.#status
     this.#status = status
@@ -121,13 +121,13 @@ export class KnownMembers {
     return isNews || (!this.isFixed && (serving !== status.serving || role !== status.role))
   }
 
-  /** Takes a committed list of this ensemble from another peer. */
+  /** Adopts a committed list of this ensemble that another peer has sent, if it is newer. */
   hear(list: LoggedList): void {
     if (this.#committed === undefined) this.#ports.listCommitted()
     if (this.#adopt(list)) this.#index()
   }
 
-  /** Saves what has changed. @param linked where the linked peers are */
+  /** Saves the metadata file if it has changed. @param linked the addresses of the linked peers */
   remember(linked: readonly Whereabouts[]): void {
     if (this.isFixed) return
     for (const each of linked)
@@ -165,20 +165,20 @@ export class KnownMembers {
     const lines = memberLines(list).join('; ')
     if (lines === memberLines({ version: ZERO, members }).join('; ')) return
     this.#hasWarned = true
-    logger.warn('the list of members in the options differs from the logged one, and the logged one counts', {
+    logger.warn('the list of members in the options differs from the logged one; the logged one is used', {
       version: formatZxid(list.version),
       members: lines,
     })
   }
 }
 
-/** The first of the newest. A list of version zero is not logged, and does not count. */
+/** The newest list; the first one on a tie. Lists of version zero are not logged, and are ignored. */
 export function newestOf(...lists: readonly (LoggedList | undefined)[]): LoggedList | undefined {
   const logged = lists.filter((list): list is LoggedList => list !== undefined && !sameZxid(list.version, ZERO))
   return logged.sort((one, other) => compareLists(other, one))[0]
 }
 
-/** With those of the former list, while a change is under way. */
+/** The entries of a list. In a joint configuration they include those of the former list. */
 export function entriesIn({ members, former = [] }: LoggedList): readonly Member[] {
   return [...members, ...former]
 }

@@ -1,4 +1,4 @@
-/** Reasons for which two peers have no link, and the comparisons behind them. Both sides log the same text. */
+/** The reasons for which two peers have no link, and the checks behind them. Both sides log the same text. */
 
 import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
 import type { HealthCode } from '../../model/health-causes.js'
@@ -14,7 +14,7 @@ export interface Complaint {
   readonly message: string
   /** @default defaultHealthCode(code) */
   readonly health?: HealthCode | undefined
-  /** The other side comes to the same result when it gets this side's roster. */
+  /** The other side reaches the same result when it receives this side's membership view. */
   readonly isInList?: boolean
 }
 
@@ -76,9 +76,9 @@ export function superseded(peer: PeerId): Complaint {
 }
 
 /**
- * The members as two peers compare them. A peer with a wildcard as its own address does not know where the others dial
- * it. It assumes the same of the other peer, so both leave out their two addresses. Everything else must be equal, and
- * so must the addresses of all other members. Founders compare their data directories in place of addresses.
+ * The member list in the form that two peers compare. A peer whose own address is a wildcard does not know where the
+ * others dial it. It assumes the same of the other peer, so both omit their two addresses. All other fields and
+ * addresses must be equal. Peers that bootstrapped together compare data directories instead of addresses.
  */
 export function compared(config: EnsembleConfig, id: PeerId, other: PeerId): EnsembleConfig {
   if (!isListedByHand({ config }))

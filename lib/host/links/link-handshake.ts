@@ -1,8 +1,8 @@
 /**
- * Makes a link of a new connection. The dialer sends its hello. The acceptor answers with its own hello or a refusal,
- * and the dialer judges that answer. If either side asks for it, their rosters follow in the same way.
- * - Each side ends within DEADLINE_MS. Frames that arrive with the last one of the handshake reach the link.
- * - Either `established` or `failed` is called, exactly once, unless the handshake is abandoned or is an inquiry.
+ * Turns a new connection into a link. The dialer sends its hello. The acceptor replies with its own hello or a refusal,
+ * and the dialer validates the reply. If either side requests it, membership views are exchanged in the same way.
+ * - Each side finishes within DEADLINE_MS. Frames that arrive with the last handshake frame reach the link.
+ * - Exactly one of `established` and `failed` is called, unless the handshake is abandoned or is a join request.
  * - After `failed` the connection is closed.
  */
 
@@ -43,13 +43,13 @@ import {
 } from './link-errors.js'
 import type { Rosters } from './membership-views.js'
 
-/** What the other side has said of itself. */
+/** The information that the handshake has exchanged. */
 export interface Greeting {
   readonly hello: Hello
   /** The version that both sides speak. */
   readonly protocol: number
   readonly roster?: Roster
-  /** The roster that this side has sent. */
+  /** The membership view that this side has sent. */
   readonly sent?: Roster | undefined
 }
 
@@ -58,7 +58,7 @@ export interface Dialled {
   readonly expected: PeerId | undefined
 }
 
-/** Takes over a started connection, with its deadline and its end. `frame` is valid during the call only. */
+/** Takes over a started connection, including its deadline and closing it. `frame` is valid during the call only. */
 export type InquiryHandler = (connection: Connection, frame: Uint8Array) => ConnectionHandlers
 
 export interface LinkHandshakePorts {
@@ -68,7 +68,7 @@ export interface LinkHandshakePorts {
   /** Undefined on the accepting side. */
   readonly dialled: Dialled | undefined
   readonly inquiries: () => InquiryHandler | undefined
-  /** The hellos agree, and rosters are next. False if this connection is not needed. */
+  /** Called when the hellos agree, before the membership views. Returns false if this connection is redundant. */
   readonly proceeds: (peer: PeerId) => boolean
   /** A reason to refuse this peer although both sides agree. */
   readonly admit: (greeting: Greeting) => Complaint | undefined
@@ -76,7 +76,7 @@ export interface LinkHandshakePorts {
   readonly ended: () => void
   /** Both sides agree. Returns the handlers of the link. */
   readonly established: (greeting: Greeting) => ConnectionHandlers
-  /** `peer` is the id that the other side claims. Undefined if it sent none. */
+  /** `peer` is the id that the other side claims, or undefined if it sent none. */
   readonly failed: (peer: PeerId | undefined, complaint: Complaint) => void
 }
 
@@ -89,10 +89,10 @@ export class LinkHandshake {
   #stage: ConnectionHandlers
   #over = false
   #askedForRosters = false
-  /** Set once the hellos agree and the other side's roster is next. */
+  /** Set when the hellos agree and the other side's membership view is expected next. */
   #greeting: Greeting | undefined
   #cancelDeadline: (() => void) | undefined
-  /** This side has refused the other side because of its list of members, and waits for that list. */
+  /** Set while this side has refused the other side's member list and waits to receive that list. */
   #differing: { readonly peer: PeerId; readonly complaint: Complaint } | undefined
 
   constructor(connection: Connection, ports: LinkHandshakePorts) {
@@ -125,7 +125,7 @@ export class LinkHandshake {
     this.#connection.send([encodeHello(this.#helloTo(expected, this.#askedForRosters))])
   }
 
-  /** This peer closes. Neither `established` nor `failed` is called. */
+  /** Ends the handshake because this peer is closing. Neither `established` nor `failed` is called. */
   abandon(): void {
     if (this.#end()) this.#connection.destroy()
   }
@@ -190,7 +190,7 @@ export class LinkHandshake {
     this.#disagree(peer, complaint)
   }
 
-  /** @param answer the frame by which the acceptor agrees */
+  /** @param answer makes the frame with which the acceptor agrees */
   #conclude(greeting: Greeting, answer: () => Uint8Array): void {
     const complaint = this.#ports.admit(greeting)
     if (complaint !== undefined) return this.#refuse(greeting.hello.peer, complaint)
@@ -219,8 +219,8 @@ export class LinkHandshake {
   }
 
   /**
-   * Refuses. If the lists differ, it sends this side's list, and waits for the other side's list until the connection
-   * closes. An older release closes without one.
+   * Refuses the link. If the member lists differ, it sends this side's list and waits for the other side's list until
+   * the connection closes. An older release closes without sending one.
    */
   #disagree(peer: PeerId, complaint: Complaint): void {
     if (complaint.code !== 'MEMBERS_MISMATCH') return this.#refuse(peer, complaint)
@@ -229,8 +229,8 @@ export class LinkHandshake {
   }
 
   /**
-   * The other side refuses because the lists of members differ. Reports the difference, and sends this side's list
-   * unless that was done.
+   * Handles a refusal because of different member lists. Reports the difference, and sends this side's list unless it
+   * was already sent.
    */
   #compare({ message }: Complaint): void {
     const { id } = this.#ports.options

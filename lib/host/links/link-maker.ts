@@ -1,9 +1,9 @@
 /**
- * Gets the connections that become links: listens, dials, and decides which handshakes may end in a link.
- * - A new connection of the same incarnation replaces the old link, since its other end has seen the old one die.
- * - Another incarnation is refused while the old link lives (DUPLICATE_PEER).
- * - Of two dials that cross, both sides keep the same one: the first that is accepted, or else that of the larger id.
- * - At most GUESTS_MAX peers that are no members are accepted.
+ * Listens, dials, and decides which handshakes may become links.
+ * - A new connection of the same incarnation replaces the old link, because the other side has seen the old one fail.
+ * - Another incarnation is refused while the old link is open (DUPLICATE_PEER).
+ * - If two dials cross, both sides keep the same one: the first that is accepted, or else that of the larger id.
+ * - At most GUESTS_MAX non-members are accepted.
  */
 import type { PeerId } from '../../model/ids.js'
 import type { Logger } from '../../platform/logger.js'
@@ -32,7 +32,7 @@ export interface LinkMakerPorts {
   readonly rosters: Rosters
   readonly neighbours: Neighbours
   readonly established: (connection: Connection, greeting: Greeting) => ConnectionHandlers
-  /** A handshake has failed, or there are new seeds. The owner calls `follow`. */
+  /** Called after a failed handshake, or when there are new seeds. The owner then calls `follow`. */
   readonly review: () => void
 }
 
@@ -42,7 +42,7 @@ export class LinkMaker {
   inquiries: InquiryHandler | undefined
   readonly #ports: LinkMakerPorts
   readonly #handshakes = new Set<LinkHandshake>()
-  /** Dialled handshakes in which this peer has sent its roster, so the other side may have made the link. */
+  /** Outgoing handshakes in which this peer has sent its membership view. The other side may already have the link. */
   readonly #offers = new Map<PeerId, LinkHandshake>()
   readonly #strangers: Strangers
   readonly #dialers: Dialers
@@ -65,7 +65,7 @@ export class LinkMaker {
     this.#dialers = new Dialers({
       ...options,
       connected: (connection, expected, done) => this.#shakeHands(connection, { expected }, done),
-      // It is routine that a peer is down. A peer that is not trusted needs an operator.
+      // A peer that is down is routine. Failed authentication needs an operator.
       failed: (address, expected, error, distrusted) => {
         if (expected !== undefined) return neighbours.trouble(expected, error, distrusted ? 'warn' : 'debug')
         const health = error.health === 'member-down' ? undefined : error.health
@@ -83,11 +83,11 @@ export class LinkMaker {
     )
   }
 
-  /** Dials for the links that are missing beside these, and for no others. */
+  /** Dials the peers that have none of these links, and stops all other dials. */
   follow(links: readonly Link[]): void {
     const { options, known, neighbours } = this.#ports
     const { serving, role } = known.status
-    // Followers leave the search to their leader, and hear from it where a member is.
+    // Followers do not search. Their leader does, and sends them the addresses that it finds.
     if (!serving || (role === 'leading' && neighbours.state.some(({ connected }) => !connected))) this.#seeds.search()
     else this.#seeds.stop()
     this.#dialers.follow(dialTargets(options, known, links, this.#seeds.addresses))
@@ -130,7 +130,7 @@ export class LinkMaker {
       established: greeting => this.#ports.established(connection, greeting),
       failed: (peer, complaint) => {
         if (this.#closed) return
-        // A peer gives up its other dials when it has a link.
+        // The other peer cancels its remaining dials once it has a link. That is no error.
         const isGivenUp = !known.isFixed && !dialled && peer === undefined && complaint.code === 'TRANSPORT_FAILED'
         if (complaint.code !== SURPLUS.code && !isGivenUp)
           this.#report(connection, dialled, dialled?.expected ?? peer, complaint)
@@ -145,7 +145,7 @@ export class LinkMaker {
     const { neighbours } = this.#ports
     const { remote, identity = [] } = connection
     if (peer === undefined || !neighbours.has(peer)) return this.#strangers.refused(remote, identity, complaint)
-    // Incoming connections have another port each time. Without it the text stays the same, and is logged once.
+    // Each incoming connection has another port. Omitting it keeps the text the same, so it is logged once.
     const where = dialled === undefined ? '' : ` (${remote})`
     neighbours.trouble(peer, lastErrorOf(complaint, where), 'warn', remote)
   }
@@ -167,7 +167,7 @@ export class LinkMaker {
     if (link !== undefined && link.incarnation !== hello.incarnation) {
       return { code: 'DUPLICATE_PEER', message: `another peer ${peer}, with other data, is connected to peer ${id}` }
     }
-    // A dialer sends its roster only while it has no link. So only a link from before its hello is dead.
+    // A dialer sends its membership view only while it has no link. So only a link from before its hello is dead.
     const isCrossed = (link !== undefined && link !== linkAtHello) || (isUpward && this.#offers.has(peer))
     return roster !== undefined && isCrossed ? SURPLUS : undefined
   }

@@ -4,7 +4,7 @@
  *
  * - Nothing is sent after close.
  * - A send queue over its limit closes the link. The peer catches up later (R2, L4).
- * - The connection is paused while there is a reason for it.
+ * - The connection is paused while at least one PauseReason holds.
  */
 import { encodeMessage } from '../../model/codec/message-codec.js'
 import type { LinkId, PeerId } from '../../model/ids.js'
@@ -18,7 +18,7 @@ export interface LinkOptions {
   readonly peer: PeerId
   readonly incarnation: string
   readonly protocol: number
-  /** Of the other end. @default protocol */
+  /** The highest protocol version of the other side. @default protocol */
   readonly protocolHighest?: number
   readonly openedAt: number
   readonly queueBytesMax: number
@@ -32,11 +32,11 @@ export class Link {
   readonly incarnation: string
   readonly openedAt: number
   readonly protocolHighest: number
-  /** The last roster of the other end. Undefined between peers with a fixed list. */
+  /** The last membership view of the other side. Undefined between peers with a fixed list. */
   roster: Roster | undefined
-  /** The news in the last roster of this end, as `newsKey` of links.ts has them. */
+  /** Identifies the last membership view that this side has sent (see links.ts). */
   told: string | undefined
-  /** When this end last sent its notification again (peer-probe.ts). */
+  /** When this side last resent its election notification (peer-probe.ts). */
   repeatedAt = Number.NEGATIVE_INFINITY
   readonly #connection: Connection
   readonly #protocol: number
@@ -44,7 +44,7 @@ export class Link {
   readonly #pauses = new Set<PauseReason>()
   #drained: (() => void)[] = []
   #open = true
-  /** A frame has come since the last call of `silentMs`. A flag costs less than a look at the clock for each frame. */
+  /** Whether a frame has arrived since the last call of `silentMs`. A flag is cheaper than a clock read per frame. */
   #isHeard = false
   #hasAnswered = false
   #isAsked = false
@@ -72,7 +72,7 @@ export class Link {
     return this.#connection.identity
   }
 
-  /** Where the other end says that it listens. With TLS, its certificate must name that host. */
+  /** The address that the other side advertises. With TLS, its certificate must name that host. */
   get address(): string | undefined {
     const address = this.roster?.address
     return address !== undefined && provesHost(this, address) ? address : undefined
@@ -83,8 +83,8 @@ export class Link {
   }
 
   /**
-   * Leaves out what the other end does not know: see model/messages/peer-protocol.ts.
-   * False when a stream should wait for `drained`.
+   * Omits what the other side's protocol version lacks: see model/messages/peer-protocol.ts.
+   * Returns false when a stream should wait for `drained`.
    */
   send(message: PeerMessage): boolean {
     if (!this.#open) return true
@@ -93,7 +93,7 @@ export class Link {
     return parts === undefined || this.#connection.send(parts)
   }
 
-  /** Sends a roster or a refusal. */
+  /** Sends a membership view or a refusal. */
   sendFrame(frame: Uint8Array): void {
     if (this.#open) this.#connection.send([frame])
   }
@@ -103,7 +103,7 @@ export class Link {
     this.#hasAnswered = true
   }
 
-  /** Followers send each other nothing unasked, so other silence during an earlier role of this peer does not count. */
+  /** Forgets silence from an earlier role, in which it may have been normal. An unanswered probe still counts. */
   roleChanged(): void {
     if (this.owesAnswer) return
     this.#isAsked = false
@@ -116,7 +116,7 @@ export class Link {
     if (this.#notification !== undefined) this.send(this.#notification)
   }
 
-  /** Asks for a sign of life. The silence counts from the first question that has no answer. */
+  /** Probes the other side. Silence is counted from the first unanswered probe. */
   ask(now: number): void {
     if (!this.owesAnswer) this.#silentSince = now
     this.#isAsked = true
@@ -128,12 +128,12 @@ export class Link {
     return this.#isAsked && !this.#hasAnswered
   }
 
-  /** Whether a frame has come during the present role, and since the last question. */
+  /** Whether a frame has arrived since the last role change and the last probe. */
   get hasAnswered(): boolean {
     return this.#hasAnswered
   }
 
-  /** For how long no frame has come, at least. It is as exact as calls are frequent. A paused link is not silent. */
+  /** A lower bound for the time since the last frame, as precise as calls are frequent. Zero while paused. */
   silentMs(now: number): number {
     if (this.#isHeard || this.#pauses.size > 0) this.#silentSince = now
     this.#isHeard = false
@@ -166,7 +166,7 @@ export class Link {
     if (this.#pauses.delete(reason) && this.#pauses.size === 0 && this.#open) this.#connection.resume()
   }
 
-  /** Closes after the queued messages are sent. The `closed` of the connection follows. */
+  /** Closes after the queued messages are sent. The connection then calls `closed`. */
   close(): void {
     this.#connection.close()
   }

@@ -2,7 +2,7 @@
  * Keeps one live link to each other member, and follows the list of members as it changes.
  * - A peer has at most one live link, and link numbers are never reused.
  * - `linked` comes after both handshakes. `unlinked` comes exactly once, after the last message of the link.
- * - Each linked peer gets this peer's roster when it changes, unless the list is fixed.
+ * - Unless the list is fixed, each linked peer gets this peer's membership view whenever it changes.
  * - Snapshot chunks go to the store, never to the core.
  */
 import { decodeMessage } from '../../model/codec/message-codec.js'
@@ -35,7 +35,7 @@ export interface LinksPorts extends KnownMembersPorts {
     readonly chunk: (link: LinkId, bytes: Uint8Array) => boolean
     readonly end: (link: LinkId) => boolean
   }
-  /** What `state` shows has changed. */
+  /** Called when `state` has changed. */
   readonly changed: () => void
 }
 
@@ -70,7 +70,7 @@ export class Links {
     })
   }
 
-  /** Of each other member, and of each linked peer that is no member. */
+  /** One entry for each other member, and for each linked non-member. */
   get state(): readonly LinkState[] {
     return this.#neighbours.state
   }
@@ -89,7 +89,7 @@ export class Links {
     return [...this.#links.values()]
   }
 
-  /** Of this peer and the linked ones. */
+  /** The current and former addresses of this peer and of the linked peers. */
   get moves(): ReadonlyMap<PeerId, Move> {
     return this.#rosters.moves
   }
@@ -101,14 +101,14 @@ export class Links {
     this.#review()
   }
 
-  /** Takes the core's status, which has the lists of its log. */
+  /** Applies the core's status, which has the member lists in its log. */
   follow(status: ListStatus): void {
     if (status.role !== this.#role) for (const link of this.#links.values()) link.roleChanged()
     this.#role = status.role
     if (this.known.follow(status)) this.#review()
   }
 
-  /** `answer` gets each incoming connection that begins with the inquiry of a newcomer. */
+  /** `answer` gets each incoming connection that begins with a join request. */
   answerInquiries(answer: InquiryHandler): void {
     this.#maker.inquiries = answer
   }
@@ -145,7 +145,7 @@ export class Links {
     this.#links.get(link)?.resume('snapshot')
   }
 
-  /** Pauses or resumes all links. They pause while this peer cannot keep up. */
+  /** Pauses or resumes all links, as back-pressure while this peer cannot keep up. */
   setPaused(paused: boolean): void {
     if (paused === this.#paused) return
     this.#paused = paused
@@ -162,7 +162,7 @@ export class Links {
     await Promise.all([this.#ports.options.transport?.close(), this.known.saved()])
   }
 
-  /** Brings links, dials, the note and the other peers up to date with what this peer knows. */
+  /** Updates the links, the dials, the metadata file and the other peers after a change of the known members. */
   #review(): void {
     if (!this.#listening || this.#closed) return
     if (this.#rosters.required) {
@@ -222,7 +222,7 @@ export class Links {
     try {
       message = isRoster(bytes) ? decodeRoster(bytes) : decodeMessage(bytes)
     } catch (error) {
-      // The other side may still refuse after this one has agreed.
+      // The other side may still send a refusal after this side has accepted the link.
       const text = isRefusal(bytes) ? refusalIn(bytes) : error instanceof Error ? error.message : String(error)
       this.#drop(link, { text, health: isRefusal(bytes) ? healthCodeOf(text) : 'link-refused' }, 'destroy')
       return
@@ -250,7 +250,7 @@ export class Links {
     this.#ports.changed()
   }
 
-  /** Ends the link if there is a complaint, and tells the other side why. */
+  /** If there is a failure, sends it to the other side and ends the link. */
   #refuse(link: Link, complaint: Complaint | undefined): void {
     if (complaint === undefined) return
     link.sendFrame(refusalOf(complaint))
@@ -276,7 +276,7 @@ export class Links {
   }
 }
 
-/** Equal for two rosters of this peer that say the same. */
+/** A key that is equal for two membership views of this peer with the same content. */
 function newsKey({ list, left, moved }: Pick<Roster, 'list' | 'left' | 'moved'>): string {
   return JSON.stringify([list?.version, list?.former === undefined, left, moved])
 }

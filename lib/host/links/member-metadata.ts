@@ -1,8 +1,8 @@
 /**
- * What a peer remembers of the members beside its log: the storage's note `members`. docs/format.md "Notes".
+ * The metadata file `members`, in which a peer caches the member list and addresses beside its log (docs/format.md).
  *
- * - No promise rests on it. A peer that has lost it is like one that never heard the news.
- * - One write is under way at a time, and the newest state is written last.
+ * - No guarantee depends on it. A peer that loses it behaves as if it had never received that information.
+ * - One write is in flight at a time, and the newest state is written last.
  */
 import { hasCode } from '../../model/errors.js'
 import type { LoggedList } from '../../model/members/member-list.js'
@@ -12,7 +12,7 @@ import type { Sighting } from './last-seen-addresses.js'
 import type { AddressHistory } from './own-address.js'
 
 export interface MembersNote {
-  /** Of the directory that wrote it. */
+  /** The incarnation of the data directory that wrote the file. */
   readonly incarnation: string
   /** The newest committed list. */
   readonly list?: LoggedList | undefined
@@ -20,7 +20,7 @@ export interface MembersNote {
   readonly seen: readonly Sighting[]
 }
 
-/** A damaged note counts as none, and adds to `warnings`. */
+/** A damaged file is treated as missing, and adds a text to `warnings`. */
 export async function readMembersNote(
   storage: Pick<Storage, 'readNote'>,
   warnings: string[] = [],

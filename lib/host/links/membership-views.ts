@@ -1,9 +1,9 @@
 /**
- * Makes this peer's roster, and decides by another peer's roster whether the two may have a link.
+ * Builds this peer's membership view, and decides from another peer's view whether the two may have a link.
  *
- * - Peers with different lists link only if one of them knows of a committed list. The other one adopts it first.
- * - No list is adopted from an ensemble that was founded apart, or from a peer whose certificate does not fit.
- * - An entry with an incarnation admits that data directory only.
+ * - Peers with different lists link only if one of them knows a committed list. The other one adopts it first.
+ * - No list is adopted from a separately bootstrapped ensemble, or from a peer whose certificate does not match.
+ * - An entry with an incarnation admits only that data directory.
  */
 import type { PeerId } from '../../model/ids.js'
 import type { LoggedList } from '../../model/members/member-list.js'
@@ -38,14 +38,14 @@ export class Rosters {
     this.#links = links
   }
 
-  /** Whether equal hellos are not enough for a link. */
+  /** Whether a link needs membership views in addition to matching hellos. */
   get required(): boolean {
     return this.#known.committed !== undefined || !isListedByHand(this.#ports.options)
   }
 
-  /** Where the linked peers say that they are. */
+  /** The addresses that the linked peers advertise. */
   get whereabouts(): readonly Whereabouts[] {
-    // A peer that has not adopted the list may be of another ensemble, and about to refuse this link.
+    // A peer that has not adopted the list may belong to another ensemble, and be about to refuse this link.
     const ours = [...this.#links.values()].filter(
       ({ roster }) => roster?.list?.founding === this.#known.committed?.founding,
     )
@@ -54,7 +54,7 @@ export class Rosters {
     )
   }
 
-  /** Of this peer and the linked ones. A peer with a wildcard is where the options of another peer have it. */
+  /** For this peer and the linked ones. A peer that listens on 0.0.0.0 takes its address from another's `members`. */
   get moves(): ReadonlyMap<PeerId, Move> {
     const links = [...this.#links.values()]
     const { address = links.find(({ roster }) => roster?.yours)?.roster?.yours, left } = this.#known.own
@@ -69,7 +69,7 @@ export class Rosters {
     return moves
   }
 
-  /** The part of this peer's roster that changes. */
+  /** The part of this peer's membership view that can change. */
   get news(): Pick<Roster, 'list' | 'left' | 'moved'> {
     const { committed, own } = this.#known
     const moved = this.whereabouts.filter(
@@ -84,7 +84,7 @@ export class Rosters {
     return { incarnation, membersHash: this.#hash(peer), address, yours: this.#givenAddress(peer), ...this.news }
   }
 
-  /** Adopts the list of the roster if it is newer. Returns a reason to have no link with its sender. */
+  /** Adopts the list in the view if it is newer. Returns the reason to refuse the sender, if there is one. */
   take(peer: PeerId, roster: Roster, connection: Identified): Complaint | undefined {
     const { id, protocol } = this.#ports.options
     const { address, list, incarnation } = roster
@@ -100,7 +100,7 @@ export class Rosters {
     return this.#wrongDirectory(peer, roster) ?? this.#impostor(peer, incarnation, connection)
   }
 
-  /** A reason to end a link, since the list has changed. */
+  /** The reason to end a link after a change of the list, if there is one. */
   outdated(link: Link): Complaint | undefined {
     const { peer, roster, protocolHighest } = link
     if (this.required && protocolHighest < ROSTERS_SINCE) return tooOld(`peer ${peer}`)
@@ -127,11 +127,11 @@ export class Rosters {
       committed === undefined
         ? `the list of members of peer ${id} has too little in common with the logged list of peer ${peer}. ` +
           `If they belong to one ensemble, start peer ${id} with the present list`
-        : `peers ${id} and ${peer} belong to two ensembles that were founded apart under one name`
+        : `peers ${id} and ${peer} belong to two ensembles that were bootstrapped separately under one name`
     return { code: 'ENSEMBLE_MISMATCH', message }
   }
 
-  /** A peer that was down when the first list was logged does not know the founding of its ensemble. */
+  /** A peer that was down when the first list was logged does not know its ensemble's bootstrap id (`founding`). */
   #mayBeOurs(list: LoggedList): boolean {
     const { options, members } = this.#ports
     const { epoch, list: logged } = this.#known.status
@@ -142,20 +142,20 @@ export class Rosters {
         own =>
           own[field] !== undefined && entriesIn(list).some(each => each.id === own.id && each[field] === own[field]),
       ).length
-    // One address proves nothing: two ensembles meet because one has taken over an address of the other.
+    // One shared address proves nothing: two ensembles meet precisely because one has reused an address of the other.
     return isListedByHand(options) ? sharing('address') > 1 : sharing('incarnation') > 0
   }
 
   #wrongDirectory(peer: PeerId, { incarnation, address }: Roster): Complaint | undefined {
     if (this.#known.displaced) return displaced(this.#ports.options.id)
     if (!this.#known.allows(peer, incarnation)) return displaced(peer)
-    // It lacks what its successor has acknowledged, and must not vote in its place.
+    // A replaced directory lacks the txns that its successor has acknowledged, so it must not vote under that id.
     const entry = this.#known.entries.get(peer)?.[0]
     const isUnlisted = entry !== undefined && entry.incarnation === undefined && entry.address !== address
     return isUnlisted && this.#known.lastSeen(peer)?.replaced === incarnation ? superseded(peer) : undefined
   }
 
-  /** A certificate for another host speaks for a member only together with that member's data directory. */
+  /** A certificate for another host is accepted for a member only together with that member's data directory. */
   #impostor(peer: PeerId, incarnation: string, connection: Identified): Complaint | undefined {
     const entries = this.#known.entries.get(peer)
     if (entries === undefined || this.#provesListedHost(peer, connection)) return undefined

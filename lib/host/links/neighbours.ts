@@ -1,9 +1,9 @@
 /**
- * The other peers as this one sees them: each member, and each guest. A guest is a linked peer that is no member.
+ * The link and the last errors of each other member, and of each linked non-member.
  *
- * - A peer that leaves the list stays as a guest while its link lives, so it learns of its removal.
- * - The same trouble is logged once, since a peer that is down is dialled for hours.
- * - Only a refusal is a warning. health-log.ts reports a member that is down or silent, at one peer.
+ * - A peer that is removed from the list is kept while its link is open, so it learns of its removal.
+ * - A repeated error is logged once, because a peer that is down may be dialled for hours.
+ * - Only a refusal is a warning here. health-log.ts reports a member that is down or silent, at one peer.
  */
 import { causeFields, type HealthCode } from '../../model/health-causes.js'
 import type { PeerId } from '../../model/ids.js'
@@ -19,7 +19,7 @@ export interface LinkState {
   readonly connected: boolean
   /** Why there is no link, or why the last attempt failed. */
   readonly trouble: string | undefined
-  /** Where that peer says it is. Without a link, where the list has it. */
+  /** The address that the peer advertises. Without a link, its listed address. */
   readonly address: string | undefined
   /** The highest version of the peer protocol that it speaks. Undefined until it has had a link in this run. */
   readonly protocolHighest: number | undefined
@@ -28,7 +28,7 @@ export interface LinkState {
 export interface NeighboursPorts {
   readonly options: { readonly id: PeerId }
   readonly logger: Logger
-  /** What `state` shows has changed. */
+  /** Called when `state` has changed. */
   readonly changed: () => void
 }
 
@@ -36,11 +36,11 @@ class Neighbour {
   readonly twins = new TwinAlarm()
   link: Link | undefined
   protocolHighest: number | undefined
-  /** Since the last link, the newest last. */
+  /** The errors since the last link, newest last. */
   troubles: readonly LastError[] = []
 }
 
-/** A peer is dialled at several addresses, each with a trouble of its own. */
+/** A peer may be dialled at several addresses, and each has its own error. */
 const TROUBLES_KEPT = 16
 
 export class Neighbours {

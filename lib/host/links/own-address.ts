@@ -1,21 +1,21 @@
 /**
- * Where other peers dial this one, and which addresses it has left.
+ * The address at which other peers dial this one, and its former addresses.
  *
- * - A peer asks for a new address in its entry only in place of one that it has left. So an address that an operator
- *   has set stays: the name of a proxy, or the place to which the peer is about to move.
- * - It forgets the addresses that it has left when its entry has the present one.
+ * - A peer requests a new address in its entry only to replace a former one. So an address that an operator has set
+ *   stays, such as the name of a proxy or the address to which the peer is about to move.
+ * - It forgets its former addresses once its entry has the current one.
  */
 import { sameZxid, ZERO } from '../../model/zxid.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 
 export interface AddressHistory {
-  /** This peer's addresses since its entry was last right, oldest first. */
+  /** This peer's addresses since its entry was last correct, oldest first. */
   readonly held: readonly string[]
-  /** Its address in the option `members`, if the transport has ever had the same. */
+  /** Its address in the option `members`, if the transport has ever listened at that address. */
   readonly direct?: string | undefined
 }
 
-/** Where a peer is, and where it was. */
+/** A peer's current address and its former ones. */
 export type Move = Pick<OwnAddress, 'address' | 'left'>
 
 const LEFT_MAX = 16
@@ -31,7 +31,7 @@ export function canDial({ transport }: Pick<ResolvedPeerOptions, 'transport'>, a
   return transport !== undefined && !isWildcard(address) && transport.understands(address)
 }
 
-/** Whether `config` comes from the option `members`. Otherwise the peer got it when it joined or founded. */
+/** Whether `config` comes from the option `members`. Otherwise the peer got it by joining or bootstrapping. */
 export function isListedByHand({ config }: Pick<ResolvedPeerOptions, 'config'>): boolean {
   return sameZxid(config.version, ZERO) && config.members.some(({ incarnation }) => incarnation === undefined)
 }
@@ -42,17 +42,17 @@ export class OwnAddress {
   readonly #direct: string | undefined
   #left: readonly string[]
 
-  /** The transport must listen. */
+  /** The transport must already be listening. */
   constructor(options: Pick<ResolvedPeerOptions, 'id' | 'config' | 'transport'>, history: AddressHistory | undefined) {
     const given = options.config.members.find(({ id }) => id === options.id)?.address
     const listening = options.transport?.address
     const isDirect = given === listening || given === history?.direct
     this.#direct = isDirect ? given : undefined
-    // An address in `members` that the transport never had is a name for it, or a proxy before it.
+    // An address in `members` that the transport never had is an alias or a proxy.
     const choices = isListedByHand(options) && !isDirect && given !== ALONE ? [given, listening] : [listening]
     this.address = choices.find(each => each !== undefined && canDial(options, each))
     const held = history?.held ?? (given === undefined ? [] : [given])
-    // The entry most likely has the oldest.
+    // Always keep the oldest address, because the entry most likely has it.
     this.#left = held
       .filter(each => each !== this.address)
       .filter((_, index, all) => index === 0 || index > all.length - LEFT_MAX)
@@ -66,7 +66,7 @@ export class OwnAddress {
     return { held: this.address === undefined ? this.#left : [...this.#left, this.address], direct: this.#direct }
   }
 
-  /** The present list has this peer at `address`. */
+  /** Called when the current list has this peer at `address`. */
   listedAt(address: string | undefined): void {
     if (address === this.address) this.#left = []
   }

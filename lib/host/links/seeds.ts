@@ -1,7 +1,7 @@
 /**
- * Asks for seed addresses again and again while a peer searches for members. The option `join` supplies them.
+ * Polls the option `join` for seed addresses while a peer searches for members.
  *
- * - A source that fails or hangs keeps its last answer, and is asked again.
+ * - If the source fails or hangs, its last answer is kept and the poll is retried.
  * - No timer is left once the search ends.
  */
 import type { Logger } from '../../platform/logger.js'
@@ -9,11 +9,11 @@ import type { ResolvedPeerOptions } from '../options/peer-options.js'
 
 export interface SeedsPorts extends Pick<ResolvedPeerOptions, 'seeds' | 'clock'> {
   readonly logger: Logger
-  /** `addresses` has a new answer. */
+  /** Called when `addresses` was updated. */
   readonly found: () => void
 }
 
-/** Most links are back sooner after an election. */
+/** After an election, most links are back within this time. */
 const FIRST_PAUSE_MS = 250
 const PAUSE_MS = 2000
 const ANSWER_MS_MAX = 30_000

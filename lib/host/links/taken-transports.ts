@@ -4,7 +4,7 @@ import type { Transport } from '../../platform/transport/transport.js'
 
 const taken = new WeakSet<Transport>()
 
-/** Throws BAD_OPTIONS if the transport has had a peer. */
+/** Throws BAD_OPTIONS if another peer has used the transport. */
 export function takeTransport(transport: Transport | undefined): void {
   if (transport === undefined) return
   if (taken.has(transport))

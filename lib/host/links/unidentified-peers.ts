@@ -1,9 +1,9 @@
 /**
- * Reports connections that were refused before this peer knew which member they belong to, in the log and in `status`.
+ * Reports connections that were refused before they identified their member, in the log and in `status`.
  *
- * - A member whose host the refused certificate names gets the reason as its `trouble`. The names may be false, so
- *   nothing else depends on them.
- * - Strangers cannot fill the log: one warning a minute for each member, and one for each new code of the others.
+ * - If a refused certificate names a member's host, the reason becomes that member's last error. The names are
+ *   unverified, so nothing else depends on them.
+ * - Warnings are rate limited: one a minute for each member, and one for each change of error code otherwise.
  */
 import type { ErrorCode } from '../../model/errors.js'
 import { causeFields } from '../../model/health-causes.js'
@@ -15,7 +15,7 @@ import { type Complaint, isMisconfigured, type LastError, lastErrorOf } from './
 export interface StrangersPorts {
   readonly clock: Pick<Clock, 'now'>
   readonly logger: Logger
-  /** Members without a link that dial this peer, by the host of their address. */
+  /** The members that are expected to dial this peer and have no link, with their hosts. */
   readonly awaited: () => Iterable<{ readonly peer: PeerId; readonly host: string | undefined }>
   readonly trouble: (peer: PeerId, error: LastError, level: 'warn' | 'debug') => void
 }
@@ -31,7 +31,7 @@ export class Strangers {
     this.#ports = ports
   }
 
-  /** @param names those that the connection claims or has proven */
+  /** @param names the names that the connection claims or has proven */
   refused(remote: string, names: readonly string[], complaint: Complaint): void {
     const { clock, logger, awaited, trouble } = this.#ports
     const error = lastErrorOf(complaint)
@@ -45,7 +45,7 @@ export class Strangers {
     if (suspects.length > 0) return
     const level = complaint.code === this.#lastRefused ? 'debug' : 'warn'
     this.#lastRefused = complaint.code
-    // A connection that only ends or stays silent, such as a port scan, says nothing about a member.
+    // A connection that only closes or stays silent, such as a port scan, says nothing about a member.
     const fields = isMisconfigured(error.health) ? causeFields(error.health) : {}
     logger[level]('a connection was refused', { remote, why: error.text, ...fields })
   }

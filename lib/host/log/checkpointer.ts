@@ -1,8 +1,8 @@
 /**
- * Decides when a checkpoint is due, and runs it beside the log. It is due after a volume of log, so its cost follows
- * the amount of change.
+ * Decides when a checkpoint is due, and runs it concurrently with the log. It is due after a given number of log bytes,
+ * so its cost is proportional to the amount of change.
  *
- * - A quiet peer takes it after less log, since a start after a crash applies all that follows the checkpoint.
+ * - A quiet peer takes it earlier, because a restart after a crash replays the log that follows the checkpoint.
  * - One checkpoint runs at a time. A checkpoint and the installation of a snapshot never overlap.
  * - A failed checkpoint is a storage failure.
  */
@@ -46,11 +46,11 @@ export class Checkpointer {
     readonly replaced: readonly HistoryPiece[] | undefined
     readonly awaited: readonly Waiting[]
   }[] = []
-  /** Callers that wait for the next checkpoint that the core asks for. */
+  /** Callers that wait for the next checkpoint that the core requests. */
   #awaited: Waiting[] = []
   #underWay: Promise<void> | undefined
   #stopped = false
-  /** The volume of log at the last request to the core. Undefined after a checkpoint. */
+  /** The log bytes at the last request to the core. Undefined after a checkpoint. */
   #askedAt: number | undefined
   #cancelWatch: (() => void) | undefined
 
@@ -59,15 +59,15 @@ export class Checkpointer {
   }
 
   /**
-   * Called after each group commit, and when the peer serves. The core may be unable to begin a checkpoint. It is asked
-   * again after as much log once more.
+   * Called after each group commit, and when the peer serves. If the core cannot begin a checkpoint, the request is
+   * repeated after the log has grown by the same amount again.
    */
   review(): void {
     this.#review(Number.NEGATIVE_INFINITY)
   }
 
   /**
-   * Resolves when the present state, or a slightly later one, is durable. If the core is receiving a snapshot, this
+   * Resolves when the current state, or a slightly later one, is durable. If the core is receiving a snapshot, this
    * waits for its next checkpoint. Rejects with CLOSED when the peer stops.
    */
   take(): Promise<void> {
@@ -85,7 +85,7 @@ export class Checkpointer {
     this.#underWay ??= this.#run()
   }
 
-  /** Resolves when no checkpoint is under way. */
+  /** Resolves when no checkpoint is in progress. */
   async settled(): Promise<void> {
     await this.#underWay
   }
@@ -97,7 +97,7 @@ export class Checkpointer {
     await this.#underWay
   }
 
-  /** @param bytesBefore the volume of log QUIET_MS ago */
+  /** @param bytesBefore the log bytes QUIET_MS ago */
   #review(bytesBefore: number): void {
     if (this.#stopped || this.#underWay !== undefined) return
     const { storage, logBytes } = this.#ports
@@ -137,7 +137,7 @@ export class Checkpointer {
     } finally {
       this.#underWay = undefined
     }
-    // The log may have grown meanwhile, and be quiet from now on.
+    // The log may have grown meanwhile, and no further commit may come to trigger a review.
     this.review()
   }
 
@@ -150,5 +150,5 @@ export class Checkpointer {
 }
 
 function stopped(): ZooKeeperError {
-  return new ZooKeeperError('CLOSED', 'the peer stops, and takes no checkpoint')
+  return new ZooKeeperError('CLOSED', 'the peer is stopping, and takes no checkpoint')
 }

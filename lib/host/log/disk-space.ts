@@ -20,13 +20,13 @@ const FREE_SHARE_MIN = 0.1
 export interface DiskSpacePorts {
   /** Undefined for a store that has no disk. */
   readonly freeBytes: (() => Promise<number>) | undefined
-  /** Undefined for a store that does not know it. The volume then counts as a large one. */
+  /** Undefined for a store that does not know its volume's size. The volume is then assumed to be large. */
   readonly volumeBytes?: (() => Promise<number>) | undefined
   readonly clock: Pick<Clock, 'schedule'>
   readonly logger: Logger
   readonly input: (input: Input) => void
   readonly changed: () => void
-  /** The watermark. 0 turns the measuring off. Undefined is the default, by the size of the volume. */
+  /** The watermark. 0 disables measuring. Undefined selects the default, which depends on the volume's size. */
   readonly freeBytesMin: number | undefined
 }
 
@@ -49,7 +49,7 @@ export class DiskSpace {
   get low(): boolean {
     return this.#low
   }
-  /** At the last measurement. Undefined if there was none. */
+  /** The result of the last measurement. Undefined if there was none. */
   get freeBytes(): number | undefined {
     return this.#freeBytes
   }
@@ -59,7 +59,7 @@ export class DiskSpace {
     return this.#freeBytesMin
   }
 
-  /** Measures at once. Resolves after that. */
+  /** Resolves after the first measurement. */
   async start(): Promise<void> {
     if (this.#ports.freeBytes === undefined || this.#ports.freeBytesMin === 0) return
     await this.#look()
@@ -83,7 +83,7 @@ export class DiskSpace {
     const { freeBytes, freeBytesMin, volumeBytes, logger } = this.#ports
     try {
       const free = await freeBytes!()
-      // Each time, since a volume can grow.
+      // Measured each time, because a volume can grow.
       const volume = freeBytesMin === undefined ? await volumeBytes?.() : undefined
       if (this.#stopped) return
       if (volume !== undefined) this.#freeBytesMin = Math.min(FREE_BYTES_MIN, Math.floor(volume * FREE_SHARE_MIN))

@@ -1,8 +1,8 @@
 /**
  * Streams the log, or the last checkpoint and then the log, to a learner: effects sendHistory and sendSnapshot.
  *
- * - Memory never holds more than the buffer of the connection: the stream waits for `drained`. It ends with its link.
- * - A voter's stream goes on to the end of the durable log. An observer's stream never passes `upTo`.
+ * - Memory is bounded by the connection's buffer, because the stream waits for `drained`. It ends with its link.
+ * - A voter's stream continues to the end of the durable log. An observer's stream never passes `upTo`.
  * - At the end the core gets the last zxid sent. It joins the learner to the broadcast in that same step.
  */
 import type { Effect } from '../../core/effect.js'
@@ -21,7 +21,7 @@ export interface HistorySenderPorts {
   readonly storage: Pick<Storage, 'readHistory' | 'readSnapshot'>
   /** False when the caller should wait for `drained`. */
   readonly send: (link: LinkId, message: PeerMessage) => boolean
-  /** Resolves when the link takes more, or has closed. */
+  /** Resolves when the link has room again, or has closed. */
   readonly drained: (link: LinkId) => Promise<void>
   /** Resolves after the next group commit (the log may have grown), or when the log has stopped. */
   readonly logGrown: () => Promise<void>
@@ -49,7 +49,7 @@ export class HistorySender {
     })
   }
 
-  /** The stream to this link, if there is one, ends before its next message. */
+  /** Ends the stream to this link, if there is one, before its next message. */
   linkClosed(link: LinkId): void {
     this.#streaming.delete(link)
   }
@@ -72,10 +72,9 @@ export class HistorySender {
       if (zxid !== undefined && this.#streaming.delete(link)) this.#ports.input({ kind: 'syncStreamEnded', link, zxid })
     } catch (error) {
       const wanted = this.#streaming.delete(link)
-      // The history was purged or cut while a slow learner read it. The learner reconnects and gets the present
-      // history.
+      // The log was purged or truncated while a slow learner read it. The learner reconnects and syncs again.
       if (hasCode(error, 'HISTORY_PURGED') || hasCode(error, 'HISTORY_CONFLICT')) {
-        if (wanted) this.#ports.disconnect(link, 'the history it was reading is gone')
+        if (wanted) this.#ports.disconnect(link, 'the log entries that it was reading are gone')
         return
       }
       this.#ports.input(storageFailed(error))

@@ -1,6 +1,6 @@
 /**
- * The one FIFO queue of writes to the log: append, truncate, saveEpochs and installSnapshot, by operation number. Group
- * commit: during one fsync the next group gathers. Always holds (Z17, D2):
+ * The FIFO queue of all writes to the log: append, truncate, saveEpochs and installSnapshot, by operation number. It
+ * does group commit: the next group gathers during an fsync. Invariants (Z17, D2):
  *
  * - A completion is reported only after the promise of the storage has resolved.
  * - One operation runs at a time, and they complete in order.
@@ -18,7 +18,7 @@ export type LogOperation = Kind<'append'> | Kind<'truncate'> | Kind<'saveEpochs'
 
 export interface LogWriterPorts {
   readonly storage: Pick<Storage, 'append' | 'truncate' | 'saveEpochs' | 'endRepair'>
-  /** Performs an installSnapshot; resolves with its completion, whole or aborted. */
+  /** Performs an installSnapshot. Resolves with its completion, which is either installed or aborted. */
   readonly installSnapshot: (effect: Kind<'installSnapshot'>) => Promise<Input>
   readonly completed: (input: Input) => void
   /** Called right before a group is written. The returned function is called when the group is durable. */
@@ -28,13 +28,13 @@ export interface LogWriterPorts {
 /** One group is one value in LevelDB. These limits bound its size, and the memory of its encoding. */
 const GROUP_PROPOSALS_MAX = 4096
 const GROUP_BYTES_MAX = 8 * 1024 * 1024
-/** With so many waiting bytes the links pause, so that a slow disk does not fill the memory (L4, R2). */
+/** With this many queued bytes the links pause, so that a slow disk does not fill the memory (L4, R2). */
 const CONGESTED_BYTES = 64 * 1024 * 1024
 
 export class LogWriter {
   readonly #ports: LogWriterPorts
   #queue: LogOperation[] = []
-  /** Of each append in the queue, as counted at `submit`. Its size changes when its records are encoded. */
+  /** The size of each queued append at `submit`. It is stored because encoding the records changes the estimate. */
   #appendBytes: number[] = []
   #waitingBytes = 0
   #underWay: Promise<void> | undefined
@@ -50,7 +50,7 @@ export class LogWriter {
     return this.#waitingBytes >= CONGESTED_BYTES
   }
 
-  /** Nothing waits and nothing is under way. */
+  /** True if no operation is queued or in flight. */
   get idle(): boolean {
     return this.#queue.length === 0 && this.#underWay === undefined
   }
@@ -66,18 +66,18 @@ export class LogWriter {
     this.#waitingBytes += bytes
   }
 
-  /** Called at the end of a turn. What the turn submitted is written as one group. */
+  /** Called after a batch of steps, so that the batch's appends are written as one group. */
   flush(): void {
     if (this.#underWay === undefined && this.#queue.length > 0 && !this.#stopped) this.#underWay = this.#run()
   }
 
-  /** Resolves after the next group commit, or when there will be none any more. */
+  /** Resolves after the next group commit, or when the writer stops. */
   grown(): Promise<void> {
     if (this.#stopped) return Promise.resolve()
     return new Promise(resolve => this.#awaitsGrowth.push(resolve))
   }
 
-  /** Starts and reports nothing more. Resolves when the operation under way has ended. */
+  /** Stops writing and reporting. Resolves when the operation in flight has ended. */
   async stop(): Promise<void> {
     this.#stopped = true
     this.#queue = []

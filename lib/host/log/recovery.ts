@@ -1,9 +1,9 @@
 /**
  * Recovers the data that the core starts with.
  *
- * - A directory of another peer or another ensemble is refused before anything is promised on its behalf.
- * - Damaged data are set aside if other voters have what is lost (D3). Otherwise they are refused.
- * - The options' list of members counts only where the peer knows of no logged one.
+ * - A directory of another peer or ensemble is refused before the core makes any promise with it.
+ * - Damaged data are set aside if other voters can replace them (D3). Otherwise they are refused.
+ * - The member list in the options is used only if the peer knows of no logged one.
  */
 import { describeListChange, waitsForFormer } from '../../core/quorum/list-change.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
@@ -50,8 +50,8 @@ export async function recover(storage: Storage, options: RecoveryOptions): Promi
 }
 
 /**
- * One voter alone does not serve what several voters have committed. It may have missed the last writes, and nothing
- * would show that.
+ * A single voter must not serve data that several voters have committed. It may have missed the last writes, and could
+ * not detect that.
  */
 function requireOthers({ epochs, image, members }: RecoveredPeer, { id, config }: RecoveryOptions): void {
   const voters = votersOf(config)
@@ -74,7 +74,7 @@ function hasOtherVoters({ id, config }: RecoveryOptions, committed: LoggedList |
   return [...votersOf({ members })].some(voter => voter !== id)
 }
 
-/** Leaves out the list of the checkpoint, which the core finds without a search. */
+/** Ignores the list in the checkpoint. The core finds that one without a scan, and `withApplied` adds it. */
 async function withMembers(recovered: Recovered, storage: Storage, options: RecoveryOptions): Promise<RecoveredPeer> {
   const { identity, epochs, suffix } = recovered
   const { incarnation } = identity
@@ -82,7 +82,7 @@ async function withMembers(recovered: Recovered, storage: Storage, options: Reco
   const found = await readMembersNote(storage, warnings)
   const note = found?.incarnation === incarnation ? found : undefined
   const lists = suffix.flatMap(({ txn }) => (txn.kind === 'reconfig' ? [txn.list] : []))
-  // A leader proposes a list only when the one before is committed.
+  // A leader proposes a list only after the previous one is committed.
   const committed = newestOf(options.config, note?.list, lists.at(-2))
   const members = { incarnation, hasHistory: epochs.current > 0, logged: lists.at(-1), committed, note }
   return { ...recovered, warnings, members }

@@ -24,7 +24,7 @@ interface Stream {
 
 export interface SnapshotReceiverPorts {
   readonly storage: Pick<Storage, 'installSnapshot'>
-  /** Resolves when no checkpoint is under way: the two never overlap. */
+  /** Resolves when no checkpoint is in progress. A checkpoint and an installation never overlap. */
   readonly checkpointSettled: () => Promise<void>
   readonly pause: (link: LinkId) => void
   readonly resume: (link: LinkId) => void
@@ -39,9 +39,9 @@ export class SnapshotReceiver {
   }
 
   /**
-   * `snapshotBegin` has arrived on this link. The chunks are kept until the effect of the core comes.
-   * A learner is offered another snapshot only when the one before is settled. So a complete one that still waits here
-   * was never asked for, and is dropped.
+   * Called when `snapshotBegin` arrives on this link. The chunks are buffered until the core requests the installation.
+   * A learner is offered another snapshot only after the previous one is settled. So a complete snapshot that is still
+   * buffered here was never requested, and is dropped.
    */
   begin(link: LinkId): void {
     this.linkClosed(link)
@@ -49,7 +49,7 @@ export class SnapshotReceiver {
     this.#streams.set(link, { chunks: [], bytes: 0, state: 'open', paused: false, wake: undefined })
   }
 
-  /** False when no snapshot is under way on this link: a breach of the protocol. */
+  /** Returns false if this link is not sending a snapshot, which violates the protocol. */
   chunk(link: LinkId, bytes: Uint8Array): boolean {
     const stream = this.#streams.get(link)
     if (stream?.state !== 'open') return false
@@ -73,9 +73,8 @@ export class SnapshotReceiver {
 
   linkClosed(link: LinkId): void {
     const stream = this.#streams.get(link)
-    // A complete snapshot is installed even after its link has closed, now or in its turn in the queue of the log.
-    // Proposals that follow it may wait in that queue, and they fit no other history. Nothing follows a broken
-    // snapshot.
+    // A complete snapshot is installed even after its link has closed. The proposals that follow it may already be in
+    // the log writer's queue, and they fit no other log. An incomplete snapshot has no such proposals.
     if (stream === undefined || stream.state === 'ended') return
     this.#streams.delete(link)
     stream.state = 'broken'
@@ -114,7 +113,7 @@ export class SnapshotReceiver {
     }
   }
 
-  /** The peer stops. Aborts what is not complete. */
+  /** Called when the peer stops. Aborts incomplete snapshots. */
   close(): void {
     for (const link of [...this.#streams.keys()]) this.linkClosed(link)
     this.#streams.clear()

@@ -1,4 +1,4 @@
-/** The one input that a failed storage effect becomes (D2): the core answers it with `stop`. */
+/** Converts a storage error to the input `storageFailed` (D2), on which the core stops. */
 import type { Input } from '../../core/input.js'
 import { ZooKeeperError } from '../../model/errors.js'
 

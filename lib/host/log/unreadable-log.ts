@@ -1,6 +1,6 @@
 /**
- * Reports unreadable history older than the checkpoint. The tree is complete, but the disk may be failing, so the
- * operator is warned. The core learns that its log begins later. A learner that was away for longer gets a snapshot.
+ * Reports unreadable log entries older than the checkpoint. The tree is complete, but the disk may be failing, so the
+ * operator is warned. The core learns that its log begins later. A learner that needs those entries gets a snapshot.
  */
 import type { Input } from '../../core/input.js'
 import { causeFields } from '../../model/health-causes.js'

@@ -20,7 +20,7 @@ export type StateEntry =
 
 export class WholeState {
   readonly #reader: SnapshotReader
-  /** Equal parts share one object, so ACLs can be told apart by identity within one reading. */
+  /** Equal parts share one object, so ACLs can be compared by identity within one pass. */
   readonly #shared = new SharedParts()
 
   constructor(reader: SnapshotReader) {
@@ -54,7 +54,7 @@ export class WholeState {
 class SystemZnodes {
   readonly #missing: string[] = [...SYSTEM_PATHS].sort()
 
-  /** Those that belong before this path. */
+  /** The missing system znodes that sort before this path. */
   before(path: string): readonly StateEntry[] {
     const entries: StateEntry[] = []
     for (let next = this.#missing[0]; next !== undefined && next <= path; next = this.#missing[0]) {

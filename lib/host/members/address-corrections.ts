@@ -1,9 +1,9 @@
 /**
- * The leader writes the new addresses of members that have moved into the list, by an ordinary reconfiguration.
+ * On the leader, writes the new addresses of moved members into the list, by an ordinary reconfiguration.
  *
- * - Only an address that the member has left is replaced (own-address.ts, last-seen-addresses.ts).
- * - All members change in one step, so two of them may swap their addresses.
- * - The change names the version that it rests on, so it overwrites no other change.
+ * - Only a former address of the member is replaced (own-address.ts, member-metadata.ts).
+ * - All members change in one step, so two of them may swap addresses.
+ * - The change is conditional on the version of the list, so it overwrites no other change.
  */
 
 import { hasCode } from '../../model/errors.js'
@@ -17,7 +17,7 @@ import type { MemberHost } from './member-host.js'
 
 type CorrectionOptions = ChangeOptions & Pick<ResolvedPeerOptions, 'clock'>
 
-/** Lets members that return together be corrected together. It is also the pause after a failure. */
+/** Batches the corrections of members that return together. It is also the initial back-off after a failure. */
 const PAUSE_MS = 500
 const PAUSE_MS_MAX = 30_000
 
@@ -87,7 +87,7 @@ export function correctedEntries(members: readonly Member[], moves: ReadonlyMap<
   })
 }
 
-/** Client ports at the old host move along. */
+/** Client addresses on the old host move to the new host too. */
 function movedTo(member: Member, address: string): Member {
   const [from, to] = [member.address, address].map(hostOf).map(host => (host?.includes(':') ? `[${host}]` : host))
   const moved = { ...member, address }

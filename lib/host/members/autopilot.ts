@@ -1,9 +1,9 @@
 /**
- * Runs autopilot on one peer. While that peer leads, it looks at the members, decides, and submits the change.
+ * Runs autopilot on one peer. While that peer leads, it checks the members' health, decides, and submits the change.
  *
- * - One change is under way at a time. It is a compare-and-set, so it never undoes what an operator did meanwhile.
- * - A change that has not left this peer is given up when its leadership ends.
- * - Each change is logged, and so is each reason to wait when it first holds.
+ * - One change is in flight at a time. It is a compare-and-set, so it never undoes an operator's concurrent change.
+ * - A change that this peer has not sent yet is abandoned when its leadership ends.
+ * - Each change is logged. Each reason to wait is logged when it first applies.
  */
 
 import { hasCode } from '../../model/errors.js'
@@ -29,7 +29,7 @@ const LOOK_EVERY_MS_MAX = 250
 const DECISIONS_KEPT = 10
 const UNCONFIRMED = 'the member list is not in the log yet; peer.confirmUpgrade() puts it there'
 
-/** The time for which this peer leads in one epoch. */
+/** The state of one leadership of this peer. */
 interface Term {
   readonly epoch: number
   readonly sightings: Sightings
@@ -86,7 +86,7 @@ class Autopilot {
     const sightings = term.sightings.take({ now, members: list.members, learners: leadership.learners, committed })
     if (!serving || this.#isChanging || !sameZxid(list.version, appliedList.version)) return
     const { step, waiting, failuresSurvived } = decide({ list, leader: id, sightings, options: this.#options })
-    // The first logged list ends the chance to downgrade, and that step is the operator's.
+    // Logging the first list rules out a downgrade, so autopilot leaves that step to the operator.
     if (sameZxid(list.version, ZERO)) {
       this.#tell({ failuresSurvived, waiting: [UNCONFIRMED] })
       return
@@ -105,7 +105,7 @@ class Autopilot {
   async #submit({ change, reason }: Step, term: Term): Promise<void> {
     const { clock, protocol } = this.#peer
     this.#isChanging = true
-    // A leader that removes itself may never hear the answer, so the log has the reason first.
+    // Log the reason first, because a leader that removes itself may never get the response.
     if (!term.refusal?.reason.endsWith(reason)) this.#host.logger.info(`autopilot ${reason}`)
     try {
       await submitChange(this.#host, this.#peer, change, { signal: term.ended.signal })

@@ -1,6 +1,4 @@
-/**
- * Reads the state of an upgrade through a client, and confirms it: an empty change puts the member list into the log.
- */
+/** Reads the state of an upgrade through a client, and confirms it by an empty change, which logs the member list. */
 import type { Client } from '../../client/client.js'
 import type { CallOptions } from '../../client/values/client-options.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
@@ -8,7 +6,7 @@ import { parseAs } from '../../model/members/member-list.js'
 import { UPGRADE_PATH } from '../../model/messages/peer-paths.js'
 import { describeUpgrade, type UpgradeReport } from '../status/upgrade-report.js'
 
-/** Refusals whose cause may be an older member, or another confirmation. */
+/** Errors that may be caused by an older member or by a concurrent confirmation. */
 const EXPLAINED = ['UNIMPLEMENTED', 'BAD_VERSION', 'RECONFIG_IN_PROGRESS'] as const
 
 /** `status.upgrade` of the client's server. Rejects with UNIMPLEMENTED if it has none. */
@@ -31,7 +29,7 @@ export async function confirmUpgrade(zk: Client, options: CallOptions): Promise<
     await zk.reconfigure({ ...options, version: 0n })
   } catch (cause) {
     if (!EXPLAINED.some(code => hasCode(cause, code))) throw cause
-    // The refusal is a txn too, so this peer has applied any confirmation before it.
+    // The refusal is a txn too, so this peer has already applied any confirmation that preceded it.
     const report = await readUpgrade(zk, options)
     if (report.confirmed) return
     if (report.heldBackBy.length === 0) throw cause

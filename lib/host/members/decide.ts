@@ -1,9 +1,9 @@
 /**
- * The decision of autopilot, a pure function: one change of the member list with its reason, or why it waits.
+ * Autopilot's decision as a pure function: one change of the member list with its reason, or the reasons to wait.
  *
  * - The new voters have a quorum, and survive at least as many further failures as the old ones.
- * - A swap is one change, so the list never has the voter less or more in between.
- * - The change names the version of the list that it was made for.
+ * - A swap is a single change, so the number of voters stays the same throughout.
+ * - The change is conditional on the version of the list that it was computed from.
  */
 
 import type { PeerId } from '../../model/ids.js'
@@ -20,9 +20,9 @@ export interface Step {
 
 export interface Decision {
   readonly step?: Step
-  /** Why the list is not as wanted, if there is no step. */
+  /** If there is no step: why the list differs from the wanted one. */
   readonly waiting: readonly string[]
-  /** Before the step. */
+  /** How many failures the voters survive before the step. */
   readonly failuresSurvived: number
 }
 
@@ -31,7 +31,7 @@ export function decide(situation: Situation): Decision {
   const { former, version } = situation.list
   const survived = roster.failuresSurvived(roster.voters)
   const failuresSurvived = Math.max(0, survived)
-  if (former !== undefined) return { failuresSurvived, waiting: ['a change of the voters is under way'] }
+  if (former !== undefined) return { failuresSurvived, waiting: ['a change of the voters is in progress'] }
   if (!roster.hasQuorum(roster.voters)) return { failuresSurvived, waiting: ['no quorum keeps up with the leader'] }
   const waiting: string[] = []
   for (const rule of rules) {

@@ -1,8 +1,8 @@
 /**
- * A member says goodbye, and waits until the ensemble can do without it.
+ * Graceful leave: a member requests its removal, and waits until the ensemble no longer needs it.
  *
- * - With autopilot it marks itself as `leaving`, and the leader finds a successor. Without, it removes itself.
- * - It votes until the change is complete, since that change needs a quorum of the former voters.
+ * - With autopilot it marks itself as `leaving`, and the leader picks a successor. Otherwise it removes itself.
+ * - It votes until the change is complete, because that change needs a quorum of the former voters.
  * - The last voter stays in the list.
  */
 import { type CallOptions, checkCallOptions } from '../../client/values/client-options.js'
@@ -24,10 +24,10 @@ interface LeavingPeer extends Pick<MemberHost, 'lifecycle'> {
 
 const LEAVE_NAMES = new Set(['timeout'])
 const RETRY_MS = 100
-/** The part of the time in which this peer's clients may end their sessions. */
+/** The fraction of the timeout in which this peer's clients may close their sessions. */
 const CLIENTS_END_FOR = 0.25
 
-/** What `peer.leave` does. A call that is refused leaves the peer running. */
+/** Implements `peer.leave`. A call that is refused leaves the peer running. */
 export async function leave(
   peer: LeavingPeer,
   options: Pick<ResolvedPeerOptions, 'protocol' | 'closeTimeoutMs'>,
@@ -54,11 +54,11 @@ export async function sayGoodbye(host: MemberHost, options: LeaveOptions, timeou
   const deadline = clock.now() + timeoutMs
   const leftMs = () => Math.ceil(deadline - clock.now())
   let cause: unknown
-  // Once it is removed, this peer may have no leader to tell.
+  // Close the sessions first: after its removal this peer may have no leader.
   await host.parts.channels.endSessions(timeoutMs * CLIENTS_END_FOR)
   for (let hasServed = false; ; await nextChange(host, options, Math.min(RETRY_MS, leftMs()))) {
     const { appliedList: list, serving } = host.core.status
-    // Until it serves, the list of this peer may be from before it joined.
+    // Until this peer serves, its list may predate its own admission.
     hasServed ||= serving
     if (hasServed && mayGo(id, list)) return
     const refusal = host.lifecycle.refusal()
@@ -70,7 +70,7 @@ export async function sayGoodbye(host: MemberHost, options: LeaveOptions, timeou
     try {
       await submitChange(host, options, { ...change, version: list.version }, { timeout: leftMs() })
     } catch (error) {
-      // Other members may leave at the same time, and the leader may be among them.
+      // Retry: other members, including the leader, may be leaving at the same time.
       if (leftMs() > 0) cause = error
     }
   }
@@ -101,6 +101,6 @@ function unanswered(host: MemberHost, timeoutMs: number, cause: unknown): ZooKee
   const { peer, serving, leader } = host.core.status
   const why = serving ? `its leader, peer ${leader}, has not released it` : 'it has no leader'
   const last = cause instanceof Error ? ` (${cause.message})` : ''
-  const message = `peer ${peer} may still be a member ${timeoutMs} ms after its goodbye: ${why}${last}`
+  const message = `peer ${peer} may still be a member ${timeoutMs} ms after it began to leave: ${why}${last}`
   return new ZooKeeperError('OPERATION_TIMEOUT', message, { cause })
 }

@@ -1,7 +1,7 @@
 /**
  * Lets a reconfig give this peer another client port, as in ZooKeeper.
- * - That holds only if its entry in the options names the port at which it listens. Another port is a proxy's.
- * - A member that has joined by itself states its own ports.
+ * - This applies only if its entry in the options names the port at which it listens. Any other port is a proxy's.
+ * - A member that was added through `join` reports its own ports.
  */
 import type { EnsembleConfig } from '../../model/members/ensemble-config.js'
 import { hostAndPortOf } from '../../model/members/member-lines.js'
@@ -25,7 +25,7 @@ export function followListedPorts(
   const mayMove = portsIn(config).map((stated, at) => stated !== undefined && stated === listening[at])
   const follow = (): void => {
     const { serving, appliedList } = host.core.status
-    // A peer that catches up passes through lists of the past.
+    // A peer that is catching up replays outdated lists.
     if (!serving) return
     const [plain, secure] = portsIn(appliedList).map((listed, at) => (mayMove[at] ? listed : undefined))
     port.useListed(plain, secure)

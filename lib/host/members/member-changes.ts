@@ -1,6 +1,6 @@
 /**
- * Submits a change of members from a peer of any role, with all rights.
- * Each change has a session of its own, which ends with it. All time is the peer's clock.
+ * Submits a change of members from a peer of any role, with all permissions.
+ * Each change opens and closes its own session. Timeouts use the peer's clock.
  */
 
 import { changeMembers } from '../../client/calls/reconfigure.js'
@@ -17,8 +17,8 @@ import type { MemberHost } from './member-host.js'
 export type ChangeOptions = Pick<ResolvedPeerOptions, 'random' | 'transport'>
 
 /**
- * Resolves with the new list, or a later one, when the former voters are not needed any more.
- * Rejects as `peer.reconfigure` does, by default after 30 s. It repeats no request.
+ * Resolves with the new list, or a later one, when the former voters are no longer needed.
+ * Rejects as `peer.reconfigure` does, by default after 30 s. It never retries a request.
  */
 export function submitChange(
   host: Pick<MemberHost, 'parts'>,
@@ -44,13 +44,13 @@ export async function submitOver(
   const session = new Session(channel, resolveClientOptions({ timeout: timeout && Math.ceil(timeout) }), random)
   const scope = session.scope(signal, timeout)
   await session.open(new Watches(session), scope)
-  // Closing takes a quorum, so the caller does not wait for it.
+  // Closing needs a quorum, so the caller does not wait for it.
   return changeMembers(session, change, scope).finally(() => void session.close())
 }
 
 /**
- * Adds to a client's reconfig what the core does not know: this peer is standalone, or cannot dial an address. The
- * request then fails in its turn.
+ * Validates a client's reconfig against facts that the core lacks: this peer is standalone, or cannot dial an address.
+ * An invalid request is rewritten so that it fails in order with the client's other requests.
  */
 export function screened(
   input: Input,

@@ -1,8 +1,8 @@
 /**
- * What one leadership has seen of each member, and for how long.
+ * Tracks the health of each member during one leadership.
  *
- * - All times begin at zero with a new leader, and with a new data directory under an old id.
- * - Only time that the leader has watched counts. Its own stall makes no member look gone for long.
+ * - All durations restart at zero with a new leader, and when a new data directory takes over an id.
+ * - Only time that the leader has observed counts. A stall of the leader does not add to a member's absence.
  */
 import type { LeadershipStatus } from '../../core/peer-status.js'
 import type { PeerId } from '../../model/ids.js'
@@ -10,11 +10,11 @@ import type { Member } from '../../model/members/ensemble-config.js'
 import { isAfter, ZERO, type Zxid } from '../../model/zxid.js'
 
 export interface Sighting {
-  /** It follows the leader, was heard within a tick, and has logged what was committed a tick or two ago. */
+  /** It follows the leader, was heard from within a tick, and has logged what was committed a tick or two ago. */
   readonly inStep: boolean
-  /** For how long `inStep` has been as it is. */
+  /** For how long `inStep` has had its current value. */
   readonly forMs: number
-  /** For how long it has been no learner of this leader. Undefined while it is there. */
+  /** For how long it has not been a learner of this leader. Undefined while it is one. */
   readonly awayMs: number | undefined
 }
 
@@ -30,7 +30,7 @@ export class Sightings {
   readonly #tickMs: number
   #seen = new Map<PeerId, Sighting & { readonly incarnation: string | undefined }>()
   #lookedAt = 0
-  /** What every learner should have logged by now, and what it should have a tick after `at`. */
+  /** Every learner should have logged `due` by now, and `next` one tick after `at`. */
   #mark = { due: ZERO, next: ZERO, at: Number.NEGATIVE_INFINITY }
 
   constructor(leader: PeerId, tickMs: number) {
@@ -38,7 +38,7 @@ export class Sightings {
     this.#tickMs = tickMs
   }
 
-  /** To be called at least twice a tick. */
+  /** Call this at least twice a tick. */
   take({ now, members, learners, committed }: Look): ReadonlyMap<PeerId, Sighting> {
     const watchedMs = Math.min(now - this.#lookedAt, this.#tickMs)
     this.#lookedAt = now
@@ -49,7 +49,7 @@ export class Sightings {
       const learner = learners.find(({ peer }) => peer === id)
       const isHeard = learner !== undefined && now - learner.heardAt <= this.#tickMs
       const inStep = id === this.#leader || (isHeard && learner.inStep && !isAfter(this.#mark.due, learner.acked))
-      // A silent learner would see its removal, take it for an operator's, and never join again.
+      // A silent learner counts as present. It would see its removal, assume an operator made it, and never rejoin.
       const isThere = inStep || learner !== undefined
       const before = earlier.get(id)?.incarnation === incarnation ? earlier.get(id) : undefined
       const forMs = before?.inStep === inStep ? before.forMs + watchedMs : 0

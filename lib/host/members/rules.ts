@@ -1,55 +1,53 @@
-/**
- * The rules of autopilot, the most urgent first. Each proposes the next voters, says why it waits, or does not apply.
- */
+/** The rules of autopilot, most urgent first. Each proposes the next voters, gives a reason to wait, or is skipped. */
 import type { Member } from '../../model/members/ensemble-config.js'
 import { named, type Roster, without } from './voter-safety.js'
 import { madeOdd, mostDispensable, votesInZone, withMore, withSuccessors } from './voter-selection.js'
 
 export interface Plan {
   readonly voters: readonly Member[]
-  /** Members without a vote that leave the list. */
+  /** The non-voters to remove from the list. */
   readonly cleared?: readonly Member[]
   readonly why: string
 }
 
-/** A string says why the rule waits. */
+/** A string is the reason why the rule waits. */
 type Rule = (roster: Roster) => Plan | string | undefined
 
-/** How long a member that is out of step is expected back. After an election, most are for a moment. */
+/** How long a lagging member is expected to catch up. Most members lag briefly after an election. */
 const EXPECTED_MS = 1000
 
 export const rules: readonly Rule[] = [releaseVoters, releaseOthers, replace, grow, makeOdd, spread, clearStandbys]
 
-/** A process that says goodbye ends soon. So any standby that is in step will do, and without one the list shrinks. */
+/** A leaving process exits soon, so any caught-up standby may replace it. Without one, the list shrinks. */
 function releaseVoters(roster: Roster): ReturnType<Rule> {
   const leaving = roster.voters.filter(voter => voter.leaving)
   if (leaving.length === 0) return undefined
   const standbys = roster.ready.length >= leaving.length ? roster.ready : roster.standbys.filter(roster.isUp)
   const isExpected = (member: Member) => !roster.seen(member).inStep && roster.seen(member).forMs < EXPECTED_MS
   if (standbys.length < leaving.length && roster.standbys.some(isExpected))
-    return `${named('voter', leaving)} said goodbye, and a standby may be about to catch up`
+    return `${named('voter', leaving)} asked to leave, and a standby may be about to catch up`
   let voters: readonly Member[] = withSuccessors(roster, leaving, standbys)
   if (!voters.some(roster.isUp)) voters = [...voters, ...leaving.filter(({ id }) => id === roster.leader)]
   const released = without(leaving, voters)
-  if (released.length === 0) return `voter ${roster.leader} said goodbye, but no other member can take over`
-  // Voters that are down would keep the rest from being a quorum.
+  if (released.length === 0) return `voter ${roster.leader} asked to leave, but no other member can take over`
+  // Drop voters that are down until the rest is a quorum.
   while (roster.isPlain && !roster.hasQuorum(voters)) {
     const down = mostDispensable(roster, voters)
     if (down === undefined || isExpected(down)) break
     voters = without(voters, [down])
   }
-  return { voters: madeOdd(roster, voters), why: `${named('voter', released)} said goodbye` }
+  return { voters: madeOdd(roster, voters), why: `${named('voter', released)} asked to leave` }
 }
 
 function releaseOthers({ voters, nonVoters }: Roster): ReturnType<Rule> {
   const cleared = nonVoters.filter(member => member.leaving)
-  return cleared.length === 0 ? undefined : { voters, cleared, why: `${named('member', cleared)} said goodbye` }
+  return cleared.length === 0 ? undefined : { voters, cleared, why: `${named('member', cleared)} asked to leave` }
 }
 
 function replace(roster: Roster): ReturnType<Rule> {
   const { voters, ready, options } = roster
   const down = voters.filter(voter => !roster.seen(voter).inStep)
-  // Followers reach a new leader one after the other.
+  // A new leader waits, because its followers connect one after the other.
   if (down.length === 0 || roster.seen({ id: roster.leader }).forMs < EXPECTED_MS) return undefined
   const lost = down.filter(roster.isLost)
   const limit = `${options.replaceAfterMs} ms (replaceAfterMs)`
@@ -82,7 +80,7 @@ function grow(roster: Roster): ReturnType<Rule> {
 
 function makeOdd(roster: Roster): ReturnType<Rule> {
   const voters = madeOdd(roster, roster.voters)
-  // A member that has just come or gone may change the choice. To a new leader, all have.
+  // A member that has just arrived or left may change the choice. For a new leader, that is every member.
   if (voters === roster.voters || ![...roster.voters, ...roster.standbys].every(roster.isSteady)) return undefined
   return { voters, why: `${roster.voters.length} voters survive no more failures than ${voters.length}` }
 }

@@ -1,7 +1,7 @@
 /**
- * The members as the leader sees them at one moment, and how safe a choice of voters among them would be.
+ * A snapshot of the members' health on the leader, and the fault tolerance of a voter set chosen among them.
  *
- * A member that has said goodbye counts as failed: its process is about to end.
+ * A leaving member counts as failed, because its process is about to exit.
  */
 import { quorumAmong } from '../../core/quorum/quorum-of.js'
 import type { PeerId } from '../../model/ids.js'
@@ -24,7 +24,7 @@ export class Roster {
   readonly voters: readonly Member[]
   readonly nonVoters: readonly Member[]
   readonly standbys: readonly Member[]
-  /** Without weights and groups. With them, the number of voters and their places are the operator's choice. */
+  /** True without weights and groups. With them, the operator chooses the number of voters and their zones. */
   readonly isPlain: boolean
   readonly #sightings: Situation['sightings']
 
@@ -43,7 +43,7 @@ export class Roster {
 
   readonly isUp = (member: Member): boolean => this.seen(member).inStep && !member.leaving
 
-  /** It has been in step, or out of step, for long enough to act on it. */
+  /** Whether it has been caught up, or lagging, for long enough to act on that. */
   readonly isSteady = (member: Pick<Member, 'id'>): boolean => this.seen(member).forMs >= this.options.promoteAfterMs
 
   readonly isLost = (member: Member): boolean =>
@@ -59,7 +59,7 @@ export class Roster {
     return quorumAmong(voters).isQuorum(idsOf(voters.filter(voter => this.seen(voter).inStep)))
   }
 
-  /** How many more of these voters may fail, whichever they are. −1 if those that are up are no quorum. */
+  /** How many more of these voters may fail in the worst case. −1 if those that are up are not a quorum. */
   failuresSurvived(voters: readonly Member[]): number {
     const quorum = quorumAmong(voters)
     const up = idsOf(voters.filter(this.isUp))

@@ -1,8 +1,8 @@
 /**
  * Chooses which standby gets a vote, and which voter gives one up.
  *
- * - Votes go to the zones with the fewest. Members without a zone count as one zone.
- * - The leader keeps its vote, so no choice costs an election.
+ * - Votes go to the zones with the fewest votes. Members without a zone count as one zone.
+ * - The leader keeps its vote, so no choice causes an election.
  */
 import type { Member } from '../../model/members/ensemble-config.js'
 import { type Roster, without } from './voter-safety.js'
@@ -17,11 +17,11 @@ export function withMore(voters: readonly Member[], standbys: readonly Member[],
   return count === 0 || next === undefined ? voters : withMore([...voters, asVoter(next)], standbys, count - 1)
 }
 
-/** Standbys take the places of `departing`, as far as there are any. A successor inherits weight and group. */
+/** Replaces `departing` by standbys, while there are any. A successor inherits weight and group. */
 export function withSuccessors(roster: Roster, departing: readonly Member[], standbys: readonly Member[]): Member[] {
   const voters = without(roster.voters, departing)
   for (const former of departing) {
-    // A group usually stands for a place, so it stays in its zone.
+    // A group usually represents a location, so prefer a successor in the same zone.
     const cost = (standby: Member) =>
       !roster.isPlain && standby.zone === former.zone ? -1 : votesInZone(voters, standby)
     const next = least(without(standbys, voters), cost)
@@ -30,14 +30,14 @@ export function withSuccessors(roster: Roster, departing: readonly Member[], sta
   return voters
 }
 
-/** The voter that is missed least: the one that is down for longest, else one of the fullest zone. */
+/** The voter to remove first: the one that has been down longest, or else one in the zone with the most votes. */
 export function mostDispensable(roster: Roster, voters: readonly Member[]): Member | undefined {
   const others = voters.filter(({ id }) => id !== roster.leader).reverse()
   const down = others.filter(voter => !roster.isUp(voter))
   return least(down, voter => -roster.seen(voter).forMs) ?? least(others, voter => -votesInZone(voters, voter))
 }
 
-/** 3 voters survive as many failures as 4. Two stay two, so that two disks have each write. */
+/** 3 voters survive as many failures as 4. Two voters are kept, so that each write is on two disks. */
 export function madeOdd(roster: Roster, voters: readonly Member[]): readonly Member[] {
   if (!roster.isPlain || voters.length % 2 === 1 || voters.length < 4) return voters
   return without(voters, [mostDispensable(roster, voters)!])

@@ -1,8 +1,8 @@
 /**
- * Tells from the state of the links what is wrong with the other members: down, silent, refused, or all out of reach.
+ * Derives health causes from the state of the links: a member is down, silent or refused, or all are unreachable.
  *
- * - A member is silent only if it owes messages: as the leader or a follower of this peer, in an election, or asked.
- * - From here a frozen member and a cut network look alike. Only a peer that hears no member at all says `cut-off`.
+ * - A member counts as silent only if messages are expected from it: as leader or follower, in an election, or probed.
+ * - A frozen member looks the same as a network partition. Only a peer that hears from no member reports `cut-off`.
  */
 import { type HealthCause, type HealthCode, remark } from '../../model/health-causes.js'
 import type { PeerId } from '../../model/ids.js'
@@ -21,7 +21,7 @@ export interface LinkFacts {
   readonly causeOf?: (member: PeerId) => HealthCode
   /** For how long a linked member has sent nothing. */
   readonly silentMs: (member: PeerId) => number
-  /** How long a healthy member may send nothing. Infinity for one that owes this peer no messages. */
+  /** How long a healthy member may send nothing. Infinity if no messages are expected from it. */
   readonly patienceMs: (member: PeerId) => number
 }
 

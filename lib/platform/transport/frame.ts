@@ -4,7 +4,7 @@
  * - A length is checked before memory is allocated. The memory grows with the bytes received, not with the length.
  * - At most one incomplete frame is kept.
  * - A frame that lies within one chunk is a view onto that chunk.
- * - Until `established()` a smaller limit holds, so an unknown sender can occupy kilobytes, not megabytes.
+ * - A smaller limit applies until `established()`, so an unidentified sender can occupy only kilobytes.
  * See E8.
  */
 import { ZooKeeperError } from '../../model/errors.js'
@@ -35,15 +35,15 @@ export interface FrameLimits {
   /** The option that sets `frameBytesMax`. The error for a longer frame names it. */
   readonly option?: string
   /**
-   * Joins the frames that are spread over chunks in one buffer. A frame is then valid only until the next call of
-   * `next`. The garbage collector may take that buffer between two frames. @default each gets a new one
+   * Reassembles all frames that span chunks in one buffer. A frame is then valid only until the next call of `next`.
+   * The garbage collector may free that buffer between two frames. @default a new buffer for each frame
    */
   readonly reusesBuffer?: boolean
 }
 
 /**
  * `push` a chunk, then take frames with `next` until it returns undefined. Only then push again.
- * Frames are taken, not passed to a callback, because a reader may pause in the middle of a chunk.
+ * The reader pulls frames instead of getting a callback, because it may pause in the middle of a chunk.
  *
  * `next` throws PROTOCOL_ERROR for a length that is negative or above the limit. Then close the connection.
  *
@@ -126,7 +126,7 @@ export class FrameDecoder {
     return this.#partial === undefined ? this.#headerBytes : this.#partialLength
   }
 
-  /** The number of frames returned. It tells one incomplete frame from the next. */
+  /** The number of frames returned so far. It distinguishes one incomplete frame from the next. */
   get completed(): number {
     return this.#completed
   }
@@ -173,9 +173,7 @@ export class FrameDecoder {
 }
 
 const EMPTY = new Uint8Array(0)
-/**
- * The first allocation for an incomplete frame. It grows with the bytes received, to at most four times their number.
- */
+/** The initial buffer of an incomplete frame. It grows with the bytes received, to at most four times their number. */
 const PARTIAL_BYTES_FIRST = 4 * 1024
 
 function enlarged(bytes: Uint8Array, length: number): Uint8Array {

@@ -2,7 +2,7 @@
  * The first frame of a link, in both directions: the peer, its ensemble, its members and its protocol versions.
  * Each side checks the other's hello. A refusal is sent back, so both sides can log why there is no link.
  *
- * - Pure functions without timers. The host has the deadline.
+ * - These are pure functions. The host enforces the deadline.
  * - A frame that is neither a hello nor a refusal is PROTOCOL_ERROR.
  * - Both sides choose the same protocol version: the highest that both speak.
  * See E8 and E9.
@@ -32,7 +32,7 @@ export interface Hello {
   readonly role: MemberRole
 }
 
-/** Why there is no link. Sent to the other side. */
+/** The reason why a link is refused, as sent to the other side. */
 export interface Refusal {
   readonly code: RefusalCode
   /** At most 500 characters are sent. */
@@ -59,7 +59,7 @@ export type Judgement =
 
 export interface JudgeOptions {
   /**
-   * Whether a different list of members refuses the link. False while a reconfiguration may be known to one side only.
+   * Whether a different member list is a reason to refuse. False while only one side may know of a reconfiguration.
    * @default true
    */
   readonly sameMembers?: boolean
@@ -105,10 +105,10 @@ export function membersHash(config: EnsembleConfig): string {
 // Layout: magic (4) kind (1) layout version (1), then
 //   hello:   lowest (2) highest (2) peer (1) role (1) members hash (8) incarnation (16) ensemble (1 + n) zero (1)
 //   refusal: index of the code (1) reason (2 + n)
-// The zero stands for an optional part that is not used.
+// The final zero marks an optional part as absent.
 
 const MAGIC = 0x5649_5641 // VIVA
-/** The kinds of frames before the link. Only transports/tcp uses nonces and proofs, for its shared secret. */
+/** The kinds of handshake frames. Only transports/tcp uses nonces and proofs, for its shared secret. */
 export const handshakeKinds = { hello: 1, refusal: 2, nonce: 3, proof: 4, inquiry: 5, roster: 8 } as const
 const KIND_HELLO = handshakeKinds.hello
 const KIND_REFUSAL = handshakeKinds.refusal
@@ -189,7 +189,7 @@ export function isRefusal(bytes: Uint8Array): boolean {
   return bytes.length > HEAD_BYTES && viewOf(bytes).getUint32(0) === MAGIC && bytes[4] === KIND_REFUSAL
 }
 
-/** Throws PROTOCOL_ERROR if it is none. Control characters in the reason are replaced, because the reason is logged. */
+/** Throws PROTOCOL_ERROR for any other frame. Replaces control characters in the reason, because it is logged. */
 export function decodeRefusal(bytes: Uint8Array): Refusal {
   const view = readHead(bytes, KIND_REFUSAL, HEAD_BYTES + 3)
   const code = refusalCodes[view.getUint8(6)]

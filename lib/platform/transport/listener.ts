@@ -2,8 +2,8 @@
  * One server that listens at several addresses under one port, such as every address of a host name.
  *
  * - The port belongs to this process alone. By default all workers of `node:cluster` share it.
- * - If the port is taken at one of the addresses, it is used at none of them.
- * - Addresses that this machine does not have are left out, as long as it has one of them.
+ * - If the port is taken at one of the addresses, the server listens at none of them.
+ * - Addresses that this machine does not have are skipped, as long as it has at least one.
  */
 import { once } from 'node:events'
 import { type AddressInfo, createServer, type ListenOptions, type Server, type ServerOpts } from 'node:net'
@@ -17,7 +17,7 @@ const ATTEMPTS_MAX = 10
 export class Listener {
   readonly #server: Server
   readonly #sockets: ServerOpts
-  /** Each accepts at one more address and hands its connections to `#server`. */
+  /** One server for each further address. It hands its connections to `#server`. */
   readonly #others: Server[] = []
   #listening: Promise<unknown> | undefined
   #closed = false
@@ -43,9 +43,9 @@ export class Listener {
    * @example
    * const places = [{ host: '127.0.0.1', port: 2181 }, { host: '::1', port: 2181 }]
    * const leftOut = await listener.listen('clientPort', places)
-   * @param name begins the message of an error
-   * @param places one for each address. The host `::` means every address of both families, where the machine has both.
-   * @returns the hosts that were left out
+   * @param name the prefix of an error message
+   * @param places one for each address. The host `::` means all IPv4 and IPv6 addresses that the machine has.
+   * @returns the hosts that were skipped
    * @throws PORT_IN_USE, TRANSPORT_FAILED
    */
   async listen(name: string, places: readonly ListenOptions[]): Promise<readonly string[]> {
@@ -60,7 +60,7 @@ export class Listener {
     }
   }
 
-  /** Stops listening. Resolves when the last connection has ended. The owner has to end them. */
+  /** Stops listening. Resolves when the last connection has closed. The owner must close them. */
   async close(): Promise<void> {
     this.#closed = true
     await this.#listening?.catch(() => undefined)

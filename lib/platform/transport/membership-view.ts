@@ -1,8 +1,8 @@
 /**
- * A roster: what a peer knows of the members, and where it is. Peers whose list may change exchange rosters after the
- * hellos, and again over the link when theirs changes. docs/format.md "Rosters".
+ * A membership view holds a peer's newest member list and its address. Peers whose list may change exchange views after
+ * the hellos, and again over the link after each change (docs/format.md). The field names are part of the wire format.
  *
- * - A decoded roster has checked values only. Anything else is PROTOCOL_ERROR.
+ * - Decoding validates every value. An invalid one is PROTOCOL_ERROR.
  * - Unknown fields are ignored, so a later release may add some.
  */
 
@@ -22,19 +22,19 @@ import { HANDSHAKE_HEAD_BYTES, handshakeKindOf, handshakeKinds, writeHandshakeHe
 import { transportError } from './transport-errors.js'
 
 export interface Roster {
-  /** Of the data directory, as in `Member`. The hello has another one for each copy of the directory. */
+  /** The data directory's incarnation, as in `Member`. The one in the hello differs in each copy of the directory. */
   readonly incarnation: string
-  /** Of the list in the sender's options. It decides while neither side knows a committed list. */
+  /** The hash of the list in the sender's options. It is compared while neither side knows a committed list. */
   readonly membersHash: string
   /** The newest committed list that the sender knows. */
   readonly list?: LoggedList | undefined
   /** Where the sender listens. Undefined if it knows only a wildcard. */
   readonly address?: string | undefined
-  /** Where the sender's options have the receiver, which may know only a wildcard. */
+  /** The receiver's address in the sender's options. The receiver itself may know only a wildcard. */
   readonly yours?: string | undefined
-  /** Addresses that the sender has left. An entry of the sender with one of them is out of date. */
+  /** The sender's former addresses. If its entry has one of them, that entry is out of date. */
   readonly left: readonly string[]
-  /** Linked peers that are not where `list` has them. */
+  /** The linked peers whose address differs from the one in `list`. */
   readonly moved: readonly Whereabouts[]
 }
 
@@ -44,16 +44,16 @@ export interface Whereabouts {
   readonly address: string
 }
 
-/** The first version of the peer protocol with rosters. */
+/** The first version of the peer protocol with membership views. */
 export const ROSTERS_SINCE = 5
-/** In a hello, in place of the hash of the members: rosters follow. Earlier releases see another list, and refuse. */
+/** Replaces the members hash in a hello to announce a membership view. Earlier releases see a mismatch and refuse. */
 export const ROSTERS_FOLLOW = '0000000000000000'
-/** With these two, a roster that repeats what other peers have said fits into a frame. */
+/** These two limits ensure that a view fits into a frame, even if it repeats what other peers have sent. */
 const LIST_BYTES_MAX = 3 * 1024 * 1024
 const TEXT_LENGTH_MAX = 512
 
 export function isRoster(frame: Uint8Array): boolean {
-  // Every frame of a link passes here, so one byte decides for most.
+  // This runs for every frame of a link, so the first comparison rejects most of them.
   return frame[4] === handshakeKinds.roster && handshakeKindOf(frame) !== undefined
 }
 
@@ -82,7 +82,7 @@ function isShort(value: unknown): boolean {
   return isText(value) && (value as string).length <= TEXT_LENGTH_MAX
 }
 
-/** The core may be started with this list, and the list is sent on. */
+/** Strict, because the core may start with this list, and because it is forwarded to other peers. */
 function isCommittedList(value: unknown): boolean {
   if (!isLoggedList(value) || sameZxid(value.version, ZERO)) return false
   const ascends = value.members.every(({ id }, index, all) => index === 0 || id > all[index - 1]!.id)

@@ -10,11 +10,11 @@ import { ZooKeeperError } from '../../model/errors.js'
 
 const PROBE_MS = 1_000
 const LOCK_WAIT_MS = 20
-/** Longer than a probe and a bind, which is all that the lock is held for. */
+/** The total wait exceeds a probe and a bind, which is all that the lock is held for. */
 const LOCK_WAITS = 250
 
 /**
- * Removes a dead socket of this user, to make room for a new one. Call it under the lock.
+ * Removes a stale socket of this user, to make room for a new one. Call it under the lock.
  * Rejects with PORT_IN_USE if a process listens there, with BAD_OPTIONS if the file is not a socket of this user.
  */
 export async function removeStale(path: string): Promise<void> {
@@ -28,9 +28,9 @@ export async function removeStale(path: string): Promise<void> {
 }
 
 /**
- * Runs `action` while no other starting peer checks the same path. Without the lock, two peers that find the same dead
+ * Runs `action` while no other starting peer checks the same path. Without the lock, two peers that find the same stale
  * socket could remove each other's new one.
- * A lock that stays was left by a peer that died while starting. It is removed.
+ * A lock that is not released in time was left by a peer that crashed while starting. It is removed.
  * @param action gets the lock, a directory that only this user can enter
  */
 export async function withLock(
@@ -87,7 +87,7 @@ function isAlive(path: string): Promise<boolean> {
     socket.once('connect', () => settle(true))
     socket.once('timeout', () => settle(true)) // a process listens, even if it is too busy to answer
     socket.on('error', (error: NodeJS.ErrnoException) => {
-      // Only these codes mean that no process listens. A full queue (EAGAIN), for one, does not.
+      // Only these codes mean that no process listens. A full backlog (EAGAIN), for example, does not.
       settle(error.code !== 'ECONNREFUSED' && error.code !== 'ENOENT')
     })
   })

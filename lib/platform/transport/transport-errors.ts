@@ -21,7 +21,7 @@ const defaultCodes: { readonly [code in ErrorCode]?: HealthCode } = {
   OVERLOADED: 'link-refused',
 }
 
-/** Earlier releases have the same table, so it must not change. The first match counts. */
+/** Release 0.2 applies the same table to our refusals, so it must not change. The first match counts. */
 const textPatterns: readonly (readonly [RegExp, HealthCode])[] = [
   [/MEMBERS_MISMATCH/, 'wrong-list'],
   [/DUPLICATE_PEER/, 'duplicate-id'],

@@ -1,7 +1,7 @@
 /**
  * The network interface of a peer: ordered frames between two addresses.
  * Implementations are in transports/. transports/README.md explains how to write one.
- * testing/compliance/transport-checks.ts checks that an implementation follows this page.
+ * testing/compliance/transport-checks.ts checks that an implementation follows this contract.
  *
  * - A connection delivers frames in order and without gaps until it closes. Only the last ones may be lost.
  * - A network failure never throws: a failed dial rejects, a failed connection closes.
@@ -12,7 +12,7 @@ export interface Transport {
   /**
    * Starts accepting at the address this transport was made for.
    * Rejects with PORT_IN_USE, BAD_OPTIONS or TRANSPORT_FAILED.
-   * @param refused is told of connections that a transport with authentication has refused
+   * @param refused called for each connection that an authenticating transport has refused
    */
   listen(accept: (connection: Connection) => void, refused?: (connection: RefusedConnection) => void): Promise<void>
   /** Problems in its options that do not prevent a start. The peer logs them. */
@@ -22,7 +22,7 @@ export interface Transport {
   /** Whether `dial` understands this address. A list of members with any other address is refused at once. */
   understands(address: string): boolean
   /**
-   * Makes one attempt. Names are resolved anew each time.
+   * Makes one attempt. Host names are resolved again each time.
    * Rejects with TRANSPORT_FAILED, with HANDSHAKE_REFUSED if the two sides do not trust each other, or with ABORTED by
    * the signal.
    */
@@ -61,14 +61,14 @@ export interface Connection {
    * Undefined if the transport does not authenticate.
    */
   readonly identity?: readonly string[] | undefined
-  /** Call this in the turn of the event loop in which you get the connection. Frames are kept until then. */
+  /** Call this in the event-loop turn in which you get the connection. Frames are buffered until then. */
   start(handlers: ConnectionHandlers): void
   /**
    * Sends a frame, without its length prefix. Its parts are sent one after the other.
    *
    * - The transport owns the bytes until they are sent.
-   * - All frames of one turn of the event loop leave in one write.
-   * - False: wait for `drained` before you send more.
+   * - All frames of one event-loop turn are sent in one write.
+   * - If it returns false, wait for `drained` before you send more.
    * - A frame over the limit is a programmer error. After `close` frames are ignored.
    */
   send(parts: readonly Uint8Array[]): boolean
