@@ -84,9 +84,9 @@ export type ErrorCode = ReplyCode | (typeof ownCodes)[number]
  */
 export type Outcome = 'not-applied' | 'unknown'
 
-/** One reason why a value does not fit its schema. */
+/** One way in which a value violates its schema. */
 export interface SchemaIssue {
-  /** The keys that lead to the part that is wrong. Empty for the whole value. */
+  /** The keys that lead to the invalid part. Empty for the whole value. */
   readonly path: readonly PropertyKey[]
   readonly message: string
 }
@@ -117,7 +117,7 @@ export class ZooKeeperError extends Error {
   /** The step of a multi that failed, counted from 0. */
   readonly index: number | undefined
   readonly outcome: Outcome
-  /** Why a value does not fit its schema. Only INVALID_DATA has issues. */
+  /** How a value violates its schema. Only INVALID_DATA has issues. */
   declare readonly issues?: readonly SchemaIssue[]
 
   constructor(code: ErrorCode, message: string, details: ErrorDetails = {}) {
@@ -128,6 +128,11 @@ export class ZooKeeperError extends Error {
     this.index = details.index
     this.outcome = details.outcome ?? 'not-applied'
     if (details.issues !== undefined) this.issues = details.issues
+  }
+
+  /** The message without the code that it begins with. */
+  get reason(): string {
+    return reasonIn(this)
   }
 }
 
@@ -148,4 +153,10 @@ Object.defineProperty(ZooKeeperError, Symbol.hasInstance, {
  */
 export function hasCode(error: unknown, code: ErrorCode): boolean {
   return error instanceof Error && (error as { code?: unknown }).code === code
+}
+
+/** The message of any thrown value, without the code if it is a ZooKeeperError of any copy of this package. */
+export function reasonIn(error: unknown): string {
+  if (error instanceof ZooKeeperError) return error.message.slice(error.code.length + 2)
+  return error instanceof Error ? error.message : String(error)
 }

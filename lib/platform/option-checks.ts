@@ -1,7 +1,90 @@
-/** Checks that several options share. Each returns a complaint or undefined. */
-export function checkNumber({ min, max }: { min: number; max: number }, value: unknown): string | undefined {
-  if (typeof value === 'number' && Number.isInteger(value) && value >= min && value <= max) return undefined
-  return `must be a whole number from ${min} to ${max}`
+/**
+ * Validates options against a table that has one check per option.
+ *
+ * - An error reads `NAME must be …` or `NAME is not an option`. It never shows the value, which may be a secret.
+ * - One thrown error lists all that is wrong.
+ */
+import { type ErrorCode, ZooKeeperError } from '../model/errors.js'
+
+/** Returns what is wrong with a value, such as `must be true or false`, or undefined if it is valid. */
+export type Check = (value: unknown) => string | undefined
+export type Checks<Options = Record<string, unknown>> = Readonly<Record<keyof Options, Check>>
+
+interface Range {
+  readonly min: number
+  readonly max: number
+}
+
+/**
+ * The validation errors of `given`. An option that is undefined is valid unless it is `required`. An unknown name is an
+ * error whatever its value; pass `defined(given)` to ignore those that are undefined.
+ *
+ * @example optionErrors(tls, { port: wholeNumber({ min: 0, max: 65_535 }) }, { prefix: 'tls.', required: ['port'] })
+ */
+export function optionErrors(
+  given: object,
+  checks: Checks,
+  { prefix = '', required = [] }: { readonly prefix?: string; readonly required?: readonly string[] } = {},
+): string[] {
+  return [...new Set([...Object.keys(given), ...required])].flatMap(name => {
+    if (!Object.hasOwn(checks, name)) return `${prefix}${name} is not an option`
+    const value = (given as Record<string, unknown>)[name]
+    const error = value === undefined && !required.includes(name) ? undefined : checks[name]!(value)
+    return error === undefined ? [] : `${prefix}${name} ${error}`
+  })
+}
+
+/** Throws one error with all `errors`, if there are any. `caller` is the function that took the options, or ''. */
+export function throwIfAny(caller: string, errors: readonly string[], code: ErrorCode = 'BAD_OPTIONS'): void {
+  if (errors.length > 0) throw new ZooKeeperError(code, `${caller && `${caller}: `}${errors.join('; ')}`)
+}
+
+/** Throws unless `given` is an object whose options pass `checks`. */
+export function checkOptions(caller: string, given: unknown, checks: Checks, code?: ErrorCode): void {
+  throwIfAny(caller, isObject(given) ? optionErrors(given, checks) : ['options must be an object'], code)
+}
+
+/** @example must(value => typeof value === 'string', 'a string') */
+export function must(isValid: (value: unknown) => boolean, be: string): Check {
+  return value => (isValid(value) ? undefined : `must be ${be}`)
+}
+
+/** For an option that is validated elsewhere. */
+export const anyValue: Check = () => undefined
+export const trueOrFalse = must(value => typeof value === 'boolean', 'true or false')
+export const nonEmptyString = must(value => typeof value === 'string' && value !== '', 'a non-empty string')
+export const abortSignal = must(value => value instanceof AbortSignal, 'an AbortSignal')
+
+export function aFunction(of = ''): Check {
+  return must(value => typeof value === 'function', `a function${of && ` of ${of}`}`)
+}
+
+export function wholeNumber({ min, max }: Range): Check {
+  const isValid = (value: unknown) => Number.isInteger(value) && Number(value) >= min && Number(value) <= max
+  return must(isValid, `a whole number from ${min} to ${max}`)
+}
+
+export function numberIn({ min, max }: Range): Check {
+  return must(value => typeof value === 'number' && value >= min && value <= max, `a number from ${min} to ${max}`)
+}
+
+/** Says `must be 3, 5 or 7`, or `must be 'end' or 'renew'`. */
+export function oneOf(values: readonly (string | number)[]): Check {
+  const shown = values.map(value => (typeof value === 'string' ? `'${value}'` : value)).join(', ')
+  return must(value => values.includes(value as string), shown.replace(/, (?=[^,]*$)/, ' or '))
+}
+
+export function methods(...names: readonly string[]): Check {
+  return value => {
+    const missing = names.filter(name => !isRecord(value) || typeof value[name] !== 'function')
+    if (missing.length === 0) return undefined
+    return `must have the method${missing.length > 1 ? 's' : ''} ${missing.join(', ')}`
+  }
+}
+
+/** One check for each entry of a table. @example checksFor({ tickMs: { min: 1, max: 60_000 } }, wholeNumber) */
+export function checksFor<Entry>(table: Readonly<Record<string, Entry>>, check: (entry: Entry) => Check): Checks {
+  return Object.fromEntries(Object.entries(table).map(([name, entry]) => [name, check(entry)]))
 }
 
 /** The given numbers, and the defaults of the others. */
@@ -13,20 +96,19 @@ export function chosen<Declared extends Readonly<Record<string, { readonly byDef
   return Object.fromEntries(values) as { [Name in keyof Declared]: number }
 }
 
+/** A copy without the options that are undefined. */
+export function defined(given: object): Record<string, unknown> {
+  return Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined))
+}
+
+export function isObject(value: unknown): value is object {
+  return typeof value === 'object' && value !== null
+}
+
+/** An object that is not an array. */
 export function isRecord(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
+  return isObject(value) && !Array.isArray(value)
 }
 
-export function switchComplaint(value: unknown): string | undefined {
-  return typeof value === 'boolean' ? undefined : 'must be true or false'
-}
-
-/** A check that a value has these methods. */
-export function methods(...names: readonly string[]): (value: unknown) => string | undefined {
-  return value => {
-    const missing = names.filter(name => !isRecord(value) || typeof value[name] !== 'function')
-    return missing.length === 0
-      ? undefined
-      : `must have the method${missing.length > 1 ? 's' : ''} ${missing.join(', ')}`
-  }
-}
+export const checkNumber = (range: Range, value: unknown) => wholeNumber(range)(value)
+export const switchComplaint = trueOrFalse

@@ -1,35 +1,115 @@
-/** Waits that a signal ends, on the peer's clock. None leaves a timer or a listener behind. */
+/** Waits that a timeout or a signal ends, and back-off delays. No wait leaves a timer or a listener behind. */
+import type { Random } from '../model/random.js'
 import { onAbort } from './abort-listeners.js'
-import type { Clock } from './clock.js'
+import type { ClientClock } from './clock.js'
+
+type Timers = Pick<ClientClock, 'schedule' | 'waiting'>
+type Limit = 'timeout' | 'signal'
+
+interface Limits {
+  /** The timeout. Undefined sets no timer. */
+  readonly ms?: number | undefined
+  readonly signal?: AbortSignal | undefined
+  /** The application awaits the result, so virtual time advances meanwhile (`ClientClock.waiting`). */
+  readonly isAwaited?: boolean | undefined
+}
+
+/** Calls `reached` at each limit, synchronously for a signal that has already aborted. Returns the clean-up. */
+export function onLimits(
+  clock: Timers,
+  { ms, signal, isAwaited }: Limits,
+  reached: (limit: Limit) => void,
+): () => void {
+  const cancel = ms === undefined ? undefined : clock.schedule(ms, () => reached('timeout'))
+  const waited = isAwaited ? clock.waiting?.() : undefined
+  const unlisten = signal && onAbort(signal, () => reached('signal'))
+  if (signal?.aborted) reached('signal')
+  return () => {
+    cancel?.()
+    unlisten?.()
+    waited?.()
+  }
+}
+
+/**
+ * A promise with limits. It takes no more microtasks than `new Promise`, and cleans up synchronously when it settles.
+ *
+ * @param atLimit returns the result of a wait that has reached a limit, or throws its error
+ * @param begin starts the work, even if the signal has already aborted. It may return a clean-up, which runs once.
+ * @example waitFor(clock, { ms: 500, signal }, () => false, resolve => peer.onChange(() => resolve(true)))
+ */
+export function waitFor<T>(
+  clock: Timers,
+  limits: Limits,
+  atLimit: (limit: Limit) => T,
+  begin?: (resolve: (value: T) => void, reject: (error: unknown) => void) => (() => void) | undefined,
+): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const cleanUps: (() => void)[] = []
+    let isSettled = false
+    const cleanUp = (): void => {
+      for (const each of cleanUps.splice(0)) each()
+    }
+    const settle = (result: () => T): void => {
+      if (isSettled) return
+      isSettled = true
+      cleanUp()
+      try {
+        resolve(result())
+      } catch (error) {
+        reject(error)
+      }
+    }
+    const fail = (error: unknown): void =>
+      settle(() => {
+        throw error
+      })
+    cleanUps.push(onLimits(clock, limits, limit => settle(() => atLimit(limit))))
+    try {
+      const stop = begin?.(value => settle(() => value), fail)
+      if (stop !== undefined) cleanUps.push(stop)
+    } catch (error) {
+      fail(error)
+    }
+    if (isSettled) cleanUp()
+  })
+}
 
 /** Resolves after `ms`, or when the signal aborts. */
-export function pause(clock: Clock, ms: number, signal: AbortSignal): Promise<void> {
+export function pause(clock: Timers, ms: number, signal: AbortSignal): Promise<void> {
   return within(clock, ms, signal, aborted)
 }
 
-/** For a signal of `within`, which aborts in any case. */
+/** Resolves when the signal aborts. It listens until then, so use it with a signal of `within`, which always aborts. */
 export function aborted(signal: AbortSignal): Promise<void> {
   return new Promise(resolve => (signal.aborted ? resolve() : onAbort(signal, resolve)))
 }
 
 /** Gives `work` a signal that aborts after `ms`, with `outer`, or when the work has settled. */
 export async function within<T>(
-  clock: Clock,
+  clock: Timers,
   ms: number | undefined,
   outer: AbortSignal | undefined,
   work: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
   const inner = new AbortController()
-  // Without a reason, each abort would make an error with a stack.
+  // Without a reason, each abort would create an error with a stack.
   const abort = () => inner.abort('the wait has ended')
-  const cancel = ms === undefined ? undefined : clock.schedule(ms, abort)
-  const unlisten = outer && onAbort(outer, abort)
-  if (outer?.aborted) abort()
+  const cleanUp = onLimits(clock, { ms, signal: outer }, abort)
   try {
     return await work(inner.signal)
   } finally {
-    cancel?.()
-    unlisten?.()
+    cleanUp()
     abort()
   }
+}
+
+/** Exponential back-off: `first` for attempt 0, doubled for each further attempt, and at most `max`. */
+export function backOff(attempt: number, first: number, max: number): number {
+  return Math.min(max, first * 2 ** attempt)
+}
+
+/** A random delay from 0 up to `ms`. Draws one number. */
+export function jitter(ms: number, random: Pick<Random, 'uint32'>): number {
+  return (ms * random.uint32()) / 2 ** 32
 }
