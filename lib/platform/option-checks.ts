@@ -60,8 +60,7 @@ export function aFunction(of = ''): Check {
 }
 
 export function wholeNumber({ min, max }: Range): Check {
-  const isValid = (value: unknown) => Number.isInteger(value) && Number(value) >= min && Number(value) <= max
-  return must(isValid, `a whole number from ${min} to ${max}`)
+  return must(value => isWhole(value, min, max), `a whole number from ${min} to ${max}`)
 }
 
 export function numberIn({ min, max }: Range): Check {
@@ -99,6 +98,10 @@ export function chosen<Declared extends Readonly<Record<string, { readonly byDef
 /** A copy without the options that are undefined. */
 export function defined(given: object): Record<string, unknown> {
   return Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined))
+}
+
+export function isWhole(value: unknown, min: number, max: number): value is number {
+  return Number.isInteger(value) && Number(value) >= min && Number(value) <= max
 }
 
 export function isObject(value: unknown): value is object {

@@ -1,4 +1,4 @@
-/** Gathers additions to one znode: all that a process adds while a write is under way go into the next write. */
+/** Batches additions to one znode: those that a process makes while a write is in flight go into the next write. */
 
 import { ZooKeeperError } from '../../model/errors.js'
 import { onAbort } from '../../platform/abort-listeners.js'
@@ -11,12 +11,12 @@ interface Addition {
   readonly reject: (error: unknown) => void
 }
 
-/** The work under way, by client and path. */
+/** The counters with a write in flight, by client and path. */
 const busy = new WeakMap<AnyClient, Map<string, Additions>>()
 
 /**
  * Resolves with the value just after this addition. When `signal` aborts, rejects with an outcome: `unknown` if the
- * addition is part of a write already.
+ * addition is already part of a write.
  */
 export function add(znode: CountedZnode, amount: number, signal: AbortSignal): Promise<number> {
   const { zk, path } = znode
@@ -47,14 +47,14 @@ class Additions {
       this.#waiting.add(addition)
       onAbort(signal, () => {
         const outcome = this.#waiting.delete(addition) ? 'not-applied' : 'unknown'
-        reject(new ZooKeeperError('ABORTED', `${this.#path}: the addition was given up`, { outcome }))
+        reject(new ZooKeeperError('ABORTED', `${this.#path}: the addition was aborted`, { outcome }))
       })
     })
   }
 
-  /** Works until nothing waits. Then calls `over`, and everything added later is the work of another object. */
+  /** Writes batches until no addition waits, then calls `over`. Later additions go to a new instance. */
   async run(over: () => void): Promise<void> {
-    // Everything that is added in the same turn belongs to the first batch.
+    // Additions of the same event-loop turn join the first batch.
     await undefined
     while (this.#waiting.size > 0) {
       const batch = [...this.#waiting]
@@ -72,7 +72,7 @@ class Additions {
   }
 
   #settle({ amount, resolve, reject }: Addition, value: number | undefined): void {
-    const refusal = `Counter ${this.#path}: adding ${amount} would leave the safe integers`
+    const refusal = `Counter ${this.#path}: adding ${amount} would exceed the safe integer range`
     if (value === undefined) reject(new ZooKeeperError('BAD_ARGUMENTS', refusal, { path: this.#path }))
     else resolve(value)
   }

@@ -1,9 +1,9 @@
 /**
  * Adds batches to a counter, each exactly once.
- * - A batch has a znode of its own below the counter. The transaction that adds it writes the value before it there. So
- *   a repetition finds out whether the batch counts, also in another session. Later the znode is deleted.
- * - A batch that has lost a race leaves its sum there, and the next process that writes adds it too. So a process far
- *   from the leader does not starve.
+ * - Each batch has a znode below the counter, in which its transaction records the previous value. A retry reads it to
+ *   learn whether the batch was applied, even in another session. The znode is deleted later.
+ * - A batch that loses a race stores its sum in that znode, and the next writer applies it too. So a process far from
+ *   the leader does not starve.
  */
 
 import { type CreateStepOptions, type MultiOp, op } from '../../client/calls/transaction.js'
@@ -11,26 +11,25 @@ import { portsOf } from '../../client/session/client-internals.js'
 import { type Codec, text } from '../../client/values/codec.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { joinPath } from '../../model/tree/path.js'
-import { untilDone } from '../lease/attempts.js'
 import { inDoubt } from '../lease/once.js'
 import { uuid } from '../lease/protected-names.js'
-import { answered } from '../lease/scope.js'
+import { answered, untilDone } from '../lease/scope.js'
 import { type AnyClient, inContainers } from '../lease/znodes.js'
 
-/** For the znodes of processes that crash. A batch is repeated for half of this time, so a repetition finds its znode. */
+/** Removes the batches of crashed processes. Retries stop after half of this time, so they still find their znode. */
 const BATCH_TTL_MS = 1_200_000
 const BATCH = 'batch-'
-/** How many batches of other processes one write adds. */
+/** The most batches of other processes that one write applies. */
 const OTHERS_MAX = 100
 
-/** A whole number in digits, as kazoo writes it. A znode without data is 0. */
+/** A whole number in decimal digits, as kazoo writes it. A znode without data is 0. */
 export const count: Codec<number> = Object.freeze({
   name: 'counter',
   encode: (value: number) => text.encode(`${value}`),
   decode: (bytes: Uint8Array) => {
     const digits = text.decode(bytes)
     const value = /^-?\d*$/.test(digits) ? Number(digits) : Number.NaN
-    if (!Number.isSafeInteger(value)) throw new RangeError(`not a safe integer in digits: ${digits.slice(0, 40)}`)
+    if (!Number.isSafeInteger(value)) throw new RangeError(`not a decimal safe integer: ${digits.slice(0, 40)}`)
     return value
   },
 })
@@ -38,15 +37,15 @@ export const count: Codec<number> = Object.freeze({
 export interface CountedZnode {
   readonly zk: AnyClient
   readonly path: string
-  /** In ms. Undefined for a znode that stays. */
+  /** In ms. Undefined for a persistent znode. */
   readonly ttl: number | undefined
 }
 
-/** A batch that waits in the tree. */
+/** A batch in the tree that is not applied yet. */
 interface Request {
   readonly path: string
   readonly sum: number
-  /** The sum of the absolute amounts: how far the value may move in between. */
+  /** The sum of the absolute amounts, which bounds the intermediate values. */
   readonly span: number
 }
 
@@ -62,11 +61,11 @@ export class CounterWriter {
     this.#zk = inText(znode.zk)
   }
 
-  /** Adds the amounts in one write. Resolves with the value before them. An error tells whether they may count. */
+  /** Adds the amounts in one write and resolves with the previous value. An error has the outcome of the batch. */
   async write(amounts: readonly number[]): Promise<number> {
     const ports = portsOf(this.#zk)
     const mine = joinPath(this.#znode.path, `${BATCH}${uuid(ports.random)}`)
-    /** Since when the batch may count without this process knowing. */
+    /** The time since which the batch may have been applied unnoticed. */
     let doubtSince: number | undefined
     const attempt = async (): Promise<number | undefined> => {
       const { value = 0, stat } = await this.#read()
@@ -93,7 +92,7 @@ export class CounterWriter {
     try {
       const before = await untilDone(ports, undefined, attempt)
       if (before === undefined)
-        throw new ZooKeeperError('OPERATION_TIMEOUT', `${this.#znode.path}: there was no answer for too long`)
+        throw new ZooKeeperError('OPERATION_TIMEOUT', `${this.#znode.path}: timed out retrying an unanswered addition`)
       this.#last = mine
       return before
     } catch (error) {
@@ -101,15 +100,15 @@ export class CounterWriter {
     }
   }
 
-  /** Deletes what the last write has left. */
+  /** Deletes the znode of the last batch. */
   end(): void {
     const last = this.#last
     if (last === undefined) return
-    // If this fails, the TTL ends it.
+    // If this fails, the TTL removes the znode.
     answered(portsOf(this.#zk), undefined, () => this.#zk.delete(last, { ifExists: true })).catch(() => undefined)
   }
 
-  /** The version of the counter guards all steps: the batches were read after it. */
+  /** The counter's version guards all steps, because the batches were read after it. */
   #steps(
     mine: string,
     requested: boolean,
@@ -133,20 +132,20 @@ export class CounterWriter {
     ]
   }
 
-  /** Whether the next attempt does without what the ensemble has refused. */
+  /** Adjusts the next attempt to this error. Returns false if the error needs no immediate retry. */
   #adapts({ code, index }: ZooKeeperError): boolean {
     if (index === 0 && code === 'UNIMPLEMENTED') {
-      // TTL znodes are switched off. Then the znode of a process that crashes stays.
+      // TTL znodes are disabled, so the batch of a crashed process stays in the tree.
       this.#kind = {}
       return true
     }
-    // The counter was deleted, or a batch.
+    // The counter or a batch was deleted.
     if (code === 'NO_NODE' && index === 2) this.#last = undefined
-    // An earlier attempt has written the batch.
+    // NODE_EXISTS: an earlier attempt created the batch.
     return code === 'NO_NODE' || code === 'NODE_EXISTS'
   }
 
-  /** Leaves a batch for the next process that writes. */
+  /** Stores a batch for the next writer to apply. */
   async #request(path: string, amounts: readonly number[]): Promise<void> {
     const sum = amounts.reduce((total, amount) => total + amount, 0)
     const span = amounts.reduce((total, amount) => total + Math.abs(amount), 0)
@@ -159,7 +158,7 @@ export class CounterWriter {
     }
   }
 
-  /** The batches of other processes that wait. */
+  /** The pending batches of other processes. */
   async #requests(mine: string): Promise<Request[]> {
     const names = await this.#zk.getChildren(this.#znode.path)
     const paths = names.filter(name => name.startsWith(BATCH)).map(name => joinPath(this.#znode.path, name))
@@ -168,7 +167,7 @@ export class CounterWriter {
     return batches.filter(batch => typeof batch === 'object')
   }
 
-  /** What is at the znode of a batch: the value before it if it counts, or the request. */
+  /** Reads a batch: the previous value if it was applied, otherwise the request. */
   async #batchAt(path: string): Promise<Request | number | undefined> {
     try {
       const [first, span] = ((await this.#zk.get(path)).value ?? '').split(' ').map(Number)
@@ -191,7 +190,7 @@ export class CounterWriter {
 
 const inText = (zk: AnyClient) => zk.withCodec(text)
 
-/** The value after each addition. Undefined for one that would leave the safe integers: it is left out. */
+/** The value after each addition. An addition that would exceed the safe integer range is skipped: undefined. */
 export function valuesAfter(amounts: readonly number[], before: number) {
   let total = before
   const each = amounts.map(amount => {

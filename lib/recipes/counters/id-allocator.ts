@@ -1,18 +1,19 @@
 /**
- * Numbers that no other process of the fleet gets. They are taken from a counter in blocks, before they are used. So a
- * crash loses the rest of a block, and no number is given twice.
+ * Ids that are unique across processes. They are reserved from a counter in blocks before use, so a crash loses the
+ * rest of a block and no id is issued twice.
  */
 
 import { type ClientPorts, portsOf } from '../../client/session/client-internals.js'
-import { ZooKeeperError } from '../../model/errors.js'
+import { badArguments } from '../../client/values/client-options.js'
 import { onAbort } from '../../platform/abort-listeners.js'
-import { checkOptions } from '../lease/recipe-options.js'
+import { isWhole } from '../../platform/option-checks.js'
+import { checkNames } from '../lease/recipe-options.js'
 import { type WaitOptions, within } from '../lease/scope.js'
 import type { AnyClient } from '../lease/znodes.js'
 import { Counter } from './counter.js'
 
 export interface IdAllocatorOptions {
-  /** How many ids one write takes, from 1 to 1,000,000. @default 100 */
+  /** How many ids one write reserves, from 1 to 1,000,000. @default 100 */
   readonly block?: number | undefined
 }
 
@@ -28,28 +29,28 @@ export class IdAllocator {
   readonly #counter: Counter
   readonly #block: number
   readonly #waiting = new Set<{ readonly resolve: (id: number) => void; readonly reject: (error: unknown) => void }>()
-  /** The ids that are left: from `#next` to `#last`. */
+  /** The unused ids run from `#next` to `#last`. */
   #next = 1
   #last = 0
   #taking = false
 
   /**
-   * @param path of a counter: the highest id that was taken. The first id is 1, unless the znode has another number. If
-   * the znode is deleted, ids begin anew.
+   * @param path of a counter that holds the highest reserved id. The first id is 1, unless the znode has another
+   * number. If the znode is deleted, ids restart at 1.
    */
   constructor(zk: AnyClient, path: string, options: IdAllocatorOptions = {}) {
     this.#counter = new Counter(zk, path)
-    checkOptions(`IdAllocator ${path}`, options, ['block'])
+    checkNames(`IdAllocator ${path}`, options, ['block'])
     const block: unknown = options.block ?? 100
-    if (typeof block !== 'number' || !Number.isInteger(block) || block < 1 || block > BLOCK_MAX)
-      throw new ZooKeeperError('BAD_ARGUMENTS', `IdAllocator ${path}: block must be a whole number, 1 to ${BLOCK_MAX}`)
+    if (!isWhole(block, 1, BLOCK_MAX))
+      throw badArguments(`IdAllocator ${path}: block must be a whole number from 1 to ${BLOCK_MAX}`)
     this.#ports = portsOf(zk)
     this.#block = block
   }
 
   /**
-   * A new id. Ids of one allocator grow; those of several processes interleave by blocks. Gaps come from processes that
-   * end with a part of their block, and from blocks whose answer was lost for good.
+   * A new id. The ids of one allocator increase; those of several processes interleave by blocks. Gaps come from
+   * processes that exit with unused ids, and from reservations whose answer never arrived.
    * Rejects as `Counter.add` does.
    *
    * @example const id = await ids.next({ timeout: 5_000 })
@@ -71,7 +72,7 @@ export class IdAllocator {
 
   async #take(): Promise<void> {
     this.#taking = true
-    // Everything that is asked for in the same turn belongs to the first block.
+    // Requests of the same event-loop turn share the first block.
     await undefined
     while (this.#waiting.size > 0) {
       const size = Math.max(this.#block, this.#waiting.size)

@@ -1,13 +1,12 @@
 /**
  * A barrier: processes wait while its znode exists. The layout is that of Curator's DistributedBarrier and of kazoo's
- * Barrier. The znode stays when the process that has set it ends.
+ * Barrier. The znode outlives the process that set it.
  */
 import { map, type Observable } from 'rxjs'
 import { type ClientPorts, portsOf } from '../../client/session/client-internals.js'
 import type { ExistsState } from '../../client/streams/streams.js'
-import { untilDone } from '../lease/attempts.js'
 import { checkedPath } from '../lease/recipe-options.js'
-import { type WaitOptions, within } from '../lease/scope.js'
+import { untilDone, type WaitOptions, within } from '../lease/scope.js'
 import { stateWhere } from '../lease/state-where.js'
 import { type AnyClient, inContainers } from '../lease/znodes.js'
 
@@ -22,14 +21,14 @@ export class Barrier {
   readonly #zk: AnyClient
   readonly #ports: ClientPorts
 
-  /** @param path of the znode that is the barrier. Missing ancestors become containers. */
+  /** @param path of the barrier's znode. Missing ancestors become containers. */
   constructor(zk: AnyClient, path: string) {
     this.path = checkedPath('Barrier', path)
     this.#zk = zk
     this.#ports = portsOf(zk)
   }
 
-  /** Sets the barrier. It may be set already. @example await barrier.set({ timeout: 5_000 }) */
+  /** Sets the barrier, unless it is already set. @example await barrier.set({ timeout: 5_000 }) */
   set(options: WaitOptions = {}): Promise<void> {
     return within(this.#ports, `setting ${this.path}`, options, async signal => {
       const create = () => this.#zk.create(this.path, undefined, { ifMissing: true, signal })
@@ -37,7 +36,7 @@ export class Barrier {
     })
   }
 
-  /** Removes the barrier, so that all who wait go on. It may be removed already. @example await barrier.remove() */
+  /** Removes the barrier, if it is set, and so releases all waiters. @example await barrier.remove() */
   remove(options: WaitOptions = {}): Promise<void> {
     return within(this.#ports, `removing ${this.path}`, options, signal =>
       untilDone(this.#ports, signal, () => this.#zk.delete(this.path, { ifExists: true, signal })),
@@ -53,7 +52,7 @@ export class Barrier {
    */
   wait(options: WaitOptions = {}): Promise<void> {
     return within(this.#ports, `waiting at ${this.path}`, options, async signal => {
-      // A barrier that was set before this call is seen, whichever peer it was set at.
+      // The sync makes an earlier `set()` visible, even one at another peer.
       await untilDone(this.#ports, signal, () => this.#zk.sync(this.path, { signal }))
       let set: bigint | undefined
       const removed = (state: ExistsState): boolean => {

@@ -1,20 +1,20 @@
 /**
  * A double barrier: its members begin together and end together.
- * - The layout is that of Curator's DistributedDoubleBarrier and of kazoo's DoubleBarrier: an ephemeral znode a member,
- *   and `ready` once all are there.
+ * - The layout is that of Curator's DistributedDoubleBarrier and of kazoo's DoubleBarrier: one ephemeral znode per
+ *   member, and `ready` once all have entered.
  * - The member with the lowest name leaves last and deletes `ready`. The others wait for it, so each watches one znode.
- * - `ready` without members is left from a round whose members died. The next round deletes it.
+ * - `ready` without members is left over from a round whose members died. The next round deletes it.
  */
 import { map, merge, type Observable } from 'rxjs'
 import { op } from '../../client/calls/transaction.js'
 import { type ClientPorts, portsOf } from '../../client/session/client-internals.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { joinPath, nameOf } from '../../model/tree/path.js'
-import { untilDone } from '../lease/attempts.js'
-import { type Place, takePlace } from '../lease/contender.js'
+import { isWhole } from '../../platform/option-checks.js'
+import { createContender, type OwnContender } from '../lease/contender.js'
 import { Lease } from '../lease/lease.js'
 import { contenderName, type RecipeOptions } from '../lease/recipe-options.js'
-import { answered, unlessAborted, untilEnd, type WaitOptions, within } from '../lease/scope.js'
+import { answered, unlessAborted, untilDone, untilEnd, type WaitOptions, within } from '../lease/scope.js'
 import { stateWhere } from '../lease/state-where.js'
 import { type LineMember, membersBelow } from '../lease/wait-queue-view.js'
 import { type AnyClient, childrenOf } from '../lease/znodes.js'
@@ -29,7 +29,7 @@ export interface DoubleBarrierOptions extends RecipeOptions {
 const MEMBERS_MAX = 10_000
 
 /**
- * One object is one member at a time. It may enter again after it has left.
+ * An instance is one member at a time. It may enter again after it has left.
  *
  * @example
  * const step = new DoubleBarrier(zk, '/barriers/step', { members: 3 })
@@ -43,16 +43,15 @@ export class DoubleBarrier {
   readonly #ports: ClientPorts
   readonly #name: string
   readonly #members: number
-  /** What this object does now. */
   #member: Lease | 'entering' | 'leaving' | undefined
   /** All other members of the round have left. */
   #endsRound = false
 
-  /** @param path of the barrier. It is created when it is needed, and disappears some time after its last use. */
+  /** @param path of the barrier. It is created on demand, and deleted some time after its last use. */
   constructor(zk: AnyClient, path: string, options: DoubleBarrierOptions) {
     this.#name = contenderName('DoubleBarrier', path, options, ['members'])
     const { members } = options
-    if (typeof members !== 'number' || !Number.isInteger(members) || members < 1 || members > MEMBERS_MAX)
+    if (!isWhole(members, 1, MEMBERS_MAX))
       throw this.#refusal(path, `members must be a whole number from 1 to ${MEMBERS_MAX}`)
     this.path = path
     this.#zk = zk
@@ -61,10 +60,10 @@ export class DoubleBarrier {
   }
 
   /**
-   * Resolves when all members have entered. The lease is lost when the others no longer count this one. To release it is
-   * to leave without waiting.
-   * Rejects with OPERATION_TIMEOUT after `timeout` ms, with ABORTED by its signal, with BAD_ARGUMENTS if this object has
-   * entered already, and with SESSION_EXPIRED or CLOSED when the client has ended.
+   * Resolves when all members have entered. The lease is lost when the others no longer count this member. Releasing it
+   * leaves without waiting.
+   * Rejects with OPERATION_TIMEOUT after `timeout` ms, with ABORTED by its signal, with BAD_ARGUMENTS if this object
+   * has already entered, and with SESSION_EXPIRED or CLOSED when the client has ended.
    *
    * @example await using member = await barrier.enter({ timeout: 60_000 })
    */
@@ -86,8 +85,8 @@ export class DoubleBarrier {
 
   /**
    * Resolves when all members have left. Those whose sessions have ended count as gone.
-   * Rejects as `enter` does, and with LEASE_LOST if the others have not counted this one to the end. Then, and after a
-   * timeout, this one has left.
+   * Rejects as `enter` does, and with LEASE_LOST if the others stopped counting this member. After that error or a
+   * timeout, this member has left.
    *
    * @example await barrier.leave({ timeout: 60_000 })
    */
@@ -103,7 +102,7 @@ export class DoubleBarrier {
     }
   }
 
-  /** Who has entered and not yet left. @example barrier.members$.subscribe(members => console.log(members.length)) */
+  /** The members that have entered and not yet left. @example barrier.members$.subscribe(console.log) */
   get members$(): Observable<readonly LineMember[]> {
     return membersBelow(this.#zk, this.path).pipe(
       map(members => [...members].flatMap(([name, member]) => (name === READY ? [] : [member]))),
@@ -116,37 +115,37 @@ export class DoubleBarrier {
       const before = await childrenOf(this.#zk, this.#ports, this.path, signal)
       if (before.length === 1 && before[0] === READY)
         await answered(this.#ports, signal, () => this.#zk.delete(ready, { ifExists: true, signal }))
-      const place = await takePlace(this.#zk, this.path, '-member-', this.#name, signal)
+      const contender = await createContender(this.#zk, this.path, '-member-', this.#name, signal)
       try {
         const present = await this.#present(signal)
         if (present.length >= this.#members)
           await answered(this.#ports, signal, () => this.#zk.create(ready, undefined, { ifMissing: true, signal }))
-        else if (await this.#isLate(place, signal)) {
-          await unlessAborted(signal, place.leave())
+        else if (await this.#isLate(contender, signal)) {
+          await unlessAborted(signal, contender.leave())
           const ended = ({ children }: { readonly children: readonly string[] }): boolean =>
             children.length === 1 || !children.includes(READY)
           await stateWhere(this.#zk.children$(this.path), ended, signal)
           continue
         }
-        // The event counts too, because kazoo's first member to leave deletes `ready`.
+        // Watch the event as well as the state, because kazoo's first member to leave deletes `ready`.
         const begins$ = merge(
           this.#zk.exists$(ready).pipe(map(({ exists }) => exists)),
           this.#zk.events$(ready).pipe(map(({ type }) => type === 'created')),
         )
-        if (await stateWhere(begins$, Boolean, signal, place.session)) {
-          const leave = () => (this.#endsRound ? this.#endRound(place) : place.leave())
-          return new Lease({ zk: this.#zk, ...place, leave })
+        if (await stateWhere(begins$, Boolean, signal, contender.session)) {
+          const leave = () => (this.#endsRound ? this.#endRound(contender) : contender.leave())
+          return new Lease({ zk: this.#zk, ...contender, leave })
         }
-        await unlessAborted(signal, place.leave())
+        await unlessAborted(signal, contender.leave())
       } catch (error) {
-        place.leave().catch(() => undefined)
+        contender.leave().catch(() => undefined)
         if (!hasCode(error, 'SESSION_EXPIRED')) throw error
       }
     }
   }
 
-  /** An earlier round has begun without this member. Its own members may be dead. */
-  async #isLate({ stat }: Place, signal: AbortSignal): Promise<boolean> {
+  /** Whether a round began before this member entered. The members of that round may be dead. */
+  async #isLate({ stat }: OwnContender, signal: AbortSignal): Promise<boolean> {
     const ready = await answered(this.#ports, signal, () => this.#zk.exists(joinPath(this.path, READY), { signal }))
     return ready !== undefined && ready.czxid < stat.czxid
   }
@@ -154,7 +153,7 @@ export class DoubleBarrier {
   async #leave(member: Lease, signal: AbortSignal): Promise<void> {
     member.signal.throwIfAborted()
     const mine = nameOf(member.path)
-    // Those who enter later belong to the next round.
+    // Members that enter later belong to the next round.
     const round = await untilDone(this.#ports, signal, () => this.#present(signal))
     if (!round.includes(mine)) throw (await member.lost) ?? member.signal.reason
     const last = round[0] === mine
@@ -171,15 +170,15 @@ export class DoubleBarrier {
     await member.release()
   }
 
-  /** Deletes `ready` with the znode of the last member, so that nobody enters in between. */
-  async #endRound({ path, session, leave }: Place): Promise<void> {
+  /** Deletes `ready` and the last member's znode atomically, so that no member enters in between. */
+  async #endRound({ path, session, leave }: OwnContender): Promise<void> {
     const steps = [op.delete(path), op.delete(joinPath(this.path, READY))]
     try {
       await untilEnd(session, async over => {
         await answered(this.#ports, over, () => this.#zk.multi(steps, { signal: over }))
       })
     } catch (error) {
-      // A member of kazoo has deleted `ready`, or an attempt without an answer has taken effect.
+      // A kazoo member deleted `ready`, or an unanswered attempt took effect.
       if (!hasCode(error, 'NO_NODE')) throw error
       await leave()
     }

@@ -1,16 +1,16 @@
 /**
- * A member of a group in the tree: an ephemeral znode whose data are `{ "address": …, "health": …, "data": … }` in JSON.
- * Each field may be missing. The data of members that do not follow this format are shown as they are.
+ * A group member in the tree: an ephemeral znode with the JSON `{ "address": …, "health": …, "data": … }`.
+ * Each field is optional. Data in any other format are shown as they are.
  */
 import type { Stat } from '../../client/values/stat.js'
 import { ZooKeeperError } from '../../model/errors.js'
 import { nameOf } from '../../model/tree/path.js'
 
-/** What a member tells of itself. */
+/** The details that a member publishes. */
 export interface MemberProfile<T> {
-  /** Where others reach it, in any form that they understand. @default none */
+  /** The member's address, in any format that its users understand. @default none */
   readonly address?: string | undefined
-  /** `down` asks others to leave it alone. It stays a member. @default 'up' */
+  /** `down` signals that the member should get no traffic. It stays a member. @default 'up' */
   readonly health?: 'up' | 'down' | undefined
   /** Anything that JSON can hold. @default none */
   readonly data?: T | undefined
@@ -21,9 +21,9 @@ export interface GroupMember<T> {
   readonly name: string
   readonly address: string | undefined
   readonly health: 'up' | 'down'
-  /** As its process wrote it; the type is not checked. Undefined if there are none, or if they are no text. */
+  /** As its process wrote them; the type is not checked. Undefined if there are none, or if they are not text. */
   readonly data: T | undefined
-  /** When it joined, by the leader's clock. After an expiry it has joined anew. */
+  /** When it joined, or rejoined after an expiry, by the leader's clock. */
   readonly since: Date
   /** Its znode. */
   readonly path: string
@@ -31,7 +31,7 @@ export interface GroupMember<T> {
 
 export const PROFILE: readonly string[] = ['address', 'health', 'data']
 
-/** Copies the fields of a profile. Throws BAD_ARGUMENTS for a wrong one. */
+/** Copies the fields of a profile. Throws BAD_ARGUMENTS for an invalid one. */
 export function checkedProfile<T>({ address, health, data }: MemberProfile<T>, path: string): MemberProfile<T> {
   if (address !== undefined && typeof address !== 'string')
     throw new ZooKeeperError('BAD_ARGUMENTS', 'a member: address must be a string', { path })
@@ -58,7 +58,7 @@ function isProfile(value: unknown): value is MemberProfile<unknown> {
   return typeof value === 'object' && value !== null && Object.keys(value).every(key => PROFILE.includes(key))
 }
 
-/** JSON, or else text, or else nothing. */
+/** Decodes JSON, and falls back to text, then to undefined. */
 function readable(bytes: Uint8Array | undefined): unknown {
   if (bytes === undefined || bytes.length === 0) return undefined
   let text: string

@@ -1,7 +1,7 @@
 /**
- * Who is alive, with an address, health and data: membership and service discovery.
- * - A member is there whenever its process is, also after an expiry (persistent-node.ts).
- * - Any ephemeral child counts as a member, whoever created it.
+ * Group membership and service discovery: the live processes, each with an address, health and data.
+ * - A member's znode exists while its process lives, even after an expiry (persistent-node.ts).
+ * - Every ephemeral child counts as a member, whichever client created it.
  */
 import { distinctUntilChanged, map, type Observable } from 'rxjs'
 import type { Client } from '../../client/client.js'
@@ -10,7 +10,7 @@ import type { SubtreeZnode } from '../../client/streams/streams.js'
 import { json, raw } from '../../client/values/codec.js'
 import { ZooKeeperError } from '../../model/errors.js'
 import { joinPath, parentOf } from '../../model/tree/path.js'
-import { checkedPath, checkOptions, contenderName, type RecipeOptions } from '../lease/recipe-options.js'
+import { checkedPath, checkNames, contenderName, type RecipeOptions } from '../lease/recipe-options.js'
 import type { WaitOptions } from '../lease/scope.js'
 import { sameMembers } from '../lease/wait-queue-view.js'
 import type { AnyClient } from '../lease/znodes.js'
@@ -27,7 +27,7 @@ export class Group<T = unknown> {
   readonly path: string
   readonly #zk: AnyClient
 
-  /** @param path of the group. It is created when it is needed, and disappears some time after its last member. */
+  /** @param path of the group. It is created on demand, and deleted some time after its last member leaves. */
   constructor(zk: AnyClient, path: string) {
     this.path = checkedPath('Group', path)
     portsOf(zk)
@@ -36,16 +36,16 @@ export class Group<T = unknown> {
 
   /**
    * Resolves when this process is a member. It stays one until `leave()`, or until the client has ended.
-   * A name belongs to one session at a time. If another one has it, such as that of a crashed predecessor, the call
-   * waits for its end. Rejects with OPERATION_TIMEOUT or ABORTED at its limits, and with BAD_ARGUMENTS, CODEC_ERROR,
-   * DATA_TOO_LARGE or NO_AUTH; nothing is left of the member then.
+   * A name belongs to one session at a time. If another session has it, such as a crashed predecessor's, the call waits
+   * for that session to end. Rejects with OPERATION_TIMEOUT or ABORTED at its limits, and with BAD_ARGUMENTS,
+   * CODEC_ERROR, DATA_TOO_LARGE or NO_AUTH. A rejected call leaves no znode behind.
    *
    * @example await using me = await group.join({ name: 'web-1', address: 'http://10.0.0.7:8080' }, { timeout: 10_000 })
    */
   async join(me: MemberProfile<T> & RecipeOptions = {}, options: WaitOptions = {}): Promise<Membership<T>> {
     const name = contenderName('join', this.path, me, PROFILE)
     if (name === '' || name.includes('/'))
-      throw new ZooKeeperError('BAD_ARGUMENTS', `join: name must have a character, and no slash: '${name}'`)
+      throw new ZooKeeperError('BAD_ARGUMENTS', `join: name must not be empty or contain a slash: '${name}'`)
     const path = checkedPath('join', joinPath(this.path, name))
     const profile = checkedProfile(me, path)
     const node = new PersistentNode<MemberProfile<T>>(this.#zk.withCodec(json), path, profile)
@@ -59,7 +59,7 @@ export class Group<T = unknown> {
   }
 
   /**
-   * The members by name, now and after every change. While the client is cut off, the last list stays.
+   * The members by name, now and after every change. While the client is disconnected, the last list stays.
    * Ends as the client's own streams end.
    *
    * @example group.members$.subscribe(members => console.log(members.map(({ name, address }) => `${name} ${address}`)))
@@ -86,9 +86,9 @@ export class Group<T = unknown> {
   }
 }
 
-/** This process as a member of a group. Made by `join`. */
+/** This process as a member of a group. Returned by `join`. */
 export class Membership<T> implements AsyncDisposable {
-  /** As others see it. */
+  /** The name that other members see. */
   readonly name: string
   readonly #node: PersistentNode<MemberProfile<T>>
   #profile: MemberProfile<T>
@@ -101,13 +101,13 @@ export class Membership<T> implements AsyncDisposable {
   }
 
   /**
-   * Changes what others see of this member, and keeps the rest. Resolves when the tree has it. After an expiry, that is
-   * when the next session has begun. Rejects with CLOSED after `leave()`, and with what the ensemble refuses.
+   * Changes the given fields of this member's profile. Resolves when they are written; after an expiry, that needs the
+   * next session. Rejects with CLOSED after `leave()`, and with any error of the write.
    *
    * @example await me.update({ health: 'down' })
    */
   async update(changes: Partial<MemberProfile<T>>): Promise<void> {
-    checkOptions('update', changes, PROFILE)
+    checkNames('update', changes, PROFILE)
     const former = this.#profile
     const next = checkedProfile({ ...former, ...changes }, this.#node.path)
     this.#profile = next
@@ -120,7 +120,7 @@ export class Membership<T> implements AsyncDisposable {
   }
 
   /**
-   * Whether others can see this member. False while the client is cut off or renews its session.
+   * Whether others can see this member. False while the client is disconnected or renews its session.
    * @example me.present$.subscribe(present => metrics.set('member', present ? 1 : 0))
    */
   get present$(): Observable<boolean> {

@@ -1,8 +1,8 @@
 /**
  * A latch: opens when a number of parts are done, and then stays open.
- * - `<path>/part-NAME` is there for each part that is done. `<path>/open` is there once the latch is open.
- * - The data of `<path>` are the number of parts. Every part writes them too, so two parts never count as one.
- * - All znodes are persistent: what a process has done stays done after its end.
+ * - `<path>/part-NAME` exists for each part that is done. `<path>/open` exists once the latch is open.
+ * - `<path>` holds the number of parts. Each part rewrites it with a version check, so two parts never count as one.
+ * - All znodes are persistent, so a part stays done after its process exits.
  */
 import { map, type Observable } from 'rxjs'
 import { type MultiOp, op } from '../../client/calls/transaction.js'
@@ -11,22 +11,22 @@ import { text } from '../../client/values/codec.js'
 import type { Stat } from '../../client/values/stat.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { joinPath } from '../../model/tree/path.js'
-import { untilDone } from '../lease/attempts.js'
+import { isWhole } from '../../platform/option-checks.js'
 import { uuid } from '../lease/protected-names.js'
-import { checkedPath, checkOptions } from '../lease/recipe-options.js'
-import { type WaitOptions, within } from '../lease/scope.js'
+import { checkedPath, checkNames } from '../lease/recipe-options.js'
+import { untilDone, type WaitOptions, within } from '../lease/scope.js'
 import { stateWhere } from '../lease/state-where.js'
 import { type AnyClient, inContainers } from '../lease/znodes.js'
 
 export interface LatchOptions {
-  /** How many parts open the latch, from 1 to 100,000. All users of one latch must name the same number. */
+  /** How many parts open the latch, from 1 to 100,000. All users of one latch must give the same number. */
   readonly count: number
 }
 
 export interface PartOptions extends WaitOptions {
   /**
    * Names the part that is done. The same part counts once, even if another process reports it again after a crash.
-   * @default a part of its own for each call
+   * @default a new part for each call
    */
   readonly part?: string | undefined
 }
@@ -45,12 +45,12 @@ export class Latch {
   readonly #ports: ClientPorts
   readonly #count: number
 
-  /** @param path of the latch. It stays until somebody deletes it: `zk.delete(path, { recursive: true })`. */
+  /** @param path of the latch. It stays until it is deleted: `zk.delete(path, { recursive: true })`. */
   constructor(zk: AnyClient, path: string, options: LatchOptions) {
     this.path = checkedPath('Latch', path)
-    checkOptions(`Latch ${path}`, options, ['count'])
+    checkNames(`Latch ${path}`, options, ['count'])
     const count: unknown = options.count
-    if (typeof count !== 'number' || !Number.isInteger(count) || count < 1 || count > COUNT_MAX)
+    if (!isWhole(count, 1, COUNT_MAX))
       throw new ZooKeeperError('BAD_ARGUMENTS', `Latch ${path}: count must be a whole number from 1 to ${COUNT_MAX}`)
     this.#zk = zk
     this.#ports = portsOf(zk)
@@ -72,7 +72,7 @@ export class Latch {
       async signal => {
         const part = joinPath(this.path, `part-${options.part ?? uuid(this.#ports.random)}`)
         if (part.lastIndexOf('/') !== this.path.length)
-          throw new ZooKeeperError('BAD_ARGUMENTS', `Latch ${this.path}: a part's name has no slash: ${options.part}`)
+          throw new ZooKeeperError('BAD_ARGUMENTS', `Latch ${this.path}: part must not have a slash: ${options.part}`)
         return untilDone(this.#ports, signal, () => this.#report(part, signal))
       },
       ['part'],
@@ -96,7 +96,7 @@ export class Latch {
     return this.#zk.at(this.path, text).data$.pipe(map(({ stat }) => this.#remaining(stat)))
   }
 
-  /** `open` is one more child than there are parts. */
+  /** An open latch has one more child than parts: `open`. */
   #remaining(stat: Stat | undefined): number {
     return Math.max(0, this.#count - (stat?.numChildren ?? 0))
   }
@@ -112,7 +112,7 @@ export class Latch {
       await zk.multi(steps, { signal })
       return left - 1
     } catch (error) {
-      // The part was reported before, or by an attempt without an answer.
+      // The part was already reported, perhaps by an unanswered attempt.
       if (hasCode(error, 'NODE_EXISTS') && (error as ZooKeeperError).index === 0)
         return this.#remaining(await zk.exists(this.path, { signal }))
       throw error
@@ -128,7 +128,7 @@ export class Latch {
       return zk.get(this.path, { signal })
     })
     if (value === `${this.#count}`) return stat
-    const message = `Latch ${this.path}: it opens after ${value ?? 'no stated number of'} parts, and this client says ${this.#count}. All must agree`
+    const message = `Latch ${this.path}: its count is ${value ?? 'not set'}, but this client has count: ${this.#count}. All clients must agree`
     throw new ZooKeeperError('BAD_ARGUMENTS', message, { path: this.path })
   }
 }

@@ -1,12 +1,12 @@
 /**
- * One member of a partition: keeps its place among the members, and leads as many shares as its quota.
- * - It stops what is over its quota, and begins only what has no holder. So members that see different states converge.
- * - The next holder of a share begins when the function of this one has ended.
- * - It never runs two functions for one share, even if it has lost its place and joined again.
+ * One member of a partition: keeps its member znode, and holds as many shares as its quota allows.
+ * - It stops shares above its quota and starts only shares without a holder, so members with different views converge.
+ * - The next holder of a share starts when this holder's function has returned.
+ * - It never runs two functions for one share, even if it has lost its member znode and rejoined.
  */
 import { combineLatest, type Observable, Subject, startWith } from 'rxjs'
 import { onAbort } from '../../platform/abort-listeners.js'
-import { takePlace } from '../lease/contender.js'
+import { createContender } from '../lease/contender.js'
 import { Lease } from '../lease/lease.js'
 import type { AnyClient } from '../lease/znodes.js'
 import { lead } from '../locks/lead.js'
@@ -23,7 +23,7 @@ import {
 export interface RunContext {
   readonly zk: AnyClient
   readonly path: string
-  /** What others see as the name of this member. */
+  /** The name that other members see. */
   readonly name: string
   readonly shares$: Observable<readonly string[]>
   readonly work: (lease: Lease, share: string) => unknown
@@ -53,7 +53,7 @@ export class PartitionRun {
     this.#stop.abort()
   }
 
-  /** Resolves when it was stopped and all functions have ended. Rejects with the first error. */
+  /** Resolves after `stop()`, when all functions have returned. Rejects with the first error. */
   async run(): Promise<void> {
     try {
       while (!this.#stop.signal.aborted) await this.#takePart()
@@ -64,13 +64,13 @@ export class PartitionRun {
     if (this.#failure !== undefined) throw this.#failure.error
   }
 
-  /** Resolves when the place among the members is gone. Its shares end with it. */
+  /** Joins, and resolves when the member znode is gone. That stops the member's shares. */
   async #takePart(): Promise<void> {
     const { zk, path, name, shares$ } = this.#context
     const { signal } = this.#stop
-    const place = await takePlace(zk, membersPath(path), MEMBER, name, signal)
-    const member = new Lease({ zk, ...place })
-    // The others may hold more as soon as this one has left, and begin with each share that it ends.
+    const contender = await createContender(zk, membersPath(path), MEMBER, name, signal)
+    const member = new Lease({ zk, ...contender })
+    // Leave the group first, so the others can take each share as soon as it is released.
     const leave = (): void => {
       member.release().catch(error => this.#fail(error))
     }
@@ -78,7 +78,7 @@ export class PartitionRun {
     if (signal.aborted) leave()
     const states = combineLatest([partitionView$(zk, path), shares$, this.#changes.pipe(startWith(undefined))])
     const balancing = states.subscribe({
-      next: ([view, shares]) => this.#balance(view, shares, place.name),
+      next: ([view, shares]) => this.#balance(view, shares, contender.name),
       error: error => member.signal.aborted || this.#fail(error),
     })
     await member.lost
@@ -100,7 +100,7 @@ export class PartitionRun {
     }
     for (const { stop } of mine.slice(quota)) stop.abort()
     const free = shares.filter(share => !holders.has(share) && !this.#tasks.has(share))
-    // Members that begin at the same time begin with different shares.
+    // Members that start at the same time pick different shares.
     const first = Math.floor((rank * free.length) / members.length)
     for (const share of [...free.slice(first), ...free.slice(0, first)].slice(0, Math.max(0, quota - mine.length)))
       this.#begin(share, id)
@@ -132,7 +132,7 @@ export class PartitionRun {
     this.#tasks.set(share, task)
   }
 
-  /** Tells the application what this member holds, unless something is about to begin or to end. */
+  /** Reports this member's shares to the application, unless one is starting or stopping. */
   #report(): void {
     const tasks = [...this.#tasks]
     if (tasks.some(([, { running, stop }]) => !running || stop.signal.aborted)) return

@@ -1,7 +1,7 @@
 /**
- * Who takes part in a partition and who holds what, as the tree shows it.
- * - `members/` has one place in line for each member, in the order in which they joined.
- * - `shares/<share>` is a lock (lead.ts), whose data are the id of the member.
+ * The members of a partition and the holders of its shares, read from the tree.
+ * - `members/` has one sequential znode per member, in the order of joining.
+ * - `shares/<share>` is a lock (lead.ts). Each contender's data are its member id.
  */
 import { map, type Observable } from 'rxjs'
 import type { SubtreeZnode } from '../../client/streams/streams.js'
@@ -16,15 +16,15 @@ export const MEMBER = '-member-'
 export interface MemberView {
   /** The name of its znode. */
   readonly id: string
-  /** What it calls itself. */
+  /** The option `name` of its process. */
   readonly name: string
   readonly since: Date
 }
 
 export interface PartitionView {
-  /** The first to join is the first. */
+  /** In the order of joining. */
   readonly members: readonly MemberView[]
-  /** The id of each share's holder, which may have left and be finishing. A share without a holder is missing. */
+  /** The member id of each share's holder, which may have left and still be finishing. Free shares are absent. */
   readonly holders: ReadonlyMap<string, string>
 }
 
@@ -68,7 +68,7 @@ export function partitionView$(zk: AnyClient, path: string): Observable<Partitio
     )
 }
 
-/** Names in the order in which people count: `2` comes before `10`. */
+/** Sorts names numerically: `2` comes before `10`. */
 export function inOrder(shares: readonly string[]): string[] {
   return [...shares].sort(new Intl.Collator('en', { numeric: true }).compare)
 }

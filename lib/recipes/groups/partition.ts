@@ -1,22 +1,23 @@
 /**
- * Work that is split over the living members of a fleet. Each member holds its part of the shares, and when the members
- * change, as few shares as possible move.
+ * Splits work into shares and distributes them over the live members. When the members change, as few shares as
+ * possible move.
  */
 import { map, type Observable, of } from 'rxjs'
 import { portsOf } from '../../client/session/client-internals.js'
 import { badArguments } from '../../client/values/client-options.js'
 import { validatePath } from '../../model/tree/path.js'
 import { onAbort } from '../../platform/abort-listeners.js'
+import { isWhole } from '../../platform/option-checks.js'
 import type { Lease } from '../lease/lease.js'
-import { checkedPath, checkOptions, contenderName, type RecipeOptions } from '../lease/recipe-options.js'
+import { checkedPath, checkNames, contenderName, type RecipeOptions } from '../lease/recipe-options.js'
 import { checkWait } from '../lease/scope.js'
 import type { AnyClient } from '../lease/znodes.js'
 import { PartitionRun } from './partition-run.js'
 import { inOrder, partitionView$ } from './partition-view.js'
 
 /**
- * A number makes the shares `0`, `1` and so on. A list has their names. `childrenOf` follows the children of a znode.
- * All members need the same.
+ * A number creates the shares `0`, `1` and so on. A list gives their names. `childrenOf` follows a znode's children.
+ * All members must give the same value.
  */
 export type Shares = number | readonly string[] | { readonly childrenOf: string }
 
@@ -24,8 +25,8 @@ export interface RunOptions {
   /** Ends the membership. */
   readonly signal?: AbortSignal | undefined
   /**
-   * Is told which shares this member holds, after each change. The list is empty while the others have all shares, as
-   * when there are more members than shares.
+   * Called with this member's shares after each change. The list is empty while the others hold all shares, as when
+   * there are more members than shares.
    */
   readonly onShares?: ((shares: readonly string[]) => void) | undefined
 }
@@ -34,7 +35,7 @@ export interface PartitionMember {
   readonly name: string
   /** When it joined, by the leader's clock. */
   readonly since: Date
-  /** What it holds. */
+  /** The shares that it holds. */
   readonly shares: readonly string[]
 }
 
@@ -53,7 +54,7 @@ export class Partition {
   readonly #name: string
   readonly #shares$: Observable<readonly string[]>
 
-  /** @param path of the partition. It is created when it is needed, and disappears some time after its last use. */
+  /** @param path of the partition. It is created on demand, and deleted some time after its last use. */
   constructor(zk: AnyClient, path: string, shares: Shares, options: RecipeOptions = {}) {
     this.#name = contenderName('Partition', path, options)
     portsOf(zk)
@@ -65,16 +66,16 @@ export class Partition {
   /**
    * Takes part until `signal` aborts. Runs `work` for each share that this member holds, with the share's lease.
    * - When a share moves to another member, `lease.signal` aborts. The next holder begins when `work` has ended.
-   * - If `work` returns before, the share stays with this member, and `work` is not run again.
-   * - If `work` rejects before, the member gives up all its shares, and the call rejects with the error.
+   * - If `work` returns earlier, the share stays with this member, and `work` is not run again.
+   * - If `work` rejects earlier, the member releases all its shares, and the call rejects with the error.
    *
    * Resolves when `signal` has aborted and all functions have ended. Rejects with CLOSED or SESSION_EXPIRED when the
    * client has ended. With `onExpiry: 'renew'` the member joins again after an expiry.
    */
   async run(work: (lease: Lease, share: string) => unknown, options: RunOptions = {}): Promise<void> {
-    checkOptions('run', options, ['signal', 'onShares'])
+    checkNames('run', options, ['signal', 'onShares'])
     const { signal, onShares } = options
-    if (typeof work !== 'function') throw badArguments('run: takes a function that works on a share', this.#path)
+    if (typeof work !== 'function') throw badArguments('run: work must be a function', this.#path)
     if (onShares !== undefined && typeof onShares !== 'function')
       throw badArguments('run: onShares must be a function', this.#path)
     checkWait(`taking part in ${this.#path}`, signal, undefined)
@@ -90,7 +91,7 @@ export class Partition {
   }
 
   /**
-   * All members and what they hold, now and after every change.
+   * All members and their shares, now and after every change.
    *
    * @example partition.members$.subscribe(members => console.table(members))
    */
@@ -108,7 +109,7 @@ export class Partition {
 
 function namesOf(zk: AnyClient, shares: Shares): Observable<readonly string[]> {
   if (typeof shares === 'number') {
-    if (!Number.isInteger(shares) || shares < 1 || shares > SHARES_MAX)
+    if (!isWhole(shares, 1, SHARES_MAX))
       throw badArguments(`Partition: the number of shares must be from 1 to ${SHARES_MAX}`)
     return of(Array.from({ length: shares }, (_, share) => `${share}`))
   }
@@ -116,7 +117,7 @@ function namesOf(zk: AnyClient, shares: Shares): Observable<readonly string[]> {
     const wrong = shares.find(name => typeof name !== 'string' || !/^[^/]+$/.test(name) || validatePath(`/${name}`))
     if (wrong !== undefined) throw badArguments(`Partition: ${JSON.stringify(wrong)} cannot be the name of a share`)
     if (shares.length > SHARES_MAX || new Set(shares).size < shares.length)
-      throw badArguments(`Partition: takes a list of up to ${SHARES_MAX} different names`)
+      throw badArguments(`Partition: shares must list at most ${SHARES_MAX} distinct names`)
     return of([...shares])
   }
   const path = (shares as { readonly childrenOf: string } | null | undefined)?.childrenOf

@@ -1,9 +1,9 @@
 /**
- * An ephemeral znode that is there whenever its process is.
- * - It is put back after an expiry, if the client renews its sessions, and after a deletion by another client.
+ * An ephemeral znode that exists while its process lives.
+ * - It is recreated after an expiry, if the client renews its sessions, and after a deletion by another client.
  * - One loop does all writes: it reads the znode, takes one step towards the wanted state, and reads again. So a lost
- *   answer needs no care of its own.
- * - A znode of another session is never touched. This one follows when the other has gone.
+ *   answer needs no special handling.
+ * - A znode of another session is never modified. The loop waits until that znode is deleted.
  */
 import { BehaviorSubject, distinctUntilChanged, type Observable, Subscription } from 'rxjs'
 import type { Client } from '../../client/client.js'
@@ -11,19 +11,20 @@ import { type ClientPorts, type HeldSession, portsOf } from '../../client/sessio
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import type { Acl } from '../../model/tree/acl.js'
 import { onAbort } from '../../platform/abort-listeners.js'
-import { checkedPath, checkOptions } from '../lease/recipe-options.js'
+import { waitFor } from '../../platform/waits.js'
+import { checkedPath, checkNames } from '../lease/recipe-options.js'
 import { answered, untilEnd, type WaitOptions, within } from '../lease/scope.js'
 import { createContainers } from '../lease/znodes.js'
 
 export interface PersistentNodeOptions {
-  /** @default every client has all rights */
+  /** @default every client has all permissions */
   readonly acl?: Acl | undefined
 }
 
-/** A value that the znode does not have yet. */
+/** A value that is not written yet. */
 interface Change<T> {
   value: T | undefined
-  /** Counts the calls of `set` that this change stands for. */
+  /** How many calls of `set` were merged into this change. */
   calls: number
   readonly done: Promise<void>
   readonly resolve: () => void
@@ -50,14 +51,14 @@ export class PersistentNode<T> implements AsyncDisposable {
   #closed: Promise<void> | undefined
 
   /**
-   * Begins at once, also while there is no session. Missing ancestors become containers.
-   * Throws BAD_ARGUMENTS for a wrong path.
+   * Starts at once, even without a session. Missing ancestors become containers.
+   * Throws BAD_ARGUMENTS for an invalid path.
    *
    * @param value must not be changed afterwards, because the znode may be created again. Use `set`.
    */
   constructor(zk: Client<T>, path: string, value?: T, options: PersistentNodeOptions = {}) {
     this.path = checkedPath('PersistentNode', path)
-    checkOptions(`PersistentNode ${path}`, options, ['acl'])
+    checkNames(`PersistentNode ${path}`, options, ['acl'])
     this.#zk = zk
     this.#ports = portsOf(zk)
     this.#acl = options.acl
@@ -66,8 +67,8 @@ export class PersistentNode<T> implements AsyncDisposable {
   }
 
   /**
-   * Whether the znode is there. False while the client is cut off, because the ensemble may have deleted it.
-   * It completes when the node or the client is closed, and fails with any other error that ends the attempts.
+   * Whether the znode exists. False while the client is disconnected, because the ensemble may have deleted it.
+   * It completes when the node or the client is closed, and fails with any other permanent error.
    *
    * @example online.present$.subscribe(present => metrics.set('online', present ? 1 : 0))
    */
@@ -76,41 +77,33 @@ export class PersistentNode<T> implements AsyncDisposable {
   }
 
   /**
-   * Resolves when the znode is there. While another session owns it, that is after that session's end.
-   * Rejects with OPERATION_TIMEOUT or ABORTED at its limits, and with CLOSED after `close()`. An error that time does
-   * not heal ends the attempts: the end of the client (SESSION_EXPIRED, CLOSED), or a refusal such as NO_AUTH.
+   * Resolves when the znode exists. If another session owns it, the call waits for that session to end.
+   * Rejects with OPERATION_TIMEOUT or ABORTED at its limits, and with CLOSED after `close()`. A permanent error ends
+   * the retries: the end of the client (SESSION_EXPIRED, CLOSED), or a refusal such as NO_AUTH.
    *
    * @example await online.present({ timeout: 5_000 })
    */
   present(options: WaitOptions = {}): Promise<void> {
-    return within(this.#ports, `waiting for ${this.path}`, options, signal => {
-      return new Promise((resolve, reject) => {
-        const waiting = new Subscription()
-        const settle = (act: () => void) => (): void => {
-          waiting.unsubscribe()
-          act()
-        }
-        waiting.add(
-          onAbort(
-            signal,
-            settle(() => reject(signal.reason)),
-          ),
-        )
-        waiting.add(
-          this.#present.subscribe({
-            next: present => present && settle(resolve)(),
-            error: (error: unknown) => settle(() => reject(error))(),
-            complete: settle(() => reject(this.#end)),
-          }),
-        )
-      })
-    })
+    return within(this.#ports, `waiting for ${this.path}`, options, signal =>
+      waitFor<void>(
+        this.#ports.clock,
+        { signal },
+        () => signal.throwIfAborted(),
+        (resolve, reject) => {
+          const watch = this.#present.subscribe({
+            next: present => present && resolve(),
+            error: reject,
+            complete: () => reject(this.#end),
+          })
+          return () => watch.unsubscribe()
+        },
+      ),
+    )
   }
 
   /**
-   * Changes the value. Resolves when the znode has it, or that of a later call. While there is no session, that is
-   * after the next one has begun. Rejects with what the ensemble refuses, such as DATA_TOO_LARGE; the value is then the
-   * former one.
+   * Changes the value. Resolves when this value or a later one is written; without a session, it waits for the next.
+   * Rejects with any error of the write, such as DATA_TOO_LARGE. The previous value then stays.
    *
    * @example await online.set({ since, busy: true })
    */
@@ -143,7 +136,7 @@ export class PersistentNode<T> implements AsyncDisposable {
     const { session } = this.#ports
     if (session === undefined) return
     await untilEnd(session, async signal => {
-      // A creation without an answer can still be on its way through another server.
+      // An unanswered create may still be in flight through another server.
       const stat = await answered(this.#ports, signal, () => this.#zk.exists(this.path, { signal, fresh: true }))
       if (stat?.ephemeralOwner !== session.id) return
       await answered(this.#ports, signal, () => this.#zk.delete(this.path, { ifExists: true, signal }))
@@ -154,16 +147,16 @@ export class PersistentNode<T> implements AsyncDisposable {
     return new ZooKeeperError('CLOSED', `${this.path}: closed by the application`, { path: this.path })
   }
 
-  /** Ends only by an error: that of `close()`, or one that time does not heal. */
+  /** Ends only with an error: that of `close()`, or a permanent one. */
   async #keep(): Promise<never> {
     const { signal } = this.#closing
     for (;;) {
       const session = await this.#ports.nextSession({ signal })
       try {
-        // No watch tells of a lost connection while the znode is written.
+        // No watch is set during the write, so the connection state has to report a disconnect.
         const states = this.#zk.state$.subscribe(state => state === 'connected' || this.#present.next(false))
         const owner = await this.#settle(session).finally(() => states.unsubscribe())
-        await this.#disturbed(session, owner)
+        await this.#nextChange(session, owner)
       } catch (error) {
         if (signal.aborted || this.#ports.session === session) throw error
       }
@@ -179,7 +172,7 @@ export class PersistentNode<T> implements AsyncDisposable {
     else this.#present.error(error)
   }
 
-  /** Resolves with the owner of the znode: this session with the wanted value, or another one. */
+  /** Resolves with the znode's owner: this session, once the wanted value is written, or another session. */
   async #settle(session: HeldSession): Promise<bigint> {
     const { signal } = this.#closing
     let written = false
@@ -206,7 +199,7 @@ export class PersistentNode<T> implements AsyncDisposable {
     }
   }
 
-  /** False if the znode is not as it was read, so that it has to be read again. */
+  /** Returns false if the znode changed since it was read. */
   async #write(value: T | undefined, exists: boolean): Promise<boolean> {
     const { signal } = this.#closing
     try {
@@ -222,8 +215,8 @@ export class PersistentNode<T> implements AsyncDisposable {
     }
   }
 
-  /** Resolves when there is something to do: the znode has another owner or none, the session has ended, `set`. */
-  #disturbed(session: HeldSession, owner: bigint): Promise<void> {
+  /** Resolves when the znode is deleted or changes owner, when the session ends, or at `set`. */
+  #nextChange(session: HeldSession, owner: bigint): Promise<void> {
     return new Promise((resolve, reject) => {
       const { signal } = this.#closing
       const watch = new Subscription()

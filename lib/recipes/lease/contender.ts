@@ -1,7 +1,6 @@
 /**
- * A place in a line: an ephemeral, sequential znode with a name of its own.
- * If the answer to its creation is lost, the znode is found by that name. So it is never created twice, and never left
- * behind.
+ * A contender's znode: ephemeral and sequential, with a unique prefix.
+ * If the answer to the create is lost, the prefix identifies the znode. So it is never created twice or left behind.
  */
 import { type ClientPorts, type HeldSession, portsOf } from '../../client/session/client-internals.js'
 import { text } from '../../client/values/codec.js'
@@ -12,7 +11,7 @@ import { settledPaths, uuid } from './protected-names.js'
 import { answered, untilEnd } from './scope.js'
 import { type AnyClient, createContainers } from './znodes.js'
 
-export interface Place {
+export interface OwnContender {
   /** The name of the znode below its parent. */
   readonly name: string
   readonly path: string
@@ -23,17 +22,17 @@ export interface Place {
 }
 
 /**
- * Creates a znode in `parent`, which is created as a container if it is missing. `label` stands before the number.
- * If the session ends meanwhile, the place is taken anew with the next one. Rejects when the client has ended, or with
- * the reason of `signal`; nothing is left of the place then.
+ * Creates a contender's znode in `parent`, which becomes a container if it is missing. `label` precedes the number.
+ * If the session ends meanwhile, it retries with the next one. Rejects when the client has ended, or with the reason of
+ * `signal`, and then leaves no znode behind.
  */
-export async function takePlace(
+export async function createContender(
   zk: AnyClient,
   parent: string,
   label: string,
   data: string,
   signal: AbortSignal,
-): Promise<Place> {
+): Promise<OwnContender> {
   const ports = portsOf(zk)
   for (;;) {
     const session = await ports.nextSession({ signal })
@@ -49,7 +48,7 @@ export async function takePlace(
       const created = path
       const stat = await answered(ports, signal, () => zk.exists(created, { signal }))
       if (stat?.ephemeralOwner === session.id) return { name: nameOf(created), path: created, stat, session, leave }
-      // The session ended in between. A znode of the next one is given up.
+      // The session ended meanwhile. Delete the znode if the next session created it.
       if (stat !== undefined) await answered(ports, signal, () => zk.delete(created, { ifExists: true, signal }))
     } catch (error) {
       leave().catch(() => undefined)
@@ -58,7 +57,7 @@ export async function takePlace(
   }
 }
 
-/** Creates the znode, or finds the one that a call without an answer has created. */
+/** Creates the znode, or finds the one that an unanswered attempt created. */
 async function create(
   zk: AnyClient,
   ports: ClientPorts,

@@ -1,12 +1,12 @@
-/** The leader's wall clock, which stamps every write. It is the one clock that all processes of a fleet can read. */
+/** The leader's wall clock, which stamps every write. It is the only clock that all processes can read. */
 import { portsOf } from '../../client/session/client-internals.js'
 import { answered } from './scope.js'
 import type { AnyClient } from './znodes.js'
 
-/** How old a reading may be. Between two readings, the process's own clock counts on. */
+/** The maximum age of a reading. Between readings, the local clock extrapolates. */
 export const READING_MS_MAX = 10_000
 
-/** Bounds of the present time, in ms since 1970. They lie one answer apart. */
+/** Bounds of the current time, in ms since 1970. They are one round trip apart. */
 export interface TimeBounds {
   readonly earliest: number
   readonly latest: number
@@ -15,9 +15,9 @@ export interface TimeBounds {
 export class LeaderTime {
   readonly #zk: AnyClient
   readonly #path: string
-  #reading: { readonly time: number; readonly askedAt: number; readonly answeredAt: number } | undefined
+  #reading: { readonly time: number; readonly sentAt: number; readonly answeredAt: number } | undefined
 
-  /** @param path of a znode without data, which is written for a reading */
+  /** @param path of a znode without data. Each reading writes it and takes its `mtime`. */
   constructor(zk: AnyClient, path: string) {
     this.#zk = zk
     this.#path = path
@@ -28,15 +28,15 @@ export class LeaderTime {
     const { clock } = ports
     let reading = this.#reading
     if (reading === undefined || clock.now() - reading.answeredAt > READING_MS_MAX) {
-      const { mtime, askedAt } = await answered(ports, signal, async () => {
-        const askedAt = clock.now()
+      const { mtime, sentAt } = await answered(ports, signal, async () => {
+        const sentAt = clock.now()
         const { mtime } = await this.#zk.set(this.#path, undefined, { signal })
-        return { mtime, askedAt }
+        return { mtime, sentAt }
       })
-      reading = { time: mtime, askedAt, answeredAt: clock.now() }
+      reading = { time: mtime, sentAt, answeredAt: clock.now() }
       this.#reading = reading
     }
-    const { time, askedAt, answeredAt } = reading
-    return { earliest: time + clock.now() - answeredAt, latest: time + clock.now() - askedAt }
+    const { time, sentAt, answeredAt } = reading
+    return { earliest: time + clock.now() - answeredAt, latest: time + clock.now() - sentAt }
   }
 }

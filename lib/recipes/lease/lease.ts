@@ -1,10 +1,10 @@
 /**
- * A grant that ends in time: a lock, leadership, a permit, a share of work. It rests on an ephemeral znode.
- * - `signal` aborts before the ensemble can give the grant to somebody else, if clocks drift less than the bound of
- *   client-ports.ts. It looks at the clock whenever it is asked, so it tells the truth right after a stall or a sleep.
- * - Its event comes after a stall as soon as the clock notices that, not when the timer of the deadline has its turn.
- * - It also aborts when the session ends, and when somebody deletes the znode.
- * - When a lease is lost while its session lives, its znode is deleted. Nobody holds half a grant.
+ * A time-limited grant, backed by an ephemeral znode: a lock, leadership, a permit or a share of work.
+ * - `signal` aborts before the ensemble can pass the grant on, if clock drift is within the bound of
+ *   client-internals.ts. Each read of the signal checks the clock, so it is correct right after a stall or a suspend.
+ * - After a stall, the abort event fires as soon as the clock detects the stall, before the deadline's timer.
+ * - The signal also aborts when the session ends, and when the znode is deleted.
+ * - If a lease is lost while its session lives, its znode is deleted, so that the next contender gets the grant.
  */
 import { Subscription } from 'rxjs'
 import { type CheckStep, op } from '../../client/calls/transaction.js'
@@ -20,7 +20,7 @@ export interface Grant {
   /** The ephemeral znode of the holder. */
   readonly path: string
   readonly stat: Stat
-  /** Znodes without which the grant is lost too. @default none */
+  /** Further znodes whose deletion ends the grant. @default none */
   readonly others?: readonly string[] | undefined
   /** The session that owns the znode. */
   readonly session: HeldSession
@@ -36,7 +36,7 @@ const LOSSES: Readonly<Record<LeaseLoss, string>> = {
 }
 
 /**
- * The right to do something alone, for as long as `signal` has not aborted.
+ * An exclusive right, valid until `signal` aborts.
  *
  * @example
  * await using lease = await lock.acquire()
@@ -49,8 +49,8 @@ export class Lease implements AsyncDisposable {
   /** The znode of this holder. It exists as long as the lease, and at most until the session ends. */
   readonly path: string
   /**
-   * Grows from one holder to the next. A store that remembers the highest fence, and refuses lower ones, is safe from
-   * holders that have lost their lease and do not know it yet.
+   * The fencing token, which increases from one holder to the next. A store that remembers the highest fence and
+   * refuses lower ones is safe from holders that have not yet noticed the loss of their lease.
    */
   readonly fence: number
   /**
@@ -68,7 +68,7 @@ export class Lease implements AsyncDisposable {
   #cancel: () => void = () => undefined
   #released: Promise<void> | undefined
 
-  /** Internal: recipes make leases. */
+  /** Internal: recipes create leases. */
   constructor(grant: Grant) {
     const { zk, path, stat, others = [], session } = grant
     this.#grant = grant
@@ -80,9 +80,9 @@ export class Lease implements AsyncDisposable {
     })
     this.#ended = ended
     this.signal = this.#controller.signal
-    makeTruthful(this.signal, () => this.#look())
+    checkOnRead(this.signal, () => this.#checkDeadline())
     const forgetEnd = session.onEnd(error => this.#lose('session', error))
-    const forgetStalls = portsOf(zk).clock.onStall?.(() => this.#look())
+    const forgetStalls = portsOf(zk).clock.onStall?.(() => this.#checkDeadline())
     this.#forget = () => {
       forgetEnd()
       forgetStalls?.()
@@ -105,8 +105,8 @@ export class Lease implements AsyncDisposable {
   }
 
   /**
-   * Gives the grant back. First `signal` aborts, then the next holder can begin. Resolves when the znode is gone, at
-   * the latest when the session has ended. Calling it again, or after a loss, does no harm.
+   * Releases the grant. `signal` aborts before the next holder can begin. Resolves when the znode is gone, at the
+   * latest when the session has ended. It is safe to call again, or after a loss.
    * Rejects with NO_AUTH if the client may not delete the znode.
    */
   release(): Promise<void> {
@@ -123,7 +123,7 @@ export class Lease implements AsyncDisposable {
     const reason = new ZooKeeperError('LEASE_LOST', `${this.path}: ${LOSSES[why]}`, { path: this.path, cause })
     portsOf(this.#grant.zk).leaseLost?.(why)
     this.#released = this.#end(reason, reason)
-    // The holder is told by `signal` and `lost`. What is left of the znode ends with the session.
+    // `signal` and `lost` notify the holder. If the delete fails, the znode goes with the session.
     this.#released.catch(() => undefined)
   }
 
@@ -136,8 +136,8 @@ export class Lease implements AsyncDisposable {
     await this.#grant.leave()
   }
 
-  /** Ends the lease if its time is over, before anybody relies on it. */
-  #look(): void {
+  /** Ends the lease if its deadline has passed. */
+  #checkDeadline(): void {
     const { zk, session } = this.#grant
     if (this.#released === undefined && session.heldUntil <= portsOf(zk).clock.now()) this.#lose('deadline')
   }
@@ -145,7 +145,7 @@ export class Lease implements AsyncDisposable {
   #watchDeadline(): void {
     const { clock } = portsOf(this.#grant.zk)
     this.#cancel = clock.schedule(Math.max(0, this.#grant.session.heldUntil - clock.now()), () => {
-      this.#look()
+      this.#checkDeadline()
       if (this.#released === undefined) this.#watchDeadline()
     })
   }
@@ -162,29 +162,27 @@ export async function holding<R>(lease: Lease, work: (lease: Lease) => R | Promi
 
 const prototype = Object.getOwnPropertyDescriptor(AbortSignal.prototype, 'aborted')?.get
 
-/** Lets a signal look at its deadline whenever it is asked. */
-function makeTruthful(signal: AbortSignal, look: () => void): void {
+/** Makes each read of a signal check the deadline first. */
+function checkOnRead(signal: AbortSignal, checkDeadline: () => void): void {
   const aborted = (): boolean => prototype?.call(signal) === true
   Object.defineProperties(signal, {
     aborted: {
       get: () => {
-        look()
+        checkDeadline()
         return aborted()
       },
     },
     throwIfAborted: {
       value: () => {
-        look()
+        checkDeadline()
         if (aborted()) throw signal.reason
       },
     },
   })
 }
 
-/**
- * The zxid that created the znode. As a number it is exact for the first 2,097,151 epochs, that is, changes of leader.
- */
+/** The zxid that created the znode. As a number it is exact for the first 2,097,151 epochs (leader changes). */
 function fenceOf({ czxid }: Stat, path: string): number {
   if (czxid <= BigInt(Number.MAX_SAFE_INTEGER)) return Number(czxid)
-  throw new ZooKeeperError('INTERNAL', `${path}: the ensemble had more leaders than a fence can count`, { path })
+  throw new ZooKeeperError('INTERNAL', `${path}: the epoch is too high for a fence to be a safe integer`, { path })
 }

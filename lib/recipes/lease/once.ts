@@ -1,6 +1,6 @@
 /**
- * A write that takes effect once, although answers may be lost. It is repeated until there is an answer.
- * Its first step can succeed only once. So if a repetition fails there, an earlier attempt has taken effect.
+ * Exactly-once writes. A write is retried until it is answered, and its first step can succeed only once.
+ * So a retry that fails at that step proves that an earlier attempt took effect.
  */
 import type { ClientPorts, HeldSession } from '../../client/session/client-internals.js'
 import { type ErrorCode, hasCode, ZooKeeperError } from '../../model/errors.js'
@@ -9,7 +9,7 @@ import { answered, type WaitOptions, within } from './scope.js'
 /**
  * Rejects with outcome `unknown` if the write may have taken effect.
  *
- * @param again the code of the first step when the write has taken effect before
+ * @param again the error code of the first step if the write has already taken effect
  */
 export async function once(
   ports: ClientPorts,
@@ -34,14 +34,14 @@ export async function once(
 }
 
 /**
- * For a write of `once` whose first step creates an ephemeral. That ends with its session, so the next session cannot
- * tell whether an unanswered attempt has taken effect. A repetition there rejects with SESSION_EXPIRED.
+ * Wraps a write of `once` whose first step creates an ephemeral. The next session cannot see whether an unanswered
+ * attempt took effect, because the ephemeral is gone. So a retry in that session rejects with SESSION_EXPIRED.
  */
 export function inOneSession(ports: ClientPorts, write: () => Promise<unknown>): () => Promise<unknown> {
   let unanswered: { readonly session: HeldSession | undefined } | undefined
   return async () => {
     if (unanswered !== undefined && (ports.session === undefined || ports.session !== unanswered.session))
-      throw new ZooKeeperError('SESSION_EXPIRED', 'the session has ended before the write was answered')
+      throw new ZooKeeperError('SESSION_EXPIRED', 'the session ended before the write was answered')
     try {
       return await write()
     } catch (error) {
@@ -51,7 +51,7 @@ export function inOneSession(ports: ClientPorts, write: () => Promise<unknown>):
   }
 }
 
-/** Like `within`, for calls that write by `once`: the error keeps the outcome of the write. */
+/** Like `within`, for calls that write with `once`: the error keeps the outcome of the write. */
 export async function writeWithin<R>(
   ports: ClientPorts,
   what: string,
@@ -78,6 +78,6 @@ function isUnknown(error: unknown): boolean {
 /** The same error with the outcome `unknown`. */
 export function inDoubt(error: unknown): unknown {
   if (!(error instanceof ZooKeeperError)) return error
-  const { code, message, path, index, cause } = error
-  return new ZooKeeperError(code, message.slice(code.length + 2), { path, index, cause, outcome: 'unknown' })
+  const { code, reason, path, index, cause } = error
+  return new ZooKeeperError(code, reason, { path, index, cause, outcome: 'unknown' })
 }

@@ -1,6 +1,6 @@
 /**
- * Names that make a znode recognisable to its creator, as Curator's protected mode does: `_c_<uuid>-lock-0000000007`.
- * So a znode is found although the answer to its creation was lost.
+ * Znode names with a UUID, as in Curator's protected mode: `_c_<uuid>-lock-0000000007`.
+ * A client finds its znode by the UUID if the answer to the create was lost.
  */
 
 import type { ClientRandom } from '../../client/channel/retry.js'
@@ -16,7 +16,7 @@ export function uuid(random: ClientRandom): string {
 }
 
 /**
- * Like `ownPaths`, after a creation without an answer. It can still be on its way when the client is attached again.
+ * Like `ownPaths`, after an unanswered create. The create may still be in flight when the client has reattached.
  * After a sync it has taken effect, or never will.
  */
 export async function settledPaths(

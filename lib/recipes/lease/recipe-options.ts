@@ -1,17 +1,18 @@
-/** What all recipes take, and its checks. */
+/** The options that all recipes take, and their validation. */
 import { hostname } from 'node:os'
 import { badArguments } from '../../client/values/client-options.js'
 import { validatePath } from '../../model/tree/path.js'
+import { anyValue, checkOptions } from '../../platform/option-checks.js'
 
 export interface RecipeOptions {
-  /** What others see as the name of this process. @default host name and process id, such as `web-1:4711` */
+  /** The name under which others see this process. @default host name and process id, such as `web-1:4711` */
   readonly name?: string | undefined
 }
 
 /**
- * Checks the path and the options of a recipe. Returns the name that others see. Throws BAD_ARGUMENTS.
+ * Validates the path and the options of a recipe, and returns the name of this process. Throws BAD_ARGUMENTS.
  *
- * @param own names of the options that this recipe has beside `name`
+ * @param own the names of the recipe's options other than `name`
  */
 export function contenderName(
   recipe: string,
@@ -20,20 +21,18 @@ export function contenderName(
   own: readonly string[] = [],
 ): string {
   checkedPath(recipe, path)
-  checkOptions(recipe, options, ['name', ...own])
+  checkNames(recipe, options, ['name', ...own])
   const { name } = options
   if (name !== undefined && typeof name !== 'string') throw badArguments(`${recipe}: name must be a string`, path)
   return name ?? `${hostname()}:${process.pid}`
 }
 
-/** Throws BAD_ARGUMENTS unless `options` is an object with these names only: a misspelt option would have no effect. */
-export function checkOptions(what: string, options: object, names: readonly string[]): void {
-  if (typeof options !== 'object' || options === null) throw badArguments(`${what}: options must be an object`)
-  const unknown = Object.keys(options).find(name => !names.includes(name))
-  if (unknown !== undefined) throw badArguments(`${what}: there is no option ${unknown}`)
+/** Throws BAD_ARGUMENTS for an unknown option, since a misspelt one would silently have no effect. */
+export function checkNames(caller: string, options: object, names: readonly string[]): void {
+  checkOptions(caller, options, Object.fromEntries(names.map(name => [name, anyValue])), 'BAD_ARGUMENTS')
 }
 
-/** Returns the path of a recipe. Throws BAD_ARGUMENTS if it is none. */
+/** Returns the path of a recipe. Throws BAD_ARGUMENTS if it is invalid. */
 export function checkedPath(recipe: string, path: string): string {
   const wrong = typeof path === 'string' ? validatePath(path) : 'must be a string'
   if (wrong !== undefined) throw badArguments(`${recipe}: path: ${wrong}`)

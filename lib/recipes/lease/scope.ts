@@ -1,30 +1,31 @@
-/** The limits of one call of a recipe: the signal of its caller, and its timeout. The work gets one signal for both. */
+/** The limits (signal and timeout) and the retries of a recipe's calls. */
 
 import { isTransient } from '../../client/channel/retry.js'
 import type { ClientPorts, HeldSession } from '../../client/session/client-internals.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { onAbort } from '../../platform/abort-listeners.js'
-import { checkOptions } from './recipe-options.js'
+import { backOff, jitter, onLimits, waitFor } from '../../platform/waits.js'
+import { checkNames } from './recipe-options.js'
 
 /** How long a call of a recipe may wait. */
 export interface WaitOptions {
-  /** Gives up when it aborts. The call rejects with ABORTED, and nothing of it is left in the tree. */
+  /** When it aborts, the call rejects with ABORTED and leaves nothing in the tree. */
   readonly signal?: AbortSignal | undefined
-  /** In ms. The call then rejects with OPERATION_TIMEOUT. @default it waits for ever */
+  /** In ms. The call then rejects with OPERATION_TIMEOUT. @default no limit */
   readonly timeout?: number | undefined
 }
 
-/** The limits of work that the application starts and does not wait for. */
+/** The limits of work that the application starts and does not await. */
 export interface ScopeOptions extends WaitOptions {
-  /** Virtual time does not pass for this wait alone. @default false */
+  /** This wait does not advance virtual time. @default false */
   readonly background?: boolean | undefined
 }
 
 /**
- * Runs `work` with a signal that aborts at the limits. When it has aborted, the call rejects with the limit's error.
+ * Runs `work` with one signal that aborts at either limit. After that, the call rejects with the limit's error.
  *
  * @param what names the call in messages
- * @param own names of the options that this call has beside the limits
+ * @param own the names of the call's options other than the limits
  */
 export async function within<R>(
   { clock }: ClientPorts,
@@ -33,33 +34,30 @@ export async function within<R>(
   work: (signal: AbortSignal) => Promise<R>,
   own: readonly string[] = [],
 ): Promise<R> {
-  checkOptions(what, options, ['signal', 'timeout', 'background', ...own])
+  checkNames(what, options, ['signal', 'timeout', 'background', ...own])
   const { signal, timeout, background } = options
   checkWait(what, signal, timeout)
   const limits = new AbortController()
   const end = (code: 'ABORTED' | 'OPERATION_TIMEOUT', message: string, cause?: unknown): void =>
     limits.abort(new ZooKeeperError(code, `${what}: ${message}`, { cause }))
-  const aborted = (): void => end('ABORTED', 'aborted by its signal', signal?.reason)
-  if (signal?.aborted === true) aborted()
-  const unlisten = signal && onAbort(signal, aborted)
-  const cancel =
-    timeout === undefined ? undefined : clock.schedule(timeout, () => end('OPERATION_TIMEOUT', `after ${timeout} ms`))
-  const over = background ? undefined : clock.waiting?.()
+  const cleanUp = onLimits(clock, { ms: timeout, signal, isAwaited: !background }, limit =>
+    limit === 'signal'
+      ? end('ABORTED', 'aborted by its signal', signal?.reason)
+      : end('OPERATION_TIMEOUT', `after ${timeout} ms`),
+  )
   try {
     limits.signal.throwIfAborted()
     return await work(limits.signal)
   } catch (error) {
     throw limits.signal.aborted ? limits.signal.reason : error
   } finally {
-    over?.()
-    cancel?.()
-    unlisten?.()
+    cleanUp()
   }
 }
 
 const TIMER_MS_MAX = 2 ** 31 - 1
 
-/** Throws BAD_ARGUMENTS for a wrong limit. */
+/** Throws BAD_ARGUMENTS for an invalid limit. */
 export function checkWait(what: string, signal: unknown, timeout: unknown): void {
   if (signal !== undefined && !(signal instanceof AbortSignal))
     throw new ZooKeeperError('BAD_ARGUMENTS', `${what}: signal must be an AbortSignal`)
@@ -70,10 +68,7 @@ export function checkWait(what: string, signal: unknown, timeout: unknown): void
 const FIRST_MS = 20
 const LONGEST_MS = 1000
 
-/**
- * Repeats a call that is safe to repeat until it gets an answer. Rejects with every error that time does not heal, such
- * as the end of the session.
- */
+/** Retries an idempotent call until it is answered. Rejects with a permanent error, such as the end of the session. */
 export async function answered<R>(
   ports: ClientPorts,
   signal: AbortSignal | undefined,
@@ -84,32 +79,55 @@ export async function answered<R>(
     try {
       return await call()
     } catch (error) {
-      // An answer can tell of the expiry before the client has ended the session. Leases must hear of it first.
+      // An answer can report the expiry before the client has ended the session. Leases must abort first.
       if (hasCode(error, 'SESSION_EXPIRED') && session !== undefined && session === ports.session)
         await pause(ports, session.timeoutMs, signal)
       if (signal?.aborted === true || !(error instanceof ZooKeeperError) || !isTransient(error.code)) throw error
     }
-    await pause(ports, Math.min(LONGEST_MS, FIRST_MS * 2 ** Math.min(attempt, 6)), signal)
+    await pause(ports, backOff(attempt, FIRST_MS, LONGEST_MS), signal)
+  }
+}
+
+/** The longest back-off after a conflict, as a multiple of the attempt's duration. */
+const ROUNDS_MAX = 16
+
+/**
+ * Retries `attempt` after a lost answer, after a conflict (BAD_VERSION), and after an expiry if the client opens
+ * another session. So `attempt` must be idempotent. Rejects with every other error.
+ */
+export async function untilDone<R>(
+  ports: ClientPorts,
+  signal: AbortSignal | undefined,
+  attempt: () => Promise<R>,
+): Promise<R> {
+  for (let conflicts = 0; ; ) {
+    const began = ports.clock.now()
+    try {
+      return await answered(ports, signal, attempt)
+    } catch (error) {
+      if (hasCode(error, 'SESSION_EXPIRED')) {
+        await ports.nextSession({ signal })
+        continue
+      }
+      if (!hasCode(error, 'BAD_VERSION')) throw error
+    }
+    const longest = (ports.clock.now() - began) * backOff(conflicts++, 1, ROUNDS_MAX)
+    await pause(ports, jitter(longest, ports.random), signal)
   }
 }
 
 /** Waits on the client's clock. Ends early when the signal aborts, or the session or the client ends. */
 export function pause(ports: ClientPorts, ms: number, signal?: AbortSignal): Promise<void> {
-  return new Promise(resolve => {
-    const over = (): void => {
-      cancel()
-      unlisten?.()
-      forget()
-      resolve()
-    }
-    const cancel = ports.clock.schedule(ms, over)
-    const unlisten = signal && onAbort(signal, over)
-    const forget = ports.session?.onEnd(over) ?? onNextEnd(ports, over)
-    if (signal?.aborted === true) over()
-  })
+  const onEnd = (ended: () => void) => ports.session?.onEnd(ended) ?? onNextEnd(ports, ended)
+  return waitFor<void>(
+    ports.clock,
+    { ms, signal },
+    () => undefined,
+    resolve => onEnd(() => resolve()),
+  )
 }
 
-/** `onEnd` for a client without a session: calls back when its next session ends, or the client before that. */
+/** `onEnd` for a client without a session: calls back when its next session ends, or when the client ends first. */
 function onNextEnd(ports: ClientPorts, ended: () => void): () => void {
   const forgotten = new AbortController()
   const { signal } = forgotten
@@ -120,7 +138,7 @@ function onNextEnd(ports: ClientPorts, ended: () => void): () => void {
   return () => forgotten.abort()
 }
 
-/** Waits for a clean-up. When the signal aborts, rejects with its reason, and the clean-up goes on by itself (K5). */
+/** Waits for a clean-up. If the signal aborts, it rejects with the reason, and the clean-up continues (K5). */
 export function unlessAborted(signal: AbortSignal, cleanUp: Promise<void>): Promise<void> {
   return new Promise((resolve, reject) => {
     if (signal.aborted) reject(signal.reason)
@@ -128,7 +146,7 @@ export function unlessAborted(signal: AbortSignal, cleanUp: Promise<void>): Prom
   })
 }
 
-/** Runs `work` with a signal that aborts when the session ends. Its failures count only before. */
+/** Runs `work` with a signal that aborts when the session ends. Errors after that are ignored. */
 export async function untilEnd(session: HeldSession, work: (over: AbortSignal) => Promise<void>): Promise<void> {
   const over = new AbortController()
   const forget = session.onEnd(() => over.abort())

@@ -1,6 +1,6 @@
 /**
- * Waits for a state of the tree, on a state stream of a client. The streams go on after an expiry, if the client renews
- * its sessions, so a wait does too.
+ * Waits for a state on one of a client's state streams. If the client renews its sessions, the streams survive an
+ * expiry, and so does the wait.
  */
 import { type Observable, Subscription } from 'rxjs'
 import type { HeldSession } from '../../client/session/client-internals.js'

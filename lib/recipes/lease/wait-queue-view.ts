@@ -1,38 +1,38 @@
-/** Who holds a grant and who waits for it, as the tree shows it. */
+/** The holders and waiters of a grant, read from the tree. */
 import { map, type Observable } from 'rxjs'
 import type { Client } from '../../client/client.js'
 import type { SubtreeZnode } from '../../client/streams/streams.js'
 import { raw, text } from '../../client/values/codec.js'
 import { nameOf, parentOf } from '../../model/tree/path.js'
-import { contendersIn, type Line } from './wait-queue.js'
+import { contendersIn, type WaitQueue } from './wait-queue.js'
 import type { AnyClient } from './znodes.js'
 
 /** One contender, as others see it. */
 export interface LineMember {
-  /** What its process calls itself. Empty if its znode says nothing readable. */
+  /** The name of its process. Empty if its znode holds no readable text. */
   readonly name: string
-  /** When it joined the line, by the leader's clock. */
+  /** When it joined the wait queue, by the leader's clock. */
   readonly since: Date
   /** Its znode. */
   readonly path: string
 }
 
-export interface LineMembers {
+export interface QueueMembers {
   readonly holders: readonly LineMember[]
   /** The next holder first. */
   readonly waiters: readonly LineMember[]
 }
 
 /** The members with one of these labels, now and after every change. Ends as the client's own streams end. */
-export function members$(zk: AnyClient, line: Line, shown = line.labels): Observable<LineMembers> {
-  return membersBelow(zk, line.path).pipe(
+export function members$(zk: AnyClient, queue: WaitQueue, shown = queue.labels): Observable<QueueMembers> {
+  return membersBelow(zk, queue.path).pipe(
     map(members => {
-      const contenders = contendersIn([...members.keys()], line.labels)
+      const contenders = contendersIn([...members.keys()], queue.labels)
       const holders: LineMember[] = []
       const waiters: LineMember[] = []
       for (const [index, mine] of contenders.entries()) {
         if (!shown.includes(mine.label)) continue
-        const waits = line.blocker(contenders.slice(0, index), mine) !== undefined
+        const waits = queue.blocker(contenders.slice(0, index), mine) !== undefined
         if (waits) waiters.push(members.get(mine.name)!)
         else holders.push(members.get(mine.name)!)
       }
@@ -41,7 +41,7 @@ export function members$(zk: AnyClient, line: Line, shown = line.labels): Observ
   )
 }
 
-/** The children of a znode as members, by their sorted names. A member is the same object until it changes. */
+/** A znode's children as members, sorted by name. A member keeps its object identity until it changes. */
 export function membersBelow(zk: AnyClient, parent: string): Observable<ReadonlyMap<string, LineMember>> {
   const known = new WeakMap<SubtreeZnode<Uint8Array>, LineMember>()
   const shown = (path: string, znode: SubtreeZnode<Uint8Array>): LineMember => {

@@ -1,4 +1,4 @@
-/** Calls that several recipes make: znodes in containers, and lists of children. */
+/** Calls that several recipes share: creating containers, and listing children. */
 import type { Client } from '../../client/client.js'
 import type { ClientPorts } from '../../client/session/client-internals.js'
 import { hasCode } from '../../model/errors.js'
@@ -9,8 +9,8 @@ import { answered } from './scope.js'
 export type AnyClient = Client<any>
 
 /**
- * Creates a znode and its missing ancestors as containers. They disappear some time after their last child.
- * It works upwards, because the client may lack the permission to create the ancestors that exist.
+ * Creates a znode and its missing ancestors as containers, which are deleted some time after their last child.
+ * It works bottom-up, because the client may lack the permission to create the ancestors that exist.
  */
 export async function createContainers(zk: AnyClient, path: string, signal: AbortSignal): Promise<void> {
   const create = () => zk.create(path, undefined, { container: true, ifMissing: true, signal })
@@ -18,7 +18,7 @@ export async function createContainers(zk: AnyClient, path: string, signal: Abor
   await (path.lastIndexOf('/') === 0 ? create() : inContainers(zk, path, signal, create))
 }
 
-/** Creates something at `path`. If its parent is missing, creates the ancestors as containers first. */
+/** Runs `create`. If the parent of `path` is missing, creates the ancestors as containers and retries. */
 export async function inContainers<R>(
   zk: AnyClient,
   path: string,
@@ -35,7 +35,7 @@ export async function inContainers<R>(
   }
 }
 
-/** The names of a znode's children. None if it does not exist. */
+/** The names of a znode's children. Empty if it does not exist. */
 export async function childrenOf(
   zk: AnyClient,
   ports: ClientPorts,

@@ -1,25 +1,25 @@
-/** A lock whose contenders stand in line: the first to ask is the first to get it, and each waits for one other. */
+/** A lock with a FIFO wait queue, in which each contender watches one other. */
 import { distinctUntilChanged, map, type Observable } from 'rxjs'
 import { portsOf } from '../../client/session/client-internals.js'
 import { badArguments } from '../../client/values/client-options.js'
 import { holding, type Lease } from '../lease/lease.js'
 import type { WaitOptions } from '../lease/scope.js'
-import { type Line, tryInLine, waitInLine } from '../lease/wait-queue.js'
-import { type LineMember, type LineMembers, members$, sameMembers } from '../lease/wait-queue-view.js'
+import { tryGrant, type WaitQueue, waitForGrant } from '../lease/wait-queue.js'
+import { type LineMember, members$, type QueueMembers, sameMembers } from '../lease/wait-queue-view.js'
 import type { AnyClient } from '../lease/znodes.js'
 
-/** What `Lock` offers, and each side of a `ReadWriteLock`. */
+/** The methods of `Lock`, and of each side of a `ReadWriteLock`. */
 export class FairLock {
   readonly #zk: AnyClient
-  readonly #line: Line
+  readonly #queue: WaitQueue
   readonly #name: string
   readonly #shown: readonly string[]
 
   /** Internal. @param shown the labels of the contenders that `holders$` and `waiters$` list. @default all */
-  constructor(zk: AnyClient, line: Line, name: string, shown: readonly string[] = line.labels) {
+  constructor(zk: AnyClient, queue: WaitQueue, name: string, shown: readonly string[] = queue.labels) {
     portsOf(zk)
     this.#zk = zk
-    this.#line = line
+    this.#queue = queue
     this.#name = name
     this.#shown = shown
   }
@@ -31,31 +31,31 @@ export class FairLock {
    * @example const lease = await lock.acquire({ signal, timeout: 5_000 })
    */
   acquire(options: WaitOptions = {}): Promise<Lease> {
-    return waitInLine(this.#zk, this.#line, this.#name, options)
+    return waitForGrant(this.#zk, this.#queue, this.#name, options)
   }
 
   /**
-   * Waits for the lock, runs `work` with the lease, and releases it. Settles with what `work` returns or throws, and otherwise
-   * rejects as `acquire` does. If the lease is lost meanwhile, `lease.signal` aborts, and `work` must end.
+   * Waits for the lock, runs `work` with the lease, and releases it. Settles as `work` does, or rejects as `acquire`
+   * does. If the lease is lost meanwhile, `lease.signal` aborts, and `work` must end.
    *
    * @example await lock.run(lease => writeReport({ signal: lease.signal }), { timeout: 5_000 })
    */
   async run<R>(work: (lease: Lease) => R | Promise<R>, options: WaitOptions = {}): Promise<R> {
-    if (typeof work !== 'function') throw badArguments('run: takes a function', this.#line.path)
+    if (typeof work !== 'function') throw badArguments('run: work must be a function', this.#queue.path)
     return holding(await this.acquire(options), work)
   }
 
   /**
-   * Takes the lock if nothing stands in its way, and otherwise resolves with undefined at once.
+   * Takes the lock if that needs no waiting, and otherwise resolves with undefined.
    *
    * @example await using lease = await lock.tryAcquire(); if (lease === undefined) return
    */
   tryAcquire(options: WaitOptions = {}): Promise<Lease | undefined> {
-    return tryInLine(this.#zk, this.#line, this.#name, options)
+    return tryGrant(this.#zk, this.#queue, this.#name, options)
   }
 
   /**
-   * The holders now and after every change, the first one first. While the client is cut off, the last list stays.
+   * The holders, oldest first, now and after every change. While the client is disconnected, the last list stays.
    *
    * @example lock.holders$.subscribe(([holder]) => console.log(holder?.name, holder?.since))
    */
@@ -63,12 +63,12 @@ export class FairLock {
     return this.#members$(({ holders }) => holders)
   }
 
-  /** Like `holders$`: the waiters, the next holder first. @example lock.waiters$.subscribe(({ length }) => log(length)) */
+  /** Like `holders$`, for the waiters in queue order. @example lock.waiters$.subscribe(({ length }) => log(length)) */
   get waiters$(): Observable<readonly LineMember[]> {
     return this.#members$(({ waiters }) => waiters)
   }
 
-  #members$(which: (members: LineMembers) => readonly LineMember[]): Observable<readonly LineMember[]> {
-    return members$(this.#zk, this.#line, this.#shown).pipe(map(which), distinctUntilChanged(sameMembers))
+  #members$(which: (members: QueueMembers) => readonly LineMember[]): Observable<readonly LineMember[]> {
+    return members$(this.#zk, this.#queue, this.#shown).pipe(map(which), distinctUntilChanged(sameMembers))
   }
 }

@@ -1,7 +1,7 @@
 /**
- * One leader in the fleet: a function that runs in one process at a time.
- * - The line is that of a lock, so kazoo's Election and Curator's LeaderSelector contend too, or else LeaderLatch.
- * - After a graceful stop the next leader waits until the function has ended. After a loss it does not.
+ * Leader election: a function that runs in one process at a time.
+ * - The layout is a lock's, so kazoo's Election and Curator's LeaderSelector can contend too, or else LeaderLatch.
+ * - After a graceful stop the next leader waits until the function has returned. After a lost lease it does not.
  * - One call never runs its function twice at the same time.
  */
 import { distinctUntilChanged, map, type Observable } from 'rxjs'
@@ -11,7 +11,7 @@ import { onAbort } from '../../platform/abort-listeners.js'
 import type { Lease } from '../lease/lease.js'
 import { checkedPath, contenderName, type RecipeOptions } from '../lease/recipe-options.js'
 import { checkWait } from '../lease/scope.js'
-import { type Line, waitInLine } from '../lease/wait-queue.js'
+import { type WaitQueue, waitForGrant } from '../lease/wait-queue.js'
 import { type LineMember, members$ } from '../lease/wait-queue-view.js'
 import type { AnyClient } from '../lease/znodes.js'
 import { KAZOO_LOCK, LOCK } from './lock.js'
@@ -23,16 +23,16 @@ export interface LeadOptions extends RecipeOptions {
   /** Ends the leadership, or the wait for it. */
   readonly signal?: AbortSignal | undefined
   /**
-   * Whom this candidate can contend with: Curator's `LeaderSelector` and kazoo's `Election`, or Curator's
-   * `LeaderLatch`. All candidates of one path need the same. @default 'LeaderSelector'
+   * The recipe to be compatible with: Curator's `LeaderSelector` and kazoo's `Election`, or Curator's `LeaderLatch`.
+   * All candidates of one path must use the same. @default 'LeaderSelector'
    */
   readonly layout?: 'LeaderSelector' | 'LeaderLatch' | undefined
 }
 
 /**
  * Waits for the leadership, then runs `work` with its lease. `work` must end soon after `lease.signal` has aborted.
- * - It returns or throws: the leadership is given up, and the call settles with the same.
- * - The lease is lost, such as in a partition: when `work` has ended, the call stands again, and runs it again.
+ * - `work` returns or throws: the leadership is released, and the call settles in the same way.
+ * - The lease is lost, as in a network partition: when `work` has ended, the call contends again and reruns it.
  * - `signal` aborts: so does `lease.signal`. When `work` has ended, the next candidate leads. The call resolves with
  *   what `work` returns, and otherwise rejects with ABORTED.
  * - The client or its peer is closed: the next candidate leads at once. The call rejects with CLOSED.
@@ -52,13 +52,13 @@ export async function lead<R>(
 ): Promise<R> {
   const name = contenderName('lead', path, options, ['signal', 'layout'])
   const { signal, layout = 'LeaderSelector' } = options
-  if (typeof work !== 'function') throw new ZooKeeperError('BAD_ARGUMENTS', 'lead: takes a function', { path })
+  if (typeof work !== 'function') throw new ZooKeeperError('BAD_ARGUMENTS', 'lead: work must be a function', { path })
   if (layout !== 'LeaderSelector' && layout !== 'LeaderLatch')
     throw new ZooKeeperError('BAD_ARGUMENTS', "lead: layout must be 'LeaderSelector' or 'LeaderLatch'", { path })
   checkWait(`leading ${path}`, signal, undefined)
-  const line = lineAt(path, layout === 'LeaderLatch' ? LATCH : LOCK)
+  const queue = queueAt(path, layout === 'LeaderLatch' ? LATCH : LOCK)
   for (;;) {
-    const end = await term(zk, line, name, work, signal)
+    const end = await term(zk, queue, name, work, signal)
     if (end !== 'lost') return end.value
   }
 }
@@ -70,20 +70,20 @@ export async function lead<R>(
  */
 export function leader$(zk: AnyClient, path: string): Observable<LineMember | undefined> {
   portsOf(zk)
-  return members$(zk, lineAt(checkedPath('leader$', path), LOCK)).pipe(
+  return members$(zk, queueAt(checkedPath('leader$', path), LOCK)).pipe(
     map(({ holders }) => holders[0]),
     distinctUntilChanged(),
   )
 }
 
-function lineAt(path: string, label: string): Line {
+function queueAt(path: string, label: string): WaitQueue {
   return { path, label, labels: [LOCK, KAZOO_LOCK, LATCH], blocker: earlier => earlier.at(-1) }
 }
 
-/** One leadership, from the wait to the end of the function. */
+/** One term of leadership, from the wait to the end of the function. */
 async function term<R>(
   zk: AnyClient,
-  line: Line,
+  queue: WaitQueue,
   name: string,
   work: (lease: Lease) => R | Promise<R>,
   signal: AbortSignal | undefined,
@@ -93,9 +93,9 @@ async function term<R>(
   const end = new Promise<void>(resolve => {
     ended = resolve
   })
-  // Deletes the znode after a graceful stop only when the function has ended.
+  // After a graceful stop, the znode stays until the function has ended.
   const beforeLeaving = async (): Promise<void> => (stopping ? end : undefined)
-  const lease = await waitInLine(zk, line, name, { signal, background: true }, beforeLeaving)
+  const lease = await waitForGrant(zk, queue, name, { signal, background: true }, beforeLeaving)
   const stop = (): void => {
     stopping = true
     lease.release().catch(() => undefined)
@@ -110,11 +110,11 @@ async function term<R>(
   }
   unlisten?.()
   ended()
-  // The reason, and not `aborted`: what the function could not see has not ended it.
+  // Read `reason`, because `aborted` checks the deadline. A loss that `work` never saw must not rerun it.
   const lost = hasCode(lease.signal.reason, 'LEASE_LOST')
   await lease.release()
   if (lost) return 'lost'
   if ('value' in result) return result
   if (!stopping) throw result.error
-  throw new ZooKeeperError('ABORTED', `leading ${line.path}: aborted by its signal`, { cause: signal?.reason })
+  throw new ZooKeeperError('ABORTED', `leading ${queue.path}: aborted by its signal`, { cause: signal?.reason })
 }

@@ -1,7 +1,6 @@
 /**
- * A lock for one holder in the fleet. Fair: the first to ask is the first to get it.
- * The layout is that of Curator's InterProcessMutex. kazoo's `Lock` takes part with
- * `extra_lock_patterns=['-lock-']`.
+ * A distributed mutex, granted in FIFO order.
+ * The layout is that of Curator's InterProcessMutex. kazoo's `Lock` takes part with `extra_lock_patterns=['-lock-']`.
  */
 
 import { contenderName, type RecipeOptions } from '../lease/recipe-options.js'
@@ -18,7 +17,7 @@ export const KAZOO_LOCK = '__lock__'
  * await writeReport({ signal: lease.signal, fence: lease.fence })
  */
 export class Lock extends FairLock {
-  /** @param path of the lock. It is created when it is needed, and disappears some time after its last use. */
+  /** @param path of the lock. It is created on demand, and deleted some time after its last use. */
   constructor(zk: AnyClient, path: string, options: RecipeOptions = {}) {
     const name = contenderName('Lock', path, options)
     super(zk, { path, label: LOCK, labels: [LOCK, KAZOO_LOCK], blocker: earlier => earlier.at(-1) }, name)

@@ -1,8 +1,8 @@
 /**
  * The permits of a semaphore in the tree, in the layout of Curator's InterProcessSemaphoreV2:
- * - `leases/` has one ephemeral znode a permit. Whoever creates one is first in `locks/`, which is an ordinary lock.
- * - The data of `leases` are the number of permits in digits, as kazoo writes it. They are written once, by a contender
- *   that is first in `locks/`, and every grant checks them.
+ * - `leases/` has one ephemeral znode per permit. Only the holder of `locks/`, an ordinary lock, creates them.
+ * - `leases` holds the number of permits in digits, as kazoo writes it. A holder of `locks/` writes it once, and every
+ *   grant checks it.
  */
 import { map, type Observable } from 'rxjs'
 import { op } from '../../client/calls/transaction.js'
@@ -10,17 +10,21 @@ import { type ClientPorts, portsOf } from '../../client/session/client-internals
 import { text } from '../../client/values/codec.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { joinPath } from '../../model/tree/path.js'
-import type { Place } from '../lease/contender.js'
+import type { OwnContender } from '../lease/contender.js'
 import { Lease } from '../lease/lease.js'
 import { ownPaths, settledPaths, uuid } from '../lease/protected-names.js'
 import { answered, untilEnd } from '../lease/scope.js'
 import { stateWhere } from '../lease/state-where.js'
-import { membersBelow } from '../lease/wait-queue-view.js'
+import { type LineMember, membersBelow } from '../lease/wait-queue-view.js'
 import { type AnyClient, inContainers } from '../lease/znodes.js'
-import type { PermitMember } from './semaphore.js'
+
+export interface PermitMember extends LineMember {
+  /** How many permits it holds or waits for. */
+  readonly permits: number
+}
 
 const LEASE = '-lease-'
-/** The step of a grant that checks the number of permits. */
+/** The index of the step that checks the number of permits. */
 const AGREEMENT = 1
 
 export class Permits {
@@ -48,7 +52,7 @@ export class Permits {
           holders.set(owner, { ...first, permits: permits + 1 })
         }
         let left = this.#total
-        // Curator's clients create their znode before there is room for it. The last one then waits.
+        // A Curator client creates its znode before a permit is free, and then waits. Leave it out.
         return [...holders.values()]
           .sort((a, b) => a.since.getTime() - b.since.getTime())
           .filter(({ permits }) => {
@@ -59,7 +63,7 @@ export class Permits {
     )
   }
 
-  /** How many permits are taken, and the children of `locks`, at one moment. */
+  /** Atomically reads how many permits are taken, and the children of `locks`. */
   async usage(locks: string, signal: AbortSignal): Promise<{ taken: number; locks: readonly string[] }> {
     const reads = [op.getChildren(this.#leases), op.getChildren(locks)] as const
     const [taken, contenders] = (await answered(this.#ports, signal, () => this.#zk.multiRead(reads, { signal }))).map(
@@ -73,8 +77,8 @@ export class Permits {
   }
 
   /**
-   * The version of the data that say how many permits there are. Undefined if nobody has said it yet.
-   * Rejects with BAD_ARGUMENTS if it is another number.
+   * The version of the znode that holds the number of permits. Undefined if no number is written yet.
+   * Rejects with BAD_ARGUMENTS if the number differs from this client's.
    */
   async agreement(signal: AbortSignal): Promise<number | undefined> {
     try {
@@ -90,21 +94,21 @@ export class Permits {
   }
 
   /**
-   * Waits for free permits and takes them, for the contender that is first in `locks`. Its place is given up in the same
-   * transaction. Resolves with undefined if the place is gone.
+   * Waits for free permits and takes them, for the holder of `locks`. The same transaction deletes its contender znode.
+   * Resolves with undefined if that znode is gone.
    */
-  async take(place: Place, wanted: number, name: string, signal: AbortSignal): Promise<Lease | undefined> {
+  async take(contender: OwnContender, wanted: number, name: string, signal: AbortSignal): Promise<Lease | undefined> {
     for (;;) {
       const version = await this.#agree(signal)
       const room = await stateWhere(
         this.#zk.children$(this.#leases),
         ({ children }) => children.length + wanted <= this.#total,
         signal,
-        place.session,
+        contender.session,
       )
       if (room === undefined) return undefined
       try {
-        return await this.#create(place, wanted, name, version, signal)
+        return await this.#create(contender, wanted, name, version, signal)
       } catch (error) {
         // `leases` was deleted or changed since it was read.
         if (!(error instanceof ZooKeeperError) || error.index !== AGREEMENT) throw error
@@ -129,7 +133,7 @@ export class Permits {
   }
 
   async #create(
-    place: Place,
+    contender: OwnContender,
     wanted: number,
     name: string,
     version: number,
@@ -140,7 +144,7 @@ export class Permits {
     const permit = op.create(joinPath(leases, prefix), name, { ephemeral: true, sequential: true })
     // The second step is AGREEMENT.
     const steps = [
-      op.delete(place.path),
+      op.delete(contender.path),
       op.check(leases, { version }),
       ...Array.from({ length: wanted }, () => permit),
     ]
@@ -150,23 +154,23 @@ export class Permits {
       const removals = paths.map(path => answered(ports, over, () => zk.delete(path, { ifExists: true, signal: over })))
       await Promise.all(removals)
     }
-    const leave = (): Promise<void> => untilEnd(place.session, remove)
+    const leave = (): Promise<void> => untilEnd(contender.session, remove)
     try {
       taken = await answered(ports, signal, async () => {
         try {
           await zk.withCodec(text).multi(steps, { signal })
         } catch (error) {
-          // If an attempt without an answer has taken effect, the place is gone too, and the permits are there.
+          // If an unanswered attempt took effect, the contender's znode is gone and the permits exist.
           if (!hasCode(error, 'NO_NODE') || (error as ZooKeeperError).index !== 0) throw error
         }
         return ownPaths(zk, ports, leases, prefix, signal)
       })
       const [path, ...others] = taken
       const stat = path === undefined ? undefined : await answered(ports, signal, () => zk.exists(path, { signal }))
-      if (path !== undefined && stat?.ephemeralOwner === place.session.id) {
-        return new Lease({ zk, path, stat, others, session: place.session, leave })
+      if (path !== undefined && stat?.ephemeralOwner === contender.session.id) {
+        return new Lease({ zk, path, stat, others, session: contender.session, leave })
       }
-      // The session ended in between. Permits of the next one are given up.
+      // The session ended meanwhile. Release any permits that the next session took.
       await remove(signal)
       return undefined
     } catch (error) {

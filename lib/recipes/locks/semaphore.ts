@@ -1,27 +1,26 @@
 /**
- * A semaphore: a number of permits for the fleet. Fair: the first to ask is the first to be served.
- * - The layout is that of Curator's InterProcessSemaphoreV2. permits.ts has it.
- * - One contender at a time waits for free permits, and takes all that it wants in one transaction. So two contenders
- *   never wait for each other's permits.
+ * A distributed semaphore, granted in FIFO order. The layout is that of Curator's InterProcessSemaphoreV2 (permits.ts).
+ * One contender at a time waits for free permits, and takes all that it needs in one transaction. So two contenders
+ * never deadlock on each other's permits.
  */
 import { map, type Observable } from 'rxjs'
 import { portsOf } from '../../client/session/client-internals.js'
 import { badArguments } from '../../client/values/client-options.js'
-import { hasCode, ZooKeeperError } from '../../model/errors.js'
+import { hasCode } from '../../model/errors.js'
 import { joinPath } from '../../model/tree/path.js'
-import { untilDone } from '../lease/attempts.js'
-import { takePlace } from '../lease/contender.js'
+import { isWhole } from '../../platform/option-checks.js'
+import { createContender } from '../lease/contender.js'
 import { holding, type Lease } from '../lease/lease.js'
 import { contenderName, type RecipeOptions } from '../lease/recipe-options.js'
-import { unlessAborted, type WaitOptions, within } from '../lease/scope.js'
-import { contendersIn, type Line, reachFront } from '../lease/wait-queue.js'
-import { type LineMember, membersBelow } from '../lease/wait-queue-view.js'
+import { unlessAborted, untilDone, type WaitOptions, within } from '../lease/scope.js'
+import { contendersIn, reachFront, type WaitQueue } from '../lease/wait-queue.js'
+import { membersBelow } from '../lease/wait-queue-view.js'
 import type { AnyClient } from '../lease/znodes.js'
 import { KAZOO_LOCK, LOCK } from './lock.js'
-import { Permits } from './permits.js'
+import { type PermitMember, Permits } from './permits.js'
 
 export interface SemaphoreOptions extends RecipeOptions {
-  /** How many permits the fleet has, from 1 to 10,000. All users of one semaphore must name the same number. */
+  /** The total number of permits, from 1 to 10,000. All users of one semaphore must give the same number. */
   readonly permits: number
 }
 
@@ -30,13 +29,8 @@ export interface PermitOptions extends WaitOptions {
   readonly permits?: number | undefined
 }
 
-export interface PermitMember extends LineMember {
-  /** How many permits it holds or waits for. */
-  readonly permits: number
-}
-
 const PERMITS_MAX = 10_000
-/** What fits into one transaction, also with long paths. */
+/** This many fit into one transaction, even with long paths. */
 const PERMITS_AT_ONCE_MAX = 1000
 
 /**
@@ -47,18 +41,18 @@ const PERMITS_AT_ONCE_MAX = 1000
  */
 export class Semaphore {
   readonly #zk: AnyClient
-  readonly #line: Line
+  readonly #queue: WaitQueue
   readonly #name: string
   readonly #total: number
   readonly #permits: Permits
 
-  /** @param path of the semaphore. It is created when it is needed, and disappears some time after its last use. */
+  /** @param path of the semaphore. It is created on demand, and deleted some time after its last use. */
   constructor(zk: AnyClient, path: string, options: SemaphoreOptions) {
     this.#name = contenderName('Semaphore', path, options, ['permits'])
     this.#total = checkedPermits(path, options.permits, PERMITS_MAX)
     this.#zk = zk
     const labels = [LOCK, KAZOO_LOCK]
-    this.#line = { path: joinPath(path, 'locks'), label: LOCK, labels, blocker: earlier => earlier.at(-1) }
+    this.#queue = { path: joinPath(path, 'locks'), label: LOCK, labels, blocker: earlier => earlier.at(-1) }
     this.#permits = new Permits(zk, path, this.#total)
   }
 
@@ -76,19 +70,19 @@ export class Semaphore {
   }
 
   /**
-   * Waits for permits, runs `work` with the lease, and releases it. Settles with what `work` returns or throws, and otherwise
-   * rejects as `acquire` does. If the lease is lost meanwhile, `lease.signal` aborts, and `work` must end.
+   * Waits for permits, runs `work` with the lease, and releases it. Settles as `work` does, or rejects as `acquire`
+   * does. If the lease is lost meanwhile, `lease.signal` aborts, and `work` must end.
    *
    * @example await semaphore.run(lease => fetch(url, { signal: lease.signal }), { timeout: 5_000 })
    */
   async run<R>(work: (lease: Lease) => R | Promise<R>, options: PermitOptions = {}): Promise<R> {
-    if (typeof work !== 'function') throw badArguments('run: takes a function', this.#permits.path)
+    if (typeof work !== 'function') throw badArguments('run: work must be a function', this.#permits.path)
     return holding(await this.acquire(options), work)
   }
 
   /**
-   * Takes permits if there are enough for this call and all that wait. Otherwise resolves with undefined, without
-   * waiting for a permit. It may do so too while a client of Curator or kazoo is being served.
+   * Takes permits if there are enough for this call and all waiters. Otherwise resolves with undefined, without
+   * waiting for a permit. It may also resolve with undefined while a Curator or kazoo client is acquiring.
    *
    * @example await using lease = await semaphore.tryAcquire(); if (lease === undefined) return
    */
@@ -99,14 +93,14 @@ export class Semaphore {
     })
   }
 
-  /** The holders, the first one first. @example semaphore.holders$.subscribe(holders => console.log(holders.length)) */
+  /** The holders, oldest first. @example semaphore.holders$.subscribe(holders => console.log(holders.length)) */
   get holders$(): Observable<readonly PermitMember[]> {
     return this.#permits.holders$
   }
 
   /** The waiters, the next holder first. @example semaphore.waiters$.subscribe(([next]) => console.log(next?.name)) */
   get waiters$(): Observable<readonly PermitMember[]> {
-    const { path, labels } = this.#line
+    const { path, labels } = this.#queue
     return membersBelow(this.#zk, path).pipe(
       map(members =>
         contendersIn([...members.keys()], labels).map(({ name }) => ({
@@ -137,37 +131,37 @@ export class Semaphore {
   }
 
   /** @param patient waits for permits; otherwise resolves with undefined if there are not enough */
-  async #take(wanted: number, signal: AbortSignal, patient: boolean): Promise<Lease | undefined> {
+  async #take(wanted: number, signal: AbortSignal, waits: boolean): Promise<Lease | undefined> {
     for (;;) {
       await this.#permits.agreement(signal)
-      const place = await takePlace(this.#zk, this.#line.path, labelOf(wanted), this.#name, signal)
+      const contender = await createContender(this.#zk, this.#queue.path, labelOf(wanted), this.#name, signal)
       try {
-        if (!patient && !(await this.#suffices(wanted, signal, place.name))) {
-          await unlessAborted(signal, place.leave())
+        if (!waits && !(await this.#suffices(wanted, signal, contender.name))) {
+          await unlessAborted(signal, contender.leave())
           return undefined
         }
-        const first = await reachFront(this.#zk, this.#line, place, signal)
-        const lease = first ? await this.#permits.take(place, wanted, this.#name, signal) : undefined
+        const first = await reachFront(this.#zk, this.#queue, contender, signal)
+        const lease = first ? await this.#permits.take(contender, wanted, this.#name, signal) : undefined
         if (lease !== undefined) return lease
-        await unlessAborted(signal, place.leave())
+        await unlessAborted(signal, contender.leave())
       } catch (error) {
-        place.leave().catch(() => undefined)
+        contender.leave().catch(() => undefined)
         if (!hasCode(error, 'SESSION_EXPIRED')) throw error
       }
     }
   }
 
-  /** Whether there are permits for everybody before the znode `place`, and for this call. @param place @default last */
-  async #suffices(wanted: number, signal: AbortSignal, place?: string): Promise<boolean> {
-    const { taken, locks } = await this.#permits.usage(this.#line.path, signal)
-    const contenders = contendersIn(locks, this.#line.labels)
-    const index = contenders.findIndex(({ name }) => name === place)
+  /** Whether the permits suffice for this call and all contenders before its znode, or all if it has none yet. */
+  async #suffices(wanted: number, signal: AbortSignal, contender?: string): Promise<boolean> {
+    const { taken, locks } = await this.#permits.usage(this.#queue.path, signal)
+    const contenders = contendersIn(locks, this.#queue.labels)
+    const index = contenders.findIndex(({ name }) => name === contender)
     const earlier = index < 0 ? contenders : contenders.slice(0, index)
     return earlier.reduce((sum, { name }) => sum + wantedBy(name), taken + wanted) <= this.#total
   }
 }
 
-/** `x` is no hexadecimal digit, so the number is never taken for a part of the UUID before it. */
+/** `x` is not a hexadecimal digit, so the number cannot be mistaken for the end of the UUID. */
 function labelOf(wanted: number): string {
   return wanted === 1 ? LOCK : `-x${wanted}${LOCK}`
 }
@@ -178,8 +172,6 @@ function wantedBy(name: string): number {
 }
 
 function checkedPermits(path: string, permits: unknown, most: number): number {
-  if (typeof permits === 'number' && Number.isInteger(permits) && permits >= 1 && permits <= most) return permits
-  throw new ZooKeeperError('BAD_ARGUMENTS', `Semaphore ${path}: permits must be a whole number from 1 to ${most}`, {
-    path,
-  })
+  if (isWhole(permits, 1, most)) return permits
+  throw badArguments(`Semaphore ${path}: permits must be a whole number from 1 to ${most}`, path)
 }

@@ -1,4 +1,4 @@
-/** The items of a queue that were given up, with the reason. They stay until the application decides. */
+/** The failed items of a queue, with the reason. They stay until the application puts them back or discards them. */
 
 import { type MultiOp, op } from '../../client/calls/transaction.js'
 import { portsOf } from '../../client/session/client-internals.js'
@@ -8,7 +8,7 @@ import { ZooKeeperError } from '../../model/errors.js'
 import { once } from '../lease/once.js'
 import { answered } from '../lease/scope.js'
 import { childrenOf } from '../lease/znodes.js'
-import type { QueueContext, Why } from './queue-item.js'
+import type { Failure, QueueContext } from './queue-item.js'
 import { deliveriesOf, entryPrefix, priorityOf } from './queue-layout.js'
 
 export interface DeadLetter<T> {
@@ -20,7 +20,7 @@ export interface DeadLetter<T> {
   /** The reason that its last taker gave. */
   readonly reason: string
   readonly deliveries: number
-  /** The last taker, as it calls itself. */
+  /** The name of the last taker. */
   readonly taker: string
   /** When it became a dead letter, by the leader's clock. */
   readonly since: Date
@@ -61,7 +61,7 @@ export async function readLetters<T>({ zk, layout }: QueueContext, signal: Abort
         id,
         value: value instanceof ZooKeeperError ? undefined : (value.value as T | undefined),
         priority: priorityOf(id),
-        ...(why.value as Why),
+        ...(why.value as Failure),
         deliveries: deliveriesOf(item),
         since: new Date(why.stat.ctime),
       })
@@ -70,14 +70,14 @@ export async function readLetters<T>({ zk, layout }: QueueContext, signal: Abort
   return letters
 }
 
-/** Throws BAD_ARGUMENTS if this is no dead letter. */
+/** Throws BAD_ARGUMENTS unless `letter` has a valid id. */
 export function idOf(letter: Pick<DeadLetter<unknown>, 'id'>): string {
   const id: unknown = letter?.id
   if (typeof id === 'string' && id !== '' && !id.includes('/')) return id
-  throw badArguments('a dead letter has a string as its id: take one from the list of dead()')
+  throw badArguments('a dead letter must have a string as its id; pass one that dead() returned')
 }
 
-/** Makes a letter an item again, the last one of its priority. Its deliveries are counted anew. */
+/** Requeues a dead letter as the last item of its priority, and resets its delivery count. */
 export async function putBack(context: QueueContext, id: string, signal: AbortSignal): Promise<void> {
   const { zk, layout } = context
   const { value } = await answered(portsOf(zk), signal, () => zk.withCodec(raw).get(layout.entry(id), { signal }))

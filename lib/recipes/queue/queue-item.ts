@@ -1,7 +1,7 @@
 /**
- * An item that a taker holds. It is done, or delivered again, or becomes a dead letter.
- * - Each of these is one transaction, which deletes the znodes of the taker too. So no item is lost or held twice.
- * - If the lease is lost before, the item is delivered again.
+ * An item that a taker holds. It ends as done, as requeued, or as a dead letter.
+ * - Each of these is one transaction, which also deletes the taker's znodes. So no item is lost or held twice.
+ * - If the lease is lost first, the item is delivered again.
  */
 
 import { type DeleteStep, type MultiOp, op } from '../../client/calls/transaction.js'
@@ -13,17 +13,17 @@ import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import type { LeaderTime } from '../lease/leader-time.js'
 import { Lease } from '../lease/lease.js'
 import { once } from '../lease/once.js'
-import { checkOptions } from '../lease/recipe-options.js'
+import { checkNames } from '../lease/recipe-options.js'
 import { answered, untilEnd } from '../lease/scope.js'
 import type { AnyClient } from '../lease/znodes.js'
 import { priorityOf, type QueueLayout } from './queue-layout.js'
 
-/** What the parts of one queue share. */
+/** The state that the parts of one queue share. */
 export interface QueueContext {
   readonly zk: AnyClient
   readonly layout: QueueLayout
   readonly time: LeaderTime
-  /** What others see as the name of this taker. */
+  /** The name under which others see this taker. */
   readonly name: string
   readonly deliveriesMax: number
 }
@@ -41,12 +41,12 @@ export interface Delivery<T> {
 export interface RetryOptions {
   /** In ms, from now. @default 0 */
   readonly delay?: number | undefined
-  /** Why it was not done. If the item becomes a dead letter, the letter has this reason. */
+  /** Why the item was not done. It is recorded if the item becomes a dead letter. */
   readonly reason?: unknown
 }
 
 /** The data of a dead letter's znode. */
-export interface Why {
+export interface Failure {
   readonly reason: string
   readonly taker: string
 }
@@ -67,7 +67,7 @@ export class QueueItem<T> implements AsyncDisposable {
   readonly priority: number
   /** How often the item was delivered, this time included. Deliveries to kazoo's takers are not counted. */
   readonly deliveries: number
-  /** The right to work on the item. When its signal aborts, the item may be with another taker. */
+  /** The right to work on the item. Once its signal aborts, another taker may have the item. */
   readonly lease: Lease
   readonly #context: QueueContext
   /** Ends the delivery in the tree. */
@@ -87,31 +87,31 @@ export class QueueItem<T> implements AsyncDisposable {
 
   /**
    * Removes the item from the queue. Further steps take effect in the same transaction: all or nothing.
-   * Rejects with LEASE_LOST if the lease is over, and with the error of a step. The item is delivered again then, unless
-   * `error.outcome` is `unknown`: it may be done.
+   * Rejects with LEASE_LOST if the lease has ended, or with the error of a step. The item is then delivered again,
+   * unless `error.outcome` is `unknown`: it may be done.
    *
    * @example await item.done([op.set('/reports/last', item.value)])
    */
   async done(steps: readonly MultiOp<T>[] = []): Promise<void> {
-    if (!Array.isArray(steps)) throw badArguments('done: takes a list of steps')
+    if (!Array.isArray(steps)) throw badArguments('done: steps must be a list')
     const { zk, layout } = this.#context
     const own = [op.delete(layout.entry(this.id)), op.delete(layout.lock(this.id))]
     try {
       await this.#end((leave, signal) => zk.multi([leave, ...own, ...steps], { signal }))
     } catch (error) {
-      // Not within `#end`, which tells a repetition by the index of its first step.
+      // Shift the index only here, because `#end` recognises a retry by the index of its first step.
       throw ofCaller(error, own.length + 1, steps)
     }
   }
 
   /**
-   * Gives the item back to the queue, where it keeps its place. After its last delivery it becomes a dead letter.
-   * Rejects with LEASE_LOST if the lease is over. The item is delivered again without this call.
+   * Returns the item to its position in the queue. After its last delivery it becomes a dead letter.
+   * Rejects with LEASE_LOST if the lease has ended. The item is then delivered again anyway.
    *
    * @example await item.retry({ delay: 5_000, reason: error })
    */
   async retry(options: RetryOptions = {}): Promise<void> {
-    checkOptions('retry', options, ['delay', 'reason'])
+    checkNames('retry', options, ['delay', 'reason'])
     const { delay = 0, reason } = options
     const { zk, layout, time, deliveriesMax } = this.#context
     checkDelay('retry', delay)
@@ -125,7 +125,7 @@ export class QueueItem<T> implements AsyncDisposable {
   }
 
   /**
-   * Makes the item a dead letter. Rejects with LEASE_LOST if the lease is over.
+   * Makes the item a dead letter. Rejects with LEASE_LOST if the lease has ended.
    *
    * @param reason an error or a text. Its first 1000 characters are kept.
    * @example await item.fail('no such customer')
@@ -133,18 +133,18 @@ export class QueueItem<T> implements AsyncDisposable {
   async fail(reason: unknown): Promise<void> {
     const { zk, layout, name } = this.#context
     const text = String(reason instanceof Error ? reason.message : reason)
-    const why: Why = { reason: text.slice(0, REASON_LENGTH_MAX), taker: name }
+    const why: Failure = { reason: text.slice(0, REASON_LENGTH_MAX), taker: name }
     const lock = layout.lock(this.id)
     const parked = [op.delete(lock), op.create(lock), op.create(layout.letter(this.id), why)]
     await this.#end((leave, signal) => zk.withCodec(json).multi([leave, ...parked], { signal }))
   }
 
-  /** Gives the item back if it is still held. */
+  /** Returns the item to the queue if it is still held. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.lease.release()
   }
 
-  /** Releases the lease by a transaction whose first step is `leave`. If it fails, the item is given back. */
+  /** Releases the lease with a transaction whose first step is `leave`. If that fails, the item is requeued. */
   async #end(write: (leave: DeleteStep, signal: AbortSignal) => Promise<unknown>): Promise<void> {
     const { signal, path } = this.lease
     signal.throwIfAborted()
@@ -167,7 +167,7 @@ export class QueueItem<T> implements AsyncDisposable {
   }
 }
 
-/** The error of a multi whose first `own` steps the caller does not know. */
+/** Restates the error of a multi for the caller, which does not see the first `own` steps. */
 function ofCaller(error: unknown, own: number, steps: readonly MultiOp<never>[]): unknown {
   if (!(error instanceof ZooKeeperError) || error.index === undefined || error.index < own) return error
   const { code, path, outcome } = error
@@ -190,7 +190,7 @@ export async function giveBack(
     await once(ports, signal, 'NO_NODE', () => zk.multi([op.delete(path), op.delete(lock)], { signal }))
   } catch (error) {
     if (!hasCode(error, 'NO_NODE')) throw error
-    // One of them was deleted by hand. The other one goes too, but not the lock of the next taker.
+    // One of the two was deleted by hand. Delete the other, unless it is the lock of the next taker.
     await answered(ports, signal, () => zk.delete(path, { ifExists: true, signal }))
     const locked = await answered(ports, signal, () => zk.exists(lock, { signal }))
     if (locked !== undefined && locked.czxid === stat?.czxid)

@@ -1,13 +1,13 @@
 /**
- * Where a queue keeps what. kazoo's LockingQueue has `entries` and `taken`, and looks nowhere else.
+ * The znodes of a queue. kazoo's LockingQueue uses only `entries` and `taken`.
  *
  * | znode | meaning |
  * | --- | --- |
  * | `entries/entry-PPP-NNNNNNNNNN` | an item: priority, number, and as data its value |
  * | `entries/<entry>/<uuid>` | ephemeral: the lease of its taker |
- * | `taken/<entry>` | keeps takers off. Ephemeral with the taker's name, or persistent while the item is parked |
- * | `delayed/<time>-<entry>`, `dead/<entry>` | why the item is parked: until then, or as a dead letter |
- * | `takers/`, `puts/` | the line of waiting takers; receipts of writes under way (once.ts) |
+ * | `taken/<entry>` | the item's lock. Ephemeral with the taker's name, or persistent while the item is parked |
+ * | `delayed/<time>-<entry>`, `dead/<entry>` | why the item is parked: until that time, or as a dead letter |
+ * | `takers/`, `puts/` | the wait queue of takers; receipts of writes in flight (once.ts) |
  */
 
 import { type MultiOp, op } from '../../client/calls/transaction.js'
@@ -38,7 +38,7 @@ export class QueueLayout {
     this.puts = joinPath(root, 'puts')
   }
 
-  /** None is a container: the numbers of the entries would begin anew, and kazoo creates its folders only once. */
+  /** None is a container: the entries' sequence numbers would restart, and kazoo creates its folders only once. */
   async create(zk: AnyClient, ports: ClientPorts, signal: AbortSignal): Promise<void> {
     for (const path of [this.taken, this.delayed, this.dead, this.takers, this.puts, this.entries])
       await answered(ports, signal, () => zk.create(path, undefined, { parents: true, ifMissing: true, signal }))
@@ -62,14 +62,14 @@ export class QueueLayout {
   }
 }
 
-/** What stands before the number of an entry. A lower priority is delivered first. */
+/** The text before an entry's sequence number. A lower priority is delivered first. */
 export function entryPrefix(priority: number): string {
   return `entry-${String(priority).padStart(3, '0')}-`
 }
 
 /**
- * The name of an item that is put with a delay. Its lock is created with it, so the ensemble cannot number it. When it
- * is due it comes before the numbered items of its priority.
+ * The name of an item that is put with a delay. It cannot be sequential, because the same transaction creates its lock.
+ * Once due, it comes before the numbered items of its priority.
  */
 export function delayedEntry(priority: number, until: number, suffix: string): string {
   return `${entryPrefix(priority)}0000000000-${digits(until)}-${suffix}`
@@ -79,7 +79,7 @@ export function priorityOf(id: string): number {
   return Number(/^entry-(\d{3})-/.exec(id)?.[1] ?? 0)
 }
 
-/** A znode in `delayed`, by its name. */
+/** Parses the name of a znode in `delayed`. */
 export function delayOf(name: string): { readonly id: string; readonly until: number } {
   return { id: name.slice(TIME_DIGITS + 1), until: Number(name.slice(0, TIME_DIGITS)) }
 }

@@ -1,8 +1,8 @@
 /**
  * Takes the items of a queue.
- * - A taker that finds no free item stands in line. Only the first in line waits for items, so a new item wakes one.
- * - A newcomer leaves one free item for each taker in line. So it overtakes none, and a busy queue has no line.
- * - Takers that get in each other's way choose among more items of the same priority. So more takers take more.
+ * - A taker that finds no free item joins the wait queue. Only the first waiter watches items, so a new item wakes one.
+ * - A new taker leaves one free item for each waiter. So it overtakes none, and a busy queue has no waiters.
+ * - Takers that collide choose among more items of the same priority, so throughput grows with the number of takers.
  */
 import { merge, NEVER, type Observable } from 'rxjs'
 import { op } from '../../client/calls/transaction.js'
@@ -11,35 +11,36 @@ import { text } from '../../client/values/codec.js'
 import { hasCode } from '../../model/errors.js'
 import { joinPath } from '../../model/tree/path.js'
 import { onAbort } from '../../platform/abort-listeners.js'
+import { jitter } from '../../platform/waits.js'
 import { READING_MS_MAX } from '../lease/leader-time.js'
 import { once } from '../lease/once.js'
 import { uuid } from '../lease/protected-names.js'
 import { answered, unlessAborted, untilEnd } from '../lease/scope.js'
 import { stateWhere } from '../lease/state-where.js'
-import { type Line, waitInLine } from '../lease/wait-queue.js'
+import { type WaitQueue, waitForGrant } from '../lease/wait-queue.js'
 import { giveBack, type QueueContext, QueueItem } from './queue-item.js'
 import { delayOf, deliveriesOf, priorityOf } from './queue-layout.js'
 import { after, followQueue, type QueueView } from './queue-view.js'
 
 const TAKER = '-taker-'
-/** How many delays one look ends. */
+/** The most delays that one pass ends. */
 const DELAYS_AT_ONCE = 100
-/** How much the choice grows when another taker was faster. It shrinks by 1 otherwise, so one attempt in five fails. */
+/** How much `#choice` grows after a collision. It shrinks by 1 after a success, so one attempt in five fails. */
 const CHOICE_GROWS = 4
 
 export class QueueTaker<T> {
   readonly #context: QueueContext
-  readonly #line: Line
+  readonly #waiters: WaitQueue
   readonly #views: Observable<QueueView>
-  /** What this process tries to take at the moment. */
+  /** The items that this process is claiming. */
   readonly #trying = new Set<string>()
-  /** Among how many items it chooses. */
+  /** The number of items to choose among. */
   #choice = 1
 
   constructor(context: QueueContext) {
     const { zk, layout } = context
     this.#context = context
-    this.#line = { path: layout.takers, label: TAKER, labels: [TAKER], blocker: earlier => earlier.at(-1) }
+    this.#waiters = { path: layout.takers, label: TAKER, labels: [TAKER], blocker: earlier => earlier.at(-1) }
     this.#views = followQueue(zk, layout)
   }
 
@@ -47,7 +48,7 @@ export class QueueTaker<T> {
   async take(signal: AbortSignal): Promise<QueueItem<T>> {
     for (;;) {
       try {
-        const item = (await this.#takeFree(false, signal)) ?? (await this.#takeInLine(signal))
+        const item = (await this.#takeFree(false, signal)) ?? (await this.#waitAndTake(signal))
         if (item !== undefined) return item
       } catch (error) {
         if (!hasCode(error, 'SESSION_EXPIRED')) throw error
@@ -56,20 +57,20 @@ export class QueueTaker<T> {
     }
   }
 
-  /** Resolves with undefined if the place in line is lost. */
-  async #takeInLine(signal: AbortSignal): Promise<QueueItem<T> | undefined> {
+  /** Resolves with undefined if the taker loses its position in the wait queue. */
+  async #waitAndTake(signal: AbortSignal): Promise<QueueItem<T> | undefined> {
     const { zk, name } = this.#context
-    const place = await waitInLine(zk, this.#line, name, { signal })
+    const contender = await waitForGrant(zk, this.#waiters, name, { signal })
     const leave = (): void => {
-      place.release().catch(() => undefined)
+      contender.release().catch(() => undefined)
     }
     const unlisten = onAbort(signal, leave)
     try {
-      while (!place.signal.aborted) {
+      while (!contender.signal.aborted) {
         const item = await this.#takeFree(true, signal)
         if (item !== undefined) return item
-        await this.#change(place.signal).catch(error => {
-          if (!place.signal.aborted) throw error
+        await this.#change(contender.signal).catch(error => {
+          if (!contender.signal.aborted) throw error
         })
       }
       signal.throwIfAborted()
@@ -85,7 +86,7 @@ export class QueueTaker<T> {
     const { zk, time } = this.#context
     const [next] = (await this.#view(signal)).delayed
     const delayMs = next === undefined ? undefined : delayOf(next).until - (await time.now(signal)).earliest
-    // The leader's clock may be set meanwhile, so a long wait ends for a new reading.
+    // The leader's clock may step meanwhile, so a long wait ends early for a new reading.
     const waitMs = delayMs === undefined ? undefined : Math.min(READING_MS_MAX + 1, Math.max(0, delayMs))
     const due = waitMs === undefined ? NEVER : after(portsOf(zk).clock, waitMs)
     const changed = (view: QueueView | undefined): boolean =>
@@ -94,15 +95,15 @@ export class QueueTaker<T> {
   }
 
   /** Takes the first free item. Resolves with undefined if there is none. */
-  async #takeFree(firstInLine: boolean, signal: AbortSignal): Promise<QueueItem<T> | undefined> {
+  async #takeFree(isFirstWaiter: boolean, signal: AbortSignal): Promise<QueueItem<T> | undefined> {
     for (;;) {
       await this.#endDelays(signal)
       const view = await this.#view(signal)
-      const candidates = this.#candidates(view, firstInLine ? 0 : view.waiting, this.#choice)
+      const candidates = this.#candidates(view, isFirstWaiter ? 0 : view.waiting, this.#choice)
       if (candidates.length === 0) return undefined
-      // The square prefers the first ones, so that none waits long.
-      const chance = (portsOf(this.#context.zk).random.uint32() / 2 ** 32) ** 2
-      const id = candidates[Math.floor(chance * candidates.length)]!
+      // Squaring favours the first items, so that none waits long.
+      const fraction = jitter(1, portsOf(this.#context.zk).random) ** 2
+      const id = candidates[Math.floor(fraction * candidates.length)]!
       this.#trying.add(id)
       try {
         const item = await this.#claim(id, signal)
@@ -119,7 +120,7 @@ export class QueueTaker<T> {
 
   /**
    * The first free items, all of one priority.
-   * @param left how many free items are for others
+   * @param left how many free items to leave for other takers
    */
   #candidates({ free }: QueueView, left: number, most: number): string[] {
     const candidates: string[] = []
@@ -155,7 +156,7 @@ export class QueueTaker<T> {
     }
   }
 
-  /** Resolves with undefined if the item is gone, is with another taker, or has become a dead letter. */
+  /** Resolves with undefined if the item is gone, is held by another taker, or has become a dead letter. */
   async #claim(id: string, signal: AbortSignal): Promise<QueueItem<T> | undefined> {
     const { zk, layout, name } = this.#context
     const ports = portsOf(zk)
@@ -195,7 +196,7 @@ export class QueueTaker<T> {
       }),
     ])
     const { session } = ports
-    // Without its znodes, or with those of an earlier session, the item is delivered again.
+    // If the taker's znodes are gone or belong to an earlier session, the item is delivered again.
     if (stat === undefined || item === undefined || stat.ephemeralOwner !== session?.id) return undefined
     const deliveries = deliveriesOf(item)
     const taken = new QueueItem<T>(this.#context, { id, value: value?.value, deliveries, path, stat, session })

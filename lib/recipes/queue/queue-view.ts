@@ -1,7 +1,7 @@
 /**
- * The names in a queue's folders, kept up to date by events. So finding the next item costs the same whatever the size.
+ * The names in a queue's folders, kept up to date by events, so that finding the next item needs no listing.
  * - The folders are listed once, and again after a gap in the events.
- * - All takers of one `Queue` share a view. It is kept for a while after the last one.
+ * - All takers of one `Queue` share a view. It is kept for KEPT_MS after the last taker.
  */
 import { Observable, ReplaySubject, share } from 'rxjs'
 import { op } from '../../client/calls/transaction.js'
@@ -28,17 +28,17 @@ class Names {
   }
 
   has(name: string): boolean {
-    return this.#sorted[this.#place(name)] === name
+    return this.#sorted[this.#indexOf(name)] === name
   }
 
   set(name: string, present: boolean): void {
-    const place = this.#place(name)
-    const found = this.#sorted[place] === name
-    if (present && !found) this.#sorted.splice(place, 0, name)
-    else if (!present && found) this.#sorted.splice(place, 1)
+    const index = this.#indexOf(name)
+    const found = this.#sorted[index] === name
+    if (present && !found) this.#sorted.splice(index, 0, name)
+    else if (!present && found) this.#sorted.splice(index, 1)
   }
 
-  #place(name: string): number {
+  #indexOf(name: string): number {
     let low = 0
     let high = this.#sorted.length
     while (low < high) {
@@ -74,17 +74,17 @@ export class QueueView {
     ])
   }
 
-  /** The items that a taker can have, in their order. */
+  /** The items that can be taken, in order. */
   get free(): readonly string[] {
     return this.#free.all
   }
 
-  /** The first one is due first. */
+  /** Ordered by due time. */
   get delayed(): readonly string[] {
     return this.#delayed.all
   }
 
-  /** How many takers stand in line. */
+  /** The number of waiting takers. */
   get waiting(): number {
     return this.#takers.all.length
   }
@@ -105,7 +105,7 @@ export function followQueue(zk: AnyClient, layout: QueueLayout): Observable<Queu
   const views = new Observable<QueueView>(subscriber => {
     const over = new AbortController()
     let view: QueueView | undefined
-    /** Events since the present listing began. The answer may have them or not, and applying them twice does no harm. */
+    /** Events since the current listing began. The listing may include them; applying them twice is harmless. */
     let recent: ZnodeEvent[] = []
     const list = async (): Promise<void> => {
       const events: ZnodeEvent[] = []

@@ -1,16 +1,18 @@
-/** Works on the items of a queue, some at a time, until its signal aborts. */
+/** Processes the items of a queue, a limited number at a time, until its signal aborts. */
 
 import { badArguments } from '../../client/values/client-options.js'
 import { hasCode } from '../../model/errors.js'
 import { onAbort } from '../../platform/abort-listeners.js'
-import { checkOptions } from '../lease/recipe-options.js'
+import { isWhole } from '../../platform/option-checks.js'
+import { backOff } from '../../platform/waits.js'
+import { checkNames } from '../lease/recipe-options.js'
 import { checkWait, type WaitOptions } from '../lease/scope.js'
 import type { QueueItem } from './queue-item.js'
 
 export interface WorkOptions {
-  /** Ends the work: no item is taken any more, and those in hand are finished. */
+  /** Stops taking items. Those in progress are finished. */
   readonly signal?: AbortSignal | undefined
-  /** How many items are worked on at once, from 1 to 1000. @default 1 */
+  /** How many items are processed at once, from 1 to 1000. @default 1 */
   readonly concurrency?: number | undefined
 }
 
@@ -18,17 +20,17 @@ const CONCURRENCY_MAX = 1000
 const FIRST_RETRY_MS = 1000
 const LONGEST_RETRY_MS = 60_000
 
-/** Resolves when `signal` has aborted and no item is in hand. Rejects when the client has ended. */
+/** Resolves when `signal` has aborted and no item is in progress. Rejects when the client has ended. */
 export async function workOn<T>(
   take: (options: WaitOptions) => Promise<QueueItem<T>>,
   handle: (item: QueueItem<T>) => unknown,
   options: WorkOptions,
 ): Promise<void> {
-  checkOptions('work', options, ['signal', 'concurrency'])
+  checkNames('work', options, ['signal', 'concurrency'])
   const { signal, concurrency = 1 } = options
   checkWait('work', signal, undefined)
-  if (typeof handle !== 'function') throw badArguments('work: takes a function that handles an item')
-  if (!Number.isInteger(concurrency) || concurrency < 1 || concurrency > CONCURRENCY_MAX)
+  if (typeof handle !== 'function') throw badArguments('work: handle must be a function')
+  if (!isWhole(concurrency, 1, CONCURRENCY_MAX))
     throw badArguments(`work: concurrency must be a whole number from 1 to ${CONCURRENCY_MAX}`)
   const stop = new AbortController()
   const unlisten = signal && onAbort(signal, () => stop.abort())
@@ -57,7 +59,7 @@ async function workOnOne<T>(item: QueueItem<T>, handle: (item: QueueItem<T>) => 
   try {
     await handle(item)
   } catch (reason) {
-    const delay = Math.min(LONGEST_RETRY_MS, FIRST_RETRY_MS * 2 ** Math.min(deliveries - 1, 6))
+    const delay = backOff(deliveries - 1, FIRST_RETRY_MS, LONGEST_RETRY_MS)
     if (!lease.signal.aborted) await item.retry({ delay, reason })
     return
   }

@@ -1,5 +1,5 @@
 /**
- * A queue of work for a fleet. An item belongs to one taker at a time, and is delivered until it is done.
+ * A distributed work queue. An item belongs to one taker at a time, and is redelivered until it is done.
  * - kazoo's LockingQueue works on the same queue: queue-layout.ts.
  * - An item is put once, even if an answer is lost.
  */
@@ -11,10 +11,11 @@ import { badArguments } from '../../client/values/client-options.js'
 import { text } from '../../client/values/codec.js'
 import { ZooKeeperError } from '../../model/errors.js'
 import { joinPath, nameOf } from '../../model/tree/path.js'
+import { isWhole } from '../../platform/option-checks.js'
 import { LeaderTime } from '../lease/leader-time.js'
 import { inOneSession, once, writeWithin } from '../lease/once.js'
 import { uuid } from '../lease/protected-names.js'
-import { checkOptions, contenderName, type RecipeOptions } from '../lease/recipe-options.js'
+import { checkNames, contenderName, type RecipeOptions } from '../lease/recipe-options.js'
 import { answered, type WaitOptions, within } from '../lease/scope.js'
 import { type DeadLetter, discard, idOf, putBack, readLetters } from './dead-letters.js'
 import { checkDelay, type QueueContext, type QueueItem } from './queue-item.js'
@@ -23,11 +24,11 @@ import { QueueTaker } from './queue-taker.js'
 import { type WorkOptions, workOn } from './queue-worker.js'
 
 export interface QueueOptions extends RecipeOptions {
-  /** After so many deliveries without `done()`, an item becomes a dead letter. From 1. @default 10 */
+  /** After this many deliveries without `done()`, an item becomes a dead letter. At least 1. @default 10 */
   readonly deliveriesMax?: number | undefined
   /**
-   * How many items the queue may have, dead letters included, from 1 to 40,000: longer lists are too long for
-   * ZooKeeper's own clients. `put` refuses one more with QUEUE_FULL. @default 10_000
+   * The most items in the queue, dead letters included, from 1 to 40,000. ZooKeeper's own clients cannot list more.
+   * `put` rejects with QUEUE_FULL at the limit. @default 10_000
    */
   readonly sizeMax?: number | undefined
 }
@@ -46,7 +47,7 @@ export interface PutOptions extends WaitOptions {
 export interface TakenItem {
   readonly id: string
   readonly priority: number
-  /** What the taker calls itself. kazoo's takers have a random id. */
+  /** The taker's name. kazoo's takers have a random id. */
   readonly taker: string
   /** When it was taken, by the leader's clock. */
   readonly since: Date
@@ -67,13 +68,13 @@ export class Queue<T> {
   readonly #taker: QueueTaker<T>
   readonly #sizeMax: number
 
-  /** @param path of the queue. It is created when it is needed, and stays. */
+  /** @param path of the queue. It is created on demand, and never deleted. */
   constructor(zk: Client<T>, path: string, options: QueueOptions = {}) {
     const name = contenderName('Queue', path, options, ['deliveriesMax', 'sizeMax'])
     const { deliveriesMax = 10, sizeMax = 10_000 } = options
     if (!Number.isInteger(deliveriesMax) || deliveriesMax < 1)
       throw badArguments('Queue: deliveriesMax must be a whole number from 1', path)
-    if (!Number.isInteger(sizeMax) || sizeMax < 1 || sizeMax > SIZE_MAX)
+    if (!isWhole(sizeMax, 1, SIZE_MAX))
       throw badArguments(`Queue: sizeMax must be a whole number from 1 to ${SIZE_MAX}`, path)
     const layout = new QueueLayout(path)
     this.#context = { zk, layout, time: new LeaderTime(zk, layout.delayed), name, deliveriesMax }
@@ -97,11 +98,11 @@ export class Queue<T> {
    * @example await queue.putAll(pages.map(page => ({ page })))
    */
   async putAll(values: readonly T[], options: PutOptions = {}): Promise<void> {
-    checkOptions('put', options, ['signal', 'timeout', 'priority', 'delay'])
+    checkNames('put', options, ['signal', 'timeout', 'priority', 'delay'])
     const { priority = 100, delay = 0, ...limits } = options
     if (!Array.isArray(values) || values.length > VALUES_MAX)
-      throw badArguments(`putAll: takes a list of up to ${VALUES_MAX} values`)
-    if (!Number.isInteger(priority) || priority < 0 || priority > PRIORITY_MAX)
+      throw badArguments(`putAll: values must be a list of at most ${VALUES_MAX}`)
+    if (!isWhole(priority, 0, PRIORITY_MAX))
       throw badArguments(`put: priority must be a whole number from 0 to ${PRIORITY_MAX}`)
     checkDelay('put', delay)
     if (values.length === 0) return
@@ -120,7 +121,7 @@ export class Queue<T> {
       try {
         await once(ports, signal, 'NODE_EXISTS', write)
       } finally {
-        // It is not needed any more. At the latest it ends with the session.
+        // If this fails, the receipt goes with the session.
         answered(ports, undefined, () => zk.delete(receipt, { ifExists: true })).catch(() => undefined)
       }
     })
@@ -137,9 +138,9 @@ export class Queue<T> {
   }
 
   /**
-   * Takes item after item. An item is done when `handle` has resolved. If it rejects, the item is delivered again after
-   * 1 s, and after twice as long each further time, up to a minute. In the end it becomes a dead letter.
-   * Resolves when `signal` has aborted and the items in hand are finished. Rejects when the client has ended.
+   * Takes items in a loop. An item is done when `handle` resolves. If `handle` rejects, the item is redelivered after a
+   * back-off that doubles from 1 s up to a minute, and finally becomes a dead letter.
+   * Resolves when `signal` has aborted and the items in progress are finished. Rejects when the client has ended.
    *
    * @example await queue.work(async ({ value, lease }) => resize(value, lease.signal), { signal, concurrency: 4 })
    */
@@ -178,7 +179,7 @@ export class Queue<T> {
   }
 
   /**
-   * Makes a dead letter an item again, the last one of its priority, with no deliveries.
+   * Requeues a dead letter as the last item of its priority, and resets its delivery count.
    * Rejects with NO_NODE if there is no such letter.
    *
    * @example for (const letter of await queue.dead()) await queue.putBack(letter)

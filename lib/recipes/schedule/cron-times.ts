@@ -1,6 +1,6 @@
 /**
- * When a cron expression is due. croner reads it, and loads with the first schedule.
- * - Times are ms since 1970, and arguments. croner reads no clock here.
+ * The due times of a cron expression. croner parses it, and is loaded with the first schedule.
+ * Times are ms since 1970 and are passed in, so croner reads no clock.
  */
 import { badArguments } from '../../client/values/client-options.js'
 
@@ -11,10 +11,10 @@ export interface CronTimes {
   latest(since: number, now: number): number | undefined
 }
 
-/** Kept, because a loader may need real time for a second import. Virtual time would go on meanwhile. */
+/** Cached, because a second import may take real time, during which virtual time would advance. */
 let croner: Promise<typeof import('croner')> | undefined
 
-/** Rejects with BAD_ARGUMENTS for a wrong expression or time zone, and for an expression without any time. */
+/** Rejects with BAD_ARGUMENTS for an invalid expression or time zone, and for an expression that is never due. */
 export async function cronTimes(expression: string, timeZone: string): Promise<CronTimes> {
   if (!isTimeZone(timeZone))
     throw badArguments(`Schedule: timeZone must be a name such as 'Europe/Berlin', not '${timeZone}'`)

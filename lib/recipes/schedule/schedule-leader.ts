@@ -1,7 +1,7 @@
 /**
  * The process that runs the job of a schedule, for as long as its lease lives.
- * - Every write has a check of the lease, so a former leader changes nothing.
- * - A write is safe to repeat, because it holds the whole state.
+ * - Every write checks the lease, so a former leader changes nothing.
+ * - Writes are idempotent, because each holds the whole state.
  */
 
 import { op } from '../../client/calls/transaction.js'
@@ -16,9 +16,9 @@ import type { AnyClient } from '../lease/znodes.js'
 import type { CronTimes } from './cron-times.js'
 import { interrupted, nextStep, type RunLimits, readState, type SavedRun, type SavedState } from './schedule-state.js'
 
-/** A run in the hands of its job. */
+/** The run that a job is called with. */
 export interface DueRun {
-  /** When it was due. With it a job can be safe to repeat, such as in the name of a file. */
+  /** When it was due. A job can use it as an idempotency key, such as in a file name. */
   readonly due: Date
   /** 1, or more if the run was interrupted before. */
   readonly attempt: number
@@ -39,7 +39,7 @@ export interface ScheduleContext {
 }
 
 /** A step of the leader's wall clock is noticed after this time at the latest. */
-const LOOK_MS = 600_000
+const RECHECK_MS = 600_000
 const ERROR_LENGTH_MAX = 1000
 
 export class ScheduleLeader {
@@ -68,7 +68,7 @@ export class ScheduleLeader {
         if ('run' in step)
           state = await this.#run(lease, job, state, { ...step.run, began: now, by: this.#context.name })
         else if ('settle' in step) state = await this.#save(lease, step.settle)
-        else await pause(this.#ports, Math.min(LOOK_MS, (step.wait ?? Number.POSITIVE_INFINITY) - now), signal)
+        else await pause(this.#ports, Math.min(RECHECK_MS, (step.wait ?? Number.POSITIVE_INFINITY) - now), signal)
       }
     } catch (error) {
       if (!signal.aborted) throw error
@@ -86,7 +86,7 @@ export class ScheduleLeader {
       lease.signal.throwIfAborted()
       await job({ due: new Date(due), attempt, lease })
     } catch (error) {
-      // After a graceful stop it is as if the run had never begun, so the next leader begins it.
+      // A graceful stop restores the state before the run, so the next leader starts the run afresh.
       if (lease.signal.aborted) return hasCode(lease.signal.reason, 'LEASE_LOST') ? begun : this.#save(lease, before)
       failure = { error: String(error instanceof Error ? error.message : error).slice(0, ERROR_LENGTH_MAX) }
     }
@@ -115,7 +115,7 @@ export class ScheduleLeader {
     return this.#save(lease, { ...interrupted({ since: 0, ...saved, cron, timeZone }, now), since: now })
   }
 
-  /** Goes on after a graceful stop, because the znode of the lease is then still there. */
+  /** Ignores the lease's signal, because the lease's znode still exists during a graceful stop. */
   async #save(lease: Lease, state: SavedState): Promise<SavedState> {
     const zk = this.#context.zk.withCodec(text)
     const value = JSON.stringify(state)

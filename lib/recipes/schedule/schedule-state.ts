@@ -1,6 +1,6 @@
 /**
- * What a schedule keeps in the tree, and what follows from it: run, wait, or give up an interrupted run.
- * - `since` settles every run that was due until then.
+ * The state of a schedule in the tree, and the next step that follows: run, wait, or abandon an interrupted run.
+ * - Every run that was due up to `since` has been started or skipped.
  * - `running` is written before a run begins. A new leader that finds it knows that the run was interrupted.
  */
 import type { CronTimes } from './cron-times.js'
@@ -9,7 +9,7 @@ import type { CronTimes } from './cron-times.js'
 export interface ScheduledRun {
   /** When it was due. */
   readonly due: Date
-  /** 1, or more if it has begun again after an interruption. */
+  /** 1, or more if it was restarted after an interruption. */
   readonly attempt: number
   readonly began: Date
   /** The name of the process. */
@@ -55,13 +55,13 @@ export interface RunLimits {
   readonly attempts: number
 }
 
-/** `settle` is a state to save before anything else. `wait` is a time, or undefined if no run is due any more. */
+/** `settle` is a state to save first. `wait` is a time, or undefined if no further run is due. */
 export type Step =
   | { readonly run: Pick<SavedRun, 'due' | 'attempt'> }
   | { readonly settle: SavedState }
   | { readonly wait: number | undefined }
 
-/** Several runs that were missed are one run, the latest. It also replaces an earlier run that was interrupted. */
+/** Several missed runs collapse into the latest, which also replaces an earlier interrupted run. */
 export function nextStep(state: SavedState, times: CronTimes, now: number, limits: RunLimits): Step {
   const { since, running } = state
   const inTime = (due: number): boolean => now - due <= limits.startWithin
@@ -73,13 +73,13 @@ export function nextStep(state: SavedState, times: CronTimes, now: number, limit
   return { settle: interrupted(state, now) }
 }
 
-/** The state without a run that was interrupted. */
+/** Records the current run, if any, as interrupted. */
 export function interrupted(state: SavedState, now: number): SavedState {
   const { running, last } = state
   return { ...state, running: undefined, last: running ? { ...running, ended: now, outcome: 'interrupted' } : last }
 }
 
-/** Undefined if there is none. */
+/** Undefined for missing or malformed data. */
 export function readState(text: string | undefined): SavedState | undefined {
   try {
     const state = JSON.parse(text ?? 'null') as SavedState | null

@@ -1,8 +1,8 @@
 /**
- * A cron job that runs once in the fleet.
- * - The processes elect one (lead.ts). It runs the job and writes the state, with a check of its lease.
- * - The ensemble's time decides what is due, so a wrong clock of one process does no harm.
- * - Runs never overlap, unless a process has lost its lease and its job does not end. Fences are for that.
+ * A cron job that runs in one of many processes.
+ * - The processes elect a leader (lead.ts). It runs the job and writes the state, guarded by its lease.
+ * - The ensemble's time decides when a run is due, so a wrong clock in one process is harmless.
+ * - Runs never overlap, unless a job keeps running after its lease is lost. Fences guard against that.
  */
 import { map, type Observable } from 'rxjs'
 import type { Client } from '../../client/client.js'
@@ -10,7 +10,7 @@ import { badArguments } from '../../client/values/client-options.js'
 import { text } from '../../client/values/codec.js'
 import { hasCode } from '../../model/errors.js'
 import { joinPath } from '../../model/tree/path.js'
-import { checkOptions, contenderName, type RecipeOptions } from '../lease/recipe-options.js'
+import { checkNames, contenderName, type RecipeOptions } from '../lease/recipe-options.js'
 import type { AnyClient } from '../lease/znodes.js'
 import { lead } from '../locks/lead.js'
 import { type CronTimes, cronTimes } from './cron-times.js'
@@ -18,15 +18,15 @@ import { type ScheduledJob, ScheduleLeader } from './schedule-leader.js'
 import { readState, type ScheduleState, shownState } from './schedule-state.js'
 
 export interface ScheduleOptions extends RecipeOptions {
-  /** Where the expression's hours are meant, such as `Europe/Berlin`. @default 'UTC' */
+  /** The time zone of the expression, such as `Europe/Berlin`. @default 'UTC' */
   readonly timeZone?: string | undefined
   /**
-   * In ms, from 0. A run that was missed, because no process was there, begins late. After this time it is skipped.
-   * Several missed runs are one run, the latest. @default it always begins
+   * In ms, from 0. A run that was missed because no process was up starts late, or is skipped after this time.
+   * Several missed runs collapse into the latest. @default no limit
    */
   readonly startWithin?: number | undefined
   /**
-   * How often a run may begin, from 1, if its process dies or is cut off during it. A graceful stop does not count.
+   * How many times a run may start if its process dies or is disconnected, at least 1. A graceful stop does not count.
    * With 1, no run is repeated after a crash. @default 3
    */
   readonly attempts?: number | undefined
@@ -53,11 +53,11 @@ export class Schedule {
   }
 
   /**
-   * Reads the expression, and writes nothing. Rejects with BAD_ARGUMENTS.
+   * Parses the expression, and writes nothing. Rejects with BAD_ARGUMENTS.
    *
-   * @param path of the schedule. It is created when it is needed, and stays.
+   * @param path of the schedule. It is created on demand, and never deleted.
    * @param cron minute, hour, day of month, month, day of week; six fields begin with the second. Also `@daily` and the
-   * like. If it changes, the new one counts from when a process with it leads.
+   * like. A changed expression takes effect when a process that has it becomes the leader.
    */
   static async open(zk: AnyClient, path: string, cron: string, options: ScheduleOptions = {}): Promise<Schedule> {
     const name = contenderName('Schedule', path, options, ['timeZone', 'startWithin', 'attempts'])
@@ -72,16 +72,16 @@ export class Schedule {
   }
 
   /**
-   * Runs the job whenever it is due and this process is the one that leads. What the job throws is kept as the outcome.
-   * Resolves when `signal` has aborted and the job in hand has ended. If the job then throws, another process runs it
-   * again. Rejects when the client has ended, with SESSION_EXPIRED or CLOSED, and with NO_AUTH.
+   * Runs the job whenever it is due and this process leads. An error that the job throws is kept as the outcome.
+   * Resolves when `signal` has aborted and the running job has ended. If the job throws after the abort, another
+   * process reruns it. Rejects when the client has ended, with SESSION_EXPIRED or CLOSED, and with NO_AUTH.
    *
    * @example await nightly.run(({ due }) => report(due), { signal })
    */
   async run(job: ScheduledJob, options: { readonly signal?: AbortSignal | undefined } = {}): Promise<void> {
-    checkOptions('run', options, ['signal'])
+    checkNames('run', options, ['signal'])
     const { signal } = options
-    if (typeof job !== 'function') throw badArguments('run: takes a function', this.#path)
+    if (typeof job !== 'function') throw badArguments('run: job must be a function', this.#path)
     const leading = joinPath(this.#path, 'leader')
     do {
       try {
@@ -93,7 +93,7 @@ export class Schedule {
   }
 
   /**
-   * The present run and the last one with its outcome, now and after every change. Ends as the client's streams end.
+   * The current run and the last one with its outcome, now and after every change. Ends as the client's streams end.
    *
    * @example nightly.state$.subscribe(({ last }) => last?.outcome === 'failed' && alert(last.error))
    */

@@ -25,7 +25,7 @@ describe('options of recipes', () => {
     }
   }
 
-  it('are refused when there are none of that name', async () => {
+  it('are refused when their name is unknown', async () => {
     const wrong = { timeoutMs: 5 } as never
     const permits = { permits: 1 }
     const calls: Record<string, (path: string) => unknown> = {
@@ -59,7 +59,7 @@ describe('options of recipes', () => {
     }
     for (const [name, call] of Object.entries(calls))
       expect(await messageOf(() => call(`/${name}`)), name).to.match(
-        /^BAD_ARGUMENTS: .*: there is no option time(outMs|zone)$/,
+        /^BAD_ARGUMENTS: .*: time(outMs|zone) is not an option$/,
       )
   })
 
