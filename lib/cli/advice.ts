@@ -1,6 +1,6 @@
 /**
- * The lines below an error that say what to do. A command's own hint replaces the general one for that code.
- * No advice shows a secret.
+ * The hints printed below an error. A command's own hint replaces the general one for that code.
+ * No hint shows a secret.
  */
 
 import type { ErrorCode } from '../model/errors.js'

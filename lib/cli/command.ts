@@ -1,8 +1,8 @@
 /**
- * What a command of `vivarium` is: a description, and a function. Parsing, help, completion and the shell read the
- * description, so a command states each flag once.
+ * A command of `vivarium` is a declaration and a function. Parsing, help, completion and the shell all read the
+ * declaration, so a command states each flag once.
  *
- * Every start loads every description. So a command imports a peer, a storage or a recipe inside `run`.
+ * Every start loads every declaration, so a command imports a peer, a storage or a recipe lazily, inside `run`.
  */
 import type { Readable } from 'node:stream'
 import type { Client } from '../client/client.js'
@@ -12,12 +12,12 @@ import type { ConnectOptions } from '../zookeeper/client/connect-options.js'
 import type { Output } from './output.js'
 import type { Stop } from './stop-signal.js'
 
-/** What a word names, or all that it can be. */
+/** What an argument names, or the list of its allowed values. */
 export type WordKind = 'znode' | 'file' | 'command' | readonly string[]
 
 export interface Flag {
   readonly help: string
-  /** The name of its value in the help, like `MS`. A flag without one is a switch. */
+  /** The placeholder for its value in the help, like `MS`. A flag without one is a boolean switch. */
   readonly value?: string
   /** Makes the value a whole number within these bounds. */
   readonly range?: readonly [least: number, most: number]
@@ -44,11 +44,11 @@ export interface Operand {
   readonly repeats?: true
 }
 
-/** One use of a command. Its words are checked against the description. */
+/** One invocation of a command. Its arguments are validated against the declaration. */
 export interface Call<F extends Flags = Flags> {
   readonly operands: readonly string[]
   readonly flags: FlagValues<F>
-  /** The words after `--`, for a command with `runsProgram`. */
+  /** The arguments after `--`, for a command with `runsProgram`. */
   readonly program: readonly string[]
   readonly out: Output
   readonly stdin: Readable
@@ -58,7 +58,7 @@ export interface Call<F extends Flags = Flags> {
   readonly divertSignals: Stop['divert']
   /** The working znode, if the command runs in `vivarium shell`. */
   readonly workingPath: string | undefined
-  /** The commands among which this one was found. */
+  /** The table in which this command was found. */
   readonly table: CommandTable
   /** The servers and options of `connect`. Files with secrets are read once. */
   connection(): { readonly server: string; readonly options: ConnectOptions }
@@ -67,9 +67,9 @@ export interface Call<F extends Flags = Flags> {
 }
 
 export interface Command<F extends Flags = Flags> {
-  /** Commands with one name differ in their number of operands. */
+  /** Commands with the same name differ in their number of operands. */
   readonly name: string
-  /** Its names in other tools. They are answered with a pointer to this command. */
+  /** Its names in other tools. Typing one suggests this command. */
   readonly knownAs?: readonly string[]
   /** One line in the list of commands. */
   readonly summary: string
@@ -79,7 +79,7 @@ export interface Command<F extends Flags = Flags> {
   readonly flags: F
   /** Takes `-- COMMAND…` after its operands. */
   readonly runsProgram?: true
-  /** Has `serverFlags`, and is still no command of the shell. */
+  /** Excludes the command from the shell, although it has `serverFlags`. */
   readonly outsideShell?: true
   /** Whole command lines. */
   readonly examples: readonly string[]
@@ -93,26 +93,26 @@ export interface Command<F extends Flags = Flags> {
   run(call: Call<F>): Promise<number | undefined> | Promise<void>
 }
 
-/** The part of a description that parsing needs. */
+/** The part of a declaration that parsing needs. */
 export type Syntax = Pick<Command, 'name' | 'operands' | 'flags' | 'runsProgram'>
 
-/** Commands under the titles of the help. */
+/** Commands by their section title in the help. */
 export type CommandTable = ReadonlyMap<string, readonly Command[]>
 
 export function commandsOf(table: CommandTable): Command[] {
   return [...table.values()].flat()
 }
 
-/** Gives `run` the types of the flags. */
+/** Infers the types of the flags for `run`. */
 export function command<const F extends Flags>(described: Command<F>): Command {
   return described as Command
 }
 
 export const PATH: Operand = { name: 'PATH', kind: 'znode' }
-/** Left out, it is the root, or the working znode of the shell. */
+/** Defaults to the root, or to the working znode of the shell. */
 export const OPTIONAL_PATH: Operand = { ...PATH, optional: true }
 
-/** Ends a command with exit code 64. */
+/** Throws a usage error, which has exit code 64. */
 export function refuse(why: string): never {
   throw new ZooKeeperError('BAD_ARGUMENTS', why)
 }

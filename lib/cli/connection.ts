@@ -26,7 +26,7 @@ export function connectionOf(given: ConnectionFlags, env: NodeJS.ProcessEnv) {
 }
 
 function withVariables(given: ConnectionFlags, env: NodeJS.ProcessEnv): ConnectionFlags {
-  // A secret in a flag also overrides the variable for its file, and the other way round.
+  // `--auth` also overrides VIVARIUM_AUTH_FILE, and `--auth-file` overrides VIVARIUM_AUTH. Likewise for other secrets.
   const settingOf = (name: string): string => name.replace(/-file$/, '')
   const overridden = new Set(Object.keys(given).map(settingOf))
   const found = Object.entries<Flag>(connectionFlags).flatMap(([name, flag]) => {

@@ -1,5 +1,5 @@
 /**
- * The exit code that tells a script why a command has failed. From 64 on most are those of sysexits.h.
+ * The exit codes, which show a script why a command failed. From 64 on, most are those of sysexits.h.
  * docs/command-line.md has the same table.
  */
 import { constants } from 'node:os'
@@ -58,7 +58,7 @@ export function exitCodeOf(error: unknown): number {
   return exitCodes.find(([, , ...errors]) => errors.includes(error.code))?.[0] ?? REFUSED
 }
 
-/** As shells report a program that a signal has ended: 130 for SIGINT. */
+/** The shell convention for a program killed by a signal: 130 for SIGINT. */
 export function exitCodeOfSignal(signal: NodeJS.Signals): number {
   return 128 + constants.signals[signal]
 }

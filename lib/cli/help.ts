@@ -1,4 +1,4 @@
-/** The texts of `--help`, made from the descriptions of the commands. */
+/** Generates the `--help` texts from the command declarations. */
 import { type Command, type CommandTable, commandsOf, type Flag } from './command.js'
 import { exitCodes } from './exit-codes.js'
 import { aligned } from './output.js'
@@ -28,7 +28,7 @@ export function overview(table: CommandTable): string {
   )
 }
 
-/** @param forms the commands of one name */
+/** @param forms the commands that share one name */
 export function helpOf(forms: readonly Command[]): string {
   const connection = Object.entries(connectionFlags).filter(([name]) => forms.some(({ flags }) => name in flags))
   const title = `Connection (also by variables: --tls-ca is ${variableOf('tls-ca')})`

@@ -1,10 +1,10 @@
-/** What a command reads from a file, a pipe or standard input. */
+/** Reads a command's input from a file, a pipe or standard input. */
 import { createReadStream } from 'node:fs'
 import { addAbortSignal, type Readable } from 'node:stream'
 import { ZooKeeperError } from '../model/errors.js'
 import type { Call } from './command.js'
 
-/** Far above the 1 MB that a server takes by default. It keeps an endless input from filling the memory. */
+/** Bounds the memory for an endless input. Far above the 1 MB that a server accepts by default. */
 const INPUT_BYTES_MAX = 64 * 1024 * 1024
 
 /** The bytes of a file, or of standard input for `-`. Rejects with FOLDER_UNREADABLE, DATA_TOO_LARGE. */
@@ -34,7 +34,7 @@ export function isTerminal(stream: object): boolean {
   return 'isTTY' in stream && stream.isTTY === true
 }
 
-/** Without a byte order mark and the ends of lines. */
+/** Strips a byte order mark and the line endings. */
 export function linesOf(text: string): string[] {
   return text.replace(/^\uFEFF/, '').split(/\r?\n/)
 }

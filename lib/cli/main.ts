@@ -1,8 +1,5 @@
 #!/usr/bin/env node
-/**
- * The program `vivarium`: gives a command the streams and signals of the process.
- * docs/command-line.md is the manual.
- */
+/** The `vivarium` executable: runs a command with the streams and signals of the process. */
 import { commandTable } from './command-table.js'
 import { exitCodeOfSignal, USAGE } from './exit-codes.js'
 import { overview } from './help.js'
@@ -13,7 +10,7 @@ import { versionOfPackage } from './version.js'
 const READER_WAIT_MS = 1000
 
 const { stdout, stderr, env } = process
-// output.ts learns of a failed write from its callback. An event without a listener would end the process.
+// output.ts sees a failed write in its callback. An 'error' event without a listener would crash the process.
 for (const stream of [stdout, stderr]) stream.on('error', () => undefined)
 
 const words = process.argv.slice(2)
@@ -36,7 +33,7 @@ else if (line === '') {
   })
 }
 
-/** Output that its reader does not take would keep the process alive after a signal. */
+/** Forces the exit after a signal if unread output would keep the process alive. */
 function listen(say: (line: string) => void): Stop {
   const stop = listenForStop(say)
   const endIfStuck = (): void => {

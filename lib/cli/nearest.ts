@@ -1,4 +1,4 @@
-/** Finds the word that a mistyped one was meant to be. Used for the names of commands and flags. */
+/** Suggests a command or flag name for a mistyped one. */
 
 /** @example nearest('sever', ['server', 'json']) // 'server' */
 export function nearest(typed: string, known: readonly string[]): string | undefined {
@@ -10,7 +10,7 @@ export function nearest(typed: string, known: readonly string[]): string | undef
   return typed.length > 2 ? known.find(word => word.startsWith(typed)) : undefined
 }
 
-/** An edit adds, drops or replaces a letter, or swaps two neighbours. */
+/** An edit inserts, deletes or replaces a letter, or swaps two adjacent ones. */
 function isWithin(edits: number, a: string, b: string): boolean {
   if (a === b) return true
   if (a[0] === b[0]) return isWithin(edits, a.slice(1), b.slice(1))

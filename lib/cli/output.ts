@@ -1,6 +1,6 @@
 /**
- * What a command prints: results on standard output, everything else on standard error.
- * - Text cannot steer a terminal: control characters are written as escapes. Only `bytes` writes data as they are.
+ * A command's output: results on standard output, everything else on standard error.
+ * - Control characters are escaped, so text cannot control a terminal. Only `bytes` writes raw data.
  * - With `--json` every line on either stream is JSON.
  * - When the reader has closed the pipe, output is dropped. A command that only prints ends at its next `drained()`.
  */
@@ -81,12 +81,12 @@ export function aligned(rows: readonly (readonly string[])[]): string[] {
   return rows.map(row => row.map(padded).join('  ').trimEnd())
 }
 
-/** 64-bit numbers are strings: most readers of JSON would round them. */
+/** Writes 64-bit numbers as strings, since most JSON parsers would round them. */
 function jsonOf(record: unknown): string {
   return JSON.stringify(record, (_, value) => (typeof value === 'bigint' ? hex(value) : value))
 }
 
-/** Keeps line feeds and tabs. The escapes are valid in a string of JSON too. */
+/** Escapes control characters except line feeds and tabs. The escapes are also valid in JSON strings. */
 function printable(text: string): string {
   return text.replace(/[^\P{Cc}\n\t]/gu, control => `\\u${control.charCodeAt(0).toString(16).padStart(4, '0')}`)
 }

@@ -1,6 +1,6 @@
 /**
- * Reads a command line by the descriptions of the commands. Flags may stand anywhere before `--`.
- * Every refusal is a BAD_ARGUMENTS, and comes before anything is opened or changed.
+ * Parses a command line by the command declarations. Flags may appear anywhere before `--`.
+ * Every error is a BAD_ARGUMENTS, thrown before anything is opened or changed.
  */
 import { posix } from 'node:path'
 import { parseArgs } from 'node:util'
@@ -21,7 +21,7 @@ export type Parsed<S = Command> = Pick<Call, 'operands' | 'flags' | 'program'> &
 
 const helpFlag = { help: { short: 'h', help: 'shows this help' } } as const
 
-/** The words by their roles. Nothing is checked. */
+/** Splits the arguments into name, operands, flags and program, without validation. */
 export function split(words: readonly string[], commands: readonly Syntax[]) {
   const known = flagsOf(commands)
   const options = Object.fromEntries(
@@ -48,13 +48,13 @@ export function flagsOf(commands: readonly Syntax[]): ReadonlyMap<string, Flag> 
   return new Map([...commands.map(({ flags }) => flags), helpFlag].flatMap((flags: Flags) => Object.entries(flags)))
 }
 
-/** The commands that the words name: none, one, or the forms of one name. */
+/** The commands that the arguments name: none, one, or all forms of one name. */
 export function commandsNamed(words: readonly string[], table: readonly Command[]): Command[] {
   const { name } = split(words, table)
   return table.filter(command => command.name === name)
 }
 
-/** @param workingPath makes relative paths of znodes valid */
+/** @param workingPath the base for relative znode paths, which are invalid without it */
 export function parse<S extends Syntax>(
   words: readonly string[],
   forms: readonly S[],
@@ -103,7 +103,7 @@ function flagValue({ name, value, inlineValue }: GivenFlag, flag: Flag): boolean
   return checkedValue(`--${name}`, flag, value)
 }
 
-/** @param name of the flag or its variable, for the refusal */
+/** @param name the name of the flag or its variable, for the error message */
 export function checkedValue(name: string, flag: Flag, value: string): string | number {
   if (flag.range === undefined) return oneOf(name, flag, value)
   const [least, most] = flag.range
@@ -117,7 +117,7 @@ function oneOf(name: string, { kind }: Flag | Operand, word: string): string {
   return refuse(`${name} is one of ${kind.join(', ')}, and not ${word}`)
 }
 
-/** Outside the shell a path is taken as it is: `/jobs/$UNSET` must not name `/jobs`. */
+/** Outside the shell a path is not normalised: `/jobs/$UNSET` must not resolve to `/jobs`. */
 function znodePath(word: string, workingPath: string | undefined, sequential: boolean): string {
   let path = word
   if (workingPath !== undefined && word !== '') {
@@ -125,5 +125,5 @@ function znodePath(word: string, workingPath: string | undefined, sequential: bo
     if (sequential && word.endsWith('/')) path = posix.join(path, '/')
   }
   const wrong = validatePathForCreate(path, sequential)
-  return wrong === undefined ? path : refuse(`${JSON.stringify(word)} is no path of a znode: ${wrong}`)
+  return wrong === undefined ? path : refuse(`${JSON.stringify(word)} is not a znode path: ${wrong}`)
 }

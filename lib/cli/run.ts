@@ -1,6 +1,6 @@
 /**
- * Runs one command line, of the process or of the shell: finds the command, checks the words, calls it, and turns what
- * it throws into a message and an exit code. The sessions that a command has opened are closed when it ends.
+ * Runs one command line, from the process or the shell: finds the command, validates its arguments, calls it, and turns
+ * an error into a message and an exit code. A session that the command opened is closed when it ends.
  */
 import type { Readable } from 'node:stream'
 import type { Client } from '../client/client.js'
@@ -16,15 +16,15 @@ import { Output, OutputFailed, type OutStream } from './output.js'
 import { commandsNamed, type Parsed, parse, split } from './parse.js'
 import type { Stop } from './stop-signal.js'
 
-/** The surroundings of a command. */
+/** The environment in which a command runs. */
 export interface Context {
   readonly stdin: Readable
   readonly stdout: OutStream
   readonly stderr: OutStream
   readonly env: NodeJS.ProcessEnv
-  /** Begins to listen for signals. A command that never asks for its signal is ended by them. */
+  /** Installs the signal handlers. If a command never reads its `signal`, signals keep their default action. */
   listen(say: (line: string) => void): Stop
-  /** The shell lends its session, and its `--json` holds for every line. */
+  /** Set in the shell, which shares its session. Its `--json` applies to every line. */
   readonly shell?: Pick<Call, 'connect' | 'connection' | 'workingPath'> & { readonly isJson: boolean }
 }
 

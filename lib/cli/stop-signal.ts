@@ -1,21 +1,21 @@
 /**
- * When a command has to end: on SIGINT, SIGTERM or SIGHUP, and with the `npx` or `npm run` that started it.
+ * Stops a command on SIGINT, SIGTERM or SIGHUP, and when the `npx` or `npm run` that started it exits.
  *
  * - npm passes SIGTERM to its shell only, and the shell (dash) ends without passing it on.
- * - A command meant to outlive its shell goes on: started by another program, in the background, or under nohup.
- * - Node.js undoes the ignored SIGHUP of nohup. So a process without any terminal ignores SIGHUP here.
+ * - A command meant to outlive its shell continues: one started by another program, in the background or under nohup.
+ * - Node.js resets the SIGHUP handler that nohup set to ignore. So a process without any terminal ignores SIGHUP here.
  */
 import { isatty } from 'node:tty'
 
 const PARENT_LOOK_MS = 200
 /** On Ctrl-C the terminal signals this process, and npm does so again. */
 const REPEATED_BY_NPM_MS = 300
-/** `&` that is no part of `&&`, `2>&1` or `&>`, and the programs that detach what they start. */
+/** A lone `&` (not part of `&&`, `2>&1` or `&>`), or a program that detaches what it starts. */
 const IN_BACKGROUND = /(?:^|[^&>])&(?![&>])|\b(?:nohup|setsid|disown|daemonize|pm2|forever)\b/
 
 type Receiver = (signal: NodeJS.Signals) => void
 
-/** Tells a command to end. */
+/** Delivers signals to a command. */
 export class Stop {
   readonly #controller = new AbortController()
   /** Its reason is the name of the signal. */
@@ -37,10 +37,10 @@ export class Stop {
 }
 
 /**
- * Is told of each signal, and of the end of npm. A signal after the one that has aborted it ends the process, with 1.
+ * Returns a `Stop` that fires on a signal, or when npm exits. A signal after the abort exits the process with code 1.
  *
- * @param say gets the reason when npm's end stops the command, and when a SIGHUP is ignored
- * @param what runs here, for those messages
+ * @param say receives a message when npm's exit stops the command, and when a SIGHUP is ignored
+ * @param what the name of the running thing in those messages
  * @example await serve('zoo.cfg', { say: console.log, signal: listenForStop(console.log).signal })
  */
 export function listenForStop(say: (line: string) => void, what = 'command'): Stop {
@@ -62,7 +62,7 @@ export function listenForStop(say: (line: string) => void, what = 'command'): St
   const hasTerminal = [0, 1, 2].some(isatty)
   process.on('SIGHUP', () => {
     if (hasTerminal) return tell('SIGHUP')
-    clearInterval(watch) // npm's shell may have ended of the same SIGHUP
+    clearInterval(watch) // the same SIGHUP may have killed npm's shell
     say(`SIGHUP ignored, as under nohup, since this process has no terminal; SIGTERM ends the ${what}`)
   })
   return stop
@@ -77,7 +77,7 @@ export function startedByNpm({ npm_lifecycle_script: script = '' }: NodeJS.Proce
   return /\bvivarium\b/.test(script) && !IN_BACKGROUND.test(script)
 }
 
-/** Calls back at the second look that finds another parent, so that a SIGHUP to both is heard first. */
+/** Calls back on the second poll that finds another parent, so that a SIGHUP to both processes is handled first. */
 function watchParent(gone: () => void): NodeJS.Timeout {
   const parent = process.ppid
   let looks = 0

@@ -1,7 +1,7 @@
 /**
- * `vivarium completion`: the scripts for bash, zsh and fish, and the answers to them.
- * - A script knows no command. It sends the line up to the cursor by a pipe, where `ps` does not show its secrets.
- * - The answer is a line `files` or `words`, then one candidate a line. No script evaluates a candidate.
+ * `vivarium completion`: the scripts for bash, zsh and fish, and the handler of their queries.
+ * - A script has no list of commands. It sends the line up to the cursor through a pipe, so `ps` shows no secrets.
+ * - The reply is a line `files` or `words`, then one candidate per line. No script evaluates a candidate.
  */
 import type { Client } from '../../client/client.js'
 import { connect } from '../../zookeeper/client/connect.js'
@@ -62,7 +62,7 @@ export const completion = command({
     if (!call.flags.answer) return call.out.line(scripts.get(shell)!)
     const { words: before, last = '', quote } = scan(`${await readInput(call, '-')}`)
     const { words, takesFile } = await complete(before.slice(1), last, call)
-    // bash inserts a candidate unquoted, and begins a new word at each : and =. So it gets what is left to type.
+    // bash inserts a candidate unquoted and splits words at : and =, so it gets only the escaped remainder.
     const candidates = shell === 'bash' ? words.map(word => typedAs(word.slice(last.length), quote)) : words
     call.out.line([takesFile ? 'files' : 'words', ...candidates].join('\n'))
   },

@@ -1,4 +1,4 @@
-/** Writes and reads the backup file that a command names, with the key of its flag or its environment. */
+/** The implementation of `vivarium backup` and `verify`. The key comes from a flag or the environment. */
 import { createReadStream, existsSync, statSync } from 'node:fs'
 import { addAbortSignal } from 'node:stream'
 import type { BackupSummary } from '../../host/backup/backup-check.js'
@@ -34,7 +34,7 @@ export async function verify(call: BackupCall): Promise<void> {
   call.out.result({ kind: 'intact', ...summary }, `intact: ${describe(summary)}`)
 }
 
-/** @param collected gets every znode */
+/** @param collected receives every znode */
 export async function readNamedBackup(call: BackupCall, collected?: Map<string, Znode>): Promise<BackupSummary> {
   const file = call.operands[0]!
   const secret = await secretFor(call)
@@ -49,7 +49,7 @@ export function describe({ ensemble, zxid, takenAt, znodes, bytes, encrypted }: 
   return `${origin}; znodes: ${znodes}, bytes: ${bytes}, ${encrypted ? 'encrypted' : 'not encrypted'}`
 }
 
-/** An empty variable is refused like any short key: a secret that did not arrive must not give a plain backup. */
+/** An empty variable is refused like any short key: a missing secret must not yield an unencrypted backup. */
 async function secretFor(call: BackupCall): Promise<Uint8Array | undefined> {
   const { VIVARIUM_BACKUP_KEY: key, VIVARIUM_BACKUP_KEY_FILE: keyFile } = call.env
   const file = call.flags['key-file'] ?? keyFile
@@ -65,7 +65,7 @@ function placeOf(file: string): string {
   return stats?.isFile() ? `${stats.dev}:${stats.ino}` : file
 }
 
-/** A reader that leaves early is a failure here, unlike for commands that print text. */
+/** A closed pipe is a failure here, unlike for commands that print text. */
 async function print(bytes: AsyncIterable<Uint8Array>, out: Output): Promise<void> {
   for await (const piece of bytes) {
     out.bytes(piece)

@@ -1,4 +1,4 @@
-/** Checks the new data directory that a command names, and the tree that is to go into it. */
+/** Validates the new data directory of an import or restore, and the tree that will go into it. */
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { peerNumbers } from '../../host/options/peer-options.js'
@@ -35,7 +35,7 @@ function peerOf(flags: DirectoryFlags, dataDir: string): PeerId {
   return isPeerId(id) ? id : refuse(`${myid} has no id from 1 to ${MAX_PEER_ID}. Name one with --id`)
 }
 
-/** Returns notes on the options that the peers need. Throws DATA_TOO_LARGE for a znode that no option allows. */
+/** Returns notes on the options that the peers will need. Throws DATA_TOO_LARGE for a znode over the hard limit. */
 export function checkLimits({ znodes }: TreeCopy): string[] {
   const { byDefault, max } = peerNumbers.dataBytesMax
   const large: string[] = []

@@ -1,6 +1,6 @@
 /**
- * Compares a copy with a running ensemble, and lists the writes that bring the copy into it. It only reads.
- * A znode that is already as in the copy needs no write, so an interrupted import can be run again.
+ * Compares a copy with a running ensemble, and plans the writes that import it. Planning writes nothing.
+ * A znode that already matches needs no write, so an interrupted import can be run again.
  */
 import type { Client } from '../../client/client.js'
 import { ZooKeeperError } from '../../model/errors.js'
@@ -23,7 +23,7 @@ import { sameAcl, sameData, showsAcl } from './znode-comparison.js'
 export interface PlanOptions extends ReadingOptions {
   /** Deletes the znodes below the root that the copy does not have. Ephemerals and `/zookeeper` stay. */
   readonly prune: boolean
-  /** A sequence counter that is further behind stays as it is. Each step is a create and a delete. */
+  /** A sequence counter that lags by more than this is left alone. Each increment costs a create and a delete. */
   readonly counterGapMax: number
 }
 
@@ -33,14 +33,14 @@ export interface Write {
 }
 
 export interface Overwrite extends Write {
-  /** The version, or for an ACL the aversion, that the plan has seen. */
+  /** The version seen during planning; for an ACL, the aversion. */
   readonly version: number
 }
 
 export interface EnsemblePlan {
-  /** The copy, as far as this ensemble can take it. */
+  /** The part of the copy that this ensemble can accept. */
   readonly copy: TreeCopy
-  /** Children first. With the znodes of the target. */
+  /** Children first. Each entry has the target's znode. */
   readonly deletes: readonly Write[]
   /** Parents first. */
   readonly creates: readonly Write[]
@@ -86,7 +86,7 @@ export async function planImport(zk: Client, whole: TreeCopy, options: PlanOptio
   }
 }
 
-/** A znode such as `/` that is as the server made it. It must not replace the data or the ACL of the target. */
+/** An unmodified system znode such as `/`. It must not overwrite the data or the ACL of the target. */
 export function isUntouched({ czxid, data, acl }: Znode): boolean {
   return sameZxid(czxid, ZERO) && data?.length === 0 && sameAcl(acl, BLANK_ZNODE.acl)
 }

@@ -1,7 +1,7 @@
 /**
  * Reads a subtree from a running ensemble, of vivarium or of Apache ZooKeeper.
  * - A znode that the client may not read fails the whole copy. Nothing is skipped silently.
- * - The protocol has no atomic read of a subtree. The copy names the znodes that changed while it was made.
+ * - The protocol has no atomic read of a subtree. The copy's notes list the znodes that changed during the read.
  * - The protocol shows containers and TTL znodes as persistent ones.
  */
 import type { Client } from '../../client/client.js'
@@ -52,7 +52,7 @@ export async function copyFromEnsemble(zk: Client, root: string, options: Readin
 
 /**
  * The znodes at and below `root`, ephemerals too, sorted by path. `vanished` has the paths that were not found.
- * @param includes false leaves out a znode below `root`, with its subtree
+ * @param includes returns false to skip a znode below `root`, with its subtree
  */
 export async function readSubtree(
   zk: Client,
@@ -80,7 +80,7 @@ export async function readSubtree(
   return { znodes: new Map(found.sort(([a], [b]) => (a < b ? -1 : 1))), vanished }
 }
 
-/** A read-only server has no leader to sync with. Its own state has to do. */
+/** A read-only server has no leader to sync with, so its local state is used. */
 async function lastZxid(zk: Client, root: string): Promise<Zxid> {
   await zk.sync().catch(error => {
     if (!hasCode(error, 'NOT_READ_ONLY')) throw error

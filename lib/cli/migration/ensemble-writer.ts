@@ -1,9 +1,9 @@
 /**
- * Performs a plan on a running ensemble, and reads every znode back.
- * - A new znode with a restrictive ACL belongs to the importing client until all data are written and checked. So it is
+ * Executes an import plan on a running ensemble, and reads every znode back.
+ * - A new znode with a restrictive ACL belongs to the importing client until all data is written and verified. So it is
  *   never open, and its own ACL cannot lock the import out.
- * - A write of an existing znode names the version that the plan has seen. It never overwrites a later change.
- * - The import is no transaction. After a failure, a new plan has the writes that are left.
+ * - A write to an existing znode is conditional on the planned version, so it never overwrites a later change.
+ * - The import is not atomic. After a failure, a new plan has the remaining writes.
  */
 
 import { op } from '../../client/calls/transaction.js'
@@ -20,7 +20,7 @@ import { pipelined } from './pipelined.js'
 import { hasSystemZnodes, isWithin } from './tree-copy.js'
 import { sameData, showsAcl } from './znode-comparison.js'
 
-/** Created and deleted in one multi, so no client finds it. */
+/** Created and deleted in one multi, so no client can read it. */
 const COUNTER_STEP = 'vivarium-import-step'
 const STEPS_PER_MULTI = 100
 
@@ -70,7 +70,7 @@ function create(zk: Client, { path, znode }: Write): Promise<string> {
   return zk.create(path, dataOf(znode), { acl, ...lifetimeOf(znode) })
 }
 
-/** No request sets a counter. Only the create of a child raises it. */
+/** No request sets a sequence counter; only creating a child increments it. */
 async function raiseCounter(zk: Client, { path, by }: EnsemblePlan['raises'][number], { signal }: ReadingOptions) {
   const child = joinPath(path, COUNTER_STEP)
   const step = [op.create<Uint8Array>(child), op.delete(child)]
@@ -102,7 +102,7 @@ async function readBack(zk: Client, plan: EnsemblePlan, aclsToCome: ReadonlySet<
   return [...wanted].filter(([path, znode]) => !isRight(path, znode)).map(([path]) => path)
 }
 
-/** If the new ACL forbids this client to read it, the server's answer to setAcl has to do. */
+/** If the new ACL denies this client the read, the success of setAcl counts as verification. */
 async function hasAcl(zk: Client, path: string, acl: Acl): Promise<boolean> {
   try {
     return showsAcl((await zk.getAcl(path)).acl, acl)

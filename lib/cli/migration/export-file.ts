@@ -1,7 +1,7 @@
 /**
- * The file of `vivarium export`, in lines of JSON: a header, one line for each znode, and an end.
+ * The export format, JSON Lines: a header, one line for each znode, and an end marker.
  * - The first znode is the root. Every other one comes after its parent.
- * - A file without its last line was cut off, and is refused.
+ * - A file without the end marker is truncated, and is refused.
  */
 import { isUtf8 } from 'node:buffer'
 import { AclTable } from '../../core/tree/acl-table.js'
@@ -17,7 +17,7 @@ const VERSION = 1
 const LINE_BYTES_MAX = 64 * 1024 * 1024
 const LINE_FEED = 0x0a
 
-/** Without their line feeds. */
+/** The lines have no line feeds. */
 export function* exportLines({ zxid, znodes }: TreeCopy): Generator<string> {
   yield JSON.stringify({ format: FORMAT, version: VERSION, zxid: formatZxid(zxid) })
   for (const [path, znode] of znodes) yield JSON.stringify(fieldsOf(path, znode))

@@ -1,6 +1,4 @@
-/**
- * A znode as a line of an export. docs/zookeeper.md has the fields. Only `path` is needed, so a script can write lines.
- */
+/** A znode as a line of an export (docs/zookeeper.md). Only `path` is required, so scripts can easily write lines. */
 import { isUtf8 } from 'node:buffer'
 import { type Acl, type AclEntry, OPEN_ACL_UNSAFE } from '../../model/tree/acl.js'
 import { validatePath } from '../../model/tree/path.js'
@@ -47,7 +45,7 @@ export function znodeOf(fields: Fields): [path: string, znode: Znode] {
   return [path as string, znode]
 }
 
-/** Node.js skips or replaces what it cannot decode. Encoding the result again shows that. */
+/** Node.js silently skips or replaces invalid input, so a round trip is used to detect it. */
 function dataOf(text: unknown, base64: unknown): ZnodeData {
   if (text === undefined && base64 === undefined) return null
   if (text !== undefined && base64 !== undefined) throw new SyntaxError('text and base64 exclude each other')

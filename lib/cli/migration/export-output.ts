@@ -21,7 +21,7 @@ export function saveLines(lines: Iterable<string>, file: string, signal: AbortSi
   return saveFile(blocksOf(lines), file, signal)
 }
 
-/** Replaces the file in one step. It is private, since it may hold secrets. Rejects with STORAGE_FAILED. */
+/** Replaces the file atomically, with mode 0600 since it may hold secrets. Rejects with STORAGE_FAILED. */
 export async function saveFile(
   content: Iterable<string> | AsyncIterable<Uint8Array>,
   file: string,
@@ -29,7 +29,7 @@ export async function saveFile(
 ): Promise<void> {
   try {
     const exists = existsSync(file)
-    // A rename would replace a pipe or a device, and not write to it.
+    // A rename would replace a pipe or a device instead of writing to it.
     if (exists && !(await stat(file)).isFile()) return await writeFile(file, content, { signal })
     const target = exists ? await realpath(file) : file
     const temporary = `${target}.${randomUUID()}.tmp`

@@ -1,4 +1,4 @@
-/** The flags of `vivarium import`, by the source or target that they belong to. */
+/** The flags of `vivarium import`, grouped by the kind of source or target. */
 import { MAX_PEER_ID } from '../../model/ids.js'
 import { type Call, type Flag, type Flags, refuse } from '../command.js'
 import { connectionFlags, serverFlags } from '../server-flags.js'
@@ -16,7 +16,7 @@ export const digestFlag = {
 
 export const FROM = 'from-'
 
-/** The source of a copy has credentials of its own. Those of the target are never sent to it. */
+/** The source has its own credentials. Those of the target are never sent to it. */
 export const fromFlags: Flags = Object.fromEntries(
   Object.entries<Flag>(connectionFlags)
     .filter(([name]) => /^(tls|auth|sasl)/.test(name))
@@ -56,7 +56,7 @@ export const importFlags = {
 
 export type ImportCall = Call<typeof importFlags>
 
-/** A flag without an effect is refused, since the operator relies on it. */
+/** Refuses flags that would have no effect, since the operator may be relying on them. */
 export function refuseFlags(call: ImportCall, flags: Flags, why: string): void {
   for (const name of Object.keys(flags)) if (name in call.flags) refuse(`--${name} ${why}`)
 }

@@ -1,4 +1,4 @@
-/** Reads the source of `vivarium import`, whole, before anything is written. */
+/** Reads the whole source of `vivarium import` before anything is written. */
 import { createReadStream } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { addAbortSignal } from 'node:stream'
@@ -69,7 +69,7 @@ async function readFiles(call: ImportCall, name: string): Promise<TreeCopy> {
 
 function untilOf({ flags: { until } }: ImportCall) {
   if (until === undefined) return undefined
-  return parseZxid(until) ?? refuse(`--until ${JSON.stringify(until)} is no zxid, like 0x20000000c`)
+  return parseZxid(until) ?? refuse(`--until ${JSON.stringify(until)} is not a zxid, like 0x20000000c`)
 }
 
 /** A snapshot from the AdminServer can have any name. */

@@ -1,4 +1,4 @@
-/** Writes the copy of `vivarium import` to its target, and reports. A dry run makes every check that needs no write. */
+/** Writes the copy of `vivarium import` to its target. A dry run performs every check that needs no write. */
 
 import { ZooKeeperError } from '../../model/errors.js'
 import { formatZxid } from '../../model/zxid.js'

@@ -1,8 +1,8 @@
 /**
- * Makes the data directory of a new ensemble's first member. Every field of every Stat stays as it was in the source.
- * - The data are built under a temporary name, read back, compared, and then renamed. No peer starts from half of them.
- * - They go into `vivarium` below the directory. `Peer.open` and `vivarium serve` both find them there.
- * - The member is the origin of its ensemble, so empty members take its data (Z29). Its epochs follow the source's.
+ * Creates the data directory of a new ensemble's first member. Every Stat keeps all its fields from the source.
+ * - The data is built under a temporary name, read back, compared and then renamed, so no peer starts from a part.
+ * - It goes into `<dataDir>/vivarium`, where both `Peer.open` and `vivarium serve` find it.
+ * - The member is the origin of its ensemble, so empty members sync from it (Z29). Its epochs follow the source's.
  */
 import { existsSync } from 'node:fs'
 import { mkdir, mkdtemp, readdir, rename, rm } from 'node:fs/promises'
@@ -36,7 +36,7 @@ export interface NewDirectory {
 }
 
 const BELOW = 'vivarium'
-/** A peer looks for its data below the directory only if the directory has none of these. */
+/** A peer uses `<dataDir>/vivarium` only if `dataDir` itself has none of these names. */
 const NAMES_OF_A_PEER = ['identity', FIRST_START, RECOVERING, 'log', 'tree', 'mark']
 
 /** Rejects with BAD_ARGUMENTS if a peer has used `dataDir`. Other files may be there, such as ZooKeeper's own. */
@@ -78,10 +78,10 @@ function stateOf(copy: TreeCopy): State {
   const znodes = new Map<string, Znode>(copy.znodes)
   for (const ancestor of ancestorsOf(copy.root)) znodes.set(ancestor, { ...BLANK_ZNODE, cversion: 1 })
   forgetMembers(znodes)
-  // A store at the zxid 0 counts as empty. The time stays 0: a wrong clock of the source must not date later txns.
+  // A store at zxid 0 counts as empty. The time stays 0, so a wrong clock at the source cannot affect later txns.
   const position = { zxid: later(copy.zxid, zxid(0, 1)), time: 0 }
   const replica = Replica.from({ ...position, digest: EMPTY_DIGEST, nodes: znodes, sessions: [] })
-  // The source's usage of a quota is fuzzy, and includes the ephemerals. Reporting the znode as new counts it again.
+  // The source's quota usage is fuzzy and includes ephemerals. Reporting the znode as created forces a recount.
   for (const usage of [...znodes.keys()].filter(isQuotaUsage)) {
     replica.tree.quotas.created(usage, 0)
     znodes.set(usage, replica.tree.get(usage)!)
@@ -99,7 +99,7 @@ async function fill(storage: LevelStorage, { znodes, ...header }: State, epoch: 
   }
 }
 
-/** Writes a tree as peers send a snapshot: it is read back and verified before it counts. */
+/** Installs a tree like a snapshot from a leader: it is read back and verified before it takes effect. */
 export async function installTree(
   storage: LevelStorage,
   header: Omit<State, 'znodes'>,

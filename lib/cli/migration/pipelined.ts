@@ -1,4 +1,4 @@
-/** Keeps many requests of one session in flight, so that a move does not take one round trip for each znode. */
+/** Keeps many requests of one session in flight, so that a migration does not need one round trip per znode. */
 
 const IN_FLIGHT_MAX = 256
 /** Well below the `pendingBytesMax` of a client. */
@@ -6,13 +6,13 @@ const BYTES_MAX = 8 * 1024 * 1024
 
 export interface Pipelining<T> {
   readonly signal: AbortSignal | undefined
-  /** The bytes that the request for an item sends. @default 0 */
+  /** The payload size of an item's request. @default 0 */
   readonly bytesOf?: (item: T) => number
 }
 
 /**
  * Calls `send` for each item, in order. A session performs requests in that order.
- * Rejects with the error of the first item that failed, after every request that was sent has its answer.
+ * Rejects with the error of the first failed item, once all requests in flight have completed.
  */
 export async function pipelined<T>(
   items: Iterable<T>,

@@ -1,6 +1,6 @@
 /**
- * Asks the target whether it accepts each kind of znode in a plan: each ACL, a container, a TTL, the largest data.
- * Each question is a multi whose last step must fail, so no znode changes and no watch fires.
+ * Probes whether the target accepts each kind of znode in a plan: each ACL, a container, a TTL, the largest data.
+ * Each probe is a multi whose last step must fail, so no znode changes and no watch fires.
  */
 
 import { type CreateStepOptions, op } from '../../client/calls/transaction.js'
@@ -17,7 +17,7 @@ interface Question extends CreateStepOptions {
   readonly bytes?: number
 }
 
-/** More than a multi with a check adds to a create, without the path. */
+/** An upper bound on the overhead of a multi with a check over a plain create, excluding the path. */
 const MULTI_BYTES = 48
 
 /** Rejects with the code of the target's refusal, such as NO_AUTH, INVALID_ACL or UNIMPLEMENTED. */

@@ -1,7 +1,7 @@
 /**
- * `vivarium restore`: makes the first data directory of a new ensemble from a backup.
+ * `vivarium restore`: creates the first data directory of a new ensemble from a backup.
  * - Nothing is written before the whole backup is verified.
- * - The ensemble gets another name, so members of the old one are refused.
+ * - The ensemble gets a new name, so members of the old one are refused.
  */
 
 import type { Znode } from '../../model/tree/znode.js'
@@ -36,5 +36,5 @@ export async function restore(call: Call<typeof restoreFlags>): Promise<void> {
 /** Zxids are printed in hexadecimal, fencing tokens in decimal. */
 function parseToken(text: string): Zxid {
   if (/^(0x[\da-f]{1,16}|\d{1,19})$/i.test(text)) return zxidFromBigint(BigInt(text))
-  return refuse(`--after ${JSON.stringify(text)} is no zxid, like 0x20000000c or 8589934604`)
+  return refuse(`--after ${JSON.stringify(text)} is not a zxid, like 0x20000000c or 8589934604`)
 }

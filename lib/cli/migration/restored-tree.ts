@@ -1,7 +1,7 @@
 /**
- * The tree with which a backup begins a new ensemble.
+ * The initial tree of an ensemble that is restored from a backup.
  * - Ephemeral znodes are deleted, as if their sessions had ended.
- * - Its zxid is beyond those that the old ensemble gave out after the backup, so fencing tokens do not go back.
+ * - Its zxid is above all that the old ensemble issued after the backup, so fencing tokens stay monotonic.
  */
 import { DataTree } from '../../core/tree/data-tree.js'
 import type { BackupSummary } from '../../host/backup/backup-check.js'
@@ -9,18 +9,18 @@ import { ZooKeeperError } from '../../model/errors.js'
 import { ZERO, type Zxid, zxid, zxidFromBigint } from '../../model/zxid.js'
 import type { TreeCopy, Znodes } from './tree-copy.js'
 
-/** For clocks that differ, and for a burst of elections. */
+/** A margin for clock skew and for a burst of elections. */
 const EPOCHS_SKIPPED_MIN = 1000
-/** Five years of seconds. A clock that stood at 1970 must not use up the epochs. */
+/** Five years. A backup taken with a clock at 1970 must not use up the epochs. */
 const AGE_SECONDS_MAX = 5 * 365 * 86_400
 /** ZooKeeper's clients compare zxids as signed numbers. This leaves them a hundred million elections. */
 const EPOCH_MAX = 0x7800_0000
 
 /**
  * Skips one epoch for each second since the backup. An ensemble holds fewer elections than that, and a later restore
- * of the same backup begins beyond an earlier one.
+ * of the same backup starts above an earlier one.
  * @param now milliseconds since 1970
- * @param after a zxid that is known to have been given out
+ * @param after a zxid that the old ensemble is known to have issued
  * @throws BAD_ARGUMENTS if no epoch is left
  */
 export function restoredZxid(backup: Pick<BackupSummary, 'zxid' | 'takenAt'>, now: number, after = ZERO): Zxid {

@@ -1,8 +1,7 @@
 /**
- * A subtree on its way from one place to another. Every source of a move returns one, and every target takes one.
+ * An in-memory copy of a subtree. Every migration source returns one, and every target takes one.
  * - A znode comes after its parent.
- * - It has no ephemeral znodes, since sessions do not move, and no list of the old members.
- * Sources: zookeeper/data-dir.ts, ensemble-reader.ts, export-file.ts. Targets: new-directory.ts, ensemble-plan.ts.
+ * - It has no ephemeral znodes, since sessions are not migrated, and no member list.
  */
 import { CONFIG_PATH } from '../../core/tree/digest.js'
 import { systemZnode } from '../../core/tree/system-znodes.js'
@@ -21,9 +20,9 @@ export interface TreeCopy {
   readonly znodes: Znodes
   /** The last txn of the source. No znode has a later zxid. */
   readonly zxid: Zxid
-  /** The highest epoch of the source. A leader that wrote nothing leaves it above the epoch of `zxid`. */
+  /** The highest epoch of the source. It is above the epoch of `zxid` if the last leader wrote nothing. */
   readonly epoch: number
-  /** What the operator should know about this copy. */
+  /** Notes for the operator. */
   readonly notes: readonly string[]
 }
 
@@ -45,7 +44,7 @@ export function hasSystemZnodes(znodes: Znodes): boolean {
   return system !== undefined && sameZxid(system.czxid, ZERO)
 }
 
-/** A new ensemble has other members. The ACL of `/zookeeper/config` stays: it says which clients may change them. */
+/** Removes the old member list. The ACL of `/zookeeper/config` stays, since it controls reconfiguration. */
 export function forgetMembers(znodes: Map<string, Znode>): void {
   const config = znodes.get(CONFIG_PATH)
   if (config !== undefined)
@@ -53,7 +52,7 @@ export function forgetMembers(znodes: Map<string, Znode>): void {
   znodes.delete(MEMBERS_PATH)
 }
 
-/** The servers write the data of such a znode themselves. */
+/** The servers maintain the data of such a znode. */
 export function isQuotaUsage(path: string): boolean {
   return path.startsWith('/zookeeper/quota/') && nameOf(path) === 'zookeeper_stats'
 }

@@ -1,17 +1,17 @@
-/** Compares znodes, for the plan of an import and for the check after it. */
+/** Compares znodes, to plan and to verify an import. */
 import type { Acl } from '../../model/tree/acl.js'
 import type { Znode } from '../../model/tree/znode.js'
 import { bytesOfData } from '../../model/tree/znode-data.js'
 import { sameZxid } from '../../model/zxid.js'
 import { isQuotaUsage, type Znodes } from './tree-copy.js'
 
-/** No data and empty data differ. The usage of a quota is not compared, because each ensemble counts its own. */
+/** Null data differs from empty data. Quota usage is not compared, because each ensemble counts its own. */
 export function sameData(path: string, a: Znode, b: Znode): boolean {
   if (a.data === b.data || isQuotaUsage(path)) return true
   return a.data !== null && b.data !== null && Buffer.compare(bytesOfData(a.data)!, bytesOfData(b.data)!) === 0
 }
 
-/** The same text for ACLs that differ only in order or by duplicates, which a server removes. */
+/** A canonical key that ignores order and duplicate entries, which a server removes. */
 function aclKey(acl: Acl): string {
   return [...new Set(acl.map(({ perms, scheme, id }) => JSON.stringify([scheme, id, perms])))].sort().join()
 }
@@ -20,7 +20,7 @@ export function sameAcl(a: Acl, b: Acl): boolean {
   return a === b || aclKey(a) === aclKey(b)
 }
 
-/** A server shows `user:x` in place of a password's hash to a client without ADMIN. */
+/** For a client without ADMIN, the server masks password hashes as `user:x`. */
 export function isMasked(acl: Acl): boolean {
   return acl.some(({ scheme, id }) => scheme === 'digest' && id.endsWith(':x'))
 }

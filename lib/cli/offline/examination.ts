@@ -1,6 +1,4 @@
-/**
- * Collects what can be known of a stopped peer's directory without changing it. fsck and recover decide by the result.
- */
+/** Examines a stopped peer's data directory without changing it. fsck and recover both work from the result. */
 import { join, relative } from 'node:path'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { sameZxid, ZERO, type Zxid } from '../../model/zxid.js'
@@ -19,16 +17,16 @@ export type Mark = NonNullable<ReturnType<typeof decodeMark>>
 
 /** A log and the tree that belongs to it. */
 export interface DataSet {
-  /** Where in the directory. */
+  /** Path segments within the directory. */
   readonly log: readonly string[]
   readonly tree: readonly string[]
   readonly examinedLog: ExaminedLog | Unreadable
   readonly examinedTree: ExaminedTree | Unreadable
-  /** Damaged files of LevelDB. A start refuses a database that has one, even if its entries can be read. */
+  /** Damaged LevelDB files. Startup refuses a database that has one, even if its entries are readable. */
   readonly damagedFiles: readonly DamagedFile[]
   /**
-   * Databases whose last MANIFEST record names a table that a power cut has lost. A start takes that record back, and
-   * so does this examination.
+   * Databases whose last MANIFEST record names a table that was lost in a power cut. Startup rolls that record back,
+   * and so does this examination.
    */
   readonly tornEdits: readonly string[]
   /** Undefined if no state is complete. */
@@ -38,7 +36,7 @@ export interface DataSet {
 /** The last transaction whose state is provably complete. */
 export interface LastIntact {
   readonly zxid: Zxid
-  /** What the log continues: the tree at its checkpoint, or an empty tree if the log has the first transaction. */
+  /** What the log applies to: the checkpoint, or an empty tree if the log has the first transaction. */
   readonly from: 'checkpoint' | 'empty tree'
 }
 
@@ -46,11 +44,11 @@ export interface Examination {
   readonly names: readonly string[]
   readonly identity: StorageIdentity | FileFault
   readonly owner: string | undefined
-  /** The open directory that this one is a copy of. */
+  /** Set if this directory is a copy of one that a peer had open. */
   readonly original: string | undefined
   readonly mark: Mark | FileFault
   readonly data: DataSet
-  /** Present while the member is being repaired. `data` is then what the repair has received. */
+  /** Present while the member is being repaired. `data` is then what the repair has received so far. */
   readonly damaged: { readonly reason: string | undefined; readonly ready: boolean; readonly data: DataSet } | undefined
 }
 
@@ -69,7 +67,7 @@ export async function examine(directory: OfflineDirectory, examiner: Examiner): 
   if (!names.includes('damaged')) return { ...common, damaged: undefined }
   const aside = await directory.list('damaged')
   const ready = aside.includes('ready')
-  // Until it is ready, what has not been moved is still in its place.
+  // Until `ready` exists, a database that has not been moved yet is still at its original path.
   const placeOf = (name: string) => (ready || aside.includes(name) ? ['damaged', name] : [name])
   const places = { log: placeOf('log'), tree: placeOf('tree') }
   const reason = (await directory.read('damaged', 'reason'))?.toString('utf8')

@@ -1,8 +1,8 @@
 /**
- * Opens LevelDB databases for an examination in a child process. Over some damaged tables LevelDB ends the process that
- * reads them, by an assertion, and the examination must survive that.
+ * Examines LevelDB databases in a child process. Some damaged tables fail an assertion in LevelDB, which aborts the
+ * process, and the examination must survive that.
  *
- * This file is both ends: `Examiner` in the parent, and the program of the child. They exchange plain data.
+ * This file has both sides: `Examiner` in the parent, and the child's program. They exchange plain data.
  */
 import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'
@@ -18,10 +18,10 @@ import { examineTree, type TreeExamination } from '../../storage/level/offline/t
 
 const CHILD = '--examine-for-parent'
 
-/** A database whose content is unknown. */
+/** A database that could not be read. */
 export interface Unreadable {
   readonly unreadable: string
-  /** LevelDB ended the process that opened it. */
+  /** LevelDB aborted the process that opened it. */
   readonly aborted?: true
 }
 
@@ -32,7 +32,7 @@ export interface ExaminedTree extends TreeExamination {
   readonly label: Label
   /** Recomputed from the tree. */
   readonly digest?: StateDigest
-  /** No fault, and the digest is the saved one. So the tree is exactly the state of its checkpoint. */
+  /** There is no fault and the digest matches, so the tree is exactly the state of its checkpoint. */
   readonly whole: boolean
 }
 

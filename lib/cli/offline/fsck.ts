@@ -1,9 +1,6 @@
 /**
- * Reports on a stopped peer's data directory: what is there, what is wrong, and how a start would take it. It changes
- * nothing in the directory.
- *
- * This file judges and words them.
- * docs/backup-and-recovery.md.
+ * Reports on a stopped peer's data directory: its contents, its faults, and how startup would handle them.
+ * It changes nothing in the directory. Scripts may parse the lines, and `recover` stores them in its record.
  */
 import { tmpdir } from 'node:os'
 import { ZooKeeperError } from '../../model/errors.js'
@@ -15,7 +12,7 @@ import { BACKUP_PREFIX, RECORDS } from '../../storage/level/offline/replacement.
 import { type DataSet, type Examination, examine } from './examination.js'
 import { type ExaminedLog, type ExaminedTree, Examiner } from './examiner.js'
 
-/** `mendable`: a start repairs it, or the other members do. `damaged`: it needs an operator. */
+/** `mendable`: startup or the other members repair it. `damaged`: it needs an operator. */
 export type Verdict = 'sound' | 'mendable' | 'damaged'
 
 export interface FsckReport {
@@ -25,7 +22,7 @@ export interface FsckReport {
 
 /**
  * @example const { verdict, lines } = await fsck('./data/1')
- * @param examiner one for several directories. The caller closes it.
+ * @param examiner to share one among several directories; the caller then closes it
  * Rejects with DATA_DIR_LOCKED, STORAGE_FAILED, and BAD_ARGUMENTS if this is not a data directory.
  */
 export async function fsck(directory: string, examiner?: Examiner): Promise<FsckReport> {
@@ -132,7 +129,7 @@ const KNOWN: ReadonlySet<string> = new Set([
 ])
 const TOO_NEW = 'a later release wrote it: start that one'
 
-/** @param weight how its faults count: judged, always mendable (what a repair has received so far), or not at all */
+/** @param weight how its faults count: in full, as repairable (data that a repair has received), or not at all */
 function describeSet(
   examination: Examination,
   set: DataSet,
@@ -180,7 +177,7 @@ function describeSet(
   judgement.say(`last intact: ${lastIntact === undefined ? 'nothing' : formatZxid(lastIntact.zxid)}${how}`)
 }
 
-/** Judges as a start does: storage/level/log/log-scan.ts, level-parts.ts. */
+/** Applies the same rules as startup (storage/level/log/log-scan.ts). */
 function judgeLog(
   { mark }: Examination,
   log: ExaminedLog,
@@ -205,7 +202,7 @@ function judgeLog(
     else {
       const required = marked?.generation === generation ? later(marked.zxid, zxid) : zxid
       const behind = `what lies behind ${formatZxid(first.to)} in the log`
-      // As at a start: if the chain goes on before the checkpoint, only history is lost.
+      // As at startup: if the chain resumes before the checkpoint, only znode history is lost.
       const onward = log.runs.findLast(run => run !== first && !isAfter(run.from, zxid) && !isAfter(first.to, run.from))
       if (isAfter(zxid, first.to) && onward !== undefined && !isAfter(required, onward.to)) {
         const upTo = formatZxid(onward.from)

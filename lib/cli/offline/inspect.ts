@@ -1,9 +1,9 @@
 /**
  * Lists what a data directory holds, without passwords.
  *
- * - It opens the directory as a starting peer does: the same lock, checks and refusals. So a directory that can be
- *   inspected can be started.
- * - As at a start, a torn end of the log that was never promised is cut.
+ * - It opens the directory like a starting peer, with the same lock and checks. So a peer can start from any directory
+ *   that can be inspected.
+ * - As at startup, a torn log tail that was never acknowledged is truncated.
  */
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'

@@ -1,8 +1,8 @@
 /**
- * Builds a data directory from another one: the state of its checkpoint, or none, and the log after it up to a zxid.
+ * Builds a data directory from another one: its checkpoint, if any, and the log after it up to a zxid.
  *
- * - The store itself writes it, as if a leader had sent a snapshot and then the log. Nothing here knows the format.
- * - The other directory is read from copies.
+ * - The storage writes it, as if a leader had sent a snapshot and then the log. This file is independent of the format.
+ * - The source databases are read from temporary copies.
  */
 import { applyTxn } from '../../core/operations/apply-txn.js'
 import { Replica } from '../../core/replica.js'
@@ -80,7 +80,7 @@ async function carryTree(database: Database, storage: LevelStorage): Promise<voi
   }
 }
 
-/** Joins groups into fewer and larger ones, since each append is an fsync. */
+/** Merges log groups into larger batches, since each append is an fsync. */
 async function* batchesOf(groups: AsyncIterable<readonly Proposal[]>): AsyncGenerator<readonly Proposal[]> {
   let batch: Proposal[] = []
   let bytes = 0
@@ -96,9 +96,9 @@ async function* batchesOf(groups: AsyncIterable<readonly Proposal[]>): AsyncGene
 }
 
 /**
- * Opens the result as a peer does. Checks every checksum, the chain and the digest, and applies the log to its end.
- * A logged member list would make the new ensemble wait for the lost members. The state without it then replaces both
- * tree and log.
+ * Opens the result like a peer: verifies every checksum, the chain and the digest, and applies the whole log.
+ * A dynamic configuration would make the new ensemble wait for the lost members. If there is one, a snapshot without it
+ * replaces both tree and log.
  */
 export async function finish(storage: LevelStorage, last: Zxid): Promise<void> {
   const { image, suffix } = await storage.open()
@@ -110,7 +110,7 @@ export async function finish(storage: LevelStorage, last: Zxid): Promise<void> {
     if (!whole || !sameZxid(replica.zxid, last)) {
       throw new ZooKeeperError(
         'INTERNAL',
-        `what was made ends at ${formatZxid(replica.zxid)}, not at ${formatZxid(last)}`,
+        `the rebuilt data ends at ${formatZxid(replica.zxid)}, not at ${formatZxid(last)}`,
       )
     }
     if (replica.tree.has(MEMBERS_PATH)) await installWithoutMembers(storage, replica.image())

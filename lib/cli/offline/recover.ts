@@ -1,10 +1,9 @@
 /**
- * After the loss of a majority, begins a new ensemble from one directory. What only the other members had is lost.
- * - The operator names the last transaction that is kept. It must be the last intact one here.
- * - These data never had the name of the new ensemble. So members of the old one are refused (ENSEMBLE_MISMATCH).
- * - The replaced data are kept, and a record stays in the directory.
- * - The result has its own incarnation. It is the origin of its ensemble, so blank members count beside it (Z29).
- * docs/backup-and-recovery.md.
+ * Bootstraps a new ensemble from one directory after the loss of a majority. Txns that only the others had are lost.
+ * - The operator names the last transaction to keep. It must be the last intact one here.
+ * - The new ensemble's name was never used for this data, so members of the old one are refused (ENSEMBLE_MISMATCH).
+ * - The replaced data is kept, and a record of the recovery stays in the directory.
+ * - The result has a new incarnation. It is the origin of its ensemble, so empty members count beside it (Z29).
  */
 import { readdir } from 'node:fs/promises'
 import path from 'node:path'
@@ -28,7 +27,7 @@ export interface RecoverOptions {
   readonly acceptLossAfter: string
   /** The name of the new ensemble. */
   readonly ensemble: string
-  /** Without it nothing is changed. */
+  /** False for a dry run. */
   readonly yes: boolean
 }
 
@@ -40,7 +39,7 @@ export interface RecoverOptions {
  * for await (const line of recover('./data/1', options)) console.log(line)
  * @param examiner as in fsck
  * Rejects with BAD_ARGUMENTS (the options do not fit the data), DATA_DIR_LOCKED, DATA_CORRUPT, DATA_TOO_NEW or
- * STORAGE_FAILED. Then nothing has changed, or the same command continues.
+ * STORAGE_FAILED. Then either nothing has changed, or the same command resumes the recovery.
  */
 export async function* recover(
   directory: string,
@@ -55,7 +54,7 @@ export async function* recover(
     if (begun?.underWay) return yield* carryOn(taken, begun.plan, options)
     const identity = await identityOf(taken)
     if (begun?.plan.incarnation === identity.incarnation) {
-      // The new data are in place. Only the folder of the recovery is left.
+      // The new data is in place. Only the recovery's working folder is left to remove.
       await (await Replacement.begin(taken.location, true)).abandon()
       return yield `this recovery had come to its end: ${describe(begun.plan)}`
     }
@@ -78,7 +77,7 @@ async function* carryOn(
   { acceptLossAfter, ensemble, yes }: RecoverOptions,
 ): AsyncGenerator<string> {
   if (plan.ensemble !== ensemble || !sameZxid(parseZxid(plan.acceptLossAfter), parseZxid(acceptLossAfter))) {
-    const why = `a recovery was begun with --accept-loss-after ${plan.acceptLossAfter} --ensemble ${plan.ensemble}: it must come to its end first`
+    const why = `a recovery was begun with --accept-loss-after ${plan.acceptLossAfter} --ensemble ${plan.ensemble}: finish it first`
     throw new ZooKeeperError('BAD_ARGUMENTS', why)
   }
   yield 'a recovery was begun and has not come to its end'
@@ -139,7 +138,7 @@ async function requireDataDirectory(directory: string): Promise<void> {
 async function identityOf(taken: OfflineDirectory): Promise<StorageIdentity> {
   const bytes = await taken.read('identity')
   if (bytes !== undefined) return decodeIdentity(bytes, path.join(taken.location, 'identity'))
-  const why = `a recovery was begun in ${taken.location}, and its plan is gone: what was there is in ${BACKUP_PREFIX}…`
+  const why = `a recovery was begun in ${taken.location}, and its plan is missing; the previous data is in ${BACKUP_PREFIX}…`
   throw new ZooKeeperError('DATA_CORRUPT', why)
 }
 
@@ -152,7 +151,7 @@ async function examineOnce(taken: OfflineDirectory, examiner: Examiner | undefin
   }
 }
 
-/** A repair has two sets of data: what it has received, and what it set aside. The accepted zxid selects one. */
+/** During a repair there are two data sets: the received one and the damaged one. The accepted zxid selects one. */
 function chooseSet({ data, damaged }: Examination, accepted: Zxid): DataSet {
   const sets = damaged === undefined ? [data] : [data, damaged.data]
   for (const part of sets.flatMap(({ examinedLog, examinedTree }) => [examinedLog, examinedTree])) {
@@ -170,10 +169,7 @@ function chooseSet({ data, damaged }: Examination, accepted: Zxid): DataSet {
   )
 }
 
-/**
- * Refuses the name of every ensemble that these data have belonged to. Members of those must not pass for members of
- * the new one.
- */
+/** Refuses the name of any ensemble that this data has belonged to, so that its members cannot join the new one. */
 async function requireNewName(taken: OfflineDirectory, identity: StorageIdentity, name: string): Promise<void> {
   const bytes = Buffer.byteLength(name)
   if (bytes < 1 || bytes > 255) throw new ZooKeeperError('BAD_ARGUMENTS', 'the name of an ensemble has 1 to 255 bytes')
@@ -218,7 +214,10 @@ function describe({ ensemble, acceptLossAfter, backup }: ReplacementPlan): strin
 /** As formatZxid writes it. */
 function parseZxid(text: string): Zxid {
   if (!/^0x[0-9a-f]{1,16}$/i.test(text)) {
-    throw new ZooKeeperError('BAD_ARGUMENTS', `${JSON.stringify(text)} is no zxid; fsck prints them, like 0x20000000c`)
+    throw new ZooKeeperError(
+      'BAD_ARGUMENTS',
+      `${JSON.stringify(text)} is not a zxid; fsck prints them, like 0x20000000c`,
+    )
   }
   const value = BigInt(text)
   return zxid(Number(value >> 32n), Number(value & 0xffffffffn))

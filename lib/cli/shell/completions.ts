@@ -1,14 +1,14 @@
-/** What the Tab key can make of an unfinished word: a command, a flag, one of its values, or a znode. */
+/** Tab completion of commands, flags, flag values and znode paths. */
 import type { Command, WordKind } from '../command.js'
 import { commandsNamed, flagsOf, operandAt, split } from '../parse.js'
 
-/** A person is waiting for the answer. */
+/** Short, because the user is waiting. */
 export const COMPLETION_TIMEOUT_MS = 2000
 
 export interface Candidates {
   /** Whole words. Each begins with the unfinished one. */
   readonly words: readonly string[]
-  /** The name of a file fits too. */
+  /** A file name is also valid here. */
   readonly takesFile: boolean
 }
 
@@ -26,7 +26,7 @@ export async function candidatesFor(
   const words = [
     ...kinds.flatMap(kind => (typeof kind === 'object' ? kind : [])),
     ...(kinds.includes('command') ? commands.map(({ name }) => name) : []),
-    // An error has no place in a half-typed line. The command reports it when it runs.
+    // Ignore errors while completing. The command reports them when it runs.
     ...(kinds.includes('znode') ? await znodes(unfinished, parent => childrenOf(parent).catch(() => [])) : []),
   ]
   const fitting = words.filter(word => word.startsWith(unfinished) && !/\p{Cc}/u.test(word))
@@ -47,7 +47,7 @@ function kindsAfter(before: readonly string[], word: string, commands: readonly 
   return forms.map(form => operandAt(form, operands.length)?.kind ?? (form.runsProgram && ['--']))
 }
 
-/** A single match comes with its children, so that only a znode without children ends the word. */
+/** A single match is returned with its children, so that only a leaf znode completes the word. */
 async function znodes(word: string, childrenOf: ChildrenOf): Promise<string[]> {
   const below = async (parent: string): Promise<string[]> => (await childrenOf(parent)).map(name => parent + name)
   const matches = (await below(word.slice(0, word.lastIndexOf('/') + 1))).filter(path => path.startsWith(word))

@@ -1,6 +1,4 @@
-/**
- * The commands of `vivarium shell`: those of the table that need a session, and those that only make sense in a shell.
- */
+/** The commands of `vivarium shell`: those of the main table that need a session, and the shell's built-ins. */
 import { type Command, type CommandTable, command, OPTIONAL_PATH, PATH } from '../command.js'
 import { help } from '../commands/help.js'
 import { statOf } from '../commands/znodes/read.js'
@@ -33,7 +31,7 @@ function movesOf(state: ShellState): Command[] {
     command({
       ...plain,
       name: 'cd',
-      summary: 'makes relative paths begin at this znode, or at the root',
+      summary: 'changes the working znode, by default to the root',
       operands: [{ ...PATH, optional: true }],
       async run({ operands: [path = '/'], connect, signal }) {
         await statOf(await connect(), path, signal)
@@ -43,7 +41,7 @@ function movesOf(state: ShellState): Command[] {
     command({
       ...plain,
       name: 'pwd',
-      summary: 'prints where relative paths begin',
+      summary: 'prints the working znode',
       run: async ({ out }) => out.result({ path: state.workingPath }, state.workingPath),
     }),
     command({ ...plain, name: 'exit', summary: 'ends the session and the shell, as Ctrl-D does', run: end }),

@@ -1,5 +1,5 @@
 /**
- * The lines that were typed in `vivarium shell`, kept in a file that only its owner reads.
+ * The history of `vivarium shell`, kept in a file that only its owner can read.
  * - Lines with credentials, and lines that begin with a space, are not written.
  * - Each line is appended at once, so several shells share the file.
  */

@@ -1,4 +1,4 @@
-/** `vivarium shell`: runs line after line in one session, from a terminal or from a script. */
+/** `vivarium shell`: runs commands in one session, from a terminal or from a script. */
 import { posix } from 'node:path'
 import { type CompleterResult, createInterface } from 'node:readline'
 import { skip } from 'rxjs'
@@ -22,9 +22,9 @@ export class Shell {
   readonly #zk: Client
   readonly #state: ShellState = { workingPath: '/', hasEnded: false }
   readonly #table: CommandTable
-  /** Stops the reading of lines, at a signal and when the client has ended. */
+  /** Stops reading lines, on a signal or when the client has closed. */
   readonly #ending = new AbortController()
-  /** Of the command that runs. */
+  /** Stops the running command. */
   #stop: Stop | undefined
 
   constructor(call: ShellCall, zk: Client) {
@@ -118,7 +118,7 @@ export class Shell {
     editor.on('close', () => (isOpen = false)).on('SIGCONT', prompt)
     editor.on('SIGINT', () => {
       if (this.#stop !== undefined) return this.#stop.tell('SIGINT')
-      // Empties the line: to its end, then back to its beginning.
+      // Clear the line: Ctrl-E, then Ctrl-U.
       for (const name of ['e', 'u']) editor.write(null, { ctrl: true, name })
     })
     try {

@@ -2,7 +2,7 @@
 import { refuse } from '../command.js'
 
 export interface Scanned {
-  /** The words that have ended. */
+  /** The complete words. */
   readonly words: readonly string[]
   /** The word at the very end of the line, and where it begins. */
   readonly last: string | undefined
@@ -40,10 +40,10 @@ export function scan(line: string): Scanned {
   return { words, last, lastAt, quote }
 }
 
-/** How `text` is typed, inside an open quote or none, so that it stays text. */
+/** Escapes `text` for insertion inside the open `quote`, or outside any quote. */
 export function typedAs(text: string, quote: string | undefined): string {
   if (quote === undefined) return text.replace(/[^\p{L}\p{N}_/.,:@%+=-]/gu, '\\$&')
-  // Leaves the quote for each such letter: bash expands ! even between double quotes.
+  // Close the quote around each such character: bash expands ! even between double quotes.
   return text.replace(quote === "'" ? /'/g : /["$`\\!]/g, letter => `${quote}\\${letter}${quote}`)
 }
 

@@ -1,4 +1,4 @@
-/** The keys `vivarium.autopilot…` of a configuration file, as the option `autopilot`. Peer.open checks the bounds. */
+/** Reads the `vivarium.autopilot…` keys as the option `autopilot`. Peer.open checks the bounds. */
 import { type AutopilotOptions, autopilotNumbers } from '../../host/options/autopilot-options.js'
 import type { PeerOptions } from '../../host/options/peer-options.js'
 import { type CfgValues, given } from './cfg-values.js'

@@ -2,7 +2,7 @@
  * The address for ZooKeeper's clients: `clientPort` and `clientPortAddress`, or the part after `;` in `server.N`.
  * The same holds for `secureClientPort` and the part after the second `;`.
  *
- * - If both are there, they must agree, and the server's line counts.
+ * - If both are given, they must agree, and the `server.N` line takes precedence.
  * - `clientPortAddress=0.0.0.0`, or none, agrees with every address of the same port.
  * Source: QuorumPeerConfig.setupClientPort.
  */
@@ -35,7 +35,7 @@ export function readClientAddress(
   return client
 }
 
-/** A port with its key `…Address`. */
+/** Reads a port key together with its `…Address` key. */
 function readAddress(values: CfgValues, key: PortKey): ClientAddress | undefined {
   const port = values.number(key)
   const host = values.raw(`${key}Address`)
@@ -46,7 +46,7 @@ function readAddress(values: CfgValues, key: PortKey): ClientAddress | undefined
   return undefined
 }
 
-/** Undefined when only a name server could tell. */
+/** Undefined if the comparison would need DNS. */
 function areSame(one: string, other: string): boolean | undefined {
   const [a, b] = [literalOf(one), literalOf(other)]
   if (a === b) return true

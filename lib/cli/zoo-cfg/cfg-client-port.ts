@@ -1,5 +1,5 @@
 /**
- * The keys of a ZooKeeper configuration file about the client port and its limits, as the option `clientPort`.
+ * Reads the zoo.cfg keys for the client port and its limits as the option `clientPort`.
  * Limits that ZooKeeper does not have are `vivarium.` keys.
  */
 import {
@@ -38,7 +38,8 @@ export function readClientPort(
 function socketMode(values: CfgValues): number | undefined {
   const mode = values.text('vivarium.clientSocketMode')
   if (mode === undefined) return undefined
-  if (!/^0?[67][0-7]{2}$/.test(mode)) values.complaints.push(`vivarium.clientSocketMode=${mode} is no mode such as 660`)
+  if (!/^0?[67][0-7]{2}$/.test(mode))
+    values.complaints.push(`vivarium.clientSocketMode=${mode} is not a mode such as 660`)
   return Number.parseInt(mode, 8)
 }
 
@@ -61,7 +62,7 @@ function limitsOf(values: CfgValues): Partial<ClientPortOptions> {
 function switchesOf(values: CfgValues): Partial<ClientPortOptions> {
   for (const key of ['request_throttle_drop_stale', 'request_stale_connection_check'] as const)
     if (values.flag(key) === false)
-      values.warnings.push(`${key}: what waits for a connection that has gone is forgotten all the same`)
+      values.warnings.push(`${key}: the queued requests of a closed connection are always dropped`)
   return given({
     leaderServes: values.onlyOffBy('leaderServes', 'no'),
     keepAlive: values.flag('clientTcpKeepAlive'),
@@ -72,7 +73,7 @@ function switchesOf(values: CfgValues): Partial<ClientPortOptions> {
 const ADMIN_PORT = 8080
 const IDLE = { min: 1, max: 3_600_000 }
 
-/** ZooKeeper runs one by default, on every interface. A peer does so only when asked, and on loopback. */
+/** ZooKeeper runs the AdminServer by default, on every interface. A peer runs it only if configured, on loopback. */
 function adminServer(values: CfgValues): ClientPortOptions['adminServer'] {
   const port = values.number('admin.serverPort')
   const more = given({
@@ -96,11 +97,11 @@ function idleTimeout(values: CfgValues): number | undefined {
   return IDLE.max
 }
 
-/** What ZooKeeper's own scripts and clients ask for is always allowed. */
+/** The words that ZooKeeper's own scripts and clients use are always enabled. */
 function words(values: CfgValues): readonly string[] | undefined {
   const listed = values.list('4lw.commands.whitelist')?.filter(word => {
     const known = word === '*' || isWord(word)
-    if (!known) values.warnings.push(`4lw.commands.whitelist: ${word} is no word that a peer answers`)
+    if (!known) values.warnings.push(`4lw.commands.whitelist: ${word} is not a supported four-letter word`)
     return known
   })
   const own = values.flag('readonlymode.enabled') === true ? ['srvr', 'isro'] : ['srvr']

@@ -1,6 +1,6 @@
 /**
- * Keys that keep clients or peers out in ZooKeeper and have no equal here.
- * Ignoring one would let strangers in, so each is a complaint. Remove the line to do without it.
+ * The security keys of zoo.cfg. Ignoring an unsupported one would admit clients or peers that ZooKeeper rejects,
+ * so it is an error. The operator must remove the line to run without that protection.
  */
 import { standardSchemes } from '../../platform/auth/authenticator.js'
 import { JAAS_FILE } from './cfg-sasl.js'
@@ -26,14 +26,14 @@ export function enforcedSchemes(values: CfgValues): readonly string[] | undefine
   return schemes
 }
 
-/** `skipACL=yes` gets a warning, since such a line is easily overlooked. */
+/** `skipACL=yes` gets a warning, since the line is easily overlooked. */
 export function skipsAcl(values: CfgValues): boolean | undefined {
   const skips = values.onlyOnBy('skipACL', 'yes')
   if (skips) values.warnings.push('skipACL: every client may do everything')
   return skips
 }
 
-/** For a peer that other members may dial. */
+/** Applies only to a peer that listens for other members. */
 export function judgePeerGuards(values: CfgValues, secretFile: string | undefined): void {
   if (values.strictFlag('sslQuorum') === true)
     values.complaints.push(

@@ -24,7 +24,7 @@ export function readJaasUsers(text: string, section: string): Map<string, string
     while (!tokens.takes('}'))
       for (const [name, value] of moduleOptions(tokens)) {
         if (!isWanted || !name.startsWith(USER)) continue
-        // Java puts a system property there. Its name must not become the password.
+        // Java would substitute a system property. Its name must not become the password.
         if (value.includes('${')) throw tokens.error('a password without a system property')
         users.set(name.slice(USER.length), value)
       }
@@ -68,7 +68,7 @@ class Tokens {
     if (!this.takes(sign)) throw this.error(`'${sign}'`)
   }
 
-  /** Bare, or in quotes with Java's escapes. */
+  /** Reads a bare word, or a quoted one with Java's escapes. */
   word(expected: string): string {
     this.#skipBlanks()
     const found = this.#match(/"(?:[^"\\\n]|\\.)*"|[^\s{};="'/#]+/y)
@@ -86,7 +86,7 @@ class Tokens {
     return new ZooKeeperError('BAD_OPTIONS', `line ${line}: expected ${expected}`)
   }
 
-  /** Comments too. */
+  /** Skips white space and comments. */
   #skipBlanks(): void {
     while (this.#match(/\s+|\/\/[^\r\n]*|\/\*.*?\*\//sy) !== undefined);
   }

@@ -1,11 +1,11 @@
-/** The keys of a configuration file with which a peer joins without `server.N` lines. */
+/** Reads the keys with which a peer joins an ensemble without `server.N` lines. */
 import { type HostAndPort, isWildcard, parseTcpAddress } from '../../../transports/tcp/tcp-address.js'
 import type { JoinOptions } from '../../host/options/join-options.js'
 import { type CfgValues, given } from './cfg-values.js'
 
 export interface CfgJoin {
   readonly options: JoinOptions
-  /** Where the others dial this peer. Undefined unless the ensemble gives it its id. */
+  /** The advertised address. Set only if the ensemble assigns this peer's id. */
   readonly own: HostAndPort | undefined
 }
 

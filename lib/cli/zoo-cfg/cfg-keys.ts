@@ -1,6 +1,6 @@
 /**
- * The keys of a ZooKeeper configuration file that have a meaning here, and where ZooKeeper 3.9 reads each. A peer has
- * no system properties. It reads them from the file, with or without the prefix `zookeeper.`.
+ * The supported zoo.cfg keys, and where ZooKeeper 3.9 reads each. A peer has no system properties: it reads those
+ * keys from the file, with or without the prefix `zookeeper.`.
  * - `file`: from the file, by exactly this name. `zookeeper.KEY` in the file is another key, without effect.
  * - `both`: from the system property `zookeeper.KEY`, which ZooKeeper also sets from a line `KEY=…` of the file.
  * - `property`: from the system property `KEY`, which no line of a file can set.
@@ -144,7 +144,7 @@ export type CfgKey = keyof typeof cfgKeys
 
 const PREFIX = 'zookeeper.'
 
-/** The names by which a line can give this key. If two lines do, the first name counts. */
+/** The accepted spellings of this key. If the file has both, the first takes precedence. */
 export function namesOf(key: CfgKey): readonly string[] {
   return cfgKeys[key] === 'file' ? [key] : [key, PREFIX + key]
 }

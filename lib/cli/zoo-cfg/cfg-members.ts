@@ -1,4 +1,4 @@
-/** The members in a ZooKeeper configuration file: where a peer listens, and the option `members`. */
+/** Reads the members in zoo.cfg: the peer's listening address, and the option `members`. */
 import type { Member } from '../../model/members/ensemble-config.js'
 import type { MemberOptions } from '../../model/members/member-entries.js'
 import { isHostAndPort, isPort } from '../../model/members/member-rules.js'
@@ -45,7 +45,7 @@ export function addressOf({ host, port }: Place): string {
   return `tcp://${host.includes(':') ? `[${host}]` : host}:${port}`
 }
 
-/** Where to listen. `0.0.0.0`, or no host, means every address to Java, IPv6 too. */
+/** The host to bind. To Java, `0.0.0.0` or no host means every address, including IPv6. */
 export function listeningHost(host = '0.0.0.0'): string {
   return host === '0.0.0.0' ? '::' : host
 }

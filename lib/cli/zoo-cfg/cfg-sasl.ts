@@ -1,5 +1,5 @@
 /**
- * The keys of a ZooKeeper configuration file about SASL for clients, as the option `clientPort.sasl`.
+ * Reads the zoo.cfg keys for client SASL as the option `clientPort.sasl`.
  * Source: ServerCnxnFactory, SaslServerCallbackHandler.
  */
 import type { ClientSaslOptions } from '../../platform/auth/client-tls.js'
@@ -23,7 +23,7 @@ export function readClientSasl(values: CfgValues, textIn: (file: string) => stri
   const superPassword = values.text('SASLAuthenticationProvider.superPassword')
   if (superPassword !== undefined && users.has('super')) users.set('super', superPassword)
   if (values.flag('allowSaslFailedClients') === true)
-    values.warnings.push('allowSaslFailedClients: a client that fails is closed all the same')
+    values.warnings.push('allowSaslFailedClients: a client that fails SASL is always disconnected')
   const superUsers = [values.text('superUser') ?? '', ...numbered(values, 'superUser').map(([, user]) => user)]
   return { users, superUsers: superUsers.filter(user => user !== '') }
 }

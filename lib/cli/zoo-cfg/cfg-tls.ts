@@ -1,9 +1,9 @@
 /**
- * The keys of a ZooKeeper configuration file about TLS for clients, as the option `clientPort.tls`.
+ * Reads the zoo.cfg keys for client TLS as the option `clientPort.tls`.
  *
- * - `clientPort` stays plain, or takes both with `client.portUnification`.
- * - A key that would keep clients out in ZooKeeper and has no equal here is a complaint.
- * - Beside a plain port, complaints are warnings, and no port speaks TLS. Release 0.1 serves with such a file.
+ * - `clientPort` stays plaintext, or accepts both with `client.portUnification`.
+ * - An unsupported key that would reject clients in ZooKeeper is an error.
+ * - If there is a plaintext port, errors become warnings and TLS is off, because release 0.1 runs with such a file.
  * Source: X509Util, NettyServerCnxnFactory.
  */
 import { getCiphers } from 'node:tls'
@@ -19,7 +19,7 @@ import { type CfgValues, given } from './cfg-values.js'
 
 export const NO_TLS = 'there is no TLS for clients'
 
-/** Undefined if no port speaks TLS. */
+/** Undefined if no port uses TLS. */
 export function readClientTls(
   values: CfgValues,
   own: CfgServer | undefined,
@@ -62,7 +62,7 @@ function tlsOf(values: CfgValues, own: CfgServer | undefined, hasClientPort: boo
 }
 
 function storeOf(values: CfgValues, store: 'keyStore' | 'trustStore'): readonly (TlsSource | undefined)[] {
-  // The content tells the format: Java opens a PKCS#12 file also as the type JKS.
+  // The format is detected from the content, since Java also opens a PKCS#12 file as type JKS.
   const type = values.text(`ssl.${store}.type`)
   if (type !== undefined && !['PEM', 'PKCS12', 'JKS'].includes(type.toUpperCase()))
     values.complaints.push(`ssl.${store}.type=${type} is not supported; use PEM or PKCS12`)
@@ -91,7 +91,7 @@ function judgeGuards(values: CfgValues, hasCrl: boolean): void {
     values.complaints.push('ssl.authProvider: a certificate gives an identity of the scheme x509 only')
 }
 
-/** As in Java, a version is on if it is enabled and has a cipher suite. */
+/** As in Java, a TLS version is used only if it is enabled and has a cipher suite. */
 function protocolsOf(values: CfgValues): Pick<ClientTlsOptions, 'minVersion' | 'maxVersion' | 'ciphers'> {
   const byDefault = values.text('ssl.protocol') === 'TLSv1.2' ? ['TLSv1.2'] : TLS_VERSIONS
   const enabled: readonly string[] = values.list('ssl.enabledProtocols') ?? byDefault

@@ -1,13 +1,13 @@
 /**
- * The values of a ZooKeeper configuration file, by key. A value that makes no sense becomes a complaint.
+ * Typed access to the values of zoo.cfg. Collects errors and warnings.
  *
  * - A key without a value (`clientPort=`) is refused if ZooKeeper refuses it, and so is an empty `vivarium.secretFile`.
- *   For every other, the default holds.
- * - A switch is on exactly where it is on in ZooKeeper. One that looks otherwise gets a warning.
+ *   Any other empty key keeps its default.
+ * - A boolean is parsed exactly as in ZooKeeper. A value that suggests the opposite result gets a warning.
  */
 import { type CfgKey, cfgKeys, namesOf, whyIgnored } from './cfg-keys.js'
 
-/** What a reader takes these words for. ZooKeeper may understand them otherwise. */
+/** What an operator probably means by these words. ZooKeeper may parse them differently. */
 const meant: ReadonlyMap<string, boolean> = new Map([
   ['true', true],
   ['yes', true],
@@ -30,7 +30,7 @@ export class CfgValues {
     this.#properties = properties
   }
 
-  /** As the file has it: `''` for a key without a value. */
+  /** The unparsed value: `''` for a key without a value. */
   raw(key: CfgKey): string | undefined {
     const names = namesOf(key)
     for (const name of names) this.#known.add(name)
@@ -40,21 +40,21 @@ export class CfgValues {
   text(key: CfgKey): string | undefined {
     const value = this.raw(key)
     if (value !== '') return value
-    // Without its secret, a peer would accept any other peer as a member. Without its lists, any revoked client.
+    // Without its secret, a peer would accept any peer as a member. Without its CRLs, it would accept revoked clients.
     if (cfgKeys[key] === 'file' || key === 'vivarium.secretFile' || key === 'vivarium.crlFile')
       this.complaints.push(`${key} has no value; give it one, or remove the line`)
     else this.warnings.push(`${key} has no value: the default holds`)
     return undefined
   }
 
-  /** A whole number: decimal from the file, as Java's parseInt has it; a system property may also be `0x…`. */
+  /** An integer: decimal for a `file` key, as in Java's parseInt; a system property may also be `0x…`. */
   number(key: CfgKey): number | undefined {
     const isFit = (number: number, text: string) =>
       Number.isSafeInteger(number) && (cfgKeys[key] !== 'file' || /^[+-]?\d+$/.test(text))
     return this.#numeric(key, isFit, 'whole number')
   }
 
-  /** The whole number of the file, clamped to the bounds. A warning says so if it differs. */
+  /** An integer, clamped to the bounds with a warning. */
   within(key: CfgKey, bounds: Bounds): number | undefined {
     return this.#nearest(key, this.number(key), bounds)
   }
@@ -65,8 +65,8 @@ export class CfgValues {
   }
 
   /**
-   * The options whose declarations name a key. A key of ZooKeeper's takes the nearest value, as there. Peer.open
-   * refuses a wrong value of a `vivarium.` key.
+   * Reads all options whose declarations name a key. A ZooKeeper key is clamped, as in ZooKeeper. Peer.open
+   * refuses an out-of-range value of a `vivarium.` key.
    */
   declared<Name extends string>(
     options: Readonly<Record<Name, Bounds & { readonly cfg?: CfgKey }>>,
@@ -81,17 +81,17 @@ export class CfgValues {
     return found
   }
 
-  /** On by 'true' in any case, and off by every other word: a Boolean of Java. */
+  /** Like Java's Boolean.parseBoolean: only 'true', in any letter case, is on. */
   flag(key: CfgKey): boolean | undefined {
     return this.#switched(key, value => value.toLowerCase() === 'true', "only 'true' is on")
   }
 
-  /** On by this very word, and off by every other. */
+  /** On for exactly this value, otherwise off. */
   onlyOnBy(key: CfgKey, word: string): boolean | undefined {
     return this.#switched(key, value => value === word, `only '${word}' is on`)
   }
 
-  /** Off by this very word, and on by every other. */
+  /** Off for exactly this value, otherwise on. */
   onlyOffBy(key: CfgKey, word: string): boolean | undefined {
     return this.#switched(key, value => value !== word, `only '${word}' is off`)
   }
@@ -151,12 +151,12 @@ export class CfgValues {
     if (value === undefined) return undefined
     const number = Number(value)
     if (isFit(number, value)) return number
-    this.complaints.push(`${key}=${value} is no ${what}`)
+    this.complaints.push(`${key}=${value} is not a ${what}`)
     return undefined
   }
 }
 
-/** Leaves out what is undefined. */
+/** Drops the undefined properties. */
 export function given<T extends object>(values: { [K in keyof T]: T[K] | undefined }): Partial<T> {
   return Object.fromEntries(Object.entries(values).filter(([, value]) => value !== undefined)) as Partial<T>
 }

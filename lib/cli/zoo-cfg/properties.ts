@@ -1,9 +1,9 @@
 /**
- * A text file of Java's properties, as `zoo.cfg` and its dynamic file are.
+ * Parses Java properties files, such as `zoo.cfg` and its dynamic file.
  *
- * - Lines, separators, escapes and comments are those of `java.util.Properties.load`. The last of equal keys counts.
+ * - Lines, separators, escapes and comments follow `java.util.Properties.load`. The last duplicate key wins.
  * - Keys and values are trimmed, as ZooKeeper trims them.
- * - `textOf` also takes files as editors save them: with a byte order mark, as UTF-8, UTF-16 or ISO 8859-1.
+ * - `textOf` also accepts what editors save: a byte order mark, UTF-8, UTF-16 or ISO 8859-1.
  */
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 
@@ -20,7 +20,7 @@ export function readProperties(text: string): Map<string, string> {
   return properties
 }
 
-/** The text of a file. Bytes that are not valid in the encoding of its byte order mark, or UTF-8, are ISO 8859-1. */
+/** Decodes a file by its byte order mark, or as UTF-8. Falls back to ISO 8859-1 if that fails. */
 export function textOf(bytes: Uint8Array): string {
   try {
     // Without `ignoreBOM`, TextDecoder leaves the byte order mark out of the text.
@@ -46,7 +46,7 @@ function encodingOf([first, second]: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16
   return first === 0xfe && second === 0xff ? 'utf-16be' : 'utf-8'
 }
 
-/** A backslash at the end of a line joins the next line to it. A comment is one line; a joined line is no comment. */
+/** A trailing backslash continues a line, but not a comment. A continuation line is never a comment. */
 function* logicalLines(text: string): Generator<string> {
   let begun: string | undefined
   for (const line of text.split(/\r\n|\n|\r/)) {

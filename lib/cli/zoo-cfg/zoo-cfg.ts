@@ -1,8 +1,8 @@
 /**
- * ZooKeeper's configuration file as the options of a peer.
+ * Reads ZooKeeper's configuration file as the options of a peer.
  *
- * - A key without a meaning here gets a warning. A value that makes no sense is a complaint.
- * - Without a `server.N` line, or with one, the peer stands alone. With `reconfigEnabled=true` and
+ * - An unsupported key gets a warning. An invalid value is an error.
+ * - With at most one `server.N` line, the peer is standalone. With `reconfigEnabled=true` and
  *   `standaloneEnabled=false`, one line is an ensemble that can grow.
  * ZooKeeper: QuorumPeerConfig.
  */
@@ -19,14 +19,14 @@ import { addressOf, type CfgServer, listeningHost, MEMBER_KEYS, membersOf, readS
 import { CfgValues, given } from './cfg-values.js'
 import { inFile, readProperties } from './properties.js'
 
-/** The settings of the file. run-server.ts makes the transport and the place of the data from them. */
+/** The settings of the file. run-server.ts derives the transport and the data directory from them. */
 export interface ZooCfg {
   /** Undefined for a peer that gets its id from the ensemble. */
   readonly id: number | undefined
   readonly options: Partial<PeerOptions>
   /** ':memory:', or the directory that holds `myid`. */
   readonly dataDir: string
-  /** Where this peer listens for the others; undefined when it stands alone. */
+  /** Where this peer listens for other members; undefined if it is standalone. */
   readonly quorum: { readonly host: string; readonly port: number; readonly advertise: string } | undefined
   readonly secretFile: string | undefined
   readonly insecure: boolean
@@ -44,7 +44,7 @@ const ELECTION_ALGORITHM = 3
 /**
  * @param myid content of `dataDir`/myid, if there is one
  * @param textIn content of a file that a key names: that of the members (`dynamicConfigFile`), or the JAAS file
- * @throws BAD_OPTIONS with every complaint
+ * @throws BAD_OPTIONS with all validation errors
  */
 export function readZooCfg(
   text: string,
@@ -56,7 +56,7 @@ export function readZooCfg(
 
 class Reading {
   readonly #values: CfgValues
-  /** Whether a peer that no `server.N` line names can run by itself, as ZooKeeper's standalone server does. */
+  /** Whether a peer that no `server.N` line names may run standalone, as in ZooKeeper. */
   #mayBeAlone = true
 
   constructor(values: CfgValues) {
@@ -157,14 +157,14 @@ class Reading {
     })
   }
 
-  /** Members of an ensemble must have it; a peer alone does not need it. */
+  /** Required in an ensemble, optional for a standalone peer. */
   #ticks(key: 'initLimit' | 'syncLimit', alone: boolean): number | undefined {
     if (alone) return (this.#values.number(key) ?? 0) > 0 ? this.#values.within(key, bounds[`${key}Ticks`]) : undefined
     if (this.#values.raw(key) === undefined) this.#values.complaints.push(`${key} is missing`)
     return this.#positive(key, bounds[`${key}Ticks`])
   }
 
-  /** To ZooKeeper 0 means that the key is missing, and it refuses the file. */
+  /** ZooKeeper treats 0 as a missing key and refuses the file. */
   #positive(key: CfgKey, { max }: { readonly max: number }): number | undefined {
     const number = this.#values.number(key)
     if (number !== undefined && number <= 0) this.#values.complaints.push(`${key}=${number} must be above 0`)
@@ -185,7 +185,7 @@ class Reading {
     })
   }
 
-  /** The most data of a znode that clients with the same `jute.maxbuffer` can read back, up to the limit of a peer. */
+  /** The largest znode data that clients with the same `jute.maxbuffer` can read back, capped at a peer's limit. */
   #dataBytesMax(): number | undefined {
     const given = this.#values.number('jute.maxbuffer')
     if (given === undefined) return undefined

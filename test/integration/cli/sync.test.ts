@@ -64,7 +64,7 @@ describe('vivarium sync', function () {
     expect(await zk.exists('/config')).to.equal(undefined)
     expect(await syncConfig('--once')).to.deep.equal({ code: 0, lines: ['/config/limits.yaml created'] })
     expect((await zk.get('/config/limits.yaml')).value).to.deep.equal({ burst: 100 })
-    expect(await syncConfig('--once')).to.deep.equal({ code: 0, lines: ['in step: nothing to change'] })
+    expect(await syncConfig('--once')).to.deep.equal({ code: 0, lines: ['in sync: nothing to change'] })
     write('limits.yaml', 'burst: 150\n')
     const { lines } = await syncConfig('--once', '--values')
     expect(lines).to.deep.equal(['/config/limits.yaml changed: burst 100 -> 150'])
@@ -147,7 +147,7 @@ describe('vivarium sync', function () {
   const refused: readonly (readonly [readonly string[], RegExp])[] = [
     [[], /is missing.*vivarium sync FOLDER PATH/s],
     [['a', '/b'], /needs --server/],
-    [['a', '/b', '--server', 'x y'], /"x y" is no server; write host:port/],
+    [['a', '/b', '--server', 'x y'], /"x y" is not a server address; write host:port/],
     [['a', '/b', '--server', '127.0.0.1:1', '--settle', 'soon'], /--settle takes milliseconds, .* not soon/],
     [['a', '/b', '--sever', 'x'], /Unknown option '--sever'/],
   ]

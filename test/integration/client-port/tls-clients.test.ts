@@ -279,7 +279,7 @@ describe('TLS at the client port', () => {
     ['tls.cert: no certificate belongs', { key: alice.key }],
     ['tls.key: it holds no private key', { key: alice.cert }],
     ['tls.ca: it holds no certificate', { ca: alice.key }],
-    ['tls.ca (.): it is no file', { ca: { file: '.' } }],
+    ['tls.ca (.): it must be a file', { ca: { file: '.' } }],
     ['tls.ca is missing', { ca: undefined, clientAuth: 'need' }],
     ['tls.crl: it holds no revocation list', { crl: alice.cert }],
     ['tls.rejectUnauthorized is not an option', { rejectUnauthorized: false }],

@@ -1,4 +1,4 @@
-/** The HTTP server of `vivarium admin`. It starts also while the ensemble is down: the page says what is wrong. */
+/** The HTTP server of `vivarium admin`. It starts even while the ensemble is down, so the page can show why. */
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
@@ -28,7 +28,7 @@ export interface AdminServing {
   readonly signal: AbortSignal
 }
 
-/** Calls `ready` with the link to the page. Resolves after the signal. */
+/** Calls `ready` with the link to the page. Resolves when the signal aborts. */
 export async function serveAdmin(serving: AdminServing, ready: (url: string) => void): Promise<void> {
   const { server, options, port, host, insecure, signal } = serving
   if (!isLoopback(host) && !insecure)

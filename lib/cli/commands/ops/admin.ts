@@ -10,11 +10,11 @@ The token is random, unless --token-file or VIVARIUM_ADMIN_TOKEN has one. A give
 The page has the rights of --auth, --sasl or --tls-cert. With --read-only it also refuses every change.`,
   operands: [],
   flags: {
-    port: { value: 'PORT', range: [0, 65_535], help: 'where the page listens; 0 takes a free port (2180)' },
+    port: { value: 'PORT', range: [0, 65_535], help: 'the port of the page; 0 picks a free one (2180)' },
     host: { value: 'ADDRESS', help: 'the address of the page (127.0.0.1); outside loopback it needs --insecure' },
     insecure: { help: 'lets other machines open the page, although the token travels unencrypted' },
     'allow-host': { value: 'NAME', repeats: true, help: 'a host name under which the page is opened; may be repeated' },
-    'token-file': { value: 'FILE', kind: 'file', help: 'has the token: 16 to 512 visible ASCII characters' },
+    'token-file': { value: 'FILE', kind: 'file', help: 'contains the token: 16 to 512 visible ASCII characters' },
     ...serverFlags,
   },
   outsideShell: true,

@@ -1,14 +1,11 @@
-/**
- * `vivarium backup`, `verify` and `restore`.
- * docs/backup-and-recovery.md.
- */
+/** `vivarium backup`, `verify` and `restore`. */
 import { command } from '../../command.js'
 import { directoryFlags } from '../../migration/import-flags.js'
 import { jsonFlag, serverFlags } from '../../server-flags.js'
 
 const operands = [{ name: 'FILE', kind: 'file' }] as const
 const KEY = 'The key comes from --key-file, or else from VIVARIUM_BACKUP_KEY_FILE or VIVARIUM_BACKUP_KEY.'
-const exitCodes = { 65: 'the backup is truncated or damaged, or the file is none', 77: 'the key is wrong or missing' }
+const exitCodes = { 65: 'the file is truncated, damaged or not a backup', 77: 'the key is wrong or missing' }
 
 export const keyFlag = { 'key-file': { value: 'FILE', kind: 'file', help: 'the key of the backup' } } as const
 
@@ -16,7 +13,7 @@ export const restoreFlags = {
   'data-dir': { value: 'DIR', kind: 'file', required: true, help: 'the new data directory' },
   ensemble: { value: 'NAME', required: true, help: 'the name of the new ensemble' },
   id: directoryFlags.id,
-  after: { value: 'ZXID', help: 'begins beyond this zxid or fencing token, too' },
+  after: { value: 'ZXID', help: 'also starts above this zxid or fencing token' },
   ...keyFlag,
   ...jsonFlag,
 } as const
@@ -52,7 +49,7 @@ export const verify = command({
 
 export const restore = command({
   name: 'restore',
-  summary: 'begins a new ensemble from a backup',
+  summary: 'bootstraps a new ensemble from a backup',
   details: `It makes the data directory of one member. Start the others with empty directories.
 Sessions, ephemeral znodes and the member list are left out. FILE may be - for standard input.
 ${KEY}`,

@@ -1,7 +1,4 @@
-/**
- * `vivarium inspect`, `fsck` and `recover`: the commands for the data directory of a stopped peer.
- * docs/backup-and-recovery.md.
- */
+/** `vivarium inspect`, `fsck` and `recover`: the commands for the data directory of a stopped peer. */
 import { hasCode } from '../../../model/errors.js'
 import { command } from '../../command.js'
 import { TRY_AGAIN, USAGE } from '../../exit-codes.js'
@@ -32,7 +29,7 @@ export const fsck = command({
   examples: ['vivarium fsck ./data/1'],
   exitCodes: {
     0: 'sound',
-    1: 'a start or the other members repair it',
+    1: 'repairable, at startup or from the other members',
     2: 'damaged',
     ...usage,
     [TRY_AGAIN]: 'not checked: in use or unreadable',
@@ -49,12 +46,12 @@ export const fsck = command({
 
 export const recover = command({
   name: 'recover',
-  summary: 'begins a new ensemble from it, after a majority was lost for ever',
+  summary: 'bootstraps a new ensemble from it, after the permanent loss of a majority',
   operands,
   flags: {
     'accept-loss-after': { value: 'ZXID', required: true, help: 'the "last intact" of fsck' },
     ensemble: { value: 'NAME', required: true, help: 'the name of the new ensemble' },
-    yes: { help: 'does it; otherwise the command only says what it would do' },
+    yes: { help: 'performs the recovery; without it the command is a dry run' },
   },
   examples: ['vivarium recover ./data/1 --accept-loss-after 0x20000000c --ensemble shop-2 --yes'],
   exitCodes: { 1: 'refused' },

@@ -9,7 +9,7 @@ import { refuse } from '../../command.js'
 
 export interface DevOptions {
   readonly size: number
-  /** Of the first peer. 0 takes free ports. */
+  /** The client port of the first peer. 0 picks free ports. */
   readonly port: number
   readonly host: string
   readonly dataDir: string | undefined
@@ -49,7 +49,7 @@ function supervise(peers: readonly Peer[], signal: AbortSignal, ready: Ready): P
     })
 }
 
-/** Another number of peers has other quorums, which need not have the committed writes. */
+/** Refuses to resize the ensemble: its new quorums might lack committed writes. */
 function directoriesIn(dataDir: string, ids: readonly number[]): string[] {
   const found = existsSync(dataDir) ? readdirSync(dataDir).filter(name => /^peer-\d$/.test(name)).length : 0
   if (found > 0 && found !== ids.length)

@@ -10,7 +10,7 @@ export const dev = command({
   details: 'It prints the connect string when all peers serve, and runs until SIGINT or SIGTERM.',
   operands: [{ name: 'N', kind: [...'1234567'], optional: true }],
   flags: {
-    port: { value: 'PORT', range: [0, PORT_MAX], help: 'the first of N client ports; 0 takes free ones (2181)' },
+    port: { value: 'PORT', range: [0, PORT_MAX], help: 'the first of N client ports; 0 picks free ones (2181)' },
     host: { value: 'ADDRESS', help: 'where the client ports listen (127.0.0.1)' },
     'data-dir': { value: 'DIRECTORY', kind: 'file', help: 'keeps the data there for the next start (in memory)' },
     ...jsonFlag,

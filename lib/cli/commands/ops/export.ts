@@ -1,4 +1,4 @@
-/** `vivarium export`. docs/zookeeper.md. */
+/** `vivarium export`. */
 import { command, OPTIONAL_PATH } from '../../command.js'
 import { serverFlags } from '../../server-flags.js'
 

@@ -1,4 +1,4 @@
-/** `vivarium import`. docs/zookeeper.md. */
+/** `vivarium import`. */
 import { validatePath } from '../../../model/tree/path.js'
 import { command, refuse } from '../../command.js'
 import {
@@ -14,7 +14,7 @@ export const importTree = command({
   name: 'import',
   summary: "copies znodes from an export, ZooKeeper's files or a running ensemble",
   details:
-    "SOURCE is a file of export, - for standard input, ZooKeeper's dataDir, or one snapshot.\n" +
+    "SOURCE is an export file, - for standard input, ZooKeeper's dataDir, or one snapshot.\n" +
     'The target is the running ensemble at --server, or a new --data-dir, which also keeps versions and zxids.\n' +
     'Without --yes nothing is written. With it, every znode is read back and compared.',
   operands: [{ name: 'SOURCE', kind: 'file', optional: true }],
@@ -25,7 +25,7 @@ export const importTree = command({
     'vivarium import /var/lib/zookeeper --data-dir ./data/1 --id 1 --yes',
     'vivarium import --from zk1:2181,zk2:2181 --path /app --server app1:2181 --yes',
   ],
-  exitCodes: { 1: 'the check has found a difference', 3: 'znodes differ in the target, and --overwrite is missing' },
+  exitCodes: { 1: 'verification found a difference', 3: 'znodes differ in the target, and --overwrite is missing' },
   hints: { NO_AUTH: '--auth gives an identity for the target, and --from-auth for the source' },
   async run(call) {
     checkFlags(call)
@@ -49,6 +49,6 @@ function checkFlags(call: ImportCall): void {
   else refuseFlags(call, directoryFlags, 'needs --data-dir')
   for (const name of ['path', 'to'] as const) {
     const invalid = validatePath(flags[name] ?? '/')
-    if (invalid !== undefined) refuse(`--${name} ${JSON.stringify(flags[name])} is no path of a znode: ${invalid}`)
+    if (invalid !== undefined) refuse(`--${name} ${JSON.stringify(flags[name])} is not a znode path: ${invalid}`)
   }
 }

@@ -1,4 +1,4 @@
-/** The commands that show and change the members of an ensemble: members and reconfig. docs/members.md. */
+/** `vivarium members` and `reconfig`: show and change the members of an ensemble. */
 import type { MemberEntries, MemberList } from '../../../model/members/member-entries.js'
 import { command, refuse } from '../../command.js'
 import { aligned, hex, type Output } from '../../output.js'
@@ -30,8 +30,8 @@ The command prints the new list when members that have left can be stopped.`,
     join: { value: 'ENTRY', repeats: true, help: 'adds or replaces a member; may be repeated' },
     leave: { value: 'IDS', repeats: true, help: 'removes members, like 3 or 3,4' },
     member: { value: 'ENTRY', repeats: true, help: 'a member of the whole new list; repeat it for each' },
-    unchanged: { help: 'writes the present list to the log' },
-    version: { value: 'HEX', help: 'only if the present list has this version' },
+    unchanged: { help: 'writes the current list to the log' },
+    version: { value: 'HEX', help: 'only if the current list has this version' },
     ...serverFlags,
   },
   examples: [
@@ -61,7 +61,7 @@ function print(list: MemberList, out: Output): void {
   out.result(list, rows.length === 0 ? 'the server is standalone, and has no member list' : table)
 }
 
-/** `reconfigure` checks the names and values. */
+/** Only parses; `reconfigure` validates the names and values. */
 function entriesOf(texts: readonly string[]): MemberEntries {
   const entries = new Map<string, object>()
   for (const text of texts) {

@@ -2,7 +2,7 @@
  * `vivarium serve FILE`: a peer in the foreground, from a ZooKeeper configuration file.
  *
  * - The command ends when the peer ends. A signal closes the peer gracefully.
- * - The data lie in the folder `vivarium` of dataDir, beside `myid`. ZooKeeper's own files there are not touched.
+ * - The data is stored in `<dataDir>/vivarium`, beside `myid`. ZooKeeper's own files there are not touched.
  */
 import { existsSync, mkdirSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
@@ -33,7 +33,7 @@ export async function serve(file: string, { say, logger = consoleLogger(), signa
   const audited = cfg.audit ? { audit: auditTo(logger), auditWrites: true } : {}
   const options = await withUsableTls({ ...optionsOf(cfg), ...audited, logger, signal }, logger)
   const peer = await Peer.open(options).catch(error => {
-    // The signal has come while the peer waited to join.
+    // The signal aborted while the peer was waiting to join.
     if (!hasCode(error, 'ABORTED')) throw error
   })
   if (peer === undefined) return
@@ -45,7 +45,7 @@ export async function serve(file: string, { say, logger = consoleLogger(), signa
   }
 }
 
-/** A plain port serves even if the stores cannot be used, as in cfg-tls.ts. */
+/** Drops TLS if the stores are unusable, so that the plaintext port still serves, as in cfg-tls.ts. */
 async function withUsableTls(options: PeerOptions, logger: Logger): Promise<PeerOptions> {
   if (typeof options.clientPort !== 'object') return options
   const { tls, ...plain } = options.clientPort
@@ -85,7 +85,7 @@ function optionsOf(cfg: ZooCfg): PeerOptions {
   }
 }
 
-/** Logs each event as one line, with values that a log can print. */
+/** Logs each audit event as one line, with printable values. */
 function auditTo(logger: Logger): AuditListener {
   return ({ session, identities, zxid, time: _, ...event }) => {
     const user = identities.map(({ scheme, user }) => `${scheme}:${user}`).join(',')

@@ -1,4 +1,4 @@
-/** `vivarium serve`. docs/zoo-cfg.md. */
+/** `vivarium serve`. */
 import { command } from '../../command.js'
 import { listenForStop } from '../../stop-signal.js'
 
@@ -11,7 +11,7 @@ export const serve = command({
   exitCodes: { 0: 'ended by a signal', 1: 'the peer cannot start, or has failed' },
   exitCodeOf: () => 1,
   async run({ operands: [file] }) {
-    // Standard output is the log of the peer. A log that cannot be written is no failure of the peer.
+    // Standard output is the peer's log. A failed write to it must not stop the peer.
     const say = (line: string): void => console.log(line)
     const { signal } = listenForStop(say, 'peer')
     const { serve } = await import('./run-server.js')

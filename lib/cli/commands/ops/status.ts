@@ -65,17 +65,17 @@ async function survey({ connection, out, signal }: Call<typeof serverFlags>): Pr
   const others = listed.filter(address => !given.some(member => isAt(member, address)))
   const askAt = async (addresses: string[]) =>
     (await ask(addresses.flatMap(address => parseConnectString(address).servers))).flat()
-  // If no given server is listed and none is missing, they are the members behind tunnels.
+  // If no given server is in the list and the counts match, the given servers are the members, reached by tunnels.
   const lacksSome = members.length > given.length || (others.length > 0 && others.length < listed.length)
   if (lacksSome && listed.length === members.length) return askAt(listed)
   if (members.length > given.length + others.length)
     out.warn(`the ensemble has ${members.length} members; name them all in --server to see the others`)
-  // The session was a transaction of the present epoch. Before the first one, a zxid shows an earlier epoch.
+  // Query again: until the first txn of an epoch, the zxid shows an earlier epoch. Our session was such a txn.
   const [second, found] = await Promise.all([ask(serving), askAt(lacksSome ? others : [])])
   return servers.flatMap((server, index) => second[serving.indexOf(server)] ?? first[index]!).concat(found)
 }
 
-/** Asks the servers in turn, since one of an older release has no answer. */
+/** Tries the servers one by one, since those of an older release have no upgrade report. */
 async function showUpgrade(
   { connection, out, signal }: Call<typeof serverFlags>,
   members: readonly MemberStatus[],
@@ -85,12 +85,12 @@ async function showUpgrade(
   )
   const { openConnection } = await import('../../../zookeeper/client/open-connection.js')
   for (const { server } of asked) {
-    // A name may stand for several members. The address in brackets picks one, and TLS still checks the name.
+    // A name may resolve to several members. The address in parentheses picks one, and TLS still checks the name.
     const [, name = server, address] = /^(\S+) \((\S+)\)$/.exec(server) ?? []
     const ports = address === undefined ? {} : { resolve: async () => [address] }
     const report = await openConnection(name, { ...connection().options, signal }, ports)
       .then(zk => readUpgrade(zk, { signal }).finally(() => zk.close()))
-      // The table is complete without this answer.
+      // The upgrade report is optional.
       .catch(() => signal.throwIfAborted())
     if (report === undefined) continue
     if (report.heldBackBy.some(({ protocol = 0 }) => protocol < report.protocol))

@@ -1,4 +1,4 @@
-/** `vivarium upgrade status` and `vivarium upgrade confirm`. docs/upgrades.md. */
+/** `vivarium upgrade status` and `vivarium upgrade confirm`. */
 import { confirmUpgrade, readUpgrade } from '../../../host/members/confirm-upgrade.js'
 import { describeUpgrade } from '../../../host/status/upgrade-report.js'
 import { command } from '../../command.js'

@@ -1,8 +1,8 @@
 /**
- * Reads the tree out of the files of an Apache ZooKeeper: the newest intact snapshot, and the logs behind it.
+ * Reads the tree from Apache ZooKeeper's files: the newest intact snapshot, and the txn logs after it.
  * - No file is changed.
- * - The result is the exact state after one txn. The logs must reach every txn of which a snapshot has a trace.
- * - Where ZooKeeper has recorded the digest of that state, the result has the same one.
+ * - The result is the exact state after one txn. The logs must cover every txn that any snapshot reflects.
+ * - If ZooKeeper recorded a digest for that state, the result must match it.
  */
 import { ZooKeeperError } from '../../../model/errors.js'
 import { parentOf, validatePath } from '../../../model/tree/path.js'
@@ -38,7 +38,7 @@ export async function readDataDir(dataDir: string, options: DataDirOptions = {})
     const why = `the logs have no txn ${formatZxid(until)}. The last one before it is ${formatZxid(zxid)}`
     throw new ZooKeeperError('BAD_ARGUMENTS', why)
   }
-  // A zxid with the counter 0 marks the start of an epoch. No log has it.
+  // A zxid with counter 0 marks the start of an epoch and appears in no log.
   const traces = [base.reaches, ...snapshots.map(each => each.zxid)].filter(each => each.counter > 0)
   const known = traces.reduce(later, ZERO)
   if (until === undefined && isAfter(known, zxid))

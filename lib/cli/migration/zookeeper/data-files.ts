@@ -1,5 +1,5 @@
 /**
- * Finds the files of an Apache ZooKeeper: `snapshot.ZXID`, `log.ZXID` and `acceptedEpoch`, in a folder `version-2`.
+ * Finds Apache ZooKeeper's files in `version-2`: `snapshot.ZXID`, `log.ZXID` and `acceptedEpoch`.
  * A snapshot is named after the last txn before its start, a log after its first txn.
  * ZooKeeper: FileTxnSnapLog.
  */
@@ -41,7 +41,7 @@ export async function findDataFiles(dataDir: string, logDir = dataDir): Promise<
   return { snapshots, logs, acceptedEpoch: epochFile === undefined ? 0 : await epochIn(epochFile) }
 }
 
-/** Undefined for a file that is not named as ZooKeeper names a snapshot. */
+/** The zxid in the name of a snapshot file. Undefined for any other name. */
 export function snapshotZxid(file: string): Zxid | undefined {
   return numbered([file], SNAPSHOT_NAME)[0]?.zxid
 }

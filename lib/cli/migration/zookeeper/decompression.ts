@@ -10,7 +10,7 @@ import { JuteReader } from '../../../zookeeper/jute/reader.js'
 
 /** The most that Node.js reads into one buffer. */
 const SNAPSHOT_BYTES_MAX = 2 ** 31 - 1
-/** The stream format of snappy-java: this magic, two version numbers, and then blocks, each after its length. */
+/** The stream format of snappy-java: this magic, two version numbers, then length-prefixed blocks. */
 const SNAPPY_MAGIC = Buffer.from('\x82SNAPPY\0', 'latin1')
 const SNAPPY_HEADER_BYTES = 16
 

@@ -1,8 +1,8 @@
 /**
- * Applies txns to a fuzzy snapshot, which may have their effects already, or those of later txns.
- * - A txn has final values, so the last txn that touches a field decides it.
- * - A create replaces a znode that exists. Every later change of that znode is still to come.
- * - A change of a missing znode is dropped. A later txn deletes that znode.
+ * Applies txns to a fuzzy snapshot, which may already reflect them or later txns.
+ * - Txns are idempotent: they carry final values, so the last txn that touches a field wins.
+ * - A create replaces an existing znode. All later changes of that znode are replayed afterwards.
+ * - A change to a missing znode is skipped. A later txn deletes that znode.
  * So the tree is exact once the txns reach the end of the snapshot. Until then a znode may lack its parent, which
  * core/tree/data-tree.ts does not allow.
  * ZooKeeper: DataTree.processTxn.
@@ -18,7 +18,7 @@ import { keepData } from '../../../model/tree/znode-data.js'
 import { later, type Zxid } from '../../../model/zxid.js'
 import type { Change, LoggedTxn } from './logged-txn.js'
 
-/** The session of an ephemeral. Unlike in vivarium, a server may have the id 255, with which a TTL's mark begins. */
+/** The session that owns an ephemeral. ZooKeeper allows server id 255, so a session id can start like a TTL owner. */
 export function owningSession({ owner }: Znode): SessionId | undefined {
   if (owner === undefined || owner === CONTAINER_MARK) return undefined
   return owner === ttlMark(ttlOf(owner as LifetimeMark)) ? undefined : (owner as SessionId)

@@ -1,10 +1,10 @@
 /**
- * Cuts a txn log of Apache ZooKeeper into its records. The file may be of any size.
+ * Splits an Apache ZooKeeper txn log of any size into its records.
  *
  *   header · (Adler-32 in 8 bytes · length · txn · 'B')… · preallocated zeros
  *
  * - A torn tail is an unfinished record with no intact record after it. The server has not acknowledged it.
- * - Every other unreadable record is damage.
+ * - Any other unreadable record is corruption.
  * ZooKeeper: FileTxnLog.
  */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
@@ -65,7 +65,7 @@ class LogFile {
     return adler32(txn) === head.readUInt32BE(4) ? txn : undefined
   }
 
-  /** Judges the rest of the file, where no intact record begins. */
+  /** Classifies the rest of the file, from an offset without an intact record. */
   tailAt(offset: number): 'clean' | 'torn' | 'damaged' {
     const end = this.#writtenEnd(offset)
     if (end === offset) return 'clean'
@@ -73,13 +73,13 @@ class LogFile {
     const head = this.#read(offset, RECORD_HEADER_BYTES)
     const start = offset + RECORD_HEADER_BYTES
     if (head.readUInt32BE(0) !== 0 || end > start + head.readInt32BE(8)) return 'damaged'
-    // A damaged length also points past the end. Then a shorter run of bytes has the checksum, or records follow.
+    // A corrupt length also points past the end. It shows if records follow, or if fewer bytes match the checksum.
     for (let at = start; at < end; at++)
       if (this.#read(at, 1)[0] === END_OF_RECORD && this.intactAt(at + 1) !== undefined) return 'damaged'
     return adler32(this.#read(start, end - 1 - start)) === head.readUInt32BE(4) ? 'damaged' : 'torn'
   }
 
-  /** The offset at which the zeros at the end of the file begin, at least `from`. */
+  /** The offset at which the file's trailing zeros begin, at least `from`. */
   #writtenEnd(from: number): number {
     let end = from
     for (let at = from; at < this.#size; at += ZEROS.length) {
@@ -94,7 +94,7 @@ class LogFile {
     return this.#window[offset - this.#windowOffset] ?? this.#fetch(offset, 1)[0] ?? 0
   }
 
-  /** Fewer bytes at the end of the file. */
+  /** Returns fewer bytes at the end of the file. */
   #read(offset: number, length: number): Buffer {
     if (offset < this.#windowOffset || offset + length > this.#windowOffset + this.#window.length) {
       this.#window = this.#fetch(offset, Math.max(length, WINDOW_BYTES))

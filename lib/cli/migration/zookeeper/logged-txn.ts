@@ -1,5 +1,5 @@
 /**
- * Decodes a txn in the log of Apache ZooKeeper 3.4 or later: a header, a body by its type, and perhaps a digest.
+ * Decodes a txn from the log of Apache ZooKeeper 3.4 or later: a header, a typed body and an optional digest.
  * ZooKeeper: SerializeUtils.deserializeTxn, module `txn` of zookeeper.jute.
  */
 
@@ -25,7 +25,7 @@ export type Change =
 export interface LoggedTxn {
   readonly zxid: Zxid
   readonly time: number
-  /** Empty for a txn that leaves the tree as it is. */
+  /** Empty for a txn that does not change the tree. */
   readonly changes: readonly Change[]
   /** The digest of the tree after this txn. */
   readonly digest: Digest | undefined
@@ -67,7 +67,7 @@ function readChanges(reader: JuteReader, type: number, session: SessionId): Chan
     }
     case OpCode.multi: {
       const all = steps.read(reader)
-      // A failed multi is logged with the steps that had passed before the failure.
+      // A failed multi is logged with the steps that passed before the failure.
       if (all.some(step => step.type === OpCode.error)) return []
       return all.flatMap(step => readChanges(new JuteReader(step.body ?? new Uint8Array(0)), step.type, session))
     }

@@ -1,5 +1,5 @@
 /**
- * Replays ZooKeeper's logs on a snapshot. It never skips a txn: damage and gaps between zxids end the import.
+ * Replays ZooKeeper's txn logs on a snapshot. It never skips a txn: corruption or a gap in the zxids fails the import.
  * ZooKeeper: FileTxnSnapLog.fastForwardFromEdits.
  */
 
@@ -16,7 +16,7 @@ export interface Replayed {
   /** The last txn that was applied. */
   zxid: Zxid
   txns: number
-  /** The digest that ZooKeeper's tree had then. */
+  /** ZooKeeper's tree digest at that txn. */
   digest: Digest | undefined
   readonly notes: string[]
 }
@@ -58,7 +58,7 @@ function follows(next: Zxid, last: Zxid): boolean {
   return (next.epoch > last.epoch && next.counter === 1) || zxidToBigint(next) === zxidToBigint(last) + 1n
 }
 
-/** Describes the error of a decoder. Throws every other error. */
+/** Describes a decoding error. Rethrows any other error. */
 export function damageOf(file: string, error: unknown): string {
   if (!hasCode(error, 'PROTOCOL_ERROR')) throw error
   return `${file} cannot be read: ${(error as Error).message.replace('PROTOCOL_ERROR: ', '')}`

@@ -1,9 +1,9 @@
 /**
- * Reads a snapshot of Apache ZooKeeper, and checks its seals.
+ * Reads an Apache ZooKeeper snapshot, and verifies its seals (checksums).
  *
  *   header · sessions · ACLs · znodes · end · seal [· digest · seal] [· last zxid · seal]
  *
- * A snapshot is fuzzy: the server applies txns while it writes, so each znode is of another moment.
+ * A snapshot is fuzzy: the server applies txns while it writes, so its znodes are from different moments.
  * zookeeper/words/snapshot-file.ts writes the format. ZooKeeper: FileSnap.
  */
 
@@ -31,12 +31,12 @@ import {
 import { readDecompressed } from './decompression.js'
 import { readTreeDigest } from './tree-digest.js'
 
-/** Stands for an ACL that was first used after the snapshot had listed the ACLs. The log has it. */
+/** A placeholder for an ACL that was first used after the snapshot wrote its ACL cache. The log has the real one. */
 export const UNLISTED_ACL: Acl = Object.freeze([])
 
 export interface Snapshot {
   readonly znodes: Map<string, Znode>
-  /** The latest txn of which the snapshot has a trace. */
+  /** The latest txn that the snapshot reflects. */
   readonly reaches: Zxid
   /** The digest of the server's tree at the end of the snapshot. */
   readonly digest: Digest | undefined
@@ -56,7 +56,7 @@ export async function readSnapshot(file: string): Promise<Snapshot> {
   let reaches = ZERO
   for (const { mzxid, pzxid } of znodes.values()) reaches = later(reaches, later(mzxid, pzxid))
   let digest: Digest | undefined
-  // A server can be told to omit either part, and only their lengths tell them apart.
+  // A server can be configured to omit either part, and only their lengths distinguish them.
   if (reader.remaining > LAST_ZXID_BYTES) {
     const at = reader.zxid()
     const value = readTreeDigest(reader)
@@ -79,7 +79,7 @@ function readZnodes(reader: JuteReader): Map<string, Znode> {
     const { data, acl, czxid, mzxid, pzxid, ephemeralOwner, ...numbers } = nodeFields.read(reader)
     // Its mzxid is the version of the member list, which need not be a txn.
     if (path === '/zookeeper/config') continue
-    // A snapshot that vivarium has written for ZooKeeper may have it.
+    // Present in snapshots that vivarium wrote for ZooKeeper.
     if (path === MEMBERS_PATH) continue
     znodes.set(path || '/', {
       data: keepData(data),

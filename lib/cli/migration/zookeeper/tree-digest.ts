@@ -1,6 +1,6 @@
 /**
- * The digest of the whole tree that ZooKeeper, from 3.6 on, writes into snapshots and after each txn.
- * It covers paths, data and Stats. If the digest of a replayed tree equals it, the replay has missed nothing of those.
+ * The tree digest that ZooKeeper 3.6 and later write into snapshots and after each txn.
+ * It covers paths, data and Stats, so a match proves that the replay restored all of those.
  * core/tree/digest.ts computes it. ZooKeeper: DigestCalculator.
  */
 import { contentState, TreeDigest } from '../../../core/tree/digest.js'
