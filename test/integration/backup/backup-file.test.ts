@@ -10,6 +10,7 @@ import { Peer, text } from '../../../lib/index.js'
 import { crc32 } from '../../../lib/model/codec/checksum.js'
 import { zxid } from '../../../lib/model/zxid.js'
 import { inPathOrder } from '../../../lib/storage/memory/path-order.js'
+import { contentsOf } from '../../release/golden/contents.js'
 import { addLarge, backupOf, codeOf, KEY, znodesIn } from './backups.js'
 
 function flipped(bytes: Buffer, at: number): Buffer {
@@ -105,7 +106,7 @@ describe('a backup file', () => {
     const golden = (name: string) => readFile(new URL(`../../release/golden/${name}`, import.meta.url))
     const znodes = await znodesIn(await golden('0.1-members/plain.backup'))
     expect(await znodesIn(await golden('0.1-members/encrypted.backup'), KEY)).to.deep.equal(znodes)
-    const { served } = JSON.parse(`${await golden('0.1-members/contents.json')}`)
+    const { served } = await contentsOf('0.1-members')
     const paths = served.nodes.map(([path]: [string]) => path)
     expect([...znodes.keys()].filter(path => path !== '/zookeeper/config')).to.deep.equal(paths)
     expect(znodes.get('/epoch')).to.include({ data: 'two' })

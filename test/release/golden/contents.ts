@@ -2,6 +2,8 @@
  * All that a data directory holds, as JSON that can be compared and read: identity, epochs, the checkpoint, the log behind it, and the
  * digest of the tree that both together make.
  */
+import { readFile } from 'node:fs/promises'
+import { gunzipSync } from 'node:zlib'
 import { type Peer, text } from '../../../lib/index.js'
 import type { PeerId } from '../../../lib/model/ids.js'
 import type { Proposal } from '../../../lib/model/messages/proposal.js'
@@ -84,4 +86,9 @@ function asJson(value: object): unknown {
           ? `0x${item.toString(16)}`
           : item
   return JSON.parse(JSON.stringify(value, plain))
+}
+
+/** What the golden directory of a version held when it was made. */
+export async function contentsOf(version: string) {
+  return JSON.parse(`${gunzipSync(await readFile(new URL(`${version}/contents.json.gz`, import.meta.url)))}`)
 }

@@ -2,7 +2,7 @@
  * Data directories that earlier releases wrote are opened by this one, with everything that is in them. Never change what is below
  * 0.1/ and its like: when this test fails, the release cannot read what its users have. make.ts made them.
  */
-import { cp, mkdtemp, readdir, readFile, rm } from 'node:fs/promises'
+import { cp, mkdtemp, readdir, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -14,7 +14,7 @@ import { openDatabase } from '../../../lib/storage/level/leveldb/database.js'
 import { CHECKPOINT_KEY } from '../../../lib/storage/level/leveldb/keys.js'
 import { type CheckpointRecord, decodeCheckpoint } from '../../../lib/storage/level/tree/checkpoint-record.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
-import { GOLDEN_ENSEMBLE, GOLDEN_PEER, HISTORY_KEPT, pastOf, servedBy, storedIn } from './contents.js'
+import { contentsOf, GOLDEN_ENSEMBLE, GOLDEN_PEER, HISTORY_KEPT, pastOf, servedBy, storedIn } from './contents.js'
 
 const here = fileURLToPath(new URL('.', import.meta.url))
 const entries = await readdir(here, { withFileTypes: true })
@@ -29,7 +29,7 @@ describe('golden data directories', () => {
       let dataDir: string
       let contents: { stored: Stored; served: { nodes: readonly (readonly [path: string, znode: object])[] } }
       beforeEach(async () => {
-        contents = JSON.parse(await readFile(join(here, version, 'contents.json'), 'utf8'))
+        contents = await contentsOf(version)
         parent = await mkdtemp(join(tmpdir(), 'vivarium-golden-'))
         dataDir = join(parent, 'data')
         await cp(join(here, version, 'directory'), dataDir, { recursive: true })
@@ -80,7 +80,7 @@ describe('golden data directories', () => {
   }
 
   it('0.1-system has what the format has gained: containers, TTL znodes, quotas, and a digest of them in the checkpoint', async () => {
-    const contents = JSON.parse(await readFile(join(here, '0.1-system', 'contents.json'), 'utf8'))
+    const contents = await contentsOf('0.1-system')
     const { checkpoint, log }: Stored = contents.stored
     const owners = new Set(checkpoint.nodes.map(([, { owner }]) => owner))
     expect(owners.size, 'containers, two TTLs, two sessions, nobody').to.equal(6)
@@ -96,7 +96,7 @@ describe('golden data directories', () => {
 
   for (const name of ['0.1-history', '0.1-pieces', '0.1-columns'])
     it(`${name} has the past of znodes, and what closed sessions have deleted`, async () => {
-      const contents = JSON.parse(await readFile(join(here, name, 'contents.json'), 'utf8'))
+      const contents = await contentsOf(name)
       const { log }: Stored = contents.stored
       expect(log.filter(({ txn }) => txn.kind === 'closeSession' && txn.deletes !== undefined)).to.not.deep.equal([])
       const parent = await mkdtemp(join(tmpdir(), 'vivarium-golden-'))

@@ -13,6 +13,7 @@ import { cp, mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { gzipSync } from 'node:zlib'
 import { type Client, op, Peer, type PeerOptions, Permission, type Transport, text } from '../../../lib/index.js'
 import type { PeerId } from '../../../lib/model/ids.js'
 import { LevelStorage } from '../../../lib/storage/level/level-storage.js'
@@ -177,7 +178,7 @@ try {
   }
   await cp(source, join(target, 'directory'), { recursive: true })
   const stored = await storedIn(source)
-  await writeFile(join(target, 'contents.json'), `${JSON.stringify({ stored, served, past }, null, 1)}\n`)
+  await writeFile(join(target, 'contents.json.gz'), gzipSync(`${JSON.stringify({ stored, served, past }, null, 1)}\n`))
   console.log(await readdir(join(target, 'directory'), { recursive: true }))
 } finally {
   await Promise.all([...peers.values()].map(peer => peer.close()))
