@@ -1,16 +1,17 @@
-/**
- * Checks source texts against the rules of layers.ts. Complaints are returned as sentences, so tests can check the
- * checker.
- */
+/** Checks source texts against the rules of layers.ts. Returns the violations as sentences. */
 import { dirname, posix } from 'node:path'
-import { bannedInCore, clockAndChance, importedOnlyBy, type Layer, layers, mayTouchClockAndChance } from './layers.js'
+import { bannedInCore, clockAndRandom, importedOnlyBy, type Layer, layers, mayUseClockAndRandom } from './layers.js'
 import { importsOf, lineAt, maskCommentsAndStrings } from './source-text.js'
+
+export function filesOf({ name, files }: Layer): readonly string[] {
+  return files ?? [`lib/${name}/`]
+}
 
 export function layerOf(path: string): Layer | undefined {
   let best: Layer | undefined
   let length = 0
   for (const layer of layers) {
-    for (const files of layer.files) {
+    for (const files of filesOf(layer)) {
       const inside = files.endsWith('/') ? path.startsWith(files) : path === files
       if (inside && files.length > length) {
         best = layer
@@ -22,50 +23,53 @@ export function layerOf(path: string): Layer | undefined {
 }
 
 /** @param path from the root of the repository, with slashes. */
-export function importComplaints(path: string, source: string): string[] {
+export function importViolations(path: string, source: string): string[] {
   const layer = layerOf(path)
   if (layer === undefined) return [`${path}: belongs to no layer; give it one in test/architecture/layers.ts`]
-  const complaints: string[] = []
+  const violations: string[] = []
   for (const { from, typeOnly, line } of importsOf(source)) {
     const target = from.startsWith('.')
       ? layerOf(posix.join(dirname(path), from).replace(/\.js$/, '.ts'))?.name
       : packageOf(from)
     const allowed =
       target !== undefined &&
-      (target === layer.name || matches(layer.may, target) || (typeOnly && matches(layer.mayAsType ?? [], target))) &&
+      (target === layer.name ||
+        isAllowedModel(layer, target, typeOnly) ||
+        matches(layer.may, target) ||
+        (typeOnly && matches(layer.mayAsType ?? [], target))) &&
       (target === layer.name || importedOnlyBy.get(target)?.includes(layer.name) !== false)
     if (allowed) continue
     const asType = !typeOnly && target !== undefined && matches(layer.mayAsType ?? [], target)
-    complaints.push(
+    violations.push(
       `${path}:${line}: ${layer.name} must not import ${target ?? 'what belongs to no layer'} ('${from}')` +
         (asType ? ' other than by import type' : ''),
     )
   }
-  return complaints
+  return violations
 }
 
-/** Complaints about words that the rules ban from code in this place. */
-export function wordComplaints(path: string, source: string): string[] {
+/** Reports words that the rules ban from code in this place. */
+export function wordViolations(path: string, source: string): string[] {
   const masked = maskCommentsAndStrings(source)
-  const complaints: string[] = []
+  const violations: string[] = []
   const search = (patterns: readonly RegExp[], why: string) => {
     for (const pattern of patterns) {
       for (const match of masked.matchAll(pattern)) {
-        complaints.push(`${path}:${lineAt(source, match.index)}: '${match[0]}' ${why}`)
+        violations.push(`${path}:${lineAt(source, match.index)}: '${match[0]}' ${why}`)
       }
     }
   }
   if (path.startsWith('lib/core/')) {
     search(bannedInCore, 'has no place in the core')
-  } else if (path.startsWith('lib/') && ![...mayTouchClockAndChance.keys()].some(free => path.startsWith(free))) {
-    search(clockAndChance, 'belongs into platform/clock.ts or platform/random.ts')
+  } else if (path.startsWith('lib/') && ![...mayUseClockAndRandom.keys()].some(free => path.startsWith(free))) {
+    search(clockAndRandom, 'belongs into platform/clock.ts or platform/random.ts')
   }
   search([/(?<![.\w$])export\s+default(?![\w$])/g, /\bas\s+default\b/g], 'is a default export')
-  return complaints
+  return violations
 }
 
 /** An index.ts only re-exports names from other files. */
-export function indexComplaints(path: string, source: string): string[] {
+export function indexViolations(path: string, source: string): string[] {
   if (!path.endsWith('/index.ts')) return []
   const rest = maskCommentsAndStrings(source).replace(/\bexport\s+(?:type\s+)?\{[^{}]*\}\s*from\s*(['"])\s*\1;?/g, '')
   return rest.trim() === '' ? [] : [`${path}: holds more than named re-exports: ${rest.trim().slice(0, 60)}`]
@@ -83,4 +87,9 @@ function matches(patterns: readonly string[], name: string): boolean {
   return patterns.some(
     pattern => pattern === '*' || pattern === name || (pattern.endsWith('*') && name.startsWith(pattern.slice(0, -1))),
   )
+}
+
+/** The admin page may use only the types of the model, because the browser loads no other folder. */
+function isAllowedModel(layer: Layer, target: string, typeOnly: boolean): boolean {
+  return target === 'model' && (typeOnly || layer.name !== 'monitoring/admin/page')
 }

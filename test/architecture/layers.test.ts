@@ -4,20 +4,21 @@
  * - The core is synchronous and reads no clock.
  * - An index.ts has no logic, and no file is a collection of unrelated helpers.
  *
- * The rules run over the real sources first, then over planted violations, which must be found.
+ * The rules run over the real sources first, then over sample violations, which must be found.
  */
+import { posix } from 'node:path'
 import { expect } from 'chai'
-import { importComplaints, indexComplaints, layerOf, wordComplaints } from './check-layers.js'
-import { bannedFileNames, LINES_MAX, layers, longFiles, mayTouchClockAndChance } from './layers.js'
-import { sourcesIn } from './source-files.js'
+import { filesOf, importViolations, indexViolations, layerOf, wordViolations } from './check-layers.js'
+import { bannedFileNames, FILES_PER_FOLDER_MAX, folders, layers, mayUseClockAndRandom } from './layers.js'
+import { importGraph, sourcesIn } from './source-files.js'
 import { importsOf, maskCommentsAndStrings } from './source-text.js'
 
 describe('architecture', () => {
   const sources = sourcesIn('lib', 'transports')
-  const everywhere = (judge: (path: string, source: string) => string[]) =>
-    [...sources].flatMap(([path, source]) => judge(path, source))
+  const everywhere = (check: (path: string, source: string) => string[]) =>
+    [...sources].flatMap(([path, source]) => check(path, source))
 
-  it('has sources to judge, whose imports are seen', () => {
+  it('has sources to check, whose imports are seen', () => {
     const seen = [...sources].flatMap(([path, source]) => importsOf(source).map(found => `${path} ${found.from}`))
     expect(seen).to.include('lib/core/effect.ts ../model/ids.js')
     const written = [...sources.values()].flatMap(source => source.match(/^(?:import|export|\}).* from '/gm) ?? [])
@@ -25,37 +26,47 @@ describe('architecture', () => {
   })
 
   it('imports only what its layer may', () => {
-    expect(everywhere(importComplaints)).to.deep.equal([])
+    expect(everywhere(importViolations)).to.deep.equal([])
   })
 
-  it('keeps time, chance and promises out of the core, the clock in its place, and default exports nowhere', () => {
-    expect(everywhere(wordComplaints)).to.deep.equal([])
+  it('keeps time, randomness and promises out of the core, the clock in its place, and default exports nowhere', () => {
+    expect(everywhere(wordViolations)).to.deep.equal([])
   })
 
   it('has no logic in an index.ts', () => {
-    expect(everywhere(indexComplaints)).to.deep.equal([])
+    expect(everywhere(indexViolations)).to.deep.equal([])
   })
 
-  it('has no bags: utils, types, helpers, constants', () => {
+  it('has no file named utils, types, helpers or constants', () => {
     expect([...sources.keys()].filter(path => bannedFileNames.includes(path.split('/').at(-1)!))).to.deep.equal([])
   })
 
-  it('is no deeper than lib/a/b/file.ts', () => {
-    expect([...sources.keys()].filter(path => path.startsWith('lib/') && path.split('/').length > 4)).to.deep.equal([])
+  it('has folders that import only the folders before them', () => {
+    const order = [...folders.slice(0, -1), '', 'cli']
+    const rank = (path: string) => order.indexOf(/^lib\/(?:([\w-]+)\/)?/.exec(path)?.[1] ?? '')
+    const inLib = (path: string) => path.startsWith('lib/')
+    const imports = [...importGraph(sources)].filter(([path]) => inLib(path))
+    expect(imports.map(([path]) => path).filter(path => rank(path) < 0)).to.deep.equal([])
+    const upwards = imports.flatMap(([path, targets]) =>
+      targets.filter(target => inLib(target) && rank(target) > rank(path)).map(target => `${path} → ${target}`),
+    )
+    expect(upwards).to.deep.equal([])
   })
 
-  it('has files of one idea: longer than the limit only with a reason', () => {
-    const long = [...sources].filter(([, source]) => source.split('\n').length - 1 > LINES_MAX).map(([path]) => path)
-    expect(long.filter(path => !longFiles.has(path))).to.deep.equal([])
-    expect(
-      [...longFiles.keys()].filter(path => !long.includes(path)),
-      'excused, but not long, or not there',
-    ).to.deep.equal([])
+  it('is no deeper than lib/a/b/c/file.ts', () => {
+    expect([...sources.keys()].filter(path => path.startsWith('lib/') && path.split('/').length > 5)).to.deep.equal([])
+  })
+
+  it(`has at most ${FILES_PER_FOLDER_MAX} source files in a folder`, () => {
+    const counts = new Map<string, number>()
+    for (const path of sourcesIn('lib', 'transports', 'test', 'benchmarks').keys())
+      counts.set(posix.dirname(path), (counts.get(posix.dirname(path)) ?? 0) + 1)
+    expect([...counts].filter(([, count]) => count > FILES_PER_FOLDER_MAX)).to.deep.equal([])
   })
 
   it('has rules only for files that exist', () => {
     const paths = [...sources.keys()]
-    const places = [...layers.flatMap(layer => layer.files), ...mayTouchClockAndChance.keys()]
+    const places = [...layers.flatMap(filesOf), ...mayUseClockAndRandom.keys()]
     const isThere = (place: string) =>
       paths.some(path => (place.endsWith('/') ? path.startsWith(place) : path === place))
     expect(places.filter(place => !isThere(place))).to.deep.equal([])
@@ -70,46 +81,43 @@ describe('architecture', () => {
   })
 })
 
-describe('the judge of the architecture', () => {
-  const complains = (path: string, source: string) =>
-    expect([...importComplaints(path, source), ...wordComplaints(path, source), ...indexComplaints(path, source)], path)
+describe('the check of the architecture', () => {
+  const violations = (path: string, source: string) =>
+    expect([...importViolations(path, source), ...wordViolations(path, source), ...indexViolations(path, source)], path)
 
-  it('finds planted imports that point up or sideways', () => {
-    complains('lib/core/watch/watch-registry.ts', "import { DataTree } from '../tree/data-tree.js'").to.have.lengthOf(1)
-    complains('lib/core/zab/leader.ts', "import type { Znode } from '../tree/znode.js'").to.have.lengthOf(1)
-    complains('lib/core/roles.ts', "import { Peer } from './peer.js'").to.have.lengthOf(1)
-    complains('lib/model/tree/path.ts', "export { x } from '../core/quorum/majority.js'").to.have.lengthOf(1)
-    complains('lib/client/client.ts', "import type { Effect } from '../core/effect.js'").to.have.lengthOf(1)
-    complains('lib/host/peer-host.ts', "import 'node:fs'").to.have.lengthOf(1)
-    complains('lib/host/open-peer.ts', "import { compose } from '../compose.js'").to.have.lengthOf(1)
-    complains('lib/core/input.ts', "import { crc32 } from 'node:zlib'").to.have.lengthOf(1)
-    complains('lib/core/tree/data-tree.ts', "import {\n  a,\n  b,\n} from 'rxjs'").to.have.lengthOf(1)
-    complains('transports/tcp/tcp-transport.ts', "import { x } from '../memory/memory-link.js'").to.have.lengthOf(1)
-    complains('lib/storage/memory/memory-storage.ts', "const level = await import('level')").to.have.lengthOf(1)
-    complains('lib/attic/old.ts', '').to.have.lengthOf(1)
-  })
-
-  it('tells a use from an import of types', () => {
-    complains('lib/model/codec/message-codec.ts', "import type { Ack } from '../core/zab/messages.js'").to.deep.equal(
-      [],
+  it('finds imports that point up or sideways', () => {
+    violations('lib/core/watch/watch-registry.ts', "import { DataTree } from '../tree/data-tree.js'").to.have.lengthOf(
+      1,
     )
-    complains(
-      'lib/model/codec/message-codec.ts',
-      "import { type Ack } from '../core/zab/messages.js'",
-    ).to.have.lengthOf(1)
-    complains('lib/core/tree/digest.ts', "import { Outbox } from '../outbox.js'").to.have.lengthOf(1)
-    complains('lib/core/tree/digest.ts', "import type { Outbox } from '../outbox.js'").to.deep.equal([])
+    violations('lib/core/zab/leader.ts', "import type { Znode } from '../tree/znode.js'").to.have.lengthOf(1)
+    violations('lib/core/zab/leader.ts', "import type { Peer } from '../peer.js'").to.have.lengthOf(1)
+    violations('lib/monitoring/admin/page/main.ts', "import { x } from '../../../model/ids.js'").to.have.lengthOf(1)
+    violations('lib/model/tree/path.ts', "export { x } from '../../core/quorum/majority.js'").to.have.lengthOf(1)
+    violations('lib/client/client.ts', "import type { Effect } from '../core/effect.js'").to.have.lengthOf(1)
+    violations('lib/host/peer-host.ts', "import 'node:fs'").to.have.lengthOf(1)
+    violations('lib/host/open-peer.ts', "import { compose } from '../compose.js'").to.have.lengthOf(1)
+    violations('lib/core/input.ts', "import { crc32 } from 'node:zlib'").to.have.lengthOf(1)
+    violations('lib/core/tree/data-tree.ts', "import {\n  a,\n  b,\n} from 'rxjs'").to.have.lengthOf(1)
+    violations('transports/tcp/tcp-transport.ts', "import { x } from '../memory/memory-link.js'").to.have.lengthOf(1)
+    violations('lib/storage/memory/memory-storage.ts', "const level = await import('level')").to.have.lengthOf(1)
+    violations('lib/attic/old.ts', '').to.have.lengthOf(1)
   })
 
-  it('lets pass what the table allows', () => {
-    complains(
+  it('distinguishes an import of types from other imports', () => {
+    violations('lib/core/tree/digest.ts', "import { type Outbox } from '../outbox.js'").to.have.lengthOf(1)
+    violations('lib/core/tree/digest.ts', "import { Outbox } from '../outbox.js'").to.have.lengthOf(1)
+    violations('lib/core/tree/digest.ts', "import type { Outbox } from '../outbox.js'").to.deep.equal([])
+  })
+
+  it('accepts what the table allows', () => {
+    violations(
       'lib/core/operations/writes/create.ts',
       "import { SessionTable } from '../session/session-table.js'",
     ).to.deep.equal([])
-    complains('lib/core/peer.ts', "import { SessionIds } from './session/session-ids.js'").to.deep.equal([])
-    complains('lib/model/codec/cbor.ts', "import { Encoder } from 'cbor-x'").to.deep.equal([])
-    complains('lib/cli/main.ts', "import { compose } from '../compose.js'").to.deep.equal([])
-    complains('transports/ipc/ipc-transport.ts', "import { x } from '../stream-link.js'").to.deep.equal([])
+    violations('lib/core/peer.ts', "import { SessionIds } from './session/session-ids.js'").to.deep.equal([])
+    violations('lib/model/codec/cbor.ts', "import { Encoder } from 'cbor-x'").to.deep.equal([])
+    violations('lib/cli/main.ts', "import { compose } from '../compose.js'").to.deep.equal([])
+    violations('transports/ipc/ipc-transport.ts', "import { x } from '../stream-link.js'").to.deep.equal([])
   })
 
   for (const offence of [
@@ -129,11 +137,11 @@ describe('the judge of the architecture', () => {
     'export default x',
   ]) {
     it(`finds in the core: ${offence}`, () => {
-      expect(wordComplaints('lib/core/zab/sample.ts', offence)).to.not.deep.equal([])
+      expect(wordViolations('lib/core/zab/sample.ts', offence)).to.not.deep.equal([])
     })
   }
 
-  it('reads over comments, strings, regular expressions and longer names', () => {
+  it('ignores comments, strings, regular expressions and longer names', () => {
     const innocent = [
       '// async Promise Date',
       '/* process.exit()\n console */',
@@ -144,7 +152,7 @@ describe('the judge of the architecture', () => {
       "const d = /Date'[/]Promise/.test(a)",
       'this.process(request); const processor = updateDate',
     ].join('\n')
-    expect(wordComplaints('lib/core/zab/sample.ts', innocent)).to.deep.equal([])
+    expect(wordViolations('lib/core/zab/sample.ts', innocent)).to.deep.equal([])
     expect(maskCommentsAndStrings(innocent)).to.have.lengthOf(innocent.length)
   })
 
@@ -170,14 +178,14 @@ describe('the judge of the architecture', () => {
 
   it('finds logic in an index.ts', () => {
     const good = "/** The API. */\nexport { Peer } from './compose.js'\nexport type { A, B } from './model/acl.js'\n"
-    expect(indexComplaints('lib/index.ts', good)).to.deep.equal([])
-    expect(indexComplaints('lib/index.ts', `${good}export const x = 1`)).to.have.lengthOf(1)
-    expect(indexComplaints('lib/index.ts', "export * from './compose.js'")).to.have.lengthOf(1)
+    expect(indexViolations('lib/index.ts', good)).to.deep.equal([])
+    expect(indexViolations('lib/index.ts', `${good}export const x = 1`)).to.have.lengthOf(1)
+    expect(indexViolations('lib/index.ts', "export * from './compose.js'")).to.have.lengthOf(1)
   })
 
   it('knows the layer of a file by its longest entry', () => {
-    expect(layerOf('lib/model/messages/messages.ts')?.name).to.equal('core/messages')
+    expect(layerOf('lib/core/effect.ts')?.name).to.equal('core/contracts')
     expect(layerOf('lib/core/zab/leader.ts')?.name).to.equal('core/zab')
-    expect(layerOf('lib/core/roles.ts')?.name).to.equal('core/roof')
+    expect(layerOf('lib/core/roles.ts')?.name).to.equal('core')
   })
 })

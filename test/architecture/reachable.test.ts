@@ -2,16 +2,15 @@
 import { readFileSync } from 'node:fs'
 import { join, posix } from 'node:path'
 import { expect } from 'chai'
-import { root, sourcesIn } from './source-files.js'
-import { importsOf } from './source-text.js'
+import { importGraph, root, sourcesIn } from './source-files.js'
 
-/** The sources behind `exports` and `bin` of package.json, and the script that the admin page loads. */
+/** The sources behind `exports` and `bin` of package.json, and those that the admin page and a worker load. */
 function entryPoints(): string[] {
   const { exports, bin } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
   const built = Object.values<string | { default: string }>(exports).map(to =>
     typeof to === 'string' ? to : to.default,
   )
-  return [...built, ...Object.values<string>(bin), 'dist/lib/monitoring/admin/page/main.js']
+  return [...built, ...Object.values<string>(bin), 'dist/lib/monitoring/admin/page/main.js', 'dist/lib/worker-main.js']
     .filter(file => file.endsWith('.js'))
     .map(file => posix.normalize(file).replace(/^dist\/(.*)\.js$/, '$1.ts'))
 }
@@ -19,11 +18,8 @@ function entryPoints(): string[] {
 /** The files that `entries` import, directly or through others, and `entries` themselves. */
 function reachedFrom(entries: readonly string[], sources: ReadonlyMap<string, string>): Set<string> {
   const reached = new Set(entries)
-  for (const path of reached) {
-    for (const { from } of importsOf(sources.get(path) ?? '')) {
-      if (from.startsWith('.')) reached.add(posix.join(posix.dirname(path), from).replace(/\.js$/, '.ts'))
-    }
-  }
+  const graph = importGraph(sources)
+  for (const path of reached) for (const target of graph.get(path) ?? []) reached.add(target)
   return reached
 }
 

@@ -1,9 +1,10 @@
 /** The sources of this repository, for the rules that read them. */
 import { readdirSync, readFileSync } from 'node:fs'
-import { dirname, join, relative, sep } from 'node:path'
-import { fileURLToPath } from 'node:url'
+import { join, posix, relative, sep } from 'node:path'
+import { root } from '../support/built.js'
+import { importsOf } from './source-text.js'
 
-export const root = join(dirname(fileURLToPath(import.meta.url)), '..', '..')
+export { root }
 
 /** The text of every source in these folders, by its path from the root, with slashes. */
 export function sourcesIn(...folders: readonly string[]): Map<string, string> {
@@ -17,4 +18,13 @@ export function sourcesIn(...folders: readonly string[]): Map<string, string> {
     }
   }
   return sources
+}
+
+/** For each source, the files of the repository that it imports: as types, as values, or later by `import()`. */
+export function importGraph(sources: ReadonlyMap<string, string>): Map<string, string[]> {
+  const targetsOf = (path: string, source: string) =>
+    importsOf(source)
+      .filter(({ from }) => from.startsWith('.'))
+      .map(({ from }) => posix.join(posix.dirname(path), from).replace(/\.js$/, '.ts'))
+  return new Map([...sources].map(([path, source]) => [path, [...new Set(targetsOf(path, source))]]))
 }
