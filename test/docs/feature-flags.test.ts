@@ -49,7 +49,10 @@ describe('the example feature-flags', function () {
   it('a page in a browser shows an edit live, and makes one', async function () {
     const file = installedBrowser()
     // The test above has the same events without a browser.
-    if (file === undefined) this.skip()
+    if (file === undefined) {
+      console.log('      skipped: Chromium is not installed')
+      this.skip()
+    }
     browser = new Browser(file)
     const page = await browser.open(urls[0]!)
     await put(urls[2]!, 'dark', 'false')

@@ -7,29 +7,17 @@
  * - `<!-- members: 3 -->`: it runs as three processes, and each prints the last line shown.
  * - `<!-- shape -->`: it shows the form of a call and does not run.
  */
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { dirname, join, normalize } from 'node:path'
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { expect } from 'chai'
 import { builtFile, root } from '../support/built.js'
 import { RunningProgram } from '../support/running-program.js'
 import { freeBasePort } from './free-ports.js'
-import { anchorsOf, filesNamedIn, joined, linksOf, type Program, programsOf, proseOf } from './markdown.js'
+import { joined, type Program, programsOf } from './markdown.js'
+import { pages, textOf } from './page-list.js'
 import { exactly, startMembers } from './page-members.js'
 
-const COLUMNS_MAX = 120
-const README_LINES_MAX = 200
-const LINES_OF_FIRST_PROGRAM_MAX = 15
-/** Prose must name the peer, client or caller. */
-const VAGUE = /\b(nobody|somebody|whoever|everybody)\b/i
 const KINDS = ['run', 'file', 'members', 'shape']
-/** A row of guarantees.md is one line, and lists every test that holds its promise. */
-const isListOfTests = (line: string) => /^\| [A-Z]+\d+ \|.*\.ts` \|$/.test(line)
-
-const docs = readdirSync(join(root, 'docs'))
-  .filter(name => name.endsWith('.md'))
-  .map(name => `docs/${name}`)
-const pages = ['README.md', 'CHANGELOG.md', ...docs, 'transports/README.md']
-const textOf = (page: string) => readFileSync(join(root, page), 'utf8')
 
 /** Runs the programs of a page one after another in one process, because importing the package takes longest. */
 async function outputsOf(folder: string, programs: readonly Program[]): Promise<string[][]> {
@@ -62,34 +50,6 @@ for (const page of pages) {
       mkdirSync(folder, { recursive: true })
     })
     after(() => rmSync(folder, { recursive: true, force: true }))
-
-    it(`has at most ${COLUMNS_MAX} columns`, () => {
-      const long = text.split('\n').filter(line => [...line].length > COLUMNS_MAX && !isListOfTests(line))
-      expect(long).to.deep.equal([])
-    })
-
-    it('links to files and headings that exist', () => {
-      const broken = linksOf(text).filter(link => {
-        if (link.includes('://')) return false
-        const [path = '', anchor] = link.split('#')
-        const target = path === '' ? page : normalize(join(dirname(page), path))
-        try {
-          return anchor !== undefined && !anchorsOf(textOf(target)).has(anchor)
-        } catch {
-          return !readdirSync(join(root, dirname(target))).includes(target.split('/').at(-1)!)
-        }
-      })
-      expect(broken).to.deep.equal([])
-    })
-
-    it('names files that exist', () => {
-      const isThere = (name: string) => ['', 'lib', 'test'].some(folder => existsSync(join(root, folder, name)))
-      expect(filesNamedIn(text).filter(name => !isThere(name))).to.deep.equal([])
-    })
-
-    it('names its subjects', () => {
-      expect(proseOf(text).filter(line => VAGUE.test(line))).to.deep.equal([])
-    })
 
     it('says of every program how it is tested, and shows what it prints', () => {
       const kinds = programs.map(({ marks }) => KINDS.filter(kind => marks.has(kind)).length)
@@ -145,22 +105,3 @@ for (const page of pages) {
     }
   })
 }
-
-describe('README.md is short', () => {
-  const text = textOf('README.md')
-
-  it(`has at most ${README_LINES_MAX} lines`, () => {
-    expect(text.trimEnd().split('\n').length).to.be.at.most(README_LINES_MAX)
-  })
-
-  it(`begins with a whole program of at most ${LINES_OF_FIRST_PROGRAM_MAX} lines`, () => {
-    const [first] = programsOf(text)
-    expect(first?.marks.get('file')).to.equal('examples/single-peer.ts')
-    expect(first?.text.trimEnd().split('\n').length).to.be.at.most(LINES_OF_FIRST_PROGRAM_MAX)
-  })
-
-  it('links to every page of docs/', () => {
-    const linked = new Set(linksOf(text).map(link => link.split('#')[0]))
-    expect(docs.filter(page => !linked.has(page))).to.deep.equal([])
-  })
-})

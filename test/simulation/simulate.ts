@@ -10,15 +10,7 @@
 import { availableParallelism } from 'node:os'
 import { resolve } from 'node:path'
 import { parseArgs } from 'node:util'
-import {
-  BUDGET,
-  CPU_MINUTES,
-  CPU_MINUTES_MAX,
-  currentCode,
-  firstSeedOf,
-  shortOf,
-  type Totals,
-} from './campaign/budget.js'
+import { BUDGET, CPU_MINUTES, CPU_MINUTES_MAX, freshSeed, shortOf, type Totals } from './campaign/budget.js'
 import { Campaign } from './campaign/campaign.js'
 import { coveredFaults } from './campaign/coverage.js'
 import { Farm } from './campaign/farm.js'
@@ -45,7 +37,7 @@ const SHRINK_MS = 60_000
 const { values } = parseArgs({
   options: {
     seeds: { type: 'string', default: '100' },
-    from: { type: 'string', default: '1' },
+    from: { type: 'string' },
     minutes: { type: 'string' },
     jobs: { type: 'string', default: String(availableParallelism()) },
     seed: { type: 'string' },
@@ -165,9 +157,8 @@ function* jobs(): Generator<Job> {
   const isOrdinary = [mode, hostMode, recipe, channel, mutant, sought].every(each => each === undefined)
   if (isOrdinary)
     for (const job of regressionFiles().map(jobOf)) if (depth === 'both' || depth === (job.depth ?? 'core')) yield job
-  const code = currentCode()
-  const first = values.budget ? firstSeedOf(code) : Number(values.from)
-  if (values.budget) console.log(`code ${code.slice(0, 12)}: fresh seeds from ${first}`)
+  const first = Number(values.from ?? (values.budget ? freshSeed() : 1))
+  if (values.budget) console.log(`the campaign runs again with --budget --from ${first}`)
   const endsAt = values.minutes === undefined ? undefined : performance.now() + Number(values.minutes) * 60_000
   for (let seed = first; goesOn(seed - first, endsAt); seed++) {
     const lacking = values.budget && shortOf(totals()).length === 0 ? campaign.emptyCells : []

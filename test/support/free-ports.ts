@@ -2,14 +2,14 @@
  * Free ports of this machine, for processes that are killed and restarted.
  * They are below the kernel's range for outgoing connections. A redial therefore cannot take the port of the peer it
  * waits for.
- * A port is unbound while its process is down. So each lane of `npm test` has its own range, and goes through it in turn.
+ * A port is unbound while its process is down. So each of mocha's workers has its own range, and cycles through it.
  */
 import { createServer } from 'node:net'
-import { lanes } from './lanes/lanes.js'
 
-const { TEST_LANE } = process.env
-const RANGE = Math.floor(20_000 / (TEST_LANE === undefined ? 1 : lanes.length))
-const LOWEST = 12_000 + RANGE * Number(TEST_LANE ?? 0)
+const WORKERS_MAX = 4
+const { MOCHA_WORKER_ID } = process.env
+const RANGE = 20_000 / (MOCHA_WORKER_ID === undefined ? 1 : WORKERS_MAX)
+const LOWEST = 12_000 + RANGE * (Number(MOCHA_WORKER_ID ?? 0) % WORKERS_MAX)
 let next = Math.floor(Math.random() * RANGE)
 
 /** Consecutive ports. */

@@ -96,14 +96,15 @@ const chosen = breakdowns.filter(({ name }) => values.only === undefined || name
 if (chosen.length === 0) throw new Error(`the breakdowns are ${breakdowns.map(({ name }) => name).join(', ')}`)
 builtFile('lib', 'index.js')
 for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(1))
-if (browserFile === undefined) console.log('no Chromium is installed: "page" is the data that the page would draw')
+if (browserFile === undefined)
+  console.log('skipped: the browser, since Chromium is not installed; "page" is the data that it would draw')
 else browser = new Browser(browserFile)
 console.log(row('breakdown', 'cause', columns))
 const results: boolean[] = []
 for (const breakdown of chosen) {
   const missing = breakdown.missing?.()
   if (missing === undefined) results.push(await passes(breakdown))
-  else console.log(row(breakdown.name, breakdown.cause, [`not tried: ${missing}`]))
+  else console.log(`skipped: ${breakdown.name}: ${missing}`)
 }
 await browser?.close()
 const passed = results.filter(Boolean).length

@@ -73,12 +73,12 @@ async function main(): Promise<number> {
   } else {
     const missing = values.loopback ? 'namespaces are not wanted' : namespacesMissing()
     if (missing === undefined) return runInside()
-    console.log(`machines are loopback addresses, and a lost one still closes its connections: ${missing}`)
+    console.log(`skipped: namespaces, so a lost machine still closes its connections: ${missing}`)
     await demandFreePorts()
   }
   for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(1))
   process.umask(0o022)
-  if (!hasUsers) console.log('users and fsGroup are not tried: that needs root and namespaces')
+  if (!hasUsers) console.log('skipped: users and fsGroup, which need root and namespaces')
   const rule = timing ? `a stop may pass its yardstick by half, or by ${NOISE_MS} ms` : 'times are not judged'
   console.log(`fleet test: a write every ${PERIOD_MS} ms; ${rule}`)
   const isWanted = ({ name }: Scenario) => positionals.length === 0 || positionals.includes(name)

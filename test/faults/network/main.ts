@@ -48,7 +48,7 @@ async function main(): Promise<number> {
   console.log(
     `fault test: ${JSON.stringify(counts)}, changes of members ${values.changes}, seed ${seed}${plant === undefined ? '' : `, planted bug ${plant}`}`,
   )
-  if (missing !== undefined) console.log(`partitions run through the proxy alone: ${missing}`)
+  if (missing !== undefined) console.log(`skipped: namespaces, so partitions run through the proxy alone: ${missing}`)
   const networks: Readonly<Record<PhaseKind, PhaseOptions['network']>> = {
     kill: loopback,
     partition: missing === undefined ? namespaces : proxied,

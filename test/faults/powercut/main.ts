@@ -22,7 +22,7 @@ if (planted !== undefined && !plantedBugs.includes(planted))
   throw new Error(`--plant is one of ${plantedBugs.join(', ')}`)
 
 const reason = cannotRecord()
-if (reason !== undefined) console.log(`power cut test: SKIPPED, ${reason}`)
+if (reason !== undefined) console.log(`skipped: ${reason}`)
 else {
   const what = planted === undefined ? '' : `, planted bug ${planted}`
   console.log(`power cut test: ${cuts} cuts, seed ${seed}${what}`)

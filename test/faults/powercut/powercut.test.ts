@@ -5,7 +5,11 @@ import { cannotRecord } from './trace.js'
 describe('power cut', () => {
   before(function () {
     // Only strace can record the order of a process's file operations. .ci/run reports whether it is installed.
-    if (cannotRecord() !== undefined) this.skip()
+    const reason = cannotRecord()
+    if (reason !== undefined) {
+      console.log(`      skipped: ${reason}`)
+      this.skip()
+    }
   })
 
   it('D1, D3: loses nothing acknowledged, at 30 places', async function () {

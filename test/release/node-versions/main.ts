@@ -38,18 +38,19 @@ const installed = await Promise.all(versions.map(install))
 // One version after the other: the tests of the pages share folders in dist/.
 for (const [index, node] of installed.entries()) {
   if ('skipped' in node) {
-    summary.push(`Node.js ${versions[index]}: skipped, ${node.skipped}`)
+    summary.push(`skipped: Node.js ${versions[index]}: ${node.skipped}`)
     continue
   }
   const began = performance.now()
   const runs = values.all
-    ? [run(node.binary, ['--import', 'tsx', 'test/support/lanes/main.ts'], {})]
-    : parts.map((part, lane) => run(node.binary, argumentsOf(part), { TEST_LANE: `${lane}` }))
+    ? [run(node.binary, ['--import', 'tsx/esm', 'test/support/lanes/main.ts', 'extended,integration,unit'], {})]
+    : parts.map((part, index) => run(node.binary, argumentsOf(part), { MOCHA_WORKER_ID: `${index}` }))
   const results = await Promise.all(runs)
   const failed = results.filter(({ isOk }) => !isOk)
   const passed = results.reduce((sum, { passing }) => sum + passing, 0)
   const seconds = Math.round((performance.now() - began) / 1000)
   summary.push(`Node.js ${node.version}: ${failed.length === 0 ? 'ok' : 'FAILED'}, ${passed} passed in ${seconds} s`)
+  for (const { output } of results) for (const pending of output.match(/^ +- .*$/gm) ?? []) console.log(pending)
   for (const { output } of failed) console.log(`--- with Node.js ${node.version}\n${output}`)
   if (failed.length > 0) process.exitCode = 1
   if (index < installed.length - 1) console.log(summary.at(-1))

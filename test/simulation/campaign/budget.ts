@@ -3,10 +3,9 @@
  * - It needs a number of seeds of each kind, of events and faults, and every required cell of coverage.ts.
  * - seek.ts looks for the cells that are still empty.
  * - The campaign fails if it exceeds its processor time first.
- * - Equal code gives equal seeds. Changed code gives other seeds.
+ * - It begins at a random seed. `--from` repeats a campaign.
  */
-import { execFileSync } from 'node:child_process'
-import { createHash } from 'node:crypto'
+import { randomInt } from 'node:crypto'
 
 export const BUDGET = {
   seeds: 4000,
@@ -35,25 +34,7 @@ export function shortOf(totals: Totals): string[] {
     .map(each => `${totals[each]} of ${BUDGET[each]} ${each}`)
 }
 
-/** Far above the seeds that people try by hand. */
-export function firstSeedOf(code: string): number {
-  return 1_000_000 + Number.parseInt(code.slice(0, 7), 16)
-}
-
-/**
- * Identifies the code that runs: the committed content of `lib` and of the simulation. A change of the documents alone
- * keeps the seeds. Without a repository the date is used.
- */
-export function currentCode(): string {
-  try {
-    const git = (...args: string[]): string =>
-      execFileSync('git', args, { encoding: 'utf8', stdio: ['ignore', 'pipe', 'ignore'] })
-    return createHash('sha256')
-      .update(git('rev-parse', 'HEAD:lib', 'HEAD:test/simulation'))
-      .digest('hex')
-  } catch {
-    return Math.floor(Date.now() / 86_400_000)
-      .toString(16)
-      .padStart(7, '0')
-  }
+/** A first seed for the campaign: random, and far above the seeds of the gate and those that people try by hand. */
+export function freshSeed(): number {
+  return randomInt(1_000_000, 2 ** 28)
 }

@@ -1,30 +1,51 @@
-/**
- * Divides the test files among lanes: mocha processes that run side by side. Most tests on real time wait, so three
- * lanes fit on two cores. Every file is in one lane.
- */
+/** Divides the test files into lanes. Each command of CONTRIBUTING.md runs some of the lanes. */
+import { readdirSync } from 'node:fs'
+import { join, sep } from 'node:path'
+import { root } from '../built.js'
 
-/** A file is in the first lane that has a beginning of its path below test/. The lanes should take equally long. */
-export const lanes = [
-  {
-    name: 'computing',
-    paths: [
-      'architecture/',
-      'channels/virtual-time',
-      'fuzz/',
-      'package/',
-      'simulation/',
-      'unit/codec/',
-      'unit/core/',
-      'unit/model/',
-    ],
-  },
-  {
-    name: 'servers',
-    paths: ['admin/', 'backup/', 'channels/', 'differential/', 'examples/', 'interop/', 'migration/', 'upgrade/'],
-  },
-  { name: 'the rest', paths: [''] },
-] as const
+/** Beginnings of paths below test/. The longest one that matches decides. */
+export const lanes = {
+  /** `npm run test:unit`: in memory and from source. */
+  unit: ['architecture/', 'unit/'],
+  /** `npm test` adds these: disks, ports, processes and the build. They need only Node.js. */
+  integration: ['docs/', 'integration/', 'release/golden/', 'simulation/'],
+  /** `npm run test:extended`: they need other programs, the registry or the history of Git, or they replay mutants. */
+  extended: [
+    'faults/',
+    'release/',
+    'zookeeper/',
+    'simulation/mutants/',
+    'docs/certificates-page',
+    'docs/client-tls-page',
+    'docs/feature-flags',
+    'docs/monitoring',
+    'integration/admin/browser',
+    'integration/channels/apache-faults',
+    'integration/channels/real-time',
+    'integration/cli/operations',
+    'integration/cli/serve',
+    'integration/cli/terminal',
+    'integration/client-port/key-store',
+    'integration/connect/dialects',
+  ],
+  /** `npm run lint`: rules for the text of pages and comments. */
+  prose: ['docs/prose/'],
+} satisfies Record<string, readonly string[]>
 
-export function laneOf(path: string): number {
-  return lanes.findIndex(({ paths }) => paths.some(beginning => path.startsWith(beginning)))
+export type Lane = keyof typeof lanes
+
+/** @param path below test/, with slashes */
+export function laneOf(path: string): Lane | undefined {
+  return Object.entries(lanes)
+    .flatMap(([lane, beginnings]) => beginnings.map(beginning => ({ lane: lane as Lane, beginning })))
+    .filter(({ beginning }) => path.startsWith(beginning))
+    .sort((a, b) => b.beginning.length - a.beginning.length)[0]?.lane
+}
+
+/** All test files, by their paths below test/. */
+export function testFiles(): string[] {
+  return readdirSync(join(root, 'test'), { recursive: true, encoding: 'utf8' })
+    .filter(path => path.endsWith('.test.ts'))
+    .map(path => path.replaceAll(sep, '/'))
+    .sort()
 }

@@ -1,14 +1,15 @@
-/** What mocha loads in each lane before the tests. */
+/** Mocha loads this file in each worker, before the tests. */
 import fc from 'fast-check'
-import { currentCode, firstSeedOf } from '../../simulation/campaign/budget.js'
-import { lanes } from './lanes.js'
 
-// As in the simulation, equal code gives equal seeds. So a failure of the build can be repeated.
-fc.configureGlobal({ seed: firstSeedOf(currentCode()) })
+const TIMEOUT_FACTOR = 4
+
+// `.ci/run --full` sets a fresh seed. With the fixed one, only a change of behaviour fails a property test.
+const { TEST_SEED = '1' } = process.env
+fc.configureGlobal({ seed: Number(TEST_SEED) })
 
 export const mochaHooks = {
   /** A timeout is written for a test that has the machine to itself. */
   beforeEach(this: Mocha.Context): void {
-    this.currentTest?.timeout(this.currentTest.timeout() * lanes.length)
+    this.currentTest?.timeout(this.currentTest.timeout() * TIMEOUT_FACTOR)
   },
 }

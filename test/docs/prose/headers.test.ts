@@ -1,6 +1,6 @@
 /** Checks that every file named in a file header exists. After moving a file, this test lists the headers to update. */
 import { expect } from 'chai'
-import { sourcesIn } from './source-files.js'
+import { sourcesIn } from '../../architecture/source-files.js'
 
 const sources = sourcesIn('lib', 'transports', 'test', 'benchmarks', 'examples')
 const everything = [...sources.keys()]
@@ -49,9 +49,7 @@ describe('headers', () => {
       .filter(([path]) => product.includes(path))
       .flatMap(([path, source]) => bareNamesIn(source).map(name => `${path}: ${name}`))
     expect(bare).to.deep.equal([])
-    expect(bareNamesIn('/** Before: pipeline/apply. After: tree/access.ts, core/, and/or. */')).to.deep.equal([
-      'pipeline/apply',
-    ])
+    expect(bareNamesIn('/** See pipeline/apply, tree/access.ts, core/, and/or. */')).to.deep.equal(['pipeline/apply'])
   })
 
   it('and other comments cite nothing that is not here', () => {
@@ -60,7 +58,7 @@ describe('headers', () => {
   })
 
   it('are read: a name that is not there is found', () => {
-    const named = filesNamedBy('/** Before: peer.ts, zab/moved-away.ts. After: ledger.ts. */\n// and-no-more.ts\n')
+    const named = filesNamedBy('/** See peer.ts, zab/moved-away.ts and ledger.ts. */\n// and-no-more.ts\n')
     expect(named).to.deep.equal(['peer.ts', 'zab/moved-away.ts', 'ledger.ts'])
     expect(named.filter(name => !isThere(name, 'lib/core/roles.ts'))).to.deep.equal(['zab/moved-away.ts', 'ledger.ts'])
   })

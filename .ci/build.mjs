@@ -1,0 +1,34 @@
+/** `npm run build`: writes `dist/`, unless it was built from the same sources. `npm run clean` forces a new build. */
+import { execSync } from 'node:child_process'
+import { createHash } from 'node:crypto'
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+
+const STAMP = join('dist', 'sources.sha256')
+const FOLDERS = ['lib', 'transports', 'examples', 'benchmarks', '.ci']
+
+function sourcesIn(folder) {
+  return readdirSync(folder, { withFileTypes: true }).flatMap(entry => {
+    const path = join(folder, entry.name)
+    if (entry.isDirectory()) return entry.name === 'node_modules' ? [] : sourcesIn(path)
+    return /\.(ts|mjs)$/.test(entry.name) ? [path] : []
+  })
+}
+
+const settings = readdirSync('.').filter(name => /^(package|tsconfig).*\.json$/.test(name))
+const hash = createHash('sha256')
+for (const file of [...settings, ...FOLDERS.flatMap(sourcesIn)].sort())
+  hash.update(`\0${file}\0`).update(readFileSync(file))
+const stamp = hash.digest('hex')
+
+if (!existsSync(STAMP) || readFileSync(STAMP, 'utf8') !== stamp) {
+  rmSync('dist', { recursive: true, force: true })
+  try {
+    execSync('tsc -p tsconfig.build.json && tsc -p tsconfig.page.json', { stdio: 'inherit' })
+  } catch {
+    // The compiler has printed its errors.
+    process.exit(1)
+  }
+  await import('./commonjs.mjs')
+  writeFileSync(STAMP, stamp)
+}

@@ -1,0 +1,34 @@
+import { expect } from 'chai'
+import { laneOf, lanes, testFiles } from '../support/lanes/lanes.js'
+import { sourcesIn } from './source-files.js'
+import { importsOf } from './source-text.js'
+
+describe('the lanes', () => {
+  const files = testFiles()
+
+  it('have every test file', () => {
+    expect(files).to.include('architecture/lanes.test.ts')
+    expect(files.filter(file => laneOf(file) === undefined)).to.deep.equal([])
+  })
+
+  it('name only paths that have a test file', () => {
+    const beginnings = Object.values(lanes).flat()
+    expect(beginnings.filter(beginning => !files.some(file => file.startsWith(beginning)))).to.deep.equal([])
+  })
+
+  it('assign a file by the longest path that matches, and no file outside their folders', () => {
+    expect(laneOf('release/golden/golden.test.ts')).to.equal('integration')
+    expect(laneOf('release/package/package.test.ts')).to.equal('extended')
+    expect(laneOf('elsewhere/new.test.ts')).to.equal(undefined)
+  })
+
+  it('keep processes, ports, temporary directories and the build out of test/unit', () => {
+    const outside = /^node:(child_process|cluster|http|net|tls)$|\/free-ports\.js$/
+    const impure = [...sourcesIn('test/unit')].filter(
+      ([, source]) =>
+        /\b(mkdtemp|builtFile)/.test(source) ||
+        importsOf(source).some(({ from, typeOnly }) => !typeOnly && outside.test(from)),
+    )
+    expect(impure.map(([path]) => path)).to.deep.equal([])
+  })
+})

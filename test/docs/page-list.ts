@@ -1,0 +1,21 @@
+/** The pages that the tests read, by their paths from the root of the repository. */
+import { readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { root } from '../support/built.js'
+
+export const docs = readdirSync(join(root, 'docs'))
+  .filter(name => name.endsWith('.md'))
+  .map(name => `docs/${name}`)
+
+/** The pages for users. */
+export const pages = ['README.md', 'CHANGELOG.md', ...docs, 'transports/README.md']
+
+export const contributorPages = [
+  'CONTRIBUTING.md',
+  'lib/README.md',
+  'benchmarks/README.md',
+  'test/simulation/README.md',
+  'test/simulation/transcripts/README.md',
+]
+
+export const textOf = (page: string): string => readFileSync(join(root, page), 'utf8')

@@ -1,0 +1,77 @@
+/** Rules for the text of the pages. `npm run lint` checks them. */
+import { existsSync, readdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect } from 'chai'
+import { sourcesIn } from '../../architecture/source-files.js'
+import { root } from '../../support/built.js'
+import { filesNamedIn, programsOf, proseOf } from '../markdown.js'
+import { pages, textOf } from '../page-list.js'
+
+const COLUMNS_MAX = 120
+const README_LINES_MAX = 200
+const LINES_OF_FIRST_PROGRAM_MAX = 15
+/** Prose must name the peer, client or caller. */
+const VAGUE = /\b(nobody|somebody|whoever|everybody)\b/i
+/** A row of guarantees.md is one line, and lists every test that holds its promise. */
+const isListOfTests = (line: string) => /^\| [A-Z]+\d+ \|.*\.ts` \|$/.test(line)
+const isThere = (name: string) => ['', 'lib', 'test'].some(folder => existsSync(join(root, folder, name)))
+
+for (const page of [...pages, 'CONTRIBUTING.md', 'lib/README.md']) {
+  describe(page, () => {
+    const text = textOf(page)
+
+    it(`has at most ${COLUMNS_MAX} columns`, () => {
+      const long = text.split('\n').filter(line => [...line].length > COLUMNS_MAX && !isListOfTests(line))
+      expect(long).to.deep.equal([])
+    })
+
+    it('names files that exist', () => {
+      expect(filesNamedIn(text).filter(name => !name.includes('NAME') && !isThere(name))).to.deep.equal([])
+    })
+
+    it('names its subjects', () => {
+      expect(proseOf(text).filter(line => VAGUE.test(line))).to.deep.equal([])
+    })
+  })
+}
+
+describe('README.md is short', () => {
+  const text = textOf('README.md')
+
+  it(`has at most ${README_LINES_MAX} lines`, () => {
+    expect(text.trimEnd().split('\n').length).to.be.at.most(README_LINES_MAX)
+  })
+
+  it(`begins with a whole program of at most ${LINES_OF_FIRST_PROGRAM_MAX} lines`, () => {
+    const [first] = programsOf(text)
+    expect(first?.marks.get('file')).to.equal('examples/single-peer.ts')
+    expect(first?.text.trimEnd().split('\n').length).to.be.at.most(LINES_OF_FIRST_PROGRAM_MAX)
+  })
+})
+
+describe('the map in lib/README.md', () => {
+  const named = [...textOf('lib/README.md').matchAll(/`([\w/-]+\/)`/g)].map(found => found[1]!)
+
+  it('has every folder of lib/', () => {
+    const folders = readdirSync(join(root, 'lib'), { withFileTypes: true }).filter(entry => entry.isDirectory())
+    expect(named).to.include.members(folders.map(({ name }) => `${name}/`))
+  })
+
+  it('names only folders that exist', () => {
+    const paths = [...sourcesIn('lib', 'transports', 'test').keys()]
+    expect(named.filter(folder => !paths.some(path => `/${path}`.includes(`/${folder}`)))).to.deep.equal([])
+  })
+})
+
+describe('docs/troubleshooting.md', () => {
+  it('quotes each line of the log as one file of the product has it', () => {
+    const blocks = [...textOf('docs/troubleshooting.md').matchAll(/^```log\n([^`]+)\n```$/gm)]
+    const quoted = blocks.flatMap(([, all]) => all!.split('\n'))
+    const withoutComments = [...sourcesIn('lib', 'transports')]
+      .filter(([path]) => !path.endsWith('health-causes.ts'))
+      .map(([, source]) => source.replace(/^ *(\/\/|\/?\*).*$/gm, ''))
+    const isLogged = (line: string) => withoutComments.some(text => line.split('…').every(part => text.includes(part)))
+    expect(quoted).to.not.deep.equal([])
+    expect(quoted.filter(line => !isLogged(line))).to.deep.equal([])
+  })
+})
