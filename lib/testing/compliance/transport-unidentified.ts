@@ -32,7 +32,7 @@ export const rawBytes: Chapter<TransportBench> = {
     socket.destroy()
   },
 
-  async 'that are no frame close their own connection only'(bench) {
+  async 'that are no frame close their own connection only (E8)'(bench) {
     for (const length of [-1, -(2 ** 31), 2 ** 31 - 1, FRAME_BYTES_MAX + 1]) {
       const { socket, far, transport, accepted } = await rawPair(bench)
       const stillWorks = await bystander(bench, transport, accepted)

@@ -86,7 +86,7 @@ async function passes(breakdown: Breakdown): Promise<boolean> {
   process.off('exit', killAll)
   const seconds = (ms: number) => `${(ms / 1000).toFixed(1)} s`
   const failed = times instanceof Error
-  console.log(row(name, cause, failed ? [`FAILED: ${times.message}`] : times.map(seconds)))
+  console.log(row(name, cause, failed ? [`FAILED (O1): ${times.message}`] : times.map(seconds)))
   if (failed || values.logs)
     for (const { member, at, line } of ensemble.log) console.log(`  ${seconds(at - began)} [${member}] ${line}`)
   return !failed

@@ -57,7 +57,7 @@ export class Application {
     const closed = this.#leftovers.of(() => Promise.all([this.#zk?.close(), this.#running]))
     await this.#tally.watch(`close() of ${this.#name}`, closed)
     const left = [...(await this.#leftovers.end()), ...this.#shown.keys()]
-    if (left.length > 0) this.#tally.violations.push(`${this.#name} leaves behind: ${left.join(', ')}`)
+    if (left.length > 0) this.#tally.violations.push(`R3: ${this.#name} leaves behind: ${left.join(', ')}`)
     this.#tally.count('clients closed')
   }
 
@@ -78,12 +78,12 @@ export class Application {
     this.#shown.set(name, undefined)
     stream.subscribe({
       next: beat => {
-        if (beat !== undefined && beat < newest) violations.push(`${name} goes back from ${newest} to ${beat}`)
+        if (beat !== undefined && beat < newest) violations.push(`W10: ${name} goes back from ${newest} to ${beat}`)
         newest = beat ?? newest
         this.#shown.set(name, beat)
       },
-      error: error => violations.push(`${name} fails: ${error}`),
-      complete: () => (this.#isClosing ? this.#shown.delete(name) : violations.push(`${name} ends`)),
+      error: error => violations.push(`W10: ${name} fails: ${error}`),
+      complete: () => (this.#isClosing ? this.#shown.delete(name) : violations.push(`W10: ${name} ends`)),
     })
   }
 
@@ -108,7 +108,7 @@ export class Application {
       this.#call('sync', zk.sync()),
     ])
     if (stat !== undefined && stat.version < before)
-      this.#tally.violations.push(`${this.#name} reads version ${stat.version} after it wrote ${before}`)
+      this.#tally.violations.push(`C4: ${this.#name} reads version ${stat.version} after it wrote ${before}`)
     this.#written = updated?.stat.version ?? before
   }
 

@@ -22,7 +22,7 @@ export class Tally {
   granted(name: string, lease: Lease): void {
     if (lease.signal.aborted) return
     if (this.#holder?.lease.signal.aborted === false)
-      this.violations.push(`${name} gets the lock while ${this.#holder.name} holds it`)
+      this.violations.push(`K3: ${name} gets the lock while ${this.#holder.name} holds it`)
     this.#holder = { name, lease }
     this.count('locks')
   }

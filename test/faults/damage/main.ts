@@ -346,7 +346,7 @@ async function work(): Promise<void> {
     await rm(root, { recursive: true, force: true })
   }
   console.log([...counts].map(([result, times]) => `${result.slice(0, 60)} ${times}`).join(', '))
-  for (const line of wrong.slice(0, 20)) console.log(line)
+  for (const line of wrong.slice(0, 20)) console.log(`VIOLATION of D1, D3, D8 or D9: ${line}`)
   console.log(`${((performance.now() - started) / 1000).toFixed(1)} s, seed ${values.seed}, ${wrong.length} wrong`)
   process.exitCode = wrong.length === 0 ? 0 : 1
 }

@@ -61,7 +61,7 @@ describe('a damaged member', function () {
   })
 
   for (const name of ['log', 'tree'] as const) {
-    it(`opens repairing with a damaged ${name}, serves nobody, is healed by the others and votes again`, async () => {
+    it(`D3: opens repairing with a damaged ${name}, serves nobody, is healed by the others and votes again`, async () => {
       await damage(1, name)
       const damaged = await start(1)
       expect(damaged.status.state).to.equal('repairing')

@@ -12,7 +12,7 @@ const CYCLES = 100_000
 const HEAP_BYTES = 20 * CYCLES
 
 describe('100,000 times', () => {
-  it('a lock taken and released, a stream begun and ended: no watch, timer or memory is left', async () => {
+  it('K6: a lock taken and released, a stream begun and ended: no watch, timer or memory is left', async () => {
     const child = fork(program, [`${WARM_UP}`, `${CYCLES}`], { execArgv: ['--import', 'tsx', '--expose-gc'] })
     const ended = once(child, 'exit').then(([code]) => Promise.reject(new Error(`the program ended with ${code}`)))
     const [[before, after]] = (await Promise.race([once(child, 'message'), ended])) as [[Remains, Remains]]

@@ -6,7 +6,7 @@ import { processFaultKinds } from '../faults/process-faults.js'
 import { run } from '../run.js'
 import { diskFaultKinds, everyFamily, faultKinds, type ScenarioChange } from '../scenario.js'
 import { crashPoints } from '../world/crash-points.js'
-import { BUDGET, firstSeedOf, shortOf } from './budget.js'
+import { BUDGET, shortOf } from './budget.js'
 import { cellName, coveredFaults, impossible, phases, requiredCells, roles, UNREACHED } from './coverage.js'
 import { seek } from './seek.js'
 
@@ -61,10 +61,9 @@ describe('coverage of faults', function () {
     }
   })
 
-  it('asks for the totals of the build, and draws its seeds from the commit', () => {
+  it('asks for the totals of the build', () => {
     expect(shortOf(BUDGET)).to.deep.equal([])
     expect(shortOf({ ...BUDGET, events: 5 })).to.deep.equal(['5 of 60000000 events'])
-    expect(firstSeedOf('0123456789abcdef')).to.equal(1_000_000 + 0x0123456)
   })
 })
 

@@ -77,7 +77,7 @@ describe('kazoo, Curator and vivarium', function () {
     expect(holders.slice(0, names.length)).to.deep.equal(waiters.map(({ name }) => name))
   }
 
-  it('take turns at one lock, in the order in which they asked', () => takeTurnsAt('/locks/a', 'lock', NAMES))
+  it('K3, K4: take turns at one lock, in the order in which they asked', () => takeTurnsAt('/locks/a', 'lock', NAMES))
 
   it('share a lock whose znodes in Python have their usual names, without Java', () =>
     takeTurnsAt('/locks/b', 'kazoo-lock', ['kazoo', 'vivarium']))

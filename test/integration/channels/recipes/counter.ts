@@ -47,7 +47,7 @@ export const counterSuite = suite('Counter', ({ bench, it, simulated }) => {
     expect(await bench.run(firstValueFrom(counters[0]!.value$))).to.equal(120)
   })
 
-  it('counts an addition once, although its answers are lost', async () => {
+  it('C19: counts an addition once, although its answers are lost', async () => {
     const zk = await bench.client(1)
     const counter = new Counter(zk, PATH)
     for (const total of upTo(3)) {
@@ -245,7 +245,7 @@ export const idAllocatorSuite = suite('IdAllocator', ({ bench, it }) => {
     expect(await allocator.next()).to.equal(26)
   })
 
-  it('gives no id again after a crash or a lost answer', { faults: [1] }, async () => {
+  it('C19: gives no id again after a crash or a lost answer', { faults: [1] }, async () => {
     const zk = await bench.client(1)
     loseAnswers(zk, 'multi')
     const first = new IdAllocator(zk, '/ids/a', { block: 10 })

@@ -108,7 +108,7 @@ export const partitionSuite = suite('Partition', ({ bench, it, simulated, before
     expect(two.told).to.deep.equal([[], ['a']])
   })
 
-  it('moves the shares of a member that is killed, or cut off', { faults: [1, 2] }, async () => {
+  it('K2, K3: moves the shares of a member that is killed, or cut off', { faults: [1, 2] }, async () => {
     const members = [await join(1, 9), await join(2, 9), await join(3, 9)]
     const [one, two, three] = members as [Member, Member, Member]
     await balanced(members, [3, 3, 3])

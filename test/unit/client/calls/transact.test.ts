@@ -104,7 +104,7 @@ describe('transact', () => {
   }
   for (const [what, [read, change, expected]] of Object.entries(conflicts))
     for (const kind of ['writes', 'only reads', 'throws'])
-      it(`runs again if it has read ${what}, which changes, and it ${kind}`, async () => {
+      it(`C18: runs again if it has read ${what}, which changes, and it ${kind}`, async () => {
         const seen: unknown[] = []
         const call = w.zk.transact(async view => {
           seen.push(await read(view))

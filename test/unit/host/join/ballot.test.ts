@@ -26,7 +26,7 @@ function acceptors(): Ask {
 describe('a ballot on the founders', function () {
   this.timeout(60_000)
 
-  it('decides one plan among views that overlap in one peer, in any order of the messages', async () => {
+  it('J1: decides one plan among views that overlap in one peer, in any order of the messages', async () => {
     const property = fc.asyncProperty(fc.scheduler(), async scheduler => {
       const answer = acceptors()
       const ask: Ask = (...question) => scheduler.schedule(Promise.resolve()).then(() => answer(...question))

@@ -11,7 +11,7 @@ const list = (ids: readonly number[], last = 1) => ({ version: ZERO, members: id
 const { self } = newcomer(999)
 
 describe('the entry of an applicant', () => {
-  it('has the next free id after the last one given', () => {
+  it('J2: has the next free id after the last one given', () => {
     expect(entryFor(list([1, 8], 7), self)).to.include({ id: 9 })
     expect(entryFor(list([1, 254], 253), self)).to.include({ id: 2 })
     expect(entryFor({ ...list([1]), former: [member(2)] }, self)).to.include({ id: 3 })
