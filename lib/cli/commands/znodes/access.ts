@@ -1,4 +1,4 @@
-/** The commands for access control: acl and whoami. docs/access-control.md. */
+/** The commands for access control: acl and whoami. */
 
 import { command, PATH } from '../../command.js'
 import { serverFlags } from '../../server-flags.js'

@@ -1,11 +1,11 @@
-/** An ACL as zkCli writes it: `world:anyone:r,digest:alice:HASH:cdrwa`. */
+/** Parses and formats ACLs in zkCli's syntax: `world:anyone:r,digest:alice:HASH:cdrwa`. */
 import { type Acl, type AclEntry, Permission } from '../../../model/tree/acl.js'
 import { refuse } from '../../command.js'
 import type { Output } from '../../output.js'
 
 const { CREATE, DELETE, READ, WRITE, ADMIN } = Permission
 const letters = Object.entries({ c: CREATE, d: DELETE, r: READ, w: WRITE, a: ADMIN })
-/** Of any `digestAlgorithm`: 16 bytes or more. */
+/** A Base64 hash of any `digestAlgorithm`: 16 bytes or more. */
 const HASH = /^[A-Za-z\d+/]{22,}={0,2}$/
 
 /** Entries end at a comma or a line feed after their permissions, so the id `CN=a,O=b` keeps its comma. */
@@ -22,7 +22,7 @@ export function parseAcl(text: string): Acl {
     })
 }
 
-/** `digest:alice:secret:r` is a valid entry that admits no client. The warning leaves the password out. */
+/** `digest:alice:secret:r` is valid but matches no client. The warning omits the password. */
 export function warnOfPasswords(acl: Acl | undefined, out: Pick<Output, 'warn'>): void {
   for (const { scheme, id } of acl ?? []) {
     const [user, hash] = id.split(':')

@@ -1,17 +1,17 @@
-/** Starts a program of the user, without a shell, and reports its end as a shell would. */
+/** Spawns a user's program without a shell, and reports its exit code as a shell would. */
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process'
 import type { Call } from '../../command.js'
 import { exitCodeOfSignal } from '../../exit-codes.js'
 
 export const programExitCodes = { 126: 'COMMAND cannot be run', 127: 'COMMAND was not found' }
 
-/** There is no child if the program cannot be started. The reason is then reported. */
+/** If the program cannot be started, `child` is undefined and the reason is printed. */
 export function startProgram(
   { program: [name, ...words], out }: Pick<Call, 'program' | 'out'>,
   options: SpawnOptions,
 ): { readonly child: ChildProcess | undefined; readonly exitCode: Promise<number> } {
   let child: ChildProcess | undefined
-  // Node.js throws some failures of a start, and emits the others.
+  // `spawn` throws some errors and emits the others.
   const exitCode = new Promise<number>((resolve, reject) => {
     child = spawn(name!, words, options).on('error', reject)
     child.once('exit', (code, signal) => resolve(code ?? exitCodeOfSignal(signal!)))

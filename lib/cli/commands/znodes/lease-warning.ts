@@ -1,6 +1,6 @@
 /**
- * Tells of the end of a lease ahead of time. A lease that runs out aborts only just before the next holder may begin,
- * and a program needs time to stop.
+ * Signals the end of a lease early. An expiring lease aborts only just before the next holder may start, and a program
+ * needs time to stop.
  */
 import type { ClientPorts } from '../../../client/session/client-internals.js'
 import { ZooKeeperError } from '../../../model/errors.js'

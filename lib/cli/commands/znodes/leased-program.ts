@@ -1,9 +1,9 @@
 /**
- * Runs a program for as long as a lease holds.
+ * Runs a program for as long as a lease is held.
  * - The program leads a process group, and signals go to the group: the children of a script end with the script.
  * - When the lease is lost, the group gets SIGTERM, and SIGKILL after the grace period. In a partition the default
  *   period ends with the lease, before the next holder begins.
- * - When this process dies, even of SIGKILL, a guard kills the group.
+ * - If this process dies, even by SIGKILL, a guard process kills the group.
  */
 import { spawn } from 'node:child_process'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -19,7 +19,7 @@ import { warningOf } from './lease-warning.js'
 
 const LOOK_MS = 20
 const IS_POSIX = process.platform !== 'win32'
-/** Beside the signals of stop-signal.ts. */
+/** Forwarded in addition to the signals of stop-signal.ts. */
 const PASSED_ON = IS_POSIX ? (['SIGQUIT', 'SIGUSR1', 'SIGUSR2', 'SIGWINCH'] as const) : []
 const FROM_TERMINAL = ['SIGINT', 'SIGQUIT', 'SIGWINCH']
 
@@ -27,7 +27,7 @@ export const programFlags = {
   grace: {
     value: 'MS',
     range: [0, 3_600_000],
-    help: 'from SIGTERM to SIGKILL at a loss (a tenth of the session timeout)',
+    help: 'from SIGTERM to SIGKILL when the lease is lost (a tenth of the session timeout)',
   },
   foreground: { help: 'lets COMMAND use /dev/tty, as for a password; its children then get no signals' },
 } as const
@@ -35,7 +35,7 @@ export const programFlags = {
 interface ProgramEnd {
   readonly exitCode: number
   readonly isLost: boolean
-  /** SIGINT or SIGTERM was passed on. */
+  /** SIGINT or SIGTERM was forwarded. */
   readonly wasStopped: boolean
 }
 
@@ -73,7 +73,7 @@ export async function runWithLease(call: Call<typeof programFlags>, zk: Client, 
     ending.addEventListener('abort', stop)
     const own = await exitCode
     const isLost = lease.signal.aborted || ending.aborted
-    // A shell ends at the signal, while its children may still clean up.
+    // A shell exits on the signal, while its children may still be cleaning up.
     if (isLost || wasStopped) await (killing ?? killAfter(grace, target))
     return { exitCode: isLost ? LEASE_LOST : own, isLost, wasStopped }
   } finally {
@@ -85,7 +85,7 @@ export async function runWithLease(call: Call<typeof programFlags>, zk: Client, 
 
 function onSignals(call: Pick<Call, 'divertSignals'>, pass: (signal: NodeJS.Signals) => void): () => void {
   const undivert = call.divertSignals(pass)
-  // Ctrl-Z would stop the heartbeats. It is undone for the whole job, which has the program with --foreground.
+  // Ctrl-Z would stop the heartbeats, so resume the whole job. With --foreground the job includes the program.
   const goOn = (): boolean => send(0, 'SIGCONT')
   process.on('SIGTSTP', goOn)
   for (const signal of PASSED_ON) process.on(signal, pass)
@@ -96,7 +96,7 @@ function onSignals(call: Pick<Call, 'divertSignals'>, pass: (signal: NodeJS.Sign
   }
 }
 
-/** The guard reads its target, then a line that dismisses it. If the pipe closes before, this process has died. */
+/** The guard reads its target, then a line that dismisses it. If the pipe closes first, this process has died. */
 function startGuard({ out }: Pick<Call, 'out'>): NodeJS.WritableStream {
   const script = 'read target && { read dismissed || kill -s KILL -- "$target"; }'
   const guard = spawn('/bin/sh', ['-c', script], { stdio: ['pipe', 'ignore', 'ignore'], detached: true })
@@ -114,7 +114,7 @@ async function killAfter(graceMs: number, target: number | undefined): Promise<v
   }
 }
 
-/** False if no process is left that takes signals from this one. */
+/** False if the target no longer exists or may not be signalled. */
 function send(target: number | undefined, signal: NodeJS.Signals | 0): boolean {
   try {
     return target !== undefined && process.kill(target, signal)

@@ -1,4 +1,4 @@
-/** The commands lock, elect and leader. They contend with `Lock` and `lead` of the recipes, and so with Curator. */
+/** The commands lock, elect and leader. They use the recipes `Lock` and `lead`, so they interoperate with Curator. */
 import { ZooKeeperError } from '../../../model/errors.js'
 import type { Lease } from '../../../recipes/lease/lease.js'
 import { command, PATH } from '../../command.js'
@@ -10,7 +10,7 @@ import { reader, readFlags } from './read.js'
 
 const shared = { operands: [PATH], runsProgram: true, outsideShell: true } as const
 const leaseFlags = {
-  name: { value: 'NAME', help: 'what others see of this contender (host and process id)' },
+  name: { value: 'NAME', help: 'the name that other clients see (host and process id)' },
   ...programFlags,
   ...serverFlags,
 } as const
@@ -27,7 +27,7 @@ export const lock = command({
       short: 'w',
       value: 'MS',
       range: [0, 2 ** 31 - 1],
-      help: 'waits so long for the lock; 0: not at all (for ever)',
+      help: 'how long to wait for the lock; 0: not at all (forever)',
     },
     ...leaseFlags,
   },
@@ -68,7 +68,7 @@ ${ABOUT_COMMAND}`,
       if (!end.isLost || end.wasStopped || flags.once) last.abort()
     }
     try {
-      // `lead` returns if the program was stopped ahead of a loss that then did not come.
+      // `lead` also returns if the program was stopped early for a loss that then did not happen.
       while (!last.signal.aborted) await lead(zk, operands[0]!, term, options)
     } catch (error) {
       if (!last.signal.aborted) throw error

@@ -1,6 +1,6 @@
 /**
- * The commands that list znodes: ls and tree. A listing is no snapshot: a znode that is deleted meanwhile is left out.
- * A znode that may not be read is reported, and the listing goes on.
+ * The commands that list znodes: ls and tree. A listing is not a snapshot: a znode deleted meanwhile is omitted.
+ * A znode without read permission is reported, and the listing continues.
  */
 import type { Data } from '../../../client/client.js'
 import { hasCode } from '../../../model/errors.js'
@@ -11,7 +11,7 @@ import { report } from '../../run.js'
 import { reader, readFlags } from './read.js'
 import { valueFields, withValue } from './znode-value.js'
 
-/** Siblings whose reads share a round trip. */
+/** How many siblings are read in one round trip. */
 const READS_AT_ONCE = 64
 
 const exitCodes = { 2: 'the znode does not exist', 77: 'some znodes may not be read' }
@@ -58,7 +58,7 @@ interface Found {
   readonly data?: Data<Uint8Array> | undefined
 }
 
-/** Visits parents before their children, each with the lines that lead to it. Resolves with the exit code. */
+/** Visits znodes in pre-order, each with its tree-drawing prefix. Resolves with the exit code. */
 async function walk(
   call: Call<typeof readFlags>,
   { values = false, depth = Number.POSITIVE_INFINITY },

@@ -1,4 +1,4 @@
-/** The steps of `vivarium multi`. Each is written like the command of its name. */
+/** Parses the steps of `vivarium multi`. Each has the syntax of the command with the same name. */
 import type { ReadOp } from '../../../client/calls/read-batch.js'
 import { type MultiOp, op } from '../../../client/calls/transaction.js'
 import { type Call, type FlagValues, PATH, refuse, type Syntax } from '../../command.js'

@@ -1,6 +1,6 @@
 /**
- * `vivarium multi`: several writes as one transaction, or several reads of one moment.
- * All steps are read and checked before the session opens.
+ * `vivarium multi`: several writes as one transaction, or several reads of one snapshot.
+ * All steps are parsed and validated before the session opens.
  */
 import type { ReadChildren, ReadOp, ReadValue } from '../../../client/calls/read-batch.js'
 import type { MultiOp } from '../../../client/calls/transaction.js'

@@ -1,8 +1,8 @@
 /**
  * The commands that read one znode: get, stat, exists, count, and sync.
  *
- * Each command has a new session, perhaps at another server than the command before it. So a read syncs first, and a
- * script sees its own writes.
+ * Each command has a new session, possibly on another server than the previous command. So a read syncs first, and a
+ * script reads its own writes.
  */
 import type { Client } from '../../../client/client.js'
 import type { Stat } from '../../../client/values/stat.js'
@@ -13,17 +13,17 @@ import { serverFlags } from '../../server-flags.js'
 import { valueFields } from './znode-value.js'
 
 export const readFlags = {
-  stale: { help: "reads the server's replica as it is, without asking the leader" },
+  stale: { help: "reads the server's replica without a sync with the leader" },
   ...serverFlags,
 } as const
 
-/** The session, once its server has every write that has returned before. */
+/** Connects, and syncs so that the server has every write that completed earlier. */
 export async function reader({ connect, flags, signal }: Call<typeof readFlags>): Promise<Client> {
   const zk = await connect()
   try {
     if (!flags.stale) await zk.sync('/', { signal })
   } catch (error) {
-    // Only a session with --read-only gets this answer, and it accepts old data.
+    // Only a session with --read-only gets this error, and it accepts stale data.
     if (!hasCode(error, 'NOT_READ_ONLY')) throw error
   }
   return zk
@@ -74,7 +74,7 @@ export const stat = command({
 
 export const exists = command({
   name: 'exists',
-  summary: 'tells by its exit code whether a znode exists',
+  summary: 'reports by its exit code whether a znode exists',
   operands: [PATH],
   flags: readFlags,
   examples: ['vivarium exists /maintenance && echo closed'],

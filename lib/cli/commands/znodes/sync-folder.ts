@@ -1,7 +1,6 @@
 /**
  * `vivarium sync FOLDER PATH`: `syncFolder` as a command, over the client port of any member.
  * Changes go to standard output. Everything else goes to standard error.
- * docs/configuration-files.md.
  */
 import type { FolderChange, FolderPass } from '../../../client/folder/folder-pass.js'
 import { type ErrorCode, ZooKeeperError } from '../../../model/errors.js'
@@ -20,13 +19,13 @@ const exitCodes: Partial<Record<ErrorCode, number>> = {
 
 export const syncFolder = command({
   name: 'sync',
-  summary: 'keeps a subtree in step with the configuration files of a folder',
+  summary: 'keeps a subtree in sync with the configuration files of a folder',
   details: `Each JSON, YAML, TOML and .env file is a znode of the same name, with its value as JSON.
 Runs until SIGINT or SIGTERM. It has no default server.`,
   operands: [{ name: 'FOLDER', kind: 'file' }, PATH],
   flags: {
     'dry-run': { help: 'prints what would change, and changes nothing' },
-    once: { help: 'ends when both sides are in step' },
+    once: { help: 'ends when both sides are in sync' },
     'to-folder': { help: 'writes the files from the znodes instead' },
     'allow-empty': { help: 'lets an empty source empty the other side' },
     settle: { value: 'MS', range: [1, 60_000], help: 'reads the folder when it has not changed for this time (50)' },
@@ -40,8 +39,8 @@ Runs until SIGINT or SIGTERM. It has no default server.`,
     'vivarium sync ./backup /config --server 127.0.0.1:2181 --to-folder',
   ],
   exitCodes: {
-    0: 'in step, or ended by a signal',
-    1: 'with --once or --dry-run: some files could not be used; the others are in step',
+    0: 'in sync, or ended by a signal',
+    1: 'with --once or --dry-run: some files could not be used; the others are in sync',
     64: 'wrong arguments',
     66: 'the source is missing or empty',
     69: 'no server answers, or the ensemble refuses',
@@ -62,7 +61,7 @@ Runs until SIGINT or SIGTERM. It has no default server.`,
       signal,
       report: pass => printer.pass(pass),
     })
-    // A service manager takes any other code for a failed stop.
+    // A service manager treats a non-zero code as a failed stop.
     const isStopped = signal.aborted && !flags.once && !dryRun
     return problems.length === 0 || isStopped ? 0 : 1
   },
@@ -89,7 +88,7 @@ class Printer {
     for (const path of kept)
       this.#out.remark({ kind: 'kept', path }, `${path} was changed there, and stays until its source changes`)
     if (this.#isFirst && changes.length + problems.length + kept.length === 0)
-      this.#out.remark({ kind: 'in step' }, 'in step: nothing to change')
+      this.#out.remark({ kind: 'in step' }, 'in sync: nothing to change')
     this.#isFirst = false
   }
 

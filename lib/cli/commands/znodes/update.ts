@@ -1,4 +1,4 @@
-/** `vivarium update`: compare-and-set with a program as the function. */
+/** `vivarium update`: compare-and-set with a program as the update function. */
 import type { ChildProcess } from 'node:child_process'
 import { command, PATH } from '../../command.js'
 import { readAll } from '../../input.js'

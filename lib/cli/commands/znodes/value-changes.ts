@@ -1,10 +1,10 @@
-/** Names the parts of a JSON value that differ from another one. */
+/** Diffs two JSON values, for the output of `vivarium sync FOLDER PATH`. */
 const TEXT_MAX = 60
 
 export interface ValueChange {
   /** The dotted name: `perClient.burst`. Empty for the whole value. */
   readonly name: string
-  /** As JSON, cut to 60 characters. Undefined: there was none. */
+  /** As JSON, truncated to 60 characters. Undefined if there was no value. */
   readonly before: string | undefined
   readonly after: string | undefined
 }

@@ -1,6 +1,6 @@
 /**
  * The lines of `vivarium watch`: the differences between the states of a stream, or its events.
- * A slow reader costs no memory: it gets the latest state, or a `gap` in place of events.
+ * Memory stays bounded with a slow reader: it gets the latest state, or a `gap` in place of events.
  */
 import { defer, map, merge, type Observable } from 'rxjs'
 import type { Client } from '../../../client/client.js'
@@ -74,7 +74,7 @@ function sorted(znodes: [string, Znode][]): [string, Znode][] {
   return znodes.sort(([a], [b]) => (a < b ? -1 : 1))
 }
 
-/** The values of a stream, until the signal. When `waitingMax` of them wait, `instead` replaces them. */
+/** Iterates a stream until the signal aborts. When `waitingMax` values are buffered, `instead` replaces them. */
 async function* pulled<T>(source: Observable<T>, signal: AbortSignal, waitingMax: number, instead: T[]) {
   let waiting: T[] = []
   let failure: unknown

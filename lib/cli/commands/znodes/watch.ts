@@ -1,4 +1,4 @@
-/** `vivarium watch`: prints changes as they come, over reconnects and new sessions. */
+/** `vivarium watch`: prints changes as they happen, across reconnects and new sessions. */
 import { command, PATH, refuse } from '../../command.js'
 import { serverFlags } from '../../server-flags.js'
 import { valueFields, withValue } from './znode-value.js'
@@ -37,7 +37,7 @@ The znode need not exist. Of a burst of changes, or those during a lost connecti
         if (line.type !== 'present' && line.type !== 'gap' && ++changes === flags.count) return
       }
     }
-    // What follows `watch --count 1 &&` must not run without its change.
+    // The command after `watch --count 1 &&` must not run unless the change happened.
     if (flags.count !== undefined) signal.throwIfAborted()
   },
 })

@@ -68,7 +68,7 @@ export const create = command({
   },
 })
 
-/** Resolves at the signal. Rejects if the session ends before. */
+/** Resolves when the signal aborts. Rejects if the session ends first. */
 async function keepSession(zk: Client, signal: AbortSignal): Promise<void> {
   const session = await portsOf(zk).nextSession({ signal })
   await Promise.race([once(signal, 'abort'), new Promise((_, reject) => session.onEnd(reject))])
@@ -116,7 +116,7 @@ export const remove = command({
   exitCodes: { 2: 'the znode does not exist', 4: 'it has another version', 5: 'it has children' },
   hints: { NOT_EMPTY: '--recursive deletes its children too', NO_NODE: '--if-exists accepts that' },
   async run({ operands: [path], flags: { recursive, version, 'if-exists': ifExists }, connect, out, signal }) {
-    // --timeout is for a silent server. A large subtree takes longer, and a lost session ends the call.
+    // --timeout is for an unresponsive server. A large subtree takes longer, and a lost session still ends the call.
     const timeout = recursive ? 2 ** 31 - 1 : undefined
     await (await connect()).delete(path!, { recursive, version, ifExists, signal, timeout })
     out.result({ path })

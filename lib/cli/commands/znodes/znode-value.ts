@@ -1,6 +1,6 @@
 /**
- * The data of a znode on their way in from a word, a file or standard input, and out to JSON or a line of text.
- * No byte is changed: what is not UTF-8 is shown as Base64.
+ * Reads znode data from an argument, a file or standard input, and formats it as JSON or as a line of text.
+ * No byte is changed: data that is not UTF-8 is shown as Base64.
  */
 import { isUtf8 } from 'node:buffer'
 import { ZooKeeperError } from '../../../model/errors.js'
@@ -14,14 +14,14 @@ export const valueFlags = {
   base64: { help: 'decodes the value from Base64' },
 } as const
 
-/** Undefined if neither a word nor a file is given. The word `-` is standard input. */
+/** Undefined if neither an argument nor a file is given. The argument `-` means standard input. */
 export async function givenValue(
   call: Call<typeof valueFlags>,
   word: string | undefined,
   flags = call.flags,
 ): Promise<Buffer | undefined> {
   if (word !== undefined && flags.file !== undefined) refuse('VALUE and --file exclude each other')
-  // Node.js replaces the bytes of an argument that are no UTF-8.
+  // Node.js replaces invalid UTF-8 in arguments with U+FFFD.
   if (word?.includes('\uFFFD')) refuse('VALUE is not UTF-8; give it by --file, --base64 or standard input')
   const file = word === '-' ? word : flags.file
   if (file === undefined && word === undefined) return undefined
@@ -43,7 +43,7 @@ export function withValue(label: string, data: Uint8Array | undefined): string {
   return `${label} = ${/\p{Cc}/u.test(value) ? JSON.stringify(value) : value}`
 }
 
-/** Buffer.from skips what is no Base64, so the result is encoded again and compared. */
+/** Buffer.from skips invalid characters, so the result is encoded again and compared. */
 function fromBase64(text: string): Buffer {
   const bytes = Buffer.from(text, 'base64')
   const bare = (encoded: string): string => encoded.replace(/[\s=]/g, '')
