@@ -1,4 +1,4 @@
-/** Chooses the implementations: LevelDB or memory for the data, and the core. Loads only what the options ask for. */
+/** The composition root: chooses the storage (LevelDB or memory) and the core. Loads only what the options need. */
 import { PeerCore } from './core/peer.js'
 import { followListedPorts } from './host/members/listed-client-ports.js'
 import { openHost } from './host/open-peer.js'
@@ -13,7 +13,7 @@ import type { Storage } from './storage/storage.js'
 import type { ClientPort, ClientPortPorts } from './zookeeper/server/client-port.js'
 import type { AdminServer } from './zookeeper/words/admin-server.js'
 
-/** What `Peer.open` does; its documentation is in peer.ts. */
+/** Implements `Peer.open`, which is documented in peer.ts. */
 export async function openPeer(options: PeerOptions, opener: string): Promise<OpenedPeer> {
   const resolved = resolvePeerOptions(options)
   return new OpenedPeer(await openLocalPeer(resolved, opener), resolved)
@@ -21,7 +21,7 @@ export async function openPeer(options: PeerOptions, opener: string): Promise<Op
 
 /**
  * Opens a peer in this thread.
- * @param opener the place in the application that has called `Peer.open`.
+ * @param opener the application's call site of `Peer.open`.
  */
 export async function openLocalPeer(resolved: ResolvedPeerOptions, opener: string): Promise<LocalPeer> {
   if (!resolved.protocol.reconfigEnabled) return openMember(resolved, opener)
@@ -59,7 +59,7 @@ async function clientPortOf(resolved: ResolvedPeerOptions): Promise<((host: Peer
   return host => new ClientPort(clientPortPorts(host, resolved))
 }
 
-/** What the client port gets of a peer with the option `clientPort`. The simulation uses it too. */
+/** The dependencies of the client port, for a peer with the option `clientPort`. The simulation uses them too. */
 export function clientPortPorts(host: PeerHost, resolved: ResolvedPeerOptions): ClientPortPorts {
   const { clientPort, clock, random, protocol } = resolved
   const facts = new PeerFacts(host, VERSION)

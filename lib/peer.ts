@@ -9,10 +9,7 @@ import { PeerClass } from './host/peer-class.js'
 import { decodeCborValue, encodeCborValue } from './model/codec/cbor.js'
 import { callerOf } from './platform/caller.js'
 
-/**
- * Values as CBOR: smaller than JSON, and with bytes and 64-bit integers. Without tags, so data cannot choose what is
- * built.
- */
+/** Values as CBOR: smaller than JSON, with bytes and 64-bit integers. It has no tags, so data cannot choose a class. */
 export const cbor = makeCodec('cbor', encodeCborValue, bytes =>
   // As with json: other clients may create znodes with zero bytes.
   bytes.length === 0 ? undefined : decodeCborValue(bytes),
@@ -32,7 +29,7 @@ interface PeerOpening {
    * })
    * @example
    * await using peer = await Peer.open({ dataDir, transport, join: 'dns://peers:2888', bootstrap: { expect: 3 } })
-   * @throws BAD_OPTIONS (all complaints in one), DATA_DIR_LOCKED, DATA_CORRUPT, DATA_TOO_NEW, ENSEMBLE_MISMATCH,
+   * @throws BAD_OPTIONS (with all validation errors), DATA_DIR_LOCKED, DATA_CORRUPT, DATA_TOO_NEW, ENSEMBLE_MISMATCH,
    * STORAGE_FAILED, PORT_IN_USE, TRANSPORT_FAILED; with `join` also ABORTED and OPERATION_TIMEOUT
    */
   open(options: PeerOptions): Promise<Peer>

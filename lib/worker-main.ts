@@ -1,6 +1,4 @@
-/**
- * The program of the peer's thread: opens the peer as any other, and serves it to the application until it has ended.
- */
+/** The entry point of the peer's thread: opens an ordinary peer and serves it to the application until it ends. */
 import { workerData } from 'node:worker_threads'
 import type { Blueprint } from '../transports/blueprint.js'
 import { type IpcOptions, ipc } from '../transports/ipc/index.js'
@@ -8,7 +6,7 @@ import { type TcpOptions, tcp } from '../transports/tcp/index.js'
 import { openLocalPeer } from './compose.js'
 import { resolvePeerOptions } from './host/options/peer-options.js'
 import { PeerMailbox } from './host/thread/mailbox.js'
-import { answerOver, hangUp } from './host/thread/node/blocking-calls.js'
+import { answerOver, closeCalls } from './host/thread/node/blocking-calls.js'
 import { paced } from './host/thread/node/paced-port.js'
 import type { WorkerData } from './host/thread/node/peer-worker.js'
 import { pack } from './host/thread/packed.js'
@@ -20,8 +18,8 @@ import { systemClock } from './platform/clock.js'
 import type { Transport } from './platform/transport/transport.js'
 
 async function run({ options, opener, messages, calls }: WorkerData): Promise<void> {
-  process.once('exit', () => hangUp(calls))
-  // The process may exit while the peer opens. The other questions come only afterwards.
+  process.once('exit', () => closeCalls(calls))
+  // The process may exit while the peer opens. The other calls come only after it has opened.
   const answers = { exit: () => process.exit() }
   answerOver(calls, answers)
   const clock = systemClock()

@@ -1,5 +1,5 @@
 /**
- * The one timer of the core (effect `wakeAt`). The core moves it with almost every step, mostly to a later time.
+ * The core's only timer (effect `wakeAt`). The core moves it with almost every step, mostly to a later time.
  *
  * - At most one timer is armed, and none after `cancel`.
  * - The timer is armed again only if the time moves earlier, or if it fired too soon.
@@ -8,17 +8,17 @@ import type { Clock } from '../platform/clock.js'
 
 export class Alarm {
   readonly #clock: Pick<Clock, 'now' | 'schedule'>
-  readonly #ring: () => void
+  readonly #fire: () => void
   #at = Number.POSITIVE_INFINITY
   #armedFor = Number.POSITIVE_INFINITY
   #disarm: (() => void) | undefined
 
-  constructor(clock: Pick<Clock, 'now' | 'schedule'>, ring: () => void) {
+  constructor(clock: Pick<Clock, 'now' | 'schedule'>, fire: () => void) {
     this.#clock = clock
-    this.#ring = ring
+    this.#fire = fire
   }
 
-  /** Monotonic milliseconds; replaces the time set before. */
+  /** Replaces the previous deadline. `at` is in monotonic milliseconds. */
   set(at: number): void {
     this.#at = at
     if (at < this.#armedFor) this.#arm()
@@ -34,7 +34,7 @@ export class Alarm {
   #arm(): void {
     this.#disarm?.()
     this.#armedFor = this.#at
-    // Rounded up: a timer of 0.4 ms would fire at once, again and again, until the time has come.
+    // Rounded up: a timer of 0.4 ms would fire at once, and spin until the deadline.
     this.#disarm = this.#clock.schedule(Math.max(0, Math.ceil(this.#at - this.#clock.now())), () => {
       this.#disarm = undefined
       this.#armedFor = Number.POSITIVE_INFINITY
@@ -43,7 +43,7 @@ export class Alarm {
         return
       }
       this.#at = Number.POSITIVE_INFINITY
-      this.#ring()
+      this.#fire()
     })
   }
 }

@@ -1,10 +1,10 @@
 /**
- * The queue of inputs for the core, in the order in which they happened. The core is never re-entered: what happens
- * during a step or its effects waits here.
+ * The FIFO queue of inputs for the core. The core is never re-entered: an input that arises during a step or its
+ * effects waits here.
  *
- * - At most one `tick` waits. Client requests are refused past `capacity` (R2).
- * - Completions and messages are always taken. Their number is bounded by what the peer has asked for, and links pause
- *   while the inbox is `congested`.
+ * - At most one `tick` is queued. Client requests are refused beyond `capacity` (R2).
+ * - Completions and messages are always accepted. Completions are bounded by the operations that the peer has started,
+ *   and links pause while the inbox is `congested`.
  */
 import type { Input } from '../core/input.js'
 
@@ -14,7 +14,7 @@ export class Inbox {
   readonly #capacity: number
   #inputs: Input[] = []
   #head = 0
-  #tickWaits = false
+  #tickQueued = false
 
   constructor(capacity: number = INBOX_CAPACITY) {
     this.#capacity = capacity
@@ -31,19 +31,19 @@ export class Inbox {
 
   push(input: Input): void {
     if (input.kind === 'tick') {
-      if (this.#tickWaits) return
-      this.#tickWaits = true
+      if (this.#tickQueued) return
+      this.#tickQueued = true
     }
     this.#inputs.push(input)
   }
 
-  /** For what happened before everything that waits. */
+  /** For an event that happened before all queued inputs. */
   putFirst(input: Input): void {
     if (this.#head === 0) this.#inputs.unshift(input)
     else this.#inputs[--this.#head] = input
   }
 
-  /** For client requests, whose number has no other bound. False when there is no room. */
+  /** For client requests, which have no other bound. False if the inbox is full. */
   offer(input: Input): boolean {
     if (this.length >= this.#capacity) return false
     this.push(input)
@@ -54,7 +54,7 @@ export class Inbox {
   take(): Input | undefined {
     if (this.#head === this.#inputs.length) return undefined
     const input = this.#inputs[this.#head++]!
-    if (input.kind === 'tick') this.#tickWaits = false
+    if (input.kind === 'tick') this.#tickQueued = false
     if (this.#head === this.#inputs.length) {
       this.#inputs = []
       this.#head = 0
@@ -69,6 +69,6 @@ export class Inbox {
   clear(): void {
     this.#inputs = []
     this.#head = 0
-    this.#tickWaits = false
+    this.#tickQueued = false
   }
 }

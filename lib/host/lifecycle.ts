@@ -28,7 +28,7 @@ export class Lifecycle {
     return this.#state
   }
 
-  /** Why it failed. */
+  /** Why the peer failed. */
   get error(): ZooKeeperError | undefined {
     return this.#error
   }
@@ -42,7 +42,7 @@ export class Lifecycle {
     this.#state = next
   }
 
-  /** The first failure is the one that is remembered. */
+  /** Only the first failure is kept. */
   fail(code: ErrorCode, message: string, cause?: unknown): void {
     if (this.ended) return
     this.#state = 'failed'

@@ -1,6 +1,6 @@
 /**
- * Opens a host from resolved options and chosen implementations: recovers the data, builds the core, listens and
- * begins. If a step fails, everything opened before is closed again.
+ * Opens a host from resolved options and a storage: recovers the data, builds the core, listens and starts.
+ * If a step fails, everything that was opened before it is closed.
  */
 import type { Now } from '../core/input.js'
 import type { ProtocolOptions } from '../core/protocol-options.js'
@@ -19,7 +19,7 @@ import type { ResolvedPeerOptions } from './options/peer-options.js'
 import { PeerHost } from './peer-host.js'
 import type { SteppedCore } from './stepped-core.js'
 
-/** What the core begins with. */
+/** The initial state and options of the core. */
 export interface CoreInitial {
   readonly keepsHistory: boolean
   readonly peer: PeerId
@@ -55,7 +55,7 @@ export async function openHost(
     try {
       core = begin(recovered)
     } catch (error) {
-      // Only the core, which builds a replica from the tree, notices that the tree is not whole.
+      // Only the core detects an inconsistent tree, when it builds the replica.
       if (!hasCode(error, 'DATA_CORRUPT')) throw error
       recovered = await repair(storage, options, error)
       core = begin(recovered)

@@ -1,4 +1,4 @@
-/** The class behind `instanceof Peer`. It lets the package be imported without the code of a peer (lib/peer.ts). */
+/** The class behind `instanceof Peer`. Importing the package loads this file, but not the code of a peer. */
 import { knownClass } from '../platform/known-class.js'
 
 /** The members of `OpenedPeer`, except for the instance field `view`. peer.ts checks this list at compile time. */

@@ -25,16 +25,16 @@ import type { StatusSource } from './status/status-source.js'
 import type { SteppedCore } from './stepped-core.js'
 import { Stepper } from './stepper.js'
 
-/** A part that ends when the peer begins to close: a listening port for clients, or autopilot. */
+/** A part that stops when the peer starts to close, such as the client port or autopilot. */
 export interface Endpoint {
   open(): Promise<void>
-  /** Resolves when nothing is left of it. */
+  /** Resolves when its resources are released. */
   close(): Promise<void>
 }
 
-/** The part of `closeTimeoutMs` for which a closing peer stays for others in need. The rest is for the handover. */
+/** The share of `closeTimeoutMs` that a closing peer lingers for members that need it. Handover gets the rest. */
 const LINGER_SHARE = 0.8
-/** The part of that time for which its own clients may end their sessions. */
+/** The share of that time in which embedded clients may close their sessions. */
 const END_SESSIONS_SHARE = 0.25
 
 export class PeerHost implements StatusSource {
@@ -88,7 +88,7 @@ export class PeerHost implements StatusSource {
       heldUntil: session => core.heldUntil(session, clock.now()),
       lookUp: (client, request) => {
         const now = clock.now()
-        if (!this.#stepper.mayLookUp() || this.parts.stalls.isKnownUntold) return undefined
+        if (!this.#stepper.mayLookUp() || this.parts.stalls.isKnownPending) return undefined
         const found = core.lookUp(client, request, now)
         if (found !== undefined) this.parts.meters?.requests.answeredAtOnce(request.kind)
         return found
@@ -136,12 +136,12 @@ export class PeerHost implements StatusSource {
     try {
       await endpoint.open()
     } catch (error) {
-      // A peer that fails closes its endpoints, including one that is about to open.
+      // A failing peer closes its endpoints, including one that is still opening.
       if (this.#stepper.stopped) return
       await this.close()
       throw error
     }
-    // The peer has failed meanwhile and closed its endpoints, perhaps before this one was open.
+    // The peer failed in the meantime and closed its endpoints, possibly before this one was open.
     if (this.#stepper.stopped) await endpoint.close()
   }
 
@@ -158,7 +158,7 @@ export class PeerHost implements StatusSource {
   }
 
   isServing(): boolean {
-    if (!this.parts.stalls.isUntold) return this.core.status.serving
+    if (!this.parts.stalls.isPending) return this.core.status.serving
     this.push({ kind: 'tick' })
     return false
   }
@@ -174,7 +174,7 @@ export class PeerHost implements StatusSource {
     return sameZxid(zxid, ZERO) ? undefined : { zxid, time }
   }
 
-  /** The whole state of this replica, of now or a little later. The caller closes it. */
+  /** The whole state of this replica, as of this call or slightly later. The caller must close it. */
   async wholeState(): Promise<WholeState> {
     await this.parts.checkpointer.take()
     return new WholeState(await this.#storage.readSnapshot())
@@ -184,25 +184,19 @@ export class PeerHost implements StatusSource {
     this.#stepper.push(input)
   }
 
-  /** Calls `listener` in its own microtask after a change of what status shows. Returns a function that stops this. */
+  /** Calls `listener` in its own microtask after each status change. Returns a function that unsubscribes. */
   onChange(listener: () => void): () => void {
     this.#changeListeners.add(listener)
     return () => this.#changeListeners.delete(listener)
   }
 
-  /**
-   * Closes gracefully, or at once after closeTimeoutMs. Resolves when nothing is left. Returns the same promise every
-   * time.
-   */
+  /** Closes gracefully, or by force after `closeTimeoutMs`. Idempotent. Resolves when all resources are released. */
   close(): Promise<void> {
     this.#closing ??= this.#close()
     return this.#closing
   }
 
-  /**
-   * Ends the peer as if its process had ended here, without a farewell to the ensemble. For simulations, which cut off
-   * network and disk first.
-   */
+  /** Stops as in a crash, without notifying the ensemble. For simulations, which cut off network and disk first. */
   abandon(): void {
     this.#stop()
   }
@@ -214,7 +208,7 @@ export class PeerHost implements StatusSource {
       })
       this.#lifecycle.enter('closing')
       this.parts.audit.stopped('OK')
-      // The clients of the endpoints find another peer while this one drains.
+      // The clients of the endpoints move to another peer while this one drains.
       for (const endpoint of this.#endpoints) endpoint.close().catch(() => {})
       this.publish()
       const cancel = this.options.clock.schedule(this.options.closeTimeoutMs, () => {
@@ -255,7 +249,7 @@ export class PeerHost implements StatusSource {
     this.#stop()
   }
 
-  /** Ends the peer for good: takes no further input, detaches the clients and releases everything. */
+  /** Stops the peer permanently: refuses further input, detaches the clients and releases all resources. */
   #stop(): void {
     if (this.#stepper.stopped) return
     this.#stepper.stop()
@@ -281,7 +275,7 @@ export class PeerHost implements StatusSource {
       this.parts.links.close(),
     ])
     results.push(...(await Promise.allSettled([this.#storage.close()])))
-    // Lets the clients and listeners be told first: close() resolves last.
+    // Clients and listeners are notified before close() resolves.
     await new Promise<void>(resolve => this.options.clock.afterLoop(resolve))
     if (this.#lifecycle.state === 'running') this.#lifecycle.enter('closing')
     if (!this.#lifecycle.ended) this.#lifecycle.enter('closed')

@@ -1,7 +1,7 @@
 /**
  * Creates the parts of a running peer and connects them: storage, links, clients, checkpoints, snapshots, audit.
  *
- * No part decides what to do next. A part tells the core by an input, and an effect of the core calls a part
+ * The core makes all decisions. A part reports to the core with an input, and the core calls a part with an effect
  * (perform.ts).
  */
 
@@ -15,7 +15,7 @@ import type { Storage } from '../storage/storage.js'
 import { Alarm } from './alarm.js'
 import { BackupService } from './backup/backup-service.js'
 import { Audit } from './clients/audit.js'
-import type { LocalChannelPorts } from './clients/local-attachment.js'
+import type { LocalChannelDependencies } from './clients/local-attachment.js'
 import { LocalChannels } from './clients/local-channel.js'
 import { RootAccess } from './clients/root-access.js'
 import { SubtreeFeeds } from './feeds/subtree-feeds.js'
@@ -42,7 +42,7 @@ import { StallWatch } from './status/stall-watch.js'
 import { reportUpgrade } from './status/upgrade-report.js'
 import type { SteppedCore } from './stepped-core.js'
 
-interface PartsDependencies extends Pick<LocalChannelPorts, 'push' | 'offer' | 'heldUntil' | 'lookUp'> {
+interface PartsDependencies extends Pick<LocalChannelDependencies, 'push' | 'offer' | 'heldUntil' | 'lookUp'> {
   readonly options: ResolvedPeerOptions
   readonly storage: Storage
   readonly recovered: RecoveredPeer

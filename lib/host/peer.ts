@@ -1,9 +1,9 @@
 /**
- * The peer that an application holds: one peer of the ensemble, in this process. It decides nothing, and calls
- * the running peer, in this thread or another.
+ * The public `Peer`: one peer of the ensemble, in this process. It is a facade over the running peer, which is in this
+ * thread or in a worker thread.
  *
- * - Observables give the current value first and complete when the peer has ended.
- * - Subscribers run in microtasks of their own, outside every turn of the peer.
+ * - Observables emit the current value first and complete when the peer has ended.
+ * - Subscribers run in their own microtasks, never inside a batch of the peer.
  */
 
 import { BehaviorSubject, defer, distinctUntilChanged, map, type Observable, of } from 'rxjs'
@@ -37,7 +37,7 @@ import type { MemberReport, StatusReport } from './status/status-report.js'
 
 export class OpenedPeer extends PeerClass {
   /**
-   * The replica of this peer, read synchronously. It may lag behind the leader; `view.zxid` tells the last transaction
+   * The replica of this peer, read synchronously. It may lag behind the leader; `view.zxid` is the last transaction
    * that it has applied. With `thread: true` each look-up waits for the peer's thread, and throws CLOSED after its end.
    *
    * @example const stat = peer.view.get('/config')?.stat
@@ -63,29 +63,29 @@ export class OpenedPeer extends PeerClass {
     })
   }
 
-  /** This peer's number in the ensemble. */
+  /** This peer's id in the ensemble. */
   get id(): PeerId {
     return this.#status.value.id
   }
 
   /**
-   * Where ZooKeeper's own clients connect, with the port that was free. Undefined without the option `clientPort`, and
-   * after closing.
+   * The address at which ZooKeeper's own clients connect, with the bound port. Undefined without the option
+   * `clientPort`, and after closing.
    */
   get clientPort(): PortAddress | undefined {
     return this.#peer.addresses().clientPort
   }
 
-  /** Where clients connect by TLS. Undefined without the option `clientPort.tls`, and after closing. */
+  /** The address for TLS clients. Undefined without the option `clientPort.tls`, and after closing. */
   get secureClientPort(): PortAddress | undefined {
     return this.#peer.addresses().secureClientPort
   }
 
   /**
-   * Replaces certificates of `clientPort.tls` for new connections. What is left out stays, and files are read again.
+   * Replaces the certificates of `clientPort.tls` for new connections. Omitted fields are kept. Files are read again.
    *
    * @example await peer.replaceCertificates({ key, cert })
-   * @throws BAD_OPTIONS, and the earlier ones stay in use; CLOSED
+   * @throws BAD_OPTIONS, in which case the previous certificates stay in use; CLOSED
    */
   async replaceCertificates(certificates: Certificates = {}): Promise<void> {
     const refusal = this.#peer.lifecycle.refusal()
@@ -94,8 +94,8 @@ export class OpenedPeer extends PeerClass {
   }
 
   /**
-   * Where ZooKeeper's AdminServer answers. Undefined without the option `clientPort.adminServer`, if its port was
-   * taken, and after closing.
+   * The address of ZooKeeper's AdminServer. Undefined without the option `clientPort.adminServer`, if its port was in
+   * use, and after closing.
    */
   get adminServer(): PortAddress | undefined {
     return this.#peer.addresses().adminServer
@@ -107,7 +107,7 @@ export class OpenedPeer extends PeerClass {
    *
    * @example await using zk = await peer.client({ codec: json })
    * @example await using zk = await peer.client({ identities: [{ scheme: 'digest', id: digestOf('alice:secret') }] })
-   * @throws CLOSED when the peer is not running, CONNECTION_LOSS when no session came about within `options.timeout`
+   * @throws CLOSED if the peer is not running, CONNECTION_LOSS if no session was opened within `options.timeout`
    */
   async client<T = Uint8Array>(options: ClientOptions<T> = {}): Promise<Client<T>> {
     const refusal = this.#peer.lifecycle.refusal()
@@ -118,11 +118,11 @@ export class OpenedPeer extends PeerClass {
   }
 
   /**
-   * Writes the whole tree of one moment to `stream`, with every write that any member had acknowledged before the call.
-   * The peer serves meanwhile. Ends the stream, or destroys it after a failure. `vivarium restore` reads the result.
+   * Writes a consistent copy of the tree to `stream`, with every write that any member acknowledged before the call.
+   * The peer keeps serving. Ends the stream, or destroys it on failure. `vivarium restore` reads the result.
    *
    * @example await peer.backup(createWriteStream('shop.backup', { mode: 0o600 }), { key: await readFile('backup.key') })
-   * @throws BAD_ARGUMENTS, ABORTED, CLOSED, STORAGE_FAILED when the stream fails, OVERLOADED beside two other backups,
+   * @throws BAD_ARGUMENTS, ABORTED, CLOSED, STORAGE_FAILED if the stream fails, OVERLOADED while two other backups run,
    * CONNECTION_LOSS or SESSION_EXPIRED without a working ensemble
    */
   backup(stream: BackupStream, options: BackupOptions = {}): Promise<BackupSummary> {
@@ -130,7 +130,7 @@ export class OpenedPeer extends PeerClass {
   }
 
   /**
-   * Ends a rolling upgrade: puts the member list into the log. No member can be downgraded afterwards. Idempotent.
+   * Ends a rolling upgrade by writing the member list to the log. No member can be downgraded afterwards. Idempotent.
    *
    * @example if (peer.status.upgrade.heldBackBy.length === 0) await peer.confirmUpgrade()
    * @param options.timeout milliseconds for each step. @default 30_000
@@ -144,7 +144,7 @@ export class OpenedPeer extends PeerClass {
   }
 
   /**
-   * Role, leader, zxids, links and more, at this moment.
+   * The current role, leader, zxids, links and more.
    *
    * @example peer.status.role === 'leading'
    */
@@ -153,19 +153,19 @@ export class OpenedPeer extends PeerClass {
   }
 
   /**
-   * The status now and after each change of role, phase, leader, links or state. Completes when the peer has ended, by
-   * `close()` or by a failure, which `status.error` then names.
+   * Emits the current status, then each change of role, phase, leader, links or state. Completes when the peer has
+   * closed or failed. After a failure, `status.error` has the cause.
    *
    * @example peer.status$.subscribe(({ role, epoch, serving }) => console.log(role, epoch, serving))
    */
   get status$(): Observable<StatusReport> {
-    // A completed subject keeps its last value to itself.
+    // A completed subject does not emit its last value.
     return defer(() => (this.#peer.lifecycle.ended ? of(this.status) : this.#status))
   }
 
   /**
-   * The id of the leader that this peer knows, undefined while there is none. The leader orders writes. For a job that
-   * one of several processes does, see examples/leader-job.ts.
+   * The id of the current leader, which orders the writes. Undefined while this peer knows no leader. To run a job in
+   * only one of several processes, see examples/leader-job.ts.
    *
    * @example peer.leader$.subscribe(leader => console.log(leader ?? 'no leader'))
    */
@@ -191,7 +191,7 @@ export class OpenedPeer extends PeerClass {
   }
 
   /**
-   * The last member list that this peer knows to be committed, or else that of its options.
+   * The last member list that this peer knows to be committed, or else the list in its options.
    *
    * @example const { members, version } = peer.memberList
    */
@@ -200,7 +200,7 @@ export class OpenedPeer extends PeerClass {
   }
 
   /**
-   * The member list now and after changes.
+   * Emits the current member list, then each change.
    *
    * @example peer.memberList$.subscribe(({ members }) => console.log(Object.keys(members)))
    */
@@ -213,7 +213,7 @@ export class OpenedPeer extends PeerClass {
 
   /**
    * Changes the members of the running ensemble, from any peer. Needs the option `reconfigEnabled`. Start new voters
-   * first. Resolves with the new list when members that have left can be stopped.
+   * first. Resolves with the new list as soon as the removed members can be stopped.
    *
    * @example await peer.reconfigure({ join: { 4: 'tcp://10.0.0.4:2888' }, leave: [1] })
    * @param options.timeout milliseconds. @default 30_000
@@ -227,7 +227,7 @@ export class OpenedPeer extends PeerClass {
   }
 
   /**
-   * Resolves when the peer is part of a working ensemble, at once if it is.
+   * Resolves as soon as the peer is part of a working ensemble.
    *
    * @example await peer.serving({ timeout: 10_000 })
    * @param options.timeout milliseconds. @default none
@@ -281,8 +281,8 @@ export class OpenedPeer extends PeerClass {
   }
 
   /**
-   * The metrics of this moment, as plain data or as the text that Prometheus scrapes. A peer that has failed or closed
-   * still gives its status and health. The first call starts the measuring of event-loop delay and garbage collection.
+   * The current metrics, as plain data or in the Prometheus text format. A peer that has failed or closed still reports
+   * its status and health. The first call starts measuring event-loop delay and garbage collection.
    *
    * @example const znodes = (await peer.metrics()).zk_znode_count.samples[0]?.value
    * @example response.end(await peer.metrics({ format: 'prometheus' }))
@@ -295,22 +295,22 @@ export class OpenedPeer extends PeerClass {
   }
 
   /**
-   * Leaves the ensemble for good: closes this peer's clients, waits until the member list is without it, and closes it.
-   * With `autopilot` a standby takes its vote. The last voter only closes. For a restart, use `close()`.
+   * Leaves the ensemble permanently: closes this peer's clients, waits until it is removed from the member list, and
+   * closes it. With `autopilot` a standby takes over its vote. The last voter only closes. To restart, use `close()`.
    *
    * @example await peer.leave({ timeout: 10_000 })
    * @param options.timeout milliseconds. @default closeTimeoutMs
-   * @throws BAD_ARGUMENTS, RECONFIG_DISABLED, CLOSED; OPERATION_TIMEOUT: it is closed, and may still be a member
+   * @throws BAD_ARGUMENTS, RECONFIG_DISABLED, CLOSED; OPERATION_TIMEOUT: the peer is closed, but may still be a member
    */
   leave(options: { readonly timeout?: number } = {}): Promise<void> {
     return leave(this.#peer, this.#options, options).finally(this.#options.clock.waiting?.())
   }
 
   /**
-   * Stops gracefully. First the clients of this peer are closed, and their ephemeral znodes deleted. Then a leader
-   * hands over. May be called again. With `autopilot.leaveOnClose` it first says goodbye, as `leave()` does.
-   * Resolves when no timer, socket or file of this peer is left: at the latest after `closeTimeoutMs` and the time that
-   * the disk still needs. Rejects, then too, with what could not be closed cleanly.
+   * Stops gracefully. Closes this peer's clients, which deletes their ephemeral znodes. Then a leader hands over.
+   * Idempotent. With `autopilot.leaveOnClose` the peer first leaves the ensemble, as with `leave()`.
+   * Settles when all timers, sockets and files are released: at the latest after `closeTimeoutMs` plus the time that
+   * the disk still needs. Rejects if a resource could not be closed cleanly.
    *
    * @example await peer.close()
    */

@@ -1,7 +1,4 @@
-/**
- * Performs the effects of the core, with one switch over all of them. It decides nothing and waits for nothing. What
- * completes later comes back through the inbox.
- */
+/** Dispatches each effect of the core to the part that performs it. Never waits: completions return as inputs. */
 import type { Effect } from '../core/effect.js'
 import type { PeerStatus } from '../core/peer-status.js'
 import { unreachable } from '../model/invariant.js'
@@ -63,7 +60,7 @@ export function perform(effect: Effect, targets: EffectTargets): void {
       targets.channels.perform(effect)
       return
     case 'send':
-      if (effect.message.kind === 'diff') meters?.roles.giving('diff')
+      if (effect.message.kind === 'diff') meters?.roles.sending('diff')
       targets.links.send(effect.link, effect.message)
       return
     case 'append':
@@ -72,7 +69,7 @@ export function perform(effect: Effect, targets: EffectTargets): void {
       return
     case 'truncate':
     case 'installSnapshot':
-      meters?.roles.taking(effect.kind === 'truncate' ? 'truncate' : 'snapshot')
+      meters?.roles.receiving(effect.kind === 'truncate' ? 'truncate' : 'snapshot')
       targets.log.submit(effect)
       return
     case 'saveEpochs':
@@ -86,7 +83,7 @@ export function perform(effect: Effect, targets: EffectTargets): void {
       targets.logSender.sendHistory(effect)
       return
     case 'sendSnapshot':
-      meters?.roles.giving('snapshot')
+      meters?.roles.sending('snapshot')
       targets.logSender.sendSnapshot(effect)
       return
     case 'disconnect':

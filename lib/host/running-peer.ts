@@ -1,4 +1,4 @@
-/** What the application's `Peer` needs of the peer behind it, and that peer when it runs in the same thread. */
+/** The interface between the public `Peer` and the running peer, and its implementation for the same thread. */
 
 import type { Channel } from '../client/channel/channel.js'
 import { ZooKeeperError } from '../model/errors.js'
@@ -22,14 +22,14 @@ export interface PortAddress {
   readonly port: number
 }
 
-/** Where the ports listen that do not serve peers. */
+/** The listening addresses for clients and operators. */
 export interface Addresses {
   readonly clientPort?: PortAddress | undefined
   readonly secureClientPort?: PortAddress | undefined
   readonly adminServer?: PortAddress | undefined
 }
 
-/** As `certificateChanges` has checked them. */
+/** Validated by `certificateChanges`. */
 export type CertificateChanges = Certificates
 
 export interface RunningPeer {
@@ -40,16 +40,16 @@ export interface RunningPeer {
   channel(identities: Identities | undefined): Channel
   replaceCertificates(changes: CertificateChanges): Promise<void>
   status(): StatusReport
-  /** The status that the next call of an `onChange` listener follows. */
+  /** The status as of the last `onChange` notification. Never blocks on another thread. */
   reported(): StatusReport
   health(): Health
-  /** Its part of the metrics. Undefined if its thread does not answer. Never rejects. */
+  /** The peer's share of the metrics. Undefined if its thread does not respond. Never rejects. */
   readings(): Promise<readonly Reading[] | undefined>
   inspect(question: Question): Inspected
   isServing(): boolean
-  /** Calls back after each change of the status, outside every turn. Returns a function that stops this. */
+  /** Calls back after each status change, never inside a batch. Returns a function that unsubscribes. */
   onChange(listener: (status: StatusReport) => void): () => void
-  /** Resolves when the ensemble can do without this peer. A second call gets the outcome of the first. */
+  /** Leaves gracefully. Resolves when the ensemble no longer needs this peer. A second call shares the first result. */
   sayGoodbye(timeoutMs: number): Promise<void>
   close(): Promise<void>
 }
@@ -71,7 +71,7 @@ export class LocalPeer implements RunningPeer {
   readonly #options: ResolvedPeerOptions
   readonly #endpoints: Endpoints
   readonly #readings: PeerReadings
-  #goodbye: Promise<void> | undefined
+  #leaving: Promise<void> | undefined
   #closing: Promise<void> | undefined
 
   constructor(host: PeerHost, options: ResolvedPeerOptions, endpoints: Endpoints = {}) {
@@ -132,8 +132,8 @@ export class LocalPeer implements RunningPeer {
   }
 
   sayGoodbye(timeoutMs: number): Promise<void> {
-    this.#goodbye ??= sayGoodbye(this.host, this.#options, timeoutMs)
-    return this.#goodbye
+    this.#leaving ??= sayGoodbye(this.host, this.#options, timeoutMs)
+    return this.#leaving
   }
 
   close(): Promise<void> {

@@ -1,4 +1,4 @@
-/** The core as the host sees it: inputs go in, effects come out, and the rest can be looked at. */
+/** The host's interface to the core: inputs go in, effects come out, and the rest is read-only. */
 import type { Effect } from '../core/effect.js'
 import type { Input, Now } from '../core/input.js'
 import type { LeadershipStatus, PeerStatus } from '../core/peer-status.js'
@@ -24,7 +24,7 @@ export interface SteppedCore {
     readonly localSessions: number
   }
   readonly leadership: LeadershipStatus | undefined
-  /** Before this time the ensemble ends the session of an embedded client for no other client. */
+  /** The ensemble does not expire this embedded client's session before this time. Only the client can close it. */
   heldUntil(session: SessionId, now: number): number | undefined
   /** Answers a look-up without a step. Undefined if it needs one. */
   lookUp(client: ClientId, request: LookUpRequest, now: number): ResponseAt | undefined
@@ -32,6 +32,6 @@ export interface SteppedCore {
   watched(): Iterable<readonly [SessionId, ReadonlySet<string>]>
   /** For the admin page. A core of the simulation has none. */
   attached?(): Iterable<ClientSummary>
-  /** Digests that other peers have, too. */
+  /** Recent state digests, for comparison with other peers. */
   readonly marks: readonly StateMark[]
 }

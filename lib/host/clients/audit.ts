@@ -1,9 +1,9 @@
 /**
- * Audit events for operators: start and stop of a peer, authentications, denials by ACLs, ends of sessions, and with
+ * Audit events for operators: start and stop of a peer, authentications, ACL denials, ended sessions, and with
  * `auditWrites` every write.
  *
- * - Each peer reports its own decisions. So the events of all peers together have each decision once.
- * - No event has a secret or a hash of one.
+ * - Each peer reports only its own decisions, so each decision appears once across the ensemble.
+ * - No event contains a secret or a hash of one.
  * - A listener that throws does not affect the peer.
  */
 import type { Audited } from '../../core/audited.js'
@@ -22,28 +22,26 @@ export interface AuditEvent {
   readonly peer: PeerId
   /**
    * `serverStart`, `serverStop`, `addAuth`, `closeSession`, the name of a denied request, or `snapshot` for a request
-   * for all data. With `auditWrites` also the name of every write, `reap` for a znode that went by itself, and
-   * `deleteEphemeral` for one that went with its session.
+   * for all data. With `auditWrites` also the name of every write, `reap` for a deleted container or TTL znode, and
+   * `deleteEphemeral` for a znode that was deleted with its session.
    */
   readonly operation: string
-  /**
-   * `OK`, or the code of the refusal or failure: AUTH_FAILED, NO_AUTH, SESSION_EXPIRED for a session that timed out.
-   */
+  /** `OK`, or the error code: AUTH_FAILED, NO_AUTH, or SESSION_EXPIRED for a session that timed out. */
   readonly result: ErrorCode
-  /** Undefined for a client that has none yet. */
+  /** Undefined for a client that has no session yet. */
   readonly session: bigint | undefined
   /** The client's identities, by scheme and name. None for a session that expired. */
   readonly identities: readonly ClientIdentity[]
   /** The client's address; undefined for a client inside a process of the ensemble. */
   readonly address: string | undefined
   readonly path: string | undefined
-  /** The transaction of a write. It has no effect if the leader lost it. */
+  /** The transaction of a write. The write has no effect if the leader fails to commit it. */
   readonly zxid: bigint | undefined
 }
 
 export type AuditListener = (event: AuditEvent) => void
 
-export interface AuditPorts {
+export interface AuditDependencies {
   readonly peer: PeerId
   readonly access: Pick<Access, 'userName'>
   readonly listener: AuditListener | undefined
@@ -52,44 +50,44 @@ export interface AuditPorts {
 }
 
 export class Audit {
-  readonly #ports: AuditPorts
+  readonly #dependencies: AuditDependencies
   #stopped = false
 
-  constructor(ports: AuditPorts) {
-    this.#ports = ports
+  constructor(dependencies: AuditDependencies) {
+    this.#dependencies = dependencies
   }
 
   started(): void {
-    this.#tell('serverStart', 'OK', undefined, [], undefined, undefined, undefined)
+    this.#emit('serverStart', 'OK', undefined, [], undefined, undefined, undefined)
   }
 
   /** Reports the first call only: a peer can fail while it closes. */
   stopped(result: ErrorCode): void {
     if (this.#stopped) return
     this.#stopped = true
-    this.#tell('serverStop', result, undefined, [], undefined, undefined, undefined)
+    this.#emit('serverStop', result, undefined, [], undefined, undefined, undefined)
   }
 
   decided({ operation, result, session, identities, path, zxid }: Audited): void {
-    this.#tell(operation, result, session, identities, addressIn(identities), path, zxid && zxidToBigint(zxid))
+    this.#emit(operation, result, session, identities, addressIn(identities), path, zxid && zxidToBigint(zxid))
   }
 
-  /** @param identities those of the client after the request. A refused request adds none. */
+  /** @param identities the client's identities after the request. A refused request adds none. */
   authenticated(
     result: 'OK' | 'AUTH_FAILED' | 'IDENTITY_LIMIT',
     session: SessionId | undefined,
     identities: Identities,
     address?: string,
   ): void {
-    this.#tell('addAuth', result, session, identities, address, undefined, undefined)
+    this.#emit('addAuth', result, session, identities, address, undefined, undefined)
   }
 
-  /** A client without a session has asked for an operation on the whole peer. */
+  /** A client without a session has requested an operation on the whole peer. */
   administered(operation: string, result: ErrorCode, identities: Identities, address: string | undefined): void {
-    this.#tell(operation, result, undefined, identities, address, '/', undefined)
+    this.#emit(operation, result, undefined, identities, address, '/', undefined)
   }
 
-  #tell(
+  #emit(
     operation: string,
     result: ErrorCode,
     session: SessionId | undefined,
@@ -98,14 +96,14 @@ export class Audit {
     path: string | undefined,
     zxid: bigint | undefined,
   ): void {
-    const { peer, access, listener, wall, logger } = this.#ports
+    const { peer, access, listener, wall, logger } = this.#dependencies
     if (listener === undefined) return
     const event: AuditEvent = {
       time: wall(),
       peer,
       operation,
       result,
-      // The transactions of the leader itself have session 0.
+      // The leader's own transactions have session 0.
       session: (session && sessionIdToBigint(session)) || undefined,
       identities: identities.map(identity => ({ scheme: identity.scheme, user: access.userName(identity) })),
       address,
@@ -122,7 +120,7 @@ export class Audit {
   }
 }
 
-/** Every client over a network has its address as an identity from the start. */
+/** Every remote client has its address as an `ip` identity. */
 function addressIn(identities: Identities): string | undefined {
   return identities.find(({ scheme }) => scheme === 'ip')?.id
 }

@@ -1,8 +1,8 @@
 /**
- * One client of a peer, attached without a socket. It has one FIFO queue of deliveries (deliveries.ts).
+ * One client's attachment to a peer, without a socket. Replies and events go through one FIFO queue (deliveries.ts).
  *
- * - Its receiver is never called inside a turn of the peer, nor after `detached` or `detach`.
- * - Authentications are verified here. The core gets the identities, in order with the other requests.
+ * - The receiver is never called inside a batch of the peer, nor after `detached` or `detach`.
+ * - Credentials are verified here. The core gets the identities, in order with the other requests.
  */
 
 import type { ChannelAttachment, ChannelReceiver } from '../../client/channel/channel.js'
@@ -23,25 +23,25 @@ import type { Logger } from '../../platform/logger.js'
 import type { SubtreeFeeds } from '../feeds/subtree-feeds.js'
 import type { ZnodePast } from '../feeds/znode-history.js'
 import type { Audit } from './audit.js'
-import { type PeerReadPorts, PeerReads, peerPathOf } from './peer-reads.js'
+import { type PeerReadDependencies, PeerReads, peerPathOf } from './peer-reads.js'
 
 export type ClientEffect = Extract<Effect, { readonly kind: 'attached' | 'reply' | 'fail' | 'notify' | 'detachClient' }>
 export type Serving = { readonly kind: 'serving'; readonly serving: boolean; readonly confirming: boolean }
 export type Item = ClientEffect | Serving | { readonly kind: 'closing' }
 
-export interface LocalChannelPorts {
+export interface LocalChannelDependencies {
   /** False when the inbox is full. */
   readonly offer: (input: Input) => boolean
   readonly push: (input: Input) => void
   readonly clock: ClientClock
   /** The end of the core's lease on the session of an embedded client. Undefined if this peer does not hold it. */
   readonly heldUntil: (session: SessionId) => number | undefined
-  /** Answers a look-up of an embedded client at once. Undefined if it has to take its turn. */
+  /** Answers an embedded client's look-up synchronously. Undefined if it must go through the inbox. */
   readonly lookUp: (client: ClientId, request: LookUpRequest) => ResponseAt | undefined
   readonly followSubtree: SubtreeFeeds['follow']
   /** Undefined without `historyKept`. */
   readonly past?: Pick<ZnodePast, 'of'> | undefined
-  readonly peerReads: PeerReadPorts
+  readonly peerReads: PeerReadDependencies
   readonly logger: Logger
   readonly dataBytesMax: number
   readonly audit: Pick<Audit, 'authenticated'>
@@ -50,12 +50,12 @@ export interface LocalChannelPorts {
   readonly enforceAuthSchemes: readonly string[]
 }
 
-/** What every attachment has in common. */
-export interface AttachmentPorts extends LocalChannelPorts {
+/** The dependencies that all attachments share. */
+export interface AttachmentDependencies extends LocalChannelDependencies {
   readonly refusals: RareReport
 }
 
-/** Whom an attachment belongs to. */
+/** The client that owns an attachment. */
 export interface Caller extends ConnectionInfo {
   readonly identities: Identities
   readonly embedded: boolean
@@ -64,36 +64,36 @@ export interface Caller extends ConnectionInfo {
 export class LocalAttachment implements ChannelAttachment {
   readonly #client: ClientId
   readonly #receiver: ChannelReceiver
-  readonly #ports: AttachmentPorts
+  readonly #dependencies: AttachmentDependencies
   readonly #caller: Caller
-  readonly #left: () => void
+  readonly #onDetached: () => void
   readonly #deliveries: Deliveries<Item>
-  /** Of a client outside this process, only its own requests keep the session alive. */
+  /** Undefined for a remote client, whose session only its own requests keep alive. */
   readonly heldUntil: (() => number) | undefined
   /** All identities of the client so far. */
   #identities: Identities
   #session: SessionId | undefined
-  /** Authentications that had one identity too many. */
-  #tooMuch: Set<number> | undefined
+  /** The cxids of `auth` requests that exceeded the identity limit. */
+  #overLimit: Set<number> | undefined
   /** Requests that the core has not answered. */
-  #underWay = 0
+  #inFlight = 0
   /** The client is being detached. Its further requests are ignored. */
-  #leaving = false
+  #detaching = false
   #peerReads: PeerReads | undefined
 
-  constructor(client: ClientId, receiver: ChannelReceiver, ports: AttachmentPorts, caller: Caller, left: () => void) {
+  constructor(client: ClientId, receiver: ChannelReceiver, dependencies: AttachmentDependencies, caller: Caller, onDetached: () => void) {
     this.#client = client
     this.#receiver = receiver
-    this.#ports = ports
+    this.#dependencies = dependencies
     this.#caller = caller
-    this.#left = left
+    this.#onDetached = onDetached
     this.#identities = caller.identities
     this.heldUntil = caller.embedded ? () => this.#heldUntil() : undefined
     this.#deliveries = new Deliveries<Item>(
-      item => this.#tell(item),
+      item => this.#dispatch(item),
       error => {
-        // Only this client is lost. The peer and the other clients are not affected.
-        ports.logger.error('a client callback threw while handling an event; its attachment is closed', { error })
+        // The peer and the other clients are not affected.
+        dependencies.logger.error('a client callback threw while handling an event; its attachment is closed', { error })
         this.detach()
       },
     )
@@ -104,39 +104,39 @@ export class LocalAttachment implements ChannelAttachment {
   }
 
   send(cxid: number, request: ClientRequest): void {
-    if (this.#deliveries.ended || this.#leaving) return
+    if (this.#deliveries.ended || this.#detaching) return
     if (this.#peerReads?.held !== undefined) return void this.#peerReads.held.push([cxid, request])
     if (request?.kind === 'auth') return this.#authenticate(cxid, request)
-    if (!this.#mayAsk) return this.#refuse(cxid, 'SESSION_CLOSED_REQUIRE_SASL_AUTH')
+    if (!this.#isAuthenticated) return this.#refuse(cxid, 'SESSION_CLOSED_REQUIRE_SASL_AUTH')
     const client = this.#client
-    const refusal = requestRefusal(request, this.#ports.dataBytesMax)
+    const refusal = requestRefusal(request, this.#dependencies.dataBytesMax)
     if (refusal !== undefined) return this.#fail(cxid, refusal)
     const peerPath = peerPathOf(request)
-    if (peerPath !== undefined) return this.#askPeer(cxid, peerPath)
-    const found = isLookUp(request) ? this.#found(request) : undefined
+    if (peerPath !== undefined) return this.#readPeerPath(cxid, peerPath)
+    const found = isLookUp(request) ? this.#lookUpNow(request) : undefined
     if (found !== undefined) this.#deliveries.push({ kind: 'reply', client, cxid, ...found })
     else if (!this.#offer({ kind: 'request', client, cxid, request })) this.#fail(cxid, 'OVERLOADED')
   }
 
   lookUp(request: LookUpRequest): ResponseAt | undefined {
-    const isFree = this.#deliveries.idle && !this.#leaving
-    return isFree && peerPathOf(request) === undefined ? this.#found(request) : undefined
+    const isFree = this.#deliveries.idle && !this.#detaching
+    return isFree && peerPathOf(request) === undefined ? this.#lookUpNow(request) : undefined
   }
 
-  #askPeer(cxid: number, path: string): void {
-    this.#peerReads ??= new PeerReads(this.#ports.peerReads, (...held) => this.send(...held))
+  #readPeerPath(cxid: number, path: string): void {
+    this.#peerReads ??= new PeerReads(this.#dependencies.peerReads, (...held) => this.send(...held))
     void this.#peerReads.begin(cxid, path, { identities: this.#identities, address: this.#caller.address })
   }
 
-  /** The answer to a look-up that needs no turn of the peer. It comes behind what is not yet delivered (W1, C2). */
-  #found(request: LookUpRequest): ResponseAt | undefined {
-    const isNext = this.#caller.embedded && this.#underWay === 0
-    return isNext ? this.#ports.lookUp(this.#client, request) : undefined
+  /** Answers a look-up without a batch, if no request is in flight. Earlier deliveries still come first (W1, C2). */
+  #lookUpNow(request: LookUpRequest): ResponseAt | undefined {
+    const isNext = this.#caller.embedded && this.#inFlight === 0
+    return isNext ? this.#dependencies.lookUp(this.#client, request) : undefined
   }
 
   #offer(input: Input): boolean {
-    const taken = this.#ports.offer(input)
-    if (taken) this.#underWay++
+    const taken = this.#dependencies.offer(input)
+    if (taken) this.#inFlight++
     return taken
   }
 
@@ -148,62 +148,62 @@ export class LocalAttachment implements ChannelAttachment {
     if (this.#deliveries.ended) return
     this.#deliveries.end()
     this.#peerReads?.end()
-    if (!this.#leaving) this.#left()
+    if (!this.#detaching) this.#onDetached()
   }
 
   #heldUntil(): number {
-    const until = this.#session === undefined ? undefined : this.#ports.heldUntil(this.#session)
+    const until = this.#session === undefined ? undefined : this.#dependencies.heldUntil(this.#session)
     return until ?? Number.NEGATIVE_INFINITY
   }
 
-  /** Verifies the request here. The proven identities enter the core as `authenticated`, in order with the others. */
+  /** The verified identities enter the core as an `authenticated` request, in order with the other requests. */
   #authenticate(cxid: number, request: AuthRequest): void {
-    const { authenticator, audit } = this.#ports
+    const { authenticator, audit } = this.#dependencies
     const { address } = this.#caller
-    const proved = provedIdentities(authenticator, request, this.#identities, this.#caller)
+    const proved = verifyCredentials(authenticator, request, this.#identities, this.#caller)
     if (proved === 'AUTH_FAILED') {
       audit.authenticated(proved, this.#session, this.#identities, address)
       return this.#refuse(cxid, proved)
     }
-    const isTooMuch = proved === 'IDENTITY_LIMIT'
-    const identities = isTooMuch ? [] : proved.identities
+    const isOverLimit = proved === 'IDENTITY_LIMIT'
+    const identities = isOverLimit ? [] : proved.identities
     const client = this.#client
-    // Past the limit, the request adds no identity and fails in its turn. The client keeps the identities that it has.
+    // Over the limit, the request adds no identity and fails in order. The client keeps its other identities.
     if (!this.#offer({ kind: 'request', client, cxid, request: { kind: 'authenticated', identities } }))
       return this.#fail(cxid, 'OVERLOADED')
-    if (isTooMuch) {
-      this.#tooMuch ??= new Set()
-      this.#tooMuch.add(cxid)
-      this.#ports.refusals.tell('a client has too many identities: one more was refused', this.#ports.clock.now())
+    if (isOverLimit) {
+      this.#overLimit ??= new Set()
+      this.#overLimit.add(cxid)
+      this.#dependencies.refusals.tell('a client has too many identities; its auth request was refused', this.#dependencies.clock.now())
     } else this.#identities = proved.all
-    audit.authenticated(isTooMuch ? proved : 'OK', this.#session, this.#identities, address)
+    audit.authenticated(isOverLimit ? proved : 'OK', this.#session, this.#identities, address)
   }
 
-  /** Whether it has an identity that `enforceAuthSchemes` wants. If not, its first request but `auth` detaches it. */
-  get #mayAsk(): boolean {
-    const { enforceAuthSchemes } = this.#ports
+  /** Whether the client satisfies `enforceAuthSchemes`. If not, any request other than `auth` detaches it. */
+  get #isAuthenticated(): boolean {
+    const { enforceAuthSchemes } = this.#dependencies
     if (enforceAuthSchemes.length === 0 || this.#caller.embedded) return true
     return this.#identities.some(({ scheme }) => enforceAuthSchemes.includes(scheme))
   }
 
   /** Fails a request and detaches the client. Its earlier requests may still take effect, but get no answer. */
   #refuse(cxid: number, code: 'AUTH_FAILED' | 'SESSION_CLOSED_REQUIRE_SASL_AUTH'): void {
-    this.#leaving = true
+    this.#detaching = true
     this.#fail(cxid, code)
     this.#deliveries.push({ kind: 'detachClient', client: this.#client, code })
-    this.#left()
+    this.#onDetached()
   }
 
   deliver(item: Item): void {
     if (item.kind === 'attached') this.#session = item.session
-    else if (item.kind === 'reply' || item.kind === 'fail') this.#underWay--
+    else if (item.kind === 'reply' || item.kind === 'fail') this.#inFlight--
     this.#deliveries.push(item)
   }
 
-  #tell(item: Item): void {
+  #dispatch(item: Item): void {
     switch (item.kind) {
       case 'reply':
-        if (this.#tooMuch?.delete(item.cxid)) this.#receiver.failed(item.cxid, 'IDENTITY_LIMIT', 'not-applied')
+        if (this.#overLimit?.delete(item.cxid)) this.#receiver.failed(item.cxid, 'IDENTITY_LIMIT', 'not-applied')
         else this.#receiver.reply(item.cxid, item.zxid, this.#peerReads?.take(item.cxid) ?? item.response)
         return
       case 'notify':
@@ -236,7 +236,7 @@ export class LocalAttachment implements ChannelAttachment {
   }
 }
 
-interface Proved {
+interface Verified {
   readonly identities: Identities
   /** The new identities together with the client's earlier ones. */
   readonly all: Identities
@@ -246,12 +246,12 @@ interface Proved {
  * Verifies an `auth` request. The number and size of identities are bounded, since every request carries them (R2).
  * AUTH_FAILED: the credentials are invalid. IDENTITY_LIMIT: the client would have too many identities.
  */
-function provedIdentities(
+function verifyCredentials(
   authenticator: Pick<Authenticator, 'authenticate'>,
   { scheme, auth }: AuthRequest,
   known: Identities,
   { address, proved }: ConnectionInfo,
-): Proved | 'AUTH_FAILED' | 'IDENTITY_LIMIT' {
+): Verified | 'AUTH_FAILED' | 'IDENTITY_LIMIT' {
   if (typeof scheme !== 'string' || !(auth instanceof Uint8Array)) return 'AUTH_FAILED'
   const identities = authenticator.authenticate(scheme, auth, { address, ...(proved && { proved }) })
   // A custom scheme can return anything.

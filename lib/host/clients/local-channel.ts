@@ -13,26 +13,26 @@ import type { ConnectionInfo } from '../../platform/auth/auth-scheme.js'
 import { ipIdentities } from '../../platform/auth/ip.js'
 import type { ClientClock } from '../../platform/clock.js'
 import {
-  type AttachmentPorts,
+  type AttachmentDependencies,
   type Caller,
   type ClientEffect,
   LocalAttachment,
-  type LocalChannelPorts,
+  type LocalChannelDependencies,
   type Serving,
 } from './local-attachment.js'
 
-/** The client of a channel. By default it is the application itself. */
+/** Describes the client of a channel. The default is the application itself. */
 export interface ChannelOptions {
   /** @default TRUSTED without an address; else the address as scheme `ip`, and the certificate as `x509` */
   readonly identities?: Identities | undefined
-  /** The remote address of the socket that the client uses. */
+  /** The remote address of the client's socket. */
   readonly address?: string | undefined
   readonly proved?: ConnectionInfo['proved']
   readonly embedded?: boolean
 }
 
 export class LocalChannels {
-  readonly #ports: AttachmentPorts
+  readonly #dependencies: AttachmentDependencies
   readonly #attachments = new Map<ClientId, LocalAttachment>()
   readonly #updateTurns = new UpdateTurns()
   readonly #mirrors = new SharedMirrors()
@@ -42,9 +42,9 @@ export class LocalChannels {
   #serving: Serving = { kind: 'serving', serving: false, confirming: false }
   #closed = false
 
-  constructor(ports: LocalChannelPorts) {
-    this.#departing = new DepartingClients(ports.clock)
-    this.#ports = { ...ports, refusals: new RareReport((level, message) => ports.logger[level](message)) }
+  constructor(dependencies: LocalChannelDependencies) {
+    this.#departing = new DepartingClients(dependencies.clock)
+    this.#dependencies = { ...dependencies, refusals: new RareReport((level, message) => dependencies.logger[level](message)) }
   }
 
   get size(): number {
@@ -61,21 +61,21 @@ export class LocalChannels {
         (address === undefined ? TRUSTED : [...ipIdentities(address), ...(proved?.x509 ?? [])]),
     })
     return {
-      dataBytesMax: this.#ports.dataBytesMax,
-      clock: this.#ports.clock,
-      warn: (message, fields) => this.#ports.logger.warn(message, fields),
+      dataBytesMax: this.#dependencies.dataBytesMax,
+      clock: this.#dependencies.clock,
+      warn: (message, fields) => this.#dependencies.logger.warn(message, fields),
       updateTurns: this.#updateTurns,
       mirrors: this.#mirrors,
       attach: (options, receiver) => this.#attach(options, receiver, caller()),
       onStopped: this.#stopListeners.add,
       expiresWithLease: true,
       followSubtree: (path, options, receiver) =>
-        this.#ports.followSubtree(path, options, receiver, caller().identities),
-      history: this.#ports.past?.of(caller().identities),
+        this.#dependencies.followSubtree(path, options, receiver, caller().identities),
+      history: this.#dependencies.past?.of(caller().identities),
     }
   }
 
-  /** Queues an effect for its client. Drops it if the client has left. */
+  /** Queues an effect for its client. Drops it if the client has detached. */
   perform(effect: ClientEffect): void {
     const attachment = this.#attachments.get(effect.client)
     if (attachment === undefined) return
@@ -89,7 +89,7 @@ export class LocalChannels {
     for (const attachment of this.#attachments.values()) attachment.deliver(this.#serving)
   }
 
-  /** Asks the embedded clients to end their sessions. Resolves with the ms until they have left, `limitMs` at most. */
+  /** Makes the embedded clients close their sessions. Resolves with the time they took, at most `limitMs`. */
   endSessions(limitMs: number): Promise<number> {
     const { serving, confirming } = this.#serving
     const clients = serving || confirming ? [...this.#attachments].filter(([, { embedded }]) => embedded) : []
@@ -103,7 +103,7 @@ export class LocalChannels {
     return this.#attachments.delete(client)
   }
 
-  /** The peer has stopped. Detaches all clients, and from now on each one that attaches. */
+  /** Called when the peer has stopped. Detaches all clients, including those that attach later. */
   close(code: ErrorCode): void {
     this.#closed = true
     this.serving(false)
@@ -112,11 +112,11 @@ export class LocalChannels {
   }
 
   #attach(options: AttachOptions, receiver: ChannelReceiver, caller: Caller): ChannelAttachment {
-    if (!isSound(options)) throw new ZooKeeperError('BAD_ARGUMENTS', 'wrong options for a session')
+    if (!isValid(options)) throw new ZooKeeperError('BAD_ARGUMENTS', 'invalid session options')
     this.#lastClient++
     const client = this.#lastClient as ClientId
-    const attachment = new LocalAttachment(client, receiver, this.#ports, caller, () => {
-      if (this.#remove(client)) this.#ports.push({ kind: 'clientDetached', client })
+    const attachment = new LocalAttachment(client, receiver, this.#dependencies, caller, () => {
+      if (this.#remove(client)) this.#dependencies.push({ kind: 'clientDetached', client })
     })
     if (this.#closed) {
       attachment.deliver({ kind: 'detachClient', client, code: 'CLOSED' })
@@ -126,7 +126,7 @@ export class LocalChannels {
     attachment.deliver(this.#serving)
     const { timeoutMs, resume, lastZxidSeen, readOnly } = options
     const { identities, embedded } = caller
-    this.#ports.push({
+    this.#dependencies.push({
       kind: 'clientAttached',
       client,
       attachment: { timeoutMs, resume, lastZxidSeen, identities, embedded, ...(readOnly === true ? { readOnly } : {}) },
@@ -135,8 +135,8 @@ export class LocalChannels {
   }
 }
 
-/** The timeout and the session go to the leader, so both must have an encoding. */
-function isSound({ timeoutMs, resume, lastZxidSeen }: AttachOptions): boolean {
+/** The timeout and the session are sent to the leader, so both must be encodable. */
+function isValid({ timeoutMs, resume, lastZxidSeen }: AttachOptions): boolean {
   if (!Number.isSafeInteger(timeoutMs) || !isZxid(lastZxidSeen)) return false
   return resume === undefined || (isSessionId(resume.session) && resume.password instanceof Uint8Array)
 }

@@ -1,7 +1,7 @@
 /**
- * Answers one client's reads of model/messages/peer-paths.ts.
- * - Answers keep the order of requests (C2). Later requests wait until the data are there. A ping then takes the place
- *   of the read in the core, and its answer is replaced.
+ * Answers one client's reads of the virtual paths in model/messages/peer-paths.ts.
+ * Replies keep the order of requests (C2): later requests are held until the data is ready. The core then gets a ping
+ * in place of the read, and the data replaces the ping's reply.
  */
 
 import { FILTER_LENGTH_MAX, type Topic } from '../../model/messages/inspection.js'
@@ -12,7 +12,7 @@ import { ZERO } from '../../model/zxid.js'
 import type { BackupCaller, BackupService } from '../backup/backup-service.js'
 import type { Inspect } from '../status/peer-inspection.js'
 
-export interface PeerReadPorts {
+export interface PeerReadDependencies {
   readonly backups: Pick<BackupService, 'read' | 'end'>
   /** `status.upgrade` */
   readonly upgrade: () => unknown
@@ -33,15 +33,15 @@ export function peerPathOf(request: ClientRequest): string | undefined {
 }
 
 export class PeerReads {
-  readonly #ports: PeerReadPorts
+  readonly #dependencies: PeerReadDependencies
   readonly #send: (cxid: number, request: ClientRequest) => void
   readonly #answers = new Map<number, Response>()
-  #hasLeft = false
-  /** The requests behind a read that waits for its data. */
+  #detached = false
+  /** The requests that are queued behind a read whose data is not ready. */
   held: [cxid: number, request: ClientRequest][] | undefined
 
-  constructor(ports: PeerReadPorts, send: (cxid: number, request: ClientRequest) => void) {
-    this.#ports = ports
+  constructor(dependencies: PeerReadDependencies, send: (cxid: number, request: ClientRequest) => void) {
+    this.#dependencies = dependencies
     this.#send = send
   }
 
@@ -56,47 +56,47 @@ export class PeerReads {
     for (const request of held) this.#send(...request)
   }
 
-  /** The answer that replaces the core's. */
+  /** The reply that replaces the core's. */
   take(cxid: number): Response | undefined {
     const answer = this.#answers.get(cxid)
     this.#answers.delete(cxid)
     return answer
   }
 
-  /** The client has left. */
+  /** The client has detached. */
   end(): void {
-    this.#hasLeft = true
-    this.#ports.backups.end(this)
+    this.#detached = true
+    this.#dependencies.backups.end(this)
   }
 
   async #dataAt(path: string, caller: BackupCaller): Promise<Uint8Array | 'NO_NODE' | 'NO_AUTH'> {
-    if (path === UPGRADE_PATH) return jsonOf(this.#ports.upgrade())
+    if (path === UPGRADE_PATH) return jsonOf(this.#dependencies.upgrade())
     if (path.startsWith(INSPECT_PATHS)) return this.#inspected(path.slice(INSPECT_PATHS.length), caller)
     if (!path.startsWith(BACKUP_PATHS)) return 'NO_NODE'
-    return this.#ports.backups.read(this, Number(path.slice(BACKUP_PATHS.length)), caller)
+    return this.#dependencies.backups.read(this, Number(path.slice(BACKUP_PATHS.length)), caller)
   }
 
-  async #inspected(asked: string, caller: BackupCaller): Promise<Uint8Array | 'NO_NODE' | 'NO_AUTH'> {
-    const [name, hex = ''] = asked.split('/', 2)
+  async #inspected(query: string, caller: BackupCaller): Promise<Uint8Array | 'NO_NODE' | 'NO_AUTH'> {
+    const [name, hex = ''] = query.split('/', 2)
     const topic = TOPICS.find(each => each === name)
-    // A character has three bytes at most, and a byte two digits.
+    // A character takes at most three bytes, and a byte two hex digits.
     if (topic === undefined || hex.length > 6 * FILTER_LENGTH_MAX) return 'NO_NODE'
-    await nextInLine(this.#ports)
-    if (this.#hasLeft) return 'NO_NODE'
-    const answer = this.#ports.inspect({ topic, filter: Buffer.from(hex, 'hex').toString(), ...caller })
+    await nextInspectionSlot(this.#dependencies)
+    if (this.#detached) return 'NO_NODE'
+    const answer = this.#dependencies.inspect({ topic, filter: Buffer.from(hex, 'hex').toString(), ...caller })
     return answer === undefined ? 'NO_AUTH' : jsonOf(answer)
   }
 }
 
-/** The last inspection that waits, for each peer. */
-const lines = new WeakMap<PeerReadPorts, Promise<void>>()
+/** The tail of each peer's queue of inspections. */
+const queues = new WeakMap<PeerReadDependencies, Promise<void>>()
 
-/** One inspection in each round of the event loop, however many clients ask. The peer has its turns between them. */
-function nextInLine(ports: PeerReadPorts): Promise<void> {
-  const before = lines.get(ports) ?? Promise.resolve()
-  const turn = before.then(() => new Promise<void>(resolve => ports.afterLoop(resolve)))
-  lines.set(ports, turn)
-  return turn
+/** Allows one inspection per event-loop slot across all clients, so that the peer's batches run in between. */
+function nextInspectionSlot(dependencies: PeerReadDependencies): Promise<void> {
+  const before = queues.get(dependencies) ?? Promise.resolve()
+  const slot = before.then(() => new Promise<void>(resolve => dependencies.afterLoop(resolve)))
+  queues.set(dependencies, slot)
+  return slot
 }
 
 function jsonOf(value: unknown): Uint8Array {

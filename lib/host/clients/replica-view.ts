@@ -1,9 +1,9 @@
 /**
- * Reads the replica of this peer synchronously. Data is decoded once, however often it is looked up.
+ * Reads this peer's replica synchronously, and caches decoded data.
  *
- * - There is no session order, and the replica may lag behind the leader. `zxid` tells how far it is.
+ * - Reads have no session order, and the replica may lag behind the leader. `zxid` shows its progress.
  * - The result of a look-up is a value. Later writes change only `numChildren` and `cversion` of its `stat`.
- * - A snapshot replaces the whole replica, so each look-up gets it anew.
+ * - A snapshot replaces the whole replica, so each look-up fetches the current one.
  */
 import { type Stat, toStat } from '../../client/values/stat.js'
 import type { DataTree } from '../../core/tree/data-tree.js'
@@ -15,16 +15,16 @@ import type { SteppedCore } from '../stepped-core.js'
 
 /** A znode at the moment of the look-up. */
 export interface ViewedZnode {
-  /** Shared by all look-ups of this value, and perhaps the replica's own. Do not change them. */
+  /** Shared by all look-ups of this value, and possibly with the replica. Do not modify the bytes. */
   readonly data: Uint8Array | null
-  /** Made at each access. `numChildren` and `cversion` are those of that moment. */
+  /** Built on each access. `numChildren` and `cversion` are current as of that access. */
   readonly stat: Stat
 }
 
 export interface ReplicaView {
   /** The last transaction that this replica has applied. */
   readonly zxid: bigint
-  /** A checksum of 64 bits over the whole state. Replicas at the same zxid have the same one. */
+  /** A 64-bit checksum of the whole state. Replicas at the same zxid have the same digest. */
   readonly digest: bigint
   /** @example peer.view.get('/config')?.data */
   get(path: string): ViewedZnode | undefined
@@ -89,10 +89,10 @@ class LookedUp implements ViewedZnode {
   }
 }
 
-/** Some 2 MiB with the longest strings (znode-data.ts). */
+/** About 2 MiB with the longest strings (znode-data.ts). */
 const DECODED_MAX = 4096
 
-/** The bytes of the strings that were read last, by path. It is emptied when it is full. */
+/** Caches the bytes of recently read values by path. The cache is cleared when it is full. */
 class DecodedData {
   readonly #entries = new Map<string, { readonly data: string; readonly bytes: Uint8Array | null }>()
 

@@ -1,9 +1,6 @@
 /**
- * Decides whether a client may do what concerns the whole peer, such as taking all of its data. No ACL of a znode
- * covers that. The client needs every permission on the root, as in ZooKeeper. One permission was not enough
- * (CVE-2025-58457).
- *
- * - Each attempt is audited once, granted or not.
+ * Authorizes operations on the whole peer, such as exporting all of its data, which no znode's ACL covers. As in
+ * ZooKeeper, the client needs every permission on the root (CVE-2025-58457). Each attempt is audited once.
  */
 
 import type { Access } from '../../core/tree/access.js'
@@ -11,7 +8,7 @@ import { type Acl, type Identities, Permission } from '../../model/tree/acl.js'
 import type { Authenticator } from '../../platform/auth/authenticator.js'
 import type { Audit } from './audit.js'
 
-export interface RootAccessPorts {
+export interface RootAccessDependencies {
   readonly authenticator: Pick<Authenticator, 'authenticate'>
   readonly access: Pick<Access, 'permits'>
   readonly audit: Pick<Audit, 'administered'>
@@ -19,7 +16,7 @@ export interface RootAccessPorts {
 }
 
 /** The credentials of a client without a session, and its address. */
-export interface Proof {
+export interface Credentials {
   readonly scheme: string
   /** The verifier zeroes these bytes. */
   readonly auth: Uint8Array
@@ -33,26 +30,26 @@ export function permitsAll(access: Pick<Access, 'permits'>, acl: Acl, identities
 }
 
 export class RootAccess {
-  readonly #ports: RootAccessPorts
+  readonly #dependencies: RootAccessDependencies
 
-  constructor(ports: RootAccessPorts) {
-    this.#ports = ports
+  constructor(dependencies: RootAccessDependencies) {
+    this.#dependencies = dependencies
   }
 
-  /** @returns the reason of a refusal; undefined if the client may */
-  refusal(operation: string, { scheme, auth, address }: Proof): 'AUTH_FAILED' | 'NO_AUTH' | undefined {
-    return this.refusalOf(operation, this.#ports.authenticator.authenticate(scheme, auth, { address }) ?? [], address)
+  /** @returns the error code, or undefined if the client is authorized */
+  refusal(operation: string, { scheme, auth, address }: Credentials): 'AUTH_FAILED' | 'NO_AUTH' | undefined {
+    return this.refusalOf(operation, this.#dependencies.authenticator.authenticate(scheme, auth, { address }) ?? [], address)
   }
 
-  /** The same for a client whose identities are proved. */
+  /** The same for a client that is already authenticated. */
   refusalOf(
     operation: string,
     identities: Identities,
     address: string | undefined,
   ): 'AUTH_FAILED' | 'NO_AUTH' | undefined {
-    const { access, audit, rootAcl } = this.#ports
-    const may = permitsAll(access, rootAcl(), identities)
-    const refusal = identities.length === 0 ? 'AUTH_FAILED' : may ? undefined : 'NO_AUTH'
+    const { access, audit, rootAcl } = this.#dependencies
+    const permitted = permitsAll(access, rootAcl(), identities)
+    const refusal = identities.length === 0 ? 'AUTH_FAILED' : permitted ? undefined : 'NO_AUTH'
     audit.administered(operation, refusal ?? 'OK', identities, address)
     return refusal
   }

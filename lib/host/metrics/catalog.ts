@@ -1,5 +1,5 @@
 /**
- * Every metric, with its type and meaning. A name keeps both in later releases.
+ * Every metric, with its type and meaning. Later releases change neither.
  *
  * - `zk_` names are ZooKeeper's, with its units: times are milliseconds.
  * - `vivarium_` names follow the conventions of Prometheus: times are seconds.
@@ -9,24 +9,24 @@
 export const catalog = {
   vivarium_info: ['gauge', 'Always 1. Its labels name the ensemble and this peer.'],
   vivarium_healthy: ['gauge', '1 while health() is ok.'],
-  vivarium_health_cause: ['gauge', '1 while health() names this cause.'],
-  vivarium_serving: ['gauge', '1 while reads are current and writes are taken.'],
+  vivarium_health_cause: ['gauge', '1 while health() reports this cause.'],
+  vivarium_serving: ['gauge', '1 while reads are current and writes are accepted.'],
   vivarium_role: ['gauge', '1 for the role of this peer.'],
-  vivarium_epoch: ['gauge', 'The epoch of the present leader, or of the last one.'],
+  vivarium_epoch: ['gauge', 'The epoch of the current leader, or of the last one.'],
   vivarium_member_connected: ['gauge', '1 while this peer has a link with that member.'],
   vivarium_member_lag_transactions: ['gauge', "Entries of the leader's log that a follower has not acknowledged."],
   vivarium_elections_total: ['counter', 'Times that this peer began to look for a leader, its start included.'],
   vivarium_election_duration_seconds: ['histogram', 'From the loss of a leader until this peer works with one again.'],
-  vivarium_synchronizations_total: ['counter', "Times that this peer took a leader's history."],
+  vivarium_synchronizations_total: ['counter', 'Times that this peer synchronized with a leader.'],
   vivarium_synchronization_duration_seconds: [
     'histogram',
-    "From an election until this peer has the leader's history.",
+    'From an election until this peer has synchronized with the leader.',
   ],
 
   vivarium_requests_total: ['counter', 'Requests of the clients of this peer.'],
   vivarium_request_errors_total: ['counter', 'Requests that ended with this error code.'],
   vivarium_request_duration_seconds: ['histogram', 'From the arrival of a request at this peer to its answer.'],
-  vivarium_station_duration_seconds: ['histogram', 'Time at one station: queue, log, quorum or apply.'],
+  vivarium_station_duration_seconds: ['histogram', 'Time in one stage of a request: queue, log, quorum or apply.'],
   vivarium_sessions_opened_total: ['counter', "Sessions that this peer's log has opened."],
   vivarium_sessions_ended_total: ['counter', "Sessions that this peer's log has ended."],
   vivarium_watch_events_total: ['counter', 'Watch events sent to the clients of this peer.'],
@@ -40,7 +40,7 @@ export const catalog = {
 
   vivarium_event_loop_delay_seconds: ['histogram', 'How late a timer of 50 ms fired.'],
   vivarium_event_loop_busy_seconds_total: ['counter', 'Time in which the event loop did not wait.'],
-  vivarium_stalls_total: ['counter', 'Times that this peer noticed that it stood still.'],
+  vivarium_stalls_total: ['counter', 'Stalls of this process that the peer has detected.'],
   vivarium_gc_duration_seconds: ['histogram', 'Pauses for garbage collection.'],
   vivarium_heap_used_bytes: ['gauge', "The used part of V8's heap."],
   vivarium_heap_limit_bytes: ['gauge', "The limit of V8's heap."],
@@ -67,7 +67,7 @@ export const catalog = {
   zk_fsynctime: ['summary', 'Milliseconds for writing and syncing the log.'],
   zk_snapshottime: ['summary', 'Milliseconds for checkpoints.'],
   zk_election_time: ['summary', 'Milliseconds until an election had a result.'],
-  zk_follower_sync_time: ['summary', "Milliseconds for taking a leader's history."],
+  zk_follower_sync_time: ['summary', 'Milliseconds for synchronizing with a leader.'],
   zk_looking_count: ['counter', 'Times that this peer began to look for a leader.'],
   zk_diff_count: ['counter', 'Learners that this peer has synchronised from its log.'],
   zk_snap_count: ['counter', 'Learners that this peer has synchronised by a snapshot.'],
@@ -75,8 +75,8 @@ export const catalog = {
   zk_throttled_ops: ['counter', 'Requests that the client port refused because they waited too long.'],
   zk_stale_requests_dropped: ['counter', 'Requests that waited too long and ended their connection.'],
   zk_learners: ['gauge', 'Peers that are linked to this leader.'],
-  zk_synced_followers: ['gauge', "Voters that have this leader's history."],
-  zk_synced_observers: ['gauge', "Observers that have this leader's history."],
+  zk_synced_followers: ['gauge', 'Voters that are in sync with this leader.'],
+  zk_synced_observers: ['gauge', 'Observers that are in sync with this leader.'],
   zk_pending_syncs: ['gauge', 'Syncs that wait at this leader.'],
   zk_leader_uptime: ['gauge', 'Milliseconds since this peer became the leader.'],
   zk_last_proposal_size: ['gauge', "Bytes of this leader's last proposal."],

@@ -1,8 +1,8 @@
 /**
  * Times the log and the checkpoints of a peer, and counts the sessions that its log opens and ends.
  *
- * - The station `log` lasts from the effect `append` until the entry is durable here. Every member has it, also for
- *   the writes of other members' clients.
+ * The stage `log` lasts from the effect `append` until the entry is durable on this peer. Every member measures it,
+ * also for the writes of other members' clients.
  */
 import type { Proposal } from '../../model/messages/proposal.js'
 import { Histogram, histogramOf } from './histogram.js'
@@ -17,17 +17,17 @@ interface Timed {
 }
 
 const EXACT_ENTRIES = 10
-/** Few disks sync more often, so each slow fsync is seen. */
+/** Few disks fsync more often than this per refill, so every slow fsync is measured. */
 const EXACT_GROUPS = 100
 
 export class LogMeter {
   readonly #clock: { now(): number }
   readonly #entries = new Sampler(EXACT_ENTRIES)
   readonly #groups = new Sampler(EXACT_GROUPS)
-  readonly #station = new Map<Proposal['txn']['kind'], Histogram>()
+  readonly #stage = new Map<Proposal['txn']['kind'], Histogram>()
   readonly #syncs = new Histogram()
   readonly #checkpoints = new Histogram()
-  /** In the order of the log. */
+  /** In log order. */
   readonly #waiting: Timed[] = []
   readonly #checkpointsBegan: number[] = []
   readonly #sessions = { opened: 0, closed: 0, expired: 0 }
@@ -42,10 +42,10 @@ export class LogMeter {
     for (const { txn, cxid } of proposals) {
       const { kind } = txn
       if (kind === 'createSession') this.#sessions.opened++
-      // Clients number their requests from 1. Number 0 is the leader's own.
+      // Clients number their requests from 1. A cxid of 0 marks the leader's own transaction.
       else if (kind === 'closeSession') this.#sessions[cxid === 0 ? 'expired' : 'closed']++
       const weight = this.#entries.take()
-      if (weight > 0) this.#waiting.push({ op, times: histogramOf(this.#station, kind), weight, at: this.#clock.now() })
+      if (weight > 0) this.#waiting.push({ op, times: histogramOf(this.#stage, kind), weight, at: this.#clock.now() })
     }
   }
 
@@ -55,7 +55,7 @@ export class LogMeter {
     if (this.#group.weight > 0) this.#group.at = this.#clock.now()
   }
 
-  /** That group is durable, and with it all appends up to `op`. */
+  /** The group is durable, which covers all appends up to `op`. */
   logged(op: number): void {
     if (this.#group.weight === 0 && this.#waiting.length === 0) return
     const now = this.#clock.now()
@@ -80,7 +80,7 @@ export class LogMeter {
   }
 
   *read(): Generator<Reading> {
-    for (const [operation, times] of this.#station)
+    for (const [operation, times] of this.#stage)
       yield histogram('vivarium_station_duration_seconds', times, { operation, station: 'log' })
     yield histogram('vivarium_log_sync_duration_seconds', this.#syncs)
     yield histogram('vivarium_checkpoint_duration_seconds', this.#checkpoints)

@@ -1,7 +1,6 @@
 /**
- * All that a peer counts while it works. A peer with `metrics: false` has none of it.
- *
- * - A meter only watches: it sets no timer, and nothing that a peer decides depends on it.
+ * The counters and histograms of a running peer. A peer with `metrics: false` has none.
+ * A meter is passive: it sets no timer, and no decision of the peer depends on it.
  */
 import { LogMeter } from './log-meter.js'
 import { type Reading, value } from './readings.js'
@@ -22,7 +21,7 @@ export class Meters {
     this.roles = new RoleMeter(clock)
   }
 
-  /** The host has read the clock, and has noticed a stall or none. */
+  /** Called each time the host reads the clock for a batch. */
   timeIs(now: number, stalled: boolean): void {
     if (stalled) this.#stalls++
     if (now < this.#refillAt) return

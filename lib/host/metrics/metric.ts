@@ -1,4 +1,4 @@
-/** What `peer.metrics()` gives: plain data that survives JSON, with the types and names of Prometheus. */
+/** The result of `peer.metrics()`: JSON-serializable data, with the types and names of Prometheus. */
 import type { MetricName, OWN_LABELS } from './catalog.js'
 
 export type MetricLabels = Readonly<Record<string, string>>
@@ -33,7 +33,7 @@ export interface DistributionMetric {
 export type Metric = ValueMetric | DistributionMetric
 
 /**
- * Every metric by its name. One that has no value now, such as a leader's on a follower, has no samples.
+ * Every metric by name. A metric that does not apply, such as a leader's metric on a follower, has no samples.
  *
  * @example const znodes = (await peer.metrics()).zk_znode_count.samples[0]?.value
  */

@@ -9,7 +9,7 @@ export interface MetricsOptions {
   /** Added to every sample: at most 16, with values of at most 1024 characters. @default none */
   readonly labels?: MetricLabels | undefined
   /**
-   * What ZooKeeper's names begin with in the text. 'zk_' is as in `mntr` and its exporters. '' is as in ZooKeeper's
+   * The prefix of ZooKeeper's metric names in the text. 'zk_' matches `mntr` and its exporters. '' matches ZooKeeper's
    * own Prometheus endpoint.
    * @default 'zk_'
    */
@@ -22,7 +22,7 @@ const NAME = /^[a-zA-Z]\w{0,63}$/
 
 export { OWN_LABELS }
 
-/** Throws BAD_OPTIONS with every complaint. */
+/** Throws BAD_OPTIONS with all validation errors. */
 export function checkMetricsOptions(options: MetricsOptions, known: readonly string[]): void {
   const complaints = isRecord(options) ? [...complaintsAbout(options, known)] : ['options must be an object']
   if (complaints.length > 0) throw new ZooKeeperError('BAD_OPTIONS', complaints.join('; '))

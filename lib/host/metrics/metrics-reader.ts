@@ -1,8 +1,7 @@
 /**
- * Makes the answer of `peer.metrics()`, in the application's thread: the peer's readings, its status and health, the
- * runtime of this thread, and the leases that were lost.
- *
- * - Status and health are there also when the peer has failed, or its thread is silent.
+ * Builds the result of `peer.metrics()` in the application's thread: the peer's readings, its status and health, the
+ * runtime of this thread, and lost leases. Status and health are included even if the peer has failed or its thread
+ * does not respond.
  */
 import type { LeaseLoss } from '../../client/session/client-internals.js'
 import { type Health, healthCodes, healthOf, obstacle } from '../../model/health-causes.js'
@@ -41,20 +40,20 @@ export class MetricsReader {
     checkMetricsOptions(options, ['format', 'labels', 'zookeeperPrefix'])
     const { format, labels = {}, zookeeperPrefix } = options
     const ofPeer = await this.#peer.readings()
-    // Asking a silent thread for its status would block this one.
-    const standing =
+    // Requesting the status from an unresponsive thread would block this thread.
+    const ofStatus =
       ofPeer === undefined
-        ? standingOf({ ...this.#peer.reported(), serving: false }, healthOf([obstacle('thread-silent', '')]))
-        : standingOf(this.#peer.status(), this.#peer.health())
+        ? statusReadings({ ...this.#peer.reported(), serving: false }, healthOf([obstacle('thread-silent', '')]))
+        : statusReadings(this.#peer.status(), this.#peer.health())
     const lost = Object.entries(this.#leasesLost).map(([reason, count]) =>
       value('vivarium_leases_lost_total', count, { reason }),
     )
-    const metrics = metricsOf([...standing, ...lost, ...this.#runtime.read(), ...(ofPeer ?? [])], labels)
+    const metrics = metricsOf([...ofStatus, ...lost, ...this.#runtime.read(), ...(ofPeer ?? [])], labels)
     return format === 'prometheus' ? prometheusText(metrics, zookeeperPrefix) : metrics
   }
 }
 
-function* standingOf(status: StatusReport, { ok, causes }: Health): Generator<Reading> {
+function* statusReadings(status: StatusReport, { ok, causes }: Health): Generator<Reading> {
   yield value('vivarium_info', 1, { ensemble: status.ensemble, id: String(status.id) })
   yield value('vivarium_healthy', ok)
   const named = new Set(causes.map(({ code }) => code))

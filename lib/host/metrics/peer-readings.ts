@@ -1,8 +1,8 @@
 /**
- * Reads a running peer, in its own thread: what its meters have counted, and the gauges of this moment.
+ * Reads the meters and the current gauges of a running peer, in the peer's thread.
  *
  * - It iterates over members, never over znodes, sessions or watches.
- * - A figure that the disk does not give within DISK_WAIT_MS is left out.
+ * - A figure that the disk does not return within DISK_WAIT_MS is omitted.
  * ZooKeeper: the gauges of ZooKeeperServer and its leader.
  */
 
@@ -14,46 +14,46 @@ import type { Logger } from '../../platform/logger.js'
 import { leaderFigures, leaderGauges, peerFigures, peerGauges } from '../status/peer-figures.js'
 import type { StatusSource } from '../status/status-source.js'
 import { type Reading, value } from './readings.js'
-import { PatientRead } from './timed-read.js'
+import { TimedRead } from './timed-read.js'
 
-/** What the client port counts. */
+/** The counters of the client port. */
 export interface PortCounts {
   readonly refused: number
   readonly traffic: { readonly throttledOps: number; readonly dropped: number }
 }
 
-export interface PeerReadingsPorts {
+export interface PeerReadingsDependencies {
   readonly host: StatusSource & { readonly logger: Logger }
   readonly clock: Pick<Clock, 'now' | 'schedule'>
   /** Undefined without a client port. */
   readonly port: () => PortCounts | undefined
-  /** Undefined where the system does not tell. */
+  /** Undefined if the operating system does not report them. */
   readonly descriptors: () => Promise<{ readonly open: number; readonly max: number } | undefined>
 }
 
 const DISK_WAIT_MS = 500
 
 export class PeerReadings {
-  readonly #ports: PeerReadingsPorts
+  readonly #dependencies: PeerReadingsDependencies
   readonly #openedAt: number
-  readonly #files: PatientRead<Reading[]>
+  readonly #files: TimedRead<Reading[]>
 
-  constructor(ports: PeerReadingsPorts) {
-    this.#ports = ports
-    this.#openedAt = ports.clock.now()
-    this.#files = new PatientRead(ports.clock, DISK_WAIT_MS, () => this.#measureFiles())
+  constructor(dependencies: PeerReadingsDependencies) {
+    this.#dependencies = dependencies
+    this.#openedAt = dependencies.clock.now()
+    this.#files = new TimedRead(dependencies.clock, DISK_WAIT_MS, () => this.#measureFiles())
   }
 
   /** Never rejects. A peer that has ended gives no readings. */
   async read(): Promise<readonly Reading[]> {
-    const { lifecycle, monitors } = this.#ports.host
+    const { lifecycle, monitors } = this.#dependencies.host
     const files = lifecycle.ended ? [] : await this.#files.read()
     if (lifecycle.ended) return []
     return [...(files ?? []), ...this.#gauges(), ...this.#leadership(), ...(monitors.meters?.read() ?? [])]
   }
 
   async #measureFiles(): Promise<Reading[]> {
-    const { host, descriptors } = this.#ports
+    const { host, descriptors } = this.#dependencies
     const [sizes, files] = await Promise.all([
       host.storageSizes().catch((error: unknown) => host.logger.debug('the size of the store is unknown', { error })),
       descriptors(),
@@ -68,7 +68,7 @@ export class PeerReadings {
   }
 
   *#gauges(): Generator<Reading> {
-    const { host, clock } = this.#ports
+    const { host, clock } = this.#dependencies
     const { space } = host.monitors
     const figures = peerFigures(host, clock.now() - this.#openedAt)
     for (const [name, figure] of peerGauges(figures)) yield value(`zk_${name}`, figure)
@@ -79,7 +79,7 @@ export class PeerReadings {
       yield value('vivarium_disk_free_bytes', space.freeBytes)
       yield value('vivarium_disk_free_min_bytes', space.freeBytesMin)
     }
-    const port = this.#ports.port()
+    const port = this.#dependencies.port()
     if (port === undefined) return
     yield value('zk_connection_rejected', port.refused)
     yield value('zk_throttled_ops', port.traffic.throttledOps)
@@ -87,7 +87,7 @@ export class PeerReadings {
   }
 
   *#leadership(): Generator<Reading> {
-    const { host, clock } = this.#ports
+    const { host, clock } = this.#dependencies
     const { leadership, status, log } = host.core
     if (leadership === undefined) return
     const figures = leaderFigures(host, leadership.learners.length, clock.now())
@@ -99,7 +99,7 @@ export class PeerReadings {
   }
 }
 
-/** As far back as the log goes. */
+/** The number of log entries after a zxid. Counts only entries that the log still has. */
 export function entriesAfter({ epoch, counter }: Zxid, { ranges }: Pick<HistorySummary, 'ranges'>): number {
   let entries = 0
   for (const range of ranges) {

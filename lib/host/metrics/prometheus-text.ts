@@ -1,8 +1,8 @@
 /**
  * Writes metrics in the text format of Prometheus, version 0.0.4.
  *
- * - A label's value stays one value, whatever it contains.
- * - A name of ZooKeeper's that breaks the naming rules for its type is `untyped`, so that `promtool` accepts it.
+ * - Label values are escaped, so they cannot inject labels or lines.
+ * - A ZooKeeper name that breaks the naming rules of its type is `untyped`, so that `promtool` accepts it.
  * opentelemetry/metrics.ts reports the same series.
  */
 import type { Metric, MetricLabels, Metrics } from './metric.js'

@@ -20,7 +20,7 @@ export function histogram(name: MetricName<'histogram'>, of: Histogram, labels: 
   return [name, { labels, count: of.count, sum: of.sumMs / 1000, buckets }]
 }
 
-/** Of several histograms together, in ZooKeeper's milliseconds. */
+/** Sums several histograms, in milliseconds as in ZooKeeper. */
 export function summary(name: MetricName<'summary'>, of: readonly Histogram[]): Reading {
   const count = of.reduce((all, each) => all + each.count, 0)
   return [name, { labels: {}, count, sum: of.reduce((all, each) => all + each.sumMs, 0), buckets: [] }]

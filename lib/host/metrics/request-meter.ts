@@ -1,9 +1,9 @@
 /**
- * Counts the requests of a peer's clients, and times some of them (sampler.ts) from station to station.
+ * Counts the requests of a peer's clients, and times the stages of a sample of them (sampler.ts).
  *
- * - queue: in the inbox. quorum: from its step to the step that brings the commit. apply: from there to the answer.
- * - The clock is read only while a timed request is under way.
- * - A timed request without an answer is forgotten after FORGET_MS: its client has gone.
+ * - queue: in the inbox. quorum: from the request's step to the step that commits it. apply: from there to the reply.
+ * - The clock is read only while a timed request is in flight.
+ * - A timed request without a reply is dropped after FORGET_MS, since its client has detached.
  */
 import type { Input } from '../../core/input.js'
 import type { ErrorCode } from '../../model/errors.js'
@@ -21,7 +21,7 @@ interface Operation {
   readonly viaLeader: boolean
   readonly sampler: Sampler
   readonly total: Histogram
-  readonly stations: Map<'queue' | 'quorum' | 'apply', Histogram>
+  readonly stages: Map<'queue' | 'quorum' | 'apply', Histogram>
 }
 
 interface Timed {
@@ -43,13 +43,13 @@ export class RequestMeter {
   readonly #clock: { now(): number }
   readonly #operations = new Map<RequestKind, Operation>()
   readonly #errors = new Map<ErrorCode, number>()
-  /** Timed requests in the inbox, in its order. */
+  /** The timed requests in the inbox, in inbox order. */
   readonly #queued: { readonly input: Input; readonly timed: Timed }[] = []
-  readonly #underWay = new Map<ClientId, Map<number, Timed>>()
-  /** How many of those have a cxid with these low bits. So most answers need no look-up. */
+  readonly #inFlight = new Map<ClientId, Map<number, Timed>>()
+  /** Counts the timed requests in flight by `cxid % SLOTS`, so that most replies need no map look-up. */
   readonly #slots = new Uint32Array(SLOTS)
   #last: Operation | undefined
-  /** When the present step began, if it can bring a commit. */
+  /** When the current step began, if it can commit a transaction. */
   #committedAt = Number.NaN
   #timed = 0
   #answers = 0
@@ -61,10 +61,10 @@ export class RequestMeter {
     this.#clock = clock
   }
 
-  /** A request has entered the inbox, or found it full. */
-  offered(input: Request, taken: boolean): void {
+  /** A request was offered to the inbox. `accepted` is false if the inbox was full. */
+  offered(input: Request, accepted: boolean): void {
     const operation = this.#counted(input.request.kind)
-    if (!taken) return this.#countAnswer('OVERLOADED')
+    if (!accepted) return this.#countAnswer('OVERLOADED')
     const weight = operation.sampler.take()
     if (weight === 0) return
     const arrivedAt = this.#clock.now()
@@ -72,11 +72,11 @@ export class RequestMeter {
     this.#queued.push({ input, timed })
     this.#slots[input.cxid % SLOTS]!++
     this.#timed++
-    const ofClient = this.#underWay.get(input.client) ?? new Map<number, Timed>()
-    this.#underWay.set(input.client, ofClient.set(input.cxid, timed))
+    const ofClient = this.#inFlight.get(input.client) ?? new Map<number, Timed>()
+    this.#inFlight.set(input.client, ofClient.set(input.cxid, timed))
   }
 
-  /** A look-up was answered inside its call. It is not timed. */
+  /** A look-up was answered synchronously. It is not timed. */
   answeredAtOnce(kind: RequestKind): void {
     this.#counted(kind)
     this.#answers++
@@ -89,13 +89,13 @@ export class RequestMeter {
     if (this.#queued.length === 0 || this.#queued[0]!.input !== input) return
     const { timed } = this.#queued.shift()!
     timed.steppedAt = this.#clock.now()
-    histogramOf(timed.operation.stations, 'queue').observe(timed.steppedAt - timed.arrivedAt, timed.weight)
+    histogramOf(timed.operation.stages, 'queue').observe(timed.steppedAt - timed.arrivedAt, timed.weight)
   }
 
   answered(client: ClientId, cxid: number, error: ErrorCode | undefined): void {
     this.#countAnswer(error)
     if (this.#slots[cxid % SLOTS] === 0) return
-    const ofClient = this.#underWay.get(client)
+    const ofClient = this.#inFlight.get(client)
     const timed = ofClient?.get(cxid)
     if (ofClient === undefined || timed === undefined) return
     this.#forget(ofClient, cxid)
@@ -108,18 +108,18 @@ export class RequestMeter {
 
   refill(now: number): void {
     for (const { sampler } of this.#operations.values()) sampler.refill()
-    for (const [client, ofClient] of this.#underWay) {
+    for (const [client, ofClient] of this.#inFlight) {
       for (const [cxid, { arrivedAt }] of ofClient) if (now - arrivedAt > FORGET_MS) this.#forget(ofClient, cxid)
-      if (ofClient.size === 0) this.#underWay.delete(client)
+      if (ofClient.size === 0) this.#inFlight.delete(client)
     }
   }
 
   *read(): Generator<Reading> {
-    for (const [operation, { count, total, stations }] of this.#operations) {
+    for (const [operation, { count, total, stages }] of this.#operations) {
       yield value('vivarium_requests_total', count, { operation })
       yield histogram('vivarium_request_duration_seconds', total, { operation })
-      for (const [station, times] of stations)
-        yield histogram('vivarium_station_duration_seconds', times, { operation, station })
+      for (const [stage, times] of stages)
+        yield histogram('vivarium_station_duration_seconds', times, { operation, station: stage })
     }
     for (const [code, count] of this.#errors) yield value('vivarium_request_errors_total', count, { code })
     yield value('vivarium_watch_events_total', this.#events)
@@ -141,7 +141,7 @@ export class RequestMeter {
     let operation = this.#last?.kind === kind ? this.#last : this.#operations.get(kind)
     if (operation === undefined) {
       const [viaLeader, sampler] = [VIA_LEADER.includes(kind), new Sampler(EXACT_REQUESTS)]
-      operation = { kind, count: 0, viaLeader, sampler, total: new Histogram(), stations: new Map() }
+      operation = { kind, count: 0, viaLeader, sampler, total: new Histogram(), stages: new Map() }
       this.#operations.set(kind, operation)
     }
     this.#last = operation
@@ -165,10 +165,10 @@ export class RequestMeter {
     operation.total.observe(ms, weight)
     this.#minMs = Math.min(this.#minMs, ms)
     this.#maxMs = Math.max(this.#maxMs, ms)
-    // An answer that no commit has brought, such as a refusal, has passed neither station.
+    // A reply that no commit caused, such as a refusal, has passed through neither stage.
     if (!operation.viaLeader || Number.isNaN(this.#committedAt)) return
-    histogramOf(operation.stations, 'quorum').observe(this.#committedAt - steppedAt, weight)
-    histogramOf(operation.stations, 'apply').observe(now - this.#committedAt, weight)
+    histogramOf(operation.stages, 'quorum').observe(this.#committedAt - steppedAt, weight)
+    histogramOf(operation.stages, 'apply').observe(now - this.#committedAt, weight)
   }
 }
 

@@ -1,7 +1,6 @@
 /**
- * Counts and times the elections and synchronisations of a peer, from its changes of status.
- *
- * - A peer begins with an election. A synchronisation counts when it is complete.
+ * Counts and times the elections and synchronizations of a peer, from its status changes. A peer starts in an election.
+ * A synchronization counts when it is complete.
  */
 import type { PeerStatus } from '../../core/peer-status.js'
 import { Histogram } from './histogram.js'
@@ -16,8 +15,8 @@ export class RoleMeter {
   readonly #votes = new Histogram()
   readonly #leaderless = new Histogram()
   readonly #synchronizations = new Histogram()
-  readonly #taken = { diff: 0, truncate: 0, snapshot: 0 }
-  readonly #given = { diff: 0, snapshot: 0 }
+  readonly #received = { diff: 0, truncate: 0, snapshot: 0 }
+  readonly #sent = { diff: 0, snapshot: 0 }
   #elections = 1
   #phase: PeerStatus['phase'] = 'election'
   #phaseSince: number
@@ -30,7 +29,7 @@ export class RoleMeter {
   }
 
   statusChanged({ phase, role }: Pick<PeerStatus, 'phase' | 'role'>): void {
-    // An election that ends in the step in which it began shows in no status.
+    // No status reports an election that starts and ends within one step.
     if (phase !== 'election' && PHASES.indexOf(phase) < PHASES.indexOf(this.#phase))
       this.statusChanged({ phase: 'election', role: 'looking' })
     const before = this.#phase
@@ -51,29 +50,29 @@ export class RoleMeter {
     this.#leaderless.observe(now - this.#leaderlessSince)
     if (role === 'leading') return
     this.#synchronizations.observe(now - this.#phaseSince)
-    this.#taken[this.#method]++
+    this.#received[this.#method]++
   }
 
-  /** This learner needs more than the entries that it lacks. */
-  taking(method: Exclude<Method, 'diff'>): void {
+  /** This learner is synchronized by TRUNC or SNAP. The default is DIFF. */
+  receiving(method: Exclude<Method, 'diff'>): void {
     this.#method = method
   }
 
-  /** This leader begins to synchronise a learner. */
-  giving(method: Exclude<Method, 'truncate'>): void {
-    this.#given[method]++
+  /** This leader starts to synchronize a learner. */
+  sending(method: Exclude<Method, 'truncate'>): void {
+    this.#sent[method]++
   }
 
   *read(): Generator<Reading> {
     yield value('vivarium_elections_total', this.#elections)
     yield histogram('vivarium_election_duration_seconds', this.#leaderless)
-    for (const [method, count] of Object.entries(this.#taken))
+    for (const [method, count] of Object.entries(this.#received))
       yield value('vivarium_synchronizations_total', count, { method })
     yield histogram('vivarium_synchronization_duration_seconds', this.#synchronizations)
     yield value('zk_looking_count', this.#elections)
     yield summary('zk_election_time', [this.#votes])
     yield summary('zk_follower_sync_time', [this.#synchronizations])
-    yield value('zk_diff_count', this.#given.diff)
-    yield value('zk_snap_count', this.#given.snapshot)
+    yield value('zk_diff_count', this.#sent.diff)
+    yield value('zk_snap_count', this.#sent.snapshot)
   }
 }

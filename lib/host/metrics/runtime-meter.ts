@@ -2,7 +2,7 @@
  * Measures the event loop, the garbage collector and the heap of the thread in which it runs.
  *
  * - It starts with its first reading, so an application that reads no metrics has neither its timer nor its observer.
- * - After `stop()` both are gone, and it gives no readings.
+ * - `stop()` removes both. There are no readings afterwards.
  */
 import { constants, type PerformanceEntry, PerformanceObserver, performance } from 'node:perf_hooks'
 import { getHeapStatistics } from 'node:v8'

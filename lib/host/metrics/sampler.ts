@@ -1,12 +1,12 @@
 /**
- * Decides which events are timed. Reading the clock for each request would cost more than all counting.
+ * Selects the events to time. Reading the clock for each request would cost more than all the counting.
  *
- * - The first events after each `refill` are timed. Of the others one in STRIDE is, and stands for STRIDE events.
- * - So the weights add up to the number of events, less than STRIDE short.
+ * - The first events after each `refill` are timed. After those, one in STRIDE is timed, with weight STRIDE.
+ * - The sum of the weights is therefore within STRIDE of the number of events.
  */
 
 export const REFILL_MS = 100
-/** A prime, so that the same place of a batch is not chosen each time. */
+/** A prime, so that the sample does not always hit the same position in a batch. */
 export const STRIDE = 127
 
 export class Sampler {
@@ -14,7 +14,7 @@ export class Sampler {
   #left: number
   #gap = STRIDE
 
-  /** @param exact so many events are timed after each refill. */
+  /** @param exact the number of events that are timed after each refill. */
   constructor(exact: number) {
     this.#exact = exact
     this.#left = exact

@@ -1,40 +1,40 @@
 /**
- * Asks a source that may hang, such as a disk or another thread. Metrics are needed most when something hangs.
+ * Reads from a source that may hang, such as a disk or another thread. Metrics are needed most when something hangs.
  *
- * - One question is open at a time. Callers share its answer.
- * - A caller waits for a limited time. Nothing of it is kept afterwards.
+ * - At most one read is in flight. Concurrent callers share its result.
+ * - A caller that times out leaves no state behind.
  */
 import type { Clock } from '../../platform/clock.js'
 
-export class PatientRead<T> {
+export class TimedRead<T> {
   readonly #clock: Pick<Clock, 'schedule'>
   readonly #waitMs: number
-  readonly #ask: () => Promise<T>
-  readonly #waiting = new Set<(answer: T | undefined) => void>()
-  #isOpen = false
+  readonly #fetch: () => Promise<T>
+  readonly #waiting = new Set<(result: T | undefined) => void>()
+  #inFlight = false
 
-  /** @param ask must not reject. */
-  constructor(clock: Pick<Clock, 'schedule'>, waitMs: number, ask: () => Promise<T>) {
+  /** @param fetch must not reject. */
+  constructor(clock: Pick<Clock, 'schedule'>, waitMs: number, fetch: () => Promise<T>) {
     this.#clock = clock
     this.#waitMs = waitMs
-    this.#ask = ask
+    this.#fetch = fetch
   }
 
-  /** Resolves with undefined if the answer has not come in time. */
+  /** Resolves with undefined on timeout. */
   read(): Promise<T | undefined> {
     return new Promise(resolve => {
-      const settle = (answer: T | undefined): void => {
+      const settle = (result: T | undefined): void => {
         cancel()
         this.#waiting.delete(settle)
-        resolve(answer)
+        resolve(result)
       }
       const cancel = this.#clock.schedule(this.#waitMs, () => settle(undefined))
       this.#waiting.add(settle)
-      if (this.#isOpen) return
-      this.#isOpen = true
-      void this.#ask().then(answer => {
-        this.#isOpen = false
-        for (const waiting of this.#waiting) waiting(answer)
+      if (this.#inFlight) return
+      this.#inFlight = true
+      void this.#fetch().then(result => {
+        this.#inFlight = false
+        for (const waiting of this.#waiting) waiting(result)
       })
     })
   }

@@ -1,10 +1,10 @@
-/** What autopilot says of itself: `status.autopilot`, and its lines in `srvr` and `vivarium status`. */
+/** The status of autopilot: `status.autopilot`, and its lines in `srvr` and `vivarium status`. */
 export interface AutopilotReport {
-  /** How many voters are wanted. */
+  /** The target number of voters. */
   readonly voters: number
-  /** How many more voters may fail, whichever they are. Undefined unless this peer leads. */
+  /** How many more voter failures the ensemble tolerates. Undefined unless this peer leads. */
   readonly failuresSurvived: number | undefined
-  /** Why the member list is not as wanted. Empty unless this peer leads. */
+  /** Why the member list differs from the target. Empty unless this peer leads. */
   readonly waiting: readonly string[]
   /** The last 10 changes that this process has made, the newest last. `at` is in ms since 1970. */
   readonly decisions: readonly { readonly at: number; readonly reason: string }[]

@@ -1,9 +1,9 @@
 /**
- * Looks at the health of the peer twice a second. Logs one line when a cause comes, and one when it has gone.
+ * Checks the peer's health twice a second. Logs one line when a cause appears, and one when it clears.
  *
- * - A cause must last before it is logged, and stay away before it counts as gone. So an election logs nothing here.
- * - One peer speaks about another member: the leader. About the leader, the member with the smallest id speaks.
- * - A cause that its own part logs at once is left out.
+ * - A cause must persist to be logged, and stay absent to count as cleared. A normal election logs nothing here.
+ * - Only the leader logs a cause about another member. The connected member with the lowest id logs about the leader.
+ * - A cause that another part logs at once is skipped.
  */
 
 import type { PeerStatus } from '../../core/peer-status.js'
@@ -14,16 +14,16 @@ import { reportHealth, silentAfterMs } from './health-report.js'
 import { reportStatus, type StatusReport } from './status-report.js'
 import type { StatusSource } from './status-source.js'
 
-const LOOK_MS = 500
-const GONE_AFTER_MS = 1000
+const CHECK_MS = 500
+const CLEARED_AFTER_MS = 1000
 
 interface Rule {
-  /** How long the cause must last. Undefined if another part logs it. */
+  /** How long the cause must persist. Undefined if another part logs it. */
   readonly afterMs?: number
   readonly level?: 'info' | 'error'
-  /** The line for its end. Undefined if another line says so, or the cause is an event. */
+  /** The line to log when it clears. Undefined if another line covers that, or the cause is a one-off event. */
   readonly end?: string
-  /** All members see it, and the leader logs it. */
+  /** All members see it, so only the leader logs it. */
   readonly isShared?: boolean
 }
 
@@ -35,9 +35,9 @@ const rules: Readonly<Partial<Record<HealthCode, Rule>>> = {
   diverged: { afterMs: 0, level: 'error' },
   'member-down': { afterMs: 1000 },
   'member-silent': { afterMs: 0 },
-  'cut-off': { afterMs: 0, level: 'error', end: 'this peer hears other members again' },
+  'cut-off': { afterMs: 0, level: 'error', end: 'this peer can reach other members again' },
   'voter-damaged': { afterMs: 3000, isShared: true, end: 'no voter is damaged any more' },
-  'voter-empty': { afterMs: 10_000, isShared: true, end: 'all voters have the history' },
+  'voter-empty': { afterMs: 10_000, isShared: true, end: 'all voters have synchronized with a leader' },
   reconfiguring: { afterMs: 10_000, isShared: true, end: 'the change of members is complete' },
   'not-member': { afterMs: 10_000, level: 'info' },
   'disk-slow': { afterMs: 0, end: 'the disk is no longer slow' },
@@ -47,90 +47,90 @@ const rules: Readonly<Partial<Record<HealthCode, Rule>>> = {
   'too-many-clients': { end: 'the client port has refused no connection for a minute' },
 }
 
-interface Followed {
+interface Tracked {
   readonly cause: HealthCause
   readonly since: number
   readonly seenAt: number
   /** The code under which it was logged. */
-  readonly told: HealthCode | undefined
+  readonly loggedAs: HealthCode | undefined
 }
 
-/** What one look sees. */
-interface HealthLook extends Pick<Health, 'causes'> {
+/** The input of one check. */
+interface HealthCheck extends Pick<Health, 'causes'> {
   readonly status: Pick<StatusReport, 'id' | 'leader'> & {
     readonly members: readonly Pick<StatusReport['members'][number], 'id' | 'connected'>[]
   }
-  /** Codes that their own parts have logged. */
+  /** Codes that other parts have already logged. */
   readonly logged: readonly HealthCode[]
 }
 
 class HealthLog {
   readonly #logger: Logger
-  /** By member, or else by code. */
-  readonly #followed = new Map<string | number, Followed>()
+  /** Keyed by member id, or by code for a cause without a member. */
+  readonly #tracked = new Map<string | number, Tracked>()
 
   constructor(logger: Logger) {
     this.#logger = logger
   }
 
-  look(now: number, look: HealthLook): void {
-    for (const cause of look.causes) {
+  check(now: number, check: HealthCheck): void {
+    for (const cause of check.causes) {
       const key = cause.member ?? cause.code
-      const before = this.#followed.get(key)
+      const before = this.#tracked.get(key)
       const since = before?.cause.code === cause.code ? before.since : now
-      const told = before?.told === cause.code || this.#tell(cause, now - since, look) ? cause.code : before?.told
-      this.#followed.set(key, { cause, since, seenAt: now, told })
+      const loggedAs = before?.loggedAs === cause.code || this.#log(cause, now - since, check) ? cause.code : before?.loggedAs
+      this.#tracked.set(key, { cause, since, seenAt: now, loggedAs })
     }
-    for (const [key, { cause, seenAt, told }] of this.#followed) {
-      if (seenAt === now || (told !== undefined && now - seenAt < GONE_AFTER_MS)) continue
-      this.#followed.delete(key)
-      if (told !== undefined) this.#tellEnd(cause, told, look)
+    for (const [key, { cause, seenAt, loggedAs }] of this.#tracked) {
+      if (seenAt === now || (loggedAs !== undefined && now - seenAt < CLEARED_AFTER_MS)) continue
+      this.#tracked.delete(key)
+      if (loggedAs !== undefined) this.#logCleared(cause, loggedAs, check)
     }
   }
 
-  /** True if the log has the cause afterwards. */
-  #tell({ code, message, next, member }: HealthCause, lastedMs: number, look: HealthLook): boolean {
+  /** Returns true if the cause has been logged, here or by another part. */
+  #log({ code, message, next, member }: HealthCause, lastedMs: number, check: HealthCheck): boolean {
     const { afterMs, level = 'warn', isShared = false } = rules[code] ?? {}
-    const { id, leader, members } = look.status
-    if (member !== undefined && speakerOn(member, look) !== id) return false
-    if (code === 'member-silent' && look.causes.some(each => each.code === 'cut-off')) return false
-    if (afterMs === undefined || look.logged.includes(code)) return true
+    const { id, leader, members } = check.status
+    if (member !== undefined && reporterOf(member, check) !== id) return false
+    if (code === 'member-silent' && check.causes.some(each => each.code === 'cut-off')) return false
+    if (afterMs === undefined || check.logged.includes(code)) return true
     if (lastedMs < afterMs || (isShared && leader !== undefined && leader !== id)) return false
-    const missing = members.filter(each => look.causes.some(({ member }) => member === each.id)).map(({ id }) => id)
+    const missing = members.filter(each => check.causes.some(({ member }) => member === each.id)).map(({ id }) => id)
     const about = member !== undefined ? { member } : code === 'no-quorum' ? { missing: missing.join(',') } : {}
     this.#logger[level](message, { ...about, health: code, next })
     return true
   }
 
-  #tellEnd({ member }: HealthCause, code: HealthCode, { status }: HealthLook): void {
+  #logCleared({ member }: HealthCause, code: HealthCode, { status }: HealthCheck): void {
     const isBack = status.members.some(({ id, connected }) => id === member && connected)
     const line = isBack ? `peer ${member} is back` : rules[code]?.end
     if (line !== undefined) this.#logger.info(line, { resolved: code })
   }
 }
 
-/** Undefined without a leader: each peer then logs that it does not serve, and which members it misses. */
-function speakerOn(member: number, { status: { leader, members } }: HealthLook): number | undefined {
+/** The peer that logs about `member`. Undefined without a leader: each peer then logs the members that it misses. */
+function reporterOf(member: number, { status: { leader, members } }: HealthCheck): number | undefined {
   if (member !== leader) return leader
   return Math.min(...members.filter(({ id, connected }) => connected && id !== leader).map(({ id }) => id))
 }
 
 type Host = StatusSource & { readonly logger: Logger; readonly links: { readonly all: readonly Link[] } }
 
-/** The looks of one peer, until it begins to close. That is its last line. */
+/** The endpoint that runs the checks until the peer starts to close, which is the last line that it logs. */
 export function healthLog(host: Host, options: Pick<StatusSource['options'], 'clock' | 'protocol'>) {
   const log = new HealthLog(host.logger)
   let cancel: (() => void) | undefined
-  const look = (): void => {
-    cancel = options.clock.schedule(LOOK_MS, look)
+  const check = (): void => {
+    cancel = options.clock.schedule(CHECK_MS, check)
     const now = options.clock.now()
     probePeers(host.core.status, host.links.all, now, silentAfterMs(options) / 2)
     const { causes } = reportHealth(host)
-    log.look(now, { causes, status: reportStatus(host), logged: host.monitors.commits.warned })
+    log.check(now, { causes, status: reportStatus(host), logged: host.monitors.commits.warned })
   }
   return {
     open: async () => {
-      cancel = options.clock.schedule(LOOK_MS, look)
+      cancel = options.clock.schedule(CHECK_MS, check)
     },
     close: async () => {
       if (cancel !== undefined && host.lifecycle.state === 'closing')
@@ -164,6 +164,6 @@ function probePeers(
     if (link.peer === leader || link.protocolHighest < PROBES_SINCE_PROTOCOL) continue
     const silentMs = link.silentMs(now)
     if (missesLeader && (link.owesAnswer || silentMs >= probeAfterMs)) link.ask(now)
-    else if (link.hasAnswered && silentMs < LOOK_MS && now - link.repeatedAt > ECHO_MS) link.repeatNotification(now)
+    else if (link.hasAnswered && silentMs < CHECK_MS && now - link.repeatedAt > ECHO_MS) link.repeatNotification(now)
   }
 }

@@ -1,9 +1,9 @@
 /**
- * The answer of health(): what stops a peer from serving, and what its operator should know.
+ * Builds the result of `health()`: why a peer does not serve, and warnings for its operator.
  *
- * - A peer that does not serve gives one reason for it, and `ok` is false.
- * - A remark leaves `ok` true: a restart would not help.
- * - Each reason has a code of model/health-causes.ts.
+ * - A peer that does not serve has one blocking cause, and `ok` is false.
+ * - A warning leaves `ok` true, since a restart would not help.
+ * - Each cause has a code from model/health-causes.ts.
  */
 import { describeWait } from '../../core/election/first-start.js'
 import { describeListChange } from '../../core/quorum/list-change.js'
@@ -16,7 +16,7 @@ import { linkCauses } from './link-causes.js'
 import { reportStatus, type StatusReport } from './status-report.js'
 import type { StatusSource } from './status-source.js'
 
-/** A member is silent after four missed pings, but not before a busy machine could have answered. */
+/** A member counts as silent after four missed pings, with a minimum that allows for a busy machine. */
 const SILENT_TICKS = 2
 const SILENT_MS_MIN = 2000
 
@@ -35,7 +35,7 @@ export function reportHealth(host: StatusSource): Health {
   ])
 }
 
-/** Why the peer does not serve. The first cause that holds counts. */
+/** Why the peer does not serve. The first cause that applies wins. */
 function blockingCause(status: StatusReport, host: StatusSource): HealthCause | undefined {
   const { options } = host
   const { state, error, serving, diverged, role, phase, firstStart, listChange } = status
@@ -50,9 +50,9 @@ function blockingCause(status: StatusReport, host: StatusSource): HealthCause | 
   if (firstStart !== undefined) return notServing('first-start', describeWait(options.id, firstStart))
   if (listChange !== undefined)
     return notServing('list-change', describeListChange(votersOf(options.config), listChange))
-  // After a stall, a peer that waits for its leader's word is well.
+  // A peer that waits for the leader's confirmation after a stall is healthy.
   if (serving || host.core.status.serving || host.core.status.confirming) return undefined
-  if (phase === 'broadcast') return notServing('catching-up', `${role}, it still applies its log`)
+  if (phase === 'broadcast') return notServing('catching-up', `${role}, still applying its log`)
   return notServing(phase === 'synchronization' ? 'catching-up' : 'no-quorum', `${role}, no established leader`)
 }
 
@@ -70,36 +70,36 @@ function* voterWarnings(status: StatusReport, host: StatusSource): Generator<Hea
   const others = freshVoters.filter(id => id !== status.id)
   if (others.length > 0 && firstStart === undefined) {
     const lost = !serving && isLostWithout(freshVoters)
-    const why = lost ? 'no quorum is left without them' : 'they do not count until they have it'
+    const why = lost ? 'no quorum is left without them' : 'they do not count until they have synchronized with a leader'
     yield remark('voter-empty', `voters without a history: ${others.join(', ')}; ${why}`)
   }
   if (reconfiguring)
     yield remark('reconfiguring', 'a change of members is not complete: keep the former and the new voters running')
   if (serving && !members.some(({ self }) => self))
-    yield remark('not-member', 'this peer is no member: it follows without a vote')
+    yield remark('not-member', 'this peer is not a member: it follows without a vote')
 }
 
 function linkWarnings({ role, phase, leader, members }: StatusReport, host: StatusSource): HealthCause[] {
   const { options, links, monitors } = host
   const { notificationMaxMs } = options.protocol
-  const pingsMs = silentAfterMs(options)
+  const pingTimeoutMs = silentAfterMs(options)
   const learners = host.core.leadership?.learners ?? []
-  // Messages wait unread while this process stands still.
+  // A stall of this process does not count as silence: messages wait unread during it.
   const silentMs = (member: PeerId) =>
     Math.min(links.silenceOf(member)?.silentMs(options.clock.now()) ?? 0, monitors.stalls.awakeMs)
-  const missesLeader = role === 'looking' || (leader !== undefined && silentMs(leader) >= pingsMs)
+  const missesLeader = role === 'looking' || (leader !== undefined && silentMs(leader) >= pingTimeoutMs)
   const patienceMs = (member: PeerId): number => {
-    if (missesLeader && links.silenceOf(member)?.owesAnswer) return pingsMs
+    if (missesLeader && links.silenceOf(member)?.owesAnswer) return pingTimeoutMs
     if (role === 'looking') {
       if (!members.some(({ id, role }) => id === member && role === 'participant')) return Number.POSITIVE_INFINITY
-      // A voter answers the first vote at once. It repeats its own ever more rarely.
-      return links.silenceOf(member)?.hasAnswered ? Math.max(pingsMs, 2 * notificationMaxMs) : pingsMs
+      // A voter replies to the first vote at once. It resends its own vote with a growing back-off.
+      return links.silenceOf(member)?.hasAnswered ? Math.max(pingTimeoutMs, 2 * notificationMaxMs) : pingTimeoutMs
     }
-    // A learner that takes a snapshot may say nothing for long.
-    const owes = role === 'leading' ? learners.find(({ peer }) => peer === member)?.inStep !== false : member === leader
-    return owes && phase === 'broadcast' ? pingsMs : Number.POSITIVE_INFINITY
+    // A learner that receives a snapshot may be silent for a long time.
+    const sendsPings = role === 'leading' ? learners.find(({ peer }) => peer === member)?.inStep !== false : member === leader
+    return sendsPings && phase === 'broadcast' ? pingTimeoutMs : Number.POSITIVE_INFINITY
   }
-  return linkCauses({ members, patienceMs, silentMs })
+  return linkCauses({ members, patienceMs, silentMs, causeOf: member => links.causeOf(member) })
 }
 
 function* peerWarnings({ state }: StatusReport, host: StatusSource): Generator<HealthCause> {
@@ -124,7 +124,7 @@ function* peerWarnings({ state }: StatusReport, host: StatusSource): Generator<H
   if (host.core.status.standsAside)
     yield remark(
       'slow-leader',
-      "as leader its log was slower than the others': it leaves leading to others for a while",
+      'this peer stepped down because its disk was slow; it avoids leading for a while',
     )
   if (host.loggerFailure !== undefined) yield remark('logger-failed', `the logger threw: ${String(host.loggerFailure)}`)
 }

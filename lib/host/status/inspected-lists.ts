@@ -1,6 +1,6 @@
 /**
  * The lists of sessions, ephemerals, watches and locks that a peer shows to an operator.
- * A list has at most ROWS_MAX rows, and its search is bounded, since all clients wait meanwhile (CVE-2017-5637).
+ * A list has at most ROWS_MAX rows. The search is bounded, since it blocks all clients (CVE-2017-5637).
  */
 
 import type { SessionId } from '../../model/ids.js'
@@ -21,14 +21,14 @@ import type { SteppedCore } from '../stepped-core.js'
 /** One search reads at most this many entries, and this many characters of their paths. */
 const ENTRIES_MAX = 100_000
 const CHARACTERS_MAX = 8 * 1024 * 1024
-/** The paths of one answer together. */
+/** The total length of the paths in one answer. */
 const ANSWER_CHARACTERS_MAX = 256 * 1024
 
 export interface ListPorts {
   readonly core: Pick<SteppedCore, 'replica' | 'attached'>
   readonly member: number
   readonly nameOf: (identity: Identity) => string
-  /** Whether the caller may learn of this path. */
+  /** Whether the caller may see this path. */
   readonly shows: (path: string) => boolean
 }
 
@@ -52,9 +52,9 @@ export function listSessions({ core, member, nameOf }: ListPorts, filter: string
   return { rows: rows.sort(bySessionWeight).slice(0, ROWS_MAX), total: rows.length, partial: ids.size > ENTRIES_MAX }
 }
 
-export function listEphemerals(ports: ListPorts, filter: string): Inspections['ephemerals'] {
+export function listEphemerals(dependencies: ListPorts, filter: string): Inspections['ephemerals'] {
   const { session, part } = readFilter(filter)
-  return search(ephemeralsOf(ports, session), ({ path }) => path.includes(part) && ports.shows(path))
+  return search(ephemeralsOf(dependencies, session), ({ path }) => path.includes(part) && dependencies.shows(path))
 }
 
 export function listWatches({ core, member, shows }: ListPorts, filter: string): Inspections['watches'] {
@@ -67,14 +67,14 @@ export function listWatches({ core, member, shows }: ListPorts, filter: string):
   return search(all(), ({ path }) => path.includes(part) && shows(path))
 }
 
-export function listLines(ports: ListPorts, filter: string): Inspections['lines'] {
+export function listWaitQueues(dependencies: ListPorts, filter: string): Inspections['lines'] {
   const { session, part } = readFilter(filter)
   const seen = new Set<string>()
-  const found = search(ephemeralsOf(ports, session), ({ path }) => {
-    const line = parentOf(path)
-    if (seen.has(line) || contenderOf(path) === undefined) return false
-    seen.add(line)
-    return line.includes(part) && ports.shows(path)
+  const found = search(ephemeralsOf(dependencies, session), ({ path }) => {
+    const queue = parentOf(path)
+    if (seen.has(queue) || contenderOf(path) === undefined) return false
+    seen.add(queue)
+    return queue.includes(part) && dependencies.shows(path)
   })
   return { ...found, rows: found.rows.map(({ path }) => parentOf(path)) }
 }

@@ -1,5 +1,5 @@
 /**
- * Answers the questions of model/messages/inspection.ts between two turns of the peer. It needs no quorum.
+ * Answers the queries of model/messages/inspection.ts between two batches of the peer. It needs no quorum.
  *
  * - The caller needs every permission on the root, as for a backup. A refusal is audited.
  * - A path is shown only to a caller that may list its parent (CVE-2024-23944).
@@ -13,12 +13,12 @@ import { formatZxid } from '../../model/zxid.js'
 import type { Audit } from '../clients/audit.js'
 import { permitsAll } from '../clients/root-access.js'
 import { reportHealth } from './health-report.js'
-import { type ListPorts, listEphemerals, listLines, listSessions, listWatches } from './inspected-lists.js'
+import { type ListPorts, listEphemerals, listWaitQueues, listSessions, listWatches } from './inspected-lists.js'
 import type { Inspected, Question } from './peer-inspection.js'
 import { reportStatus } from './status-report.js'
 import type { StatusSource } from './status-source.js'
 
-const lists = { sessions: listSessions, ephemerals: listEphemerals, watches: listWatches, lines: listLines }
+const lists = { sessions: listSessions, ephemerals: listEphemerals, watches: listWatches, lines: listWaitQueues }
 
 export function inspect(
   peer: StatusSource,
@@ -32,18 +32,18 @@ export function inspect(
     return undefined
   }
   if (topic === 'member') return inspectMember(peer)
-  const ports: ListPorts = {
+  const dependencies: ListPorts = {
     core: peer.core,
     member: peer.options.id,
     nameOf: identity => `${identity.scheme}:${access.userName(identity)}`,
     shows(path) {
-      // A watch may wait for a path whose parents are missing.
+      // A watch can be set on a path whose parents do not exist.
       let above = parentOf(path)
       while (!tree.has(above)) above = parentOf(above)
       return access.permits(tree.get(above)!.acl, identities, Permission.READ)
     },
   }
-  return lists[topic](ports, filter)
+  return lists[topic](dependencies, filter)
 }
 
 function inspectMember(peer: StatusSource): InspectedMember {

@@ -18,7 +18,7 @@ export type Inspected = Inspections[Topic] | undefined
 
 const INSPECT = Symbol.for('vivarium.inspect')
 
-/** With `thread: true` it throws CLOSED after the thread's end, and OPERATION_TIMEOUT if the thread is silent. */
+/** With `thread: true` it throws CLOSED if the thread has ended, and OPERATION_TIMEOUT if it does not respond. */
 export type Inspect = (question: Question) => Inspected
 
 export function offerInspection(peer: object, inspect: Inspect): void {

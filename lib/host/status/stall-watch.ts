@@ -1,9 +1,9 @@
 /**
- * Notices that this process stood still: the application blocked the event loop, or the process was suspended.
+ * Detects stalls of this process: the application blocked the event loop, or the process was suspended.
  *
- * - The core hears of it before all inputs that have waited meanwhile (C20).
- * - A warning comes again after WARN_EVERY_MS, or when a stall is twice as long as the one of the last warning.
- * - A stall that the event loop spent in its wait for events came from outside: the process was frozen.
+ * - The core gets the stall as an input before all inputs that were queued during it (C20).
+ * - A warning is repeated after WARN_EVERY_MS, or for a stall twice as long as the last one logged.
+ * - If the event loop was idle during a stall, the cause was external: the process was frozen.
  */
 import type { Input } from '../../core/input.js'
 import { stallMsMin } from '../../core/pipeline/confirmation.js'
@@ -14,15 +14,15 @@ import type { Logger } from '../../platform/logger.js'
 import type { PoolProbe } from '../../platform/pool-probe.js'
 import type { Stall } from '../../platform/suspend-aware-clock.js'
 
-/** Times during which this process stood still. Shorter ones than a quarter of `tickMs` and 100 ms do not count. */
+/** The stalls of this process. Stalls shorter than a quarter of `tickMs` or than 100 ms do not count. */
 export interface StallTimes {
   /** The longest of the last minute, in milliseconds; 0 when there was none. */
   readonly longestMs: number
-  /** The last one: its length, and its end in milliseconds since 1970. Undefined when there was none. */
+  /** The last stall: its length, and its end in milliseconds since 1970. Undefined if there was none. */
   readonly last: { readonly ms: number; readonly at: number } | undefined
 }
 
-export interface StallWatchPorts {
+export interface StallWatchDependencies {
   readonly clock: Pick<Clock, 'now' | 'wall' | 'takeStall'>
   readonly logger: Logger
   /** Without it, each stall counts as a blocked event loop. */
@@ -30,7 +30,7 @@ export interface StallWatchPorts {
   readonly protocol: Pick<ProtocolOptions, 'tickMs' | 'syncLimitTicks'> & { readonly ownThread?: boolean }
 }
 
-interface Noticed extends Stall {
+interface Detected extends Stall {
   readonly endedAt: number
   readonly code: StallCode
 }
@@ -40,66 +40,66 @@ type StallCode = (typeof stallCodes)[number]
 
 const WINDOW_MS = 60_000
 const WARN_EVERY_MS = 600_000
-const BUSY_LOOK_MS = 100
-/** The event loop was at work for this share of a stall that it caused. The rest allows for errors of two clocks. */
+const BUSY_SAMPLE_MS = 100
+/** A stall counts as a blocked loop if the loop was busy for this share of it. The margin covers clock error. */
 const BLOCKED_SHARE = 0.8
 
 export class StallWatch {
-  readonly #ports: StallWatchPorts
+  readonly #dependencies: StallWatchDependencies
   readonly #msMin: number
-  #recent: readonly Noticed[] = []
-  #last: Noticed | undefined
-  /** The core does not know of it. */
-  #untold: Stall | undefined
-  /** The core knows of all stalls up to here. Those before its start do not matter. */
-  #toldUntil: number
+  #recent: readonly Detected[] = []
+  #last: Detected | undefined
+  /** A stall that the core has not been notified of. */
+  #pending: Stall | undefined
+  /** The core knows of all stalls up to this time. Stalls before its start do not matter. */
+  #reportedUntil: number
   readonly #warned = new Map<StallCode, { readonly at: number; readonly ms: number }>()
-  /** The working time of the event loop, at a turn before the next stall. */
+  /** The event loop's cumulative busy time, sampled in a batch before the next stall. */
   #busy: { readonly at: number; readonly ms: number }
 
-  constructor(ports: StallWatchPorts) {
-    this.#ports = ports
-    this.#msMin = stallMsMin(ports.protocol)
-    this.#toldUntil = ports.clock.now()
-    this.#busy = { at: this.#toldUntil, ms: ports.probe?.loopBusyMs() ?? 0 }
+  constructor(dependencies: StallWatchDependencies) {
+    this.#dependencies = dependencies
+    this.#msMin = stallMsMin(dependencies.protocol)
+    this.#reportedUntil = dependencies.clock.now()
+    this.#busy = { at: this.#reportedUntil, ms: dependencies.probe?.loopBusyMs() ?? 0 }
   }
 
-  /** What the core has to hear before any other input. Undefined if this process has not stood still. */
+  /** The input that the core must get before any other. Undefined if this process has not stalled. */
   take(now: number): Input | undefined {
-    this.#look()
-    const stall = this.#untold
-    const busyMs = stall !== undefined || now - this.#busy.at >= BUSY_LOOK_MS ? this.#takeBusyMs(now) : 0
+    this.#poll()
+    const stall = this.#pending
+    const busyMs = stall !== undefined || now - this.#busy.at >= BUSY_SAMPLE_MS ? this.#takeBusyMs(now) : 0
     if (stall === undefined) return undefined
-    this.#untold = undefined
-    this.#toldUntil = stall.since + stall.ms
+    this.#pending = undefined
+    this.#reportedUntil = stall.since + stall.ms
     const code = this.#last?.since === stall.since ? this.#last.code : this.#codeOf(stall, busyMs)
-    this.#last = { ...stall, endedAt: this.#ports.clock.wall(), code }
-    // A stall that went on after it was noticed is still one.
+    this.#last = { ...stall, endedAt: this.#dependencies.clock.wall(), code }
+    // A stall that continued after it was detected still counts once.
     this.#recent = [...this.#recentAt(now).filter(({ since }) => since !== stall.since), this.#last]
     this.#warn(this.#last, now)
     return { kind: 'stalled', ms: stall.ms }
   }
 
-  /** This process stood still a moment ago, and the core has not had a turn since. */
-  get isUntold(): boolean {
-    this.#ports.clock.now()
-    return this.isKnownUntold
+  /** This process has just stalled, and the core has not run since. */
+  get isPending(): boolean {
+    this.#dependencies.clock.now()
+    return this.isKnownPending
   }
 
-  /** The same, as far as the clock was read. */
-  get isKnownUntold(): boolean {
-    this.#look()
-    return this.#untold !== undefined
+  /** The same, as of the last clock reading. */
+  get isKnownPending(): boolean {
+    this.#poll()
+    return this.#pending !== undefined
   }
 
   get times(): StallTimes {
     const last = this.#last && { ms: Math.round(this.#last.ms), at: this.#last.endedAt }
-    return { longestMs: longestOf(this.#recentAt(this.#ports.clock.now())), last }
+    return { longestMs: longestOf(this.#recentAt(this.#dependencies.clock.now())), last }
   }
 
   /** The longest stall of each kind in the last minute. */
   get causes(): HealthCause[] {
-    const recent = this.#recentAt(this.#ports.clock.now())
+    const recent = this.#recentAt(this.#dependencies.clock.now())
     return stallCodes.flatMap(code => {
       const ms = longestOf(recent.filter(each => each.code === code))
       return ms === 0 ? [] : remark(code, this.#advice(code, ms))
@@ -108,52 +108,52 @@ export class StallWatch {
 
   /** The time since the last stall. */
   get awakeMs(): number {
-    if (this.isUntold) return 0
-    return this.#last === undefined ? Number.POSITIVE_INFINITY : this.#ports.clock.now() - this.#toldUntil
+    if (this.isPending) return 0
+    return this.#last === undefined ? Number.POSITIVE_INFINITY : this.#dependencies.clock.now() - this.#reportedUntil
   }
 
-  /** For how long the event loop has worked since the last call. */
+  /** How long the event loop has been busy since the last call. */
   #takeBusyMs(now: number): number {
     const before = this.#busy.ms
-    this.#busy = { at: now, ms: this.#ports.probe?.loopBusyMs() ?? 0 }
+    this.#busy = { at: now, ms: this.#dependencies.probe?.loopBusyMs() ?? 0 }
     return this.#busy.ms - before
   }
 
   #codeOf({ ms }: Stall, busyMs: number): StallCode {
-    const { probe, protocol } = this.#ports
-    // The application cannot block a thread that the peer has to itself.
+    const { probe, protocol } = this.#dependencies
+    // The application cannot block the peer's own thread.
     if (protocol.ownThread) return 'process-frozen'
     return probe === undefined || busyMs >= ms * BLOCKED_SHARE ? 'event-loop-blocked' : 'process-frozen'
   }
 
-  #look(): void {
-    const stall = this.#ports.clock.takeStall?.()
+  #poll(): void {
+    const stall = this.#dependencies.clock.takeStall?.()
     if (stall === undefined) return
-    // A stall that the core knows of may have gone on.
-    const newMs = stall.since + stall.ms - Math.max(stall.since, this.#toldUntil)
-    if (newMs >= this.#msMin && stall.ms >= (this.#untold?.ms ?? 0)) this.#untold = stall
+    // A stall that the core already knows of may have continued.
+    const newMs = stall.since + stall.ms - Math.max(stall.since, this.#reportedUntil)
+    if (newMs >= this.#msMin && stall.ms >= (this.#pending?.ms ?? 0)) this.#pending = stall
   }
 
-  #recentAt(now: number): readonly Noticed[] {
+  #recentAt(now: number): readonly Detected[] {
     return this.#recent.filter(({ since, ms }) => since + ms > now - WINDOW_MS)
   }
 
-  #warn({ ms, code }: Noticed, now: number): void {
+  #warn({ ms, code }: Detected, now: number): void {
     const warned = this.#warned.get(code)
     if (warned !== undefined && now - warned.at < WARN_EVERY_MS && ms < 2 * warned.ms) return
     this.#warned.set(code, { at: now, ms })
-    this.#ports.logger.warn(this.#advice(code, Math.round(ms)), causeFields(code))
+    this.#dependencies.logger.warn(this.#advice(code, Math.round(ms)), causeFields(code))
   }
 
   #advice(code: StallCode, ms: number): string {
-    const { tickMs, syncLimitTicks } = this.#ports.protocol
+    const { tickMs, syncLimitTicks } = this.#dependencies.protocol
     const remedy =
       code === 'process-frozen'
         ? 'Look for CPU limits and swapping'
         : 'Open the peer with thread: true, move long work to a worker thread or split it'
     return (
-      `this process stood still for ${ms} ms, with its event loop blocked or suspended. ` +
-      `After ${syncLimitTicks * tickMs} ms the other members go on without it. ` +
+      `this process stalled for ${ms} ms, with its event loop blocked or suspended. ` +
+      `After ${syncLimitTicks * tickMs} ms the other members continue without it. ` +
       `${remedy}, or raise tickMs on all members`
     )
   }

@@ -1,7 +1,4 @@
-/**
- * The status of a peer, one plain value for its application and its operator: the core's status, the links, the
- * lifecycle.
- */
+/** The public status of a peer, as one plain value. It is derived from the core's status, links and lifecycle. */
 import type { FirstStartWait, ListChangeWait, PeerStatus } from '../../core/peer-status.js'
 import type { ZooKeeperError } from '../../model/errors.js'
 import type { PeerId } from '../../model/ids.js'
@@ -21,9 +18,9 @@ export interface MemberReport {
   readonly role: MemberRole
   /** True for this peer itself. */
   readonly self: boolean
-  /** Whether this peer has a link with it; true for itself. */
+  /** Whether this peer has a link to the member. True for this peer itself. */
   readonly connected: boolean
-  /** Why there is no link. */
+  /** The last error of the link, while it is down. */
   readonly trouble: string | undefined
 }
 
@@ -31,53 +28,50 @@ export interface StatusReport extends Pick<PeerStatus, 'role' | 'phase' | 'leade
   readonly id: PeerId
   readonly ensemble: string
   /**
-   * 'repairing': the peer runs, but its data were damaged. It neither votes nor serves until a leader has brought it up
-   * to date.
+   * 'repairing': the peer runs, but its data was damaged. It neither votes nor serves until it has synchronized with a
+   * leader.
    */
   readonly state: LifecycleState | 'repairing'
   /** Why the peer has failed. */
   readonly error: ZooKeeperError | undefined
   /**
-   * Whether reads are current and writes are taken. After a stall it is false until the leader has confirmed that it
+   * Whether reads are current and writes are accepted. After a stall it is false until the leader has confirmed that it
    * still leads.
    */
   readonly serving: boolean
-  /**
-   * Whether the replica of this peer was found to differ from the ensemble's. The peer does not serve until it has a
-   * snapshot.
-   */
+  /** Whether this replica was found to differ from the ensemble's. The peer does not serve until it has a snapshot. */
   readonly diverged: boolean
-  /** The last transaction in this peer's log, last known to be committed, last applied to its tree. */
+  /** The last transaction in this peer's log, the last known to be committed, and the last applied to its tree. */
   readonly logged: bigint
   readonly committed: bigint
   readonly applied: bigint
   /**
-   * What a voter without a history waits for while it does not serve. If the ensemble starts for the first time, that
-   * is every other voter. Undefined once the voter has taken a leader's history.
+   * What an empty voter waits for before it serves. At the ensemble's first start, that is every other voter.
+   * Undefined once the voter has synchronized with a leader.
    */
   readonly firstStart: FirstStartWait | undefined
   /**
-   * The members that a changed member list waits for. The list takes effect with a majority of the former voters, too.
-   * Undefined once it is in effect.
+   * The members that a changed member list waits for: it also needs a majority of the former voters.
+   * Undefined once the list is in effect.
    */
   readonly listChange: ListChangeWait | undefined
   /** The members of `memberList`, and the links to them. */
   readonly members: readonly MemberReport[]
-  /** The last member list that this peer knows to be committed, or else that of its options. */
+  /** The last member list that this peer knows to be committed, or else the list in its options. */
   readonly memberList: MemberList
-  /** A change of members has begun and is not wholly in effect. The former voters may still be needed. */
+  /** A reconfiguration is in progress. The former voters may still be needed. */
   readonly reconfiguring: boolean
   /** Whether the upgrade to this release is confirmed, and which members hold it back. */
   readonly upgrade: UpgradeReport
-  /** The disk has less room than `diskFreeBytesMin`: writes are refused with STORAGE_LOW. */
+  /** Free disk space is below `diskFreeBytesMin`, so writes are refused with STORAGE_LOW. */
   readonly storageLow: boolean
-  /** How long commits took, the longest of the last 10 s: waiting for libuv's pool, and for the disk. */
+  /** The longest commit times of the last 10 s: waiting for libuv's pool, and for the disk. */
   readonly commits: CommitTimes
-  /** When this process stood still, with its event loop blocked or suspended. */
+  /** The stalls of this process, in which its event loop was blocked or the process was suspended. */
   readonly stalls: StallTimes
   /** What autopilot has decided, and what it waits for. Undefined without the option `autopilot`. */
   readonly autopilot: AutopilotReport | undefined
-  /** Attached clients of this peer. */
+  /** The number of clients that are attached to this peer. */
   readonly clients: number
 }
 

@@ -21,7 +21,7 @@ export interface StatusSource {
   >
   readonly core: Omit<SteppedCore, 'step' | 'lookUp'>
   readonly lifecycle: Pick<Lifecycle, 'state' | 'error' | 'ended'>
-  readonly links: Pick<Links, 'state' | 'known' | 'silenceOf'>
+  readonly links: Pick<Links, 'state' | 'known' | 'silenceOf' | 'causeOf'>
   readonly monitors: {
     readonly space: Pick<DiskSpace, 'low' | 'freeBytes' | 'freeBytesMin'>
     readonly commits: Omit<CommitWatch, 'begin'>

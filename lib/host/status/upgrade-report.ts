@@ -1,7 +1,4 @@
-/**
- * How far an upgrade has come, as this peer sees it. The leader decides by the same rule (core/leader-handle.ts).
- * docs/upgrades.md.
- */
+/** The progress of a rolling upgrade, as this peer sees it (docs/upgrades.md). The leader applies the same rule. */
 import type { PeerStatus } from '../../core/peer-status.js'
 import type { PeerId } from '../../model/ids.js'
 import { LOGGED_LISTS_SINCE, PROTOCOL_HIGHEST } from '../../model/messages/peer-protocol.js'
@@ -11,12 +8,12 @@ import type { Links } from '../links/links.js'
 export interface UpgradeReport {
   /** The highest version of the peer protocol that this peer speaks. */
   readonly protocol: number
-  /** The member list is in the log. No earlier release runs in this ensemble any more. */
+  /** The member list is in the log. No earlier release can run in this ensemble. */
   readonly confirmed: boolean
-  /** The members that keep the upgrade from being confirmed. One without a link may have been downgraded meanwhile. */
+  /** The members that block the confirmation. A member without a link counts, since it may have been downgraded. */
   readonly heldBackBy: readonly {
     readonly id: PeerId
-    /** The version that it has named last. Undefined if this peer has not heard of it since its own start. */
+    /** The version that the member last announced. Undefined if it has had no link since this peer started. */
     readonly protocol: number | undefined
     readonly connected: boolean
   }[]

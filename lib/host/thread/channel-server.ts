@@ -1,9 +1,9 @@
 /**
- * The peer's end of the application's channels: each attachment, feed and question goes to a local channel.
+ * The peer's end of the application's channels: forwards each attachment, feed and call to a local channel.
  *
- * - The core touches the application's sessions only for the heartbeats that arrive here.
- * - The two threads have their own clocks. A heartbeat was sent before it arrived, which bounds their difference. So a
- *   deadline is told too early by the time of one crossing, and never too late.
+ * - The core renews the application's sessions only on the heartbeats that arrive here.
+ * - Each thread has its own clock. A heartbeat arrives after it was sent, which bounds the offset between the clocks.
+ *   So the application's copy of a deadline is early by one message delay, and never late.
  */
 import type { Channel } from '../../client/channel/channel.js'
 import type { Input } from '../../core/input.js'
@@ -29,12 +29,12 @@ export class ChannelServer {
   readonly #options: Options
   readonly #attachments = new Map<number, ServedAttachment>()
   readonly #feeds = new Map<number, ServedFeed>()
-  /** By how much the application's clock is ahead at least. */
+  /** A lower bound of the application's clock minus the peer's clock. */
   #leadMs = Number.NEGATIVE_INFINITY
   #cancelSharing: (() => void) | undefined
 
   constructor(mailbox: PeerMailbox, host: Host, options: Options, limits = backlogLimits) {
-    invariant(options.protocol.ownThread, 'this peer would keep the sessions of an application that stands still')
+    invariant(options.protocol.ownThread, 'this peer would keep the sessions of a stalled application')
     this.#mailbox = mailbox
     this.#host = host
     this.#options = options
@@ -42,14 +42,14 @@ export class ChannelServer {
     const changes = new Backlog(mailbox, limits.feedBytes)
     mailbox.on({
       heartbeat: ({ now }) => this.heartbeat(now),
-      attach: asked => this.#attach(asked, events),
+      attach: message => this.#attach(message, events),
       request: ({ id, cxid, request }) => this.#attachments.get(id)?.send(cxid, request),
       detach: ({ id }) => this.#attachments.get(id)?.detach(),
-      follow: asked => {
-        this.#feeds.set(asked.id, new ServedFeed(asked, this.#channel(asked.identities), mailbox, changes))
+      follow: message => {
+        this.#feeds.set(message.id, new ServedFeed(message, this.#channel(message.identities), mailbox, changes))
       },
       unfollow: ({ id }) => {
-        this.#feeds.get(id)?.leave()
+        this.#feeds.get(id)?.cancel()
         this.#feeds.delete(id)
       },
       history: ({ id, identities, method, given }) => {
@@ -69,22 +69,22 @@ export class ChannelServer {
     return this.#host.channel({ identities })
   }
 
-  #attach(asked: Of<'attach'>, events: Backlog): void {
-    const attachment = new ServedAttachment(asked, {
+  #attach(message: Of<'attach'>, events: Backlog): void {
+    const attachment = new ServedAttachment(message, {
       mailbox: this.#mailbox,
-      channel: this.#channel(asked.identities),
+      channel: this.#channel(message.identities),
       events,
       applicationTime: ms => ms + this.#leadMs,
       left: () => {
-        this.#attachments.delete(asked.id)
+        this.#attachments.delete(message.id)
         if (this.#attachments.size === 0) this.#cancelSharing?.()
       },
     })
-    this.#attachments.set(asked.id, attachment)
+    this.#attachments.set(message.id, attachment)
     if (this.#attachments.size === 1) this.#shareDeadlines()
   }
 
-  /** By a timer of this thread: the leader confirms the last heartbeat when the application may stand still already. */
+  /** Runs on this thread's timer: the application may be stalled by the time the leader confirms its heartbeat. */
   #shareDeadlines(): void {
     const { clock, protocol } = this.#options
     for (const attachment of this.#attachments.values()) attachment.shareDeadline()

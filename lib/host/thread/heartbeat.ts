@@ -1,6 +1,6 @@
 /**
- * Tells the peer that the application's thread runs. The peer keeps the application's sessions alive for no other
- * reason, so code that stands still loses its locks.
+ * Signals to the peer that the application's thread is running. Only heartbeats keep the application's sessions alive,
+ * so a stalled application loses its locks.
  */
 import type { ClientClock } from '../../platform/clock.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
@@ -26,7 +26,7 @@ export class Heartbeat {
     this.#backlog = new Backlog(mailbox, backlogLimits.heartbeats)
   }
 
-  /** Beats now, and goes on until `stop`. */
+  /** Sends a heartbeat now, and then periodically until `stop`. */
   beat(): void {
     this.stop()
     this.#cancel = this.#clock.schedule(this.#everyMs, () => this.beat())

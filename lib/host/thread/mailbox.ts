@@ -1,9 +1,9 @@
 /**
- * One end of the connection between the application's thread and the peer's.
+ * One end of the message channel between the application's thread and the peer's.
  *
- * - All messages of one direction are in one FIFO. So events, feeds and answers keep the order that the peer gave them.
- * - Messages of one turn cross as one batch.
- * - The application gets them as from a peer in its own thread: an awaited answer is seen before a later event (W1).
+ * - Each direction is one FIFO, so events, feeds and replies keep the peer's order.
+ * - The messages of one event-loop turn are posted as one batch.
+ * - As with a peer in the same thread, the application sees an awaited reply before a later event (W1).
  */
 import type { Clock } from '../../platform/clock.js'
 import { Deliveries } from '../../platform/deliveries.js'
@@ -23,15 +23,15 @@ type Handlers<In extends Kinded> = { readonly [Each in In as Each['kind']]?: (me
 abstract class Mailbox<Out extends Kinded, In extends Kinded> {
   readonly #port: ThreadPort
   readonly #handlers = new Map<string, (message: Kinded) => void>()
-  /** One for each `mark` that the other side has not answered with `read`. */
-  readonly #marks: (() => void)[] = []
+  /** One callback for each `barrier` that the other side has not acknowledged with `read`. */
+  readonly #barriers: (() => void)[] = []
   readonly #batches: Kinded[][] = []
   #isDue = false
 
   constructor(port: ThreadPort) {
     this.#port = port
-    this.#handlers.set('mark', () => this.#queue({ kind: 'read' }))
-    this.#handlers.set('read', () => this.#marks.shift()?.())
+    this.#handlers.set('barrier', () => this.#queue({ kind: 'read' }))
+    this.#handlers.set('read', () => this.#barriers.shift()?.())
     port.on('message', batch => {
       for (const message of batch as readonly Kinded[]) this.receive(message)
     })
@@ -42,23 +42,23 @@ abstract class Mailbox<Out extends Kinded, In extends Kinded> {
     for (const [kind, handler] of Object.entries(handlers)) this.#handlers.set(kind, handler as () => void)
   }
 
-  /** The caller must not change the message afterwards. */
+  /** The caller must not modify the message afterwards. */
   send(message: Out): void {
     this.#queue(message)
   }
 
-  /** Calls back when the other thread has handled all that was sent so far. */
+  /** Calls back when the other thread has handled all messages sent so far. */
   whenRead(callback: () => void): void {
-    this.#marks.push(callback)
-    this.#queue({ kind: 'mark' })
+    this.#barriers.push(callback)
+    this.#queue({ kind: 'barrier' })
   }
 
-  /** Later messages cross in a later turn, so that copying them does not hold up this thread. */
+  /** Later messages are posted in a later event-loop turn, so that cloning them does not block this thread. */
   endBatch(): void {
     if (this.#batches.length > 0) this.#batches.push([])
   }
 
-  /** Sends without waiting for the end of the turn. */
+  /** Posts all queued messages at once. */
   flush(): void {
     for (const batch of this.#batches.splice(0)) this.#port.postMessage(batch)
   }
@@ -103,7 +103,7 @@ export class PeerMailbox extends Mailbox<ToApplication, ToPeer> {
 export class ApplicationMailbox extends Mailbox<ToPeer, ToApplication> {
   readonly #deliveries = new Deliveries<Kinded & { readonly callback?: () => void }>(
     item => (item.callback === undefined ? super.receive(item) : item.callback()),
-    // Handlers guard the application's code, so this is a bug.
+    // Handlers catch the errors of application code, so this error is a bug.
     error =>
       queueMicrotask(() => {
         throw error

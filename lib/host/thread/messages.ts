@@ -1,6 +1,6 @@
 /**
- * All that the application's thread and the peer's thread say to each other. Each message survives a structured clone.
- * The application's side numbers its attachments, feeds and calls: that number is `id`.
+ * The messages between the application's thread and the peer's. Each survives a structured clone.
+ * The application's side assigns the `id` of each attachment, feed and call.
  */
 import type { AttachOptions, ChannelReceiver } from '../../client/channel/channel.js'
 import type { CommittedTransaction, FollowedZnode, FollowOptions } from '../../client/channel/subtree-feed.js'
@@ -19,13 +19,13 @@ import type { Packed, PackedStatus } from './packed.js'
 type Message<Kind extends string, Fields = unknown> = { readonly kind: Kind } & Readonly<Fields>
 type About<Kind extends string, Fields = unknown> = Message<Kind, { id: number } & Fields>
 
-/** Undefined: all rights. */
+/** Undefined grants all rights. */
 export type Rights = Identities | undefined
 
 export type Call =
   | Message<'history', { identities: Rights; method: 'at' | 'changes' | 'differences'; given: readonly unknown[] }>
   | Message<'readings'>
-  | Message<'goodbye', { timeoutMs: number }>
+  | Message<'leave', { timeoutMs: number }>
   | Message<'certificates', { changes: CertificateChanges }>
 
 export type ToPeer =
@@ -51,13 +51,13 @@ export type ToApplication =
   | About<'serving', { serving: boolean; confirming: boolean | undefined }>
   | About<'closing'>
   | About<'detached', { code: ErrorCode; taken: number | undefined }>
-  // The calls of a `SubtreeFeedReceiver`. The znodes of a snapshot come before it, in parts.
+  // The calls of a `SubtreeFeedReceiver`. A snapshot's znodes precede it, in chunks.
   | About<'znodes', { znodes: readonly (readonly [string, FollowedZnode])[] }>
   | About<'snapshot', { zxid: Zxid; why: 'begin' | 'resynchronised'; time: number | undefined }>
   | About<'transactions', { list: readonly CommittedTransaction[] }>
   | About<'stale', { stale: boolean }>
   | About<'feedEnded', { error: Packed }>
-  // The answers to a `Call`.
+  // The results of a `Call`.
   | About<'resolved', { value: unknown }>
   | About<'rejected', { error: Packed }>
   // A call of the function `join`, numbered by the peer's side.

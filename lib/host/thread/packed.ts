@@ -1,6 +1,6 @@
 /**
- * Values on their way to the other thread. A structured clone drops the class and the fields of an error, `code` among
- * them, and throws for a function. `pack` keeps the first, and never throws.
+ * Prepares values for the other thread. A structured clone drops an error's class and fields, including `code`, and
+ * throws on a function. `pack` keeps the class and the fields, and never throws.
  */
 
 import { ZooKeeperError } from '../../model/errors.js'

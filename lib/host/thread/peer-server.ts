@@ -1,6 +1,4 @@
-/**
- * Serves a peer to the application's thread, from its opening to its end: channels, each change of status, and `close`.
- */
+/** Serves a peer to the application's thread until the peer ends: channels, status changes and `close`. */
 
 import { RuntimeMeter } from '../metrics/runtime-meter.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
@@ -11,7 +9,7 @@ import type { PeerMailbox } from './mailbox.js'
 import { packStatus } from './packed.js'
 import { answerCall } from './promised-calls.js'
 
-/** Settles as `close()` does, when the peer has closed or failed and nothing of it is left. */
+/** Settles like `close()`, when the peer has closed or failed and has released its resources. */
 export async function servePeer(
   mailbox: PeerMailbox,
   peer: LocalPeer,
@@ -19,15 +17,15 @@ export async function servePeer(
 ): Promise<void> {
   new ChannelServer(mailbox, peer.host, options)
   mailbox.on({ certificates: ({ id, changes }) => answerCall(mailbox, id, () => peer.replaceCertificates(changes)) })
-  mailbox.on({ goodbye: ({ id, timeoutMs }) => answerCall(mailbox, id, () => peer.sayGoodbye(timeoutMs)) })
+  mailbox.on({ leave: ({ id, timeoutMs }) => answerCall(mailbox, id, () => peer.sayGoodbye(timeoutMs)) })
   const runtime = new RuntimeMeter(options.clock, 'peer')
   const readings = async () => [...(await peer.readings()), ...runtime.read()]
   mailbox.on({ readings: ({ id }) => answerCall(mailbox, id, readings) })
   const status = () => packStatus(peer.status())
   const backlog = new Backlog(mailbox, backlogLimits.statuses)
-  let isOwed = false
-  const tell = (): void => {
-    isOwed = false
+  let isPending = false
+  const sendStatus = (): void => {
+    isPending = false
     mailbox.send({ kind: 'status', status: status() })
     backlog.add(1)
   }
@@ -35,10 +33,10 @@ export async function servePeer(
   await new Promise<void>(end => {
     const changed = (): void => {
       if (peer.lifecycle.ended) end()
-      if (peer.lifecycle.ended || !backlog.full) tell()
-      else if (!isOwed) {
-        isOwed = true
-        mailbox.whenRead(tell)
+      if (peer.lifecycle.ended || !backlog.full) sendStatus()
+      else if (!isPending) {
+        isPending = true
+        mailbox.whenRead(sendStatus)
       }
     }
     mailbox.on({ close: () => end() })

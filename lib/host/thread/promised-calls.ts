@@ -1,4 +1,4 @@
-/** Calls into the peer's thread that return a promise: both ends. Each one settles, also if that thread ends. */
+/** Both ends of asynchronous calls into the peer's thread. Each call settles, even if that thread ends. */
 import { ZooKeeperError } from '../../model/errors.js'
 import type { ApplicationMailbox, PeerMailbox } from './mailbox.js'
 import type { Call } from './messages.js'
@@ -26,7 +26,7 @@ export class Calls {
     return answer.finally(() => this.#open.delete(id))
   }
 
-  /** The peer's thread is gone. */
+  /** Called when the peer's thread has ended. */
   end(): void {
     this.#ended = true
     for (const { reject } of this.#open.values()) reject(new ZooKeeperError('CLOSED', 'the peer has ended'))

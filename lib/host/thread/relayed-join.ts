@@ -1,4 +1,4 @@
-/** The options `join` as a function and `signal`, which stay in the application's thread: both ends. */
+/** Both ends of the relay for the options `signal` and `join` as a function, which stay in the application's thread. */
 import { onAbort } from '../../platform/abort-listeners.js'
 import type { FindSeeds, JoinOptions } from '../options/join-options.js'
 import type { ApplicationMailbox, PeerMailbox } from './mailbox.js'
@@ -38,7 +38,7 @@ export function relayedSignal(mailbox: PeerMailbox): AbortSignal {
   return joining.signal
 }
 
-/** The caller aborts the signal of each call in the end. */
+/** The caller must abort each call's signal when it is done, to free the call. */
 export function relayedFind(mailbox: PeerMailbox): FindSeeds {
   const calls = new Map<number, { resolve(seeds: readonly string[]): void; reject(error: Error): void }>()
   let lastId = 0

@@ -1,6 +1,6 @@
 /**
- * The application's `logger` and `audit` stay in its thread. The peer gets stand-ins that send each call there.
- * What does not fit into a backlog is dropped, and an error in the log says how much.
+ * The application's `logger` and `audit` stay in its thread. The peer gets proxies that forward each call.
+ * Entries that overflow the backlog are dropped, and their number is logged as an error.
  */
 
 import type { LogFields, Logger, LogLevel } from '../../platform/logger.js'

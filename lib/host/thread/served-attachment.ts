@@ -1,8 +1,8 @@
 /**
- * One attachment of the application, in the peer's thread: passes on what the local channel tells it.
+ * The peer's end of one attachment of the application: forwards the callbacks of a local channel.
  *
  * - The shared deadline is never later than the core's lease on the session (S2).
- * - When too many events are unread, the attachment ends as a slow connection does. Its client attaches again.
+ * - If too many events are unread, the attachment is closed like a slow connection. Its client attaches again.
  */
 import type { Channel, ChannelAttachment } from '../../client/channel/channel.js'
 import type { ErrorCode } from '../../model/errors.js'
@@ -13,26 +13,26 @@ import type { PeerMailbox } from './mailbox.js'
 import type { Of } from './messages.js'
 import { SharedDeadline } from './shared-deadline.js'
 
-export interface ServedAttachmentPorts {
+export interface ServedAttachmentDependencies {
   readonly mailbox: PeerMailbox
   readonly channel: Channel
   readonly events: Backlog
-  /** What the application's clock shows at least when the peer's shows `ms`. */
+  /** Converts a time on the peer's clock to a lower bound on the application's clock. */
   readonly applicationTime: (ms: number) => number
   readonly left: () => void
 }
 
 export class ServedAttachment {
   readonly #id: number
-  readonly #ports: ServedAttachmentPorts
+  readonly #dependencies: ServedAttachmentDependencies
   readonly #deadline: SharedDeadline
   readonly #local: ChannelAttachment
   #taken = 0
 
-  constructor({ id, options, heldUntil }: Of<'attach'>, ports: ServedAttachmentPorts) {
-    const { mailbox, channel } = ports
+  constructor({ id, options, heldUntil }: Of<'attach'>, dependencies: ServedAttachmentDependencies) {
+    const { mailbox, channel } = dependencies
     this.#id = id
-    this.#ports = ports
+    this.#dependencies = dependencies
     this.#deadline = new SharedDeadline(heldUntil)
     this.#local = channel.attach(options, {
       attached: session => {
@@ -55,17 +55,17 @@ export class ServedAttachment {
 
   detach(): void {
     this.#local.detach()
-    this.#ports.left()
+    this.#dependencies.left()
   }
 
   shareDeadline(): void {
-    this.#deadline.extend(this.#ports.applicationTime(this.#local.heldUntil!()))
+    this.#deadline.extend(this.#dependencies.applicationTime(this.#local.heldUntil!()))
   }
 
   #event(event: WatchEvent): void {
-    const { mailbox, channel, events } = this.#ports
+    const { mailbox, channel, events } = this.#dependencies
     if (events.full) {
-      channel.warn?.("the application's thread does not read its events; a client of it has to attach again", {})
+      channel.warn?.("the application's thread is not reading its events; one of its clients is detached and must attach again", {})
       this.#detached('CONNECTION_LOSS')
       return
     }
@@ -76,7 +76,7 @@ export class ServedAttachment {
   #detached(code: ErrorCode, taken = this.#taken): void {
     if (code === 'CONNECTION_LOSS') this.shareDeadline()
     else this.#deadline.end()
-    this.#ports.mailbox.send({ kind: 'detached', id: this.#id, code, taken })
+    this.#dependencies.mailbox.send({ kind: 'detached', id: this.#id, code, taken })
     this.detach()
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Until when a session is held, on the application's clock, in memory that both threads share. The peer's thread writes
- * it. The application reads it without a message, so a lease is judged rightly in the middle of a computation.
+ * The deadline of a session's lease, on the application's clock, in shared memory. The peer's thread writes it.
+ * The application reads it without a message, so it can check a lease in the middle of a long computation.
  */
 const NOT_HELD = -(2n ** 63n)
 
@@ -8,7 +8,7 @@ export class SharedDeadline {
   readonly memory: SharedArrayBuffer
   readonly #cell: BigInt64Array
 
-  /** @param memory that of the other thread's object. @default a new deadline, which has passed */
+  /** @param memory the buffer of the other thread's instance. @default a new deadline that has already passed */
   constructor(memory?: SharedArrayBuffer) {
     this.memory = memory ?? new SharedArrayBuffer(BigInt64Array.BYTES_PER_ELEMENT)
     this.#cell = new BigInt64Array(this.memory)
@@ -19,7 +19,7 @@ export class SharedDeadline {
     return Number(Atomics.load(this.#cell, 0))
   }
 
-  /** Never moves it back. */
+  /** Never moves the deadline back. */
   extend(untilMs: number): void {
     if (untilMs > this.read()) Atomics.store(this.#cell, 0, BigInt(Math.floor(untilMs)))
   }

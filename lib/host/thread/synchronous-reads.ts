@@ -1,6 +1,6 @@
 /**
- * What the application reads of its peer synchronously: status, health and the view. The peer's thread answers between
- * two turns, while the application's waits. So the answers are of this moment, and the tree exists only once.
+ * The application's synchronous reads of its peer: status, health and the view. The application's thread blocks, and
+ * the peer's thread replies between two batches. So the results are current, and the tree exists only once.
  */
 
 import type { ReplicaView } from '../clients/replica-view.js'

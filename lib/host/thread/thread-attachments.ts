@@ -1,7 +1,7 @@
 /**
  * The attachments of the application's clients to a peer in another thread.
  *
- * - The heartbeat runs while there is one.
+ * - The heartbeat runs while there is at least one attachment.
  * - A receiver that throws loses its attachment, and does not affect the others.
  */
 import type { AttachOptions, ChannelAttachment, ChannelReceiver } from '../../client/channel/channel.js'
@@ -26,12 +26,12 @@ export class ThreadAttachments {
     this.#heartbeat = heartbeat
     this.#logger = logger
     mailbox.on({
-      attached: ({ id, session }) => this.#tell(id, to => to.attached(session)),
-      reply: ({ id, cxid, zxid, response }) => this.#tell(id, to => to.reply(cxid, zxid, response)),
-      failed: ({ id, cxid, code, outcome }) => this.#tell(id, to => to.failed(cxid, code, outcome)),
-      event: ({ id, event }) => this.#tell(id, to => to.event(event)),
-      serving: ({ id, serving, confirming }) => this.#tell(id, to => to.serving(serving, confirming)),
-      closing: ({ id }) => this.#tell(id, to => to.closing?.()),
+      attached: ({ id, session }) => this.#dispatch(id, to => to.attached(session)),
+      reply: ({ id, cxid, zxid, response }) => this.#dispatch(id, to => to.reply(cxid, zxid, response)),
+      failed: ({ id, cxid, code, outcome }) => this.#dispatch(id, to => to.failed(cxid, code, outcome)),
+      event: ({ id, event }) => this.#dispatch(id, to => to.event(event)),
+      serving: ({ id, serving, confirming }) => this.#dispatch(id, to => to.serving(serving, confirming)),
+      closing: ({ id }) => this.#dispatch(id, to => to.closing?.()),
       detached: ({ id, code, taken }) => this.#detached(id, code, taken),
     })
   }
@@ -42,7 +42,7 @@ export class ThreadAttachments {
     this.#receivers.set(id, receiver)
     if (this.#ended) this.#mailbox.afterArrived(() => this.#detached(id, 'CLOSED'))
     else {
-      // The peer needs a reading of this thread's clock before it can tell a deadline.
+      // The peer needs a reading of this thread's clock before it can share a deadline.
       this.#heartbeat.beat()
       this.#mailbox.send({ kind: 'attach', id, identities, options, heldUntil: deadline.memory })
     }
@@ -53,7 +53,7 @@ export class ThreadAttachments {
     }
   }
 
-  /** The peer's thread is gone. Requests without an answer have an unknown outcome. */
+  /** Called when the peer's thread has ended. Requests in flight have an unknown outcome. */
   end(): void {
     this.#ended = true
     for (const id of [...this.#receivers.keys()]) this.#detached(id, 'CLOSED')
@@ -73,7 +73,7 @@ export class ThreadAttachments {
   }
 
   #detached(id: number, code: ErrorCode, taken?: number): void {
-    this.#tell(id, receiver => {
+    this.#dispatch(id, receiver => {
       this.#forget(id)
       receiver.detached(code, taken)
     })
@@ -85,7 +85,7 @@ export class ThreadAttachments {
     return wasKnown
   }
 
-  #tell(id: number, call: (receiver: ChannelReceiver) => void): void {
+  #dispatch(id: number, call: (receiver: ChannelReceiver) => void): void {
     const receiver = this.#receivers.get(id)
     try {
       if (receiver !== undefined) call(receiver)
@@ -96,7 +96,7 @@ export class ThreadAttachments {
   }
 }
 
-/** A clone of a view copies its whole buffer, and the tree would keep that. A codec may return a view of a pool. */
+/** Cloning a view copies its whole buffer, which the tree would then retain. A codec may return a view of a pool. */
 function withOwnBytes<R extends ClientRequest | MultiStep>(request: R): R {
   if (request.kind === 'multi') return { ...request, steps: request.steps.map(withOwnBytes) }
   const data = 'data' in request ? request.data : undefined

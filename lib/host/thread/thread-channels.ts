@@ -1,6 +1,6 @@
 /**
- * Channels to a peer in another thread, for the application's clients. They offer all that a local channel does, except
- * look-ups without a turn.
+ * Channels from the application's clients to a peer in another thread. They offer everything that a local channel
+ * does, except synchronous look-ups.
  */
 import type { Channel } from '../../client/channel/channel.js'
 import { SharedMirrors } from '../../client/channel/shared-mirrors.js'
@@ -18,7 +18,7 @@ import { ThreadAttachments } from './thread-attachments.js'
 import { ThreadFeeds } from './thread-feeds.js'
 
 export interface ThreadChannelOptions extends Pick<ResolvedPeerOptions, 'protocol' | 'historyKept' | 'logger'> {
-  /** That of the application's thread. Its origin may differ from that of the peer's. */
+  /** The clock of the application's thread. Its origin may differ from that of the peer's clock. */
   readonly clock: ClientClock
 }
 
@@ -42,7 +42,7 @@ export class ThreadChannels {
   /** @param given the identities of the client. @default all rights */
   channel(given?: Rights): Channel {
     const { clock, logger, protocol, historyKept } = this.#options
-    // The client refuses wrong identities before it uses the channel.
+    // The client rejects invalid identities before it uses the channel.
     const identities = given && (isIdentities(given) ? given.map(({ scheme, id }) => ({ scheme, id })) : [])
     return {
       dataBytesMax: protocol.dataBytesMax,
@@ -58,7 +58,7 @@ export class ThreadChannels {
     }
   }
 
-  /** The peer's thread is gone. Every client ends with CLOSED, and so does each later one. */
+  /** Called when the peer's thread has ended. All current and future clients end with CLOSED. */
   end(): void {
     this.#attachments.end()
     this.#stopListeners.notify()

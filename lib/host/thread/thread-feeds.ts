@@ -13,7 +13,7 @@ export class ThreadFeeds {
   readonly #mailbox: ApplicationMailbox
   readonly #logger: Logger
   readonly #receivers = new Map<number, SubtreeFeedReceiver>()
-  /** Of the snapshot that is arriving. No other message comes between its parts. */
+  /** The znodes of the snapshot that is arriving. No other message comes between its chunks. */
   #znodes = new Map<string, FollowedZnode>()
   #lastId = 0
   #ended = false
@@ -26,11 +26,11 @@ export class ThreadFeeds {
         for (const [path, znode] of znodes) this.#znodes.set(path, znode)
       },
       snapshot: ({ id, zxid, why, time }) => {
-        this.#tell(id, to => to.snapshot(zxid, this.#znodes, why, time))
+        this.#dispatch(id, to => to.snapshot(zxid, this.#znodes, why, time))
         this.#znodes = new Map()
       },
-      transactions: ({ id, list }) => this.#tell(id, to => to.transactions(list)),
-      stale: ({ id, stale }) => this.#tell(id, to => to.stale(stale)),
+      transactions: ({ id, list }) => this.#dispatch(id, to => to.transactions(list)),
+      stale: ({ id, stale }) => this.#dispatch(id, to => to.stale(stale)),
       feedEnded: ({ id, error }) => this.#feedEnded(id, unpack(error)),
     })
   }
@@ -43,14 +43,14 @@ export class ThreadFeeds {
     return () => this.#unfollow(id)
   }
 
-  /** The peer's thread is gone. */
+  /** Called when the peer's thread has ended. */
   end(): void {
     this.#ended = true
     for (const id of [...this.#receivers.keys()]) this.#feedEnded(id, undefined)
   }
 
   #feedEnded(id: number, error: ZooKeeperError | undefined): void {
-    this.#tell(id, to => to.ended(error))
+    this.#dispatch(id, to => to.ended(error))
     this.#unfollow(id)
   }
 
@@ -58,7 +58,7 @@ export class ThreadFeeds {
     if (this.#receivers.delete(id)) this.#mailbox.send({ kind: 'unfollow', id })
   }
 
-  #tell(id: number, call: (receiver: SubtreeFeedReceiver) => void): void {
+  #dispatch(id: number, call: (receiver: SubtreeFeedReceiver) => void): void {
     const receiver = this.#receivers.get(id)
     try {
       if (receiver !== undefined) call(receiver)

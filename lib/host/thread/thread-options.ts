@@ -1,6 +1,6 @@
 /**
- * The options of `Peer.open` on their way to the peer's thread. Data is copied, `logger` and `audit` get stand-ins, and
- * the transport is made again. Other code cannot cross, and is refused by name.
+ * Prepares the options of `Peer.open` for the peer's thread. Data is copied, `logger` and `audit` get proxies, and the
+ * transport is recreated. Any other option that contains code is rejected by name.
  */
 import { type Blueprint, blueprintOf } from '../../../transports/blueprint.js'
 import { ZooKeeperError } from '../../model/errors.js'
@@ -15,7 +15,7 @@ export interface CrossingOptions {
   readonly findsSeeds: boolean
 }
 
-/** Throws BAD_OPTIONS with every complaint. */
+/** Throws BAD_OPTIONS with all validation errors. */
 export function crossingOptions(options: PeerOptions): CrossingOptions {
   const { transport, logger, audit, storage, clock, random, authSchemes = [], signal: _, ...data } = options
   const findsSeeds = typeof data.join === 'function'
@@ -36,7 +36,7 @@ export function crossingOptions(options: PeerOptions): CrossingOptions {
   return { data, transport: blueprint, hasLogger: logger !== undefined, hasAudit: audit !== undefined, findsSeeds }
 }
 
-/** For options that are given later. Throws BAD_OPTIONS. */
+/** For options that are passed after opening. Throws BAD_OPTIONS. */
 export function crossingCopy<T>(name: string, value: T): T {
   if (isData(value)) return structuredClone(value)
   throw new ZooKeeperError('BAD_OPTIONS', `${name} must be plain data with thread: true`)

@@ -1,7 +1,7 @@
 /**
- * A peer that runs in another thread, as the application's `Peer` sees it.
+ * The application's proxy for a peer that runs in another thread.
  *
- * - `status` and `health` ask that thread. If it does not answer, they say so and never throw.
+ * - `status` and `health` call that thread. If it does not respond, they report that and never throw.
  * - If the thread dies, the peer has failed with INTERNAL, and its clients end as those of any failed peer.
  * - `close` resolves when the thread has ended.
  */
@@ -12,7 +12,7 @@ import { causeFields, failure, type Health, healthOf, obstacle, remark } from '.
 import type { ReplicaView } from '../clients/replica-view.js'
 import { refusalOf } from '../lifecycle.js'
 import type { Reading } from '../metrics/readings.js'
-import { PatientRead } from '../metrics/timed-read.js'
+import { TimedRead } from '../metrics/timed-read.js'
 import type { Addresses, CertificateChanges, RunningPeer } from '../running-peer.js'
 import type { Inspected, Question } from '../status/peer-inspection.js'
 import type { StatusReport } from '../status/status-report.js'
@@ -23,7 +23,7 @@ import { type Ask, threadView } from './synchronous-reads.js'
 import { type ThreadChannelOptions, ThreadChannels } from './thread-channels.js'
 import { crossingCopy } from './thread-options.js'
 
-/** `error` is what `Peer.open` or `close` rejects with. `death`: the thread has ended before its peer. */
+/** `error` is what `Peer.open` or `close` rejects with. `death` is set if the thread ended before its peer did. */
 export interface ThreadEnd {
   readonly error?: unknown
   readonly death?: ZooKeeperError
@@ -37,11 +37,11 @@ export interface PeerThread {
 }
 
 export interface ThreadedPeerOptions extends ThreadChannelOptions {
-  /** What the application's logger has thrown. */
+  /** The error that the application's logger threw. */
   readonly loggerFailure: () => unknown
 }
 
-/** Below the 10 s after which Prometheus gives up a scrape. */
+/** Below Prometheus's scrape timeout of 10 s. */
 const READINGS_WAIT_MS = 5000
 
 export class ThreadedPeer implements RunningPeer {
@@ -49,11 +49,11 @@ export class ThreadedPeer implements RunningPeer {
   readonly #thread: PeerThread
   readonly #options: ThreadedPeerOptions
   readonly #channels: ThreadChannels
-  readonly #readings: PatientRead<readonly Reading[]>
+  readonly #readings: TimedRead<readonly Reading[]>
   readonly #addresses: Addresses
   readonly #listeners = new Set<(status: StatusReport) => void>()
-  /** The last status that the listeners were told. */
-  #told: StatusReport
+  /** The last status that was sent to the listeners. */
+  #published: StatusReport
   #closing: Promise<void> | undefined
 
   constructor(thread: PeerThread, opened: Of<'opened'>, options: ThreadedPeerOptions) {
@@ -61,12 +61,12 @@ export class ThreadedPeer implements RunningPeer {
     this.#thread = thread
     this.#options = options
     this.#channels = new ThreadChannels(thread.mailbox, options)
-    // The call fails when the thread has ended, which the status tells.
+    // The call fails if the thread has ended, which the status already reports.
     const ask = () => this.#channels.calls.make<readonly Reading[]>({ kind: 'readings' }).catch(() => [])
-    this.#readings = new PatientRead(options.clock, READINGS_WAIT_MS, ask)
+    this.#readings = new TimedRead(options.clock, READINGS_WAIT_MS, ask)
     this.#addresses = opened.addresses
-    this.#told = unpackStatus(opened.status)
-    thread.mailbox.on({ status: ({ status }) => this.#tell(unpackStatus(status)) })
+    this.#published = unpackStatus(opened.status)
+    thread.mailbox.on({ status: ({ status }) => this.#publish(unpackStatus(status)) })
     void thread.ended.then(({ death }) => {
       if (death !== undefined) this.#died(death)
       this.#channels.end()
@@ -74,7 +74,7 @@ export class ThreadedPeer implements RunningPeer {
   }
 
   get lifecycle(): RunningPeer['lifecycle'] {
-    const { state, error } = this.#withClosing(this.#told)
+    const { state, error } = this.#withClosing(this.#published)
     return {
       ended: state === 'closed' || state === 'failed',
       refusal: () => refusalOf(state === 'repairing' ? 'running' : state, error),
@@ -94,16 +94,16 @@ export class ThreadedPeer implements RunningPeer {
   }
 
   status(): StatusReport {
-    if (this.lifecycle.ended) return this.#told
+    if (this.lifecycle.ended) return this.#published
     try {
       return this.#withClosing(unpackStatus(this.#thread.ask('status')))
     } catch {
-      return this.#withClosing({ ...this.#told, serving: false })
+      return this.#withClosing({ ...this.#published, serving: false })
     }
   }
 
   reported(): StatusReport {
-    return this.#told
+    return this.#published
   }
 
   health(): Health {
@@ -122,9 +122,9 @@ export class ThreadedPeer implements RunningPeer {
     return this.#thread.ask('inspect', question)
   }
 
-  /** Not before the listeners know: after `serving()`, `leader$` has a leader. */
+  /** False until the listeners are notified, so that `leader$` has a leader after `serving()`. */
   isServing(): boolean {
-    return this.#told.serving && this.status().serving
+    return this.#published.serving && this.status().serving
   }
 
   onChange(listener: (status: StatusReport) => void): () => void {
@@ -133,7 +133,7 @@ export class ThreadedPeer implements RunningPeer {
   }
 
   sayGoodbye(timeoutMs: number): Promise<void> {
-    return this.#channels.calls.make({ kind: 'goodbye', timeoutMs })
+    return this.#channels.calls.make({ kind: 'leave', timeoutMs })
   }
 
   close(): Promise<void> {
@@ -148,17 +148,17 @@ export class ThreadedPeer implements RunningPeer {
   }
 
   #health(): Health {
-    const { state, error } = this.#withClosing(this.#told)
+    const { state, error } = this.#withClosing(this.#published)
     if (error !== undefined) return healthOf([failure(error)])
     if (this.#closing !== undefined) return healthOf([obstacle('not-running', `the peer is ${state}`)])
     try {
       return this.#thread.ask('health')
-    } catch (silence) {
-      return healthOf([obstacle('thread-silent', `not serving: ${(silence as Error).message}`)])
+    } catch (error) {
+      return healthOf([obstacle('thread-silent', `not serving: ${(error as Error).message}`)])
     }
   }
 
-  /** The peer is closing from the call of `close` on, also before its thread has heard of that. */
+  /** The peer counts as closing as soon as `close` is called, even before its thread gets the message. */
   #withClosing(status: StatusReport): StatusReport {
     const runs = status.state === 'running' || status.state === 'repairing'
     return runs && this.#closing !== undefined ? { ...status, state: 'closing' } : status
@@ -172,13 +172,13 @@ export class ThreadedPeer implements RunningPeer {
       message,
       cause,
     })
-    const members = this.#told.members.map(member => ({ ...member, connected: member.self }))
+    const members = this.#published.members.map(member => ({ ...member, connected: member.self }))
     const stopped = { role: 'looking', leader: undefined, serving: false, members, clients: 0 } as const
-    this.#tell({ ...this.#told, ...stopped, state: 'failed', error: this.#told.error ?? error })
+    this.#publish({ ...this.#published, ...stopped, state: 'failed', error: this.#published.error ?? error })
   }
 
-  #tell(status: StatusReport): void {
-    this.#told = status
+  #publish(status: StatusReport): void {
+    this.#published = status
     for (const listener of [...this.#listeners]) listener(status)
   }
 }

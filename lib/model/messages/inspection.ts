@@ -1,23 +1,23 @@
 /**
- * What a peer tells an operator about itself: the questions, and their answers as plain JSON data.
+ * The queries by which an operator inspects a peer, and their results as plain JSON.
  * Zxids are hexadecimal text with `0x`, session ids 16 hexadecimal digits, and times wall-clock ms of that peer.
- * Answered by host/status/inspector.ts. Asked by admin/, in the process or over the client port.
+ * host/status/inspector.ts answers them. monitoring/admin/ sends them, in the process or over the client port.
  */
 import type { HealthCause } from '../health-causes.js'
 
-/** The most rows of a list. A filter finds the others. */
+/** The maximum number of rows in a list. A filter finds the others. */
 export const ROWS_MAX = 200
 export const FILTER_LENGTH_MAX = 1024
 
 export interface Rows<Row> {
   readonly rows: readonly Row[]
-  /** How many match the filter. */
+  /** The number of entries that match the filter. */
   readonly total: number
   /** The search has stopped at its limit, so more may match. */
   readonly partial: boolean
 }
 
-/** From this moment on, the peer had this role. */
+/** The peer had this role from time `at` on. */
 export interface RoleChange {
   readonly at: number
   readonly role: string
@@ -52,7 +52,7 @@ export interface InspectedMember {
   readonly causes: readonly HealthCause[]
   /** All members, this peer included. */
   readonly links: readonly InspectedLink[]
-  /** The oldest first. */
+  /** Oldest first. */
   readonly roles: readonly RoleChange[]
 }
 
@@ -67,7 +67,7 @@ export interface InspectedSession {
 
 export interface InspectedClient {
   readonly member: number
-  /** It runs in the process of that member. */
+  /** The client runs in the process of that member. */
   readonly embedded: boolean
   /** Such as `ip:10.0.0.7` and `digest:alice`, without password hashes. */
   readonly identities: readonly string[]
@@ -81,19 +81,19 @@ export interface OwnedPath {
   readonly session: string
 }
 
-/** A filter is a session id, or else a part of a path. That of `sessions` is a part of an id or identity. */
+/** A filter is a session id or a substring of a path. For `sessions` it is a substring of an id or identity. */
 export interface Inspections {
   readonly member: InspectedMember
   readonly sessions: Rows<InspectedSession>
   readonly ephemerals: Rows<OwnedPath>
   readonly watches: Rows<OwnedPath & { readonly kind: WatchKind; readonly member: number }>
-  /** The parents of ephemeral znodes that are named as the contenders of a lock. */
+  /** The wait queues: parents of ephemeral znodes that are named like the contenders of a lock. */
   readonly lines: Rows<string>
 }
 
 export type Topic = keyof Inspections
 
-/** Attached clients first, so that each member's own rows survive the cut. Then the heaviest. */
+/** Attached clients first, so that each member's own rows survive truncation. Then by ephemerals plus watches. */
 export function bySessionWeight(a: InspectedSession, b: InspectedSession): number {
   const weightOf = ({ client, ephemerals }: InspectedSession) => ephemerals + (client?.watches ?? 0)
   const attached = Number(b.client !== undefined) - Number(a.client !== undefined)

@@ -1,9 +1,9 @@
 /**
  * ZooKeeper's AdminServer, for monitoring tools: `GET /commands/NAME` is answered by JSON.
  *
- * - Any client that can connect may ask.
- * - An unknown command gets an answer and has no effect.
- * - A silent connection is closed after `idleTimeoutMs`.
+ * - Any client that can connect may send commands.
+ * - An unknown command gets an error and has no effect.
+ * - An idle connection is closed after `idleTimeoutMs`.
  * - After `close()` there is no listener, no connection and no timer.
  * ZooKeeper: JettyAdminServer.
  */
@@ -16,7 +16,7 @@ import type { JsonObject } from './json-text.js'
 import { answer, answerJson } from './json-text.js'
 import { isTooLong, TOO_LONG } from './long-lists.js'
 import type { ServerView } from './server-view.js'
-import { SnapshotCommand, type SnapshotPorts } from './snapshot-command.js'
+import { SnapshotCommand, type SnapshotDependencies } from './snapshot-command.js'
 
 export interface AdminServerOptions extends ListeningAddress {
   /** The path of the commands: `/commands`. */
@@ -24,11 +24,11 @@ export interface AdminServerOptions extends ListeningAddress {
   readonly idleTimeoutMs: number
 }
 
-export interface AdminServerPorts {
+export interface AdminServerDependencies {
   readonly options: AdminServerOptions
   view(): ServerView
   /** Undefined if snapshots are not enabled. */
-  readonly snapshots: SnapshotPorts | undefined
+  readonly snapshots: SnapshotDependencies | undefined
   readonly warn: Warn
 }
 
@@ -41,17 +41,17 @@ const NO_RESTORE = 'A peer takes no state but that of its ensemble'
 const byName: ReadonlyMap<string, Command> = new Map(commands.flatMap(each => each.names.map(name => [name, each])))
 
 export class AdminServer {
-  readonly #ports: AdminServerPorts
+  readonly #dependencies: AdminServerDependencies
   readonly #server: Server
   readonly #listener: Listener
   readonly #snapshots: SnapshotCommand | undefined
 
-  constructor(ports: AdminServerPorts) {
-    this.#ports = ports
-    this.#snapshots = ports.snapshots && new SnapshotCommand(ports.snapshots)
-    const { idleTimeoutMs } = ports.options
+  constructor(dependencies: AdminServerDependencies) {
+    this.#dependencies = dependencies
+    this.#snapshots = dependencies.snapshots && new SnapshotCommand(dependencies.snapshots)
+    const { idleTimeoutMs } = dependencies.options
     const timeouts = { headersTimeout: idleTimeoutMs, requestTimeout: idleTimeoutMs }
-    this.#server = createServer(timeouts, (request, response) => void this.#hear(request, response))
+    this.#server = createServer(timeouts, (request, response) => void this.#handle(request, response))
     this.#server.setTimeout(idleTimeoutMs)
     this.#server.maxConnections = CONNECTIONS_MAX
     // Answers a client that has closed its half (`nc -N`). Node.js has this property, its types do not.
@@ -64,7 +64,7 @@ export class AdminServer {
    * `address` is undefined.
    */
   async open(): Promise<void> {
-    const { options, warn } = this.#ports
+    const { options, warn } = this.#dependencies
     const { host, port } = options
     try {
       await listen(this.#listener, { name: 'adminServer', at: { host, port }, warn })
@@ -86,11 +86,11 @@ export class AdminServer {
     await this.#snapshots?.settled()
   }
 
-  async #hear(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const { path } = this.#ports.options
-    const [asked = '', text] = (request.url ?? '').split('?')
-    if (asked !== path && !asked.startsWith(`${path}/`)) return answer(response, 404)
-    const name = asked.slice(path.length + 1)
+  async #handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const { path } = this.#dependencies.options
+    const [target = '', text] = (request.url ?? '').split('?')
+    if (target !== path && !target.startsWith(`${path}/`)) return answer(response, 404)
+    const name = target.slice(path.length + 1)
     if (RESTORE.includes(name)) return answerJson(response, 503, { command: 'restore', error: NO_RESTORE })
     if (request.method !== 'GET' && request.method !== 'HEAD') return answer(response, 405)
     if (name === '') return answer(response, 200, 'text/html', links(path))
@@ -99,9 +99,9 @@ export class AdminServer {
       if (SNAPSHOT.includes(name)) await this.#snapshot(request, response, query)
       else answerJson(response, 200, await this.#answer(name, query))
     } catch (error) {
-      // The client has left: it needs no answer, and the log no entry.
+      // The client has disconnected, so there is nothing to answer or log.
       if (response.destroyed) return
-      this.#ports.warn('a command of the AdminServer has failed', { command: name, error: String(error) })
+      this.#dependencies.warn('a command of the AdminServer has failed', { command: name, error: String(error) })
       if (response.headersSent) response.destroy()
       else answerJson(response, 500, { command: name, error: String(error) })
     }
@@ -110,7 +110,7 @@ export class AdminServer {
   async #snapshot(request: IncomingMessage, response: ServerResponse, query: URLSearchParams): Promise<void> {
     if (this.#snapshots === undefined)
       return answerJson(response, 503, { command: 'snapshot', error: 'Snapshots are not enabled' })
-    if (this.#ports.view().report().mode === undefined)
+    if (this.#dependencies.view().report().mode === undefined)
       return answerJson(response, 200, { command: 'snapshot', error: NOT_SERVING })
     await this.#snapshots.answer(request, response, query)
   }
@@ -118,13 +118,13 @@ export class AdminServer {
   async #answer(name: string, query: URLSearchParams): Promise<JsonObject> {
     const command = byName.get(name)
     if (command === undefined) return { command: name, error: `Unknown command: ${name}` }
-    const view = this.#ports.view()
+    const view = this.#dependencies.view()
     const report = view.report()
     if (report.mode === undefined && command.always !== true) return { command: name, error: NOT_SERVING }
     if (command.names.some(each => isTooLong(each, view.lists))) return { command: command.names[0]!, error: TOO_LONG }
-    const told = await command.answer(view, report, query)
-    const { error = null } = told
-    return { ...told, command: command.names[0]!, error }
+    const result = await command.answer(view, report, query)
+    const { error = null } = result
+    return { ...result, command: command.names[0]!, error }
   }
 }
 

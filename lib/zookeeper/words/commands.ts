@@ -1,7 +1,7 @@
 /**
  * The commands of ZooKeeper's AdminServer. Each answers with the facts of its four-letter word, as a JSON object.
  *
- * A command changes only statistics and the trace mask, and tells no data of znodes.
+ * A command changes only statistics and the trace mask, and never reveals znode data.
  * ZooKeeper: Commands.
  */
 
@@ -12,8 +12,8 @@ import { NO_ZXID } from '../jute/op-codes.js'
 import { leader, observers, votingView, zabState } from './ensemble-answers.js'
 import type { JsonObject } from './json-text.js'
 import { monitored } from './mntr.js'
-import { forgetConnections, forgetTraffic, type ServerView } from './server-view.js'
-import { atLength, briefly, connections, dump, watches, watchesByPath, watchSummary } from './session-answers.js'
+import { resetConnectionStats, resetServerStats, type ServerView } from './server-view.js'
+import { fullConnection, briefConnection, connections, dump, watches, watchesByPath, watchSummary } from './session-answers.js'
 import { Fraction, longOfDigest, longOfZxid } from './word-text.js'
 
 export interface Command {
@@ -24,15 +24,13 @@ export interface Command {
   readonly answer: (view: ServerView, report: ServerFacts, query: URLSearchParams) => JsonObject | Promise<JsonObject>
 }
 
-/**
- * The version of ZooKeeper's digests. vivarium's digests have the same number, although they are computed differently.
- */
+/** ZooKeeper's digest version. vivarium reports the same number, although it computes its digests differently. */
 const DIGEST_VERSION = 2
 
 export const commands: readonly Command[] = [
   { names: ['configuration', 'conf', 'config'], answer: configuration },
-  { names: ['connection_stat_reset', 'crst'], answer: doing(forgetConnections) },
-  { names: ['connections', 'cons'], answer: view => connections(view, atLength) },
+  { names: ['connection_stat_reset', 'crst'], answer: action(resetConnectionStats) },
+  { names: ['connections', 'cons'], answer: view => connections(view, fullConnection) },
   { names: ['dirs'], answer: directories },
   { names: ['dump'], answer: dump },
   {
@@ -48,16 +46,16 @@ export const commands: readonly Command[] = [
   { names: ['last_snapshot', 'lsnp'], answer: lastSnapshot },
   { names: ['leader', 'lead'], answer: leader },
   { names: ['monitor', 'mntr'], answer: async (view, report) => Object.fromEntries(await monitored(view, report)) },
-  // There are no statistics of the links with observers.
+  // vivarium keeps no statistics for observer links.
   { names: ['observer_connection_stat_reset', 'orst'], answer: () => ({}) },
   { names: ['observers', 'obsr'], answer: observers },
   { names: ['ruok'], answer: () => ({}) },
   { names: ['server_stats', 'srvr'], answer: statistics },
   { names: ['set_trace_mask', 'stmk'], always: true, answer: setTraceMask },
-  { names: ['stat_reset', 'srst'], answer: doing(forgetTraffic) },
+  { names: ['stat_reset', 'srst'], answer: action(resetServerStats) },
   {
     names: ['stats', 'stat'],
-    answer: async (view, report) => ({ ...(await statistics(view, report)), ...connections(view, briefly) }),
+    answer: async (view, report) => ({ ...(await statistics(view, report)), ...connections(view, briefConnection) }),
   },
   // System properties exist only in Java.
   { names: ['system_properties', 'sysp'], always: true, answer: () => ({}) },
@@ -68,7 +66,7 @@ export const commands: readonly Command[] = [
   { names: ['zabstate'], answer: zabState },
 ]
 
-function doing(act: (view: ServerView) => void): Command['answer'] {
+function action(act: (view: ServerView) => void): Command['answer'] {
   return view => {
     act(view)
     return {}
@@ -77,7 +75,7 @@ function doing(act: (view: ServerView) => void): Command['answer'] {
 
 async function configuration({ lists, address, secureAddress }: ServerView): Promise<JsonObject> {
   const all = new Map(lists.configuration({ address, secureAddress }, await lists.sizes()))
-  const told = {
+  const keys = {
     client_port: 'clientPort',
     data_dir: 'dataDir',
     data_log_dir: 'dataLogDir',
@@ -88,7 +86,7 @@ async function configuration({ lists, address, secureAddress }: ServerView): Pro
     server_id: 'serverId',
     client_port_listen_backlog: 'clientPortListenBacklog',
   }
-  return Object.fromEntries(Object.entries(told).map(([name, key]) => [name, all.get(key)!]))
+  return Object.fromEntries(Object.entries(keys).map(([name, key]) => [name, all.get(key)!]))
 }
 
 async function directories({ lists }: ServerView): Promise<JsonObject> {
@@ -149,11 +147,11 @@ function bufferSizes({ last, min, max }: LeaderFigures['proposalSizes']): JsonOb
 const LONG_MAX = 2n ** 63n - 1n
 
 function setTraceMask({ trace }: ServerView, _: ServerFacts, query: URLSearchParams): JsonObject {
-  const said = query.get('traceMask')
-  if (said === null) return { error: 'setTraceMask requires long traceMask argument' }
-  const mask = /^[+-]?\d{1,19}$/.test(said) ? BigInt(said.replace(/^\+/, '')) : undefined
+  const text = query.get('traceMask')
+  if (text === null) return { error: 'setTraceMask requires long traceMask argument' }
+  const mask = /^[+-]?\d{1,19}$/.test(text) ? BigInt(text.replace(/^\+/, '')) : undefined
   if (mask === undefined || mask > LONG_MAX || mask < -LONG_MAX - 1n)
-    return { error: `setTraceMask requires long traceMask argument, got ${said}` }
+    return { error: `setTraceMask requires long traceMask argument, got ${text}` }
   trace.mask = mask
   return { tracemask: mask }
 }

@@ -1,5 +1,5 @@
 /**
- * What the AdminServer's commands tell of the ensemble: its members, its leader, and the state of this peer.
+ * The AdminServer's commands about the ensemble: its members, its leader, and the state of this peer.
  * In read-only mode a peer answers as if it had no ensemble.
  */
 
@@ -17,7 +17,7 @@ export function leader(view: ServerView, report: ServerFacts): JsonObject {
   return {
     is_leader: leading?.self === true,
     leader_id: leading?.id ?? -1,
-    leader_ip: leading === undefined ? '' : placeOf(leading).replace(/:\d+$/, ''),
+    leader_ip: leading === undefined ? '' : peerAddress(leading).replace(/:\d+$/, ''),
   }
 }
 
@@ -27,22 +27,22 @@ export function observers({ lists }: ServerView, { leadership }: ServerFacts): J
   const linked = [...lists.members()].filter(({ role, connected }) => role === 'observer' && connected)
   return {
     synced_observers: leadership.observers,
-    observers: linked.map(each => ({ remote_socket_address: placeOf(each), sid: each.id })),
+    observers: linked.map(each => ({ remote_socket_address: peerAddress(each), sid: each.id })),
   }
 }
 
-/** A peer knows the address of its own client port only. */
+/** A peer knows only the address of its own client port. */
 export function votingView(view: ServerView, report: ServerFacts): JsonObject {
   const voters = membersOf(view, report).filter(({ role }) => role === 'participant')
-  const told = voters.map(each => {
-    const at = [placeOf(each)]
+  const entries = voters.map(each => {
+    const at = [peerAddress(each)]
     const client = each.self ? clientAddress(view) : ''
     return [
       each.id,
       { server_addresses: at, election_addresses: at, client_address: client, learner_type: each.role },
     ] as const
   })
-  return { current_config: Object.fromEntries(told) }
+  return { current_config: Object.fromEntries(entries) }
 }
 
 /** A peer that serves clients is always in the last phase of Zab. */
@@ -53,8 +53,8 @@ export function zabState(view: ServerView, report: ServerFacts): JsonObject {
   return {
     myid: own.id,
     is_leader: own.id === leader,
-    quorum_address: { all_addresses: [placeOf(own)] },
-    election_address: { all_addresses: [placeOf(own)] },
+    quorum_address: { all_addresses: [peerAddress(own)] },
+    election_address: { all_addresses: [peerAddress(own)] },
     client_address: clientAddress(view),
     voting: own.role === 'participant',
     last_zxid: formatZxid(zxid),
@@ -68,11 +68,11 @@ function membersOf({ lists }: ServerView, { mode }: ServerFacts): readonly Membe
   return mode === 'read-only' ? [] : [...lists.members()]
 }
 
-/** Without the scheme: `127.0.0.1:2888`. */
 function clientAddress({ address }: ServerView): string {
   return address === undefined ? '' : hostAndPort(address)
 }
 
-function placeOf({ address }: MemberReport): string {
+/** Without the scheme: `127.0.0.1:2888`. */
+function peerAddress({ address }: MemberReport): string {
   return address.replace(/^\w+:\/\//, '')
 }

@@ -1,8 +1,8 @@
 /**
  * Four-letter words: four bytes at the start of a connection, answered by text.
  *
- * - Only words on the allow-list are carried out. Other known words get a refusal. Anything else begins a frame.
- * - A word changes only statistics and the trace mask, and tells no data of znodes.
+ * - Only words on the allow-list are executed. Other known words are refused. Any other bytes start a frame.
+ * - A word changes only statistics and the trace mask, and never reveals znode data.
  * - The answers of dump, cons, stat, wchs, wchc and wchp cost more with more sessions or watches. They are answered
  *   only if the operator allows them (CVE-2017-5637).
  */
@@ -15,7 +15,7 @@ import type { ClientConnection } from '../server/client-connection.js'
 import { dumped } from './dump.js'
 import { isTooLong, TOO_LONG } from './long-lists.js'
 import { monitored } from './mntr.js'
-import { forgetConnections, forgetTraffic, type ServerView, watchCounts, watchersByPath } from './server-view.js'
+import { resetConnectionStats, resetServerStats, type ServerView, watchCounts, watchersByPath } from './server-view.js'
 import { sessionFacts } from './session-facts.js'
 import { Fraction, hexOf, indented, lines, longOfDigest } from './word-text.js'
 
@@ -28,42 +28,42 @@ const NOT_SERVING = 'This ZooKeeper instance is not currently serving requests\n
 const always: ReadonlySet<string> = new Set(['ruok', 'envi', 'isro', 'gtmk', 'stmk'])
 
 /**
- * @param said the first bytes of a connection. The result is undefined if they are no word.
- * @param allowed the words that are carried out, or '*' for all
- * @param server is asked for its view only for a word, since that takes system calls
+ * @param bytes the first bytes of a connection. The result is undefined if they are not a known word.
+ * @param allowed the words that are executed, or '*' for all
+ * @param server its `view` is read only for a known word, since that takes system calls
  */
 export function answerWord(
-  said: Buffer,
+  bytes: Buffer,
   allowed: readonly string[],
   server: { readonly view: ServerView },
 ): Promise<string> | 'unfinished' | undefined {
-  if (said.length < WORD_BYTES) return 'unfinished'
-  const word = said.toString('latin1', 0, WORD_BYTES)
+  if (bytes.length < WORD_BYTES) return 'unfinished'
+  const word = bytes.toString('latin1', 0, WORD_BYTES)
   const answer = words.get(word)
   if (answer === undefined) return undefined
   const isAllowed = allowed.includes('*') || allowed.includes(word)
-  if (isAllowed && word === 'stmk' && said.length < WORD_BYTES + MASK_BYTES) return 'unfinished'
+  if (isAllowed && word === 'stmk' && bytes.length < WORD_BYTES + MASK_BYTES) return 'unfinished'
   const { view } = server
-  // Counted before the answer is made, which may contain this count.
+  // Counted first, because the answer may contain this count.
   view.traffic.received += 1
   if (!isAllowed) return Promise.resolve(`${word} is not executed because it is not in the whitelist.\n`)
   const report = view.report()
   if (report.mode === undefined && !always.has(word)) return Promise.resolve(NOT_SERVING)
   if (isTooLong(word, view.lists)) return Promise.resolve(`${TOO_LONG}\n`)
-  return new Promise(resolve => resolve(answer(view, report, said.subarray(WORD_BYTES))))
+  return new Promise(resolve => resolve(answer(view, report, bytes.subarray(WORD_BYTES))))
 }
 
 export function isWord(text: string): boolean {
   return words.has(text)
 }
 
-type Answer = (view: ServerView, report: ServerFacts, behind: Buffer) => string | Promise<string>
+type Answer = (view: ServerView, report: ServerFacts, argument: Buffer) => string | Promise<string>
 
 const words: ReadonlyMap<string, Answer> = new Map<string, Answer>([
   ['ruok', () => 'imok'],
   ['srvr', (view, report) => version(report) + statistics(view, report)],
-  ['stat', (view, report) => `${version(report)}Clients:\n${clients(view, briefly)}\n${statistics(view, report)}`],
-  ['cons', view => `${clients(view, atLength)}\n`],
+  ['stat', (view, report) => `${version(report)}Clients:\n${clients(view, briefConnection)}\n${statistics(view, report)}`],
+  ['cons', view => `${clients(view, fullConnection)}\n`],
   ['conf', configured],
   ['mntr', async (view, report) => lines((await monitored(view, report)).map(([key, value]) => `zk_${key}\t${value}`))],
   ['dump', view => lines(dumped(view))],
@@ -78,14 +78,14 @@ const words: ReadonlyMap<string, Answer> = new Map<string, Answer>([
   [
     'crst',
     view => {
-      forgetConnections(view)
+      resetConnectionStats(view)
       return 'Connection stats reset.\n'
     },
   ],
   [
     'srst',
     view => {
-      forgetTraffic(view)
+      resetServerStats(view)
       return 'Server stats reset.\n'
     },
   ],
@@ -94,8 +94,8 @@ const words: ReadonlyMap<string, Answer> = new Map<string, Answer>([
   ['gtmk', ({ trace }) => String(trace.mask)],
   [
     'stmk',
-    ({ trace }, _, behind) => {
-      trace.mask = behind.readBigInt64BE()
+    ({ trace }, _, argument) => {
+      trace.mask = argument.readBigInt64BE()
       return String(trace.mask)
     },
   ],
@@ -129,11 +129,11 @@ function clients(view: ServerView, line: (connection: ClientConnection, view: Se
   return lines([...view.connections()].map(each => line(each, view)))
 }
 
-function briefly({ origin, interest, outstanding, traffic }: ClientConnection): string {
+function briefConnection({ origin, interest, outstanding, traffic }: ClientConnection): string {
   return ` /${origin.place}[${interest}](queued=${outstanding},recved=${traffic.received},sent=${traffic.sent})`
 }
 
-function atLength(connection: ClientConnection, { wallOf }: ServerView): string {
+function fullConnection(connection: ClientConnection, { wallOf }: ServerView): string {
   const { traffic } = connection
   const facts = sessionFacts(connection, wallOf)
   const fields = [

@@ -1,6 +1,6 @@
 /**
- * Estimates the length of a list of all ephemerals or watches before its text is made.
- * Such a list can exceed the memory, and all clients wait while it is built.
+ * Estimates the length of a list of all ephemerals or watches before its text is built.
+ * Such a list can exhaust the memory, and building it blocks all clients.
  */
 import type { ServerLists } from '../../host/status/server-facts.js'
 

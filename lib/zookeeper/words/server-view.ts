@@ -1,6 +1,6 @@
 /**
- * What the operator may learn of a server, and which statistics can be reset. Four-letter words and the AdminServer's
- * commands present the same facts in two forms.
+ * The state of a server that an operator can read, and the statistics that can be reset. Four-letter words and the
+ * AdminServer's commands present the same facts in two formats.
  */
 
 import type { ServerFacts, ServerLists } from '../../host/status/server-facts.js'
@@ -13,11 +13,11 @@ export interface ServerView {
   readonly traffic: Traffic
   /** Stored and reported only: there is no trace to switch on. */
   readonly trace: { mask: bigint }
-  /** Connections closed by a limit that refuses. */
+  /** Connections that a limit refused. */
   readonly refused: number
-  /** The probability that a session is refused although there are tokens. */
+  /** The probability that the throttle drops a new session although it has tokens. */
   readonly dropChance: number
-  /** The addresses of the client port, and of the one that speaks TLS. */
+  /** The addresses of the plain and the TLS client port. */
   readonly address: ListeningAddress | undefined
   readonly secureAddress: ListeningAddress | undefined
   report(): ServerFacts
@@ -30,12 +30,12 @@ export interface ServerView {
 }
 
 /** Resets the statistics of each connection. */
-export function forgetConnections({ connections }: ServerView): void {
+export function resetConnectionStats({ connections }: ServerView): void {
   for (const { traffic } of connections()) traffic.reset()
 }
 
 /** Resets the statistics of the server. */
-export function forgetTraffic({ traffic, forgetProposalSizes }: ServerView): void {
+export function resetServerStats({ traffic, forgetProposalSizes }: ServerView): void {
   traffic.reset()
   forgetProposalSizes()
 }

@@ -1,4 +1,4 @@
-/** What the AdminServer's commands tell of connections, sessions, ephemerals and watches. */
+/** The AdminServer's commands about connections, sessions, ephemerals and watches. */
 import { NO_ZXID } from '../jute/op-codes.js'
 import type { ClientConnection } from '../server/client-connection.js'
 import type { JsonObject } from './json-text.js'
@@ -8,14 +8,14 @@ import { longOfSession, longOfZxid } from './word-text.js'
 
 export function connections(
   view: ServerView,
-  told: (connection: ClientConnection, view: ServerView) => JsonObject,
+  describe: (connection: ClientConnection, view: ServerView) => JsonObject,
 ): JsonObject {
   const all = [...view.connections()]
-  const those = (secure: boolean) => all.filter(({ isSecure }) => isSecure === secure).map(each => told(each, view))
+  const those = (secure: boolean) => all.filter(({ isSecure }) => isSecure === secure).map(each => describe(each, view))
   return { connections: those(false), secure_connections: those(true) }
 }
 
-export function briefly({ origin, interest, outstanding, traffic }: ClientConnection): JsonObject {
+export function briefConnection({ origin, interest, outstanding, traffic }: ClientConnection): JsonObject {
   return {
     remote_socket_address: origin.place,
     interest_ops: interest,
@@ -25,10 +25,10 @@ export function briefly({ origin, interest, outstanding, traffic }: ClientConnec
   }
 }
 
-export function atLength(connection: ClientConnection, { wallOf }: ServerView): JsonObject {
+export function fullConnection(connection: ClientConnection, { wallOf }: ServerView): JsonObject {
   const facts = sessionFacts(connection, wallOf)
   return {
-    ...briefly(connection),
+    ...briefConnection(connection),
     session_id: facts.session === undefined ? 0 : longOfSession(facts.session),
     last_operation: facts.lastOperation ?? null,
     established: facts.establishedAt,

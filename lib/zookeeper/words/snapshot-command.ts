@@ -1,8 +1,8 @@
 /**
  * The command `snapshot` sends all data of this peer as a file that Apache ZooKeeper can load.
  *
- * - The client must prove an identity that has all permissions at the root. Otherwise it gets no data.
- * - One snapshot is made at a time. It ends with its connection.
+ * - The client must authenticate as an identity that has all permissions on the root.
+ * - One snapshot is sent at a time. It is cancelled when its connection closes.
  * ZooKeeper: SnapshotCommand, 3.9.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
@@ -12,9 +12,9 @@ import { plainAddress } from '../server/listening.js'
 import { answerJson } from './json-text.js'
 import { SnapshotFile, type SnapshotSource } from './snapshot-file.js'
 
-export interface SnapshotPorts {
-  /** Why a client with this proof may not have a snapshot. Undefined if it may. */
-  refusal(proof: {
+export interface SnapshotDependencies {
+  /** The error code for these credentials. Undefined if they allow a snapshot. */
+  refusal(credentials: {
     readonly scheme: string
     readonly auth: Uint8Array
     readonly address: string
@@ -24,46 +24,46 @@ export interface SnapshotPorts {
 }
 
 export class SnapshotCommand {
-  readonly #ports: SnapshotPorts
-  #underWay: Promise<void> | undefined
+  readonly #dependencies: SnapshotDependencies
+  #inFlight: Promise<void> | undefined
 
-  constructor(ports: SnapshotPorts) {
-    this.#ports = ports
+  constructor(dependencies: SnapshotDependencies) {
+    this.#dependencies = dependencies
   }
 
-  /** Rejects if the snapshot is not sent completely, also when the client has left. */
+  /** Rejects if the snapshot is not sent completely, for example because the client disconnected. */
   async answer(request: IncomingMessage, response: ServerResponse, query: URLSearchParams): Promise<void> {
     const refusal = this.#refusal(request)
     if (refusal !== undefined) return answerJson(response, refusal[0], { command: 'snapshot', error: refusal[1] })
-    this.#underWay = this.#send(request, response, query.get('streaming') !== 'false')
+    this.#inFlight = this.#send(request, response, query.get('streaming') !== 'false')
     try {
-      await this.#underWay
+      await this.#inFlight
     } finally {
-      this.#underWay = undefined
+      this.#inFlight = undefined
     }
   }
 
   /** Resolves when no snapshot is in progress. */
   async settled(): Promise<void> {
-    await this.#underWay?.catch(() => {})
+    await this.#inFlight?.catch(() => {})
   }
 
   #refusal({ headers, socket }: IncomingMessage): [status: number, error: string] | undefined {
     const { authorization } = headers
     if (authorization === undefined) return [401, 'Auth info is missing for the command']
     const [scheme = '', auth = '', ...more] = authorization.split(' ')
-    const proof = { scheme, auth: Buffer.from(auth), address: plainAddress(socket.remoteAddress) }
-    const refusal = more.length > 0 ? 'AUTH_FAILED' : this.#ports.refusal(proof)
+    const credentials = { scheme, auth: Buffer.from(auth), address: plainAddress(socket.remoteAddress) }
+    const refusal = more.length > 0 ? 'AUTH_FAILED' : this.#dependencies.refusal(credentials)
     if (refusal === 'AUTH_FAILED') return [401, 'Not authenticated']
     if (refusal === 'NO_AUTH') return [403, 'Not authorized']
-    return this.#underWay === undefined ? undefined : [429, 'Another snapshot is under way']
+    return this.#inFlight === undefined ? undefined : [429, 'Another snapshot is in progress']
   }
 
   async #send({ method, socket }: IncomingMessage, response: ServerResponse, streams: boolean): Promise<void> {
     // The client is waiting for this peer, so it must not time out as idle.
     const { timeout = 0 } = socket
     socket.setTimeout(0)
-    const state = await this.#ports.wholeState()
+    const state = await this.#dependencies.wholeState()
     try {
       const file = await SnapshotFile.of(state)
       socket.setTimeout(timeout)

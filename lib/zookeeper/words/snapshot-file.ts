@@ -135,7 +135,7 @@ export class SnapshotFile {
   }
 }
 
-/** In a snapshot the root has its second name, the empty path. */
+/** In a snapshot, the path of the root is the empty string. */
 function pathOf(path: string): string {
   return path === '/' ? '' : path
 }
@@ -151,7 +151,7 @@ class NumberedAcls {
     // Neighbouring znodes often share one ACL.
     if (acl === this.#last) return this.#lastNumber
     this.#last = acl
-    this.#lastNumber = this.#look(acl)
+    this.#lastNumber = this.#intern(acl)
     return this.#lastNumber
   }
 
@@ -159,7 +159,7 @@ class NumberedAcls {
     return this.#acls.map((each, index) => ({ number: index + 1, acl: each.map(aclRecord) }))
   }
 
-  #look(acl: Acl): number {
+  #intern(acl: Acl): number {
     const name = JSON.stringify(acl)
     if (acl.length === 0 || name === OPEN_NAME) return OPEN
     const known = this.#numbers.get(name)

@@ -54,7 +54,7 @@ describe('three peers, the disks of which are slow', function () {
     expect(ensemble.peers.get(successor)!.status.epoch).to.equal(epoch)
     expect(ensemble.leader).to.equal(successor)
     expect(said.filter(each => each.includes('this leader is slow'))).to.have.length(1)
-    expect(ensemble.peers.get(leader)!.health().reasons.join()).to.include('leaves leading to others')
+    expect(ensemble.peers.get(leader)!.health().reasons.join()).to.include('avoids leading for a while')
     expect(ensemble.peers.get(leader)!.health().ok).to.equal(true)
     await clients[0]!.sync()
     expect(await clients[0]!.get('/a')).to.include({ value: String(writes) })

@@ -59,6 +59,6 @@ describe('a process that blocks its event loop', function () {
       expect(report.value).to.equal(`written during ${ms} ms`)
       expect(report.serving).to.equal(false)
       expect(report.stalledMs).to.be.at.least(ms - LOOK_MS)
-      expect(report.reasons.join()).to.match(/stood still for \d+ ms.*worker thread/)
+      expect(report.reasons.join()).to.match(/stalled for \d+ ms.*worker thread/)
     })
 })

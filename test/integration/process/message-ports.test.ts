@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { MessageChannel } from 'node:worker_threads'
 import { expect } from 'chai'
-import { answerOver, askOver, hangUp } from '../../../lib/host/thread/node/blocking-calls.js'
+import { answerOver, askOver, closeCalls } from '../../../lib/host/thread/node/blocking-calls.js'
 import { paced } from '../../../lib/host/thread/node/paced-port.js'
 import { settled } from '../../support/virtual-clock.js'
 
@@ -30,7 +30,7 @@ describe('the ports between two threads', () => {
     while (asked === 0n) await settled()
     expect(asked).to.equal(1n)
     expect(() => ask('zxid')).to.throw('OPERATION_TIMEOUT')
-    hangUp({ port: ports.port2, state })
+    closeCalls({ port: ports.port2, state })
     expect(() => ask('zxid')).to.throw('CLOSED')
   })
 })

@@ -1,8 +1,8 @@
 /**
- * Synchronous calls into the peer's thread, on a message port of their own: the caller sleeps until the answer is there.
+ * Synchronous calls into the peer's thread, on their own message port. The caller blocks until the reply arrives.
  *
  * - The peer's thread never waits for the application's, so the two cannot deadlock.
- * - One call is open at most. After a timeout, calls fail at once until the late answer has come.
+ * - At most one call is in flight. After a timeout, calls fail at once until the late reply has arrived.
  */
 import { type MessagePort, receiveMessageOnPort } from 'node:worker_threads'
 import { ZooKeeperError } from '../../../model/errors.js'
@@ -10,28 +10,28 @@ import { pack, unpack } from '../packed.js'
 import type { Answers, Ask } from '../synchronous-reads.js'
 import { paced } from './paced-port.js'
 
-export interface CallLine {
+export interface CallChannel {
   readonly port: MessagePort
-  /** One shared number: IDLE, ASKED or ENDED. */
+  /** One shared number: IDLE, CALLING or ENDED. */
   readonly state: Int32Array
 }
 
-const [IDLE, ASKED, ENDED] = [0, 1, 2]
+const [IDLE, CALLING, ENDED] = [0, 1, 2]
 const WAIT_MS_MAX = 5000
 
-export function askOver({ port, state }: CallLine, waitMs = WAIT_MS_MAX): Ask {
+export function askOver({ port, state }: CallChannel, waitMs = WAIT_MS_MAX): Ask {
   const failure = (): ZooKeeperError =>
     Atomics.load(state, 0) === ENDED
       ? new ZooKeeperError('CLOSED', "the peer's thread has ended")
       : new ZooKeeperError('OPERATION_TIMEOUT', `the peer's thread has not answered within ${waitMs} ms`)
   return (name, ...given) => {
-    if (Atomics.compareExchange(state, 0, IDLE, ASKED) !== IDLE) throw failure()
-    // Drops a late answer.
+    if (Atomics.compareExchange(state, 0, IDLE, CALLING) !== IDLE) throw failure()
+    // Drops a late reply.
     receiveMessageOnPort(port)
-    // What is not a string names no znode, and may have no clone.
+    // A path that is not a string matches no znode, and may not be cloneable.
     port.postMessage([name, name === 'inspect' ? given : given.map(path => (typeof path === 'string' ? path : ''))])
-    // The wake-up for the call before may come only now.
-    while (Atomics.wait(state, 0, ASKED, waitMs) === 'ok');
+    // The notification for the previous call may arrive late, so wait again after each wake-up.
+    while (Atomics.wait(state, 0, CALLING, waitMs) === 'ok');
     const answer = receiveMessageOnPort(port)?.message
     if (answer === undefined) throw failure()
     if ('error' in answer) throw unpack(answer.error)
@@ -39,7 +39,7 @@ export function askOver({ port, state }: CallLine, waitMs = WAIT_MS_MAX): Ask {
   }
 }
 
-export function answerOver({ port, state }: CallLine, answers: Partial<Answers>): void {
+export function answerOver({ port, state }: CallChannel, answers: Partial<Answers>): void {
   paced(port).on('message', call => {
     const [name, given] = call as [keyof Answers, readonly string[]]
     try {
@@ -47,13 +47,13 @@ export function answerOver({ port, state }: CallLine, answers: Partial<Answers>)
     } catch (error) {
       port.postMessage({ error: pack(error) })
     }
-    Atomics.compareExchange(state, 0, ASKED, IDLE)
+    Atomics.compareExchange(state, 0, CALLING, IDLE)
     Atomics.notify(state, 0)
   })
 }
 
 /** Either side calls it when the peer's thread ends. */
-export function hangUp({ port, state }: CallLine): void {
+export function closeCalls({ port, state }: CallChannel): void {
   Atomics.store(state, 0, ENDED)
   Atomics.notify(state, 0)
   port.close()

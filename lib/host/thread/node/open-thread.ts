@@ -10,7 +10,7 @@ import { crossingOptions } from '../thread-options.js'
 import { ThreadedPeer } from '../threaded-peer.js'
 import { startWorker } from './peer-worker.js'
 
-/** @param opener the place in the application that has called `Peer.open`. */
+/** @param opener the application's call site of `Peer.open`. */
 export async function openPeerInThread(options: PeerOptions, opener: string): Promise<OpenedPeer> {
   const resolved = resolvePeerOptions(options)
   const crossing = crossingOptions(options)

@@ -1,6 +1,6 @@
 /**
- * A message port that takes turns with timers and I/O. Node.js delivers up to 1000 messages in a row, also those that
- * arrive meanwhile. Two threads that keep answering each other would then get no timer, and so no heartbeat.
+ * A message port that yields to timers and I/O. Node.js delivers up to 1000 messages in a row, including those that
+ * arrive meanwhile. Two threads that keep replying to each other would starve their timers, and so the heartbeat.
  */
 import type { ThreadPort } from '../mailbox.js'
 

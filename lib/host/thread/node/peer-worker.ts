@@ -1,6 +1,6 @@
 /**
- * Starts the worker thread of a peer, and sees to its end. The thread is ended from here when its peer has released
- * everything. Any other end is a death: an uncaught error, no memory left, `terminate()`.
+ * Starts the worker thread of a peer, and terminates it when the peer has released its resources. Any other exit is a
+ * crash: an uncaught error, out of memory, or a `terminate()` from elsewhere.
  */
 import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads'
 import { hasCode, ZooKeeperError } from '../../../model/errors.js'
@@ -9,7 +9,7 @@ import { unpack } from '../packed.js'
 import type { Ask } from '../synchronous-reads.js'
 import type { CrossingOptions } from '../thread-options.js'
 import type { PeerThread, ThreadEnd } from '../threaded-peer.js'
-import { askOver, type CallLine, hangUp } from './blocking-calls.js'
+import { askOver, type CallChannel, closeCalls } from './blocking-calls.js'
 import { paced } from './paced-port.js'
 import { workerScript } from './worker-script.js'
 
@@ -18,7 +18,7 @@ export interface WorkerData {
   readonly options: CrossingOptions
   readonly opener: string
   readonly messages: MessagePort
-  readonly calls: CallLine
+  readonly calls: CallChannel
 }
 
 export function startWorker(options: CrossingOptions, opener: string): PeerThread {
@@ -27,15 +27,15 @@ export function startWorker(options: CrossingOptions, opener: string): PeerThrea
   const state = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT))
   const worker = spawn({ options, opener, messages: messages.port2, calls: { port: calls.port2, state } })
   const mailbox = new ApplicationMailbox(paced(messages.port1))
-  const line = { port: calls.port1, state }
-  const ask = askOver(line)
+  const channel = { port: calls.port1, state }
+  const ask = askOver(channel)
   worker.once('exit', endAtExit(ask))
   let end: ThreadEnd | undefined
   let cause: unknown
   mailbox.on({
     ended: ({ error }) => {
       end = { error: unpack(error) }
-      hangUp(line)
+      closeCalls(channel)
       void worker.terminate()
     },
   })
@@ -44,7 +44,7 @@ export function startWorker(options: CrossingOptions, opener: string): PeerThrea
   })
   const closed = [messages, calls].map(({ port1 }) => new Promise(resolve => port1.once('close', resolve)))
   const ended = new Promise<number>(resolve => worker.once('exit', resolve)).then(async code => {
-    hangUp(line)
+    closeCalls(channel)
     messages.port1.close()
     await Promise.all(closed)
     await new Promise<void>(resolve => setImmediate(() => mailbox.afterArrived(resolve)))

@@ -9,9 +9,9 @@ import { ZooKeeperError } from '../../../model/errors.js'
 /** In CommonJS `import.meta` is empty. */
 const here = (import.meta as { url?: string }).url ?? pathToFileURL(__filename).href
 
-/** A script, because Node.js refuses a file as a worker's entry in a process that has `--input-type`. */
+/** The worker starts from a script: Node.js refuses a file as its entry in a process that has `--input-type`. */
 export function workerScript(): string {
-  // Thrown outside the promise, it ends the thread whatever `--unhandled-rejections` says.
+  // An error thrown outside the promise ends the thread, regardless of `--unhandled-rejections`.
   return `${loadMain()}.catch(error => process.nextTick(() => { throw error }))`
 }
 

@@ -1,7 +1,7 @@
 import { expect } from 'chai'
 import type { ChannelAttachment, ChannelReceiver } from '../../../../lib/client/channel/channel.js'
 import type { Input } from '../../../../lib/core/input.js'
-import type { ClientEffect, LocalChannelPorts } from '../../../../lib/host/clients/local-attachment.js'
+import type { ClientEffect, LocalChannelDependencies } from '../../../../lib/host/clients/local-attachment.js'
 import { LocalChannels } from '../../../../lib/host/clients/local-channel.js'
 import type { ClientId } from '../../../../lib/model/ids.js'
 import { DONE } from '../../../../lib/model/messages/response.js'
@@ -30,14 +30,14 @@ describe('local channel', () => {
   let errors: string[]
   let warnings: string[]
   let channels: LocalChannels
-  let ports: LocalChannelPorts
+  let dependencies: LocalChannelDependencies
   const sound = { timeoutMs: 5000, resume: undefined, lastZxidSeen: ZERO }
   beforeEach(() => {
     inputs = []
     room = true
     errors = []
     warnings = []
-    ports = {
+    dependencies = {
       offer: input => {
         if (room) inputs.push(input)
         return room
@@ -59,7 +59,7 @@ describe('local channel', () => {
       authenticator: new Authenticator(standardSchemes()),
       enforceAuthSchemes: [],
     }
-    channels = new LocalChannels(ports)
+    channels = new LocalChannels(dependencies)
   })
 
   function attach(told: string[], more: Partial<ChannelReceiver> = {}): ChannelAttachment {
@@ -215,7 +215,7 @@ describe('local channel', () => {
       [[{}], 'detached AUTH_FAILED'],
     ]
     for (const [identities, last] of cases) {
-      channels = new LocalChannels({ ...ports, authenticator: new Authenticator([odd(identities)]) })
+      channels = new LocalChannels({ ...dependencies, authenticator: new Authenticator([odd(identities)]) })
       const told: string[] = []
       attach(told).send(1, { kind: 'auth', scheme: 'odd', auth: bytes('x') })
       channels.perform(reply(1))
@@ -233,7 +233,7 @@ describe('local channel', () => {
   })
 
   it('serves nobody from outside that has not authenticated, where that is wanted', async () => {
-    channels = new LocalChannels({ ...ports, enforceAuthSchemes: ['digest'] })
+    channels = new LocalChannels({ ...dependencies, enforceAuthSchemes: ['digest'] })
     const told: string[] = []
     const receiver = {
       failed: (cxid: number, code: string) => told.push(`failed ${cxid} ${code}`),

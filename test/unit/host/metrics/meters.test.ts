@@ -6,7 +6,7 @@ import { entriesAfter } from '../../../../lib/host/metrics/peer-readings.js'
 import { histogram, metricsOf } from '../../../../lib/host/metrics/readings.js'
 import { RuntimeMeter } from '../../../../lib/host/metrics/runtime-meter.js'
 import { REFILL_MS, STRIDE } from '../../../../lib/host/metrics/sampler.js'
-import { PatientRead } from '../../../../lib/host/metrics/timed-read.js'
+import { TimedRead } from '../../../../lib/host/metrics/timed-read.js'
 import type { ClientId } from '../../../../lib/model/ids.js'
 import type { Proposal } from '../../../../lib/model/messages/proposal.js'
 import { zxid } from '../../../../lib/model/zxid.js'
@@ -132,7 +132,7 @@ describe('the meters of a peer', () => {
     for (const phase of phases) {
       clock.stall(1000)
       meters.roles.statusChanged({ phase, role: phase === 'election' ? 'looking' : 'following' })
-      if (phase === 'synchronization') meters.roles.taking('snapshot')
+      if (phase === 'synchronization') meters.roles.receiving('snapshot')
     }
     expect(figure(read(), 'vivarium_elections_total')).to.equal(3)
     expect(times(read(), 'vivarium_election_duration_seconds')).to.include({ count: 2, sum: 2 + 4 })
@@ -142,7 +142,7 @@ describe('the meters of a peer', () => {
   })
 
   it('count an election that ends in the step in which it began', () => {
-    meters.roles.taking('snapshot')
+    meters.roles.receiving('snapshot')
     for (const phase of ['discovery', 'broadcast', 'discovery', 'broadcast'] as const)
       meters.roles.statusChanged({ phase, role: 'following' })
     expect(figure(read(), 'vivarium_elections_total')).to.equal(2)
@@ -175,7 +175,7 @@ describe('parts of the metrics', () => {
   it('a source that hangs is asked once, and holds no caller', async () => {
     const clock = new VirtualClock()
     const asked: ((answer: string) => void)[] = []
-    const source = new PatientRead(clock, 500, () => new Promise<string>(resolve => asked.push(resolve)))
+    const source = new TimedRead(clock, 500, () => new Promise<string>(resolve => asked.push(resolve)))
     const early = [source.read(), source.read()]
     await clock.advance(500)
     expect(await Promise.all(early)).to.deep.equal([undefined, undefined])

@@ -36,18 +36,18 @@ describe('stall watch', () => {
   it('C20: tells the core of each stall once, and of none below a quarter of tickMs', () => {
     expect(take()).to.equal(undefined)
     standStill(499)
-    expect([watch.isUntold, take()]).to.deep.equal([false, undefined])
+    expect([watch.isPending, take()]).to.deep.equal([false, undefined])
     standStill(500)
-    expect([watch.isUntold, take()]).to.deep.equal([true, { kind: 'stalled', ms: 500 }])
-    expect([watch.isUntold, take()]).to.deep.equal([false, undefined])
+    expect([watch.isPending, take()]).to.deep.equal([true, { kind: 'stalled', ms: 500 }])
+    expect([watch.isPending, take()]).to.deep.equal([false, undefined])
   })
 
   it('keeps a long stall, although a short one follows before the core has a turn', () => {
     standStill(3000)
-    expect(watch.isUntold).to.equal(true)
+    expect(watch.isPending).to.equal(true)
     clock.advance(10)
     standStill(600)
-    expect(watch.isUntold).to.equal(true)
+    expect(watch.isPending).to.equal(true)
     expect(take()).to.deep.equal({ kind: 'stalled', ms: 3000 })
   })
 
@@ -74,7 +74,7 @@ describe('stall watch', () => {
     take()
     const last = { ms: 700, at: clock.wall() }
     expect(watch.times).to.deep.equal({ longestMs: 3000, last })
-    expect(watch.causes[0]?.message).to.match(/stood still for 3000 ms.*10000 ms.*worker thread.*tickMs/)
+    expect(watch.causes[0]?.message).to.match(/stalled for 3000 ms.*10000 ms.*worker thread.*tickMs/)
     clock.advance(40_000)
     expect(watch.times).to.deep.equal({ longestMs: 700, last })
     clock.advance(30_000)
