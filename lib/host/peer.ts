@@ -16,9 +16,9 @@ import { ZooKeeperError } from '../model/errors.js'
 import type { Health } from '../model/health-causes.js'
 import type { PeerId } from '../model/ids.js'
 import { type MemberList, shownList } from '../model/members/member-entries.js'
-import { onAbort } from '../platform/abort-listeners.js'
 import type { Certificates } from '../platform/auth/client-tls.js'
 import { fillKnownClass } from '../platform/known-class.js'
+import { waitFor } from '../platform/waits.js'
 import type { BackupSummary } from './backup/backup-check.js'
 import { type BackupOptions, type BackupStream, streamBackup } from './backup/stream-backup.js'
 import type { ReplicaView } from './clients/replica-view.js'
@@ -35,6 +35,8 @@ import type { PortAddress, RunningPeer } from './running-peer.js'
 import { offerInspection } from './status/peer-inspection.js'
 import type { MemberReport, StatusReport } from './status/status-report.js'
 
+type Options = Pick<ResolvedPeerOptions, 'clock' | 'random' | 'transport' | 'protocol' | 'closeTimeoutMs'>
+
 export class OpenedPeer extends PeerClass {
   /**
    * The replica of this peer, read synchronously. It may lag behind the leader; `view.zxid` is the last transaction
@@ -44,12 +46,12 @@ export class OpenedPeer extends PeerClass {
    */
   readonly view: ReplicaView
   readonly #peer: RunningPeer
-  readonly #options: ResolvedPeerOptions
+  readonly #options: Options
   readonly #status: BehaviorSubject<StatusReport>
   readonly #metrics: MetricsReader
 
   /** Not for applications: use `Peer.open`. */
-  constructor(peer: RunningPeer, options: ResolvedPeerOptions) {
+  constructor(peer: RunningPeer, options: Options) {
     super()
     this.#peer = peer
     this.#options = options
@@ -88,8 +90,7 @@ export class OpenedPeer extends PeerClass {
    * @throws BAD_OPTIONS, in which case the previous certificates stay in use; CLOSED
    */
   async replaceCertificates(certificates: Certificates = {}): Promise<void> {
-    const refusal = this.#peer.lifecycle.refusal()
-    if (refusal !== undefined) throw refusal
+    this.#requireRunning()
     await this.#peer.replaceCertificates(certificateChanges(certificates))
   }
 
@@ -110,8 +111,7 @@ export class OpenedPeer extends PeerClass {
    * @throws CLOSED if the peer is not running, CONNECTION_LOSS if no session was opened within `options.timeout`
    */
   async client<T = Uint8Array>(options: ClientOptions<T> = {}): Promise<Client<T>> {
-    const refusal = this.#peer.lifecycle.refusal()
-    if (refusal !== undefined) throw refusal
+    this.#requireRunning()
     const zk = await openClient(this.#peer.channel(options?.identities), options, this.#options.random)
     portsOf(zk).leaseLost = this.#metrics.leaseLost
     return zk
@@ -221,8 +221,7 @@ export class OpenedPeer extends PeerClass {
    * member runs an earlier release). After CONNECTION_LOSS, SESSION_EXPIRED, ABORTED and CLOSED, see `error.outcome`.
    */
   async reconfigure(options: ReconfigureOptions): Promise<MemberList> {
-    const refusal = this.#peer.lifecycle.refusal()
-    if (refusal !== undefined) throw refusal
+    this.#requireRunning()
     return shownList(await submitOver(this.#peer.channel(undefined), this.#options, readChange(options), options))
   }
 
@@ -234,40 +233,30 @@ export class OpenedPeer extends PeerClass {
    * @throws BAD_ARGUMENTS, OPERATION_TIMEOUT, ABORTED, CLOSED, or the code with which the peer has failed
    */
   serving(options: { readonly signal?: AbortSignal; readonly timeout?: number } = {}): Promise<void> {
-    return new Promise((resolve, reject) => {
-      checkCallOptions(options, callNames)
+    const peer = this.#peer
+    const atLimit = (limit: 'timeout' | 'signal'): never => {
       const { signal, timeout } = options
-      const settle = (error: ZooKeeperError | undefined): void => {
-        stopListening()
-        cancelTimer?.()
-        unlisten?.()
-        over?.()
-        if (error === undefined) resolve()
-        else reject(error)
-      }
-      const look = (): boolean => {
-        const refusal = this.#peer.lifecycle.refusal()
-        if (refusal === undefined && !this.#peer.isServing()) return false
-        settle(refusal)
-        return true
-      }
-      const aborted = (): void =>
-        settle(new ZooKeeperError('ABORTED', 'aborted while waiting for the peer to serve', { cause: signal?.reason }))
-      let stopListening = (): void => {}
-      let cancelTimer: (() => void) | undefined
-      let over: (() => void) | undefined
-      let unlisten: (() => void) | undefined
-      if (signal?.aborted) return aborted()
-      if (look()) return
-      stopListening = this.#peer.onChange(look)
-      over = this.#options.clock.waiting?.()
-      unlisten = signal && onAbort(signal, aborted)
-      if (timeout === undefined) return
-      cancelTimer = this.#options.clock.schedule(timeout, () => {
-        const reasons = [`the peer does not serve after ${timeout} ms`, ...this.health().reasons]
-        settle(new ZooKeeperError('OPERATION_TIMEOUT', reasons.join('; ')))
-      })
-    })
+      if (limit === 'signal')
+        throw new ZooKeeperError('ABORTED', 'aborted while waiting for the peer to serve', { cause: signal?.reason })
+      const reasons = [`the peer does not serve after ${timeout} ms`, ...this.health().reasons]
+      throw new ZooKeeperError('OPERATION_TIMEOUT', reasons.join('; '))
+    }
+    try {
+      checkCallOptions(options, callNames)
+      if (options.signal?.aborted) atLimit('signal')
+      this.#requireRunning()
+      if (peer.isServing()) return Promise.resolve()
+    } catch (error) {
+      return Promise.reject(error)
+    }
+    const limits = { ms: options.timeout, signal: options.signal, isAwaited: true }
+    return waitFor<void>(this.#options.clock, limits, atLimit, (resolve, reject) =>
+      peer.onChange(() => {
+        const refusal = peer.lifecycle.refusal()
+        if (refusal !== undefined) reject(refusal)
+        else if (peer.isServing()) resolve()
+      }),
+    )
   }
 
   /**
@@ -322,6 +311,11 @@ export class OpenedPeer extends PeerClass {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.close()
+  }
+
+  #requireRunning(): void {
+    const refusal = this.#peer.lifecycle.refusal()
+    if (refusal !== undefined) throw refusal
   }
 }
 

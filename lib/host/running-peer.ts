@@ -64,17 +64,19 @@ export interface Endpoints {
   readonly adminServer?: { readonly address: PortAddress | undefined } | undefined
 }
 
+type Options = Pick<ResolvedPeerOptions, 'id' | 'clock' | 'random' | 'transport' | 'autopilot' | 'closeTimeoutMs'>
+
 export class LocalPeer implements RunningPeer {
   readonly host: PeerHost
   readonly lifecycle: RunningPeer['lifecycle']
   readonly view: ReplicaView
-  readonly #options: ResolvedPeerOptions
+  readonly #options: Options
   readonly #endpoints: Endpoints
   readonly #readings: PeerReadings
   #leaving: Promise<void> | undefined
   #closing: Promise<void> | undefined
 
-  constructor(host: PeerHost, options: ResolvedPeerOptions, endpoints: Endpoints = {}) {
+  constructor(host: PeerHost, options: Options, endpoints: Endpoints = {}) {
     this.host = host
     this.lifecycle = host.lifecycle
     this.view = new LocalView(host.core)

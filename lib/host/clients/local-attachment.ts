@@ -8,12 +8,12 @@
 import type { ChannelAttachment, ChannelReceiver } from '../../client/channel/channel.js'
 import type { Effect } from '../../core/effect.js'
 import type { Input } from '../../core/input.js'
-import type { RareReport } from '../../core/pipeline/rare-report.js'
 import type { ErrorCode } from '../../model/errors.js'
 import type { ClientId, SessionId } from '../../model/ids.js'
 import { type AuthRequest, type ClientRequest, isLookUp, type LookUpRequest } from '../../model/messages/request.js'
 import { isIdentities, requestRefusal, utf8Bytes } from '../../model/messages/request-check.js'
 import type { ResponseAt } from '../../model/messages/response.js'
+import type { RateLimit } from '../../model/rate-limit.js'
 import { IDENTITIES_MAX, IDENTITY_BYTES_MAX, type Identities, joinedIdentities } from '../../model/tree/acl.js'
 import type { ConnectionInfo } from '../../platform/auth/auth-scheme.js'
 import type { Authenticator } from '../../platform/auth/authenticator.js'
@@ -52,7 +52,7 @@ export interface LocalChannelDependencies {
 
 /** The dependencies that all attachments share. */
 export interface AttachmentDependencies extends LocalChannelDependencies {
-  readonly refusals: RareReport
+  readonly refusals: RateLimit
 }
 
 /** The client that owns an attachment. */
@@ -81,7 +81,13 @@ export class LocalAttachment implements ChannelAttachment {
   #detaching = false
   #peerReads: PeerReads | undefined
 
-  constructor(client: ClientId, receiver: ChannelReceiver, dependencies: AttachmentDependencies, caller: Caller, onDetached: () => void) {
+  constructor(
+    client: ClientId,
+    receiver: ChannelReceiver,
+    dependencies: AttachmentDependencies,
+    caller: Caller,
+    onDetached: () => void,
+  ) {
     this.#client = client
     this.#receiver = receiver
     this.#dependencies = dependencies
@@ -93,7 +99,9 @@ export class LocalAttachment implements ChannelAttachment {
       item => this.#dispatch(item),
       error => {
         // The peer and the other clients are not affected.
-        dependencies.logger.error('a client callback threw while handling an event; its attachment is closed', { error })
+        dependencies.logger.error('a client callback threw while handling an event; its attachment is closed', {
+          error,
+        })
         this.detach()
       },
     )
@@ -158,7 +166,7 @@ export class LocalAttachment implements ChannelAttachment {
 
   /** The verified identities enter the core as an `authenticated` request, in order with the other requests. */
   #authenticate(cxid: number, request: AuthRequest): void {
-    const { authenticator, audit } = this.#dependencies
+    const { authenticator, audit, refusals, clock, logger } = this.#dependencies
     const { address } = this.#caller
     const proved = verifyCredentials(authenticator, request, this.#identities, this.#caller)
     if (proved === 'AUTH_FAILED') {
@@ -174,7 +182,9 @@ export class LocalAttachment implements ChannelAttachment {
     if (isOverLimit) {
       this.#overLimit ??= new Set()
       this.#overLimit.add(cxid)
-      this.#dependencies.refusals.tell('a client has too many identities; its auth request was refused', this.#dependencies.clock.now())
+      const count = refusals.admit(clock.now())
+      const others = count > 1 ? ` (and ${count - 1} more reports like this since the last)` : ''
+      if (count > 0) logger.warn(`a client has too many identities; its auth request was refused${others}`)
     } else this.#identities = proved.all
     audit.authenticated(isOverLimit ? proved : 'OK', this.#session, this.#identities, address)
   }

@@ -4,9 +4,9 @@ import type { AttachOptions, Channel, ChannelAttachment, ChannelReceiver } from 
 import { SharedMirrors } from '../../client/channel/shared-mirrors.js'
 import { StopListeners } from '../../client/channel/stop-listeners.js'
 import { UpdateTurns } from '../../client/channel/update-locks.js'
-import { RareReport } from '../../core/pipeline/rare-report.js'
 import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
 import { type ClientId, isSessionId } from '../../model/ids.js'
+import { RateLimit } from '../../model/rate-limit.js'
 import { type Identities, TRUSTED } from '../../model/tree/acl.js'
 import { isZxid } from '../../model/zxid.js'
 import type { ConnectionInfo } from '../../platform/auth/auth-scheme.js'
@@ -44,7 +44,7 @@ export class LocalChannels {
 
   constructor(dependencies: LocalChannelDependencies) {
     this.#departing = new DepartingClients(dependencies.clock)
-    this.#dependencies = { ...dependencies, refusals: new RareReport((level, message) => dependencies.logger[level](message)) }
+    this.#dependencies = { ...dependencies, refusals: new RateLimit(60_000) }
   }
 
   get size(): number {

@@ -5,6 +5,7 @@
  * - A caller that times out leaves no state behind.
  */
 import type { Clock } from '../../platform/clock.js'
+import { waitFor } from '../../platform/waits.js'
 
 export class TimedRead<T> {
   readonly #clock: Pick<Clock, 'schedule'>
@@ -22,20 +23,19 @@ export class TimedRead<T> {
 
   /** Resolves with undefined on timeout. */
   read(): Promise<T | undefined> {
-    return new Promise(resolve => {
-      const settle = (result: T | undefined): void => {
-        cancel()
-        this.#waiting.delete(settle)
-        resolve(result)
-      }
-      const cancel = this.#clock.schedule(this.#waitMs, () => settle(undefined))
-      this.#waiting.add(settle)
-      if (this.#inFlight) return
-      this.#inFlight = true
-      void this.#fetch().then(result => {
-        this.#inFlight = false
-        for (const waiting of this.#waiting) waiting(result)
-      })
+    const timedOut = (): T | undefined => undefined
+    return waitFor(this.#clock, { ms: this.#waitMs }, timedOut, resolve => {
+      this.#waiting.add(resolve)
+      if (!this.#inFlight) this.#start()
+      return () => this.#waiting.delete(resolve)
+    })
+  }
+
+  #start(): void {
+    this.#inFlight = true
+    void this.#fetch().then(result => {
+      this.#inFlight = false
+      for (const waiting of this.#waiting) waiting(result)
     })
   }
 }

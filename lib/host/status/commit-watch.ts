@@ -7,6 +7,7 @@
  * - Each cause is logged at most once a minute.
  */
 import { causeFields, type HealthCause, type HealthCode, remark } from '../../model/health-causes.js'
+import { RateLimit } from '../../model/rate-limit.js'
 import type { Clock } from '../../platform/clock.js'
 import type { Logger } from '../../platform/logger.js'
 import type { PoolProbe } from '../../platform/pool-probe.js'
@@ -52,7 +53,7 @@ export class CommitWatch {
   #writingSince: number | undefined
   #awaitsPool = false
   #beganAt = Number.NEGATIVE_INFINITY
-  readonly #warnedAt = new Map<HealthCode, number>()
+  readonly #warnings = new RateLimit<HealthCode>(WARN_EVERY_MS)
 
   constructor(dependencies: CommitWatchDependencies) {
     this.#dependencies = dependencies
@@ -111,8 +112,7 @@ export class CommitWatch {
 
   /** The causes that were logged in the last minute. */
   get warned(): HealthCode[] {
-    const since = this.#dependencies.clock.now() - WARN_EVERY_MS
-    return [...this.#warnedAt].filter(([, at]) => at > since).map(([code]) => code)
+    return this.#warnings.recent(this.#dependencies.clock.now())
   }
 
   /** @param awakeMs the time since the last stall of this process. A stall does not count against the disk. */
@@ -131,8 +131,7 @@ export class CommitWatch {
     this.#measured = [...this.#recent(), { at, totalMs, poolWaitMs, syncMs: totalMs - poolWaitMs, cause }]
     if (totalMs < SLOW_COMMIT_MS) return
     const slow = this.cause
-    if (slow === undefined || this.warned.includes(slow.code)) return
-    this.#warnedAt.set(slow.code, at)
+    if (slow === undefined || this.#warnings.admit(at, slow.code) === 0) return
     const { logger, probe } = this.#dependencies
     const times = { poolWaitMs: Math.round(this.times.poolWaitMs), syncMs: Math.round(this.times.syncMs) }
     logger.warn(slow.message, { ...times, poolThreads: probe.threads, ...causeFields(slow.code) })

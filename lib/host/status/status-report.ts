@@ -109,8 +109,6 @@ export function reportStatus(peer: StatusSource): StatusReport {
   }
 }
 
-export const isServing = (host: Pick<StatusSource, 'isServing'>): boolean => host.isServing()
-
 function reportMembers({ options, core, links: { state } }: StatusSource): MemberReport[] {
   const links = new Map(state.map(link => [link.peer, link]))
   return core.status.appliedList.members.map(({ id, address, role }) => {
