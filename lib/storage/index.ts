@@ -1,14 +1,14 @@
-/** The entry point `vivarium/storage`, for storages of your own: names only. */
+/** The entry point `vivarium/storage`, for custom storages. Exports only. */
 
 export { piecesFor, statesIn } from '../model/codec/history-piece.js'
 export { decodeRecord as decodeProposal, recordOf as encodeProposal } from '../model/codec/record.js'
 export type { Epochs, HistorySummary } from '../model/messages/log-summary.js'
 export type { Proposal } from '../model/messages/proposal.js'
 export type { HistoryPiece } from '../model/tree/history-piece.js'
-export type { ReplacedZnode } from '../model/tree/replaced-znode.js'
+export type { ReplacedZnode } from '../model/tree/history-piece.js'
 export type { ReplicaChanges, ReplicaImage } from '../model/tree/replica-image.js'
 export { isAfter, sameZxid, type Zxid } from '../model/zxid.js'
-export { HistoryRanges } from './log-ranges.js'
+export { HistoryRanges } from './log-validator.js'
 export { chunksOf as snapshotChunks, SnapshotReceiver } from './memory/memory-snapshot.js'
 export type {
   NoteName,

@@ -1,11 +1,12 @@
 /**
- * Decides how much log from before the checkpoint is kept, for peers that were away and for change feeds.
+ * Decides how much log from before the checkpoint is kept, for lagging peers and for change feeds.
  * - The first limit that is reached decides.
  * - Log after the checkpoint is never deleted (Z20).
- * - A reader holds back the log that it has not read yet, up to `logPinnedBytesMax`.
+ * - A reader pins the log that it has not read yet, up to `logPinnedBytesMax`.
  * - A reader that is too slow gets HISTORY_PURGED, never a gap.
  */
-import { isAfter, type Zxid } from '../model/zxid.js'
+import { ZooKeeperError } from '../model/errors.js'
+import { formatZxid, isAfter, type Zxid } from '../model/zxid.js'
 
 const MIB = 1024 * 1024
 const TEN_YEARS_MS = 10 * 365 * 86_400_000
@@ -16,11 +17,11 @@ export const retentionNumbers = {
   /** Entries of log kept from before the checkpoint. @default all that the bytes allow */
   logEntriesKept: { min: 0, max: 1_000_000_000, byDefault: 1_000_000_000 },
   /**
-   * Greatest age of these entries in ms: the checkpoint's last txn minus theirs, by their leaders' clocks.
+   * Maximum age of these entries in ms, measured from the checkpoint's last txn by the leaders' clocks.
    * @default 10 years
    */
   logAgeMsKept: { min: 0, max: TEN_YEARS_MS, byDefault: TEN_YEARS_MS },
-  /** Bytes that slow readers may hold back beyond `logBytesKept`. @default 256 MiB */
+  /** Bytes that slow readers may pin beyond `logBytesKept`. @default 256 MiB */
   logPinnedBytesMax: { min: 0, max: 1024 * 1024 * MIB, byDefault: 256 * MIB },
 } as const
 
@@ -58,7 +59,7 @@ export function mayGo(
 export class HistoryPins {
   readonly #pins = new Set<{ at: Zxid }>()
 
-  /** Holds the entries after `at` until `release`. */
+  /** Pins the entries after `at` until `release`. */
   pin(at: Zxid): { at: Zxid } {
     const pin = { at }
     this.#pins.add(pin)
@@ -74,4 +75,11 @@ export class HistoryPins {
     for (const { at } of this.#pins) if (isAfter(last, at)) return true
     return false
   }
+}
+
+/** Throws HISTORY_PURGED unless a log that begins at `base` has all entries after `after`. */
+export function requireRetained(base: Zxid, after: Zxid): void {
+  if (!isAfter(base, after)) return
+  const why = `history after ${formatZxid(after)} is gone: the log begins at ${formatZxid(base)}`
+  throw new ZooKeeperError('HISTORY_PURGED', why)
 }

@@ -1,16 +1,15 @@
 /**
- * Judges a log, record by record: which entries count, and whether a promised one is missing (D1, D3, Z14).
- * - The entries that count are one chain.
- * - After a break, entries count only if the chain restarts at or before the checkpoint. The tree has the missing ones.
- * - `required` is the later of durable mark and checkpoint. A log that ends before it has lost acknowledged entries.
- * - A torn end after `required` is cut.
+ * Validates a log, record by record: which entries are kept, and whether an acknowledged one is missing (D1, D3, Z14).
+ * - The kept entries form one chain.
+ * - After a break, entries are kept only if the chain restarts at or before the checkpoint, which covers the gap.
+ * - `required` is the later of watermark and checkpoint. A log that ends before it has lost acknowledged entries.
+ * - A torn tail after `required` is truncated.
  */
 
+import type { EpochRange, HistorySummary } from '../model/messages/log-summary.js'
+import { type Zxid, formatZxid, isAfter, sameZxid } from '../model/zxid.js'
 import { invariant } from '../model/invariant.js'
-import type { HistorySummary } from '../model/messages/log-summary.js'
 import type { Proposal, ProposalHeader } from '../model/messages/proposal.js'
-import { formatZxid, isAfter, sameZxid, type Zxid } from '../model/zxid.js'
-import { HistoryRanges } from './log-ranges.js'
 import type { LostHistory } from './storage.js'
 
 export interface LogBounds {
@@ -20,12 +19,33 @@ export interface LogBounds {
   readonly required: Zxid
 }
 
+/** Builds a HistorySummary while a store walks its log in order. The caller has checked that it has no gap (Z14). */
+export class HistoryRanges {
+  readonly #base: Zxid
+  readonly #ranges: EpochRange[] = []
+
+  constructor(base: Zxid) {
+    this.#base = base
+  }
+
+  add(entry: Zxid): void {
+    const newest = this.#ranges.at(-1)
+    const { epoch, counter: last } = entry
+    if (newest?.epoch === epoch) this.#ranges[this.#ranges.length - 1] = { epoch, first: newest.first, last }
+    else this.#ranges.push({ epoch, first: last, last })
+  }
+
+  summary(): HistorySummary {
+    return { base: this.#base, ranges: this.#ranges }
+  }
+}
+
 export class LogJudge {
   readonly #bounds: LogBounds
   readonly #suffix: Proposal[] = []
   #ranges: HistoryRanges
   #last: Zxid
-  /** Why the chain is broken; undefined while it is whole, or after it has restarted. */
+  /** Why the chain is broken. Undefined while it is intact, or after it has restarted. */
   #broken: string | undefined
   #lost: LostHistory | undefined
 
@@ -35,7 +55,7 @@ export class LogJudge {
     this.#last = bounds.base
   }
 
-  /** The last entry that counts. */
+  /** The last kept entry. */
   get last(): Zxid {
     return this.#last
   }
@@ -45,17 +65,17 @@ export class LogJudge {
   get history(): HistorySummary {
     return this.#ranges.summary()
   }
-  /** Unreadable history from before the checkpoint. The tree does not need it. */
+  /** Unreadable log from before the checkpoint. The tree does not need it. */
   get lost(): LostHistory | undefined {
     return this.#lost
   }
 
   /**
-   * Takes the records in key order. `first` is the zxid in the key. `group` is its entries, or what is wrong with it.
-   * Of entries up to the checkpoint, the headers are enough.
-   * - 'kept': the record counts.
-   * - 'cut': it does not count.
-   * - 'begins': the history begins with it, and earlier records do not count.
+   * Takes the records in key order. `first` is the zxid in the key. `group` is its entries, or why it is unreadable.
+   * For entries up to the checkpoint, the headers are enough.
+   * - 'kept': the record continues the chain.
+   * - 'cut': the record is to be deleted.
+   * - 'begins': the chain restarts with this record, and earlier records are dropped.
    */
   take(first: Zxid | undefined, group: readonly (Proposal | ProposalHeader)[] | string): 'kept' | 'cut' | 'begins' {
     const wrong = this.#wrongWith(first, group)
@@ -68,7 +88,7 @@ export class LogJudge {
       this.#broken ??= `${formatZxid(zxid)} follows ${formatZxid(previous)}, not ${formatZxid(this.#last)}`
     const begins = this.#broken !== undefined
     if (begins) {
-      // No entry after the checkpoint may be missing. An end that was cut once must not come back as history.
+      // No entry after the checkpoint may be missing. A tail that was truncated earlier must not reappear.
       if (isAfter(previous, this.#bounds.checkpoint) || isAfter(this.#last, previous)) return 'cut'
       this.#lost = { base: previous, reason: this.#broken! }
       this.#broken = undefined
@@ -84,26 +104,26 @@ export class LogJudge {
     return begins ? 'begins' : 'kept'
   }
 
-  /** What is wrong if the log ends here. Undefined if no promised entry is missing. */
+  /** The damage, if the log ends here. Undefined if no acknowledged entry is missing. */
   get damage(): string | undefined {
     const { required } = this.#bounds
     if (!isAfter(required, this.#last)) return undefined
     return (
-      `entries behind ${formatZxid(this.#last)}, at least up to ${formatZxid(required)}, were acknowledged and are lost or unreadable ` +
+      `entries after ${formatZxid(this.#last)}, at least up to ${formatZxid(required)}, were acknowledged and are lost or unreadable ` +
       `(${this.#broken ?? 'it ends there'})`
     )
   }
 
-  /** What is wrong with the record alone, whatever came before it. */
+  /** Why the record is invalid on its own, whatever came before it. */
   #wrongWith(first: Zxid | undefined, group: readonly ProposalHeader[] | string): string | undefined {
     if (typeof group === 'string') return group
-    if (first === undefined) return 'a key of a wrong form'
+    if (first === undefined) return 'a malformed key'
     const wrong = wrongIn(group, first, group[0]?.previous ?? first)
     return wrong === undefined ? undefined : `at ${formatZxid(first)}: ${wrong}`
   }
 }
 
-/** What is wrong with a group under the key of `first` that follows `last`. Undefined if it continues the chain. */
+/** Why a group, stored under the key of `first`, does not follow `last`. Undefined if it continues the chain. */
 export function wrongIn(group: readonly ProposalHeader[], first: Zxid, last: Zxid): string | undefined {
   if (group.length === 0) return 'an empty group'
   if (!sameZxid(group[0]!.zxid, first)) return `the group of ${formatZxid(group[0]!.zxid)}`
@@ -117,10 +137,7 @@ export function wrongIn(group: readonly ProposalHeader[], first: Zxid, last: Zxi
   return undefined
 }
 
-/**
- * What is wrong with the epochs found on disk. Undefined if they are consistent and not below the durable mark's.
- * Z3, D5.
- */
+/** Why the epochs on disk are invalid. Undefined if they are consistent and not below the watermark's (Z3, D5). */
 export function wrongWithEpochs(
   found: { readonly accepted: number; readonly current: number },
   marked: { readonly accepted: number; readonly current: number },

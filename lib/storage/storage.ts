@@ -1,30 +1,31 @@
 /**
  * The storage interface of a peer, implemented by level/ (two LevelDB databases) and memory/ (an object).
  * - The host's log writer makes one call on the log at a time: append, truncate, saveEpochs, installSnapshot … finish.
- * - checkpoint, readHistory and readSnapshot may run beside it. A checkpoint that a snapshot overtakes changes nothing.
+ * - checkpoint, readHistory and readSnapshot may run concurrently. A checkpoint that a snapshot overtakes is a no-op.
  * - A promise resolves when the data are synced to disk.
  * - After STORAGE_FAILED or DATA_CORRUPT the state on disk is unknown: no more writes until reopened (D2, D4).
  * - Neither side changes bytes or values after handing them over.
- * testing/compliance/storage-checks.ts tests both implementations.
+ * `vivarium/testing/compliance` checks an implementation against this contract.
  */
 
-import type { PeerId } from '../model/ids.js'
+import { invariant } from '../model/invariant.js'
 import type { Epochs, HistorySummary } from '../model/messages/log-summary.js'
 import type { Proposal } from '../model/messages/proposal.js'
+import { formatZxid, isAfter, sameZxid, type Zxid } from '../model/zxid.js'
+import type { PeerId } from '../model/ids.js'
 import type { StateDigest } from '../model/tree/digest.js'
 import type { ReplicaChanges, ReplicaImage } from '../model/tree/replica-image.js'
-import type { Zxid } from '../model/zxid.js'
 import type { ZnodeHistory } from './znode-history.js'
 
 export interface StorageIdentity {
   /** Name given by the user; the peers of one ensemble share it. */
   readonly ensemble: string
   readonly peer: PeerId
-  /** 32 hexadecimal digits, made with this directory. They tell a wiped disk from the one that voted before. */
+  /** 32 hexadecimal digits, created with this directory. They distinguish a wiped disk from its predecessor. */
   readonly incarnation: string
   /**
-   * Other peers get this in place of `incarnation`. It differs in each copy of the directory.
-   * Left out by a store that cannot be copied.
+   * The directory id, which other peers get instead of `incarnation`. It differs in each copy of the directory.
+   * A store that cannot be copied omits it.
    */
   readonly place?: string
 }
@@ -38,20 +39,20 @@ export interface Recovered {
   readonly suffix: readonly Proposal[]
   readonly history: HistorySummary
   /**
-   * Set when acknowledged data are lost. The store is empty then, and counts once the leader has filled it.
-   * See beginRepair.
+   * Set when acknowledged data are lost. The store is then empty, and the peer counts in quorums only after it has
+   * synced with the leader. See beginRepair.
    */
   readonly damage?: { readonly reason: string } | undefined
-  /** History that was found unreadable while opening. `history` describes what is left. */
+  /** Old log that was found unreadable while opening. `history` describes what is left. */
   readonly lostHistory?: LostHistory | undefined
   /** Warnings for the operator, to be logged. No data are lost. */
   readonly warnings?: readonly string[]
 }
 
 /**
- * Unreadable history from before the checkpoint. It is dropped with all history before it, as if by retention.
+ * Unreadable log from before the checkpoint. It is dropped with all log before it, as if by retention.
  * The tree contains the result of these entries, so nothing acknowledged is lost.
- * A reader that asks for them gets HISTORY_PURGED.
+ * A reader that requests them gets HISTORY_PURGED.
  */
 export interface LostHistory {
   /** The zxid after which the remaining log begins. */
@@ -59,29 +60,29 @@ export interface LostHistory {
   readonly reason: string
 }
 
-/** `members`: the member list and the addresses that a peer has heard of. `join`: how it becomes a member. */
+/** The metadata files. `members`: the member list and the known addresses. `join`: the state of the peer's join. */
 export const noteNames = ['members', 'join'] as const
 export type NoteName = (typeof noteNames)[number]
 
 export interface Storage {
   /**
-   * Called once, before every call but those on notes.
+   * Called once, before every other call except `readNote` and `saveNote`.
    * Rejects with DATA_DIR_LOCKED, DATA_TOO_NEW, DATA_CORRUPT or STORAGE_FAILED.
    * Rejects with ENSEMBLE_MISMATCH when the data belong to another ensemble or peer than the options say.
    */
   open(): Promise<Recovered>
   /**
-   * Called after `open` has rejected with DATA_CORRUPT, or after its image has proved false. For a member of several
-   * peers: the others have the data.
+   * Called after `open` has rejected with DATA_CORRUPT, or after its image has failed verification. Only for a member
+   * of an ensemble, whose other peers have the data.
    * - Sets the damaged data aside, and begins with an empty log and tree. The epochs are kept.
-   * - Marks the store as damaged. The mark and the data set aside outlast restarts, until endRepair.
+   * - Flags the store as damaged. The flag and the data set aside survive restarts, until endRepair.
    * - Rejects with DATA_CORRUPT, and changes nothing, when identity or epochs are in doubt.
    * A store without this method cannot be repaired.
    */
   beginRepair?(damage: unknown): Promise<Recovered>
   /**
-   * Called when the leader's history and epoch are durable here. Removes the mark, then the data set aside.
-   * One of the calls on the log.
+   * Called when the leader's log and epoch are durable here. Removes the flag, then the data set aside.
+   * It is serialized with the calls on the log.
    */
   endRepair?(): Promise<void>
   /**
@@ -102,30 +103,30 @@ export interface Storage {
    * Durable entries after `after`, in batches of at most 1000 entries and 256 KiB. A larger entry comes alone.
    * - An append during the read may be seen or not.
    * - Never a gap. The read fails with HISTORY_PURGED if `after`, or the last entry read, is below the base.
-   * - It fails with HISTORY_CONFLICT if that entry was cut away and replaced by another branch.
-   * - It ends if that entry was cut away and nothing follows.
+   * - It fails with HISTORY_CONFLICT if that entry was truncated and replaced by another branch.
+   * - It ends if that entry was truncated and nothing follows.
    */
   readHistory(after: Zxid): AsyncIterable<readonly Proposal[]>
-  /** Calls `listener` when a reader meets unreadable history, before that reader gets HISTORY_PURGED. */
+  /** Calls `listener` when a reader meets unreadable log, before that reader gets HISTORY_PURGED. */
   onHistoryLost?(listener: (lost: LostHistory) => void): void
   /**
    * The last checkpoint, frozen while it is read. Without one: zxid ZERO and no chunks.
    * The reader must be closed, even if it was not read to the end.
    */
   readSnapshot(): Promise<SnapshotReader>
-  /** Receives a snapshot beside the present tree. `finish` switches to it atomically. */
+  /** Receives a snapshot beside the current tree. `finish` switches to it atomically. */
   installSnapshot(snapshot: SnapshotHeader): Promise<SnapshotInstaller>
   /** The text that `saveNote` has saved last under this name, if any. Rejects with DATA_CORRUPT or STORAGE_FAILED. */
   readNote?(name: NoteName): Promise<string | undefined>
   /**
-   * Replaces a small text beside the data, atomically. One call for each name is under way at a time.
-   * Both calls on notes also work before `open`. Notes outlast `beginRepair`.
-   * Without notes, a peer that restarts knows only the members of its log and its options.
+   * Atomically replaces a small metadata text beside the data. At most one call per name is in flight.
+   * `readNote` and `saveNote` also work before `open`. The texts survive `beginRepair`.
+   * Without them, a peer that restarts knows only the members of its log and its options.
    */
   saveNote?(name: NoteName, text: string): Promise<void>
-  /** Past states of znodes, once the store is open. Left out by a store that was not asked to keep them. */
+  /** The znode history, once the store is open. Undefined unless the store is configured to keep it. */
   readonly znodeHistory?: ZnodeHistory | undefined
-  /** Bytes appended to the log since the last checkpoint. The host asks for a checkpoint by this number. */
+  /** Bytes appended to the log since the last checkpoint. The host uses this number to schedule checkpoints. */
   logBytesSinceCheckpoint(): number
   /** Free bytes on the volume of the data, for `diskFreeBytesMin`. Left out by a store that has no disk. */
   freeBytes?(): Promise<number>
@@ -163,4 +164,32 @@ export interface SnapshotInstaller {
   finish(): Promise<ReplicaImage>
   /** Leaves the store as it was. */
   abort(): Promise<void>
+}
+
+// Argument checks for implementations. A violation is a bug of the caller, never a fault of the disk.
+
+/** Z14: no gap enters a log. */
+export function requireChained(last: Zxid, proposals: readonly Proposal[]): void {
+  invariant(proposals.length > 0, 'append of no entries')
+  let before = last
+  for (const { previous, zxid } of proposals) {
+    invariant(
+      sameZxid(previous, before) && isAfter(zxid, before),
+      () => `Z14: ${formatZxid(zxid)} follows ${formatZxid(previous)}, but the log ends at ${formatZxid(before)}`,
+    )
+    before = zxid
+  }
+}
+
+/** Z20, Z30: entries that a checkpoint covers are never truncated. */
+export function requireBehind(checkpoint: Zxid, cut: Zxid): void {
+  invariant(!isAfter(checkpoint, cut), `truncating at ${formatZxid(cut)}, before the checkpoint at ${formatZxid(checkpoint)}`)
+}
+
+/** Z3: epochs never decrease, and the current epoch never exceeds the accepted one. */
+export function requireRising(before: Epochs, next: Epochs): void {
+  invariant(
+    next.accepted >= before.accepted && next.current >= before.current && next.current <= next.accepted,
+    `Z3: epochs go from accepted ${before.accepted}, current ${before.current} to accepted ${next.accepted}, current ${next.current}`,
+  )
 }

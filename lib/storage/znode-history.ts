@@ -1,12 +1,11 @@
 /**
- * The states that znodes had, for `historyKept`. A checkpoint brings what was replaced since the last one.
+ * The earlier states of znodes, for `historyKept`. Each checkpoint adds the states replaced since the last one.
  * - It is complete from `since` to the checkpoint. The peer has the rest in memory.
- * - The first limit that is reached decides. The oldest goes first.
+ * - When any limit is reached, the oldest states are dropped.
  * - An installed snapshot begins a new history.
  */
 
-import type { PieceSummary, ReplacedQuery } from '../model/tree/history-piece.js'
-import type { ReplacedZnode } from '../model/tree/replaced-znode.js'
+import type { PieceSummary, ReplacedQuery, ReplacedZnode } from '../model/tree/history-piece.js'
 import type { Zxid } from '../model/zxid.js'
 
 const MIB = 1024 * 1024
@@ -16,7 +15,7 @@ export const historyNumbers = {
   changes: { min: 1, max: 1_000_000_000, byDefault: 1_000_000_000 },
   /** Bytes of replaced data and paths, and 64 for each change. @default 64 MiB */
   bytes: { min: 1024, max: 1024 * 1024 * MIB, byDefault: 64 * MIB },
-  /** Greatest age in ms: the checkpoint's last txn minus the change, by their leaders' clocks. @default 10 years */
+  /** Maximum age in ms, measured from the checkpoint's last txn by the leaders' clocks. @default 10 years */
   ageMs: { min: 1, max: 10 * 365 * 86_400_000, byDefault: 10 * 365 * 86_400_000 },
 } as const
 

@@ -1,6 +1,4 @@
-/**
- * The options of openEnsemble: what they mean, and their one validation. Every complaint is in one BAD_OPTIONS error.
- */
+/** The options of openEnsemble, and their validation. One BAD_OPTIONS error lists every problem. */
 
 import type { PeerOptions } from '../host/options/peer-options.js'
 import { ZooKeeperError } from '../model/errors.js'

@@ -1,6 +1,6 @@
 /**
- * The future events of virtual time, as a binary heap. Events come in the order of their time.
- * Of two events at the same time, the one added first comes first. So a run is repeatable.
+ * The future events of virtual time, as a binary heap ordered by time.
+ * Events at the same time keep their insertion order, so a run is repeatable.
  */
 interface Entry {
   readonly at: number

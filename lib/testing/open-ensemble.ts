@@ -2,27 +2,25 @@
  * For tests of applications: a whole ensemble in the test's process. Its members can be killed, paused and cut off.
  * Peers, clients and codecs are those of production.
  *
- * - On virtual time, equal seeds and equal tests give equal runs. docs/testing.md names what makes a test unequal.
+ * - On virtual time, a test with the same seed always runs the same way. docs/testing.md lists what breaks that.
  * - After `close()` no peer runs, and no timer of the ensemble is left.
  * Errors: BAD_OPTIONS, BAD_ARGUMENTS, OPERATION_TIMEOUT, CLOSED.
  */
+import { resolveEnsembleOptions, type EnsembleOptions } from './ensemble-options.js'
+import { VirtualEnsemble } from './virtual/virtual-ensemble.js'
+import { realTimeline, VirtualTime, setImmediate } from './virtual/timeline.js'
+import { RealDriver, VirtualDriver, type Driver } from './virtual/driver.js'
+import type { PeerId } from '../model/ids.js'
+import { ZooKeeperError } from '../model/errors.js'
 import type { Client } from '../client/client.js'
 import type { ClientOptions } from '../client/values/client-options.js'
 import type { OpenedPeer } from '../host/peer.js'
-import { ZooKeeperError } from '../model/errors.js'
-import type { PeerId } from '../model/ids.js'
-import { checkedClock, type EnsembleClock } from './ensemble-clock.js'
-import { type EnsembleOptions, resolveEnsembleOptions } from './ensemble-options.js'
-import { startEnsemble } from './start-ensemble.js'
-import type { Driver } from './virtual/driver.js'
-import { setImmediate } from './virtual/timeline.js'
-import type { VirtualEnsemble } from './virtual/virtual-ensemble.js'
 import type { VirtualPeer } from './virtual/virtual-peer.js'
 
 const LIMIT_MS = 120_000
 
 /**
- * Opens an ensemble of `size` voters (1 … 7), numbered from 1, in this process. Resolves when the ensemble works.
+ * Opens an ensemble of `size` voters (1 … 7), numbered from 1, in this process. Resolves when every peer serves.
  *
  * @example
  * await using ensemble = await openEnsemble(3, { seed: 7 })
@@ -30,10 +28,49 @@ const LIMIT_MS = 120_000
  * await zk.create('/config', { dark: true })
  * ensemble.kill(ensemble.leader()!)
  * await ensemble.until(() => ensemble.leader() !== undefined)
- * @throws BAD_OPTIONS with every complaint
+ * @throws BAD_OPTIONS that lists every validation error
  */
 export async function openEnsemble(size: number, options: EnsembleOptions = {}): Promise<Ensemble> {
-  return startEnsemble(resolveEnsembleOptions(size, options), (world, driver) => new Ensemble(world, driver))
+  const { clock, seed, observers, networkMs, diskMs, peer, logger } = resolveEnsembleOptions(size, options)
+  const driver = clock === 'virtual' ? new VirtualDriver(new VirtualTime()) : new RealDriver(realTimeline())
+  const world = new VirtualEnsemble({
+    timeline: driver.timeline,
+    seed,
+    voters: size,
+    observers,
+    networkMs,
+    diskMs,
+    peer,
+    pace: () => ({ waiting: driver.waiting }),
+    ...(logger === undefined ? {} : { logger: (id: PeerId) => logger(id) }),
+  })
+  const ensemble = new Ensemble(world, driver)
+  try {
+    await ensemble.run(Promise.all([...world.peers.values()].map(each => each.start())))
+    await ensemble.until(() => world.running.every(({ opened }) => opened!.status.serving))
+  } catch (error) {
+    await ensemble.close()
+    throw error
+  }
+  return ensemble
+}
+
+/** A clock for code under test, in milliseconds. `schedule` calls back once, and returns a function that cancels it. */
+export interface EnsembleClock {
+  now(): number
+  schedule(afterMs: number, callback: () => void): () => void
+}
+
+/** Refuses a timer without a finite delay. Such a timer would never fire, or would stop the clock. */
+function checkedClock({ now, schedule }: EnsembleClock): EnsembleClock {
+  return {
+    now,
+    schedule(afterMs, callback) {
+      if (!Number.isFinite(afterMs) || typeof callback !== 'function')
+        throw new ZooKeeperError('BAD_ARGUMENTS', 'schedule: takes milliseconds and a function')
+      return schedule(afterMs, callback)
+    },
+  }
 }
 
 /** An ensemble for tests. Made by `openEnsemble`. */
@@ -89,7 +126,7 @@ export class Ensemble implements AsyncDisposable {
   }
 
   /**
-   * The id of the leader. Undefined unless a majority of the voters works and can reach it.
+   * The id of the leader. Undefined unless a majority of the voters is running and can reach it.
    *
    * @example ensemble.kill(ensemble.leader()!)
    */
@@ -121,7 +158,7 @@ export class Ensemble implements AsyncDisposable {
   }
 
   /**
-   * Starts a killed or closed peer with the disk that it left. Resolves when the peer runs. `peer.serving()` resolves
+   * Starts a killed or closed peer on its existing disk. Resolves when the peer runs. `peer.serving()` resolves
    * when it has rejoined the ensemble.
    *
    * @example const peer = await ensemble.restart(2)
@@ -133,8 +170,8 @@ export class Ensemble implements AsyncDisposable {
   }
 
   /**
-   * Cuts the network into groups. This replaces an earlier partition. A member that is in no group is alone. Messages
-   * between groups wait until `heal()`, or until either side gives up.
+   * Partitions the network into groups, replacing an earlier partition. A member that is in no group is isolated.
+   * Messages between groups wait until `heal()`, or until either side closes the connection.
    *
    * @example ensemble.partition([[1], [2, 3]])
    * @throws BAD_ARGUMENTS for an unknown id, or one that is in two groups
@@ -191,7 +228,7 @@ export class Ensemble implements AsyncDisposable {
 
   /**
    * Lets time pass until the condition holds. The condition is checked after every event, with a real clock every 5 ms.
-   * It must have no effects.
+   * It must have no side effects.
    *
    * @example await ensemble.until(() => ensemble.leader() !== undefined)
    * @param limitMs in the ensemble's time. @default 120_000
@@ -201,12 +238,12 @@ export class Ensemble implements AsyncDisposable {
     this.#requireOpen()
     if (typeof condition !== 'function')
       throw new ZooKeeperError('BAD_ARGUMENTS', 'until: takes a function that answers true or false')
-    const asked = (): boolean => {
+    const check = (): boolean => {
       const held: unknown = condition()
       if (typeof held === 'boolean') return held
       throw new ZooKeeperError('BAD_ARGUMENTS', 'until: the condition must answer true or false at once')
     }
-    if (await this.#driver.wait(limitMs, asked)) return
+    if (await this.#driver.wait(limitMs, check)) return
     throw new ZooKeeperError('OPERATION_TIMEOUT', `the condition does not hold after ${limitMs} ms: ${condition}`)
   }
 
@@ -233,7 +270,7 @@ export class Ensemble implements AsyncDisposable {
     return promise
   }
 
-  /** A hash of everything that happened on virtual time. It is equal after equal runs. */
+  /** A hash of everything that happened on virtual time. Identical runs have the same hash. */
   get traceHash(): string {
     return this.#world.traceHash
   }
@@ -244,7 +281,7 @@ export class Ensemble implements AsyncDisposable {
     this.#closed = true
     for (const peer of this.#world.peers.values()) peer.crash(false)
     this.#driver.close()
-    // Wait until the clients have been told.
+    // Wait until the clients have been notified.
     await new Promise<void>(resolve => void setImmediate(resolve))
   }
 
@@ -274,3 +311,5 @@ export class Ensemble implements AsyncDisposable {
 function isPromise<R>(value: unknown): value is Promise<R> {
   return typeof (value as Promise<R> | undefined)?.then === 'function'
 }
+
+

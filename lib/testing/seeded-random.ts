@@ -3,7 +3,7 @@
  *
  * - Each purpose (network, disk, crashes, workload, clocks) has its own stream.
  * - One more draw in a stream does not change the others.
- * - Not fit for secrets.
+ * - It is not cryptographically secure.
  * Source: Blackman and Vigna, "Scrambled linear pseudorandom number generators".
  */
 import type { Random } from '../model/random.js'
@@ -72,7 +72,7 @@ export class SeededRandom implements Random {
     return from[this.below(from.length)]!
   }
 
-  /** The time until a random event that comes every `meanMs` on average. At most ten times the mean. */
+  /** An exponentially distributed delay with mean `meanMs`, capped at ten times the mean. */
   waiting(meanMs: number): number {
     return Math.min(-Math.log(1 - this.fraction()), 10) * meanMs
   }

@@ -26,7 +26,7 @@ export class TraceHash {
 
   /**
    * Adds a plain value, reduced to what distinguishes runs.
-   * A txn counts by its kind and path, images and changes by their place in the history.
+   * A txn is hashed by its kind and path, images and changes by their zxid.
    */
   addValue(value: unknown): void {
     if (typeof value === 'string') this.add(value)

@@ -3,8 +3,7 @@
  * A txn is never split between two pieces.
  */
 
-import type { HistoryPiece, PieceSummary, ReplacedQuery } from '../tree/history-piece.js'
-import type { ReplacedZnode } from '../tree/replaced-znode.js'
+import type { HistoryPiece, PieceSummary, ReplacedQuery, ReplacedZnode } from '../tree/history-piece.js'
 import { isAfter, sameZxid, ZERO, type Zxid } from '../zxid.js'
 import { asBuffer, CborReader } from './cbor-reader.js'
 import { CborWriter } from './cbor-writer.js'

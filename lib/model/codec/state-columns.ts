@@ -5,7 +5,7 @@
  * - The columns reference no znode, so replaced znodes can be garbage-collected early.
  */
 import { sessionIdFromWords } from '../ids.js'
-import type { ReplacedState, ReplacedZnode } from '../tree/replaced-znode.js'
+import type { ReplacedState, ReplacedZnode } from '../tree/history-piece.js'
 import { bytesOfData, keepData, type ZnodeData } from '../tree/znode-data.js'
 import type { Zxid } from '../zxid.js'
 import { CborReader } from './cbor-reader.js'

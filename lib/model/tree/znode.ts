@@ -28,3 +28,14 @@ export interface StoredZnode extends Znode {
   /** The CRC-32 state after path and data (`contentState`), reused when only the Stat changes. */
   readonly content: number
 }
+
+/** One znode that a txn has touched, before and after it. */
+export interface TouchedZnode {
+  readonly path: string
+  /** Undefined if the txn created it. */
+  readonly before: Znode | undefined
+  /** Undefined if the txn deleted it. */
+  readonly after: Znode | undefined
+  /** The child count of `after` at that moment, for its Stat. */
+  readonly numChildren: number
+}

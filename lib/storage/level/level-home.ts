@@ -1,23 +1,22 @@
 /**
- * A data directory before its store is opened: the lock, the identity and the notes.
+ * A data directory before its store is opened: the lock, the identity and the metadata files.
  * - A new directory stays in its first start (data-directory.ts) until the peer has an id.
  * - Data are set aside into `rejoining/`, which becomes `before-rejoin/` at the end. After a crash, `take` continues.
  */
-import { mkdir, readdir, readFile, rename, rm } from 'node:fs/promises'
-import path from 'node:path'
+import { hasEntry, move, syncDirectory } from './directory/durable-file.js'
+import { readIdentity } from './directory/identity.js'
+import { mkdir, rename, rm } from 'node:fs/promises'
 import type { PeerId } from '../../model/ids.js'
 import type { Home } from '../home.js'
 import type { NoteName, Storage, StorageIdentity } from '../storage.js'
 import { claim, declareFirstStart, takeLock, unclaim } from './directory/data-directory.js'
 import type { DirectoryLock } from './directory/directory-lock.js'
-import { syncDirectory } from './directory/durable-file.js'
-import { decodeIdentity } from './directory/identity.js'
 import { readNote, saveNote } from './directory/metadata-files.js'
 import { NOTE_FILES, ownDirectory } from './directory/own-directory.js'
 import { deleteZnodeHistory } from './history/level-znode-history.js'
 import { LevelStorage, type LevelStorageOptions } from './level-storage.js'
 import { asStorageError } from './leveldb/fail-stop.js'
-import { move } from './offline/replacement.js'
+import path from 'node:path'
 
 const REJOINING = 'rejoining'
 const BEFORE_REJOIN = 'before-rejoin'
@@ -40,14 +39,12 @@ export class LevelHome implements Home {
     const { dataDir, opener } = this.#options
     try {
       const { location } = await ownDirectory(dataDir, () => undefined)
-      const has = async (name: string) => (await readdir(location)).includes(name)
       claim(location, opener)
       this.#location = location
-      if (!(await has('identity'))) await declareFirstStart(location)
+      if (!(await hasEntry(location, 'identity'))) await declareFirstStart(location)
       this.#lock = await takeLock(location)
-      if (await has(REJOINING)) await this.setAside()
-      const file = path.join(location, 'identity')
-      return (await has('identity')) ? decodeIdentity(await readFile(file), file) : undefined
+      if (await hasEntry(location, REJOINING)) await this.setAside()
+      return (await hasEntry(location, 'identity')) ? await readIdentity(location) : undefined
     } catch (error) {
       await this.release()
       throw asStorageError(`opening ${dataDir}`, error)

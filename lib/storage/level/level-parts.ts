@@ -1,47 +1,46 @@
 /**
- * Opens and closes the parts of a store on disk: a first start, a recovery, and the replacement of damaged data.
- * A failed opening leaves no part open.
+ * Opens and closes the components of a store on disk: a first start, a recovery, and the replacement of damaged data.
+ * If opening fails, no component stays open.
  */
 
 /**
- * What open() makes of the states that a crash or a lost write can leave.
+ * How open() handles the states that a crash or a lost write can leave.
  * G, B and C are the checkpoint record's generation, chain base and zxid. Log entries are those of generation G.
  *
  * | log, for a checkpoint at C | result |
  * | --- | --- |
- * | base ≤ C ≤ last, mark ≤ last | the tree, with the entries after C as suffix |
- * | broken, but intact up to last, with C ≤ last and mark ≤ last | torn: cut after last |
- * | breaks before C, continues at or before C | shorter history: the base moves to where it continues |
- * | ends before C or the mark | DATA_CORRUPT: acknowledged entries are lost |
- * | breaks before C or the mark, continues only after C | DATA_CORRUPT: acknowledged entries are lost |
+ * | base ≤ C ≤ last, watermark ≤ last | the tree, with the entries after C as suffix |
+ * | broken, but intact up to last, with C ≤ last and watermark ≤ last | torn tail: truncated after last |
+ * | breaks before C, continues at or before C | shorter log: the base moves to where it continues |
+ * | ends before C or the watermark | DATA_CORRUPT: acknowledged entries are lost |
+ * | breaks before C or the watermark, continues only after C | DATA_CORRUPT: acknowledged entries are lost |
  * | base > C | DATA_CORRUPT: the checkpoint is lost |
  *
  * | tree, for any log | result |
  * | --- | --- |
- * | journal begun, record not written | the checkpoint before; the journal is cleared |
- * | record names a journal | the journal is carried over, then as above |
- * | entries of G + 1, record not written | the snapshot was given up; its entries are cleared |
+ * | journal begun, record not written | the previous checkpoint; the journal is cleared |
+ * | record names a journal | the journal is applied, then as above |
+ * | entries of G + 1, record not written | the snapshot was aborted; its entries are cleared |
  * | packing interrupted | the tree before or after a step: each step is one batch |
  *
  * | log, for a tree switched to a snapshot in G | result |
  * | --- | --- |
  * | base record and entries of G − 1, C = B | the snapshot, with an empty log from B; the old log is cleared |
- * | log of G, mark of G − 1 | the snapshot and its log; the mark is void |
- * | base record or mark of a generation after G | DATA_CORRUPT: the installed snapshot is lost |
+ * | log of G, watermark of G − 1 | the snapshot and its log; the watermark is ignored |
+ * | base record or watermark of a generation after G | DATA_CORRUPT: the installed snapshot is lost |
  *
  * | directory | result |
  * | --- | --- |
  * | log/ or tree/ is missing, or another peer's | DATA_CORRUPT (D8) |
- * | damaged/ without its `ready` | DATA_CORRUPT: beginRepair must begin again |
+ * | damaged/ without its `ready` | DATA_CORRUPT: beginRepair must run again |
  * | damaged/ with its `ready` | as above, and reported as damaged |
  * | discarded/ | as above, not damaged; discarded/ is deleted |
  *
  * test/integration/storage/leveldb/crash-pairs.test.ts enumerates the states, and crash-repair.test.ts the last three.
  * crash-table.test.ts kills a store before each write and continues from there.
  */
+import { readIdentity } from './directory/identity.js'
 import { randomBytes } from 'node:crypto'
-import { readFile } from 'node:fs/promises'
-import path from 'node:path'
 import { ZooKeeperError } from '../../model/errors.js'
 import type { PeerId } from '../../model/ids.js'
 import type { Epochs } from '../../model/messages/log-summary.js'
@@ -53,7 +52,6 @@ import { type HistoryKept, historyLimits } from '../znode-history.js'
 import { beginSettingAside, endSettingAside, findDamagedData, setAside } from './directory/damaged-data.js'
 import { DataDirectory, takeLock } from './directory/data-directory.js'
 import { placeOf } from './directory/directory-owner.js'
-import { decodeIdentity } from './directory/identity.js'
 import { ownDirectory } from './directory/own-directory.js'
 import { deleteZnodeHistory, LevelZnodeHistory } from './history/level-znode-history.js'
 import { type Database, labelOf, openDatabase, requireLabel, WHAT_TO_DO, writeBatch } from './leveldb/database.js'
@@ -63,6 +61,7 @@ import { epochsRecords, loadEpochs } from './log/epoch-store.js'
 import { baseRecord, LogStore } from './log/log-store.js'
 import { checkpointOperation } from './tree/checkpoint-record.js'
 import { TreeStore } from './tree/tree-store.js'
+import path from 'node:path'
 
 export interface LevelStorageOptions extends LogRetention {
   /**
@@ -74,15 +73,15 @@ export interface LevelStorageOptions extends LogRetention {
   readonly peer: PeerId
   /** For a first start: 32 hexadecimal digits. @default 16 random bytes */
   readonly incarnation?: string | undefined
-  /** The place in the program that DATA_DIR_LOCKED names to a second opener. @default the caller of the constructor */
+  /** The call site that DATA_DIR_LOCKED reports to a second opener. @default the caller of the constructor */
   readonly opener?: string | undefined
-  /** Keeps past states of znodes. @default those of an earlier run are deleted */
+  /** Keeps the znode history. @default none; that of an earlier run is deleted */
   readonly historyKept?: HistoryKept | undefined
   /** LevelDB begins a new write-ahead file after so many bytes. Default 4 MiB. */
   readonly writeBufferBytes?: number
   /** Changed znodes are packed in the background once they have so many bytes. Default 8 MiB. */
   readonly packBytes?: number
-  /** Monotonic milliseconds. Long work yields every 4 ms by this clock. Left out: entries and bytes limit a slice. */
+  /** Monotonic ms. Long work yields every 4 ms by this clock. Without it, only entries and bytes limit a slice. */
   readonly now?: () => number
 }
 
@@ -92,7 +91,7 @@ export interface Parts {
   readonly mark: DurableMark
   readonly log: LogStore
   readonly tree: TreeStore
-  readonly past: LevelZnodeHistory | undefined
+  readonly znodeHistory: LevelZnodeHistory | undefined
 }
 
 export class PartsOpening {
@@ -120,7 +119,7 @@ export class PartsOpening {
     this.#location = location
     const damaged = await findDamagedData(location)
     if (damaged?.ready === false) {
-      const why = `its data were found damaged (${damaged.reason}), and nothing has been put in their place yet`
+      const why = `its data were found damaged (${damaged.reason}), and have not been replaced yet`
       throw new ZooKeeperError('DATA_CORRUPT', `${location}: ${why}. ${WHAT_TO_DO}`)
     }
     const directory = await DataDirectory.take(location, this.#opener, this.#options.writeBufferBytes)
@@ -139,7 +138,7 @@ export class PartsOpening {
       const tree = await TreeStore.open(treeDatabase, this.#options)
       const { log, scanned } = await LogStore.open(directory.log, mark, tree.checkpoint, this.#options.now)
       const image = await tree.load()
-      const past = await this.#openHistory(location, identity, tree, warnings)
+      const znodeHistory = await this.#openHistory(location, identity, tree, warnings)
       mark.advance({ epochs })
       const { suffix, history, lost: lostHistory } = scanned
       const damage = damaged === undefined ? undefined : { reason: damaged.reason }
@@ -150,7 +149,7 @@ export class PartsOpening {
         ...(lostHistory === undefined ? {} : { lostHistory }),
         ...(warnings.length === 0 ? {} : { warnings }),
       }
-      return { parts: { directory, treeDatabase, mark, log, tree, past }, recovered }
+      return { parts: { directory, treeDatabase, mark, log, tree, znodeHistory }, recovered }
     } catch (error) {
       await closeAll(undo).catch(() => {})
       throw error
@@ -172,7 +171,7 @@ export class PartsOpening {
     return undefined
   }
 
-  /** Also restarts an interrupted first start: nothing was promised before its end. */
+  /** Also restarts an interrupted first start: the peer promises nothing before that completes. */
   async #firstStart(directory: DataDirectory, treeDatabase: Database): Promise<StorageIdentity> {
     const { ensemble, peer, incarnation = randomBytes(16).toString('hex') } = this.#options
     const epochs = { accepted: 0, current: 0 }
@@ -186,24 +185,23 @@ export class PartsOpening {
   }
 
   /**
-   * Keeps identity and epochs, and replaces the rest. The epochs come from the durable mark, which has every promise
-   * before it is given. Both of its slots must be intact.
+   * Keeps identity and epochs, and replaces the rest. The epochs come from the durable watermark, which records every
+   * promise before it is sent. Both of its slots must be intact.
    *
-   * The order allows a restart after any crash: damaged/ without `ready`, both databases set aside, both created, the
-   * durable mark lowered, `ready`.
+   * This order is safe to repeat after any crash: damaged/ without `ready`, both databases set aside, both recreated,
+   * the watermark lowered, `ready`.
    */
   async replaceDamaged(location: string, reason: string, failStop: FailStop): Promise<void> {
     const lock = await takeLock(location)
     const undo: (() => Promise<void>)[] = [() => lock.release()]
     try {
-      const file = path.join(location, 'identity')
-      const identity = decodeIdentity(await readFile(file), file)
+      const identity = await readIdentity(location)
       this.#requireOwn(identity)
       const mark = await DurableMark.open(path.join(location, 'mark'), failStop)
       undo.unshift(() => mark.close())
       const { epochs } = mark.value
       if (!mark.intact) {
-        const why = `${reason} Besides, one half of the durable mark is damaged, so the epochs are in doubt`
+        const why = `${reason} One slot of the durable watermark is damaged too, so the epochs are in doubt`
         throw new ZooKeeperError('DATA_CORRUPT', `${location}: ${why}. ${WHAT_TO_DO}`)
       }
       await deleteZnodeHistory(location)
@@ -231,8 +229,8 @@ export class PartsOpening {
   }
 }
 
-export async function closeParts({ mark, past, treeDatabase, directory }: Parts): Promise<void> {
-  await closeAll([() => mark.close(), async () => past?.close(), () => treeDatabase.close(), () => directory.release()])
+export async function closeParts({ mark, znodeHistory, treeDatabase, directory }: Parts): Promise<void> {
+  await closeAll([() => mark.close(), async () => znodeHistory?.close(), () => treeDatabase.close(), () => directory.release()])
 }
 
 async function writeFirstRecords(log: Database, tree: Database, incarnation: string, epochs: Epochs): Promise<void> {

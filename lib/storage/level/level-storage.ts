@@ -1,12 +1,12 @@
 /**
- * Storage on disk: the directory, the log, the tree and the durable mark. docs/format.md describes every byte.
+ * Storage on disk: the directory, the log, the tree and the durable watermark. docs/format.md describes every byte.
  * - No write is atomic across log/ and tree/.
- * - The tree is never newer than its own log explains (Z30), unless it brings a new generation with it.
+ * - The tree is never ahead of the log (Z30), unless it begins a new generation.
  * - Calls on the tree run one at a time. The first failure anywhere stops everything (fail-stop.ts).
- * - A peer alone cannot continue after DATA_CORRUPT. A member of several calls beginRepair (damaged-data.ts).
+ * - A standalone peer cannot continue after DATA_CORRUPT. A member of an ensemble calls beginRepair (damaged-data.ts).
  */
-import { readdir, statfs } from 'node:fs/promises'
-import path from 'node:path'
+import { unlessMissing } from './directory/durable-file.js'
+import { readdir, stat, statfs } from 'node:fs/promises'
 import { ZooKeeperError } from '../../model/errors.js'
 import { invariant } from '../../model/invariant.js'
 import type { Epochs } from '../../model/messages/log-summary.js'
@@ -15,26 +15,16 @@ import type { ReplicaChanges } from '../../model/tree/replica-image.js'
 import { formatZxid, isAfter, isAtMost, sameZxid, type Zxid } from '../../model/zxid.js'
 import { callerOf } from '../../platform/caller.js'
 import { DEFAULT_RETENTION } from '../log-retention.js'
-import type {
-  LostHistory,
-  NoteName,
-  Recovered,
-  SnapshotHeader,
-  SnapshotInstaller,
-  SnapshotReader,
-  Storage,
-  StorageSizes,
-} from '../storage.js'
-import { requireBehind, requireRising } from '../storage-order.js'
+import { type LostHistory, type NoteName, type Recovered, type SnapshotHeader, type SnapshotInstaller, type SnapshotReader, type Storage, type StorageSizes, requireBehind, requireRising } from '../storage.js'
 import type { ZnodeHistory } from '../znode-history.js'
 import { clearDiscarded, forgetDamage } from './directory/damaged-data.js'
-import { hasLoggedList, raiseFormat } from './directory/directory-format.js'
-import { directorySize } from './directory/directory-size.js'
+import { hasLoggedList, raiseFormat } from './directory/identity.js'
 import { readNote, saveNote } from './directory/metadata-files.js'
 import { closeParts, type LevelStorageOptions, type Parts, PartsOpening } from './level-parts.js'
 import { clearSlowly, ForeignDatabase } from './leveldb/database.js'
 import { asStorageError, FailStop, reasonOf } from './leveldb/fail-stop.js'
 import { saveEpochs } from './log/epoch-store.js'
+import path from 'node:path'
 
 export type { LevelStorageOptions }
 
@@ -47,12 +37,12 @@ export class LevelStorage implements Storage {
   readonly #options: LevelStorageOptions
   readonly #opening: PartsOpening
   #failStop = new FailStop()
-  readonly #underWay = new Set<Promise<unknown>>()
+  readonly #inFlight = new Set<Promise<unknown>>()
   #state: 'new' | 'opening' | 'open' | 'closed' = 'new'
   #parts: Parts | undefined
   #epochs: Epochs = { accepted: 0, current: 0 }
-  /** Calls on the tree pass one by one. */
-  #turnstile: Promise<unknown> = Promise.resolve()
+  /** Serializes the calls on the tree. */
+  #treeLock: Promise<unknown> = Promise.resolve()
   #clearing: Promise<void> = Promise.resolve()
   #receiving = false
   #closing: Promise<void> | undefined
@@ -67,14 +57,14 @@ export class LevelStorage implements Storage {
     this.#state = 'opening'
     const opening = this.#failStop.run(`opening ${this.#options.dataDir}`, () => this.#recover())
     const recovered = await this.#track(opening)
-    this.#clearVoid()
+    this.#clearStale()
     return recovered
   }
 
   async beginRepair(damage: unknown): Promise<Recovered> {
-    invariant(this.#state !== 'new' && this.#state !== 'closed', 'only what was opened has been found damaged')
+    invariant(this.#state !== 'new' && this.#state !== 'closed', 'beginRepair must follow open and precede close')
     if (damage instanceof ForeignDatabase) throw damage
-    await this.#letGo()
+    await this.#closeComponents()
     this.#failStop = new FailStop()
     this.#state = 'opening'
     const location = this.#opening.location
@@ -89,7 +79,7 @@ export class LevelStorage implements Storage {
   endRepair(): Promise<void> {
     return this.#perform('ending the repair', async ({ directory }) => {
       await forgetDamage(directory.location)
-      this.#clearVoid()
+      this.#clearStale()
     })
   }
 
@@ -101,7 +91,7 @@ export class LevelStorage implements Storage {
   }
 
   truncate(after: Zxid): Promise<void> {
-    return this.#perform('cutting the log', async ({ log, tree }) => {
+    return this.#perform('truncating the log', async ({ log, tree }) => {
       requireBehind(tree.checkpoint.zxid, after)
       await log.truncate(after)
     })
@@ -112,7 +102,7 @@ export class LevelStorage implements Storage {
       requireRising(this.#epochs, epochs)
       await saveEpochs(directory.log, epochs)
       this.#epochs = epochs
-      // The mark has the epochs before the peer promises them, so a promise survives the loss of the log.
+      // The watermark records the epochs before the peer promises them, so a promise survives the loss of the log.
       mark.advance({ epochs: this.#epochs })
       await mark.flush()
     })
@@ -128,37 +118,27 @@ export class LevelStorage implements Storage {
   }
 
   checkpoint(changes: ReplicaChanges): Promise<{ readonly base: Zxid }> {
-    return this.#perform('writing a checkpoint', async ({ log, tree, past }) => {
+    return this.#perform('writing a checkpoint', async ({ log, tree, znodeHistory }) => {
       const { zxid } = changes
       const { generation } = tree.checkpoint
       const pending = log.bytesSinceCheckpoint
       invariant(isAtMost(zxid, log.last), `Z30: checkpoint at ${formatZxid(zxid)} is ahead of the log`)
-      await this.#inTurn(async () => {
-        // After a switch to a snapshot, these changes belong to the former tree.
+      await this.#withTreeLock(async () => {
+        // After a switch to a snapshot, these changes belong to the replaced tree.
         if (tree.checkpoint.generation !== generation || isAfter(tree.checkpoint.zxid, zxid)) return
         // An idle tree is not written.
         if (sameZxid(tree.checkpoint.zxid, zxid) && changes.nodes.size + changes.sessions.size === 0) return
-        await past?.add(changes)
+        await znodeHistory?.add(changes)
         await tree.write(changes)
         await log.checkpointed(changes, pending, { ...DEFAULT_RETENTION, ...this.#options })
       })
-      this.#clearVoid(true)
+      this.#clearStale(true)
       return { base: log.base }
     })
   }
 
-  async *readHistory(after: Zxid): AsyncIterable<readonly Proposal[]> {
-    const entries = this.#requireOpen().log.read(after)
-    try {
-      for (;;) {
-        this.#requireOpen()
-        const { done, value } = await this.#read('reading the log', () => entries.next())
-        if (done) return
-        yield value
-      }
-    } finally {
-      await entries.return()
-    }
+  readHistory(after: Zxid): AsyncIterable<readonly Proposal[]> {
+    return this.#guarded('reading the log', () => this.#requireOpen().log.read(after))
   }
 
   onHistoryLost(listener: (lost: LostHistory) => void): void {
@@ -167,18 +147,18 @@ export class LevelStorage implements Storage {
 
   readSnapshot(): Promise<SnapshotReader> {
     return this.#perform('reading the tree', ({ tree }) =>
-      this.#inTurn(async () => {
+      this.#withTreeLock(async () => {
         const { header, chunks, close } = tree.freeze()
-        return { ...header, chunks: { [Symbol.asyncIterator]: () => this.#guarded('reading the tree', chunks) }, close }
+        return { ...header, chunks: { [Symbol.asyncIterator]: () => this.#guarded('reading the tree', () => chunks) }, close }
       }),
     )
   }
 
   installSnapshot(header: SnapshotHeader): Promise<SnapshotInstaller> {
-    return this.#perform('receiving a snapshot', async ({ directory, treeDatabase, log, tree, past }) => {
+    return this.#perform('receiving a snapshot', async ({ directory, treeDatabase, log, tree, znodeHistory }) => {
       invariant(!this.#receiving, 'a snapshot is being received already')
       this.#receiving = true
-      // Clears what a snapshot that was given up has left in the next generation.
+      // Clear what an aborted snapshot left in the next generation.
       await this.#clearing
       await clearSlowly(treeDatabase, tree.voidRanges(), () => false)
       this.#failStop.check()
@@ -193,30 +173,30 @@ export class LevelStorage implements Storage {
         finish: () =>
           this.#perform('switching to a snapshot', async () => {
             const image = await tree.loadReceived(header, received)
-            await this.#inTurn(async () => {
+            await this.#withTreeLock(async () => {
               await tree.switchOver(header, received)
               await log.restart(tree.checkpoint.generation, header.zxid)
-              await past?.restart(tree.checkpoint)
+              await znodeHistory?.restart(tree.checkpoint)
             })
             this.#receiving = false
-            this.#clearVoid()
+            this.#clearStale()
             return image
           }),
         abort: async () => {
           this.#receiving = false
-          if (this.#state === 'open' && !this.#failStop.failed) this.#clearVoid()
+          if (this.#state === 'open' && !this.#failStop.failed) this.#clearStale()
         },
       }
     })
   }
 
   get znodeHistory(): ZnodeHistory | undefined {
-    const past = this.#parts?.past
+    const znodeHistory = this.#parts?.znodeHistory
     return (
-      past && {
-        since: past.since,
+      znodeHistory && {
+        since: znodeHistory.since,
         copiesPieces: true,
-        read: query => ({ [Symbol.asyncIterator]: () => this.#guarded('reading the history', past.read(query)) }),
+        read: query => ({ [Symbol.asyncIterator]: () => this.#guarded('reading the history', () => znodeHistory.read(query)) }),
       }
     )
   }
@@ -250,14 +230,14 @@ export class LevelStorage implements Storage {
   async #close(): Promise<void> {
     this.#state = 'closed'
     try {
-      await this.#letGo()
+      await this.#closeComponents()
     } catch (error) {
       throw asStorageError(`closing ${this.#options.dataDir}`, error)
     }
   }
 
-  async #letGo(): Promise<void> {
-    while (this.#underWay.size > 0) await Promise.allSettled(this.#underWay)
+  async #closeComponents(): Promise<void> {
+    while (this.#inFlight.size > 0) await Promise.allSettled(this.#inFlight)
     await this.#clearing
     const parts = this.#parts
     if (parts === undefined) return
@@ -269,7 +249,7 @@ export class LevelStorage implements Storage {
     const { parts, recovered } = await this.#opening.open(this.#failStop)
     this.#parts = parts
     this.#epochs = recovered.epochs
-    // If close() was called meanwhile, it waits for this and then closes the parts.
+    // If close() was called meanwhile, it waits for this call and then closes the components.
     if (this.#state === 'opening') this.#state = 'open'
     return recovered
   }
@@ -285,17 +265,13 @@ export class LevelStorage implements Storage {
     return this.#track(this.#failStop.run(what, () => work(parts)))
   }
 
-  /** A read. close() waits for this step only, and the next one fails. */
-  async #read<T>(what: string, work: () => Promise<T>): Promise<T> {
-    return this.#track(this.#failStop.run(what, work))
-  }
-
-  async *#guarded<T>(what: string, pieces: AsyncIterable<T>): AsyncGenerator<T, void, undefined> {
-    const reading = pieces[Symbol.asyncIterator]()
+  /** close() waits only for the read in flight. The next one fails. */
+  async *#guarded<T>(what: string, source: () => AsyncIterable<T>): AsyncGenerator<T, void, undefined> {
+    const reading = source()[Symbol.asyncIterator]()
     try {
       for (;;) {
         this.#requireOpen()
-        const { done, value } = await this.#read(what, () => reading.next())
+        const { done, value } = await this.#track(this.#failStop.run(what, () => reading.next()))
         if (done) return
         yield value
       }
@@ -305,24 +281,23 @@ export class LevelStorage implements Storage {
   }
 
   #track<T>(work: Promise<T>): Promise<T> {
-    this.#underWay.add(work)
-    const forget = () => this.#underWay.delete(work)
+    this.#inFlight.add(work)
+    const forget = () => this.#inFlight.delete(work)
     work.then(forget, forget)
     return work
   }
 
-  #inTurn<T>(work: () => Promise<T>): Promise<T> {
-    const turn = this.#turnstile.then(work)
-    this.#turnstile = turn.catch(() => {})
-    return turn
+  #withTreeLock<T>(work: () => Promise<T>): Promise<T> {
+    const result = this.#treeLock.then(work)
+    this.#treeLock = result.catch(() => {})
+    return result
   }
 
   /**
-   * Clears void data in the background, after the previous clearing. With `packing`, it then packs the tree if that is
-   * worthwhile.
-   * After a failure, the next call on the store fails.
+   * Clears stale data in the background, after the previous run. With `packing`, it then packs the tree if that is
+   * worthwhile. After a failure, the next call on the store fails.
    */
-  #clearVoid(packing = false): void {
+  #clearStale(packing = false): void {
     const parts = this.#parts
     if (parts === undefined) return
     const { directory, treeDatabase, log, tree } = parts
@@ -334,10 +309,17 @@ export class LevelStorage implements Storage {
         await clearSlowly(directory.log, log.voidRanges(), stopped)
         const held = () => stopped() || this.#receiving
         if (!held()) await clearSlowly(treeDatabase, tree.voidRanges(), held)
-        if (packing && !held()) await tree.pack(step => this.#inTurn(step), held)
+        if (packing && !held()) await tree.pack(step => this.#withTreeLock(step), held)
       } catch (error) {
-        this.#failStop.fail('clearing what is void', error)
+        this.#failStop.fail('clearing stale data', error)
       }
     })
   }
+}
+
+/** The total size of a directory's files. LevelDB deletes files all the time: one that disappears counts as 0. */
+async function directorySize(directory: string): Promise<number> {
+  const names = await readdir(directory).catch(unlessMissing)
+  const sizes = await Promise.all((names ?? []).map(name => stat(path.join(directory, name)).catch(unlessMissing)))
+  return sizes.reduce((sum, stats) => sum + (stats?.size ?? 0), 0)
 }

@@ -1,4 +1,4 @@
-/** The place of a peer with `:memory:`. It is always new, and no later process reads its notes. */
+/** The data location of a `:memory:` peer. It is always empty, and discards metadata: no later process reads it. */
 import type { Home } from '../home.js'
 import { MemoryStorage, type MemoryStorageOptions } from './memory-storage.js'
 

@@ -1,6 +1,6 @@
 /**
  * Converts a tree held as values to snapshot chunks and back.
- * The order is that of every store: znodes by the bytes of their path, then sessions by id. So one state gives the same
+ * Every store uses the same order: znodes by the bytes of their path, then sessions by id. So one state gives the same
  * chunks everywhere.
  */
 import { decodeSnapshotChunk, SnapshotChunkWriter } from '../../model/codec/snapshot-chunk.js'
@@ -8,7 +8,6 @@ import { decodeSession, decodeZnode, encodeSession, encodeZnode, SharedParts } f
 import type { SessionId } from '../../model/ids.js'
 import type { SessionRecord } from '../../model/tree/session-record.js'
 import type { Znode } from '../../model/tree/znode.js'
-import { inPathOrder } from './path-order.js'
 
 /**
  * The chunks of a snapshot, each of at most 256 KiB unless one entry is larger.
@@ -47,4 +46,30 @@ export class SnapshotReceiver {
       else this.sessions.set(key as SessionId, decodeSession(value))
     }
   }
+}
+
+/** The most entries that one call of `sort` gets. */
+const RUN_LENGTH = 4096
+const SAMPLES = 31
+
+type Entry = readonly [path: string, value: unknown]
+
+/**
+ * A lazy quicksort that splits only the part that is read next. Sorting a million paths at once would block the event
+ * loop for seconds. Each path occurs once. Paths have no surrogates, so they compare as their UTF-8 bytes do.
+ */
+export function* inPathOrder<T extends Entry>(entries: readonly T[]): Generator<T, void, undefined> {
+  const parts = [entries]
+  for (let part = parts.pop(); part !== undefined; part = parts.pop()) {
+    if (part.length <= RUN_LENGTH) yield* [...part].sort(([a], [b]) => (a < b ? -1 : 1))
+    else parts.push(...halvesOf(part))
+  }
+}
+
+function halvesOf<T extends Entry>(part: readonly T[]): [later: T[], earlier: T[]] {
+  const samples = Array.from({ length: SAMPLES }, (_, n) => part[Math.floor((n * part.length) / SAMPLES)]![0])
+  const middle = samples.sort()[SAMPLES >> 1]!
+  const halves: [T[], T[]] = [[], []]
+  for (const entry of part) halves[entry[0] < middle ? 1 : 0].push(entry)
+  return halves
 }

@@ -5,6 +5,11 @@
  * - `base` ≤ checkpoint ≤ last entry. After an installed snapshot the log is empty, and the snapshot is its base.
  * - Znodes and session records are immutable, so freezing a snapshot copies only references.
  */
+import { requireRetained, DEFAULT_RETENTION, HistoryPins, type LogRetention, mayGo } from '../log-retention.js'
+import { piecesFor, statesIn } from '../../model/codec/history-piece.js'
+import type { HistoryPiece, ReplacedZnode } from '../../model/tree/history-piece.js'
+import { ZERO, type Zxid, formatZxid, isAfter, isAtMost, sameZxid } from '../../model/zxid.js'
+import { type HistoryLimits, outdated, type ReplacedQuery, type ZnodeHistory, type HistoryKept, historyLimits } from '../znode-history.js'
 import { randomBytes } from 'node:crypto'
 import { recordLength } from '../../model/codec/record.js'
 import { ZooKeeperError } from '../../model/errors.js'
@@ -16,22 +21,9 @@ import { EMPTY_DIGEST } from '../../model/tree/digest.js'
 import type { ReplicaChanges, ReplicaImage } from '../../model/tree/replica-image.js'
 import type { SessionRecord } from '../../model/tree/session-record.js'
 import type { Znode } from '../../model/tree/znode.js'
-import { formatZxid, isAfter, isAtMost, sameZxid, ZERO, type Zxid } from '../../model/zxid.js'
-import { HistoryRanges } from '../log-ranges.js'
-import { DEFAULT_RETENTION, HistoryPins, type LogRetention, mayGo } from '../log-retention.js'
-import type {
-  NoteName,
-  Recovered,
-  SnapshotHeader,
-  SnapshotInstaller,
-  SnapshotReader,
-  Storage,
-  StorageIdentity,
-} from '../storage.js'
-import { requireBehind, requireChained, requireRising } from '../storage-order.js'
-import { type HistoryKept, historyLimits } from '../znode-history.js'
+import { HistoryRanges } from '../log-validator.js'
+import { type NoteName, type Recovered, type SnapshotHeader, type SnapshotInstaller, type SnapshotReader, type Storage, type StorageIdentity, requireBehind, requireChained, requireRising } from '../storage.js'
 import { chunksOf, SnapshotReceiver } from './memory-snapshot.js'
-import { MemoryZnodeHistory } from './memory-znode-history.js'
 
 const BATCH_BYTES = 256 * 1024
 const BATCH_ENTRIES = 1000
@@ -41,7 +33,7 @@ export interface MemoryStorageOptions extends LogRetention {
   readonly peer: PeerId
   /** 32 hexadecimal digits; default: 16 random bytes. */
   readonly incarnation?: string
-  /** Keeps past states of znodes. @default none */
+  /** Keeps the znode history. @default none */
   readonly historyKept?: HistoryKept | undefined
 }
 
@@ -102,7 +94,7 @@ export class MemoryStorage implements Storage {
   async truncate(after: Zxid): Promise<void> {
     this.#requireOpen()
     requireBehind(this.#tree.zxid, after)
-    const kept = this.#positionBehind(after)
+    const kept = this.#indexAfter(after)
     this.#entries.length = kept
     this.#lengths.length = kept
   }
@@ -146,14 +138,14 @@ export class MemoryStorage implements Storage {
     try {
       for (;;) {
         const last = pin.at
-        if (isAfter(this.#base, last)) throw purged(last, this.#base)
+        requireRetained(this.#base, last)
         if (!this.#holds(last)) {
           if (isAfter(last, this.#last())) return
           throw new ZooKeeperError('HISTORY_CONFLICT', `${formatZxid(last)} is not in this log`)
         }
         const batch: Proposal[] = []
         let bytes = 0
-        for (let at = this.#positionBehind(last); at < this.#entries.length && batch.length < BATCH_ENTRIES; at++) {
+        for (let at = this.#indexAfter(last); at < this.#entries.length && batch.length < BATCH_ENTRIES; at++) {
           const entry = this.#entries[at]!
           bytes += this.#lengths[at]!
           if (bytes > BATCH_BYTES && batch.length > 0) break
@@ -217,17 +209,17 @@ export class MemoryStorage implements Storage {
   }
 
   #holds(zxid: Zxid): boolean {
-    const at = this.#firstBehind(zxid)
+    const at = this.#firstAfter(zxid)
     return sameZxid(at === 0 ? this.#base : this.#entries[at - 1]!.zxid, zxid)
   }
 
   /** The index of the entry after `zxid`, which must be in the log or be its base. */
-  #positionBehind(zxid: Zxid): number {
+  #indexAfter(zxid: Zxid): number {
     invariant(this.#holds(zxid), `${formatZxid(zxid)} is not in the log`)
-    return this.#firstBehind(zxid)
+    return this.#firstAfter(zxid)
   }
 
-  #firstBehind(zxid: Zxid): number {
+  #firstAfter(zxid: Zxid): number {
     let low = 0
     let high = this.#entries.length
     while (low < high) {
@@ -239,11 +231,11 @@ export class MemoryStorage implements Storage {
   }
 
   #purge(): void {
-    const behind = this.#entries.slice(0, this.#firstBehind(this.#tree.zxid))
-    const bytes = behind.reduce((sum, _, at) => sum + this.#lengths[at]!, 0)
-    const kept = { bytes, entries: behind.length }
+    const covered = this.#entries.slice(0, this.#firstAfter(this.#tree.zxid))
+    const bytes = covered.reduce((sum, _, at) => sum + this.#lengths[at]!, 0)
+    const kept = { bytes, entries: covered.length }
     let at = 0
-    for (const entry of behind) {
+    for (const entry of covered) {
       const piece = { last: entry.zxid, time: entry.time }
       if (!mayGo(piece, kept, this.#tree.time, this.#retention, this.#pins)) break
       kept.bytes -= this.#lengths[at]!
@@ -261,6 +253,37 @@ export class MemoryStorage implements Storage {
   }
 }
 
+export class MemoryZnodeHistory implements ZnodeHistory {
+  readonly #limits: HistoryLimits
+  #since: Zxid = ZERO
+  /** In the order of zxids. */
+  #pieces: HistoryPiece[] = []
+
+  constructor(limits: HistoryLimits) {
+    this.#limits = limits
+  }
+
+  get since(): Zxid {
+    return this.#since
+  }
+
+  add(replaced: readonly HistoryPiece[], now: number): void {
+    this.#pieces = this.#pieces.concat(replaced)
+    const gone = this.#pieces.splice(0, outdated(this.#pieces, this.#limits, now))
+    this.#since = gone.at(-1)?.last ?? this.#since
+  }
+
+  /** A snapshot has replaced the tree. */
+  restart(since: Zxid): void {
+    this.#since = since
+    this.#pieces = []
+  }
+
+  async *read(query: ReplacedQuery): AsyncIterable<readonly ReplacedZnode[]> {
+    for (const { states } of piecesFor(this.#pieces, query)) yield statesIn(states, query)
+  }
+}
+
 function imageOf({ zxid, time, digest, nodes, sessions }: Tree): ReplicaImage {
   return { zxid, time, digest, nodes: [...nodes], sessions: [...sessions.values()] }
 }
@@ -270,11 +293,4 @@ function applyChanges<K, V>(to: Map<K, V>, changes: ReadonlyMap<K, V | undefined
     if (value === undefined) to.delete(key)
     else to.set(key, value)
   }
-}
-
-function purged(after: Zxid, base: Zxid): ZooKeeperError {
-  return new ZooKeeperError(
-    'HISTORY_PURGED',
-    `history behind ${formatZxid(after)} is gone: the log begins at ${formatZxid(base)}`,
-  )
 }

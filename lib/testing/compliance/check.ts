@@ -1,6 +1,6 @@
 /**
  * A compliance suite as a list of named checks, which any test runner can run.
- * Always holds: a check is independent of the others, and settles within its `timeoutMs`.
+ * Each check is independent of the others, and settles within its `timeoutMs`.
  */
 import { systemClock } from '../../platform/clock.js'
 
@@ -9,7 +9,7 @@ export interface Check {
   /** What must hold, as a sentence. Unique within its suite. */
   readonly name: string
   /**
-   * The time limit of `run` in ms. `run` rejects by itself before that, so give this limit to a test runner whose own
+   * The time limit of `run` in ms. `run` rejects by itself before that. Pass it to a test runner whose default timeout
    * is shorter.
    */
   readonly timeoutMs: number
@@ -17,14 +17,14 @@ export interface Check {
   run(): Promise<void>
 }
 
-/** What the checks of a suite work with. Each check gets a new one. */
+/** The test harness of a suite. Each check gets a new one. */
 export interface Bench {
   /** Closes everything that the check opened. */
   end(): Promise<void>
 }
 
-/** Checks on one subject. Its name and a key make a sentence. */
-export type Chapter<B extends Bench> = Readonly<Record<string, (bench: B) => Promise<void>>>
+/** The checks on one subject. The subject followed by a key is the name of a check. */
+export type CheckGroup<B extends Bench> = Readonly<Record<string, (bench: B) => Promise<void>>>
 
 const RUN_MS_MAX = 60_000
 const END_MS_MAX = 10_000
@@ -32,9 +32,9 @@ const END_MS_MAX = 10_000
 const MARGIN_MS = 5_000
 const clock = systemClock()
 
-export function checksOf<B extends Bench>(chapters: Readonly<Record<string, Chapter<B>>>, bench: () => B): Check[] {
-  return Object.entries(chapters).flatMap(([subject, chapter]) =>
-    Object.entries(chapter).map(([sentence, check]) => ({
+export function checksOf<B extends Bench>(groups: Readonly<Record<string, CheckGroup<B>>>, bench: () => B): Check[] {
+  return Object.entries(groups).flatMap(([subject, group]) =>
+    Object.entries(group).map(([sentence, check]) => ({
       name: `${subject} ${sentence}`,
       timeoutMs: RUN_MS_MAX + END_MS_MAX + MARGIN_MS,
       run: () => runOn(bench(), check),
@@ -48,7 +48,7 @@ async function runOn<B extends Bench>(bench: B, check: (bench: B) => Promise<voi
     await within(RUN_MS_MAX, 'the check did not finish', check(bench))
     failed = false
   } finally {
-    const ending = within(END_MS_MAX, 'what the check has opened did not close', bench.end())
+    const ending = within(END_MS_MAX, 'the resources of the check did not close', bench.end())
     // The first failure is the one to report.
     await (failed ? ending.catch(() => undefined) : ending)
   }

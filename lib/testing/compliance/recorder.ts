@@ -6,11 +6,11 @@ import { until } from './until.js'
 export class Recorder {
   readonly connection: Connection
   readonly frames: Buffer[] = []
-  /** Each call of `closed`: there must be one. */
+  /** The argument of each call of `closed`. There must be exactly one. */
   readonly closings: (Error | undefined)[] = []
   /** Calls of `drained`. */
   drained = 0
-  /** Calls that came after `closed`: there must be none. */
+  /** Frames that arrived after `closed`. There must be none. */
   afterEnd = 0
   onFrame: (bytes: Buffer) => void = () => undefined
 
@@ -42,7 +42,7 @@ export class Recorder {
 
   async hasFrames(count: number): Promise<void> {
     await until(
-      () => `${count} frames, of which ${this.frames.length} came`,
+      () => `${count} frames, of which ${this.frames.length} arrived`,
       () => this.frames.length >= count,
     )
     assert.equal(this.frames.length, count, `${this.frames.length} frames came, not ${count}`)
@@ -70,7 +70,7 @@ export class Accepted {
     this.onEach(recorder)
   }
 
-  /** The first one that has not been asked for yet. */
+  /** The first connection that this method has not returned yet. */
   async next(): Promise<Recorder> {
     const index = this.#taken++
     await until('a connection was accepted', () => this.all.length > index)

@@ -1,4 +1,4 @@
-/** What the checks of a storage work with: a medium of the fixture, which can be opened repeatedly. */
+/** The harness of the storage checks: a medium from the fixture, which can be opened repeatedly. */
 import assert from 'node:assert/strict'
 import { ZERO, zxid } from '../../model/zxid.js'
 import type { LogRetention } from '../../storage/log-retention.js'
@@ -6,7 +6,7 @@ import type { Recovered, SnapshotHeader, Storage } from '../../storage/storage.j
 import type { Bench } from './check.js'
 import { changes, codeOf, proposals, sessionRecord, znode } from './storage-values.js'
 
-/** A place for the data of one peer, such as a directory. */
+/** Holds the data of one peer, as a directory does. */
 export interface StorageMedium {
   /** A new, unopened storage over the data of the earlier ones, which are closed. */
   storage(): Storage
@@ -16,7 +16,7 @@ export interface StorageMedium {
 
 /** How the suite gets the storages that it checks. */
 export interface StorageFixture {
-  /** A new, empty medium. With `retention`, its storages keep that much history before the checkpoint. */
+  /** A new, empty medium. With `retention`, its storages keep that much log before the checkpoint. */
   create(retention?: LogRetention): StorageMedium | Promise<StorageMedium>
   /** Whether `create` honours `retention`. If not, the checks of these limits are left out. @default false */
   readonly limitsHistory?: boolean

@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict'
 import type { SessionId } from '../../model/ids.js'
 import { ZERO, zxid } from '../../model/zxid.js'
-import type { Chapter } from './check.js'
+import type { CheckGroup } from './check.js'
 import { refuses, type StorageBench } from './storage-bench.js'
 import { changes, contents, digestOf, history, plain, proposals, sessionRecord, znode } from './storage-values.js'
 
-export const checkpoint: Chapter<StorageBench> = {
+export const checkpoint: CheckGroup<StorageBench> = {
   async 'is the tree after reopening, and the log after it is the suffix'(bench) {
     await bench.begin()
     const all = proposals(ZERO, 1, 10)

@@ -2,14 +2,14 @@
 import assert from 'node:assert/strict'
 import type { PeerId } from '../../model/ids.js'
 import { ZERO, zxid } from '../../model/zxid.js'
-import type { Chapter } from './check.js'
+import type { CheckGroup } from './check.js'
 import { refuses, rejects, type StorageBench } from './storage-bench.js'
 import { contents, history, plain, proposal, proposals } from './storage-values.js'
 
 const BATCH_BYTES_MAX = 256 * 1024
 const BATCH_ENTRIES_MAX = 1000
 
-export const beginning: Chapter<StorageBench> = {
+export const beginning: CheckGroup<StorageBench> = {
   async 'is empty, and keeps its incarnation'(bench) {
     const first = await bench.begin()
     const empty = { zxid: ZERO, time: 0, digest: { high: 0, low: 0 }, nodes: [], sessions: [] }
@@ -40,7 +40,7 @@ const cuts = Object.fromEntries(
   ]),
 )
 
-export const log: Chapter<StorageBench> = {
+export const log: CheckGroup<StorageBench> = {
   async 'has every appended entry again after reopening, in groups of any size'(bench) {
     await bench.begin()
     const all = proposals(ZERO, 1, 40)
@@ -119,7 +119,7 @@ export const log: Chapter<StorageBench> = {
   },
 }
 
-export const epochs: Chapter<StorageBench> = {
+export const epochs: CheckGroup<StorageBench> = {
   async 'are there again after reopening (Z3)'(bench) {
     await bench.begin()
     await bench.storage.saveEpochs({ accepted: 3, current: 2 })

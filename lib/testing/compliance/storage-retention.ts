@@ -1,8 +1,8 @@
-/** Checks how much history before the checkpoint a storage keeps, if it has the limits of log-retention.ts. */
+/** Checks how much log before the checkpoint a storage keeps, if it has the limits of log-retention.ts. */
 import assert from 'node:assert/strict'
 import type { Proposal } from '../../model/messages/proposal.js'
 import { ZERO, zxid } from '../../model/zxid.js'
-import type { Chapter } from './check.js'
+import type { CheckGroup } from './check.js'
 import { rejects, type StorageBench } from './storage-bench.js'
 import { changes, history, plain, proposals, znode } from './storage-values.js'
 
@@ -14,7 +14,7 @@ function within(what: string, actual: number, least: number, most: number): void
   assert.ok(actual >= least && actual <= most, `${what} is ${actual}, not between ${least} and ${most}`)
 }
 
-export const retention: Chapter<StorageBench> = {
+export const retention: CheckGroup<StorageBench> = {
   async 'is purged beyond logBytesKept, with HISTORY_PURGED for its readers'(bench) {
     await bench.begin({ logBytesKept: 100_000 })
     const all = proposals(ZERO, 1, 4000, 1000)
@@ -56,7 +56,7 @@ export const retention: Chapter<StorageBench> = {
     within('the base', (await bench.storage.checkpoint(changes(zxid(1, 5000), []))).base.counter, 1000, 2500)
     for (let batch = await reader.next(); batch.done !== true; batch = await reader.next()) read.push(...batch.value)
     assert.deepEqual(plain(read), plain(all.slice(2500)))
-    // A reader that has ended keeps nothing.
+    // A finished reader pins nothing.
     await bench.storage.append(proposals(zxid(1, 5000), 1, 1))
     within('the next base', (await bench.storage.checkpoint(changes(zxid(1, 5001), []))).base.counter, 4000, 5001)
   },

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { ZERO, zxid } from '../../model/zxid.js'
 import { chunksOf } from '../../storage/memory/memory-snapshot.js'
 import type { SnapshotHeader } from '../../storage/storage.js'
-import type { Chapter } from './check.js'
+import type { CheckGroup } from './check.js'
 import { refuses, rejects, type StorageBench } from './storage-bench.js'
 import {
   changes,
@@ -25,7 +25,7 @@ async function install(bench: StorageBench, header: SnapshotHeader, chunks: read
   return contents(await installer.finish())
 }
 
-export const snapshot: Chapter<StorageBench> = {
+export const snapshot: CheckGroup<StorageBench> = {
   async 'has zxid ZERO and no chunks when there is no checkpoint'(bench) {
     await bench.begin()
     await bench.storage.append(proposals(ZERO, 1, 2))
@@ -143,7 +143,7 @@ export const snapshot: Chapter<StorageBench> = {
   },
 }
 
-export const closed: Chapter<StorageBench> = {
+export const closed: CheckGroup<StorageBench> = {
   async 'refuses everything with CLOSED, and can be closed again'(bench) {
     await bench.begin()
     const { storage } = bench

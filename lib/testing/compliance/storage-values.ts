@@ -1,4 +1,4 @@
-/** What the checks write to a storage: short proposals, znodes and sessions, each made from a number. */
+/** Test data for the storage checks: short proposals, znodes and sessions, each derived from a number. */
 
 import type { SessionId } from '../../model/ids.js'
 import type { Proposal } from '../../model/messages/proposal.js'

@@ -1,4 +1,4 @@
-/** What the checks of a transport work with: transports of the fixture, connected pairs, and bytes to send. */
+/** The harness of the transport checks: transports from the fixture, connected pairs, and bytes to send. */
 import assert from 'node:assert/strict'
 import type { Duplex } from 'node:stream'
 import { type ErrorCode, hasCode } from '../../model/errors.js'
@@ -71,7 +71,7 @@ export class TransportBench implements Bench {
   async end(): Promise<void> {
     await Promise.all(this.#opened.map(transport => transport.close()))
     for (const { connection, afterEnd, closings } of this.#recorders) {
-      assert.equal(afterEnd, 0, `frames of ${connection.remote} came after closed()`)
+      assert.equal(afterEnd, 0, `frames of ${connection.remote} arrived after closed()`)
       assert.ok(closings.length <= 1, `closed() of ${connection.remote} was called ${closings.length} times`)
     }
   }

@@ -1,13 +1,13 @@
 /** Checks of dialling and listening. */
 import assert from 'node:assert/strict'
-import type { Chapter } from './check.js'
+import type { CheckGroup } from './check.js'
 import { rejects, type TransportBench } from './transport-bench.js'
 import { until } from './until.js'
 
 const ACCEPT_NONE = () => undefined
 const OTHER_ADDRESSES = ['', 'carrier-pigeon://here', 'tcp://', 'tcp://127.0.0.1:notaport', 'ipc://', 'memory://']
 
-export const dialling: Chapter<TransportBench> = {
+export const dialling: CheckGroup<TransportBench> = {
   async 'rejects with TRANSPORT_FAILED where no peer listens'(bench) {
     await rejects(bench.dial(bench.fixture.unusedAddress()), 'TRANSPORT_FAILED')
   },
@@ -77,14 +77,14 @@ export const dialling: Chapter<TransportBench> = {
   },
 }
 
-export const listening: Chapter<TransportBench> = {
+export const listening: CheckGroup<TransportBench> = {
   async 'rejects with PORT_IN_USE where another transport listens, which goes on'(bench) {
     const { transport, accepted } = await bench.listening()
     await rejects(bench.createAt(transport.address).listen(ACCEPT_NONE), 'PORT_IN_USE')
     const near = await bench.dial(transport.address)
     near.send('hello')
     // The second transport may have connected to find out whether a peer listens.
-    await until('the first transport hears', () => accepted.all.some(far => far.texts().includes('hello')))
+    await until('the first transport receives a frame', () => accepted.all.some(far => far.texts().includes('hello')))
   },
 
   async 'rejects a second time with BAD_OPTIONS, and after close with TRANSPORT_FAILED'(bench) {
@@ -103,7 +103,7 @@ export const listening: Chapter<TransportBench> = {
   },
 }
 
-export const understanding: Chapter<TransportBench> = {
+export const understanding: CheckGroup<TransportBench> = {
   async 'addresses of its own kind, and no others'(bench) {
     const { transport } = await bench.listening()
     assert.equal(transport.understands(transport.address), true)

@@ -1,11 +1,11 @@
 /** Checks of the end of a connection, and of a transport. */
 import assert from 'node:assert/strict'
 import { frameHeader } from '../../platform/transport/frame.js'
-import type { Chapter } from './check.js'
+import type { CheckGroup } from './check.js'
 import { expectCode, patterned, type TransportBench } from './transport-bench.js'
 import { turns, until } from './until.js'
 
-export const ends: Chapter<TransportBench> = {
+export const ends: CheckGroup<TransportBench> = {
   async 'by close lets earlier frames leave, and is told to both sides once'(bench) {
     const { near, far } = await bench.pair()
     const count = 2_000
@@ -78,7 +78,7 @@ export const ends: Chapter<TransportBench> = {
   },
 }
 
-export const closing: Chapter<TransportBench> = {
+export const closing: CheckGroup<TransportBench> = {
   async 'is idempotent, ends every connection and leaves no handle'(bench) {
     await turns(1) // so that the timers of the check itself are counted
     const before = handles()

@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict'
 import { frameHeader } from '../../platform/transport/frame.js'
 import { FIRST_FRAME_BYTES_MAX, FRAME_BYTES_MAX, SEND_BYTES_MAX } from '../../platform/transport/transport.js'
-import type { Chapter } from './check.js'
+import type { CheckGroup } from './check.js'
 import { expectCode, patterned, sameBytes, type TransportBench } from './transport-bench.js'
 import { turns } from './until.js'
 
 const SIZES = [0, 1, 3, 4, 5, 100, 4095, 4096, 4097, 16_384, 65_535, 65_536, 65_537, 1_000_000, FRAME_BYTES_MAX]
 
-export const frames: Chapter<TransportBench> = {
+export const frames: CheckGroup<TransportBench> = {
   async 'arrive complete and in order, both ways, of any size up to the limit'(bench) {
     const { near, far } = await bench.pair()
     for (const [from, to] of [
@@ -68,7 +68,7 @@ export const frames: Chapter<TransportBench> = {
   },
 }
 
-export const backPressure: Chapter<TransportBench> = {
+export const backPressure: CheckGroup<TransportBench> = {
   async 'delivers nothing after the current frame until resume'(bench) {
     const { near, far } = await bench.pair()
     far.onFrame = () => far.connection.pause()
@@ -102,7 +102,7 @@ export const backPressure: Chapter<TransportBench> = {
     far.connection.pause()
     const block = new Uint8Array(256 * 1024)
     let sent = 0
-    // The operating system's buffers take some blocks. They are filled in the turns between.
+    // The operating system's buffers absorb some blocks. They fill up during the event-loop turns in between.
     while (near.connection.bufferedBytes < 2 * 1024 * 1024) {
       near.connection.send([block])
       sent++

@@ -3,12 +3,12 @@ import assert from 'node:assert/strict'
 import type { Duplex } from 'node:stream'
 import { frameHeader } from '../../platform/transport/frame.js'
 import { FIRST_FRAME_BYTES_MAX, FRAME_BYTES_MAX, type Transport } from '../../platform/transport/transport.js'
-import type { Chapter } from './check.js'
+import type { CheckGroup } from './check.js'
 import type { Accepted } from './recorder.js'
 import { expectCode, type TransportBench } from './transport-bench.js'
 import { turns, until } from './until.js'
 
-export const rawBytes: Chapter<TransportBench> = {
+export const rawBytes: CheckGroup<TransportBench> = {
   async 'make the same frames wherever they are split'(bench) {
     const { socket, far } = await rawPair(bench)
     const bytes = Buffer.concat([framed('first'), framed(''), framed('second'), framed('third')])

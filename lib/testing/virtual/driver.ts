@@ -25,11 +25,9 @@ interface Wait {
   readonly reject: (error: unknown) => void
 }
 
-/**
- * How long virtual time passes for calls alone while none is answered. After that, they are assumed to be abandoned.
- */
-const PATIENCE_MS = 3_600_000
-const LOOK_EVERY_MS = 5
+/** Pending calls drive virtual time for this long without an answer. After that, they are assumed to be abandoned. */
+const ABANDONED_AFTER_MS = 3_600_000
+const POLL_MS = 5
 
 export class VirtualDriver implements Driver {
   readonly timeline: VirtualTime
@@ -98,8 +96,8 @@ export class VirtualDriver implements Driver {
     let until = Number.POSITIVE_INFINITY
     for (const { limit } of this.#waits) until = Math.min(until, limit)
     if (this.#waits.size > 0) return until
-    const patience = this.#lastAnswer + PATIENCE_MS
-    return this.#calls.size > 0 && this.timeline.now() < patience ? patience : undefined
+    const deadline = this.#lastAnswer + ABANDONED_AFTER_MS
+    return this.#calls.size > 0 && this.timeline.now() < deadline ? deadline : undefined
   }
 
   /** Settles the waits that are over. True if there were any. */
@@ -137,7 +135,7 @@ export class RealDriver implements Driver {
       if (condition?.() === true) return true
       const left = limit - this.timeline.now()
       if (left <= 0) return false
-      const pause = condition === undefined ? left : Math.min(left, LOOK_EVERY_MS)
+      const pause = condition === undefined ? left : Math.min(left, POLL_MS)
       await new Promise<void>(resolve => {
         this.#pauses.add(resolve)
         this.timeline.after(pause, () => {

@@ -38,8 +38,8 @@ export function cutFrame(frame: Uint8Array, random: SeededRandom): Uint8Array {
 }
 
 /**
- * Flips one bit of a frame's length, so that all later bytes are read at the wrong place. The content is not changed,
- * because it has no checksum that would reveal it.
+ * Flips one bit of a frame's length, so that all later bytes are read at the wrong offset. The content is not changed,
+ * because it has no checksum that would detect that.
  */
 export function flippedFrame(frame: Uint8Array, random: SeededRandom): Uint8Array {
   const flipped = frame.slice()

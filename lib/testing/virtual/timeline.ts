@@ -1,8 +1,8 @@
 /**
- * The time of a world of real peers: virtual time, which jumps from event to event, or real time.
+ * The time of a simulated ensemble: virtual time, which jumps from event to event, or real time.
  *
- * - Virtual events come in the order of their time. At the same time, the one added first comes first.
- * - Before the next event, all microtasks and ticks of the last one have run. So equal worlds have equal runs (R4).
+ * - Virtual events run in time order, and in insertion order at the same time.
+ * - All microtasks and ticks of one event run before the next event. So runs are deterministic (R4).
  */
 
 import { ZooKeeperError } from '../../model/errors.js'
@@ -10,19 +10,19 @@ import { systemClock } from '../../platform/clock.js'
 import { EventQueue } from '../event-queue.js'
 
 export interface Timeline {
-  /** Milliseconds since the world began. */
+  /** Milliseconds since the simulation began. */
   now(): number
   /** Calls back once after the delay. Returns a function that cancels it. */
   after(delayMs: number, callback: () => void): () => void
-  /** Cancels everything that waits. */
+  /** Cancels all pending callbacks. */
   close(): void
 }
 
 /** Events in one turn of the real event loop. Ticks and microtasks also run between two immediates of a turn. */
 const EVENTS_PER_LOOP = 64
-/** Shorter delays wait for the next turn of the event loop, because real timers cannot. */
+/** Real timers cannot be this short, so shorter delays wait for the next turn of the event loop. */
 const SHORTEST_MS = 0.5
-// The functions as they are when this file is loaded. A test may replace the timers of its process later.
+// Captured at load time, because a test may install fake timers later.
 export const { setImmediate, clearImmediate } = globalThis
 
 export class VirtualTime implements Timeline {
@@ -79,7 +79,7 @@ export class VirtualTime implements Timeline {
    * @param until a time, or a function that returns it: undefined to stop
    */
   run(until: number | (() => number | undefined), condition?: () => boolean): Promise<boolean> {
-    if (this.#running) throw new ZooKeeperError('INTERNAL', 'time passes already')
+    if (this.#running) throw new ZooKeeperError('INTERNAL', 'virtual time is already running')
     this.#running = true
     return new Promise<boolean>((resolve, reject) => {
       let over = false
@@ -122,7 +122,7 @@ export class VirtualTime implements Timeline {
   }
 }
 
-/** Real time, for a world with participants outside it. */
+/** Real time, for an ensemble with participants outside the simulation. */
 export function realTimeline(): Timeline {
   const clock = systemClock()
   const began = clock.now()

@@ -2,7 +2,7 @@
  * A whole ensemble of real peers in one process, with the hosts, cores, codec and clients of production.
  * Its network and disks can be slow, fail and damage data. It runs on virtual or real time.
  *
- * - On virtual time, equal options and equal use give equal runs, event by event (R4).
+ * - On virtual time, the same options and the same calls give the same run, event by event (R4).
  * - The trace hash covers the bytes that arrive, the disk operations and the faults.
  * - Each purpose has a random stream of its own.
  */
@@ -109,7 +109,7 @@ export class VirtualEnsemble {
 
   #arrived(from: PeerId, to: PeerId, bytes: Uint8Array): void {
     this.#hash.add(`${this.timeline.now()}${from}>${to}`)
-    // Hashing the middle of a long one would cost too much. Its checksums represent it.
+    // Hashing the middle of a long write is too expensive. The checksums at its end cover it.
     const long = bytes.length > 2 * HASHED_BYTES
     this.#hash.addBytes(long ? bytes.subarray(0, HASHED_BYTES) : bytes)
     if (long) this.#hash.addBytes(bytes.subarray(-HASHED_BYTES))

@@ -1,5 +1,5 @@
 /**
- * The network between the processes of a world. Each peer gets a Transport, and the test can cause faults.
+ * The simulated network between peers. Each peer gets a Transport, and the test can inject faults.
  *
  * - Frames travel as bytes. Processes share nothing.
  * - Bytes for a blocked direction wait, as with TCP. So does a dial.
@@ -16,8 +16,7 @@ import { cutFrame, flippedFrame } from './frame-bytes.js'
 import type { Timeline } from './timeline.js'
 import type { VirtualProcess } from './virtual-process.js'
 import { addressOf, type Listener, VirtualTransport } from './virtual-transport.js'
-import { Wire } from './wire.js'
-import { KEEPALIVE_MS, type WireNetwork } from './wire-network.js'
+import { Wire, KEEPALIVE_MS, type WireNetwork } from './wire.js'
 
 export interface NetworkOptions {
   readonly timeline: Timeline
@@ -30,13 +29,13 @@ export interface NetworkOptions {
   readonly arrived: (from: PeerId, to: PeerId, bytes: Uint8Array) => void
 }
 
-/** Limits a direction: it passes `bytes`, then nothing for `everyMs`. */
-export interface Narrowness {
+/** The bandwidth limit of one direction: it passes `bytes`, then nothing for `everyMs`. */
+export interface Throttle {
   readonly bytes: number
   readonly everyMs: number
 }
 
-/** When the operating system repeats a dial that got no answer. */
+/** The operating system retries an unanswered dial after this time. */
 const REDIAL_MS = 500
 
 export class VirtualNetwork {
@@ -45,41 +44,41 @@ export class VirtualNetwork {
   /** The live ends, with the direction of their bytes. */
   readonly #wires = new Map<Wire, { readonly from: PeerId; readonly to: PeerId }>()
   readonly #blocked = new Set<string>()
-  readonly #narrow = new Map<string, Narrowness>()
-  readonly #ports: WireNetwork
+  readonly #throttles = new Map<string, Throttle>()
+  readonly #wireNetwork: WireNetwork
 
   constructor(options: NetworkOptions) {
     this.#options = options
     const { timeline, random, delayMs, splitChance } = options
-    const ways = new WeakMap<Wire, { readonly from: PeerId; readonly to: PeerId }>()
-    const wayOf = (wire: Wire) => this.#wires.get(wire) ?? ways.get(wire)
-    const narrowness = (wire: Wire): Narrowness | undefined => {
-      if (this.#narrow.size === 0) return undefined
-      const way = wayOf(wire)
-      return way && this.#narrow.get(key(way.from, way.to))
+    const endedDirections = new WeakMap<Wire, { readonly from: PeerId; readonly to: PeerId }>()
+    const directionOf = (wire: Wire) => this.#wires.get(wire) ?? endedDirections.get(wire)
+    const throttle = (wire: Wire): Throttle | undefined => {
+      if (this.#throttles.size === 0) return undefined
+      const direction = directionOf(wire)
+      return direction && this.#throttles.get(key(direction.from, direction.to))
     }
-    this.#ports = {
+    this.#wireNetwork = {
       now: () => timeline.now(),
       delayMs,
       cut: (wire, bytes) => {
-        const most = Math.min(bytes, narrowness(wire)?.bytes ?? bytes)
+        const most = Math.min(bytes, throttle(wire)?.bytes ?? bytes)
         return most > 1 && random.chance(splitChance) ? 1 + random.below(most - 1) : most
       },
-      restMs: wire => narrowness(wire)?.everyMs ?? delayMs(),
+      restMs: wire => throttle(wire)?.everyMs ?? delayMs(),
       blocked: wire => {
         if (this.#blocked.size === 0) return false
-        const way = wayOf(wire)
-        return way !== undefined && this.#blocked.has(key(way.from, way.to))
+        const direction = directionOf(wire)
+        return direction !== undefined && this.#blocked.has(key(direction.from, direction.to))
       },
       after: (ms, callback) => void timeline.after(ms, callback),
       arrived: (wire, bytes) => {
-        const way = this.#wires.get(wire)
-        if (way !== undefined) options.arrived(way.to, way.from, bytes)
+        const direction = this.#wires.get(wire)
+        if (direction !== undefined) options.arrived(direction.to, direction.from, bytes)
       },
       ended: wire => {
-        const way = this.#wires.get(wire)
-        // Bytes that it has sent are still on their way.
-        if (way !== undefined) ways.set(wire, way)
+        const direction = this.#wires.get(wire)
+        // Bytes that it has sent are still in flight.
+        if (direction !== undefined) endedDirections.set(wire, direction)
         this.#wires.delete(wire)
       },
     }
@@ -110,36 +109,36 @@ export class VirtualNetwork {
 
   unblock(from: PeerId, to: PeerId): void {
     if (!this.#blocked.delete(key(from, to))) return
-    for (const [wire, way] of [...this.#wires]) {
-      if (way.from === from && way.to === to) wire.unblocked()
-      // An end that is closed may still have bytes on their way.
-      else if (way.from === to && way.to === from) wire.other.unblocked()
+    for (const [wire, direction] of [...this.#wires]) {
+      if (direction.from === from && direction.to === to) wire.unblocked()
+      // A closed end may still have bytes in flight.
+      else if (direction.from === to && direction.to === from) wire.other.unblocked()
     }
   }
 
-  /** Whether no direction between two peers is blocked. */
+  /** Whether both directions between two peers are open. */
   joins(a: PeerId, b: PeerId): boolean {
     return !this.#blocked.has(key(a, b)) && !this.#blocked.has(key(b, a))
   }
 
-  /** Limits one direction between two peers until `widen`. */
-  narrow(from: PeerId, to: PeerId, narrowness: Narrowness): void {
-    this.#narrow.set(key(from, to), narrowness)
+  /** Throttles one direction between two peers until `widen`. */
+  narrow(from: PeerId, to: PeerId, throttle: Throttle): void {
+    this.#throttles.set(key(from, to), throttle)
   }
 
   widen(from: PeerId, to: PeerId): void {
-    this.#narrow.delete(key(from, to))
+    this.#throttles.delete(key(from, to))
   }
 
   heal(): void {
-    this.#narrow.clear()
+    this.#throttles.clear()
     for (const blocked of [...this.#blocked]) {
       const [from, to] = blocked.split('>').map(Number) as [PeerId, PeerId]
       this.unblock(from, to)
     }
   }
 
-  /** Breaks the connections between two peers. Each end notices it in its own time. False if there is none. */
+  /** Resets the connections between two peers. Each end notices after its own delay. False if there is none. */
   reset(a: PeerId, b: PeerId, halfOpenMs: number): boolean {
     const { timeline, delayMs } = this.#options
     const ends = [...this.#wires].filter(([, { from, to }]) => from === a && to === b).map(([wire]) => wire)
@@ -155,17 +154,15 @@ export class VirtualNetwork {
   /** Damages the next frame: `cut` removes its end, `flipped` changes its length. False if there is no connection. */
   damage(from: PeerId, to: PeerId, how: 'cut' | 'flipped' = 'cut'): boolean {
     const { random } = this.#options
-    for (const [wire, way] of this.#wires) {
-      if (way.from !== from || way.to !== to) continue
+    for (const [wire, direction] of this.#wires) {
+      if (direction.from !== from || direction.to !== to) continue
       wire.damageNext(frame => (how === 'cut' ? cutFrame(frame, random) : flippedFrame(frame, random)))
       return true
     }
     return false
   }
 
-  /**
-   * A process has ended. Its operating system closes the connections, unless the machine has failed too (`silently`).
-   */
+  /** A process has ended. Its operating system closes the connections, unless the machine failed too (`silently`). */
   crashed(process: VirtualProcess, silently: boolean): void {
     const { timeline, random } = this.#options
     for (const [peer, listener] of [...this.#listeners]) if (listener.process === process) this.#listeners.delete(peer)
@@ -212,7 +209,7 @@ export class VirtualNetwork {
         return
       }
       const [own, other] = Wire.pair(
-        this.#ports,
+        this.#wireNetwork,
         { remote: addressOf(to), process },
         { remote: `${addressOf(peer)}#`, process: listener.process },
       )

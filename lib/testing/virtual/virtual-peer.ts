@@ -1,5 +1,5 @@
 /**
- * One member of a world of real peers: a machine with a disk, and at most one process, which runs a peer like an
+ * One member of a simulated ensemble: a machine with a disk, and at most one process, which runs a real peer as an
  * application does. The process can be started, crashed and paused.
  *
  * - Each process has its own clock, transport and store. After its end it reaches neither the disk nor the network.
@@ -31,7 +31,7 @@ import type { VirtualDisk } from './virtual-disk.js'
 import type { VirtualNetwork } from './virtual-network.js'
 import { type Pace, VirtualProcess } from './virtual-process.js'
 
-export interface VirtualPeerPorts {
+export interface VirtualPeerDependencies {
   readonly timeline: Timeline
   readonly network: VirtualNetwork
   readonly disk: VirtualDisk
@@ -46,7 +46,7 @@ export interface VirtualPeerPorts {
   readonly observer?: PeerObserver | undefined
 }
 
-/** Observes the cores of a world. It must not change anything. */
+/** Observes the cores of an ensemble. It must not change anything. */
 export interface PeerObserver {
   /** A core starts with this state from its disk. */
   started?(peer: PeerId, initial: CoreInitial): void
@@ -69,25 +69,25 @@ export class VirtualPeer {
   options: ResolvedPeerOptions | undefined
   /** The machine has failed, and answers nothing until the next start. */
   isSilent = false
-  readonly #ports: VirtualPeerPorts
+  readonly #dependencies: VirtualPeerDependencies
   #process: VirtualProcess | undefined
   /** Ends the wait for an id when the process crashes. */
   #starting: AbortController | undefined
   #host: PeerHost | undefined
   #opened: OpenedPeer | undefined
 
-  constructor(id: PeerId, ports: VirtualPeerPorts) {
+  constructor(id: PeerId, dependencies: VirtualPeerDependencies) {
     this.id = id
     this.place = id
-    this.disk = ports.disk
-    this.#ports = ports
+    this.disk = dependencies.disk
+    this.#dependencies = dependencies
   }
 
-  /** Undefined unless the process lives. */
+  /** Undefined unless the process is alive. */
   get process(): VirtualProcess | undefined {
     return this.#process?.alive ? this.#process : undefined
   }
-  /** Undefined unless the peer runs. It does not while it is opening. */
+  /** Undefined unless the peer has opened and is running. */
   get host(): PeerHost | undefined {
     return this.#host?.lifecycle.ended ? undefined : this.#host
   }
@@ -99,7 +99,7 @@ export class VirtualPeer {
   async start(): Promise<OpenedPeer> {
     if (this.#host?.lifecycle.ended) this.crash(false)
     if (this.process !== undefined) throw new ZooKeeperError('BAD_ARGUMENTS', `peer ${this.id} is up already`)
-    const { timeline, network, pace, random, options, members, logger } = this.#ports
+    const { timeline, network, pace, random, options, members, logger } = this.#dependencies
     const process = new VirtualProcess(timeline, pace)
     this.#process = process
     this.lives += 1
@@ -117,7 +117,7 @@ export class VirtualPeer {
     this.options = resolved
     this.isSilent = false
     try {
-      const open = (seated: ResolvedPeerOptions) => this.#open(seated, process)
+      const open = (member: ResolvedPeerOptions) => this.#open(member, process)
       const home = async () => this.disk.home(process, options.dataDir === ':memory:')
       await (resolved.protocol.reconfigEnabled ? openJoining(resolved, { home, open, lookUp: noDns }) : open(resolved))
       return this.#opened!
@@ -129,11 +129,11 @@ export class VirtualPeer {
   }
 
   async #open(resolved: ResolvedPeerOptions, process: VirtualProcess): Promise<LocalPeer> {
-    const { protocol, observer } = this.#ports
+    const { protocol, observer } = this.#dependencies
     const host = await openHost({ ...resolved, poolProbe: noPool }, resolved.storage!, (initial, now) => {
       const core = new PeerCore({ ...initial, options: { ...initial.options, ...protocol } }, now)
       observer?.started?.(this.id, initial)
-      return embodied(core, this.id, process, observer)
+      return boundToProcess(core, this.id, process, observer)
     })
     if (!process.alive) {
       host.abandon()
@@ -147,7 +147,7 @@ export class VirtualPeer {
     return peer
   }
 
-  /** The process lives, but the peer has closed or failed. */
+  /** The process is alive, but the peer has closed or failed. */
   get ended(): boolean {
     return this.process !== undefined && this.#host?.lifecycle.ended === true
   }
@@ -163,16 +163,16 @@ export class VirtualPeer {
         `peer ${this.id} does not run${process?.paused ? ': it is paused' : ''}`,
       )
     const channel = host.parts.channels.channel({ identities: options?.identities })
-    return openClient(gated(channel, process), options, this.#ports.random)
+    return openClient(gated(channel, process), options, this.#dependencies.random)
   }
 
-  /** @param silently the machine fails too, so the other peers are not told */
+  /** @param silently the machine fails too, so the other peers get no reset */
   crash(silently: boolean): void {
     const process = this.process
     if (process === undefined) return
     process.kill()
     this.isSilent = silently
-    this.#ports.network.crashed(process, silently)
+    this.#dependencies.network.crashed(process, silently)
     this.disk.crash()
     this.#starting?.abort()
     this.#host?.abandon()
@@ -218,8 +218,8 @@ function gated(channel: Channel, process: VirtualProcess): Channel {
   }
 }
 
-/** Binds a core to its process: after a crash in the middle of `openHost`, the host still goes on for a moment. */
-function embodied(core: PeerCore, peer: PeerId, process: VirtualProcess, observer?: PeerObserver): SteppedCore {
+/** Stops a core with its process: after a crash in the middle of `openHost`, the host keeps running for a moment. */
+function boundToProcess(core: PeerCore, peer: PeerId, process: VirtualProcess, observer?: PeerObserver): SteppedCore {
   return {
     step(input, now) {
       if (!process.alive) return []

@@ -1,6 +1,6 @@
 /**
- * One process of a world. Every event of a peer goes through it, so it can pause (like SIGSTOP) or end (like SIGKILL)
- * between any two events. Its clocks may be wrong.
+ * One simulated process. Every event of a peer goes through it, so it can pause (like SIGSTOP) or end (like SIGKILL)
+ * between any two events. Its clocks may be skewed.
  *
  * - While it is paused, events wait. Afterwards they happen in order, each as an event of its own. After a blocked event
  *   loop, the timers among them come first.
@@ -13,17 +13,17 @@ import type { Timeline } from './timeline.js'
 
 /** How the clocks of a process run. */
 export interface Pace {
-  /** The monotonic clock when the world began. @default 0 */
+  /** The monotonic clock when the simulation began. @default 0 */
   readonly offsetMs?: number
-  /** Monotonic milliseconds per millisecond of the world. @default 1 */
+  /** Monotonic milliseconds per millisecond of the timeline. @default 1 */
   readonly rate?: number
-  /** The wall clock when the world began, in ms since 1970. @default 1_700_000_000_000 */
+  /** The wall clock when the simulation began, in ms since 1970. @default 1_700_000_000_000 */
   readonly wallMs?: number
   /** The delay of each timer. @default none */
   readonly timerLateMs?: () => number
   /** Called when the application begins to wait for something. See ClientClock. */
   readonly waiting?: (() => () => void) | undefined
-  /** Whether its machine may sleep. @default false */
+  /** Whether its machine may be suspended. @default false */
   readonly sleeps?: boolean
 }
 
@@ -33,20 +33,20 @@ interface HeldEvent {
   readonly isTimer: boolean
 }
 
-/** Duration of a turn of the event loop. Without it, a process could turn forever at the same moment. */
+/** The duration of an event-loop turn. Without it, a process could loop forever without time passing. */
 const LOOP_MS = 0.02
 const WALL_MS = 1_700_000_000_000
-/** Rounding error of sums of times. */
+/** The tolerance for rounding errors in sums of times. */
 const EXACT_MS = 1e-6
 
 export class VirtualProcess {
   readonly clock: Clock
-  /** When its last pause ended, in the world's time. */
+  /** When its last pause ended, on the timeline. */
   resumedAt = Number.NEGATIVE_INFINITY
   readonly #timeline: Timeline
   readonly #pace: Pace
   readonly #threads: VirtualProcess[] = []
-  /** The process of a thread. */
+  /** For a thread: its process. */
   #parent: VirtualProcess | undefined
   #ended: (() => void) | undefined
   readonly #timers = new Set<() => void>()
@@ -54,11 +54,11 @@ export class VirtualProcess {
   #alive = true
   #paused = false
   #wallStepMs = 0
-  /** Total duration of the machine's past sleeps, in the world's time. */
+  /** The total time on the timeline that the machine has been suspended. */
   #sleptMs = 0
   #asleepSince: number | undefined
   #pausedAt = 0
-  /** The last pause, until the peer has heard of it. A clock that looks at itself notices more. */
+  /** The last pause, until the peer takes it. A suspend-aware clock detects stalls by itself instead. */
   #pause: Stall | undefined
 
   constructor(timeline: Timeline, pace: Pace = {}) {
@@ -74,7 +74,7 @@ export class VirtualProcess {
       ? new WakefulClock({ monotonic, wall, up, schedule })
       : { now: up, schedule, takeStall: () => this.#takePause() }
     this.clock = {
-      // Only a test reads the clock of a sleeping machine. The clock must not take that for a short waking.
+      // Only a test reads the clock of a suspended machine. The clock must not mistake that for a brief wake-up.
       now: () => (this.#asleepSince === undefined ? clock.now() : up()),
       wall,
       schedule: (afterMs, callback) => clock.schedule(afterMs, callback),
@@ -100,7 +100,7 @@ export class VirtualProcess {
     return this.#timers.size
   }
 
-  /** The world's time without the machine's sleeps. Monotonic clocks and timers follow it. */
+  /** Timeline time minus the time spent suspended. Monotonic clocks and timers follow it. */
   get #awakeMs(): number {
     return (this.#asleepSince ?? this.#timeline.now()) - this.#sleptMs
   }
@@ -132,7 +132,7 @@ export class VirtualProcess {
     let cancelled = false
     const at = this.#awakeMs + delayMs
     const sleptMs = this.#sleptMs
-    const ring = (): void => {
+    const fire = (): void => {
       if (cancelled) return
       const missingMs = this.#sleptMs === sleptMs ? 0 : at - this.#awakeMs
       if (missingMs > EXACT_MS) {
@@ -142,7 +142,7 @@ export class VirtualProcess {
       this.#timers.delete(cancel)
       callback()
     }
-    const arrive = (): void => this.#enter({ callback: ring, isTimer: true })
+    const arrive = (): void => this.#enter({ callback: fire, isTimer: true })
     let stop = this.#timeline.after(delayMs, arrive)
     const cancel = (): void => {
       cancelled = true
@@ -159,7 +159,7 @@ export class VirtualProcess {
     for (const thread of this.#threads) thread.pause()
   }
 
-  /** The machine sleeps until `resume`. The process is paused, and its monotonic clock and timers stop. */
+  /** Suspends the machine until `resume`. The process is paused, and its monotonic clock and timers stop. */
   sleep(): void {
     this.pause()
     if (this.#paused) this.#asleepSince ??= this.#timeline.now()
@@ -174,7 +174,7 @@ export class VirtualProcess {
     this.#pause = { since: this.#pausedAt, ms: this.clock.now() - this.#pausedAt }
     if (this.#asleepSince !== undefined) this.#sleptMs += this.#timeline.now() - this.#asleepSince
     this.#asleepSince = undefined
-    // The other threads come first, so they cannot count on this one to tell them of the pause.
+    // The other threads resume first, so they cannot rely on this one to report the pause.
     for (const thread of this.#threads) thread.resume(after)
     const held = this.#held
     this.#held = []

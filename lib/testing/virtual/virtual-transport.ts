@@ -16,7 +16,7 @@ const ADDRESS = /^memory:\/\/(\d{1,4})$/
 
 export const addressOf = (peer: PeerId): string => `memory://${peer}`
 
-export interface TransportPorts {
+export interface TransportDependencies {
   readonly timeline: Timeline
   readonly listen: (listener: Listener) => void
   readonly unlisten: () => void
@@ -27,16 +27,16 @@ export interface TransportPorts {
 export class VirtualTransport implements Transport {
   readonly address: string
   readonly #process: VirtualProcess
-  readonly #ports: TransportPorts
+  readonly #network: TransportDependencies
   readonly #wires = new Set<Wire>()
   readonly #dials = new Set<(error: ZooKeeperError) => void>()
   #listening = false
   #closed = false
 
-  constructor(peer: PeerId, process: VirtualProcess, ports: TransportPorts) {
+  constructor(peer: PeerId, process: VirtualProcess, network: TransportDependencies) {
     this.address = addressOf(peer)
     this.#process = process
-    this.#ports = ports
+    this.#network = network
   }
 
   understands(address: string): boolean {
@@ -46,7 +46,7 @@ export class VirtualTransport implements Transport {
   async listen(accept: (connection: Connection) => void): Promise<void> {
     if (this.#closed) throw closedError()
     if (this.#listening) throw new ZooKeeperError('BAD_OPTIONS', 'this transport listens already')
-    this.#ports.listen({ process: this.#process, accept, opened: wire => this.#opened(wire) })
+    this.#network.listen({ process: this.#process, accept, opened: wire => this.#opened(wire) })
     this.#listening = true
   }
 
@@ -60,12 +60,12 @@ export class VirtualTransport implements Transport {
         signal.removeEventListener('abort', onAbort)
       }
       const fail = (error: ZooKeeperError): void => {
-        giveUp()
+        cancel()
         settle()
         reject(error)
       }
       const onAbort = (): void => fail(aborted())
-      const giveUp = this.#ports.dial(
+      const cancel = this.#network.dial(
         Number(ADDRESS.exec(address)?.[1]) as PeerId,
         wire => {
           settle()
@@ -79,10 +79,10 @@ export class VirtualTransport implements Transport {
     })
   }
 
-  /** Resolves after the owners of the connections have been told. */
+  /** Resolves after the `closed` handlers of the connections have run. */
   async close(): Promise<void> {
     this.#closed = true
-    if (this.#listening) this.#ports.unlisten()
+    if (this.#listening) this.#network.unlisten()
     for (const fail of [...this.#dials]) fail(closedError())
     for (const wire of this.#wires) wire.close()
     this.#wires.clear()

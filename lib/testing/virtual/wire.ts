@@ -1,28 +1,52 @@
 /**
- * One end of a connection between two processes of a world. The host sees a Connection. Underneath is a slow byte
- * stream, which may be cut anywhere and loses the rest when it breaks.
+ * One end of a connection between two simulated processes. The host sees a Connection. Underneath is a slow byte
+ * stream, which may be split anywhere and loses the bytes in flight when it breaks.
  *
  * - Frames arrive whole and in order. If some are lost, they are the last ones.
- * - Handlers are called in events of their own, never from within a call of an owner. `closed` comes once, and last.
- * - A receiver that pauses fills the sender's buffer. compliance/transport-checks.ts checks all this.
+ * - Handlers run in events of their own, never from within a call on the connection. `closed` comes once, and last.
+ * - A receiver that pauses fills the sender's buffer. The transport compliance suite checks all this.
  */
 import { ZooKeeperError } from '../../model/errors.js'
 import { invariant } from '../../model/invariant.js'
 import { FRAME_HEADER_BYTES, FrameDecoder } from '../../platform/transport/frame.js'
-import {
-  type Connection,
-  type ConnectionHandlers,
-  FIRST_FRAME_BYTES_MAX,
-  FRAME_BYTES_MAX,
-  SEND_BYTES_MAX,
-} from '../../platform/transport/transport.js'
+import { type Connection, type ConnectionHandlers, FIRST_FRAME_BYTES_MAX, FRAME_BYTES_MAX, SEND_BYTES_MAX } from '../../platform/transport/transport.js'
 import { framed, joined } from './frame-bytes.js'
 import type { VirtualProcess } from './virtual-process.js'
-import { KEEPALIVE_MS, type WireNetwork, type Write } from './wire-network.js'
 
-const SEND_MARK_BYTES = 1024 * 1024
+const HIGH_WATER_BYTES = 1024 * 1024
 /** The same limit as in transports/stream-link.ts. */
 const FRAME_MS = 10_000
+
+/** After this time an idle end probes whether the other end still exists. */
+export const KEEPALIVE_MS = 4000
+
+/** The network as one end of a connection sees it. */
+export interface WireNetwork {
+  now(): number
+  /** The time until bytes sent now arrive. */
+  delayMs(): number
+  /** How many of these bytes arrive in the first segment. Usually all of them. */
+  cut(from: Wire, bytes: number): number
+  /** The time until the next segment arrives. */
+  restMs(from: Wire): number
+  /** Whether the direction from this end to the other is blocked. Bytes sent there wait. */
+  blocked(from: Wire): boolean
+  /** Runs an event of the network itself, outside any process. */
+  after(delayMs: number, callback: () => void): void
+  arrived(at: Wire, bytes: Uint8Array): void
+  /** This end is closed. */
+  ended(wire: Wire): void
+}
+
+/** Frames sent at the same moment arrive together. A write with `last` closes the connection. */
+interface Write {
+  due: number
+  readonly madeAt: number
+  readonly frames: Uint8Array[]
+  /** The bytes left after the first segment. */
+  rest: Uint8Array | undefined
+  readonly last: boolean
+}
 
 export class Wire implements Connection {
   readonly remote: string
@@ -31,12 +55,12 @@ export class Wire implements Connection {
   readonly #decoder = new FrameDecoder()
   #other!: Wire
   #handlers: ConnectionHandlers | undefined
-  /** Writes on their way to the other end. */
+  /** Writes in flight to the other end. */
   #writes: Write[] = []
   #lastDue = 0
   #pumping = false
   #bufferedBytes = 0
-  #wanted = false
+  #needsDrain = false
   #sentFirst = false
   #damage: ((frame: Uint8Array) => Uint8Array) | undefined
   #paused = false
@@ -44,13 +68,13 @@ export class Wire implements Connection {
   #watching = false
   /** Nothing more is delivered here: this side has closed, or the connection is lost. */
   #ended = false
-  /** Closed in good order: bytes that still arrive are dropped without a reset. */
+  /** Closed gracefully: bytes that still arrive are dropped without a reset. */
   #lingers = false
   /** The machine has failed too, so nothing answers. */
   #silent = false
   /** The other side has closed, and all earlier bytes have arrived. */
   #otherEnded = false
-  #told = false
+  #closeReported = false
 
   private constructor(remote: string, process: VirtualProcess, network: WireNetwork) {
     this.remote = remote
@@ -83,7 +107,7 @@ export class Wire implements Connection {
   start(handlers: ConnectionHandlers): void {
     invariant(this.#handlers === undefined, 'a connection is started once')
     this.#handlers = handlers
-    this.#soon(() => this.#deliver())
+    this.#defer(() => this.#deliver())
   }
 
   send(parts: readonly Uint8Array[]): boolean {
@@ -94,12 +118,12 @@ export class Wire implements Connection {
     invariant(this.#sentFirst || length <= FIRST_FRAME_BYTES_MAX, 'the first frame is within FIRST_FRAME_BYTES_MAX')
     this.#sentFirst = true
     this.#write(frame)
-    if (this.#bufferedBytes <= SEND_MARK_BYTES) return true
+    if (this.#bufferedBytes <= HIGH_WATER_BYTES) return true
     if (this.#bufferedBytes > SEND_BYTES_MAX) {
       this.#break(new ZooKeeperError('OVERLOADED', `${this.remote} does not read: ${this.#bufferedBytes} bytes wait`))
       return false
     }
-    this.#wanted = true
+    this.#needsDrain = true
     return false
   }
 
@@ -110,7 +134,7 @@ export class Wire implements Connection {
   resume(): void {
     if (!this.#paused) return
     this.#paused = false
-    this.#soon(() => this.#deliver())
+    this.#defer(() => this.#deliver())
   }
 
   close(): void {
@@ -128,23 +152,21 @@ export class Wire implements Connection {
 
   // --- events of the network
 
-  /**
-   * This end notices that the connection is lost. Bytes on their way never arrive. The other end notices it by itself.
-   */
+  /** This end notices that the connection is lost. Bytes in flight never arrive. The other end notices separately. */
   lose(error: Error): void {
     if (!this.#ended) this.#end(error)
   }
-  /** The process of this end has ended. @param silently the other end is not told */
+  /** The process of this end has ended. @param silently the other end gets no reset */
   vanish(silently: boolean): void {
     this.#ended = true
-    this.#told = true
+    this.#closeReported = true
     this.#silent = silently
     if (silently) this.#writes = []
     else this.#resetOther()
     this.#network.ended(this)
   }
 
-  /** Changes the next frame on its way, header included. A stream with checksums would not allow this. */
+  /** Corrupts the next frame sent, header included. A stream with checksums would not allow this. */
   damageNext(damage: (frame: Uint8Array) => Uint8Array): void {
     this.#damage = damage
   }
@@ -223,9 +245,9 @@ export class Wire implements Connection {
 
   #credit(bytes: number): void {
     this.#bufferedBytes -= bytes
-    if (!this.#wanted || this.#bufferedBytes > SEND_MARK_BYTES) return
-    this.#wanted = false
-    this.#soon(() => {
+    if (!this.#needsDrain || this.#bufferedBytes > HIGH_WATER_BYTES) return
+    this.#needsDrain = false
+    this.#defer(() => {
       if (!this.#ended) this.#handlers?.drained()
     })
   }
@@ -271,7 +293,7 @@ export class Wire implements Connection {
 
   // --- ending
 
-  /** Ends the connection because of an error, not by the owner's wish. */
+  /** Ends the connection because of an error, as opposed to `close` or `destroy`. */
   #break(error: Error): void {
     if (this.#ended) return
     this.#end(error)
@@ -282,9 +304,9 @@ export class Wire implements Connection {
     this.#ended = true
     this.#other.#bufferedBytes = 0
     this.#network.ended(this)
-    this.#soon(() => {
-      if (this.#told || this.#handlers === undefined) return
-      this.#told = true
+    this.#defer(() => {
+      if (this.#closeReported || this.#handlers === undefined) return
+      this.#closeReported = true
       this.#handlers.closed(error)
     })
   }
@@ -300,7 +322,7 @@ export class Wire implements Connection {
     network.after(network.delayMs(), () => other.process.enter(() => other.lose(lost(other.remote))))
   }
 
-  #soon(callback: () => void): void {
+  #defer(callback: () => void): void {
     this.#network.after(0, () => this.process.enter(callback))
   }
 }

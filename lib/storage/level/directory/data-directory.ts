@@ -1,22 +1,16 @@
 /**
- * The directory of one peer: identity, mark, the databases log/ and tree/, and its owner. docs/format.md "Directory".
- * - Once the identity file exists, everything else has been made and synced. Whatever is missing then is damage (D8).
- * - Only an empty directory begins a first start. The identity is its last step. Until then it can begin again.
- * - One process has the directory (directory-lock.ts).
+ * A peer's data directory: identity, watermark, owner, and the databases log/ and tree/. docs/format.md "Directory".
+ * - Once the identity file exists, everything else has been created and synced. Anything missing then is damage (D8).
+ * - Only an empty directory begins a first start. Writing the identity is its last step; until then it can restart.
+ * - Only one process has the directory open (directory-lock.ts).
  * - After the first start, the files of a database are verified before LevelDB opens them.
  */
-import { readdir, readFile, rm } from 'node:fs/promises'
-import path from 'node:path'
+import { hasEntry, syncDirectory, writeAtomically, writeDurably } from './durable-file.js'
+import { readIdentity, encodeIdentity } from './identity.js'
+import { rm } from 'node:fs/promises'
 import { ZooKeeperError } from '../../../model/errors.js'
 import type { StorageIdentity } from '../../storage.js'
-import {
-  type Database,
-  damagedFiles,
-  destroyDatabase,
-  openDatabase,
-  openFailure,
-  requireLabel,
-} from '../leveldb/database.js'
+import { type Database, damagedFiles, destroyDatabase, openDatabase, openFailure, requireLabel } from '../leveldb/database.js'
 import { asStorageError, levelCause } from '../leveldb/fail-stop.js'
 import { CHECKPOINT_KEY } from '../leveldb/keys.js'
 import { blankHistory } from '../leveldb/lost-blocks.js'
@@ -24,9 +18,8 @@ import { checkTables, takeBackTornEdit } from '../leveldb/table-check.js'
 import { type CheckpointRecord, decodeCheckpoint } from '../tree/checkpoint-record.js'
 import { type DirectoryLock, isLocked, lockDirectory } from './directory-lock.js'
 import { describeOwner, inThisProcess, openOriginalOf, writeOwner } from './directory-owner.js'
-import { syncDirectory, writeAtomically, writeDurably } from './durable-file.js'
-import { decodeIdentity, encodeIdentity } from './identity.js'
 import { FIRST_START } from './own-directory.js'
+import path from 'node:path'
 
 /** The opener of each directory that this process has open or is opening. The file `owner` is written later. */
 const openers = new Map<string, string>()
@@ -55,8 +48,8 @@ export class DataDirectory {
   }
 
   /**
-   * @param location as own-directory.ts gives it
-   * @param opener names this opener in the error that a second one gets
+   * @param location the canonical path, from own-directory.ts
+   * @param opener identifies this caller in the error that a second one gets
    * Rejects with DATA_DIR_LOCKED, DATA_CORRUPT or DATA_TOO_NEW.
    */
   static async take(location: string, opener: string, writeBufferBytes?: number): Promise<DataDirectory> {
@@ -70,14 +63,13 @@ export class DataDirectory {
   }
 
   static async #take(location: string, opener: string, writeBufferBytes: number | undefined): Promise<DataDirectory> {
-    if (!(await has(location, 'identity'))) await declareFirstStart(location)
+    if (!(await hasEntry(location, 'identity'))) await declareFirstStart(location)
     const lock = await takeLock(location)
     try {
       await requireNoCopy(location)
       await writeOwner(location, opener)
       // Read it with the lock held: another process may have completed its first start in the meantime.
-      const file = path.join(location, 'identity')
-      const identity = (await has(location, 'identity')) ? decodeIdentity(await readFile(file), file) : undefined
+      const identity = (await hasEntry(location, 'identity')) ? await readIdentity(location) : undefined
       if (identity !== undefined) await requireIntactFiles(location, identity)
       const log = await openLog(location, identity === undefined, writeBufferBytes)
       return new DataDirectory(location, lock, log, identity, writeBufferBytes)
@@ -93,7 +85,7 @@ export class DataDirectory {
 
   async openTree(): Promise<Database> {
     try {
-      return await openOrBeginAgain(this.location, 'tree', this.identity === undefined, this.#writeBufferBytes)
+      return await openOrRecreate(this.location, 'tree', this.identity === undefined, this.#writeBufferBytes)
     } catch (error) {
       throw openFailure(this.file('tree'), error)
     }
@@ -105,9 +97,9 @@ export class DataDirectory {
     await writeAtomically(path.join(this.location, 'identity'), encodeIdentity(identity))
   }
 
-  /** Removes the marker of the first start, which has ended. */
+  /** Removes the first-start marker, once the identity exists. */
   async settle(): Promise<void> {
-    if (await has(this.location, FIRST_START)) await rm(path.join(this.location, FIRST_START))
+    if (await hasEntry(this.location, FIRST_START)) await rm(path.join(this.location, FIRST_START))
   }
 
   async release(): Promise<void> {
@@ -122,7 +114,7 @@ export class DataDirectory {
   }
 }
 
-/** Called before the lock is taken. Throws DATA_DIR_LOCKED, with the opener, if this process has the directory. */
+/** Call it before locking. Throws DATA_DIR_LOCKED, naming the opener, if this process has the directory open. */
 export function claim(location: string, opener: string): void {
   const other = openers.get(location)
   if (other !== undefined) throw locked(location, inThisProcess(other))
@@ -134,7 +126,7 @@ export function unclaim(location: string): void {
 }
 
 export async function declareFirstStart(location: string): Promise<void> {
-  if (await has(location, FIRST_START)) return
+  if (await hasEntry(location, FIRST_START)) return
   await writeDurably(path.join(location, FIRST_START), Buffer.alloc(0))
   await syncDirectory(location)
 }
@@ -182,9 +174,9 @@ async function checkpointIn(tree: string, incarnation: string): Promise<Checkpoi
 
 async function openLog(location: string, create: boolean, writeBufferBytes: number | undefined): Promise<Database> {
   try {
-    return await openOrBeginAgain(location, 'log', create, writeBufferBytes)
+    return await openOrRecreate(location, 'log', create, writeBufferBytes)
   } catch (error) {
-    // Where lock/ is missing, offline-directory.ts makes none. It then holds only the locks of log/ and tree/.
+    // If lock/ is missing, offline-directory.ts does not create it, and holds only the locks of log/ and tree/.
     if (isLocked(error)) throw await lockedByOther(location, error)
     throw openFailure(path.join(location, 'log'), error)
   }
@@ -200,9 +192,9 @@ function locked(location: string, owner: string, cause?: unknown): ZooKeeperErro
 
 /**
  * Opens a database. LevelDB does not sync the first MANIFEST, so a power cut during the first start may leave one that
- * LevelDB refuses. The database is then made again.
+ * LevelDB refuses. The database is then recreated.
  */
-async function openOrBeginAgain(
+async function openOrRecreate(
   directory: string,
   name: 'log' | 'tree',
   create: boolean,
@@ -212,13 +204,9 @@ async function openOrBeginAgain(
   try {
     return await openDatabase(location, create, writeBufferBytes)
   } catch (error) {
-    const begun = create && levelCause(error)?.code === 'LEVEL_CORRUPTION' && !(await has(directory, 'identity'))
+    const begun = create && levelCause(error)?.code === 'LEVEL_CORRUPTION' && !(await hasEntry(directory, 'identity'))
     if (!begun) throw error
     await destroyDatabase(location)
     return openDatabase(location, create, writeBufferBytes)
   }
-}
-
-async function has(location: string, name: string): Promise<boolean> {
-  return (await readdir(location)).includes(name)
 }

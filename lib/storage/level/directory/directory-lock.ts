@@ -3,7 +3,7 @@
  * - `held`, by file-lock.ts.
  * - The lock of an empty LevelDB database, which keeps out earlier releases. On POSIX it belongs to the process, which
  *   loses it by closing any descriptor of the file LOCK: after a copy of the directory, or a second attempt to lock it.
- * The lock of log/ does not serve: LevelDB takes it as it reads the database, which table-check.ts must verify first.
+ * The lock of log/ comes too late: LevelDB takes it as it reads the database, which table-check.ts must verify first.
  */
 import { mkdir, rm } from 'node:fs/promises'
 import path from 'node:path'
@@ -43,7 +43,7 @@ async function openLock(location: string): Promise<Level> {
     return await openEmpty(location)
   } catch (error) {
     if (isLocked(error)) throw error
-    // A power cut or the disk may have damaged this database. It is empty, so make it again. The file LOCK stays.
+    // A power cut or the disk may have damaged this database. It is empty, so recreate it. The file LOCK stays.
     await rm(path.join(location, 'CURRENT'), { force: true })
     return openEmpty(location)
   }

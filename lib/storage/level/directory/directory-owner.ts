@@ -2,7 +2,7 @@
  * The file `owner` says which process has a data directory open.
  * - The holder of the lock writes it, and removes it at close.
  * - Error messages name the owner from it.
- * - It reveals a copy of an open directory. Beside the original, both would acknowledge writes as one peer.
+ * - It detects a copy of an open directory. Copy and original would both acknowledge writes as the same peer.
  * - In a copy of the files, `owner` and `lock/held` are not the ones that `owner` describes.
  */
 import { createHash } from 'node:crypto'
@@ -14,7 +14,7 @@ import { HELD } from './directory-lock.js'
 /** Earlier releases write only the first two fields. */
 interface Owner {
   readonly pid: number
-  /** The place in the program that opened the directory. */
+  /** The call site that opened the directory. */
   readonly opener: string
   readonly directory?: string
   readonly host?: string
@@ -22,7 +22,7 @@ interface Owner {
   readonly system?: string
   /** The birth time of this file, which a copied file does not keep. '0' if the file system has none. */
   readonly born?: string
-  /** Device and inode of the locked file. The process has the directory as long as it has this file open. */
+  /** Device and inode of the lock file. The process owns the directory as long as it has this file open. */
   readonly held?: string | undefined
 }
 
@@ -45,7 +45,7 @@ export async function writeOwner(directory: string, opener: string): Promise<voi
   await writeFile(file, JSON.stringify(owner))
 }
 
-/** For "… is open already". */
+/** Completes the message "… is open already". */
 export async function describeOwner(directory: string): Promise<string> {
   const owner = await readOwner(directory)
   // The owner has not written the file yet, or has just removed it.
@@ -73,7 +73,8 @@ export async function openOriginalOf(directory: string): Promise<string | undefi
 }
 
 /**
- * 32 hexadecimal digits that stay the same over restarts. Copying the files changes them, cloning the volume does not.
+ * The directory id: 32 hexadecimal digits, stable over restarts. Copying the files changes it, cloning the volume does
+ * not.
  * The directory must have an identity.
  */
 export async function placeOf(directory: string, incarnation: string): Promise<string> {
@@ -115,7 +116,7 @@ async function isOpen({ pid, system, held }: Owner): Promise<boolean | undefined
   }
 }
 
-/** Equal for two processes for which a pid means the same process: one boot of one machine, one PID namespace. */
+/** Equal for two processes that share a pid space: the same boot of one machine, and the same PID namespace. */
 async function systemHere(): Promise<string> {
   try {
     const boot = await readFile('/proc/sys/kernel/random/boot_id', 'utf8')

@@ -4,7 +4,7 @@
  * descriptors of the file changes nothing. Node has no call for such a lock.
  * - BSD and macOS lock as they open the file.
  * - On Linux the command `flock` locks the descriptor that it inherits. The lock outlives the command.
- * - Without `flock`, a socket with an abstract name stands in. Other containers do not see it.
+ * - Without `flock`, an abstract socket name serves as the lock. Other containers do not see it.
  * - Windows needs none: LevelDB opens its file LOCK there exclusively.
  */
 import { spawn } from 'node:child_process'
@@ -24,13 +24,13 @@ const NONE: FileLock = { release: async () => {} }
 
 /**
  * Resolves with undefined while another descriptor has the lock. Rejects as `open` does.
- * @param create makes the file if there is none
+ * @param create creates the file if it is missing
  */
 export async function lockFile(file: string, create: boolean): Promise<FileLock | undefined> {
   if (process.platform === 'win32') return NONE
   const flags = constants.O_RDWR | (create ? constants.O_CREAT : 0)
   if (LOCKED_BY_OPEN.has(process.platform)) return lockByOpen(file, flags)
-  // A number, not a FileHandle: Node closes a FileHandle when it collects it as garbage.
+  // A raw descriptor, because Node closes a FileHandle when it is garbage-collected.
   const descriptor = openSync(file, flags, 0o600)
   const answer = await lockByCommand(descriptor)
   const lock = answer === 'unable' ? await lockByNames(descriptor) : answer === 'locked' ? NONE : undefined
@@ -57,13 +57,13 @@ function lockByCommand(descriptor: number): Promise<'locked' | 'held' | 'unable'
   return new Promise(resolve => {
     try {
       const command = spawn('flock', ['-x', '-n', '0'], { stdio: [descriptor, 'ignore', 'pipe'] })
-      let complaint = ''
+      let stderr = ''
       command.stderr!.on('data', (text: Buffer) => {
-        complaint += text.toString()
+        stderr += text.toString()
       })
       command.once('error', () => resolve('unable'))
       // `flock` prints nothing if the lock is held, and a message if it fails.
-      command.once('close', code => resolve(code === 0 ? 'locked' : code === 1 && complaint === '' ? 'held' : 'unable'))
+      command.once('close', code => resolve(code === 0 ? 'locked' : code === 1 && stderr === '' ? 'held' : 'unable'))
     } catch {
       resolve('unable')
     }
@@ -71,8 +71,8 @@ function lockByCommand(descriptor: number): Promise<'locked' | 'held' | 'unable'
 }
 
 /**
- * Node.js 20 fills an abstract name up with zeros, and versions from 22 on do not. So these take both forms: the full
- * one against version 20, and the short one against earlier releases of this package.
+ * Node.js 20 pads an abstract name with zeros, and versions from 22 on do not. So those take both forms: the padded one
+ * to exclude Node.js 20, and the short one to exclude earlier releases of this package.
  */
 async function lockByNames(descriptor: number): Promise<FileLock | undefined> {
   const { dev, ino } = fstatSync(descriptor)
@@ -89,7 +89,7 @@ async function lockByNames(descriptor: number): Promise<FileLock | undefined> {
 function lockByName(path: string): Promise<FileLock | undefined> {
   const server = createServer(socket => socket.destroy()).unref()
   return new Promise(resolve => {
-    // Any error but a taken name: the system has no abstract names. LevelDB's own lock remains.
+    // Any other error means that the system has no abstract names. LevelDB's own lock remains.
     server.once('error', ({ code }: NodeJS.ErrnoException) => resolve(code === 'EADDRINUSE' ? undefined : NONE))
     const release = () => new Promise<void>(closed => server.close(() => closed()))
     server.listen({ path, exclusive: true }, () => resolve({ release }))

@@ -2,16 +2,22 @@
  * The identity file: which peer's data this directory holds, and in which format.
  * - It is text, so that a person can read it.
  * - Its last line is the CRC32 of all lines before, in this and every later format.
- * - It is written as the last step of the first start. Where it exists, everything else must exist.
+ * - It is written as the last step of the first start. If it exists, everything else must exist.
  * docs/format.md "Directory".
  */
+import { readFile } from 'node:fs/promises'
+import { asBuffer } from '../../../model/codec/cbor-reader.js'
+import { decodeSnapshotChunk } from '../../../model/codec/snapshot-chunk.js'
+import { MEMBERS_PATH } from '../../../model/members/member-list.js'
+import { writeAtomically } from './durable-file.js'
 import { crc32 } from '../../../model/codec/checksum.js'
 import { ZooKeeperError } from '../../../model/errors.js'
 import { isPeerId } from '../../../model/ids.js'
 import type { StorageIdentity } from '../../storage.js'
+import path from 'node:path'
 
-/** directory-format.ts says when a directory gets it. */
-export const LOGGED_LIST_FORMAT = 2
+/** The format of a directory with a dynamic configuration: see `raiseFormat`. */
+const LOGGED_LIST_FORMAT = 2
 const TITLE = 'vivarium data directory'
 
 interface Identity extends StorageIdentity {
@@ -29,6 +35,12 @@ export function encodeIdentity({ ensemble, peer, incarnation, format = 1 }: Iden
   ]
   const text = `${lines.join('\n')}\n`
   return Buffer.from(`${text}crc32 ${checksumOf(text)}\n`)
+}
+
+/** Rejects like `decodeIdentity`, or with ENOENT. */
+export async function readIdentity(location: string): Promise<Identity> {
+  const file = path.join(location, 'identity')
+  return decodeIdentity(await readFile(file), file)
 }
 
 /** Throws DATA_CORRUPT, or DATA_TOO_NEW for an intact file of a later format. */
@@ -54,9 +66,25 @@ export function decodeIdentity(bytes: Buffer, file: string): Identity {
   const { ensemble: name, peer: id, incarnation: digits } = identity
   if (name === undefined || !isPeerId(id) || !/^[0-9a-f]{32}$/.test(digits)) throw damaged(file)
   const read = { ensemble: name, peer: id, incarnation: digits, ...(version > 1 && { format: version }) }
-  // An identity has one form only. Other spaces, further lines or bytes that are not UTF-8 mean damage.
+  // An identity has exactly one encoding. Different spacing, extra lines or invalid UTF-8 mean damage.
   if (!encodeIdentity(read).equals(bytes)) throw damaged(file)
   return read
+}
+
+/**
+ * Raises the format in the identity file, before a dynamic configuration reaches the log or the tree. Idempotent.
+ * An earlier release would miss a configuration in a checkpoint, and would vote by the member list of its options. It
+ * reads the identity before it changes or repairs anything, and refuses this format with DATA_TOO_NEW.
+ */
+export async function raiseFormat(location: string): Promise<void> {
+  const identity = await readIdentity(location)
+  if (identity.format === undefined)
+    await writeAtomically(path.join(location, 'identity'), encodeIdentity({ ...identity, format: LOGGED_LIST_FORMAT }))
+}
+
+export function hasLoggedList(chunk: Uint8Array): boolean {
+  if (!asBuffer(chunk).includes(MEMBERS_PATH)) return false
+  return decodeSnapshotChunk(chunk).some(({ key }) => key === MEMBERS_PATH)
 }
 
 function fieldOf(line: string | undefined, name: string): string | undefined {

@@ -1,6 +1,6 @@
 /**
- * Notes: small texts in files beside the databases. docs/format.md "Notes".
- * - A note is replaced whole or not at all. Its last line is the CRC32 of its text.
+ * Metadata files: small texts beside the databases. docs/format.md "Metadata files".
+ * - A file is replaced atomically. Its last line is the CRC32 of its text.
  * - It needs no open store, so a peer can have one before it has an id. A repair leaves it in place.
  */
 import { readFile } from 'node:fs/promises'
@@ -12,7 +12,7 @@ import { writeAtomically } from './durable-file.js'
 import { checksumOf } from './identity.js'
 import { locateData, ownDirectory } from './own-directory.js'
 
-/** Undefined if there is no such note. Rejects with DATA_CORRUPT or STORAGE_FAILED. */
+/** Undefined if there is no such file. Rejects with DATA_CORRUPT or STORAGE_FAILED. */
 export async function readNote(dataDir: string, name: NoteName): Promise<string | undefined> {
   try {
     const file = fileOf(await locateData(dataDir), name)
@@ -26,7 +26,7 @@ export async function readNote(dataDir: string, name: NoteName): Promise<string 
   }
 }
 
-/** Creates `dataDir` if need be. Rejects with STORAGE_FAILED, or with DATA_CORRUPT if it holds other things. */
+/** Creates `dataDir` if it is missing. Rejects with STORAGE_FAILED, or with DATA_CORRUPT if it holds foreign files. */
 export async function saveNote(dataDir: string, name: NoteName, text: string): Promise<void> {
   try {
     const { location } = await ownDirectory(dataDir, () => undefined)

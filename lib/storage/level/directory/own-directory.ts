@@ -4,16 +4,16 @@
  * - The peer's own directory is private, because it holds the passwords of sessions.
  * - If another user owns the given directory, such as the root of a volume, the data go into a directory below it.
  */
-import { chmod, mkdir, readdir, readFile, realpath, stat } from 'node:fs/promises'
-import path from 'node:path'
+import { readIdentity } from './identity.js'
+import { chmod, mkdir, readdir, realpath, stat } from 'node:fs/promises'
 import { ZooKeeperError } from '../../../model/errors.js'
 import { noteNames, type StorageIdentity } from '../../storage.js'
 import { syncDirectory } from './durable-file.js'
-import { decodeIdentity } from './identity.js'
+import path from 'node:path'
 
 const PRIVATE = 0o700
-/** The peer's directory below one that belongs to another user. */
-const BELOW = 'vivarium'
+/** The subdirectory that the peer uses when `dataDir` belongs to another user. */
+const SUBDIRECTORY = 'vivarium'
 /** Exists until a first start has finished. */
 export const FIRST_START = 'first-start'
 /** Exists while `recover` replaces the contents (replacement.ts). */
@@ -44,7 +44,7 @@ export interface OwnDirectory {
 /**
  * Creates `dataDir` if it does not exist.
  * @param requireOwn throws for the identity of another peer
- * Rejects with the error of `requireOwn`, with DATA_TOO_NEW, or with DATA_CORRUPT if `dataDir` holds other things.
+ * Rejects with the error of `requireOwn`, with DATA_TOO_NEW, or with DATA_CORRUPT if `dataDir` holds foreign files.
  */
 export async function ownDirectory(
   dataDir: string,
@@ -54,7 +54,7 @@ export async function ownDirectory(
   const found = await locateData(dataDir)
   const isEmpty = await requireOwnOrEmpty(found, requireOwn)
   const isOurs = await makePrivate(found)
-  const location = isOurs || !isEmpty ? found : path.join(found, BELOW)
+  const location = isOurs || !isEmpty ? found : path.join(found, SUBDIRECTORY)
   if (location !== found) {
     await makeDirectory(location)
     await makePrivate(location)
@@ -70,7 +70,7 @@ export async function ownDirectory(
 /** The directory with the data: `dataDir` or the one below it. Rejects if `dataDir` does not exist. */
 export async function locateData(dataDir: string): Promise<string> {
   const location = await realpath(dataDir)
-  const below = path.join(location, BELOW)
+  const below = path.join(location, SUBDIRECTORY)
   return !(await holdsData(location)) && (await holdsData(below)) ? below : location
 }
 
@@ -110,24 +110,23 @@ async function openMode(location: string): Promise<number> {
   return process.platform === 'win32' || (mode & 0o077) === 0 ? 0 : mode
 }
 
-/** True if the directory has nothing of a peer in it. Throws for any other contents that are not this peer's. */
+/** True if the directory holds no peer data. Throws for foreign files and for another peer's data. */
 async function requireOwnOrEmpty(location: string, requireOwn: (identity: StorageIdentity) => void): Promise<boolean> {
   const names = await readdir(location)
   if (names.includes('identity')) {
-    const file = path.join(location, 'identity')
-    requireOwn(decodeIdentity(await readFile(file), file))
+    requireOwn(await readIdentity(location))
     return false
   }
   if (names.includes(FIRST_START)) return false
   if (names.includes(RECOVERING)) {
     throw new ZooKeeperError(
       'DATA_CORRUPT',
-      `${location}: a recovery was begun and has not come to its end. Give the same command again: vivarium recover`,
+      `${location}: a recovery was interrupted. Run the same command again: vivarium recover`,
     )
   }
-  // An empty directory below may be left by an interrupted first start.
-  const begun = names.includes(BELOW) && (await namesIn(path.join(location, BELOW))).length === 0
-  const own = ['owner', ...NOTE_FILES, ...(begun ? [BELOW] : [])]
+  // An interrupted first start may have left an empty subdirectory.
+  const begun = names.includes(SUBDIRECTORY) && (await namesIn(path.join(location, SUBDIRECTORY))).length === 0
+  const own = ['owner', ...NOTE_FILES, ...(begun ? [SUBDIRECTORY] : [])]
   const foreign = names.filter(name => !own.includes(name) && !isLeftByTool(name))
   if (foreign.length === 0) return true
   throw new ZooKeeperError(

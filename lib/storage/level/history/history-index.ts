@@ -2,12 +2,12 @@
  * The records of the database history/: where the history begins and ends, and where each piece is.
  * docs/format.md "Znode history".
  */
+import { zxid, type Zxid } from '../../../model/zxid.js'
 import { asBuffer, CborReader } from '../../../model/codec/cbor-reader.js'
 import { CborWriter } from '../../../model/codec/cbor-writer.js'
 import { openEnvelope } from '../../../model/codec/checksum.js'
 import { readZxid, writeZxid } from '../../../model/codec/field-codec.js'
 import type { PieceSummary } from '../../../model/tree/history-piece.js'
-import type { Zxid } from '../../../model/zxid.js'
 import type { Operation } from '../leveldb/database.js'
 import { decodeWords, encodeWords } from '../leveldb/fixed-record.js'
 import { type KeyRange, LABEL_KEY } from '../leveldb/keys.js'
@@ -15,7 +15,7 @@ import { type KeyRange, LABEL_KEY } from '../leveldb/keys.js'
 const VERSION = 1
 const RANGE_KEY = Buffer.from('B')
 const PIECE = 'M'.charCodeAt(0)
-/** Raised with the layout of the states, so that an earlier release begins anew. The record itself is the same. */
+/** Bumped with the layout of the states, so that an earlier release resets the history. The record is unchanged. */
 const PIECE_VERSION = 3
 const FORMER_PIECE_VERSION = 2
 const PIECE_ITEMS = 12
@@ -37,7 +37,7 @@ export interface HistoryRange {
   readonly until: Zxid
 }
 
-/** The tree whose past this is: a snapshot begins a new generation. */
+/** Identifies the tree that this history belongs to. A snapshot begins a new generation. */
 export function historyLabel(incarnation: string, generation: number): Operation & { readonly type: 'put' } {
   const digits = Buffer.from(incarnation, 'hex')
   const words = [0, 4, 8, 12].map(at => digits.readUInt32BE(at))
@@ -50,16 +50,8 @@ export function rangeOperation({ since, until }: HistoryRange): Operation {
 }
 
 export async function readRange(get: (key: Buffer) => Promise<Buffer | undefined>): Promise<HistoryRange> {
-  const words = decodeWords(await get(RANGE_KEY), VERSION, 4, 'range of the history') as [
-    number,
-    number,
-    number,
-    number,
-  ]
-  return {
-    since: { epoch: words[0], counter: words[1] },
-    until: { epoch: words[2], counter: words[3] },
-  }
+  const words = decodeWords(await get(RANGE_KEY), VERSION, 4, 'range of the history')
+  return { since: zxid(words[0]!, words[1]!), until: zxid(words[2]!, words[3]!) }
 }
 
 export const allPieces: KeyRange = { gte: Buffer.from([PIECE]), lt: Buffer.from([PIECE + 1]) }

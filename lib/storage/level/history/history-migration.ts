@@ -4,15 +4,14 @@ import { openEnvelope } from '../../../model/codec/checksum.js'
 import { readSession } from '../../../model/codec/field-codec.js'
 import { PieceWriter } from '../../../model/codec/history-piece.js'
 import { decodeZnode } from '../../../model/codec/tree-codec.js'
-import type { HistoryPiece } from '../../../model/tree/history-piece.js'
-import type { ReplacedZnode } from '../../../model/tree/replaced-znode.js'
+import type { HistoryPiece, ReplacedZnode } from '../../../model/tree/history-piece.js'
 import type { Database, Operation } from '../leveldb/database.js'
 
 const VERSION = 1
 const ITEMS = 5
 const ZXID_BYTES = 8
 
-/** The bytes of the pieces are valid until the next ones are asked for. */
+/** The bytes of the pieces are valid until the next iteration. */
 export async function* formerPieces(
   database: Database,
 ): AsyncIterable<{ readonly pieces: readonly HistoryPiece[]; readonly deletions: readonly Operation[] }> {

@@ -1,16 +1,14 @@
 /**
- * The past states of znodes on disk, in history/: files of pieces, and a database that is their index.
- * - It is written before the checkpoint that it belongs to. What the checkpoint does not cover is cut at the next start,
- *   and comes again with the log.
- * - It belongs to one generation of the tree. It begins anew after a snapshot, a gap, a repair or damage.
- * - A peer needs none of it, so its tables are not verified at a start.
- * The rules: ../../znode-history.ts.
+ * The znode history on disk, in history/: files of pieces, and a database that indexes them.
+ * - It is written before the checkpoint that it belongs to. The next start drops what the checkpoint does not cover,
+ *   and replaying the log restores it.
+ * - It belongs to one generation of the tree. It is reset after a snapshot, a gap, a repair or damage.
+ * - A peer can run without it, so its tables are not verified at a start.
  */
 import { rm } from 'node:fs/promises'
-import path from 'node:path'
 import { piecesFor, statesIn } from '../../../model/codec/history-piece.js'
 import { ZooKeeperError } from '../../../model/errors.js'
-import type { ReplacedZnode } from '../../../model/tree/replaced-znode.js'
+import type { ReplacedZnode } from '../../../model/tree/history-piece.js'
 import type { ReplicaChanges } from '../../../model/tree/replica-image.js'
 import { formatZxid, isAfter, later, type Zxid } from '../../../model/zxid.js'
 import { type HistoryLimits, outdated, type ReplacedQuery, type ZnodeHistory } from '../../znode-history.js'
@@ -18,23 +16,15 @@ import { type Database, openDatabase, writeBatch } from '../leveldb/database.js'
 import { reasonOf } from '../leveldb/fail-stop.js'
 import type { CheckpointRecord } from '../tree/checkpoint-record.js'
 import { giveUpOtherFiles, readPiece, writePieces } from './history-files.js'
-import {
-  allPieces,
-  decodePiece,
-  historyLabel,
-  pieceDeletion,
-  pieceOperation,
-  rangeOperation,
-  readRange,
-  type StoredPiece,
-} from './history-index.js'
+import { allPieces, decodePiece, historyLabel, pieceDeletion, pieceOperation, rangeOperation, readRange, type StoredPiece } from './history-index.js'
 import { formerPieces } from './history-migration.js'
+import path from 'node:path'
 
 const NAME = 'history'
 
-type Place = Pick<CheckpointRecord, 'generation' | 'zxid'>
+type TreePosition = Pick<CheckpointRecord, 'generation' | 'zxid'>
 
-/** Deletes what a peer with `historyKept` has left. */
+/** Deletes the history that a run with `historyKept` left behind. */
 export function deleteZnodeHistory(location: string): Promise<void> {
   return rm(path.join(location, NAME), { recursive: true, force: true })
 }
@@ -53,27 +43,27 @@ export class LevelZnodeHistory implements ZnodeHistory {
     this.#since = since
   }
 
-  /** @param warn is told why an unreadable history is replaced by an empty one */
+  /** @param warn gets the reason when an unreadable history is replaced by an empty one */
   static async open(
     location: string,
     incarnation: string,
-    checkpoint: Place,
+    checkpoint: TreePosition,
     limits: HistoryLimits,
     warn: (message: string) => void,
   ): Promise<LevelZnodeHistory> {
-    const place = path.join(location, NAME)
+    const folder = path.join(location, NAME)
     let database: Database | undefined
     try {
-      database = await openDatabase(place, true)
+      database = await openDatabase(folder, true)
       const history = new LevelZnodeHistory(database, limits, incarnation, checkpoint.zxid)
       if (!(await history.#continues(checkpoint))) await history.restart(checkpoint)
       return history
     } catch (error) {
       await database?.close()
-      warn(`the history of znodes in ${place} cannot be read (${reasonOf(error)}). It begins anew`)
+      warn(`the history of znodes in ${folder} cannot be read (${reasonOf(error)}). It is replaced by an empty one`)
     }
     await deleteZnodeHistory(location)
-    const history = new LevelZnodeHistory(await openDatabase(place, true), limits, incarnation, checkpoint.zxid)
+    const history = new LevelZnodeHistory(await openDatabase(folder, true), limits, incarnation, checkpoint.zxid)
     await history.restart(checkpoint)
     return history
   }
@@ -87,13 +77,13 @@ export class LevelZnodeHistory implements ZnodeHistory {
     const added = await writePieces(this.#database.location, replaced)
     this.#pieces = this.#pieces.concat(added)
     const gone = this.#pieces.splice(0, outdated(this.#pieces, this.#limits, time))
-    // Readers learn first that these states are gone.
+    // Advance `since` first, so that readers do not take the released files for damage.
     this.#since = later(this.#since, gone.at(-1)?.last ?? this.#since)
     await this.#save(zxid, added, gone)
   }
 
   /** A snapshot has replaced the tree. */
-  async restart({ generation, zxid }: Place): Promise<void> {
+  async restart({ generation, zxid }: TreePosition): Promise<void> {
     this.#since = zxid
     this.#pieces = []
     await this.#database.clear()
@@ -102,7 +92,7 @@ export class LevelZnodeHistory implements ZnodeHistory {
     await giveUpOtherFiles(this.#database.location, [])
   }
 
-  /** Damage ends the reading with HISTORY_PURGED. The history then begins after it. */
+  /** A damaged piece ends the read with HISTORY_PURGED. The history then begins after that piece. */
   async *read(query: ReplacedQuery): AsyncIterable<readonly ReplacedZnode[]> {
     const { location } = this.#database
     for (const piece of piecesFor(this.#pieces, query)) {
@@ -121,8 +111,8 @@ export class LevelZnodeHistory implements ZnodeHistory {
     return this.#database.close()
   }
 
-  /** Cuts off what the checkpoint does not cover. False if this is not the history up to the checkpoint. */
-  async #continues({ generation, zxid }: Place): Promise<boolean> {
+  /** Drops what the checkpoint does not cover. False if the stored history does not lead up to this checkpoint. */
+  async #continues({ generation, zxid }: TreePosition): Promise<boolean> {
     const label = historyLabel(this.#incarnation, generation)
     if ((await this.#database.get(label.key))?.equals(label.value) !== true) return false
     const range = await readRange(key => this.#database.get(key))
@@ -142,7 +132,7 @@ export class LevelZnodeHistory implements ZnodeHistory {
     return true
   }
 
-  /** Changes the index in one batch. Then it gives up the files that the index does not name. */
+  /** Updates the index in one batch, then releases the files that the index does not refer to. */
   async #save(until: Zxid, added: readonly StoredPiece[], gone: readonly StoredPiece[]): Promise<void> {
     const range = rangeOperation({ since: this.#since, until })
     await writeBatch(this.#database, [...added.map(pieceOperation), ...gone.map(pieceDeletion), range])

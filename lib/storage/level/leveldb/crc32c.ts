@@ -1,6 +1,6 @@
 /**
- * CRC32C (Castagnoli), the checksum of LevelDB's blocks and records. The store's own have CRC32 (codec/checksum.ts).
- * Node has no CRC32C, and each start reads every table through this one. So it takes 16 bytes a turn (slicing-by-16).
+ * CRC32C (Castagnoli), the checksum of LevelDB's blocks and records. The store's own records use CRC32.
+ * Node has no CRC32C, and each start runs every table through this one. So it takes 16 bytes a step (slicing-by-16).
  * That is about 2 GB/s, as fast as WebAssembly (measured).
  */
 const SLICES = 16

@@ -21,7 +21,7 @@ export class Database extends Level<Buffer, Buffer> {
   /** The last write. It stays rejected once a write has failed. */
   #writing: Promise<void> = Promise.resolve()
 
-  /** Opens it as `openDatabase` says. Called in the same turn as the constructor, after which LevelDB opens by itself. */
+  /** See `openDatabase`. Call it in the same tick as the constructor, or LevelDB opens by itself. */
   async begin(create: boolean, writeBufferSize: number, backup: WriteAheadBackup): Promise<void> {
     await this.open({ createIfMissing: create, writeBufferSize })
     try {
@@ -35,11 +35,11 @@ export class Database extends Level<Buffer, Buffer> {
   }
 
   /**
-   * Runs `write`, a synced write of entries that take `room`. When this resolves, they survive a power cut.
+   * Runs `write`, a synced write of entries that take `room` bytes of buffer. Once resolved, they survive a power cut.
    * - Writes run one after another.
-   * - None runs after a failed one. LevelDB then takes its write-ahead file for longer than it is, and would confirm
-   *   writes that it cannot read again.
-   * @param entryBytes of a write of one entry, for which the write-ahead file is padded
+   * - None runs after a failed one. LevelDB then overestimates the length of its write-ahead file, and would confirm
+   *   writes that it cannot read back.
+   * @param entryBytes the size of a single-entry write, for which the write-ahead file is padded
    */
   durably(room: number, write: () => Promise<void>, entryBytes?: number): Promise<void> {
     const names = this.#names
@@ -71,10 +71,10 @@ const WRITE_BUFFER_BYTES = 4 * 1024 * 1024
 const CLEAR_SLICE = 1000
 
 /**
- * Opens an existing database. Only with `create`, during a first start, may LevelDB make one. Otherwise it would begin
- * a new database over the files of an old one whose CURRENT is missing (D8).
- * Rejects with LevelDB's own error, in which the caller recognises a lock, or with STORAGE_FAILED if LevelDB has ignored
- * an error of the disk.
+ * Opens an existing database. LevelDB may create one only with `create`, during a first start. Otherwise it would
+ * create a new database over the files of an old one whose CURRENT is missing (D8).
+ * Rejects with LevelDB's own error, so that the caller can detect a held lock, or with STORAGE_FAILED if LevelDB has
+ * ignored an I/O error.
  */
 export async function openDatabase(
   location: string,
@@ -117,10 +117,10 @@ export function damagedFiles([first, ...others]: readonly DamagedFile[]): ZooKee
 export class ForeignDatabase extends ZooKeeperError {}
 
 export const WHAT_TO_DO =
-  'A peer must not go on without what it has acknowledged. If a majority of the other peers is well, move the data directory away and ' +
+  'A peer must not continue without the data it has acknowledged. If a majority of the other peers is healthy, move the data directory away and ' +
   'start this peer with an empty one: it receives everything from the leader. If not, keep the directory: it may hold the only copy.'
 
-/** The label names a database's data directory. It reveals a database of another directory, or an emptied one (D8). */
+/** The label ties a database to its data directory, so a foreign or emptied database is detected (D8). */
 export function labelOf(incarnation: string, name: 'log' | 'tree'): Operation {
   const digits = Buffer.from(incarnation, 'hex')
   const words = [0, 4, 8, 12].map(at => digits.readUInt32BE(at))
@@ -164,7 +164,7 @@ export async function writeBatch(database: Database, operations: readonly Operat
   await database.durably(room, () => batch.write(SYNCED))
 }
 
-/** Deletes in slices, so that other work never waits long. `stopped` is asked before each slice. */
+/** Deletes in slices, so that other work never waits long. `stopped` is checked before each slice. */
 export async function clearSlowly(
   database: Database,
   ranges: readonly KeyRange[],

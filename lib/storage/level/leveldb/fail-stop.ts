@@ -1,6 +1,6 @@
 /**
  * Stops the store after its first failed write, sync or read (D2).
- * What is on disk is unknown then. Only reopening tells. All parts of a store share one FailStop.
+ * The state on disk is then unknown until the store is reopened. All components of a store share one FailStop.
  * This file also turns the errors of LevelDB and the file system into ZooKeeperErrors.
  */
 import { hasCode, ZooKeeperError } from '../../../model/errors.js'

@@ -1,5 +1,5 @@
 /**
- * The small records of the store: label, base, epochs, voters, checkpoint and mark.
+ * The small records of the store: label, base, epochs, voters, checkpoint and watermark.
  * Each is a version byte, big-endian uint32 words and a CRC32, the envelope of all data on disk (codec/checksum.ts).
  * A flipped bit is DATA_CORRUPT, another version DATA_TOO_NEW.
  */

@@ -2,9 +2,9 @@
  * The keys of both databases: a letter, then for most a generation (big-endian uint32). docs/format.md.
  * Only keys of the current generation count, so one number switches tree and log to a snapshot.
  *
- * | log/ | `I` label, `B` chain base, `E` epochs, `V` the voters behind the current epoch |
+ * | log/ | `I` label, `B` chain base, `E` epochs, `V` the voter sets of the current epoch |
  * |      | `L` generation, zxid(8): a group commit, under its first entry's zxid |
- * | tree/ | `I` label, `C` checkpoint, `J` number(4), chunk(4): changes of a checkpoint, not carried over yet |
+ * | tree/ | `I` label, `C` checkpoint, `J` number(4), chunk(4): the journal of a checkpoint, not yet applied |
  * |      | `N` generation, path: a znode. `P` generation, first path: many znodes. `S` generation, session(8) |
  */
 import type { SessionId } from '../../../model/ids.js'
@@ -15,13 +15,11 @@ export interface KeyRange {
   readonly lt: Buffer
 }
 
-const [GROUP, JOURNAL, NODE, PACK, SESSION] = ['L', 'J', 'N', 'P', 'S'].map(letter => letter.charCodeAt(0)) as [
-  number,
-  number,
-  number,
-  number,
-  number,
-]
+const GROUP = 'L'.charCodeAt(0)
+const JOURNAL = 'J'.charCodeAt(0)
+const NODE = 'N'.charCodeAt(0)
+const PACK = 'P'.charCodeAt(0)
+const SESSION = 'S'.charCodeAt(0)
 
 export const LABEL_KEY = Buffer.from('I')
 export const BASE_KEY = Buffer.from('B')

@@ -11,7 +11,7 @@ const BLOCK_BYTES = 32 * 1024
 const HEADER_BYTES = 7
 const [FULL, FIRST, MIDDLE, LAST] = [1, 2, 3, 4]
 
-/** The complete records, and the byte at which each begins. Throws Malformed at damage. */
+/** The complete records, each with its offset. Throws Malformed at the first damage. */
 export function* recordsIn(
   bytes: Uint8Array,
 ): Generator<{ readonly at: number; readonly record: Uint8Array }, void, undefined> {
@@ -39,11 +39,11 @@ export function* recordsIn(
     }
     if (end > bytes.length) return
     if (maskedCrc32c(view, at + 6, end) !== view.getUint32(at, true))
-      throw new Malformed(`the record at byte ${at} does not have its checksum`)
+      throw new Malformed(`the record at byte ${at} fails its checksum`)
     const part = bytes.subarray(at + HEADER_BYTES, end)
     const begins = type === FULL || type === FIRST
     if (begins ? parts !== undefined : parts === undefined || (type !== MIDDLE && type !== LAST))
-      throw new Malformed(`a record is broken off before byte ${at}`)
+      throw new Malformed(`a record is incomplete before byte ${at}`)
     if (begins) {
       parts = []
       began = at

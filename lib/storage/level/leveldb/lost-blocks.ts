@@ -1,18 +1,18 @@
 /**
- * Blanks damaged blocks of log/ that can hold only history from before the checkpoint. Other damage stays.
- * LevelDB can then read the table. The scan of the log (log-scan.ts) finds the missing groups and drops that history.
+ * Blanks the damaged blocks of log/ that can hold only entries from before the checkpoint. Other damage stays.
+ * LevelDB can then read the table. The log scan (log-scan.ts) finds the gap and drops the log before it.
  * - All keys of such a block are groups up to the checkpoint, and another such group follows it.
  * - So none of its groups has an entry after the checkpoint.
  * - A block that was half blanked in a crash is still damaged, and the next start blanks it again.
  * docs/format.md "LevelDB's own files".
  */
-import { open } from 'node:fs/promises'
+import { withFile } from '../directory/durable-file.js'
 import type { CheckpointRecord } from '../tree/checkpoint-record.js'
 import { groupKey, LABEL_KEY } from './keys.js'
 import type { DamagedFile } from './table-check.js'
 import { blankBlock, type DamagedBlock } from './table-file.js'
 
-/** Blanks all damaged blocks of log/. If one may hold more than history, it changes nothing and returns false. */
+/** Blanks all damaged blocks of log/. If any may hold needed data, it changes nothing and returns false. */
 export async function blankHistory(
   damaged: readonly DamagedFile[],
   { generation, zxid }: Pick<CheckpointRecord, 'generation' | 'zxid'>,
@@ -27,13 +27,10 @@ export async function blankHistory(
   )
   if (writes.some(({ bytes }) => bytes === undefined)) return false
   for (const { file, offset, bytes } of writes) {
-    const handle = await open(file, 'r+')
-    try {
+    await withFile(file, 'r+', async handle => {
       await handle.write(bytes!, 0, bytes!.length, offset)
       await handle.sync()
-    } finally {
-      await handle.close()
-    }
+    })
   }
   return true
 }

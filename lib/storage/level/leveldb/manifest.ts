@@ -1,6 +1,6 @@
 /**
- * Reads LevelDB's MANIFEST: the changes that lead to the current set of tables, one synced record after another.
- * The result is the state after one of the records, with all records before it.
+ * Reads LevelDB's MANIFEST: the edits that lead to the current set of tables, one synced record after another.
+ * Each state is the result of one record and all records before it.
  * Source: LevelDB db/version_edit.cc, db/version_set.cc.
  */
 import { ByteReader, Malformed } from './byte-reader.js'

@@ -3,7 +3,7 @@ import { createRequire } from 'node:module'
 import type * as LevelPackage from 'level'
 import { ZooKeeperError } from '../../../model/errors.js'
 
-/** In a bundle in CommonJS form `import.meta` is empty. */
+/** `import.meta` is empty in a CommonJS bundle. */
 const here = (import.meta as { url?: string }).url ?? __filename
 
 /** Resolves from vivarium's own folder: some package managers hide its dependencies from the application. */
@@ -12,7 +12,7 @@ function requireOfPackage(): NodeJS.Require {
   try {
     return createRequire(requireHere.resolve('vivarium/package.json'))
   } catch {
-    return requireHere // the package has another name here
+    return requireHere // the package is installed under another name
   }
 }
 

@@ -1,6 +1,5 @@
 /**
- * Reads LevelDB entries in slices of up to 1000 entries or 1 MiB. The next slice is read while the caller uses this
- * one.
+ * Reads LevelDB entries in slices of up to 1000 entries or 1 MiB, and prefetches the next slice.
  * A caller that works on a slice for long must yield to other work (time-slice.ts).
  */
 import type { Database } from './database.js'

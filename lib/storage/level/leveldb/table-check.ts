@@ -3,14 +3,15 @@
  * - LevelDB verifies no checksum of a table. It returns flipped bits, or ends the process by an assertion.
  * - So each start reads all tables before LevelDB does, also after a clean stop: disks rot at rest.
  * - One thread verifies 2 GB a second; a million znodes of 100 B are 150 MB. LevelDB then finds them in the cache.
- * - LevelDB does verify write-ahead files. Log and tree notice what it drops of them (D1, D9).
+ * - LevelDB does verify write-ahead files. The log and the tree detect the records that it drops (D1, D9).
  * docs/format.md "LevelDB's own files".
  */
-import { open, readdir, readFile } from 'node:fs/promises'
-import path from 'node:path'
+import { withFile } from '../directory/durable-file.js'
+import { readdir, readFile } from 'node:fs/promises'
 import { Malformed } from './byte-reader.js'
 import { type Manifest, type ManifestHistory, readManifest, type TableRecord } from './manifest.js'
 import { type DamagedBlock, damagedBlocks } from './table-file.js'
+import path from 'node:path'
 
 export interface DamagedFile {
   /** The path, with its directory. */
@@ -37,10 +38,10 @@ export async function checkTables(location: string): Promise<readonly DamagedFil
     for (let table = ahead.pop(); table !== undefined; table = ahead.pop()) {
       const file = path.join(location, tableName(table))
       if (buffer.length < table.bytes) buffer = Buffer.allocUnsafeSlow(table.bytes)
-      await finding(damaged, file, async () => {
+      await recordingDamage(damaged, file, async () => {
         const blocks = damagedBlocks(await readTable(file, table, buffer))
         if (blocks.length === 0) return
-        const why = `the block at byte ${blocks[0]!.offset} does not have its checksum`
+        const why = `the block at byte ${blocks[0]!.offset} fails its checksum`
         damaged.push({ file, why, blocks })
       })
     }
@@ -50,11 +51,11 @@ export async function checkTables(location: string): Promise<readonly DamagedFil
 }
 
 /**
- * Takes back the last record of the MANIFEST if a power cut has lost its new table. Returns whether it did.
+ * Rolls back the last record of the MANIFEST if a power cut has lost its new table. Returns whether it did.
  *
  * LevelDB writes the record before it syncs the directory. Until then POSIX may lose the name of a synced file.
  * The state before the record is then complete, because LevelDB deletes old files only after syncing the directory.
- * If a table was lost in another way, the files that the record replaced are gone too, and nothing is taken back.
+ * If a table was lost in another way, the files that the record replaced are gone too, and nothing is rolled back.
  */
 export async function takeBackTornEdit(location: string): Promise<boolean> {
   const manifest = await readCurrent(location, [])
@@ -64,14 +65,11 @@ export async function takeBackTornEdit(location: string): Promise<boolean> {
   const isThere = (table: TableRecord): boolean => names.has(tableName(table))
   if (manifest.history.now.tables.every(isThere)) return false
   if (!before.tables.every(isThere) || !names.has(`${numbered(before.logNumber)}.log`)) return false
-  const handle = await open(manifest.file, 'r+')
-  try {
+  return withFile(manifest.file, 'r+', async handle => {
     await handle.truncate(before.end)
     await handle.sync()
     return true
-  } finally {
-    await handle.close()
-  }
+  })
 }
 
 /** Undefined if there is none, or if it is damaged. */
@@ -86,14 +84,14 @@ interface CurrentManifest {
 
 async function readCurrent(location: string, damaged: DamagedFile[]): Promise<CurrentManifest | undefined> {
   const current = path.join(location, 'CURRENT')
-  const name = await finding(damaged, current, async () => {
+  const name = await recordingDamage(damaged, current, async () => {
     const [, named] = /^(MANIFEST-\d+)\n$/.exec(await readFile(current, 'latin1')) ?? []
     if (named === undefined) throw new Malformed('it names no MANIFEST')
     return named
   })
   if (name === undefined) return undefined
   const file = path.join(location, name)
-  return finding(damaged, file, async () => ({ file, history: readManifest(await readFile(file)) }))
+  return recordingDamage(damaged, file, async () => ({ file, history: readManifest(await readFile(file)) }))
 }
 
 function tableName({ number }: TableRecord): string {
@@ -106,8 +104,7 @@ export function numbered(file: number): string {
 }
 
 async function readTable(file: string, { bytes }: TableRecord, buffer: Buffer): Promise<Buffer> {
-  const handle = await open(file, 'r')
-  try {
+  return withFile(file, 'r', async handle => {
     const { size } = await handle.stat()
     if (size !== bytes) throw new Malformed(`it has ${size} bytes, not ${bytes}`)
     for (let at = 0; at < bytes; ) {
@@ -116,13 +113,11 @@ async function readTable(file: string, { bytes }: TableRecord, buffer: Buffer): 
       at += bytesRead
     }
     return buffer.subarray(0, bytes)
-  } finally {
-    await handle.close()
-  }
+  })
 }
 
 /** Runs `work`. If the file is damaged or missing, adds it to `damaged` and returns undefined. */
-async function finding<T>(damaged: DamagedFile[], file: string, work: () => Promise<T>): Promise<T | undefined> {
+async function recordingDamage<T>(damaged: DamagedFile[], file: string, work: () => Promise<T>): Promise<T | undefined> {
   try {
     return await work()
   } catch (error) {

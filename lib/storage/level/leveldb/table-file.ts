@@ -1,6 +1,6 @@
 /**
  * Verifies every byte of one LevelDB table (.ldb).
- * LevelDB verifies none of them before it reads. A zeroed page can end the process by an assertion (test/faults/damage).
+ * LevelDB verifies nothing before it reads. A zeroed page can abort the process on an assertion (test/faults/damage).
  * - A table that passes has no gap: blocks in the order of the index, a filter, the metaindex, the index, the footer.
  * - Each of its blocks has a correct checksum.
  * Source: LevelDB doc/table_format.md, table/format.cc.
@@ -37,7 +37,7 @@ export interface DamagedBlock {
 /** Throws Malformed if the table is damaged. */
 export function verifyTable(bytes: Uint8Array): void {
   const [first] = damagedBlocks(bytes)
-  if (first !== undefined) throw new Malformed(`the block at byte ${first.offset} does not have its checksum`)
+  if (first !== undefined) throw new Malformed(`the block at byte ${first.offset} fails its checksum`)
 }
 
 /** The blocks of entries with a wrong checksum. Throws Malformed if anything else in the table is damaged. */
@@ -57,7 +57,7 @@ export function damagedBlocks(bytes: Uint8Array): readonly DamagedBlock[] {
     return maskedCrc32c(view, offset, end + 1) === view.getUint32(end + 1, true)
   }
   const verify = (block: Handle): void => {
-    if (!isSound(block)) throw new Malformed(`the block at byte ${block.offset} does not have its checksum`)
+    if (!isSound(block)) throw new Malformed(`the block at byte ${block.offset} fails its checksum`)
   }
   /** Verifies an index block or the metaindex, and returns the blocks that it lists. */
   const handlesOf = (handle: Handle): readonly (Handle & { readonly key: Uint8Array })[] => {
@@ -93,15 +93,15 @@ export function damagedBlocks(bytes: Uint8Array): readonly DamagedBlock[] {
 export function blankBlock({ size, own }: DamagedBlock): Buffer | undefined {
   const key = Buffer.from(own)
   const trailer = key.length - KEY_TRAILER_BYTES
-  // A separator that LevelDB made up has the highest sequence number. Any other key was an entry, and the deletion
-  // replaces it.
+  // A separator key that LevelDB generated has the highest sequence number. Any other key was an entry, and the
+  // deletion replaces it.
   if (key.subarray(trailer + 1).every(byte => byte === 0xff)) key.fill(0, trailer)
   else key[trailer] = DELETION
   const lengths = 1 + 2 + LONG_VARINT_BYTES
   const valueBytes = size - lengths - key.length - 2 * 4
   if (trailer < 0 || key.length > 0x3fff || valueBytes < 0) return undefined
   const block = Buffer.alloc(size + TRAILER_BYTES)
-  // Varints of a fixed length, longer than necessary, so that every block size can be met.
+  // Overlong varints of a fixed length, so that any block size can be matched exactly.
   let at = 1
   for (let [rest, bytes] = [key.length, 2]; bytes > 0; bytes--, rest >>>= 7)
     block[at++] = bytes > 1 ? rest | 0x80 : rest

@@ -9,8 +9,8 @@ export type Now = () => number
 
 const SLICE_MS = 4
 /** Reading the clock costs as much as an entry, so it is read only after so many entries or bytes. */
-const LOOK_ENTRIES = 16
-const LOOK_BYTES = 32 * 1024
+const CHECK_EVERY_ENTRIES = 16
+const CHECK_EVERY_BYTES = 32 * 1024
 
 /**
  * @example for (const entry of many) { work(entry); if (slice.isOver(entry.length)) await slice.next() }
@@ -30,7 +30,7 @@ export class TimeSlice {
   isOver(bytes: number): boolean {
     this.#entries++
     this.#bytes += bytes
-    if (this.#entries < LOOK_ENTRIES && this.#bytes < LOOK_BYTES) return false
+    if (this.#entries < CHECK_EVERY_ENTRIES && this.#bytes < CHECK_EVERY_BYTES) return false
     this.#entries = 0
     this.#bytes = 0
     return this.#now() - this.#began >= SLICE_MS

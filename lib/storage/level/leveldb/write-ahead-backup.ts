@@ -1,21 +1,21 @@
 /**
- * Keeps the write-ahead files of a database until LevelDB has read them. LevelDB takes an I/O error for the end of such
- * a file. It goes on without the rest, and deletes the file.
- * - Before LevelDB opens, `write-ahead-backup/` gets links to the files. LevelDB does not know this folder.
- * - LevelDB's LOG says what it has read. If something is missing, the start is refused, and the folder stays.
- * - A start that finds the folder gives LevelDB the files again, under new numbers. Reading them twice changes nothing:
- *   they have the newest operations, in the same order.
+ * Keeps the write-ahead files of a database until LevelDB has read them. LevelDB treats an I/O error as the end of such
+ * a file: it continues without the rest, and deletes the file.
+ * - Before LevelDB opens, `write-ahead-backup/` gets hard links to the files. LevelDB ignores this folder.
+ * - LevelDB's LOG shows what it has read. If something is missing, the start fails, and the folder stays.
+ * - A start that finds the folder restores the files under new numbers. Replaying them twice is harmless: they hold the
+ *   newest operations, in the same order.
  * Source: LevelDB db/db_impl.cc, db/log_reader.cc.
  */
+import { hasEntry, syncDirectory } from '../directory/durable-file.js'
 import { copyFile, link, mkdir, readdir, readFile, rename, rm } from 'node:fs/promises'
-import path from 'node:path'
 import { ZooKeeperError } from '../../../model/errors.js'
-import { syncDirectory } from '../directory/durable-file.js'
 import { Malformed } from './byte-reader.js'
 import { viewOf } from './crc32c.js'
 import { recordsIn } from './level-records.js'
 import type { Manifest } from './manifest.js'
 import { currentManifest, numbered } from './table-check.js'
+import path from 'node:path'
 
 export const BACKUP = 'write-ahead-backup'
 /** The folder before it is complete, and while it is being deleted. */
@@ -33,9 +33,8 @@ export class WriteAheadBackup {
 
   /**
    * Called before LevelDB opens a database.
-   * Reads every file first, and rejects if one is unreadable. Nothing has been changed then, and LevelDB finds the files
-   * in the system's cache.
-   * @param create LevelDB makes the database if there is none
+   * Reads every file first, which also warms the page cache. If one is unreadable, it rejects before any change.
+   * @param create LevelDB creates the database if there is none
    */
   static async make(location: string, create: boolean): Promise<WriteAheadBackup> {
     const manifest = await currentManifest(location)
@@ -45,7 +44,7 @@ export class WriteAheadBackup {
       return new WriteAheadBackup(location, [])
     }
     await rm(path.join(location, PARTIAL), { recursive: true, force: true })
-    const isThere = (await readdir(location)).includes(BACKUP) && (await putBack(location, manifest))
+    const isThere = (await hasEntry(location, BACKUP)) && (await restore(location, manifest))
     const files = (await writeAheadFilesOf(location)).filter(name => numberOf(name) >= manifest.logNumber)
     for (const name of files) await readFile(path.join(location, name))
     if (!isThere && files.length > 0) {
@@ -63,7 +62,7 @@ export class WriteAheadBackup {
    */
   async release(): Promise<void> {
     if (this.#files.length === 0) return
-    // LevelDB also opens if it cannot make its LOG.
+    // LevelDB also opens if it cannot create its LOG.
     const missed = await readFile(path.join(this.#location, 'LOG'), 'utf8').then(
       log => missedIn(log, this.#location, this.#files),
       (error: Error) => error.message,
@@ -92,7 +91,7 @@ export function numberOf(name: string): number {
   return Number.parseInt(name, 10)
 }
 
-/** What LevelDB has not read, by its own words. It does not count damaged records, which a power cut leaves behind. */
+/** What LevelDB has not read, according to its LOG. Damaged records do not count: a power cut leaves them behind. */
 function missedIn(log: string, location: string, files: readonly string[]): string | undefined {
   const lines = log.replaceAll(`${location}/`, '').split('\n')
   const error = lines
@@ -104,10 +103,10 @@ function missedIn(log: string, location: string, files: readonly string[]): stri
 }
 
 /**
- * Gives LevelDB the files of a backup that is left over.
+ * Restores the files of a leftover backup.
  * Deletes the backup and returns false if the database has been written to since, as by an earlier release.
  */
-async function putBack(location: string, { logNumber, nextFile, lastSequence }: Manifest): Promise<boolean> {
+async function restore(location: string, { logNumber, nextFile, lastSequence }: Manifest): Promise<boolean> {
   const backup = path.join(location, BACKUP)
   const kept = await writeAheadFilesOf(backup)
   const present = (await writeAheadFilesOf(location)).filter(name => numberOf(name) >= logNumber)
@@ -142,7 +141,7 @@ async function newestOperationIn(directory: string, files: readonly string[]): P
   return newest
 }
 
-/** Makes the folder PARTIAL in `location`, with links to `files` of `from`. Where there are no links, it has copies. */
+/** Creates the folder PARTIAL in `location`, with links to `files` of `from`, or copies if links are unsupported. */
 async function linkAll(
   location: string,
   from: string,

@@ -3,7 +3,7 @@
  * LevelDB syncs the bytes of such a file with every synced write, but its name only with the next MANIFEST, much later.
  * A power cut may lose the file until then, and LevelDB opens without it and reports nothing (test/faults/powercut).
  * - When `around` resolves, the file that the write went to has a durable name.
- * - Most writes cost nothing more. The directory is read only when LevelDB's buffer may be full since the last file.
+ * - Most writes pay nothing. The directory is listed only when LevelDB's buffer may have filled up since the last file.
  */
 import { syncDirectory } from '../directory/durable-file.js'
 import { numberOf, writeAheadFilesOf } from './write-ahead-backup.js'
@@ -25,7 +25,7 @@ export class WriteAheadNames {
   /** Total room of all writes begun, and of all writes finished. */
   #begun = 0
   #ended = 0
-  /** LevelDB's present buffer holds at most `#begun` less this. */
+  /** LevelDB's current buffer holds at most `#begun` minus this. */
   #before = 0
   /** `#ended` at the last check that found `#newest` to be the newest file. */
   #known = 0
@@ -40,7 +40,7 @@ export class WriteAheadNames {
 
   /**
    * Called right after LevelDB has opened `directory`. LevelDB has then replaced CURRENT too, which is not durable yet.
-   * @param memoryBytes what LevelDB has in memory, its present buffer included
+   * @param memoryBytes LevelDB's memory use, including its current buffer
    */
   static async open(directory: string, bufferBytes: number, memoryBytes: () => number): Promise<WriteAheadNames> {
     await syncDirectory(directory)
@@ -80,7 +80,7 @@ export class WriteAheadNames {
         this.#newest = newest
         this.#before = this.#known
       } else {
-        // Small entries take half of their room. Uncorrected, every second write would wait for the directory.
+        // `roomOf` overestimates small entries twofold. Uncorrected, every second write would list the directory.
         this.#before = Math.max(this.#before, ended - this.#memoryBytes())
       }
     }

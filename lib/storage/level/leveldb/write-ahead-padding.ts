@@ -1,26 +1,26 @@
 /**
- * Puts zeros behind the end of LevelDB's write-ahead file, which LevelDB then overwrites. A sync is faster if the file
- * does not grow: it need not write the file's size.
+ * Preallocates LevelDB's write-ahead file with zeros, which LevelDB then overwrites. An fsync is faster if the file
+ * does not grow, because it need not write the file's size.
  * - LevelDB writes at its own position, and skips zeros when it reads.
- * - Zeros go behind the end of the file, and only while LevelDB does not write. So they never cover a record.
- * - Everything else here decides only about speed.
+ * - Zeros are appended at the end of the file, and only while LevelDB is not writing. So they never cover a record.
+ * - Everything else here affects only speed.
  * Source: LevelDB util/env_posix.cc, db/log_reader.cc.
  */
-import { open } from 'node:fs/promises'
-import path from 'node:path'
+import { withFile } from '../directory/durable-file.js'
 import { numbered } from './table-check.js'
+import path from 'node:path'
 
 export const PADDING_BYTES = 256 * 1024
 /** Padding writes each byte twice. Larger entries would lose more by that than they gain. */
 export const PADDED_ENTRY_BYTES_MAX = 16 * 1024
-/** The least that LevelDB adds to an entry: the heads of its record and its batch, a tag, and two lengths. */
+/** The least that LevelDB adds to an entry: the headers of its record and its batch, a tag, and two lengths. */
 const ENTRY_OVERHEAD = 7 + 12 + 3
 
 export class WriteAheadPadding {
   readonly #directory: string
   /** The number of the file that was padded last. */
   #file: number | undefined
-  /** At most so many of its zeros are left. */
+  /** An upper bound for the zeros left in it. */
   #left = 0
 
   constructor(directory: string) {
@@ -29,13 +29,13 @@ export class WriteAheadPadding {
 
   /** Called before LevelDB writes an entry to the file with the number `file`. LevelDB waits until this resolves. */
   async before(entryBytes: number, file: number): Promise<void> {
-    // Measured on Linux only. On Windows, LevelDB writes by other code.
+    // Measured on Linux only. On Windows, LevelDB has a different write path.
     if (process.platform !== 'linux') return
     if (file !== this.#file) this.#left = 0
     this.#file = file
     if (this.#left < entryBytes && entryBytes <= PADDED_ENTRY_BYTES_MAX) {
       this.#left += PADDING_BYTES
-      // If the disk is full or broken, LevelDB's own write says so.
+      // If the disk is full or broken, LevelDB's own write reports it.
       await pad(path.join(this.#directory, `${numbered(file)}.log`)).catch(() => {})
     }
     this.#left = Math.max(0, this.#left - entryBytes - ENTRY_OVERHEAD)
@@ -43,11 +43,8 @@ export class WriteAheadPadding {
 }
 
 async function pad(name: string): Promise<void> {
-  const file = await open(name, 'r+')
-  try {
+  await withFile(name, 'r+', async file => {
     const { size } = await file.stat()
     await file.write(Buffer.alloc(PADDING_BYTES), 0, PADDING_BYTES, size)
-  } finally {
-    await file.close()
-  }
+  })
 }

@@ -1,11 +1,11 @@
 /**
- * The durable mark: how far this peer's acknowledgements may have gone. docs/format.md "Durable mark".
- * It is a file outside LevelDB, which can lose acknowledged entries to a flipped bit without an error (D1, D3).
- * - A log that ends below the mark is damaged. What is broken above the mark was never promised.
- * - The mark is never ahead of the synced log and epochs of its generation.
- * - It follows them within MARK_DELAY_MS, even when nothing more happens.
- * - truncate lowers it before the log is cut. A snapshot voids the old mark by its generation.
- * - Two slots are written in turn, so a torn write leaves the previous mark.
+ * The durable watermark: a position that this peer's log is known to have reached. docs/format.md "Durable watermark".
+ * It is a file outside LevelDB, which can silently lose acknowledged entries to a flipped bit (D1, D3).
+ * - A log that ends below the watermark is damaged. A break above it is treated as a torn tail.
+ * - The watermark is never ahead of the synced log and epochs of its generation.
+ * - It follows them within WATERMARK_DELAY_MS, even on an idle peer.
+ * - truncate lowers it before the log is truncated. A snapshot invalidates it by starting a new generation.
+ * - Writes alternate between two slots, so a torn write leaves the previous watermark.
  */
 import { type FileHandle, open } from 'node:fs/promises'
 import { ZooKeeperError } from '../../../model/errors.js'
@@ -16,7 +16,7 @@ import { WHAT_TO_DO } from '../leveldb/database.js'
 import type { FailStop } from '../leveldb/fail-stop.js'
 import { decodeWords, encodeWords, fromTwoWords, twoWords, wordsLength } from '../leveldb/fixed-record.js'
 
-const MARK_DELAY_MS = 50
+const WATERMARK_DELAY_MS = 50
 const VERSION = 1
 const WORDS = 7
 /** A disk sector: a torn write of one slot does not touch the other. */
@@ -32,7 +32,7 @@ export interface Mark {
 export class DurableMark {
   readonly #file: FileHandle
   readonly #failStop: FailStop
-  /** Both slots were intact, so the mark is the last one written. */
+  /** Both slots were intact, so the watermark is the last one written. */
   readonly intact: boolean
   #sequence: number
   #mark: Mark
@@ -49,7 +49,7 @@ export class DurableMark {
     this.#mark = mark
   }
 
-  /** A new file, at the first start. */
+  /** Creates the file, at the first start. */
   static async create(path: string, mark: Mark): Promise<void> {
     const content = Buffer.alloc(2 * SLOT_BYTES)
     encodeSlot(0, mark).copy(content, 0)
@@ -81,7 +81,7 @@ export class DurableMark {
     return this.#mark
   }
 
-  /** Called once the log or the epochs of `mark` are durable. The file follows within MARK_DELAY_MS. */
+  /** Call it once the log or the epochs of `mark` are durable. The file follows within WATERMARK_DELAY_MS. */
   advance(mark: Partial<Mark>): void {
     this.#mark = { ...this.#mark, ...mark }
     this.#dirty = true
@@ -89,20 +89,20 @@ export class DurableMark {
       this.#timer = undefined
       // The FailStop keeps the failure, and the next call to the store throws it.
       this.flush().catch(() => {})
-    }, MARK_DELAY_MS)
+    }, WATERMARK_DELAY_MS)
   }
 
-  /** Resolves when the file has `mark`. Only then may the log be cut. */
+  /** Resolves when `mark` is durable. Only then may the log be truncated. */
   lower(mark: Partial<Mark>): Promise<void> {
     this.#mark = { ...this.#mark, ...mark }
     this.#dirty = true
     return this.flush()
   }
 
-  /** Resolves when the file has the present mark. */
+  /** Resolves when the current watermark is durable. */
   flush(): Promise<void> {
     const before = this.#writing
-    this.#writing = this.#failStop.run('writing the durable mark', async () => {
+    this.#writing = this.#failStop.run('writing the durable watermark', async () => {
       await before
       if (!this.#dirty) return
       this.#dirty = false
@@ -143,10 +143,10 @@ export function encodeSlot(sequence: number, { generation, zxid, epochs }: Mark)
 export function decodeSlot(content: Buffer, slot: number): MarkSlot | undefined {
   const at = slot * SLOT_BYTES
   try {
-    const words = decodeWords(content.subarray(at, at + wordsLength(WORDS)), VERSION, WORDS, 'the durable mark')
+    const words = decodeWords(content.subarray(at, at + wordsLength(WORDS)), VERSION, WORDS, 'the durable watermark')
     const [high, low, generation, epoch, counter, accepted, current] = words as SlotWords
     return {
-      sequence: fromTwoWords(high, low, 'the durable mark'),
+      sequence: fromTwoWords(high, low, 'the durable watermark'),
       mark: { generation, zxid: { epoch, counter }, epochs: { accepted, current } },
     }
   } catch (error) {

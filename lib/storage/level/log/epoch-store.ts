@@ -1,6 +1,6 @@
 /**
- * The accepted and the current epoch, and the voters that the current one rests on: two small records in log/.
- * - One synced batch replaces both (Z3, D5). Zab must never find them older than it left them.
+ * The accepted and the current epoch, and the voter sets of the current one: two small records in log/.
+ * - One synced batch replaces both (Z3, D5). After a restart they must never be older than what Zab saved.
  * - The voters' record names its epoch, so a record that an earlier release left behind is ignored.
  */
 
@@ -32,14 +32,14 @@ export function saveEpochs(log: Database, epochs: Epochs): Promise<void> {
   return writeBatch(log, epochsRecords(epochs))
 }
 
-/** The epochs as saved, not compared with the durable mark. */
+/** The epochs as saved, not compared with the durable watermark. */
 export async function readEpochs(log: Database, what: string): Promise<Epochs> {
   const bytes = await log.get(EPOCHS_KEY)
   const count = bytes?.length === wordsLength(3) ? 3 : 2
   const [accepted, current, origin] = decodeWords(bytes, VERSION, count, what) as [number, number, number?]
   if (origin !== undefined && (origin !== ORIGIN || current !== 0))
     throw new ZooKeeperError('DATA_CORRUPT', `${what} has a third word ${origin}, with current ${current}`)
-  const electorates = await readElectorates(log, current)
+  const electorates = await readVoterSets(log, current)
   return {
     accepted,
     current,
@@ -49,7 +49,7 @@ export async function readEpochs(log: Database, what: string): Promise<Epochs> {
 }
 
 /**
- * Reads the epochs and compares them with `marked`, those of the durable mark. LevelDB can lose a put without an error,
+ * Reads the epochs and compares them with `marked`, those of the durable watermark. LevelDB can silently lose a put,
  * and a peer with an older epoch would vote twice.
  */
 export async function loadEpochs(log: Database, marked: Epochs): Promise<Epochs> {
@@ -66,7 +66,7 @@ export async function loadEpochs(log: Database, marked: Epochs): Promise<Epochs>
 }
 
 /** Undefined if there is no record, or one of another epoch. */
-async function readElectorates(log: Database, current: number): Promise<readonly Electorate[] | undefined> {
+async function readVoterSets(log: Database, current: number): Promise<readonly Electorate[] | undefined> {
   const bytes = await log.get(VOTERS_KEY)
   if (bytes === undefined) return undefined
   const what = `${log.location}: the record of the voters`

@@ -1,8 +1,8 @@
 /**
  * Reads the log in batches, for DIFF syncs and change feeds.
  *
- * - A group is decoded once. What a full batch has no room for begins the next batch.
- * - That rest is dropped if the log was cut or replaced meanwhile.
+ * - A group is decoded once. The entries that do not fit into a batch begin the next one.
+ * - Those entries are dropped if the log was truncated or replaced meanwhile.
  * - Every entry follows the one before it. Otherwise the read fails: a reader never sees a gap.
  */
 import { recordOf } from '../../../model/codec/record.js'
@@ -16,43 +16,43 @@ import { readGroup } from './log-scan.js'
 const BATCH_BYTES = 256 * 1024
 const BATCH_ENTRIES = 1000
 const GROUPS_PER_READ = 64
-/** A reader that goes on reads more at once: each read waits for the thread pool twice, to read and to close. */
-const READING_ON = { highWaterMarkBytes: 4 * BATCH_BYTES, fillCache: false } as const
+/** A reader that continues reads further ahead: each read waits for the thread pool twice, to read and to close. */
+const READ_AHEAD = { highWaterMarkBytes: 4 * BATCH_BYTES, fillCache: false } as const
 export const READING = { highWaterMarkBytes: BATCH_BYTES, fillCache: false } as const
 
 /** What a reader needs of its log. */
 export interface ReadableLog {
   readonly database: Database
-  /** How often the log was cut or replaced. */
-  readonly cuts: () => number
+  /** How often the log was truncated or replaced. */
+  readonly truncations: () => number
   /** Throws HISTORY_PURGED if the log does not have all entries after this one. */
-  readonly requireKept: (after: Zxid) => void
+  readonly requireRetained: (after: Zxid) => void
   /** The groups from the one that contains `zxid`, if there is one. */
   readonly rangeFrom: (zxid: Zxid) => Promise<KeyRange>
-  /** Drops an unreadable group and all history before it, or throws DATA_CORRUPT. */
-  readonly leaveBehind: (bad: Buffer, reason: string) => Promise<void>
+  /** Drops an unreadable group and the log before it, or throws DATA_CORRUPT. */
+  readonly dropThrough: (bad: Buffer, reason: string) => Promise<void>
 }
 
-export class HistoryReader {
+export class LogReader {
   readonly #log: ReadableLog
-  #cuts = 0
+  #truncations = 0
   /** The groups that were not read yet. */
   #range: KeyRange | undefined
-  /** Read, but not decoded. The next one is the last. */
+  /** Read but not decoded, in reverse order. */
   #groups: [Buffer, Buffer][] = []
   #entries: readonly Proposal[] = []
-  /** The first of `#entries` that was in no batch. */
+  /** The index of the first of `#entries` that no batch has returned. */
   #next = 0
 
   constructor(log: ReadableLog) {
     this.#log = log
   }
 
-  /** The entries after `last`, where the batch before has ended. Empty at the end of the log. */
+  /** The entries after `last`, the end of the previous batch. Empty at the end of the log. */
   async batch(last: Zxid): Promise<readonly Proposal[]> {
     const log = this.#log
-    log.requireKept(last)
-    if (this.#cuts !== log.cuts()) this.#forget()
+    log.requireRetained(last)
+    if (this.#truncations !== log.truncations()) this.#forget()
     const batch: Proposal[] = []
     let bytes = 0
     let at = last
@@ -62,7 +62,7 @@ export class HistoryReader {
         const entry = this.#entries[this.#next]
         if (entry === undefined) {
           if (this.#groups.length === 0) {
-            const reading = this.#range === undefined ? READING : READING_ON
+            const reading = this.#range === undefined ? READING : READ_AHEAD
             this.#range ??= await log.rangeFrom(at)
             groups ??= groupsIn(log.database, this.#range, reading)
             const found = await groups.nextv(GROUPS_PER_READ)
@@ -75,9 +75,9 @@ export class HistoryReader {
         }
         if (!isAtMost(entry.zxid, at)) {
           if (!sameZxid(entry.previous, at)) {
-            // Read after a cut, which the next call notices.
+            // The log was truncated during this read. The next call detects that.
             if (batch.length > 0) return batch
-            log.requireKept(at)
+            log.requireRetained(at)
             throw new ZooKeeperError('HISTORY_CONFLICT', `${formatZxid(at)} is no longer in the log`)
           }
           bytes += recordOf(entry).length
@@ -90,7 +90,7 @@ export class HistoryReader {
     } finally {
       await groups?.close()
     }
-    if (batch.length === 0) log.requireKept(last)
+    if (batch.length === 0) log.requireRetained(last)
     return batch
   }
 
@@ -99,12 +99,12 @@ export class HistoryReader {
     this.#next = 0
     this.#entries = typeof group === 'string' ? [] : group
     if (typeof group !== 'string') return
-    await this.#log.leaveBehind(key, group)
-    this.#log.requireKept(at)
+    await this.#log.dropThrough(key, group)
+    this.#log.requireRetained(at)
   }
 
   #forget(): void {
-    this.#cuts = this.#log.cuts()
+    this.#truncations = this.#log.truncations()
     this.#range = undefined
     this.#groups = []
     this.#entries = []

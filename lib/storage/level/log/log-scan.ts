@@ -1,8 +1,7 @@
 /**
  * Reads the log once, when the store opens: verifies each record's CRC, and the chain (D1, D3, Z14).
- * - A torn end is cut. If an acknowledged entry is lost, opening fails.
- * - Bad records from before the checkpoint only shorten the history. Their txns are not decoded: the tree has them.
- * - `required` is the later of durable mark and checkpoint.
+ * - A torn tail is truncated. If an acknowledged entry is lost, opening fails.
+ * - Bad records from before the checkpoint only shorten the log. Txns up to the checkpoint are not decoded.
  */
 import { decodeGroup, decodeGroupHeaders } from '../../../model/codec/record.js'
 import { ZooKeeperError } from '../../../model/errors.js'
@@ -35,37 +34,37 @@ export interface ScannedLog {
 
 export async function scanLog(database: Database, range: ScanRange, now: Now): Promise<ScannedLog> {
   const { generation, ...bounds } = range
-  const judge = new LogJudge(bounds)
-  const turn = new TimeSlice(now)
+  const validator = new LogJudge(bounds)
+  const timeSlice = new TimeSlice(now)
   let segments = new LogSegments()
   let suffixBytes = 0
   const cut: Buffer[] = []
 
   for await (const found of entriesOf(database, groupsOf(generation))) {
-    turn.begin()
+    timeSlice.begin()
     for (const [key, value] of found) {
-      if (turn.isOver(value.length)) await turn.next()
+      if (timeSlice.isOver(value.length)) await timeSlice.next()
       const first = zxidOfGroupKey(key)
       if (first !== undefined && isAtMost(first, bounds.base)) continue
       const group = readNeeded(first, value, bounds.checkpoint)
-      const verdict = judge.take(first, group)
+      const verdict = validator.take(first, group)
       if (verdict === 'cut' || typeof group === 'string') {
         cut.push(key)
         continue
       }
       if (verdict === 'begins') segments = new LogSegments()
       segments.add(group[0]!.previous, group, value.length)
-      if (isAfter(judge.last, bounds.checkpoint)) suffixBytes += value.length
+      if (isAfter(validator.last, bounds.checkpoint)) suffixBytes += value.length
     }
   }
 
-  const { last, suffix, history, damage, lost } = judge
+  const { last, suffix, history, damage, lost } = validator
   if (damage !== undefined)
     throw new ZooKeeperError('DATA_CORRUPT', `${database.location} is damaged: ${damage}. ${WHAT_TO_DO}`)
   return { last, suffix, suffixBytes, history, segments, cut, lost }
 }
 
-/** The group, or what is wrong with it in itself. Throws DATA_TOO_NEW for an intact group of a later version. */
+/** The group, or why it is invalid on its own. Throws DATA_TOO_NEW for an intact group of a later version. */
 export function readGroup(first: Zxid | undefined, value: Buffer): readonly Proposal[] | string {
   return checked(first, value, decodeGroup)
 }
@@ -82,7 +81,7 @@ function checked<Entry extends ProposalHeader>(
   value: Buffer,
   decode: (value: Buffer) => readonly Entry[],
 ): readonly Entry[] | string {
-  if (first === undefined) return 'a key of a wrong form'
+  if (first === undefined) return 'a malformed key'
   try {
     const group = decode(value)
     const wrong = wrongIn(group, first, group[0]?.previous ?? first)

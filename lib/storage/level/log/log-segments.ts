@@ -38,7 +38,7 @@ export class LogSegments {
     }
   }
 
-  /** The log was cut after `after`, which removed `bytes`. */
+  /** The log was truncated after `after`, which removed `bytes`. */
   truncate(after: Zxid, bytes: number): void {
     let gone = bytes
     while (this.#segments.length > 0 && !isAfter(after, this.#segments.at(-1)!.before))
@@ -54,22 +54,20 @@ export class LogSegments {
     while (this.#segments.length > 0 && isAtMost(this.#segments[0]!.last, base)) this.#segments.shift()
   }
 
-  /**
-   * Drops the oldest segments that retention lets go. None reaches past `checkpoint`. Returns the last zxid dropped.
-   */
+  /** Drops the oldest segments as far as retention allows, never past `checkpoint`. Returns the last zxid dropped. */
   purge(
     checkpoint: { readonly zxid: Zxid; readonly time: number },
     retention: Required<LogRetention>,
     pins: HistoryPins,
   ): Zxid | undefined {
-    const behind = this.#segments.filter(segment => isAtMost(segment.last, checkpoint.zxid))
+    const covered = this.#segments.filter(segment => isAtMost(segment.last, checkpoint.zxid))
     const kept = { bytes: 0, entries: 0 }
-    for (const { bytes, entries } of behind) {
+    for (const { bytes, entries } of covered) {
       kept.bytes += bytes
       kept.entries += entries
     }
     let last: Zxid | undefined
-    for (const segment of behind) {
+    for (const segment of covered) {
       if (!mayGo(segment, kept, checkpoint.time, retention, pins)) break
       kept.bytes -= segment.bytes
       kept.entries -= segment.entries

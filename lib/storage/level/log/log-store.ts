@@ -1,34 +1,34 @@
 /**
  * The log: one LevelDB value per group commit in the database log/, under its first entry's zxid.
  * - The groups of the current generation above the base are one chain (Z14), which has every append that resolved.
- * - The durable mark is never ahead of the log.
- * - Groups at or before the base, or of another generation, are void. They are cleared in the background.
+ * - The durable watermark is never ahead of the log.
+ * - Groups at or before the base, or of another generation, are stale. They are cleared in the background.
  * - A purge syncs the new base before it deletes.
  * - LevelDB shows a value only after its sync, so readers see durable entries only.
  */
+import { requireRetained, HistoryPins, type LogRetention } from '../../log-retention.js'
+import { asBuffer } from '../../../model/codec/cbor-reader.js'
 import { CborWriter } from '../../../model/codec/cbor-writer.js'
 import { decodeGroup, encodeGroup } from '../../../model/codec/record.js'
 import { ZooKeeperError } from '../../../model/errors.js'
 import { invariant } from '../../../model/invariant.js'
 import type { Proposal } from '../../../model/messages/proposal.js'
 import { formatZxid, isAfter, isAtMost, sameZxid, type Zxid } from '../../../model/zxid.js'
-import { HistoryPins, type LogRetention } from '../../log-retention.js'
-import type { LostHistory } from '../../storage.js'
-import { requireChained } from '../../storage-order.js'
+import { type LostHistory, requireChained } from '../../storage.js'
 import { type Database, type Operation, putSynced, WHAT_TO_DO, writeBatch } from '../leveldb/database.js'
 import { decodeWords, encodeWords } from '../leveldb/fixed-record.js'
 import { BASE_KEY, behind, groupKey, groupsOf, groupsOutside, type KeyRange, zxidOfGroupKey } from '../leveldb/keys.js'
 import type { Now } from '../leveldb/time-slice.js'
 import type { DurableMark } from './durable-watermark.js'
-import { HistoryReader, READING } from './log-reader.js'
+import { LogReader, READING } from './log-reader.js'
 import { readGroup, type ScannedLog, scanLog } from './log-scan.js'
 import { LogSegments } from './log-segments.js'
 
 const BASE_VERSION = 1
 const GROUP_SLAB_BYTES = 256 * 1024
 
-/** What the tree says of the log: the entries of `generation` after `chainBase` lead to the tree at `zxid`. */
-export interface LogFoundation {
+/** From the tree's checkpoint: the log entries of `generation` after `chainBase` lead to the tree at `zxid`. */
+export interface TreePosition {
   readonly generation: number
   readonly chainBase: Zxid
   readonly zxid: Zxid
@@ -36,7 +36,7 @@ export interface LogFoundation {
 
 export class LogStore {
   readonly #database: Database
-  readonly #mark: DurableMark
+  readonly #watermark: DurableMark
   #generation: number
   /** The tree's zxid. Retention may delete the log up to here. */
   #checkpoint: Zxid
@@ -44,16 +44,16 @@ export class LogStore {
   #last: Zxid
   #segments: LogSegments
   #bytesSinceCheckpoint: number
-  /** How often the log was cut or replaced. What a reader has read before is void then. */
-  #cuts = 0
+  /** How often the log was truncated or replaced. Each time invalidates what readers have buffered. */
+  #truncations = 0
   readonly #pins = new HistoryPins()
   /** Appends run one at a time, and LevelDB copies each group. So all use the same memory. */
   readonly #groups = new CborWriter(GROUP_SLAB_BYTES)
   #historyLost: ((lost: LostHistory) => void) | undefined
 
-  private constructor(database: Database, mark: DurableMark, tree: LogFoundation, base: Zxid, scanned: ScannedLog) {
+  private constructor(database: Database, mark: DurableMark, tree: TreePosition, base: Zxid, scanned: ScannedLog) {
     this.#database = database
-    this.#mark = mark
+    this.#watermark = mark
     this.#generation = tree.generation
     this.#checkpoint = tree.zxid
     this.#base = base
@@ -65,7 +65,7 @@ export class LogStore {
   static async open(
     database: Database,
     mark: DurableMark,
-    tree: LogFoundation,
+    tree: TreePosition,
     now: Now = () => 0,
   ): Promise<{ log: LogStore; scanned: ScannedLog }> {
     const { generation, chainBase, zxid: checkpoint } = tree
@@ -73,16 +73,16 @@ export class LogStore {
     const marked = mark.value
     if (found.generation > generation || marked.generation > generation) {
       const newer = Math.max(found.generation, marked.generation)
-      const why = `the tree is of generation ${generation}, the log or its mark of ${newer}: an installed snapshot is lost`
+      const why = `the tree is of generation ${generation}, the log or its watermark of ${newer}: an installed snapshot is lost`
       throw new ZooKeeperError(
         'DATA_CORRUPT',
         `${database.location} and its tree do not belong together: ${why}. ${WHAT_TO_DO}`,
       )
     }
-    // A crash right after the switch to a snapshot leaves base record and mark of the generation before.
+    // A crash right after the switch to a snapshot leaves the base record and watermark of the previous generation.
     const base = found.generation === generation ? found.base : chainBase
     if (isAfter(base, checkpoint)) {
-      const why = `the tree is at ${formatZxid(checkpoint)}, but the log begins only behind ${formatZxid(base)}`
+      const why = `the tree is at ${formatZxid(checkpoint)}, but the log begins only after ${formatZxid(base)}`
       throw new ZooKeeperError('DATA_CORRUPT', `${database.location}: a checkpoint is lost: ${why}. ${WHAT_TO_DO}`)
     }
     const required = marked.generation === generation && isAfter(marked.zxid, checkpoint) ? marked.zxid : checkpoint
@@ -114,15 +114,15 @@ export class LogStore {
     this.#last = proposals.at(-1)!.zxid
     this.#segments.add(before, proposals, value.length)
     this.#bytesSinceCheckpoint += value.length
-    this.#mark.advance({ zxid: this.#last })
+    this.#watermark.advance({ zxid: this.#last })
   }
 
-  /** One batch, so a crash leaves the log before or after the cut. The mark is lowered first: it is never ahead. */
+  /** One batch, so truncation is atomic. The watermark is lowered first, so that it is never ahead of the log. */
   async truncate(after: Zxid): Promise<void> {
     if (sameZxid(after, this.#last)) return
     invariant(
       isAtMost(this.#base, after) && isAtMost(after, this.#last),
-      `cut at ${formatZxid(after)}, outside of the log`,
+      `truncating at ${formatZxid(after)}, outside of the log`,
     )
     const operations: Operation[] = []
     let gone = 0
@@ -140,10 +140,10 @@ export class LogStore {
         operations.push({ type: 'put', key, value: rest })
       }
     }
-    invariant(found, `cut at ${formatZxid(after)}, which is not in the log`)
-    await this.#mark.lower({ zxid: after })
+    invariant(found, `truncating at ${formatZxid(after)}, which is not in the log`)
+    await this.#watermark.lower({ zxid: after })
     await writeBatch(this.#database, operations)
-    this.#cuts++
+    this.#truncations++
     this.#segments.truncate(after, gone)
     this.#last = after
     this.#bytesSinceCheckpoint = Math.max(0, this.#bytesSinceCheckpoint - gone)
@@ -153,15 +153,15 @@ export class LogStore {
     this.#historyLost = listener
   }
 
-  /** See Storage.readHistory. Each batch is of the log as it is then, and only if the chain continues there. */
+  /** See Storage.readHistory. Each batch reflects the log at that moment, and must continue the previous batch. */
   async *read(after: Zxid): AsyncGenerator<readonly Proposal[], void, undefined> {
     const pin = this.#pins.pin(after)
-    const reader = new HistoryReader({
+    const reader = new LogReader({
       database: this.#database,
-      cuts: () => this.#cuts,
-      requireKept: last => this.#requireKept(last),
+      truncations: () => this.#truncations,
+      requireRetained: last => requireRetained(this.#base, last),
       rangeFrom: zxid => this.#rangeFrom(zxid),
-      leaveBehind: (bad, reason) => this.#leaveBehind(bad, reason),
+      dropThrough: (bad, reason) => this.#dropThrough(bad, reason),
     })
     try {
       for (;;) {
@@ -175,8 +175,8 @@ export class LogStore {
     }
   }
 
-  /** Drops the bad group and all history before it. Throws DATA_CORRUPT if the tree does not contain all of that. */
-  async #leaveBehind(bad: Buffer, reason: string): Promise<void> {
+  /** Drops the bad group and the log before it. Throws DATA_CORRUPT unless the checkpoint covers all of that. */
+  async #dropThrough(bad: Buffer, reason: string): Promise<void> {
     const cut: Operation[] = [{ type: 'del', key: bad }]
     const generation = this.#generation
     const { lt } = groupsOf(generation)
@@ -213,29 +213,23 @@ export class LogStore {
     await writeBatch(this.#database, [baseRecord(this.#generation, purged)])
   }
 
-  /** Called when the tree has switched to a snapshot at `base`. The log of the generation before is void. */
+  /** Called when the tree has switched to a snapshot at `base`. The log of the previous generation becomes stale. */
   async restart(generation: number, base: Zxid): Promise<void> {
     this.#generation = generation
-    this.#cuts++
+    this.#truncations++
     this.#checkpoint = base
     this.#base = base
     this.#last = base
     this.#segments = new LogSegments()
     this.#bytesSinceCheckpoint = 0
-    await this.#mark.lower({ generation, zxid: base })
+    await this.#watermark.lower({ generation, zxid: base })
     await writeBatch(this.#database, [baseRecord(generation, base)])
   }
 
-  /** Void keys, to be cleared in the background. */
+  /** Stale keys, to be cleared in the background. */
   voidRanges(): readonly KeyRange[] {
     const beforeBase = { gte: groupsOf(this.#generation).gte, lt: behind(groupKey(this.#generation, this.#base)) }
     return [...groupsOutside(this.#generation), beforeBase]
-  }
-
-  #requireKept(after: Zxid): void {
-    if (!isAfter(this.#base, after)) return
-    const why = `history behind ${formatZxid(after)} is gone: the log begins at ${formatZxid(this.#base)}`
-    throw new ZooKeeperError('HISTORY_PURGED', why)
   }
 
   /** The groups from the one that contains `zxid`, if there is one. */
@@ -255,8 +249,4 @@ export async function readBase(database: Database, what: string): Promise<{ gene
 
 export function baseRecord(generation: number, base: Zxid): Operation {
   return { type: 'put', key: BASE_KEY, value: encodeWords(BASE_VERSION, [generation, base.epoch, base.counter]) }
-}
-
-function asBuffer(bytes: Uint8Array): Buffer {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }

@@ -1,5 +1,5 @@
 /**
- * The faults of a database that is being examined. All are counted, the first few are named.
+ * The faults found in a database. All are counted, and the first few are described.
  * Data of a later version count too, and `tooNew` names the first of them.
  * The list is plain data, so that it can pass between processes.
  */

@@ -1,6 +1,6 @@
 /**
- * Examines a whole log database for `fsck` and `recover`: checksums and chain of every record, past breaks too.
- * - A run is a stretch of intact records without a gap. A whole log is one run, from its base.
+ * Examines a whole log database for `fsck` and `recover`: checksums and chain of every record, also beyond a break.
+ * - A run is a sequence of intact records without a gap. An intact log is one run, from its base.
  * - Opening the log would keep the first run.
  * - The run that contains the tree's checkpoint can be saved beside the tree.
  * - It only reads. The caller gives it a copy, since LevelDB writes when it opens.
@@ -10,8 +10,7 @@ import { decodeGroup } from '../../../model/codec/record.js'
 import type { EpochRange, Epochs } from '../../../model/messages/log-summary.js'
 import type { Proposal } from '../../../model/messages/proposal.js'
 import { formatZxid, isAfter, isAtMost, sameZxid, type Zxid } from '../../../model/zxid.js'
-import { HistoryRanges } from '../../log-ranges.js'
-import { wrongIn } from '../../log-validator.js'
+import { HistoryRanges, wrongIn } from '../../log-validator.js'
 import type { Database } from '../leveldb/database.js'
 import { groupsOf, groupsOutside, zxidOfGroupKey } from '../leveldb/keys.js'
 import { readEpochs } from '../log/epoch-store.js'
@@ -39,15 +38,15 @@ export interface LogExamination {
   readonly bytes: number
   /** In log order. If there is a base, the first run starts from it. */
   readonly runs: readonly LogRun[]
-  /** Groups that do not count: before the base, or of another generation. */
+  /** Stale groups: before the base, or of another generation. */
   readonly leftovers: number
-  /** True if the log was read to its end, so that every fault is one of a single record. */
+  /** True if the log was read to its end, so that every fault concerns a single record. */
   readonly complete: boolean
   /** The breaks in the chain, and all other faults. */
   readonly faults: FaultList
 }
 
-/** What the tree's checkpoint record says of the log. Without a tree, the log's own base record is used. */
+/** From the tree's checkpoint record. Without a tree, the log's own base record is used. */
 export interface TreeSays {
   readonly generation: number
   readonly chainBase: Zxid
@@ -60,14 +59,14 @@ export async function examineLog(database: Database, tree: TreeSays | undefined)
   const epochs = await faults.during('the record of the epochs', () => readEpochs(database, 'the record of the epochs'))
   const record = await faults.during('the record of the base', () => readBase(database, 'the record of the base'))
   const generation = tree?.generation ?? record?.generation
-  // Right after the switch to a snapshot, the base record is still of the generation before.
+  // Right after the switch to a snapshot, the base record is still of the previous generation.
   const base = record !== undefined && record.generation === generation ? record.base : tree?.chainBase
-  const said = {
+  const header = {
     ...(epochs === undefined ? {} : { epochs }),
     ...(record === undefined ? {} : { generation: record.generation }),
     ...(base === undefined ? {} : { base }),
   }
-  if (generation === undefined || base === undefined) return { ...said, ...found, runs: [], complete: false, faults }
+  if (generation === undefined || base === undefined) return { ...header, ...found, runs: [], complete: false, faults }
 
   const runs = [new Run(base, tree?.zxid)]
   const complete = await faults.during('the groups', async () => {
@@ -79,8 +78,8 @@ export async function examineLog(database: Database, tree: TreeSays | undefined)
       }
       found.groups++
       found.bytes += value.length
-      const at = first === undefined ? 'a key of a wrong form' : `at ${formatZxid(first)}`
-      faults.check(`behind ${formatZxid(runs.at(-1)!.to)}, ${at}`, () => {
+      const at = first === undefined ? 'a malformed key' : `at ${formatZxid(first)}`
+      faults.check(`after ${formatZxid(runs.at(-1)!.to)}, ${at}`, () => {
         if (first === undefined) throw new Error('not read')
         const group = decodeGroup(value)
         found.transactions += group.length
@@ -99,10 +98,10 @@ export async function examineLog(database: Database, tree: TreeSays | undefined)
     }
     return true
   })
-  await faults.during('what is left over', async () => {
+  await faults.during('the stale entries', async () => {
     for (const range of groupsOutside(generation)) for await (const _ of entriesOf(database, range)) found.leftovers++
   })
-  return { ...said, ...found, runs: runs.map(run => run.summary()), complete: complete === true, faults }
+  return { ...header, ...found, runs: runs.map(run => run.summary()), complete: complete === true, faults }
 }
 
 /** The records after `after` up to `last`, from the run that contains both. Other records are skipped. */

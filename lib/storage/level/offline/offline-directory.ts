@@ -2,23 +2,12 @@
  * Locks a stopped peer's directory so that `fsck` can examine it and `recover` can replace its contents.
  * - Nothing in the directory is written, except a missing lock with `toChange`.
  * - LevelDB writes when it opens, so it opens copies in a private folder. That folder is removed even at an early exit.
- * - Hard links would not do. Over a cut MANIFEST, LevelDB truncated tables to reuse their numbers (28 of 35 opens).
- * - The locks are a peer's (directory-lock.ts). `lockOf` takes LevelDB's own.
+ * - Hard links would be unsafe: with a cut MANIFEST, LevelDB truncated tables to reuse their numbers (28 of 35 opens).
+ * - It takes the same locks as a peer (directory-lock.ts). `lockOf` takes LevelDB's own.
  */
+import { unlessMissing } from '../directory/durable-file.js'
 import { rmSync } from 'node:fs'
-import {
-  access,
-  appendFile,
-  constants,
-  copyFile,
-  mkdir,
-  mkdtemp,
-  readdir,
-  readFile,
-  rm,
-  symlink,
-} from 'node:fs/promises'
-import path from 'node:path'
+import { access, appendFile, constants, copyFile, mkdir, mkdtemp, readdir, readFile, rm, symlink } from 'node:fs/promises'
 import { ZooKeeperError } from '../../../model/errors.js'
 import { claim, lockedByOther, unclaim } from '../directory/data-directory.js'
 import { type DirectoryLock, HELD } from '../directory/directory-lock.js'
@@ -27,6 +16,7 @@ import { locateData } from '../directory/own-directory.js'
 import { openDatabase } from '../leveldb/database.js'
 import { asStorageError, levelCause } from '../leveldb/fail-stop.js'
 import { takeBackTornEdit } from '../leveldb/table-check.js'
+import path from 'node:path'
 
 /** Folders with a file LOCK: a peer's lock, and the databases that a peer of an earlier release may have open. */
 const LOCKED = ['lock', 'log', 'tree']
@@ -46,7 +36,7 @@ export class OfflineDirectory {
   }
 
   /**
-   * @param opener named in the error of a peer of this process that wants the directory meanwhile
+   * @param opener named in the error that a peer of this process gets if it opens the directory meanwhile
    * @param scratch folder for the copies; needs room for log and tree
    * @param toChange the caller will change the directory, so a missing lock is created. Nothing else is written here.
    * Rejects with DATA_DIR_LOCKED or STORAGE_FAILED.
@@ -54,11 +44,11 @@ export class OfflineDirectory {
   static async take(dataDir: string, opener: string, scratch: string, toChange = false): Promise<OfflineDirectory> {
     const location = await locateData(dataDir)
     claim(location, opener)
-    const place = await mkdtemp(path.join(scratch, 'vivarium-'))
-    const removeScratch = () => rmSync(place, { recursive: true, force: true })
+    const scratchFolder = await mkdtemp(path.join(scratch, 'vivarium-'))
+    const removeScratch = () => rmSync(scratchFolder, { recursive: true, force: true })
     process.once('exit', removeScratch)
     const locks: DirectoryLock[] = []
-    const directory = new OfflineDirectory(location, place, locks, removeScratch)
+    const directory = new OfflineDirectory(location, scratchFolder, locks, removeScratch)
     try {
       if (toChange) {
         await mkdir(path.join(location, 'lock'), { mode: 0o700, recursive: true })
@@ -71,7 +61,7 @@ export class OfflineDirectory {
         locks.push(lock)
       }
       for (const name of LOCKED) {
-        const lock = await lockOf(path.join(location, name), path.join(place, `lock ${locks.length}`))
+        const lock = await lockOf(path.join(location, name), path.join(scratchFolder, `lock ${locks.length}`))
         if (lock !== undefined) locks.push(lock)
       }
       return directory
@@ -83,13 +73,8 @@ export class OfflineDirectory {
   }
 
   /** The contents of a file in the directory. Undefined if there is none. */
-  async read(...names: string[]): Promise<Buffer | undefined> {
-    try {
-      return await readFile(path.join(this.location, ...names))
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
-      throw error
-    }
+  read(...names: string[]): Promise<Buffer | undefined> {
+    return readFile(path.join(this.location, ...names)).catch(unlessMissing)
   }
 
   /** Names in the directory, or in a folder of it. Empty if that does not exist. */
@@ -103,8 +88,8 @@ export class OfflineDirectory {
   }
 
   /**
-   * A fresh copy of a database in the directory: opening an earlier copy may have changed it.
-   * Takes back a torn edit of the MANIFEST, as a start does.
+   * Makes a new copy of a database in the directory: opening an earlier copy may have changed it.
+   * Rolls back a torn edit of the MANIFEST, as a start does.
    */
   async copyOf(...names: string[]): Promise<{ readonly copy: string; readonly tornEdit: boolean }> {
     const source = path.join(this.location, ...names)
@@ -149,12 +134,12 @@ export class OfflineDirectory {
  * Takes LevelDB's lock on a file LOCK, by an empty database whose LOCK is a symbolic link to that file.
  * Undefined if there is nothing to lock.
  */
-async function lockOf(database: string, place: string): Promise<DirectoryLock | undefined> {
+async function lockOf(database: string, scratchFolder: string): Promise<DirectoryLock | undefined> {
   const file = path.join(database, 'LOCK')
   if (!(await isLockable(file))) return undefined
-  await mkdir(place)
-  await symlink(file, path.join(place, 'LOCK'))
-  const lock = await openDatabase(place, true)
+  await mkdir(scratchFolder)
+  await symlink(file, path.join(scratchFolder, 'LOCK'))
+  const lock = await openDatabase(scratchFolder, true)
   return { release: () => lock.close() }
 }
 

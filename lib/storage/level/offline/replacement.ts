@@ -2,24 +2,24 @@
  * Builds a new data directory in `recovering/`, beside the old contents, then swaps them.
  * - Until the old `identity` is moved away, the old contents are unchanged, and a peer starts from them.
  * - From then on no peer starts or repairs, because there is no `identity`. The new one is moved in last.
- * - Each move is synced before the next. An interrupted replacement continues by its plan and skips finished moves.
+ * - Each move is synced before the next. An interrupted replacement resumes from its plan and skips finished moves.
  * - The caller holds the directory's lock (offline-directory.ts), which is not moved.
  * docs/format.md "Recovery".
  */
-import { mkdir, readdir, readFile, rename, rm } from 'node:fs/promises'
-import path from 'node:path'
+import { hasEntry, move, syncDirectory, writeAtomically } from '../directory/durable-file.js'
+import { mkdir, readdir, readFile, rm } from 'node:fs/promises'
 import { crc32 } from '../../../model/codec/checksum.js'
 import { ZooKeeperError } from '../../../model/errors.js'
-import { syncDirectory, writeAtomically } from '../directory/durable-file.js'
 import { NOTE_FILES, RECOVERING } from '../directory/own-directory.js'
+import path from 'node:path'
 
 /** In `recovering/`: the plan, written when the new directory is complete. */
 const PLAN = 'plan'
-/** In `recovering/`: the new data directory, whole. */
+/** In `recovering/`: the new data directory. */
 const NEW = 'new'
-/** Text for people, one record for each replacement: who replaced what by what, and why. */
+/** A text file for operators, with one record per replacement: user, old and new data, and reason. */
 export const RECORDS = 'recovered'
-/** Begins the name of the folder that keeps the old contents. They are moved there, not copied. */
+/** The name prefix of the folder that keeps the old contents. They are moved there, not copied. */
 export const BACKUP_PREFIX = 'before-recovery-'
 /** Replaced by the new directory's. `identity` follows last. */
 const REPLACED = ['mark', 'log', 'tree'] as const
@@ -48,16 +48,16 @@ export class Replacement {
   static async find(location: string): Promise<{ plan: ReplacementPlan; underWay: boolean } | undefined> {
     const names = await readdir(location)
     if (!names.includes(RECOVERING)) return undefined
-    if (!(await readdir(path.join(location, RECOVERING))).includes(PLAN)) return undefined
+    if (!(await hasEntry(path.join(location, RECOVERING), PLAN))) return undefined
     const plan = decodePlan(await readFile(path.join(location, RECOVERING, PLAN), 'utf8'))
     return { plan, underWay: !names.includes('identity') }
   }
 
-  /** `anew` deletes what an interrupted replacement has built but not moved into place. */
-  static async begin(location: string, anew: boolean): Promise<Replacement> {
+  /** `fromScratch` deletes what an interrupted replacement has built but not moved into place. */
+  static async begin(location: string, fromScratch: boolean): Promise<Replacement> {
     const replacement = new Replacement(location)
     const place = path.join(location, RECOVERING)
-    if (anew) await rm(place, { recursive: true, force: true })
+    if (fromScratch) await rm(place, { recursive: true, force: true })
     await mkdir(place, { mode: 0o700, recursive: true })
     await syncDirectory(location)
     return replacement
@@ -103,18 +103,10 @@ export class Replacement {
 
   async #addRecord(record: string): Promise<void> {
     const file = path.join(this.#location, RECORDS)
-    const before = (await readdir(this.#location)).includes(RECORDS) ? await readFile(file, 'utf8') : ''
+    const before = (await hasEntry(this.#location, RECORDS)) ? await readFile(file, 'utf8') : ''
     if (before.endsWith(record)) return
     await writeAtomically(file, Buffer.from(before === '' ? record : `${before}\n${record}`))
   }
-}
-
-/** Does nothing if `from` has no such entry. */
-export async function move(from: string, name: string, to: string): Promise<void> {
-  if (!(await readdir(from)).includes(name)) return
-  await rename(path.join(from, name), path.join(to, name))
-  await syncDirectory(to)
-  await syncDirectory(from)
 }
 
 function encodePlan(plan: ReplacementPlan): string {
@@ -126,7 +118,7 @@ function decodePlan(text: string): ReplacementPlan {
   const [json, checksum] = text.split('\n')
   if (checksum !== String(crc32(Buffer.from(json!)))) {
     const where = `its parts are in ${RECOVERING}/${NEW}, what it replaces in ${BACKUP_PREFIX}…`
-    throw new ZooKeeperError('DATA_CORRUPT', `the plan of a recovery that was begun is damaged: ${where}`)
+    throw new ZooKeeperError('DATA_CORRUPT', `the plan of an interrupted recovery is damaged: ${where}`)
   }
   return JSON.parse(json!) as ReplacementPlan
 }

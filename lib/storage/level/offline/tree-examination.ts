@@ -37,7 +37,7 @@ export interface TreeExamination {
   readonly sessions: number
   /** Journal chunks that the checkpoint record names and that exist. */
   readonly journalChunks: number
-  /** Entries that do not count: of other generations, or of an interrupted checkpoint. */
+  /** Stale entries: of other generations, or of an interrupted checkpoint. */
   readonly leftovers: number
   readonly faults: FaultList
 }
@@ -66,7 +66,7 @@ export async function examineTree(
       for await (const [key, value] of entriesOf(database, packsOf(generation))) {
         faults.check(`the pack of ${JSON.stringify(pathInKey(key).toString())}`, () => {
           const entries = decodeSnapshotChunk(value)
-          if (entries[0]?.key !== pathInKey(key).toString()) throw new Error('under the key of another')
+          if (entries[0]?.key !== pathInKey(key).toString()) throw new Error('stored under the wrong key')
           for (const { kind, key: path, value: znode } of entries) {
             if (kind !== 'node' || nodes.has(path)) throw new Error(`${path} does not belong there`)
             put('node', path, znode)
@@ -85,7 +85,7 @@ export async function examineTree(
         faults.check(nameOf(kind, key), () => {
           const entry = decodeTreeEntry(kind, value)
           if (!keyOf(generation, entry.key as string & SessionId).equals(key))
-            throw new Error('under the key of another')
+            throw new Error('stored under the wrong key')
           if (packed && kind === 'node' && entry.value.length === 0) nodes.delete(entry.key)
           else put(kind, entry.key, entry.value)
         })
@@ -104,7 +104,7 @@ export async function examineTree(
       found.journalChunks++
     })
   }
-  await faults.during('what is left over', async () => {
+  await faults.during('the stale entries', async () => {
     for (const range of [journalRange, ...treeOutside(generation)]) {
       for await (const _ of entriesOf(database, range)) found.leftovers++
     }

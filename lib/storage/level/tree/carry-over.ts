@@ -1,9 +1,8 @@
 /**
- * Turns a chunk of a checkpoint into the operations on the entries of the tree.
- * - Changes of a large checkpoint that lie close together go straight into packs. LevelDB then has one key to write for
- *   hundreds of znodes.
+ * Turns a chunk of a checkpoint into LevelDB operations on the tree's entries.
+ * - Dense changes of a large checkpoint go straight into packs, so LevelDB writes one key for hundreds of znodes.
  * - All others become single znodes, which tree-packer.ts may pack later.
- * - Carrying a chunk over a second time leaves the same tree.
+ * - Applying a chunk is idempotent.
  * docs/format.md "Checkpoints".
  */
 import { SnapshotChunkReader } from '../../../model/codec/snapshot-chunk.js'
@@ -15,7 +14,7 @@ import { isWorthPacking, LONE_BYTES, rangeAround, repacked } from './packs.js'
 import type { SingleNode } from './single-nodes.js'
 import { encodeTreeEntry } from './tree-entry.js'
 
-/** A chunk begins and ends anywhere in a range. More ranges with few changes show that these are scattered. */
+/** A chunk's first and last range may be partial. More sparse ranges than that mean that the changes are scattered. */
 const SPARSE_RANGES_MAX = 2
 
 export class CarryOver {
@@ -27,7 +26,7 @@ export class CarryOver {
   readonly #record: CheckpointRecord
   readonly #nodes: SingleNode[] = []
 
-  /** Takes the sessions. `asSingles` or `intoPacks` then takes the znodes. Throws DATA_CORRUPT or DATA_TOO_NEW. */
+  /** Handles the sessions. `asSingles` or `intoPacks` then handles the znodes. Throws DATA_CORRUPT or DATA_TOO_NEW. */
   constructor(record: CheckpointRecord, chunk: Uint8Array) {
     this.#record = record
     this.packed = record.packed

@@ -22,7 +22,7 @@ export interface CheckpointRecord extends SnapshotHeader {
   readonly generation: number
   /** Where the log of this generation began: the zxid of the installed snapshot, or zero. */
   readonly chainBase: Zxid
-  /** One higher with each checkpoint and each installed snapshot. */
+  /** Incremented by each checkpoint and each installed snapshot. */
   readonly number: number
   /** How many journal chunks under `number` belong to this tree but are not yet in its entries. */
   readonly journalChunks: number
@@ -53,7 +53,7 @@ export function decodeCheckpoint(bytes: Uint8Array | undefined, what: string): C
   const version = WORDS.has(bytes?.[0]) ? bytes![0]! : VERSION
   const words = decodeWords(bytes, version, WORDS.get(version)!, what)
   const at = (index: number) => words[index]!
-  if (version > 1 && at(11) > 1) throw new ZooKeeperError('DATA_CORRUPT', `${what}: neither packed nor not`)
+  if (version > 1 && at(11) > 1) throw new ZooKeeperError('DATA_CORRUPT', `${what}: invalid packed flag`)
   return {
     generation: at(0),
     number: at(1),

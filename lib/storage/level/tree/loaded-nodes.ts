@@ -8,19 +8,19 @@ import { ZooKeeperError } from '../../../model/errors.js'
 
 export class LoadedNodes extends LoadedZnodes {
   readonly #shared = new SharedParts()
-  /** Single znodes whose outdated entry in a pack has not come. */
+  /** Single znodes whose outdated pack entry has not been seen yet. */
   readonly #singles = new Set<string>()
-  #hasTwice = false
+  #hasDuplicate = false
 
   /** Adds the znode entry at the end of `entry`. Singles come before packs. Throws DATA_CORRUPT or DATA_TOO_NEW. */
   addSingle(path: string, entry: Buffer, start: number): void {
-    if (!this.#add(path, entry, start, entry.length, false)) this.#hasTwice = true
+    if (!this.#add(path, entry, start, entry.length, false)) this.#hasDuplicate = true
     this.#singles.add(path)
   }
 
-  /** Adds the present entry of a chunk, whose checksum covers it, unless a single overrides it. Throws as `addSingle`. */
+  /** Adds a chunk's current entry, which its checksum covers, unless a single overrides it. Throws as `addSingle`. */
   addPacked(path: string, { frame, valueStart, valueEnd }: SnapshotChunkReader): void {
-    if (!this.#add(path, frame, valueStart, valueEnd, true) && !this.#singles.delete(path)) this.#hasTwice = true
+    if (!this.#add(path, frame, valueStart, valueEnd, true) && !this.#singles.delete(path)) this.#hasDuplicate = true
   }
 
   /** For a znode that was deleted after its pack was written. */
@@ -33,9 +33,9 @@ export class LoadedNodes extends LoadedZnodes {
     return this.contents.add(path, decodeStoredZnode(frame, start, end, pathState(path), this.#shared, trusted))
   }
 
-  /** Called after the last znode. Throws DATA_CORRUPT when a path came twice. */
+  /** Called after the last znode. Throws DATA_CORRUPT if a path occurred twice. */
   end(): void {
     this.#singles.clear()
-    if (this.#hasTwice) throw new ZooKeeperError('DATA_CORRUPT', 'a znode is there twice')
+    if (this.#hasDuplicate) throw new ZooKeeperError('DATA_CORRUPT', 'a znode occurs twice')
   }
 }

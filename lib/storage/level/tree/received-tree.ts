@@ -1,10 +1,11 @@
 /**
- * A snapshot that arrives chunk by chunk: what is written to disk, and the tree in memory.
- * - A chunk is stored as it came, as a pack, and decoded once. Reading back compares checksums.
+ * Receives a snapshot chunk by chunk, and builds both the writes to disk and the tree in memory.
+ * - A chunk is stored unchanged, as a pack, and decoded once. Reading back compares checksums.
  * - Every chunk's checksum is verified before anything of it is written.
  * - Chunks out of order are accepted. Their znodes are stored one by one and read back like a tree at a start.
  * docs/format.md "Snapshot switch".
  */
+import { asBuffer } from '../../../model/codec/cbor-reader.js'
 import { crc32 } from '../../../model/codec/checksum.js'
 import { SnapshotChunkReader, SnapshotChunkWriter } from '../../../model/codec/snapshot-chunk.js'
 import { ZooKeeperError } from '../../../model/errors.js'
@@ -24,7 +25,7 @@ export class ReceivedTree {
   readonly #nodes = new LoadedNodes()
   readonly #packs: number[] = []
   #sessions = 0
-  /** Paths have no surrogates, so their texts have the order of their bytes. */
+  /** The last path. Paths have no surrogates, so string order equals byte order. */
   #last = ''
   #inOrder = true
 
@@ -40,7 +41,7 @@ export class ReceivedTree {
 
   /** The operations that store the chunk. Throws if the sender's chunk is damaged; the store is not at fault. */
   async take(chunk: Uint8Array): Promise<readonly Operation[]> {
-    const turn = new TimeSlice(this.#now)
+    const timeSlice = new TimeSlice(this.#now)
     const generation = this.#generation
     const reader = new SnapshotChunkReader(chunk)
     const operations: Operation[] = []
@@ -57,7 +58,7 @@ export class ReceivedTree {
       first ??= reader.keyBytes()
       this.#last = key
       if (this.#inOrder) this.#nodes.addPacked(key, reader)
-      if (turn.isOver(reader.valueEnd - reader.valueStart)) await turn.next()
+      if (timeSlice.isOver(reader.valueEnd - reader.valueStart)) await timeSlice.next()
     }
     if (first === undefined) return operations
     if (!this.#inOrder) return [...operations, ...singly(generation, chunk)]
@@ -68,7 +69,7 @@ export class ReceivedTree {
     return operations
   }
 
-  /** The tree, after the disk has been read back and compared with what came. Throws DATA_CORRUPT. */
+  /** Reads the snapshot back from disk, compares it with what arrived, and returns the tree. Throws DATA_CORRUPT. */
   async readBack(): Promise<LoadedTree> {
     if (!this.#inOrder) return loadTree(this.#database, this.#generation, this.packed, this.#now)
     let at = 0
@@ -106,8 +107,4 @@ function nodesIn(chunk: Uint8Array): Buffer {
 
 function notAsWritten(): ZooKeeperError {
   return new ZooKeeperError('DATA_CORRUPT', 'a received snapshot is not on disk as it was written')
-}
-
-function asBuffer(bytes: Uint8Array): Buffer {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }

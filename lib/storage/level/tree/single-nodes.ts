@@ -58,5 +58,5 @@ export class SingleNodes {
 /** Throws unless a pack is stored under its own first path. */
 export function requireOwnKey(path: Uint8Array, first: Uint8Array): void {
   if (Buffer.compare(path, first) === 0) return
-  throw new ZooKeeperError('DATA_CORRUPT', 'a pack of the tree is under another key than its own')
+  throw new ZooKeeperError('DATA_CORRUPT', 'a pack of the tree is stored under the wrong key')
 }

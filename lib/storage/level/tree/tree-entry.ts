@@ -46,7 +46,7 @@ export function valueOfTreeEntry(kind: SnapshotEntryKind, entry: Buffer): number
     crc32(entry, 0, keyEnd) !== uint32At(entry, keyEnd) ||
     entry[0] !== kinds.indexOf(kind)
   ) {
-    throw new ZooKeeperError('DATA_CORRUPT', `an entry of the tree: the key of a ${kind} does not have its checksum`)
+    throw new ZooKeeperError('DATA_CORRUPT', `an entry of the tree: the key of a ${kind} fails its checksum`)
   }
   if (!isUtf8In(entry, HEAD_BYTES, keyEnd))
     throw new ZooKeeperError('DATA_CORRUPT', `an entry of the tree: the key of a ${kind} is not UTF-8`)

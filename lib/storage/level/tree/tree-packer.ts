@@ -1,7 +1,7 @@
 /**
- * Merges single znodes into packs, where enough of them have come together over several checkpoints.
- * - A step replaces a range of paths in one synced batch, so the tree is the same before, after and in a crash.
- * - Steps and checkpoints take turns, so no checkpoint writes a znode that a step is about to delete.
+ * Merges single znodes into packs, where enough of them have accumulated over several checkpoints.
+ * - A step replaces a range of paths in one synced batch, so the tree's contents never change, even in a crash.
+ * - Steps and checkpoints exclude each other, so no checkpoint writes a znode that a step is about to delete.
  */
 
 import { type Database, type Operation, writeBatch } from '../leveldb/database.js'

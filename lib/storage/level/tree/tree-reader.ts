@@ -2,7 +2,7 @@
  * Reads the tree of one generation: packs of many znodes, and single znodes, which override the packs.
  * `loadTree` reads it whole for the replica. `snapshotChunks` sends it as chunks, and reuses packs without changes.
  * - Every byte's checksum has been verified before it is handed out (D9).
- * - Paths in chunks ascend, and none comes twice.
+ * - Paths in chunks ascend, and none occurs twice.
  * docs/format.md "Tree store".
  */
 import { SnapshotChunkReader, SnapshotChunkWriter } from '../../../model/codec/snapshot-chunk.js'
@@ -25,7 +25,7 @@ export interface LoadedTree {
 
 export async function loadTree(database: Database, generation: number, packed: boolean, now: Now): Promise<LoadedTree> {
   const nodes = new LoadedNodes()
-  const turn = new TimeSlice(now)
+  const timeSlice = new TimeSlice(now)
   const removed: string[] = []
   let singleBytes = 0
   for await (const slice of valuesOf(database, nodesOf(generation))) {
@@ -35,20 +35,20 @@ export async function loadTree(database: Database, generation: number, packed: b
       singleBytes += entry.length
       if (entry.length === valueAt) removed.push(path)
       else nodes.addSingle(path, entry, valueAt)
-      if (turn.isOver(entry.length)) await turn.next()
+      if (timeSlice.isOver(entry.length)) await timeSlice.next()
     }
-    turn.begin()
+    timeSlice.begin()
   }
-  if (packed) await loadPacks(database, generation, nodes, turn)
+  if (packed) await loadPacks(database, generation, nodes, timeSlice)
   for (const path of removed) {
     nodes.remove(path)
-    if (turn.isOver(0)) await turn.next()
+    if (timeSlice.isOver(0)) await timeSlice.next()
   }
   nodes.end()
   return { nodes, sessions: await loadSessions(database, generation), singleBytes }
 }
 
-async function loadPacks(database: Database, generation: number, nodes: LoadedNodes, turn: TimeSlice): Promise<void> {
+async function loadPacks(database: Database, generation: number, nodes: LoadedNodes, timeSlice: TimeSlice): Promise<void> {
   for await (const slice of entriesOf(database, packsOf(generation))) {
     for (const [key, value] of slice) {
       const reader = new SnapshotChunkReader(value)
@@ -57,7 +57,7 @@ async function loadPacks(database: Database, generation: number, nodes: LoadedNo
         if (first) requireOwnKey(pathInKey(key), reader.keyBytes())
         first = false
         nodes.addPacked(reader.key(), reader)
-        if (turn.isOver(reader.valueEnd - reader.valueStart)) await turn.next()
+        if (timeSlice.isOver(reader.valueEnd - reader.valueStart)) await timeSlice.next()
       }
     }
   }

@@ -2,9 +2,9 @@
  * The tree as of the last checkpoint, in the database tree/: an entry per znode and session, and a checkpoint record.
  * - The record names a generation. Its entries, with its journal on top, are the whole tree at the record's zxid (Z27).
  * - A received snapshot is written as the next generation. The record makes it valid (D6).
- * - `write` costs as much as the change, not as the tree.
+ * - The cost of `write` is proportional to the change, not to the tree.
  * - Every write is synced before the next step that relies on it (database.ts says why).
- * - level-storage.ts makes the calls one at a time. Readers use a LevelDB snapshot.
+ * - level-storage.ts serializes the calls. Readers use a LevelDB snapshot.
  */
 import { asBuffer } from '../../../model/codec/cbor-reader.js'
 import { ZooKeeperError } from '../../../model/errors.js'
@@ -14,7 +14,7 @@ import { clearSlowly, type Database, type Operation, putSynced, WHAT_TO_DO, writ
 import { reasonOf } from '../leveldb/fail-stop.js'
 import { CHECKPOINT_KEY, journalKey, journalRange, type KeyRange, treeOutside } from '../leveldb/keys.js'
 import { type Now, TimeSlice } from '../leveldb/time-slice.js'
-import { CarryOver } from './carry-over.js'
+import { CarryOver } from './applier-over.js'
 import { chunksOfChanges, SLICE_BYTES, SLICE_ENTRIES } from './checkpoint-chunks.js'
 import { type CheckpointRecord, checkpointOperation, decodeCheckpoint } from './checkpoint-record.js'
 import { ReceivedTree } from './received-tree.js'
@@ -52,7 +52,7 @@ export class TreeStore {
     this.#packFrom = packBytes
   }
 
-  /** Packing begins from `packBytes` of single znodes. Without a clock, only entries and bytes limit a slice. */
+  /** Packing starts at `packBytes` of single znodes. Without a clock, only entries and bytes limit a slice. */
   static async open(
     database: Database,
     { packBytes = PACK_FROM_BYTES, now = () => 0 }: TreeStoreOptions = {},
@@ -60,12 +60,12 @@ export class TreeStore {
     try {
       const found = decodeCheckpoint(await database.get(CHECKPOINT_KEY), `${database.location}: the checkpoint record`)
       const store = new TreeStore(database, found, packBytes, now)
-      await store.#carryOver()
+      await store.#applyJournal()
       // Clears what an interrupted checkpoint has left.
       await clearSlowly(database, [journalRange], () => false)
       return store
     } catch (error) {
-      throw explained(database, error)
+      throw withAdvice(database, error)
     }
   }
 
@@ -81,14 +81,14 @@ export class TreeStore {
       this.#singleBytes = singleBytes
       return { zxid, time, digest, nodes, sessions }
     } catch (error) {
-      throw explained(this.#database, error)
+      throw withAdvice(this.#database, error)
     }
   }
 
   /**
    * Writes a checkpoint. A small one is a single atomic batch. A larger one goes through the journal:
    * - It writes the changes to the journal in chunks, the last one together with the record. That makes them valid.
-   * - It then carries them over into the entries. That is idempotent, and the next open finishes it after a crash.
+   * - It then applies them to the entries. That is idempotent, and the next open finishes it after a crash.
    */
   async write(changes: ReplicaChanges): Promise<void> {
     const { generation, chainBase, number: before, packed } = this.#checkpoint
@@ -103,10 +103,10 @@ export class TreeStore {
       last = chunk
     }
     if (journalChunks === 0) {
-      const carried = last && new CarryOver(next, last).asSingles()
-      await writeBatch(this.#database, [...(carried?.operations ?? []), checkpointOperation(next)])
+      const applied = last && new CarryOver(next, last).asSingles()
+      await writeBatch(this.#database, [...(applied?.operations ?? []), checkpointOperation(next)])
       this.#checkpoint = next
-      this.#singleBytes += carried?.singleBytes ?? 0
+      this.#singleBytes += applied?.singleBytes ?? 0
       return
     }
     const visible = { ...next, journalChunks: journalChunks + 1 }
@@ -116,7 +116,7 @@ export class TreeStore {
     ]
     await writeBatch(this.#database, operations)
     this.#checkpoint = visible
-    await this.#carryOver()
+    await this.#applyJournal()
   }
 
   /** The last checkpoint as snapshot chunks. Later writes do not change them. */
@@ -129,7 +129,7 @@ export class TreeStore {
 
   /** Receives a snapshot into the next generation. */
   receive(): ReceivedTree {
-    // Drops what a snapshot that was given up has left.
+    // Drop what an aborted snapshot has left.
     this.#takeReceived()
     return new ReceivedTree(this.#database, this.#checkpoint.generation + 1, this.#now)
   }
@@ -162,11 +162,11 @@ export class TreeStore {
       this.#receivedSingleBytes = singleBytes
       return { zxid, time, digest, nodes, sessions }
     } catch (error) {
-      throw explained(this.#database, error)
+      throw withAdvice(this.#database, error)
     }
   }
 
-  /** Makes the received tree valid. The log of the generation before is void from here on. */
+  /** Makes the received tree valid. The log of the previous generation becomes stale. */
   async switchOver({ zxid, time, digest }: SnapshotHeader, { packed }: ReceivedTree): Promise<void> {
     const [generation, number] = [this.#checkpoint.generation + 1, this.#checkpoint.number + 1]
     const next = { generation, chainBase: zxid, number, journalChunks: 0, zxid, time, digest, packed }
@@ -177,15 +177,15 @@ export class TreeStore {
 
   /**
    * Packs the changed znodes if there are enough, for a few times the cost of the changes.
-   * `inTurn` runs each step when no other call on the tree is running.
+   * `exclusively` runs each step while no other call on the tree is running.
    */
-  async pack(inTurn: (step: () => Promise<void>) => Promise<void>, stopped: () => boolean): Promise<void> {
+  async pack(exclusively: (step: () => Promise<void>) => Promise<void>, stopped: () => boolean): Promise<void> {
     if (this.#singleBytes < this.#packFrom) return
     const packer = new TreePacker(this.#database, this.#checkpoint.generation, this.#packBytes)
     const before = this.#singleBytes
     this.#singleBytes = 0
     while (!packer.done && !stopped()) {
-      await inTurn(async () => {
+      await exclusively(async () => {
         this.#checkpoint = await packer.step(this.#checkpoint)
       })
     }
@@ -193,12 +193,12 @@ export class TreeStore {
     if (packer.done) this.#packFrom = Math.max(this.#packBytes, 2 * packer.leftBytes)
   }
 
-  /** Void keys, to be cleared before the next snapshot is received: former trees, and snapshots given up. */
+  /** Stale keys, to be cleared before the next snapshot is received: replaced trees and aborted snapshots. */
   voidRanges(): readonly KeyRange[] {
     return treeOutside(this.#checkpoint.generation)
   }
 
-  async #carryOver(): Promise<void> {
+  async #applyJournal(): Promise<void> {
     const { number, journalChunks } = this.#checkpoint
     if (journalChunks === 0) return
     const done: Operation[] = []
@@ -207,19 +207,19 @@ export class TreeStore {
       const changes = await this.#database.get(key)
       if (changes === undefined)
         throw new ZooKeeperError('DATA_CORRUPT', `chunk ${chunk} of checkpoint ${number} is missing`)
-      await this.#carryChunkOver(changes)
+      await this.#applyChunk(changes)
       done.push({ type: 'del', key })
     }
-    const carried = { ...this.#checkpoint, journalChunks: 0 }
-    await writeBatch(this.#database, [...done, checkpointOperation(carried)])
-    this.#checkpoint = carried
+    const applied = { ...this.#checkpoint, journalChunks: 0 }
+    await writeBatch(this.#database, [...done, checkpointOperation(applied)])
+    this.#checkpoint = applied
   }
 
-  async #carryChunkOver(chunk: Uint8Array): Promise<void> {
+  async #applyChunk(chunk: Uint8Array): Promise<void> {
     const before = this.#checkpoint
-    const carry = new CarryOver(before, chunk)
+    const applier = new CarryOver(before, chunk)
     const isLarge = before.journalChunks * SLICE_BYTES >= this.#packBytes / 2
-    const { operations, packed, singleBytes } = isLarge ? await carry.intoPacks(this.#database) : carry.asSingles()
+    const { operations, packed, singleBytes } = isLarge ? await applier.intoPacks(this.#database) : applier.asSingles()
     const record = { ...before, packed }
     if (packed !== before.packed) operations.push(checkpointOperation(record))
     await writeBatch(this.#database, operations)
@@ -228,7 +228,7 @@ export class TreeStore {
   }
 }
 
-function explained(database: Database, error: unknown): unknown {
+function withAdvice(database: Database, error: unknown): unknown {
   if (!(error instanceof ZooKeeperError) || error.code !== 'DATA_CORRUPT') return error
   return new ZooKeeperError('DATA_CORRUPT', `${database.location} is damaged: ${reasonOf(error)}. ${WHAT_TO_DO}`, {
     cause: error,
