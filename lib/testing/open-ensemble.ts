@@ -6,15 +6,17 @@
  * - After `close()` no peer runs, and no timer of the ensemble is left.
  * Errors: BAD_OPTIONS, BAD_ARGUMENTS, OPERATION_TIMEOUT, CLOSED.
  */
-import { resolveEnsembleOptions, type EnsembleOptions } from './ensemble-options.js'
-import { VirtualEnsemble } from './virtual/virtual-ensemble.js'
-import { realTimeline, VirtualTime, setImmediate } from './virtual/timeline.js'
-import { RealDriver, VirtualDriver, type Driver } from './virtual/driver.js'
-import type { PeerId } from '../model/ids.js'
-import { ZooKeeperError } from '../model/errors.js'
+
 import type { Client } from '../client/client.js'
 import type { ClientOptions } from '../client/values/client-options.js'
 import type { OpenedPeer } from '../host/peer.js'
+import { ZooKeeperError } from '../model/errors.js'
+import type { PeerId } from '../model/ids.js'
+import { type EnsembleOptions, resolveEnsembleOptions } from './ensemble-options.js'
+import { startEnsemble } from './start-ensemble.js'
+import type { Driver } from './virtual/driver.js'
+import { setImmediate } from './virtual/timeline.js'
+import type { VirtualEnsemble } from './virtual/virtual-ensemble.js'
 import type { VirtualPeer } from './virtual/virtual-peer.js'
 
 const LIMIT_MS = 120_000
@@ -31,28 +33,7 @@ const LIMIT_MS = 120_000
  * @throws BAD_OPTIONS that lists every validation error
  */
 export async function openEnsemble(size: number, options: EnsembleOptions = {}): Promise<Ensemble> {
-  const { clock, seed, observers, networkMs, diskMs, peer, logger } = resolveEnsembleOptions(size, options)
-  const driver = clock === 'virtual' ? new VirtualDriver(new VirtualTime()) : new RealDriver(realTimeline())
-  const world = new VirtualEnsemble({
-    timeline: driver.timeline,
-    seed,
-    voters: size,
-    observers,
-    networkMs,
-    diskMs,
-    peer,
-    pace: () => ({ waiting: driver.waiting }),
-    ...(logger === undefined ? {} : { logger: (id: PeerId) => logger(id) }),
-  })
-  const ensemble = new Ensemble(world, driver)
-  try {
-    await ensemble.run(Promise.all([...world.peers.values()].map(each => each.start())))
-    await ensemble.until(() => world.running.every(({ opened }) => opened!.status.serving))
-  } catch (error) {
-    await ensemble.close()
-    throw error
-  }
-  return ensemble
+  return startEnsemble(resolveEnsembleOptions(size, options), (world, driver) => new Ensemble(world, driver))
 }
 
 /** A clock for code under test, in milliseconds. `schedule` calls back once, and returns a function that cancels it. */
@@ -311,5 +292,3 @@ export class Ensemble implements AsyncDisposable {
 function isPromise<R>(value: unknown): value is Promise<R> {
   return typeof (value as Promise<R> | undefined)?.then === 'function'
 }
-
-

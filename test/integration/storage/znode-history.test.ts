@@ -188,7 +188,7 @@ describe('the directory of a history', () => {
     writeFileSync(join(dataDir, 'history', 'CURRENT'), 'nothing')
 
     const { storage, recovered } = await open({})
-    expect(recovered.warnings!.join()).to.match(/history of znodes .* begins anew/)
+    expect(recovered.warnings!.join()).to.match(/history of znodes .* replaced by an empty one/)
     expect(storage.znodeHistory!.since).to.deep.equal(zxid(1, 5))
     await storage.close()
   })

@@ -59,7 +59,7 @@ describe('a judged log', () => {
 
     it(`D3: is damaged where a group is ${what} and something behind it was promised`, () => {
       expect(judged(zxid(2, 1), groups).damage).to.match(
-        /entries behind 0x100000002, at least up to 0x200000001, .* lost/,
+        /entries after 0x100000002, at least up to 0x200000001, .* lost/,
       )
     })
   }

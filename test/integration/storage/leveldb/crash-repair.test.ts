@@ -60,7 +60,7 @@ describe('a crash while a member is repaired', function () {
     return copies
   }
   function expectNew({ damage, epochs, image, suffix, history }: Recovered): void {
-    expect(damage?.reason).to.match(/label is missing|the reason was not written down/)
+    expect(damage?.reason).to.match(/label is missing|no reason was recorded/)
     expect({ ...epochs }).to.deep.equal(EPOCHS)
     expect([...image.nodes]).to.deep.equal([])
     expect({ suffix, history }).to.deep.equal({ suffix: [], history: { base: ZERO, ranges: [] } })
@@ -77,9 +77,7 @@ describe('a crash while a member is repaired', function () {
     if (row === 'damaged/ with its ready') expectNew(await store.open())
     else {
       const damage = await failed(store)
-      expect(String(damage)).to.match(
-        row === 'damaged/ without its ready' ? /nothing has been put in their place/ : foundFirst,
-      )
+      expect(String(damage)).to.match(row === 'damaged/ without its ready' ? /have not been replaced yet/ : foundFirst)
       expectNew(await store.beginRepair(damage))
     }
     await store.append(proposals(ZERO, 1, 2))

@@ -138,7 +138,7 @@ describe('crash table', () => {
     await rm(data.file('log'), { recursive: true })
     await cp(early.file('log'), data.file('log'), { recursive: true })
     await cp(early.file('mark'), data.file('mark'))
-    expect((await data.failure()).message).to.match(/behind 0x100000002, at least up to 0x100000004, were acknowledged/)
+    expect((await data.failure()).message).to.match(/after 0x100000002, at least up to 0x100000004, were acknowledged/)
   })
 
   it('a tree from before what the log let go is damage', async () => {

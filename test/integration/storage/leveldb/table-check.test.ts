@@ -179,7 +179,7 @@ describe('the check of LevelDB files', () => {
       if ((await checkTables(location)).length === 0) expect(opened, `byte ${at}`).to.equal(true)
     }
     await writeFile(manifest!, flipped(intact, 20))
-    expect((await checkTables(location))[0]!.why).to.match(/does not have its checksum/)
+    expect((await checkTables(location))[0]!.why).to.match(/fails its checksum/)
     await writeFile(manifest!, intact.subarray(0, 30))
     expect((await checkTables(location))[0]!.why).to.match(/first record is missing/)
     await writeFile(manifest!, Buffer.concat([intact, Buffer.from([1, 2, 3, 4, 200, 0, 1, 5])]))

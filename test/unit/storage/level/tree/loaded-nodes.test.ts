@@ -82,7 +82,7 @@ describe('loaded znodes', () => {
     const nodes = new LoadedNodes()
     nodes.addSingle('/b', Buffer.from(encodeZnode(znodes.get('/b')!)), 0)
     for (let n = 0; n < 2; n++) addPack(nodes, ['/b'])
-    expect(() => nodes.end()).to.throw('there twice')
+    expect(() => nodes.end()).to.throw('occurs twice')
   })
 
   it('D9: are damaged when a path comes twice', () => {
@@ -90,7 +90,7 @@ describe('loaded znodes', () => {
     const bytes = Buffer.from(encodeZnode(znodes.get('/b')!))
     for (let n = 0; n < 2; n++) nodes.addSingle('/b', bytes, 0)
     expect(() => nodes.end())
-      .to.throw('there twice')
+      .to.throw('occurs twice')
       .with.property('code', 'DATA_CORRUPT')
   })
 })
