@@ -14,7 +14,7 @@ import { clearSlowly, type Database, type Operation, putSynced, WHAT_TO_DO, writ
 import { reasonOf } from '../leveldb/fail-stop.js'
 import { CHECKPOINT_KEY, journalKey, journalRange, type KeyRange, treeOutside } from '../leveldb/keys.js'
 import { type Now, TimeSlice } from '../leveldb/time-slice.js'
-import { CarryOver } from './applier-over.js'
+import { CarryOver } from './carry-over.js'
 import { chunksOfChanges, SLICE_BYTES, SLICE_ENTRIES } from './checkpoint-chunks.js'
 import { type CheckpointRecord, checkpointOperation, decodeCheckpoint } from './checkpoint-record.js'
 import { ReceivedTree } from './received-tree.js'
