@@ -153,6 +153,20 @@ describe('the packed package', function () {
     expect(stderr).to.equal('')
   })
 
+  it('keeps the files that release 0.2 exported as vivarium/http and vivarium/opentelemetry', async () => {
+    for (const build of ['dist', 'dist/commonjs'])
+      for (const name of ['http', 'opentelemetry'])
+        expect(files).to.include.members([`${build}/lib/${name}/index.js`, `${build}/lib/${name}/index.d.ts`])
+    const source = `for (const build of ['dist', 'dist/commonjs'])
+      for (const name of ['http', 'opentelemetry']) {
+        const former = require('./node_modules/vivarium/' + build + '/lib/' + name + '/index.js')
+        console.log(Object.keys(former).sort().join() === Object.keys(require('vivarium/' + name)).sort().join())
+      }`
+    const env = { ...process.env, NODE_PATH: join(root, 'node_modules') }
+    const { stdout } = await run(process.execPath, [write('former.cjs', source)], { cwd: folder, env })
+    expect(stdout).to.equal('true\n'.repeat(4))
+  })
+
   it('runs by require', async () => {
     const requires = ['tcp', 'ipc', 'memory'].map(name => `const { ${name} } = require('vivarium/transports/${name}')`)
     requires.push("const { openEnsemble } = require('vivarium/testing')")

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { filter, firstValueFrom } from 'rxjs'
+import * as everything from '../../../lib/index.js'
 import { connect, op, type Peer } from '../../../lib/index.js'
 import { addLarge, backupOf, codeOf } from '../../integration/backup/backups.js'
 import { Recorder } from '../../integration/tracing/recorder.js'
@@ -12,7 +13,9 @@ import { freePorts } from '../../support/free-ports.js'
 import { IDS, MixedEnsemble } from './mixed-ensemble.js'
 import { buildRelease, hasCommit, present, type Release } from './releases.js'
 
-const LAST_RELEASE = '29f8289b'
+const LAST_RELEASE = '2a8db0b9'
+/** The last build with peer protocol 4. */
+const PROTOCOL_4 = '29f8289b'
 const FIRST_RELEASE = '0156496'
 
 const until = (peer: Peer, holds: (status: Peer['status']) => boolean) =>
@@ -23,6 +26,10 @@ async function filesIn(directory: string): Promise<string[]> {
   return Promise.all(names.map(async name => `${name} ${(await stat(join(directory, name))).mtimeMs}`))
 }
 
+function membersOf(object: object | null): string[] {
+  return object === null ? [] : [...Object.getOwnPropertyNames(object), ...membersOf(Object.getPrototypeOf(object))]
+}
+
 describe('a rolling upgrade', function () {
   this.timeout(120_000)
   const releases = new Map<string, Release>()
@@ -30,7 +37,7 @@ describe('a rolling upgrade', function () {
   let ensemble: MixedEnsemble
   before(async () => {
     folder = await mkdtemp(join(tmpdir(), 'vivarium-upgrade-'))
-    for (const commit of [LAST_RELEASE, FIRST_RELEASE].filter(hasCommit))
+    for (const commit of [LAST_RELEASE, PROTOCOL_4, FIRST_RELEASE].filter(hasCommit))
       releases.set(commit, await buildRelease(commit, join(folder, commit)))
   })
   beforeEach(async () => {
@@ -52,7 +59,26 @@ describe('a rolling upgrade', function () {
     vivarium([...words.split(' '), '-s', ids.map(id => `127.0.0.1:${ensemble.peer(id).clientPort!.port}`).join()])
   const refusal = (id: number) => ensemble.peer(id).confirmUpgrade().catch(String)
 
-  from(LAST_RELEASE, 'loses no write, names what holds it back, and can be taken back (B5)', async old => {
+  from(LAST_RELEASE, 'loses no write, and can be taken back (B5)', async old => {
+    await startAll(old)
+    await ensemble.roll(IDS, present)
+    await ensemble.check()
+    await ensemble.roll(IDS, old)
+    await ensemble.check()
+  })
+
+  for (const commit of [LAST_RELEASE, FIRST_RELEASE])
+    from(commit, 'keeps every exported value, and every method of Client and Peer', async old => {
+      expect(Object.keys({ ...everything, tcp: present.tcp })).to.include.members(Object.keys(old))
+      const methodsOf = async ({ Peer }: Release) => {
+        await using peer = await Peer.open({ id: 1, dataDir: ':memory:' })
+        await using zk = await peer.client()
+        return [peer, zk].flatMap((object, index) => membersOf(object).map(name => `${index} ${name}`))
+      }
+      expect(await methodsOf(present)).to.include.members(await methodsOf(old))
+    })
+
+  from(PROTOCOL_4, 'loses no write, names what holds it back, and can be taken back (B5)', async old => {
     await startAll(old)
     await ensemble.roll([1], present)
     await linked(1)
@@ -76,7 +102,7 @@ describe('a rolling upgrade', function () {
     await ensemble.roll([3, 1], old)
   })
 
-  for (const commit of [LAST_RELEASE, FIRST_RELEASE])
+  for (const commit of [LAST_RELEASE, PROTOCOL_4, FIRST_RELEASE])
     from(commit, 'takes traced writes at an old leader and at an old client port', async old => {
       await startAll(old)
       await ensemble.roll([1], present)
@@ -89,7 +115,7 @@ describe('a rolling upgrade', function () {
       await ensemble.check()
     })
 
-  from(LAST_RELEASE, 'shuts the old release out once it is confirmed (B6)', async old => {
+  from(PROTOCOL_4, 'shuts the old release out once it is confirmed (B6)', async old => {
     await startAll(old)
     await ensemble.roll(IDS, present)
     await Promise.all(IDS.map(linked))
@@ -112,7 +138,7 @@ describe('a rolling upgrade', function () {
     expect(empty.status.applied).to.equal(0n)
   })
 
-  from(LAST_RELEASE, 'shuts it out of a directory that has the list from a snapshot', async old => {
+  from(PROTOCOL_4, 'shuts it out of a directory that has the list from a snapshot', async old => {
     await Promise.all(IDS.map(id => ensemble.open(id, present, { logBytesKept: 1 })))
     await Promise.all(IDS.map(id => ensemble.peer(id).serving()))
     await ensemble.stop(3)
@@ -129,7 +155,7 @@ describe('a rolling upgrade', function () {
     expect(await codeOf(ensemble.open(3, old))).to.equal('DATA_TOO_NEW')
   })
 
-  from(LAST_RELEASE, 'can remove an old member that is gone for good', async old => {
+  from(PROTOCOL_4, 'can remove an old member that is gone for good', async old => {
     await Promise.all(IDS.map(id => ensemble.start(id, id === 1 ? old : present)))
     await ensemble.stop(1)
     for (const id of [2, 3]) await until(ensemble.peer(id), ({ members }) => !members[0]!.connected)
@@ -137,7 +163,7 @@ describe('a rolling upgrade', function () {
     expect(ensemble.peer(2).status.upgrade.confirmed).to.equal(true)
   })
 
-  from(LAST_RELEASE, 'keeps the history of znodes; a downgrade begins it anew, and no answer is wrong', async old => {
+  from(PROTOCOL_4, 'keeps the history of znodes; a downgrade begins it anew, and no answer is wrong', async old => {
     const written: [zxid: bigint, value: string][] = []
     const known: string[][] = []
     for (const [round, release] of [old, present, old, present].entries()) {

@@ -23,7 +23,7 @@ describe('the first start without a list', function () {
 
   const fails = () => Promise.reject(new Error('registry down'))
   const waits: Record<string, (machine: number) => Partial<PeerOptions>> = {
-    'without bootstrap this peer founds no ensemble': () => ({ join: at(1, 2, 3) }),
+    'without bootstrap this peer starts no ensemble': () => ({ join: at(1, 2, 3) }),
     'no answer from memory://4': () => ({ ...FOUNDING, join: at(1, 2, 3, 4) }),
     'no answer from memory://9': number => ({ ...FOUNDING, join: at(1, 2, number === 3 ? 9 : 3) }),
     'bootstrap expects 5 peers, and has found memory://1, ': () => ({ ...FOUNDING, bootstrap: { expect: 5 } }),

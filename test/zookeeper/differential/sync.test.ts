@@ -31,7 +31,7 @@ describe('vivarium sync with Apache ZooKeeper', function () {
       writeFileSync(join(config, 'b.toml'), 'n = 2')
       expect(await run(config)).to.deep.equal(['/apps/config/b.toml changed: n', '/apps/config/sub/a.yaml deleted'])
       expect(await run(join(folder, 'copy'), '--to-folder')).to.deep.equal(['/apps/config/b.toml created'])
-      expect(await run(config)).to.deep.equal(['in step: nothing to change'])
+      expect(await run(config)).to.deep.equal(['in sync: nothing to change'])
     } finally {
       await reference.stop()
       rmSync(folder, { recursive: true, force: true })
