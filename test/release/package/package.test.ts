@@ -159,11 +159,13 @@ describe('the packed package', function () {
         expect(files).to.include.members([`${build}/lib/${name}/index.js`, `${build}/lib/${name}/index.d.ts`])
     const source = `for (const build of ['dist', 'dist/commonjs'])
       for (const name of ['http', 'opentelemetry']) {
-        const former = require('./node_modules/vivarium/' + build + '/lib/' + name + '/index.js')
+        const former = require('./' + build + '/lib/' + name + '/index.js')
         console.log(Object.keys(former).sort().join() === Object.keys(require('vivarium/' + name)).sort().join())
       }`
-    const env = { ...process.env, NODE_PATH: join(root, 'node_modules') }
-    const { stdout } = await run(process.execPath, [write('former.cjs', source)], { cwd: folder, env })
+    // In the checkout, which has the optional package of OpenTelemetry.
+    const { stdout } = await run(process.execPath, ['--input-type=commonjs', '-e', source], {
+      cwd: join(folder, 'clone'),
+    })
     expect(stdout).to.equal('true\n'.repeat(4))
   })
 
