@@ -1,9 +1,14 @@
+/** The handle that `client.at(path)` returns. */
 import type { Observable } from 'rxjs'
+import type { ClientReads, Data } from './api/reads.js'
+import type { ClientStreams } from './api/streams.js'
+import type { ClientWrites, CreateOptions, DeleteOptions, SetOptions } from './api/writes.js'
 import type { ReadOptions } from './calls/freshness.js'
-import type { Client, CreateOptions, Data, DeleteOptions, SetOptions } from './client.js'
 import type { ChildrenState, DataState, ExistsState } from './streams/streams.js'
 import type { CallOptions } from './values/client-options.js'
 import type { Stat } from './values/stat.js'
+
+type ZnodeCalls<T> = ClientReads<T> & ClientWrites<T> & ClientStreams<T>
 
 /**
  * One znode of a client, with its own codec and type. It has the client's calls without the path argument. It is
@@ -16,9 +21,9 @@ import type { Stat } from './values/stat.js'
  */
 export class ZnodeHandle<T> {
   readonly path: string
-  readonly #client: Client<T>
+  readonly #client: ZnodeCalls<T>
 
-  constructor(client: Client<T>, path: string) {
+  constructor(client: ZnodeCalls<T>, path: string) {
     this.#client = client
     this.path = path
   }

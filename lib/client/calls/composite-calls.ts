@@ -1,20 +1,56 @@
 /**
- * Calls that send several requests: creating with parents, upsert, deleting and walking a subtree. None is atomic.
+ * Calls that may send several requests: `create` with `parents`, `set` with `upsert`, recursive `delete`, and `walk`.
+ * Those variants are not atomic.
  *
  * - All steps of a call share its deadline and signal, so every loop ends.
  * - Other clients may change the tree between two steps. If a step fails for that reason, the call reads again.
  */
-import { type ErrorCode, hasCode, ZooKeeperError } from '../../model/errors.js'
+import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { joinPath, parentOf } from '../../model/tree/path.js'
-import type { CallScope } from '../session/session.js'
+import type { CreateOptions, DeleteOptions, SetOptions } from '../api/writes.js'
+import { except } from '../session/reply-error.js'
+import type { CallScope } from '../session/session-types.js'
+import { badArguments } from '../values/client-options.js'
 import type { Stat } from '../values/stat.js'
-import type { Bytes, Requests } from './requests.js'
+import type { Bytes, Fallback, Requests } from './requests.js'
 import type { Created, CreateStepOptions } from './transaction.js'
 
 const DELETES_AT_ONCE = 100
 
+export function create(
+  requests: Requests,
+  path: string,
+  data: Uint8Array | null,
+  options: CreateOptions,
+  scope: CallScope,
+): Promise<string> {
+  const fallback = options.ifMissing === true ? ({ code: 'NODE_EXISTS', result: path } as const) : undefined
+  if (options.parents !== true) return requests.create(path, data, options, scope, finalPath, fallback)
+  return withFallback(fallback, createWithParents(requests, path, data, ownOptions(options), scope))
+}
+
+export function set(
+  requests: Requests,
+  path: string,
+  data: Uint8Array | null,
+  options: SetOptions,
+  scope: CallScope,
+): Promise<Stat> {
+  if (options.upsert !== true) return requests.set(path, data, options.version, scope)
+  if (options.version !== undefined) throw badArguments('set: upsert and version exclude each other', path)
+  return upsert(requests, path, data, scope)
+}
+
+export function remove(requests: Requests, path: string, options: DeleteOptions, scope: CallScope): Promise<void> {
+  // Validates the path before a recursive delete removes anything.
+  requests.deleteStep(path)
+  const fallback = options.ifExists === true ? ({ code: 'NO_NODE', result: undefined } as const) : undefined
+  if (options.recursive !== true) return requests.delete(path, options.version, scope, fallback)
+  return withFallback(fallback, deleteSubtree(requests, path, options.version, scope))
+}
+
 /** Creates a znode and every missing ancestor. The ancestors are persistent, without data, and have the same ACL. */
-export async function createWithParents(
+async function createWithParents(
   requests: Requests,
   path: string,
   data: Uint8Array | null,
@@ -31,12 +67,7 @@ export async function createWithParents(
 }
 
 /** Sets a znode's data, or creates the znode if it is missing. */
-export async function upsert(
-  requests: Requests,
-  path: string,
-  data: Uint8Array | null,
-  scope: CallScope,
-): Promise<Stat> {
+async function upsert(requests: Requests, path: string, data: Uint8Array | null, scope: CallScope): Promise<Stat> {
   for (;;) {
     const stat = await except('NO_NODE', requests.set(path, data, undefined, scope))
     if (stat !== undefined) return stat
@@ -49,7 +80,7 @@ export async function upsert(
 }
 
 /** Deletes the descendants, deepest first, then the znode. Repeats if children appeared meanwhile. */
-export async function deleteSubtree(
+async function deleteSubtree(
   requests: Requests,
   path: string,
   version: number | undefined,
@@ -110,14 +141,17 @@ async function* walkPaths(requests: Requests, root: string, scope: CallScope): A
   }
 }
 
-/** Resolves with `instead` if the call fails with `code`. */
-async function except<R, I = undefined>(code: ErrorCode, call: Promise<R>, instead?: I): Promise<R | I | undefined> {
-  try {
-    return await call
-  } catch (error) {
-    if (hasCode(error, code)) return instead
+/** Copies the options, because later steps of the call read them and the application may change them meanwhile. */
+function ownOptions({ ephemeral, sequential, container, ttl, acl }: CreateOptions): CreateOptions {
+  return { ephemeral, sequential, container, ttl, acl: Array.isArray(acl) ? acl.map(entry => ({ ...entry })) : acl }
+}
+
+function withFallback<R>(fallback: Fallback<R> | undefined, call: Promise<R>): Promise<R> {
+  if (fallback === undefined) return call
+  return call.catch((error: unknown) => {
+    if (hasCode(error, fallback.code)) return fallback.result
     throw error
-  }
+  })
 }
 
 const finalPath = (created: Created): string => created.path

@@ -9,7 +9,8 @@ import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import type { ResponseAt } from '../../model/messages/response.js'
 import { formatZxid, isAfter, MAX_COUNTER, ZERO, type Zxid, zxidFromBigint } from '../../model/zxid.js'
 import { replyError } from '../session/reply-error.js'
-import type { CallScope, Session } from '../session/session.js'
+import type { Session } from '../session/session.js'
+import type { CallScope } from '../session/session-types.js'
 import { badArguments, type CallOptions } from '../values/client-options.js'
 
 /** Options of a read. */

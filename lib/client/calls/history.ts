@@ -10,7 +10,7 @@ import { CONTAINER_MARK, isMark, sessionOf, ttlOf } from '../../model/tree/owner
 import { parentOf } from '../../model/tree/path.js'
 import { formatZxid, type Zxid, zxidFromBigint, zxidToBigint } from '../../model/zxid.js'
 import type { ChannelHistory, PastZnode, ZnodeDifference } from '../channel/znode-history.js'
-import type { CallScope } from '../session/session.js'
+import type { CallScope } from '../session/session-types.js'
 import type { Chroot } from '../values/chroot.js'
 import { badArguments, type CallOptions } from '../values/client-options.js'
 import { type Codec, decodeValue } from '../values/codec.js'

@@ -4,16 +4,18 @@
  * - The request is sent once. If it is refused, the client reads the member list to explain why.
  * - The reply to a change of voters comes during the joint configuration. The call waits until that has ended.
  */
-import { hasCode, ZooKeeperError } from '../../model/errors.js'
+import { type ErrorCode, hasCode, ZooKeeperError } from '../../model/errors.js'
 import { isPeerId, MAX_PEER_ID, type PeerId } from '../../model/ids.js'
+import { changeComplaints, changedMembers } from '../../model/members/changed-members.js'
+import { type EnsembleConfig, votersOf } from '../../model/members/ensemble-config.js'
 import { type MemberEntries, readEntries } from '../../model/members/member-entries.js'
 import type { LoggedList, MemberChange } from '../../model/members/member-list.js'
-import { isAfter, type Zxid, zxidFromBigint } from '../../model/zxid.js'
+import { formatZxid, isAfter, type Zxid, zxidFromBigint } from '../../model/zxid.js'
 import { unexpectedReply } from '../session/reply-error.js'
-import type { CallScope, Session } from '../session/session.js'
+import type { Session } from '../session/session.js'
+import type { CallScope } from '../session/session-types.js'
 import { badArguments, type CallOptions, callNames, checkCallOptions } from '../values/client-options.js'
 import { readList } from './member-reads.js'
-import { explainRefusal } from './reconfig-refusal.js'
 
 /** What `reconfigure` takes. Without `join`, `leave` and `members`, the same members get a new version. */
 export interface ReconfigureOptions extends CallOptions {
@@ -89,4 +91,33 @@ async function inEffect(session: Session, version: Zxid, scope: CallScope): Prom
 /** A `Map` or an array would pass for an empty change. */
 function isPlainObject(value: unknown): boolean {
   return Object.prototype.toString.call(value) === '[object Object]'
+}
+
+const advice: { readonly [Code in ErrorCode]?: string } = {
+  RECONFIG_DISABLED: 'the leader does not allow changes of members; set reconfigEnabled on every member',
+  RECONFIG_IN_PROGRESS: 'another change of members is not complete; try again',
+  BAD_VERSION: 'read the member list again, and decide by that',
+  BAD_ARGUMENTS:
+    "each address must be one of the ensemble's transport, and with standaloneEnabled two participants must stay. " +
+    'Apache ZooKeeper also needs a clientAddress in join, and the whole list if there are groups',
+  NEW_CONFIG_NO_QUORUM: 'no quorum of the new voters is in step with the leader; start them, and let them catch up',
+  NO_AUTH: 'it needs the permission to write /zookeeper/config, which by default only the super user has',
+  UNIMPLEMENTED:
+    'the first change needs every member that stays, running and on this release (see status.upgrade). ' +
+    'A standalone server has no members to change. Apache ZooKeeper takes only tcp:// addresses with an ' +
+    'electionPort, no zone or standby, and weights and groups only in the whole list',
+}
+
+/** Adds the cause and the remedy to the server's bare error code. @param list the member list, read afterwards */
+function explainRefusal(code: ErrorCode, change: MemberChange, list: EnsembleConfig | undefined): Error {
+  return new ZooKeeperError(code, `reconfigure: ${(list && byList(code, change, list)) || advice[code] || 'refused'}`)
+}
+
+function byList(code: ErrorCode, change: MemberChange, list: EnsembleConfig): string | undefined {
+  if (list.members.length === 0) return undefined
+  if (code === 'BAD_ARGUMENTS') return changeComplaints(list.members, change).join('; ')
+  if (code === 'BAD_VERSION') return `the present version is ${formatZxid(list.version)}; ${advice[code]}`
+  if (code !== 'NEW_CONFIG_NO_QUORUM') return undefined
+  const voters = votersOf({ members: changedMembers(list.members, change) })
+  return `${[...voters].join(', ')} would vote, but ${advice[code]}`
 }

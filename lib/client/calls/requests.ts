@@ -19,16 +19,17 @@ import { isAcl, isTooLarge, REQUEST_SLACK_BYTES, requestBytes } from '../../mode
 import type { ClientIdentity, ErrorResponse, ReadStepResponse, Response } from '../../model/messages/response.js'
 import { type Acl, OPEN_ACL_UNSAFE } from '../../model/tree/acl.js'
 import { CONTAINER, PERSISTENT_SEQUENTIAL_WITH_TTL, PERSISTENT_WITH_TTL } from '../../model/tree/create-mode.js'
+import { isTtl, TTL_MAX_MS } from '../../model/tree/owner.js'
 import { validatePath, validatePathForCreate } from '../../model/tree/path.js'
 import { type Zxid, zxidFromBigint, zxidToBigint } from '../../model/zxid.js'
 import { failedStep, replyError, unexpectedReply } from '../session/reply-error.js'
-import type { CallScope, Session } from '../session/session.js'
+import type { Session } from '../session/session.js'
+import type { CallScope } from '../session/session-types.js'
 import { Chroot } from '../values/chroot.js'
 import { badArguments } from '../values/client-options.js'
+import { type Codec, encodeValue } from '../values/codec.js'
 import { type Stat, toStat } from '../values/stat.js'
-import { unfitKind } from './create-kind.js'
-import type { ReadOp } from './read-batch.js'
-import type { Created, CreateStepOptions } from './transaction.js'
+import type { Created, CreateStepOptions, ReadOp } from './transaction.js'
 
 export interface Bytes {
   readonly data: Uint8Array | null
@@ -41,8 +42,8 @@ export type StepResult = Created | Stat | undefined
  * A result to return in place of one error code. It is applied when the reply is delivered: with a `catch` on the
  * promise, a later call could settle first (C2).
  */
-export interface Content<R> {
-  readonly with: ErrorCode
+export interface Fallback<R> {
+  readonly code: ErrorCode
   readonly result: R
 }
 
@@ -61,17 +62,17 @@ export class Requests {
     options: CreateStepOptions,
     scope: CallScope,
     read: (created: Created) => R,
-    content?: Content<R>,
+    fallback?: Fallback<R>,
   ): Promise<R> {
     const answered = (response: Response): R => {
       if (response.kind !== 'created') return unexpected(response, 'create')
       return read({ path: this.#chroot.toClient(response.path), stat: toStat(response.stat) })
     }
-    return this.#ask(this.createStep(path, data, options), path, scope, answered, content)
+    return this.#send(this.createStep(path, data, options), path, scope, answered, fallback)
   }
 
   get<R>(path: string, scope: CallScope, read: (bytes: Bytes) => R): Promise<R> {
-    return this.#ask({ kind: 'getData', path: this.path(path), watch: false }, path, scope, (response, zxid) => {
+    return this.#send({ kind: 'getData', path: this.path(path), watch: false }, path, scope, (response, zxid) => {
       if (response.kind !== 'data') return unexpected(response, 'getData')
       return read({ data: response.data, stat: toStat(response.stat), zxid: zxidToBigint(zxid) })
     })
@@ -89,15 +90,15 @@ export class Requests {
   }
 
   set(path: string, data: Uint8Array | null, version: number | undefined, scope: CallScope): Promise<Stat> {
-    return this.#ask(this.setStep(path, data, version), path, scope, response =>
+    return this.#send(this.setStep(path, data, version), path, scope, response =>
       response.kind === 'stat' ? toStat(response.stat) : unexpected(response, 'setData'),
     )
   }
 
-  delete(path: string, version: number | undefined, scope: CallScope, content?: Content<void>): Promise<void> {
+  delete(path: string, version: number | undefined, scope: CallScope, fallback?: Fallback<void>): Promise<void> {
     const answered = (response: Response): void =>
       response.kind === 'done' ? undefined : unexpected(response, 'delete')
-    return this.#ask(this.deleteStep(path, version), path, scope, answered, content)
+    return this.#send(this.deleteStep(path, version), path, scope, answered, fallback)
   }
 
   children(path: string, scope: CallScope): Promise<string[]> {
@@ -105,7 +106,7 @@ export class Requests {
   }
 
   listing<R>(path: string, scope: CallScope, read: (children: string[], stat: Stat) => R): Promise<R> {
-    return this.#ask({ kind: 'getChildren', path: this.path(path), watch: false }, path, scope, response =>
+    return this.#send({ kind: 'getChildren', path: this.path(path), watch: false }, path, scope, response =>
       response.kind === 'children'
         ? read([...response.children].sort(), toStat(response.stat))
         : unexpected(response, 'getChildren'),
@@ -113,7 +114,7 @@ export class Requests {
   }
 
   getAcl(path: string, scope: CallScope): Promise<{ acl: Acl; stat: Stat }> {
-    return this.#ask({ kind: 'getAcl', path: this.path(path) }, path, scope, response =>
+    return this.#send({ kind: 'getAcl', path: this.path(path) }, path, scope, response =>
       response.kind === 'acl'
         ? { acl: copyAcl(response.acl), stat: toStat(response.stat) }
         : unexpected(response, 'getAcl'),
@@ -125,7 +126,7 @@ export class Requests {
     const path = this.path(prefix)
     // The replica matches by string prefix, so `/a` also matches `/ab`.
     const inside = path === '/' ? '/' : `${path}/`
-    return this.#ask({ kind: 'getEphemerals', prefix: path }, prefix, scope, response => {
+    return this.#send({ kind: 'getEphemerals', prefix: path }, prefix, scope, response => {
       if (response.kind !== 'paths') return unexpected(response, 'getEphemerals')
       const own = response.paths.filter(each => each === path || each.startsWith(inside))
       return own.map(each => this.#chroot.toClient(each)).sort()
@@ -133,13 +134,13 @@ export class Requests {
   }
 
   countDescendants(path: string, scope: CallScope): Promise<number> {
-    return this.#ask({ kind: 'countDescendants', path: this.path(path) }, path, scope, response =>
+    return this.#send({ kind: 'countDescendants', path: this.path(path) }, path, scope, response =>
       response.kind === 'count' ? response.count : unexpected(response, 'countDescendants'),
     )
   }
 
   whoAmI(scope: CallScope): Promise<ClientIdentity[]> {
-    return this.#ask({ kind: 'whoAmI' }, undefined, scope, response =>
+    return this.#send({ kind: 'whoAmI' }, undefined, scope, response =>
       response.kind === 'identities'
         ? response.identities.map(({ scheme, user }) => ({ scheme, user }))
         : unexpected(response, 'whoAmI'),
@@ -155,7 +156,7 @@ export class Requests {
     const steps = ops.map(({ kind, path }): ReadStep => {
       return { kind: kind === 'get' ? 'getData' : 'getChildren', path: this.path(path), watch: false }
     })
-    return this.#ask({ kind: 'multiRead', steps }, undefined, scope, response => {
+    return this.#send({ kind: 'multiRead', steps }, undefined, scope, response => {
       if (response.kind !== 'multiRead') return unexpected(response, 'multiRead')
       return response.results.map((result, at) => {
         const path = paths[at]!
@@ -171,14 +172,14 @@ export class Requests {
       acl: checkedAcl(acl, path),
       version: version ?? ANY_VERSION,
     }
-    return this.#ask(request, path, scope, response =>
+    return this.#send(request, path, scope, response =>
       response.kind === 'stat' ? toStat(response.stat) : unexpected(response, 'setAcl'),
     )
   }
 
   /** Resolves with the last zxid that the replica had applied when it answered. */
   sync(path: string, scope: CallScope): Promise<bigint> {
-    return this.#ask({ kind: 'sync', path: this.path(path) }, path, scope, (response, zxid) =>
+    return this.#send({ kind: 'sync', path: this.path(path) }, path, scope, (response, zxid) =>
       response.kind === 'done' ? zxidToBigint(zxid) : unexpected(response, 'sync'),
     )
   }
@@ -188,7 +189,7 @@ export class Requests {
       steps.reduce((sum, step) => sum + ('data' in step ? (step.data?.length ?? 0) : 0), 0),
       undefined,
     )
-    return this.#ask({ kind: 'multi', steps }, undefined, scope, response => {
+    return this.#send({ kind: 'multi', steps }, undefined, scope, response => {
       if (response.kind !== 'multi') return unexpected(response, 'multi')
       if (response.failed) throw failedStep(response.results, steps, paths)
       return response.results.map(result => {
@@ -202,7 +203,7 @@ export class Requests {
     const { ephemeral = false, sequential = false, container = false, ttl, acl = OPEN_ACL_UNSAFE } = options
     const wrong =
       typeof path === 'string'
-        ? (validatePathForCreate(path, sequential) ?? unfitKind(options))
+        ? (validatePathForCreate(path, sequential) ?? conflictingOptions(options))
         : 'a path must be a string'
     if (wrong !== undefined) throw badArguments(`create: ${wrong}`, path)
     this.#checkSize(data?.length ?? 0, path)
@@ -253,17 +254,17 @@ export class Requests {
     return new Requests(this.#session, new Chroot('/'))
   }
 
-  #ask<R>(
+  #send<R>(
     request: Request,
     path: string | undefined,
     scope: CallScope,
     read: (response: Response, zxid: Zxid) => R,
-    content?: Content<R>,
+    fallback?: Fallback<R>,
   ): Promise<R> {
     this.#checkWhole(request, path)
     return this.#session.request(request, path, scope, ({ response, zxid }) => {
       if (response.kind !== 'error') return read(response, zxid)
-      if (content !== undefined && response.code === content.with) return content.result
+      if (fallback !== undefined && response.code === fallback.code) return fallback.result
       throw replyError(response, request.kind, path)
     })
   }
@@ -286,6 +287,12 @@ export class Requests {
   }
 }
 
+/** The data of a write. The path is checked first, because the codec's errors name it. */
+export function encodeFor<T>(codec: Codec<T>, path: string, value: T | undefined): Uint8Array | null {
+  if (typeof path !== 'string') throw badArguments('a path must be a string')
+  return encodeValue(codec, value, path)
+}
+
 function unexpected(response: Response, what: string): never {
   throw unexpectedReply(response.kind, what)
 }
@@ -298,4 +305,13 @@ function checkedAcl(acl: Acl, path: string): Acl {
 
 function copyAcl(acl: Acl): Acl {
   return acl.map(({ perms, scheme, id }) => ({ perms, scheme, id }))
+}
+
+/** Returns a validation error if the options of a `create` contradict each other. */
+function conflictingOptions({ ephemeral, sequential, container, ttl }: CreateStepOptions): string | undefined {
+  if (container && (ephemeral || sequential || ttl !== undefined))
+    return 'a container is neither ephemeral nor sequential, and has no ttl'
+  if (ttl === undefined) return undefined
+  if (ephemeral) return 'an ephemeral znode has no ttl'
+  return isTtl(ttl) ? undefined : `ttl must be a whole number of milliseconds from 1 to ${TTL_MAX_MS}`
 }

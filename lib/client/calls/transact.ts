@@ -9,7 +9,7 @@
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import type { CheckRequest } from '../../model/messages/request.js'
 import { isTransient } from '../channel/retry.js'
-import type { CallScope } from '../session/session.js'
+import type { CallScope } from '../session/session-types.js'
 import { badArguments, type CallOptions } from '../values/client-options.js'
 import type { Codec } from '../values/codec.js'
 import type { Requests } from './requests.js'

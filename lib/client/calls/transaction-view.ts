@@ -5,13 +5,14 @@
  * - Each read adds a check of what it returned: the data, the list of children, or the znode's existence.
  * - Nothing is written until the commit sends all checks and writes as one multi.
  */
-import { hasCode } from '../../model/errors.js'
+
 import type { MultiStep } from '../../model/messages/request.js'
 import { nameOf, parentOf } from '../../model/tree/path.js'
-import type { CallScope } from '../session/session.js'
-import { badArguments, checkCallOptions, isCodec } from '../values/client-options.js'
-import { type Codec, decodeValue, encodeValue } from '../values/codec.js'
-import type { Requests } from './requests.js'
+import { except } from '../session/reply-error.js'
+import type { CallScope } from '../session/session-types.js'
+import { badArguments, checkCallOptions, checkCodec } from '../values/client-options.js'
+import { type Codec, decodeValue } from '../values/codec.js'
+import { encodeFor, type Requests } from './requests.js'
 import type { CreateStepOptions } from './transaction.js'
 
 /** The options of `view.create`. `sequential` is excluded, because the path would be unknown until the commit. */
@@ -48,7 +49,7 @@ export class ReadsAndWrites {
     if (this.#written.has(path)) return this.#written.get(path)
     return once(this.#data, path, async () => {
       const read = this.requests.get(path, this.#scope, ({ data, stat }) => ({ bytes: data, zxid: stat.mzxid }))
-      const found = await unlessMissing(read)
+      const found = await except('NO_NODE', read)
       this.#check(path, this.requests.unchangedStep(path, found === undefined ? 'absence' : 'data', found?.zxid))
       return found
     })
@@ -66,7 +67,7 @@ export class ReadsAndWrites {
   async children(path: string): Promise<string[]> {
     const names = await once(this.#children, path, async () => {
       const read = this.requests.listing(path, this.#scope, (names, stat) => ({ names, zxid: stat.pzxid }))
-      const found = await unlessMissing(read)
+      const found = await except('NO_NODE', read)
       this.#check(path, this.requests.unchangedStep(path, found === undefined ? 'absence' : 'children', found?.zxid))
       return found?.names ?? []
     })
@@ -126,13 +127,13 @@ export class TransactionView<T> {
    */
   create(path: string, value?: T, options: CreateInTransaction = {}): void {
     checkCallOptions(options, createNames)
-    const bytes = this.#encoded(path, value)
+    const bytes = encodeFor(this.#codec, path, value)
     this.#open().write(path, this.#done.requests.createStep(path, bytes, options), { bytes })
   }
 
   /** Sets a value at commit. `transact` rejects with NO_NODE if there is no znode. @example view.set('/stock', 3) */
   set(path: string, value: T | undefined): void {
-    const bytes = this.#encoded(path, value)
+    const bytes = encodeFor(this.#codec, path, value)
     this.#open().write(path, this.#done.requests.setStep(path, bytes), { bytes })
   }
 
@@ -143,13 +144,8 @@ export class TransactionView<T> {
 
   /** The same transaction with another codec. @example view.withCodec(withSchema(json, Limits)).set('/limits', limits) */
   withCodec<U>(codec: Codec<U>): TransactionView<U> {
-    if (!isCodec(codec)) throw badArguments('withCodec: a codec must have a name, encode and decode')
+    checkCodec('withCodec', codec)
     return new TransactionView(this.#done, codec)
-  }
-
-  #encoded(path: string, value: T | undefined): Uint8Array | null {
-    if (typeof path !== 'string') throw badArguments('a path must be a string')
-    return encodeValue(this.#codec, value, path)
   }
 
   #open(): ReadsAndWrites {
@@ -166,13 +162,4 @@ function once<R>(known: Map<string, Promise<R>>, path: string, read: () => Promi
     known.set(path, answer)
   }
   return answer
-}
-
-async function unlessMissing<R>(read: Promise<R>): Promise<R | undefined> {
-  try {
-    return await read
-  } catch (error) {
-    if (hasCode(error, 'NO_NODE')) return undefined
-    throw error
-  }
 }

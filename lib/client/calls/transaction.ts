@@ -4,9 +4,9 @@
  * - A step holds its value unencoded, so the same steps work with every codec.
  * - The client validates steps when it is given them. `op` validates nothing.
  */
+import type { ZooKeeperError } from '../../model/errors.js'
 import type { Acl } from '../../model/tree/acl.js'
 import type { Stat } from '../values/stat.js'
-import type { GetChildrenStep, GetStep } from './read-batch.js'
 
 export interface Created {
   /** The final path, with the number of a sequential znode. */
@@ -60,6 +60,34 @@ export interface VersionOption {
 /** The results of a multi: one per step, of the step's type, in order. */
 export type MultiResults<Ops extends readonly unknown[]> = {
   -readonly [K in keyof Ops]: Ops[K] extends Step<infer R> ? R : never
+}
+
+export interface GetStep {
+  readonly kind: 'get'
+  readonly path: string
+}
+export interface GetChildrenStep {
+  readonly kind: 'getChildren'
+  readonly path: string
+}
+export type ReadOp = GetStep | GetChildrenStep
+
+/** The result of `op.get`. */
+export interface ReadValue<T> {
+  /** Undefined for a znode without data. */
+  readonly value: T | undefined
+  readonly stat: Stat
+}
+/** The result of `op.getChildren`. */
+export interface ReadChildren {
+  /** Sorted. */
+  readonly children: readonly string[]
+  readonly stat: Stat
+}
+
+/** The results of a multiRead, in the order of its steps. The result of a failed step is its error. */
+export type MultiReadResults<T, Ops extends readonly ReadOp[]> = {
+  -readonly [K in keyof Ops]: (Ops[K] extends GetStep ? ReadValue<T> : ReadChildren) | ZooKeeperError
 }
 
 /**

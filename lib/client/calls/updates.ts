@@ -6,15 +6,19 @@
  * - A slow change function loses the lock, so it does not block other updates.
  * - Every wait ends with the call: at its deadline, by its signal, or with the session.
  */
-import { hasCode, ZooKeeperError } from '../../model/errors.js'
+
+import { ZooKeeperError } from '../../model/errors.js'
 import type { ClientClock } from '../../platform/clock.js'
 import type { Channel } from '../channel/channel.js'
 import type { ClientRandom } from '../channel/retry.js'
 import { type UpdateTurn, UpdateTurns } from '../channel/update-locks.js'
-import type { CallScope, Session } from '../session/session.js'
-import { isThenable } from '../values/schema.js'
+import { except } from '../session/reply-error.js'
+import type { Session } from '../session/session.js'
+import type { CallScope } from '../session/session-types.js'
+import { badArguments } from '../values/client-options.js'
+import { type Codec, decodeValue, isThenable } from '../values/codec.js'
 import type { Stat } from '../values/stat.js'
-import type { Bytes, Requests } from './requests.js'
+import { encodeFor, type Requests } from './requests.js'
 
 /** How long an asynchronous change may hold the lock. It doubles after each conflict, so a slow change succeeds too. */
 const PATIENCE_MS = 100
@@ -29,8 +33,7 @@ export type Attempt<R> = { readonly result: R } | { readonly lostAt: string }
 
 const NO_TURN: UpdateTurn = { begins: undefined, pass: () => undefined }
 
-/** Returns the new data for the current data. */
-export type Change = (current: Bytes) => Uint8Array | null | PromiseLike<Uint8Array | null>
+type Change<T> = (value: T | undefined, stat: Stat) => T | undefined | Promise<T | undefined>
 
 export class Updates {
   readonly #session: Session
@@ -46,21 +49,35 @@ export class Updates {
   }
 
   /**
-   * Resolves with the Stat of the write. Rejects with what `change` throws.
+   * Resolves with the written value and its Stat. Rejects with what `change` throws.
    * Rejects with BAD_VERSION if the znode's version is −1, because a write with −1 matches every version.
    */
-  update(requests: Requests, path: string, change: Change, scope: CallScope): Promise<Stat> {
+  async update<T>(
+    requests: Requests,
+    codec: Codec<T>,
+    path: string,
+    change: Change<T>,
+    scope: CallScope,
+  ): Promise<{ readonly value: T | undefined; readonly stat: Stat }> {
+    if (typeof change !== 'function') throw badArguments('update: the change must be a function', path)
+    let value: T | undefined
+    const encoded = (made: T | undefined): Uint8Array | null => {
+      value = made
+      return encodeFor(codec, path, made)
+    }
     const line = requests.path(path)
-    return this.compete(line, path, scope, async patiently => {
+    const stat = await this.compete(line, path, scope, async patiently => {
       const current = await requests.get(path, scope, bytes => bytes)
       const { version } = current.stat
       // −1 means "any" in a request: a set would overwrite whatever is there.
       if (version === -1) throw new ZooKeeperError('BAD_VERSION', `${path} cannot be updated by version`, { path })
-      const made = change(current)
+      const changed = change(decodeValue(codec, current.data, path), current.stat)
+      const made = isThenable(changed) ? changed.then(encoded) : encoded(changed)
       const data = isThenable(made) ? await patiently(made) : made
-      const stat = await unlessDefeated(requests.set(path, data, version, scope))
-      return stat === undefined ? { lostAt: line } : { result: stat }
+      const result = await except('BAD_VERSION', requests.set(path, data, version, scope))
+      return result === undefined ? { lostAt: line } : { result }
     })
+    return { value, stat }
   }
 
   /**
@@ -120,14 +137,5 @@ export class Updates {
     } finally {
       cancel()
     }
-  }
-}
-
-async function unlessDefeated(set: Promise<Stat>): Promise<Stat | undefined> {
-  try {
-    return await set
-  } catch (error) {
-    if (hasCode(error, 'BAD_VERSION')) return undefined
-    throw error
   }
 }

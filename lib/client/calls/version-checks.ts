@@ -11,7 +11,7 @@ import type { CheckRequest, MultiStep } from '../../model/messages/request.js'
 import type { ChildrenResponse, DataResponse } from '../../model/messages/response.js'
 import { joinPath, parentOf } from '../../model/tree/path.js'
 import { sameZxid } from '../../model/zxid.js'
-import type { CallScope } from '../session/session.js'
+import type { CallScope } from '../session/session-types.js'
 import type { Requests } from './requests.js'
 
 type Found = DataResponse | ChildrenResponse | undefined

@@ -2,6 +2,7 @@
 
 import { ZooKeeperError } from '../../model/errors.js'
 import { isAcl } from '../../model/messages/request-check.js'
+import type { Acl } from '../../model/tree/acl.js'
 import { validatePath } from '../../model/tree/path.js'
 import type { Client } from '../client.js'
 import { portsOf } from '../session/client-internals.js'
@@ -10,8 +11,26 @@ import type { FolderPass } from './folder-pass.js'
 import { FolderSide } from './folder-side.js'
 import { FolderSync } from './folder-sync.js'
 import { Pauses } from './pauses.js'
-import type { SyncFolderOptions } from './sync-folder.js'
 import { TreeSide } from './tree-side.js'
+
+export interface SyncFolderOptions {
+  /** Which side is the target of the sync. @default 'toTree' */
+  readonly direction?: 'toTree' | 'toFolder' | undefined
+  /** Ends after one pass. @default false: runs until `signal` aborts */
+  readonly once?: boolean | undefined
+  /** Only reports what one pass would change. @default false */
+  readonly dryRun?: boolean | undefined
+  /** Lets an empty source empty the target. @default false, as the source may be a volume that is not mounted */
+  readonly allowEmpty?: boolean | undefined
+  /** The folder is read when it has not changed for this many ms, 1 to 60,000. @default 50 */
+  readonly settleMs?: number | undefined
+  /** The ACL of new znodes. @default every client has all rights */
+  readonly acl?: Acl | undefined
+  /** Ends the sync. */
+  readonly signal?: AbortSignal | undefined
+  /** Gets the first pass, and then each pass that made changes or whose problems differ from the previous pass. */
+  readonly report?: ((pass: FolderPass) => void) | undefined
+}
 
 const SETTLE_MS_MAX = 60_000
 const isFlag = (value: unknown): boolean => typeof value === 'boolean'

@@ -3,10 +3,11 @@ import { ZooKeeperError } from '../../model/errors.js'
 import type { SharedMirrors } from '../channel/shared-mirrors.js'
 import type { SubtreeFeedReceiver } from '../channel/subtree-feed.js'
 import type { ClientPorts } from '../session/client-internals.js'
-import type { CallScope, Session } from '../session/session.js'
+import type { Session } from '../session/session.js'
+import type { CallScope } from '../session/session-types.js'
 import type { Streams } from '../streams/streams.js'
 import type { Chroot } from '../values/chroot.js'
-import { badArguments, type CallOptions, isCodec } from '../values/client-options.js'
+import { badArguments, type CallOptions, checkCodec } from '../values/client-options.js'
 import type { Codec } from '../values/codec.js'
 import { Mirror } from './mirror.js'
 import { MirrorCopy } from './mirror-copy.js'
@@ -37,7 +38,7 @@ export async function openMirror<T>(
   wait: boolean | undefined,
   scope: CallScope,
 ): Promise<Mirror<T>> {
-  if (!isCodec(codec)) throw badArguments('mirror: a codec must have a name, encode and decode', at.path)
+  checkCodec('mirror', codec, at.path)
   if (wait !== undefined && typeof wait !== 'boolean') throw badArguments('mirror: wait must be true or false', at.path)
   if (session.end !== undefined) throw session.end
   const follow = (receiver: SubtreeFeedReceiver): (() => void) => {

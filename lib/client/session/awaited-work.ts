@@ -5,8 +5,8 @@
 import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
 import { onAbort } from '../../platform/abort-listeners.js'
 import type { ClientClock } from '../../platform/clock.js'
-import type { CallScope } from './session.js'
 import type { SessionTimers } from './session-timers.js'
+import type { CallScope } from './session-types.js'
 
 type End = (code: ErrorCode, message: string, cause?: unknown) => void
 

@@ -9,8 +9,8 @@ import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
 import { onAbort } from '../../platform/abort-listeners.js'
 import type { ClientClock } from '../../platform/clock.js'
 import type { HeldSession, SessionWait } from './client-internals.js'
-import type { SessionInfo } from './session.js'
 import { endedBy } from './session-end.js'
+import type { SessionInfo } from './session-types.js'
 
 class Held implements HeldSession {
   readonly id: bigint

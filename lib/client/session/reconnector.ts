@@ -6,23 +6,23 @@
  * - Only the channel knows the deadline that the leader confirmed. It reports either expiry or that deadline.
  * - `lastZxidSeen` never decreases, even across sessions. Only ordinary replies change it (C3).
  */
+
 import type { ErrorCode } from '../../model/errors.js'
 import { type SessionId, sessionIdToBigint } from '../../model/ids.js'
-import type { ClientRequest, LookUpRequest } from '../../model/messages/request.js'
+import type { AuthRequest, ClientRequest, LookUpRequest } from '../../model/messages/request.js'
 import type { ResponseAt } from '../../model/messages/response.js'
 import { later, ZERO, type Zxid } from '../../model/zxid.js'
 import type { Channel } from '../channel/channel.js'
 import { isTransient } from '../channel/retry.js'
-import { AddedIdentities } from './added-identities.js'
 import { FeedGate } from './feed-gate.js'
 import { closeFormer } from './former-session.js'
 import { LiveAttachment } from './live-attachment.js'
 import { type PendingCall, PendingCalls } from './pending-calls.js'
-import type { ClientState, SessionInfo, SessionListener, SessionOptions } from './session.js'
 import { isFinal, whyEnded } from './session-end.js'
+import type { ClientState, SessionInfo, SessionListener, SessionOptions } from './session-types.js'
 
 /** The callbacks into the session. */
-export interface AttachmentsOwner {
+export interface ReconnectorDependencies {
   listener(): SessionListener | undefined
   retryLater(attempt: number, callback: () => void): () => void
   changed(state: ClientState): void
@@ -42,9 +42,8 @@ interface Identity {
   readonly timeoutMs: number
 }
 
-export class Attachments {
+export class Reconnector {
   readonly pending: PendingCalls
-  readonly identities = new AddedIdentities()
   readonly gate: FeedGate
   attached = false
   serving = true
@@ -56,7 +55,9 @@ export class Attachments {
   lastLoss: ErrorCode | undefined
   readonly #channel: Channel
   readonly #options: SessionOptions
-  readonly #owner: AttachmentsOwner
+  readonly #owner: ReconnectorDependencies
+  /** The credentials from `addAuth`. Every attachment gets them first, also that of a renewed session. */
+  #credentials: readonly AuthRequest[] = []
   #attachment: LiveAttachment | undefined
   #attempt = 0
   #beganAt = 0
@@ -70,7 +71,7 @@ export class Attachments {
   #cancelBackOff: (() => void) | undefined
   #cancelLapse: (() => void) | undefined
 
-  constructor(channel: Channel, options: SessionOptions, owner: AttachmentsOwner) {
+  constructor(channel: Channel, options: SessionOptions, owner: ReconnectorDependencies) {
     this.#channel = channel
     this.#options = options
     this.#owner = owner
@@ -111,6 +112,14 @@ export class Attachments {
     return found
   }
 
+  addCredentials(request: AuthRequest): void {
+    if (!this.#credentials.some(each => isSame(each, request))) this.#credentials = [...this.#credentials, request]
+  }
+
+  removeCredentials(request: AuthRequest): void {
+    this.#credentials = this.#credentials.filter(each => each !== request)
+  }
+
   end(): void {
     this.#isOver = true
     this.#cancelLapse?.()
@@ -131,7 +140,7 @@ export class Attachments {
     }
     if (this.#hasFormer) {
       const former = { ...options, timeoutMs: this.info.timeoutMs }
-      this.#attachment = closeFormer(this.#channel, former, this.identities.all, code => this.#onFormerClosed(code))
+      this.#attachment = closeFormer(this.#channel, former, this.#credentials, code => this.#onFormerClosed(code))
       return
     }
     this.#attachment = new LiveAttachment(
@@ -179,7 +188,7 @@ export class Attachments {
     // After a renewal, the back-off resets only once the new session has lasted a whole timeout.
     if (!isNew || this.renewals === 0) this.#attempt = 0
     this.pending.restart()
-    for (const proof of this.identities.all) this.#greet(proof)
+    for (const proof of this.#credentials) this.#greet(proof)
     if (!this.closing) {
       for (const request of this.#owner.listener()?.greeting(this.lastZxidSeen) ?? []) this.#greet(request)
     }
@@ -280,4 +289,8 @@ export class Attachments {
   }
 
   readonly #send = (cxid: number, request: ClientRequest): void => this.#attachment!.send(cxid, request)
+}
+
+function isSame(a: AuthRequest, b: AuthRequest): boolean {
+  return a.scheme === b.scheme && a.auth.length === b.auth.length && a.auth.every((byte, at) => byte === b.auth[at])
 }

@@ -1,5 +1,5 @@
 /** Turns an error reply into the error that the application sees. */
-import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
+import { type ErrorCode, hasCode, ZooKeeperError } from '../../model/errors.js'
 import type { MultiStep } from '../../model/messages/request.js'
 import type { ErrorResponse, Response } from '../../model/messages/response.js'
 
@@ -23,4 +23,14 @@ export function failedStep(
   const code = codes[index] ?? 'RUNTIME_INCONSISTENCY'
   const message = `multi: step ${index} (${steps[index]?.kind} ${paths[index]}) failed, so no step took effect`
   return new ZooKeeperError(code, message, { path: paths[index], index })
+}
+
+/** Resolves with undefined if the call fails with `code`. */
+export async function except<R>(code: ErrorCode, call: Promise<R>): Promise<R | undefined> {
+  try {
+    return await call
+  } catch (error) {
+    if (hasCode(error, code)) return undefined
+    throw error
+  }
 }

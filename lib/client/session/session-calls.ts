@@ -2,34 +2,21 @@
  * The application's calls as promises. Each settles by its reply, its deadline, its signal or the end of its session.
  * A call never continues in the next session (C16).
  */
+
 import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
 import { type AuthRequest, type ClientRequest, isLookUp } from '../../model/messages/request.js'
 import type { ResponseAt } from '../../model/messages/response.js'
-import type { Zxid } from '../../model/zxid.js'
 import { onAbort } from '../../platform/abort-listeners.js'
 import type { ClientClock } from '../../platform/clock.js'
-import type { TracedCall } from '../../platform/tracing/call-spans.js'
 import { AwaitedWork } from './awaited-work.js'
 import type { PendingCalls } from './pending-calls.js'
-import type { Attachments } from './reconnector.js'
+import type { Reconnector } from './reconnector.js'
 import { endedBy, whyEnded } from './session-end.js'
 import { DeadlineTimer, type SessionTimers } from './session-timers.js'
-
-/** The context of one call, shared by all its steps. */
-export interface CallScope {
-  readonly signal: AbortSignal | undefined
-  /** On the channel's clock. */
-  readonly deadline: number
-  /** Which of the client's sessions the call belongs to, counted from 0. */
-  readonly session: number
-  /** Throws if a reply at this zxid is too old. A read with this check is always sent in order, never looked up. */
-  readonly accept?: (zxid: Zxid) => void
-  /** Only while the tracing channel has a subscriber. */
-  readonly span: TracedCall | undefined
-}
+import type { CallScope } from './session-types.js'
 
 export class SessionCalls {
-  readonly #attachments: Attachments
+  readonly #reconnector: Reconnector
   readonly #pending: PendingCalls
   readonly #clock: ClientClock
   readonly #deadlines: DeadlineTimer
@@ -38,13 +25,13 @@ export class SessionCalls {
 
   /** @param end returns the error that has ended the client, if any. */
   constructor(
-    attachments: Attachments,
+    reconnector: Reconnector,
     timers: SessionTimers,
     clock: ClientClock,
     end: () => ZooKeeperError | undefined,
   ) {
-    this.#attachments = attachments
-    this.#pending = attachments.pending
+    this.#reconnector = reconnector
+    this.#pending = reconnector.pending
     this.#clock = clock
     this.#deadlines = new DeadlineTimer(timers, clock, now => this.#pending.expire(now))
     this.#awaited = new AwaitedWork(timers, clock)
@@ -99,7 +86,7 @@ export class SessionCalls {
       const waited = this.#clock.waiting?.()
       unlisten = signal && onAbort(signal, aborted)
       this.#deadlines.watch(deadline)
-      this.#attachments.flush()
+      this.#reconnector.flush()
     })
   }
 
@@ -110,18 +97,18 @@ export class SessionCalls {
   lookUp(request: ClientRequest, scope: CallScope): ResponseAt | undefined {
     if (this.#pending.count > 0 || !isLookUp(request) || scope.accept !== undefined) return undefined
     if (scope.signal !== undefined || this.#endOf(scope) !== undefined) return undefined
-    return this.#attachments.lookUp(request)
+    return this.#reconnector.lookUp(request)
   }
 
   authenticate(request: AuthRequest, scope: CallScope): Promise<void> {
-    const remember = (): void => this.#attachments.identities.add(request)
+    const remember = (): void => this.#reconnector.addCredentials(request)
     // Remember it before the reply: a new attachment must send it ahead of the calls that follow this one.
     remember()
     // Safe to resend: authenticating twice adds nothing.
     const call = this.request(request, undefined, scope, remember, true)
     call.catch((error: ZooKeeperError) => {
       // Forget an identity that was not added. The next attachment would be refused because of it.
-      if (error.outcome === 'not-applied') this.#attachments.identities.remove(request)
+      if (error.outcome === 'not-applied') this.#reconnector.removeCredentials(request)
     })
     return call
   }
@@ -151,7 +138,7 @@ export class SessionCalls {
 
   /** The error that has ended the call's session or the client, if any. */
   #endOf({ session }: CallScope): ZooKeeperError | undefined {
-    return this.#end() ?? (session === this.#attachments.renewals ? undefined : endedBy('SESSION_EXPIRED'))
+    return this.#end() ?? (session === this.#reconnector.renewals ? undefined : endedBy('SESSION_EXPIRED'))
   }
 
   #isOver(scope: CallScope): ErrorCode | undefined {

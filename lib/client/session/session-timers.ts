@@ -69,3 +69,28 @@ export class DeadlineTimer {
     this.#cancel()
   }
 }
+
+/** Retries one operation with the session's back-off. At most one retry is pending. */
+export class RetryTimer {
+  readonly #session: { retryLater(attempt: number, callback: () => void): () => void }
+  #attempt = 0
+  #cancel: (() => void) | undefined
+
+  constructor(session: { retryLater(attempt: number, callback: () => void): () => void }) {
+    this.#session = session
+  }
+
+  schedule(retry: () => void): void {
+    this.cancel()
+    this.#cancel = this.#session.retryLater(this.#attempt++, retry)
+  }
+
+  cancel(): void {
+    this.#cancel?.()
+  }
+
+  /** Resets the back-off. */
+  succeeded(): void {
+    this.#attempt = 0
+  }
+}

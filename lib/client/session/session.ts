@@ -7,7 +7,6 @@ import { BehaviorSubject, defer, type Observable, of } from 'rxjs'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import type { AuthRequest, Request } from '../../model/messages/request.js'
 import type { ResponseAt } from '../../model/messages/response.js'
-import type { WatchEvent } from '../../model/messages/watch-event.js'
 import type { Zxid } from '../../model/zxid.js'
 import type { TracedCall } from '../../platform/tracing/call-spans.js'
 import type { Channel } from '../channel/channel.js'
@@ -16,51 +15,14 @@ import type { ChannelHistory } from '../channel/znode-history.js'
 import type { FeedGate } from './feed-gate.js'
 import { HeldSessions } from './held-sessions.js'
 import type { PendingCall } from './pending-calls.js'
-import { Attachments } from './reconnector.js'
-import { type CallScope, SessionCalls } from './session-calls.js'
+import { Reconnector } from './reconnector.js'
+import { SessionCalls } from './session-calls.js'
 import { endedBy } from './session-end.js'
 import { SessionTimers } from './session-timers.js'
+import type { CallScope, ClientState, SessionInfo, SessionListener, SessionOptions } from './session-types.js'
 import { withTraceContext } from './traced-calls.js'
 
-export type { CallScope }
-
-/**
- * `connecting`: not attached, and calls wait. `connected`: the peer is part of a working ensemble. `suspended`: the
- * peer is cut off, so calls wait or reads may be stale. `expired` and `closed` are final. A client with
- * `onExpiry: 'renew'` is never `expired`: it is `connecting` until it has the next session.
- */
-export type ClientState = 'connecting' | 'connected' | 'suspended' | 'expired' | 'closed'
-
-export interface SessionInfo {
-  /** As in `stat.ephemeralOwner`. */
-  readonly id: bigint
-  /** The timeout that the ensemble has granted. */
-  readonly timeoutMs: number
-}
-
-/** Receives the events of the session. `Watches` implements it. The methods must not throw. */
-export interface SessionListener {
-  /** The requests that restore the watches on a new attachment. They are sent before any call. */
-  greeting(since: Zxid): readonly Request[]
-  /** The session is attached with its watches restored, or the replica serves again. Earlier reads may be stale. */
-  resumed(): void
-  /** The session is cut off. Known states may become stale. */
-  suspended(): void
-  event(event: WatchEvent): void
-  /** The session has ended, with an error, or with undefined if the application closed it. */
-  ended(error: ZooKeeperError | undefined): void
-}
-
-export interface SessionOptions {
-  readonly sessionTimeoutMs: number
-  readonly timeoutMs: number
-  /** @default timeoutMs */
-  readonly openTimeoutMs?: number
-  readonly pendingCallsMax: number
-  readonly pendingBytesMax: number
-  readonly inFlightMax: number
-  readonly onExpiry: 'end' | 'renew'
-}
+export type { CallScope, ClientState, SessionInfo }
 
 export class Session {
   readonly channel: Channel
@@ -69,7 +31,7 @@ export class Session {
   readonly #state = new BehaviorSubject<ClientState>('connecting')
   readonly #timers: SessionTimers
   readonly #held: HeldSessions
-  readonly #attachments: Attachments
+  readonly #reconnector: Reconnector
   readonly #calls: SessionCalls
   #listener: SessionListener | undefined
   #end: ZooKeeperError | undefined
@@ -81,7 +43,7 @@ export class Session {
     this.#random = random
     this.#timers = new SessionTimers(channel.clock)
     this.#held = new HeldSessions(channel.clock)
-    this.#attachments = new Attachments(channel, options, {
+    this.#reconnector = new Reconnector(channel, options, {
       listener: () => this.#listener,
       retryLater: (attempt, callback) => this.retryLater(attempt, callback),
       changed: state => this.#setState(state),
@@ -90,7 +52,7 @@ export class Session {
       close: () => void this.close(),
       ended: code => this.#finish(endedBy(code)),
     })
-    this.#calls = new SessionCalls(this.#attachments, this.#timers, channel.clock, () => this.end)
+    this.#calls = new SessionCalls(this.#reconnector, this.#timers, channel.clock, () => this.end)
   }
 
   /** Resolves when attached. Rejects after a final error, at the deadline, or by the signal. */
@@ -98,16 +60,16 @@ export class Session {
     const withinMs = this.#options.openTimeoutMs ?? this.#options.timeoutMs
     this.#listener = listener
     const opened = this.#held.next(scope)
-    if (scope.signal?.aborted !== true) this.#attachments.attach()
+    if (scope.signal?.aborted !== true) this.#reconnector.attach()
     try {
       await opened
     } catch (error) {
-      if (this.#end !== undefined || this.#attachments.closing) throw error
+      if (this.#end !== undefined || this.#reconnector.closing) throw error
       const isAborted = hasCode(error, 'ABORTED')
       const message = isAborted
         ? 'aborted by its signal'
         : `no session within ${withinMs} ms: ${this.channel.obstacle?.() ?? 'the peer has no working ensemble'}`
-      const loss = this.#attachments.lastLoss && new ZooKeeperError(this.#attachments.lastLoss, 'could not attach')
+      const loss = this.#reconnector.lastLoss && new ZooKeeperError(this.#reconnector.lastLoss, 'could not attach')
       const cause = isAborted ? scope.signal?.reason : loss
       const failure = new ZooKeeperError(isAborted ? 'ABORTED' : 'CONNECTION_LOSS', `opening a client: ${message}`, {
         cause,
@@ -124,7 +86,7 @@ export class Session {
 
   /** The current session, or the last one while there is none. */
   get info(): SessionInfo {
-    return this.#attachments.info
+    return this.#reconnector.info
   }
 
   get held(): Pick<HeldSessions, 'present' | 'next' | 'session$'> {
@@ -140,7 +102,7 @@ export class Session {
   }
 
   get gate(): FeedGate {
-    return this.#attachments.gate
+    return this.#reconnector.gate
   }
 
   get dataBytesMax(): number {
@@ -149,29 +111,29 @@ export class Session {
 
   /** True if a request would be sent at once. */
   get attached(): boolean {
-    return this.#attachments.attached
+    return this.#reconnector.attached
   }
 
   /** The newest zxid that this session has seen. No later answer is older. */
   get lastZxidSeen(): Zxid {
-    return this.#attachments.lastZxidSeen
+    return this.#reconnector.lastZxidSeen
   }
 
   /** True if the attached replica is part of a working ensemble. */
   get current(): boolean {
-    return this.#attachments.attached && this.#attachments.serving
+    return this.#reconnector.attached && this.#reconnector.serving
   }
 
   /** A new error that says why the session accepts no more requests. Undefined while it accepts them. */
   get end(): ZooKeeperError | undefined {
     if (this.#end !== undefined) return endedBy(this.#end.code)
-    return this.#attachments.closing ? endedBy('CLOSED') : undefined
+    return this.#reconnector.closing ? endedBy('CLOSED') : undefined
   }
 
   /** The context for a call that begins now. */
   scope(signal: AbortSignal | undefined, timeoutMs: number | undefined, span?: TracedCall): CallScope {
     const deadline = this.channel.clock.now() + (timeoutMs ?? this.#options.timeoutMs)
-    return { signal, deadline, session: this.#attachments.renewals, span }
+    return { signal, deadline, session: this.#reconnector.renewals, span }
   }
 
   /**
@@ -212,7 +174,7 @@ export class Session {
    * It has no timeout: it gets a reply, or fails when the attachment ends.
    */
   ask(request: Request, answered: (answer: ResponseAt) => void, failed: (error: ZooKeeperError) => void): void {
-    this.#attachments.ask({ request, answered, failed, internal: true })
+    this.#reconnector.ask({ request, answered, failed, internal: true })
   }
 
   /** Calls back after this attempt's back-off, unless the session ends first. Returns a function that cancels it. */
@@ -225,9 +187,9 @@ export class Session {
    * session expires there.
    */
   close(): Promise<void> {
-    this.#attachments.closing = true
+    this.#reconnector.closing = true
     this.#closed ??= new Promise<void>(resolve => {
-      if (this.#end !== undefined || this.#attachments.isIdle) {
+      if (this.#end !== undefined || this.#reconnector.isIdle) {
         this.#finish(this.#end ?? endedBy('CLOSED'))
         resolve()
         return
@@ -249,8 +211,8 @@ export class Session {
         repeat: true,
       }
       const cancel = this.#timers.schedule(Math.min(this.#options.timeoutMs, this.info.timeoutMs), finish)
-      this.#attachments.pending.add(call)
-      this.#attachments.flush()
+      this.#reconnector.pending.add(call)
+      this.#reconnector.flush()
     })
     return this.#closed
   }
@@ -265,13 +227,13 @@ export class Session {
   /** Ends the session, from every state that is not final. */
   #finish(end: ZooKeeperError): void {
     this.#end ??= end
-    this.#attachments.end()
+    this.#reconnector.end()
     this.#timers.cancelAll()
     this.#held.over(endedBy(this.#end.code))
     this.#calls.end(this.#end.code)
-    const orderly = this.#attachments.closing || end.code === 'CLOSED'
+    const orderly = this.#reconnector.closing || end.code === 'CLOSED'
     this.#listener?.ended(orderly ? undefined : this.#end)
-    this.#setState(this.#end.code === 'SESSION_EXPIRED' && !this.#attachments.closing ? 'expired' : 'closed')
+    this.#setState(this.#end.code === 'SESSION_EXPIRED' && !this.#reconnector.closing ? 'expired' : 'closed')
     if (this.#state.value === 'closed') this.#state.complete()
   }
 

@@ -1,15 +1,43 @@
 /** Opens typed settings: validates the options and connects the sources. */
 import type { Client } from '../client.js'
 import { portsOf } from '../session/client-internals.js'
-import { badArguments, callNames, checkCallOptions, isCodec } from '../values/client-options.js'
-import { checkSchema, type StandardSchema } from '../values/schema.js'
+import type { CallOptions } from '../values/client-options.js'
+import { badArguments, callNames, checkCallOptions, checkCodec } from '../values/client-options.js'
+import type { Codec } from '../values/codec.js'
+import type { StandardSchema } from '../values/schema.js'
+import { checkSchema } from '../values/schema.js'
+import type { Variables } from './environment.js'
 import { checkEnvironment, putEnvironment } from './environment.js'
 import { schemaLike } from './fitting.js'
-import { Settings } from './live-settings.js'
+import type { Settings } from './live-settings.js'
 import { copyOf, isPlainObject } from './plain-object.js'
 import { Secrets } from './secrets.js'
-import type { SettingsOptions } from './settings.js'
 import { contentBy, jsonOrText } from './tree-source.js'
+
+/** `signal` and `timeout` apply until the tree has been read. */
+export interface SettingsOptions extends CallOptions {
+  /**
+   * The environment variables that override the tree: a prefix, or a table of names.
+   * With `'GATEWAY'`, `GATEWAY_MAX_RETRIES` is `maxRetries`, and `GATEWAY_TLS__PORT` is `tls.port`.
+   *
+   * @default none
+   * @example { retries: 'GATEWAY_RETRIES', 'tls.port': 'HTTPS_PORT' }
+   */
+  readonly env?: string | Readonly<Record<string, string>> | undefined
+  /** The environment variables. They are read once. @default process.env */
+  readonly variables?: Variables | undefined
+  /** Settings that `explain()`, errors and warnings never show, with all below them. @example ['password', 'tls.key'] */
+  readonly secrets?: readonly string[] | undefined
+  /** How the znodes are encoded. @default JSON, or plain text in the znodes below `path` */
+  // biome-ignore lint/suspicious/noExplicitAny: the schema checks what it decodes
+  readonly codec?: Codec<any> | undefined
+  /**
+   * With false, the call does not wait for the tree, so a service can start while the ensemble is down. Until the tree
+   * is loaded, the settings come from the defaults and the environment, and `state$` emits `loading`.
+   * @default true
+   */
+  readonly wait?: boolean | undefined
+}
 
 const names = new Set([...callNames, 'schema', 'defaults', 'env', 'variables', 'secrets', 'codec', 'wait'])
 
@@ -27,8 +55,7 @@ export async function openSettings<T>(
   if (defaults !== undefined && !isPlainObject(defaults)) throw badArguments('settings: defaults must be an object')
   if (!Array.isArray(secrets) || secrets.some(name => typeof name !== 'string'))
     throw badArguments("settings: secrets must be a list of names, such as 'tls.key'")
-  if (codec !== undefined && !isCodec(codec))
-    throw badArguments('settings: a codec must have a name, encode and decode')
+  if (codec !== undefined) checkCodec('settings', codec)
   checkEnvironment(env)
   const own = copyOf(defaults)
   const read = { ...variables }

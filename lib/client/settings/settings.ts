@@ -1,35 +1,11 @@
 /** Typed settings. `settings` loads its implementation on the first call. */
-import type { Client } from '../client.js'
-import type { CallOptions } from '../values/client-options.js'
-import type { Codec } from '../values/codec.js'
-import type { StandardSchema } from '../values/schema.js'
-import type { Variables } from './environment.js'
-import type { Settings } from './live-settings.js'
 
-/** `signal` and `timeout` apply until the tree has been read. */
-export interface SettingsOptions extends CallOptions {
-  /**
-   * The environment variables that override the tree: a prefix, or a table of names.
-   * With `'GATEWAY'`, `GATEWAY_MAX_RETRIES` is `maxRetries`, and `GATEWAY_TLS__PORT` is `tls.port`.
-   *
-   * @default none
-   * @example { retries: 'GATEWAY_RETRIES', 'tls.port': 'HTTPS_PORT' }
-   */
-  readonly env?: string | Readonly<Record<string, string>> | undefined
-  /** The environment variables. They are read once. @default process.env */
-  readonly variables?: Variables | undefined
-  /** Settings that `explain()`, errors and warnings never show, with all below them. @example ['password', 'tls.key'] */
-  readonly secrets?: readonly string[] | undefined
-  /** How the znodes are encoded. @default JSON, or plain text in the znodes below `path` */
-  // biome-ignore lint/suspicious/noExplicitAny: the schema checks what it decodes
-  readonly codec?: Codec<any> | undefined
-  /**
-   * With false, the call does not wait for the tree, so a service can start while the ensemble is down. Until the tree
-   * is loaded, the settings come from the defaults and the environment, and `state$` emits `loading`.
-   * @default true
-   */
-  readonly wait?: boolean | undefined
-}
+import type { Client } from '../client.js'
+import type { StandardSchema } from '../values/schema.js'
+import type { Settings } from './live-settings.js'
+import type { SettingsOptions } from './open-settings.js'
+
+export type { SettingsOptions }
 
 /** A deep partial of the settings. */
 export type Defaults<T> = T extends readonly unknown[]

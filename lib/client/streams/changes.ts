@@ -5,6 +5,7 @@
  * - Each record has a token from which a later feed can resume, also in another process.
  * - Data that do not decode are reported with their change, and do not end the feed.
  */
+
 import { ZooKeeperError } from '../../model/errors.js'
 import { type SessionId, sessionIdToBigint } from '../../model/ids.js'
 import { isAfter, type Zxid, zxidToBigint } from '../../model/zxid.js'
@@ -14,7 +15,6 @@ import type { Session } from '../session/session.js'
 import type { Chroot } from '../values/chroot.js'
 import { badArguments } from '../values/client-options.js'
 import { type Codec, decodeValue, raw } from '../values/codec.js'
-import { pooledRaw } from '../values/pooled-bytes.js'
 import { type Stat, toStat } from '../values/stat.js'
 import type { StreamSink } from './observe.js'
 import { invalidToken, type Position, ResumeTokens } from './resume-token.js'
@@ -216,4 +216,31 @@ class FeedValues<T> {
       return { value: undefined, invalid: error }
     }
   }
+}
+
+/** V8 allocates shorter arrays on its heap, which is as fast as the pool. */
+const POOLED_MIN = 65
+const POOLED_MAX = 512
+const POOL_BYTES = 4096
+
+/**
+ * The codec `raw` for many short values. Each is a copy, but consecutive ones share an ArrayBuffer, as Buffers do.
+ * Allocating one ArrayBuffer per value would take over a third of the time that a feed needs to replay the log.
+ */
+export function pooledRaw(): Codec<Uint8Array> {
+  let pool = new ArrayBuffer(0)
+  let used = POOL_BYTES
+  const decode = (bytes: Uint8Array): Uint8Array => {
+    const { length } = bytes
+    if (length < POOLED_MIN || length > POOLED_MAX) return raw.decode(bytes)
+    if (used + length > POOL_BYTES) {
+      pool = new ArrayBuffer(POOL_BYTES)
+      used = 0
+    }
+    const copy = new Uint8Array(pool, used, length)
+    copy.set(bytes)
+    used += length
+    return copy
+  }
+  return { ...raw, decode }
 }

@@ -6,7 +6,7 @@
  * - States are monotonic. An equal state is repeated only if `stale` changed.
  * - A stream ends by unsubscribe, `close()` or a typed error.
  */
-import { defer, Observable, throwError } from 'rxjs'
+
 import { ZooKeeperError } from '../../model/errors.js'
 import type { Request } from '../../model/messages/request.js'
 import type { Response } from '../../model/messages/response.js'
@@ -14,8 +14,9 @@ import { isAfter, type Zxid } from '../../model/zxid.js'
 import { isTransient } from '../channel/retry.js'
 import { replyError } from '../session/reply-error.js'
 import type { Session } from '../session/session.js'
-import { type StateSink, type StateSource, sharedState } from './shared-state.js'
-import type { Watches, WatchObserver } from './watches.js'
+import { RetryTimer } from '../session/session-timers.js'
+import type { StateSink, StateSource } from './shared-state.js'
+import type { WatchObserver } from './watches.js'
 
 /** A state as a replica reported it. */
 export interface Observed<S> {
@@ -36,57 +37,6 @@ export interface Aspect<S> {
   concerns(event: 'created' | 'deleted' | 'dataChanged' | 'childrenChanged'): boolean
 }
 
-/** The shared streams of one session, by projection and path. */
-export class Observations {
-  readonly #session: Session
-  readonly #watches: Watches
-  readonly #streams = new Map<string, Observable<unknown>>()
-
-  constructor(session: Session, watches: Watches) {
-    this.#session = session
-    this.#watches = watches
-  }
-
-  /** Returns one source for all subscribers to this projection and path. It runs while it has subscribers. */
-  observe<S>(path: string, aspect: Aspect<S>): Observable<Observed<S>> {
-    return this.shared(`${aspect.name} ${path}`, sink => {
-      const stream = new ZnodeStream(this.#session, path, aspect, sink)
-      const stop = this.#watches.observe(path, 'persistent', stream)
-      return {
-        current: () => stream.current(),
-        stop: () => {
-          stream.stop()
-          stop()
-        },
-      }
-    })
-  }
-
-  /** Starts a separate stream for each subscriber. A subscription after the session's end fails. */
-  started<V>(start: (sink: StreamSink<V>) => () => void): Observable<V> {
-    return defer(() => {
-      const end = this.#session.end
-      return end === undefined ? new Observable<V>(subscriber => start(subscriber)) : throwError(() => end)
-    })
-  }
-
-  /**
-   * Returns the stream of this key, which `start` makes on the first subscription. A subscription after the session's
-   * end fails.
-   */
-  shared<V>(key: string, start: (sink: StateSink<V>) => StateSource<V>): Observable<V> {
-    return defer(() => {
-      const end = this.#session.end
-      if (end !== undefined) return throwError(() => end)
-      const known = this.#streams.get(key) as Observable<V> | undefined
-      if (known !== undefined) return known
-      const stream = sharedState(start, () => this.#streams.delete(key))
-      this.#streams.set(key, stream)
-      return stream
-    })
-  }
-}
-
 /** The receiver of a stream that is not shared. */
 export interface StreamSink<V> {
   next(value: V): void
@@ -97,15 +47,14 @@ export interface StreamSink<V> {
 /** Repeats one read on demand, with at most one in flight. All demands during a read cause one more read. */
 export class ConflatedRead {
   readonly #session: Session
+  readonly #retry: RetryTimer
   readonly #request: Request
   readonly #answered: (response: Response, zxid: Zxid) => void
   readonly #refused: (error: ZooKeeperError) => void
   #reading = false
   #again = false
   #due = false
-  #attempt = 0
   #stopped = false
-  #cancelRetry = (): void => undefined
 
   constructor(
     session: Session,
@@ -114,6 +63,7 @@ export class ConflatedRead {
     refused: (error: ZooKeeperError) => void,
   ) {
     this.#session = session
+    this.#retry = new RetryTimer(session)
     this.#request = request
     this.#answered = answered
     this.#refused = refused
@@ -131,7 +81,7 @@ export class ConflatedRead {
       this.#again = true
       return
     }
-    this.#cancelRetry()
+    this.#retry.cancel()
     this.#reading = true
     this.#again = false
     this.#session.ask(
@@ -139,11 +89,8 @@ export class ConflatedRead {
       ({ response, zxid }) => {
         this.#reading = false
         if (this.#stopped) return
-        if (response.kind === 'error' && isTransient(response.code)) {
-          this.#retry()
-          return
-        }
-        this.#attempt = 0
+        if (response.kind === 'error' && isTransient(response.code)) return this.#retry.schedule(() => this.read())
+        this.#retry.succeeded()
         this.#due = this.#again
         this.#answered(response, zxid)
         if (this.#again) this.read()
@@ -151,7 +98,7 @@ export class ConflatedRead {
       error => {
         this.#reading = false
         if (this.#stopped || !this.#session.attached) return
-        if (isTransient(error.code)) this.#retry()
+        if (isTransient(error.code)) this.#retry.schedule(() => this.read())
         else this.#refused(error)
       },
     )
@@ -159,16 +106,11 @@ export class ConflatedRead {
 
   stop(): void {
     this.#stopped = true
-    this.#cancelRetry()
-  }
-
-  #retry(): void {
-    this.#cancelRetry()
-    this.#cancelRetry = this.#session.retryLater(this.#attempt++, () => this.read())
+    this.#retry.cancel()
   }
 }
 
-class ZnodeStream<S> implements WatchObserver {
+export class ZnodeStream<S> implements WatchObserver, StateSource<Observed<S>> {
   readonly #session: Session
   readonly #aspect: Aspect<S>
   readonly #path: string

@@ -4,22 +4,25 @@
  * - Each subscriber gets its own copy of a value.
  * - A value that does not decode ends only the streams with that codec (CODEC_ERROR), or is reported in their states.
  */
-import { defer, map, type Observable } from 'rxjs'
+
+import { defer, map, Observable, throwError } from 'rxjs'
 import type { ZooKeeperError } from '../../model/errors.js'
+import type { AddWatchMode } from '../../model/messages/request.js'
 import { type Zxid, zxidToBigint } from '../../model/zxid.js'
-import type { FollowOptions, SubtreeFeedReceiver } from '../channel/subtree-feed.js'
+import type { FollowedZnode, FollowOptions, SubtreeFeedReceiver } from '../channel/subtree-feed.js'
 import type { Session } from '../session/session.js'
 import type { Chroot } from '../values/chroot.js'
 import { type Codec, decodeState } from '../values/codec.js'
 import { type Stat, toStat } from '../values/stat.js'
 import { AwaitableStream } from './awaitable-stream.js'
 import { type ChangeRecord, type ChangesOptions, type FeedPlace, followChanges } from './changes.js'
-import type { Observations, Observed, StreamSink } from './observe.js'
+import { type Aspect, type Observed, type StreamSink, ZnodeStream } from './observe.js'
 import { childrenAspect, dataAspect, existsAspect } from './projections.js'
 import { Resubscriptions } from './resubscriptions.js'
-import { type SubtreeEntries, type SubtreeEntry, SubtreeStream } from './subtree.js'
+import { type StateSink, type StateSource, sharedState } from './shared-state.js'
+import { type SubtreeEntries, SubtreeStream } from './subtree.js'
 import { WatchedFeed } from './watched-feed.js'
-import type { Watches } from './watches.js'
+import type { Watches, WatchObserver } from './watches.js'
 
 /** What every state has. */
 export interface StateOrigin {
@@ -72,18 +75,18 @@ export interface ZnodeEvent {
 export class Streams {
   readonly #session: Session
   readonly #watches: Watches
-  readonly #observations: Observations
   readonly #resubscriptions: Resubscriptions
+  /** The running state streams, by name and path. */
+  readonly #running = new Map<string, Observable<unknown>>()
 
-  constructor(session: Session, watches: Watches, observations: Observations) {
+  constructor(session: Session, watches: Watches) {
     this.#session = session
     this.#watches = watches
-    this.#observations = observations
     this.#resubscriptions = new Resubscriptions(session)
   }
 
   data<T>(path: string, codec: Codec<T>, shownPath: string): Observable<DataState<T>> {
-    const states = this.#observations.observe(path, dataAspect).pipe(
+    const states = this.#observe(path, dataAspect).pipe(
       map(({ state, zxid, stale }): DataState<T> => {
         if (!state.exists) return { exists: false, value: undefined, stat: undefined, ...origin(zxid, stale) }
         return {
@@ -98,7 +101,7 @@ export class Streams {
   }
 
   exists(path: string): Observable<ExistsState> {
-    const states = this.#observations.observe(path, existsAspect).pipe(
+    const states = this.#observe(path, existsAspect).pipe(
       map(({ state, zxid, stale }): ExistsState => {
         if (!state.exists) return { exists: false, stat: undefined, ...origin(zxid, stale) }
         return { exists: true, stat: toStat(state.stat), ...origin(zxid, stale) }
@@ -108,7 +111,7 @@ export class Streams {
   }
 
   children(path: string): Observable<ChildrenState> {
-    const states = this.#observations.observe(path, childrenAspect).pipe(
+    const states = this.#observe(path, childrenAspect).pipe(
       map(({ state, zxid, stale }): ChildrenState => {
         if (!state.exists) return { exists: false, children: [], stat: undefined, ...origin(zxid, stale) }
         return { exists: true, children: [...state.children], stat: toStat(state.stat), ...origin(zxid, stale) }
@@ -125,26 +128,16 @@ export class Streams {
     return () => feed.stop()
   }
 
-  /** The data of a subtree, shared by all that observe it. */
-  #subtreeEntries(path: string): Observable<Observed<SubtreeEntries>> {
-    return this.#observations.shared<Observed<SubtreeEntries>>(`subtree$ ${path}`, sink => {
-      const stream = new SubtreeStream(this.#session, path, sink)
-      const stop = this.#watches.observe(path, 'persistentRecursive', stream)
-      return {
-        current: () => stream.current(),
-        stop: () => {
-          stream.stop()
-          stop()
-        },
-      }
-    })
-  }
-
   subtree<T>(path: string, codec: Codec<T>, chroot: Chroot): Observable<SubtreeState<T>> {
-    const shared = this.#subtreeEntries(path)
+    const shared = this.#shared<Observed<SubtreeEntries>>(
+      'subtree$',
+      path,
+      'persistentRecursive',
+      sink => new SubtreeStream(this.#session, path, sink),
+    )
     const states = defer(() => {
       // An unchanged entry is decoded once per subscriber, not once per emission.
-      const decoded = new WeakMap<SubtreeEntry, SubtreeZnode<T>>()
+      const decoded = new WeakMap<FollowedZnode, SubtreeZnode<T>>()
       return shared.pipe(
         map(({ state, zxid, stale }): SubtreeState<T> => {
           const znodes = new Map<string, SubtreeZnode<T>>()
@@ -166,7 +159,7 @@ export class Streams {
 
   events(path: string, recursive: boolean, chroot: Chroot): Observable<ZnodeEvent> {
     const mode = recursive ? 'persistentRecursive' : 'persistent'
-    const events = this.#observations.started<ZnodeEvent>((sink: StreamSink<ZnodeEvent>) => {
+    const events = this.#started<ZnodeEvent>(sink => {
       let cut = false
       return this.#watches.observe(path, mode, {
         event: ({ type, path, zxid }) =>
@@ -185,10 +178,56 @@ export class Streams {
   }
 
   changes<T>(place: FeedPlace<T>, options: ChangesOptions): Observable<ChangeRecord<T>> {
-    const records = this.#observations.started<ChangeRecord<T>>(sink =>
+    const records = this.#started<ChangeRecord<T>>(sink =>
       followChanges(this.#session, this.follow.bind(this), place, options, sink),
     )
     return this.#shown(`changes$ ${place.path}`, records)
+  }
+
+  #observe<S>(path: string, aspect: Aspect<S>): Observable<Observed<S>> {
+    return this.#shared(aspect.name, path, 'persistent', sink => new ZnodeStream(this.#session, path, aspect, sink))
+  }
+
+  /** One stream and one watch for all subscribers to this name and path. It runs while it has subscribers. */
+  #shared<V>(
+    name: string,
+    path: string,
+    mode: AddWatchMode,
+    create: (sink: StateSink<V>) => StateSource<V> & WatchObserver,
+  ): Observable<V> {
+    const key = `${name} ${path}`
+    const start = (sink: StateSink<V>): StateSource<V> => {
+      const stream = create(sink)
+      const unwatch = this.#watches.observe(path, mode, stream)
+      return {
+        current: () => stream.current(),
+        stop: () => {
+          stream.stop()
+          unwatch()
+        },
+      }
+    }
+    return this.#unlessEnded(() => {
+      if (!this.#running.has(key))
+        this.#running.set(
+          key,
+          sharedState(start, () => this.#running.delete(key)),
+        )
+      return this.#running.get(key) as Observable<V>
+    })
+  }
+
+  /** A separate stream for each subscriber. */
+  #started<V>(start: (sink: StreamSink<V>) => () => void): Observable<V> {
+    return this.#unlessEnded(() => new Observable<V>(subscriber => start(subscriber)))
+  }
+
+  /** A subscription after the session's end fails. */
+  #unlessEnded<V>(stream: () => Observable<V>): Observable<V> {
+    return defer(() => {
+      const { end } = this.#session
+      return end === undefined ? stream() : throwError(() => end)
+    })
   }
 
   /** Rate-limits resubscriptions, and gives `firstValueFrom` the error that ended the session. */

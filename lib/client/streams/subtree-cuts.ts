@@ -65,7 +65,7 @@ export class SubtreeCuts {
   /** Reads the whole subtree. Its watch must be registered. */
   begin(root: string, recursive: boolean): void {
     this.#isReading = true
-    this.#todo = recursive ? [dataOf(root), childrenOf(root)] : [dataOf(root)]
+    this.#todo = recursive ? dataAndChildrenOf(root) : [dataOf(root)]
     this.#readOn()
   }
 
@@ -109,8 +109,7 @@ export class SubtreeCuts {
     this.#zxid = zxid
     if (kind === 'getData') this.#take(path, response, zxid)
     else if (response.kind === 'children')
-      for (const name of response.children)
-        this.#todo.push(dataOf(joinPath(path, name)), childrenOf(joinPath(path, name)))
+      for (const name of response.children) this.#todo.push(...dataAndChildrenOf(joinPath(path, name)))
     this.#readOn()
     if (this.#underWay > 0) return
     this.#rounds++
@@ -141,5 +140,8 @@ export class SubtreeCuts {
   }
 }
 
-const dataOf = (path: string): ReadStep => ({ kind: 'getData', path, watch: false })
-const childrenOf = (path: string): ReadStep => ({ kind: 'getChildren', path, watch: false })
+export const dataOf = (path: string): ReadStep => ({ kind: 'getData', path, watch: false })
+export const dataAndChildrenOf = (path: string): ReadStep[] => [
+  dataOf(path),
+  { kind: 'getChildren', path, watch: false },
+]

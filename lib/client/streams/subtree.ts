@@ -7,32 +7,31 @@
  * - The entries of one emission may have been read at different zxids: no request reads a whole subtree.
  * - Unlike `WatchedFeed`, it fails on an unreadable znode (NO_AUTH), seeks no consistent cut, and delays no reply.
  */
+
 import { ZooKeeperError } from '../../model/errors.js'
-import type { Request } from '../../model/messages/request.js'
+import type { ReadStep } from '../../model/messages/request.js'
 import type { Response } from '../../model/messages/response.js'
 import type { WatchEvent } from '../../model/messages/watch-event.js'
 import { joinPath } from '../../model/tree/path.js'
-import type { Stat } from '../../model/tree/stat.js'
 import { isAfter, later, sameZxid, ZERO, type Zxid } from '../../model/zxid.js'
 import { isTransient } from '../channel/retry.js'
+import type { FollowedZnode } from '../channel/subtree-feed.js'
 import { replyError } from '../session/reply-error.js'
 import type { Session } from '../session/session.js'
+import { RetryTimer } from '../session/session-timers.js'
 import type { Observed } from './observe.js'
 import type { StateSink, StateSource } from './shared-state.js'
+import { dataAndChildrenOf, dataOf } from './subtree-cuts.js'
 import type { WatchObserver } from './watches.js'
 
-export interface SubtreeEntry {
-  readonly data: Uint8Array | null
-  readonly stat: Stat
-}
-export type SubtreeEntries = ReadonlyMap<string, SubtreeEntry>
+export type SubtreeEntries = ReadonlyMap<string, FollowedZnode>
 
 const READS_MAX = 32
 
 /** One pass over the paths to read. It ends when nothing is left to read. */
 interface Round {
-  readonly todo: Request[]
-  readonly entries: Map<string, SubtreeEntry>
+  readonly todo: ReadStep[]
+  readonly entries: Map<string, FollowedZnode>
   /** True if the round reads the whole subtree. A znode that it does not find is gone. */
   readonly whole: boolean
   /** The number of subscriptions when the round began. */
@@ -44,6 +43,7 @@ interface Round {
 
 export class SubtreeStream implements WatchObserver, StateSource<Observed<SubtreeEntries>> {
   readonly #session: Session
+  readonly #retry: RetryTimer
   readonly #root: string
   readonly #sink: StateSink<Observed<SubtreeEntries>>
   readonly #dirty = new Set<string>()
@@ -53,11 +53,10 @@ export class SubtreeStream implements WatchObserver, StateSource<Observed<Subtre
   #watched = true
   #round: Round | undefined
   #last: Observed<SubtreeEntries> | undefined
-  #attempt = 0
-  #cancelRetry = (): void => undefined
 
   constructor(session: Session, root: string, sink: StateSink<Observed<SubtreeEntries>>) {
     this.#session = session
+    this.#retry = new RetryTimer(session)
     this.#root = root
     this.#sink = sink
   }
@@ -68,11 +67,17 @@ export class SubtreeStream implements WatchObserver, StateSource<Observed<Subtre
   }
 
   resumed(): void {
-    this.#cancelRetry()
+    this.#retry.cancel()
     this.#dirty.clear()
     this.#incomplete = true
     this.#watched = true
-    this.#start({ ...this.#begun(), todo: reads(this.#root), entries: new Map(), whole: true, changed: true })
+    this.#start({
+      ...this.#begun(),
+      todo: dataAndChildrenOf(this.#root),
+      entries: new Map(),
+      whole: true,
+      changed: true,
+    })
   }
 
   suspended(lost: boolean): void {
@@ -99,7 +104,7 @@ export class SubtreeStream implements WatchObserver, StateSource<Observed<Subtre
   }
 
   stop(): void {
-    this.#cancelRetry()
+    this.#retry.cancel()
     this.#round = undefined
     this.#dirty.clear()
   }
@@ -110,7 +115,7 @@ export class SubtreeStream implements WatchObserver, StateSource<Observed<Subtre
   }
 
   #readDirty(): void {
-    const todo: Request[] = [...this.#dirty].map(path => ({ kind: 'getData', path, watch: false }))
+    const todo = [...this.#dirty].map(dataOf)
     this.#dirty.clear()
     const entries = new Map(this.#last?.state)
     this.#start({ ...this.#begun(), todo, entries, whole: false, changed: false })
@@ -147,17 +152,16 @@ export class SubtreeStream implements WatchObserver, StateSource<Observed<Subtre
     if (round === this.#round && round.underWay === 0) this.#finish(round)
   }
 
-  #answered(round: Round, request: Request, response: Response): void {
-    const path = (request as { readonly path: string }).path
+  #answered(round: Round, { kind, path }: ReadStep, response: Response): void {
     if (response.kind === 'data') {
       const known = round.entries.get(path)
       if (known !== undefined && !isAfter(response.stat.mzxid, known.stat.mzxid)) return
       round.entries.set(path, { data: response.data, stat: response.stat })
       round.changed = true
     } else if (response.kind === 'children') {
-      for (const child of response.children) round.todo.push(...reads(joinPath(path, child)))
+      for (const child of response.children) round.todo.push(...dataAndChildrenOf(joinPath(path, child)))
     } else if (response.kind === 'error' && response.code === 'NO_NODE') {
-      if (request.kind === 'getData' && round.entries.delete(path)) round.changed = true
+      if (kind === 'getData' && round.entries.delete(path)) round.changed = true
     } else if (response.kind === 'error') {
       this.#failed(replyError(response, 'subtree$', path))
     } else {
@@ -167,7 +171,7 @@ export class SubtreeStream implements WatchObserver, StateSource<Observed<Subtre
 
   #finish(round: Round): void {
     this.#round = undefined
-    this.#attempt = 0
+    this.#retry.succeeded()
     const stale = !this.#session.current
     const changed = round.whole ? !sameEntries(this.#last?.state, round.entries) : round.changed
     const isNews = changed || this.#last?.stale !== stale
@@ -188,8 +192,7 @@ export class SubtreeStream implements WatchObserver, StateSource<Observed<Subtre
       this.#sink.error(error)
       return
     }
-    this.#cancelRetry()
-    this.#cancelRetry = this.#session.retryLater(this.#attempt++, () => {
+    this.#retry.schedule(() => {
       if (this.#session.attached) this.resumed()
     })
   }
@@ -203,11 +206,4 @@ function sameEntries(before: SubtreeEntries | undefined, now: SubtreeEntries): b
     if (known === undefined || !sameZxid(known.mzxid, stat.mzxid) || !sameZxid(known.czxid, stat.czxid)) return false
   }
   return true
-}
-
-function reads(path: string): Request[] {
-  return [
-    { kind: 'getData', path, watch: false },
-    { kind: 'getChildren', path, watch: false },
-  ]
 }

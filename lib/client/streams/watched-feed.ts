@@ -6,6 +6,7 @@
  * - A state is the subtree at one zxid, or the feed is stale.
  * - Znodes that the client may not read are left out.
  */
+
 import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
 import type { Request } from '../../model/messages/request.js'
 import { errorResponse, type Response } from '../../model/messages/response.js'
@@ -16,6 +17,7 @@ import type { CommittedChange, FollowedZnode, FollowOptions, SubtreeFeedReceiver
 import type { GatedFeed } from '../session/feed-gate.js'
 import type { Session } from '../session/session.js'
 import { isFinal } from '../session/session-end.js'
+import { RetryTimer } from '../session/session-timers.js'
 import { type Cut, SubtreeCuts } from './subtree-cuts.js'
 import type { Watches, WatchObserver } from './watches.js'
 
@@ -26,6 +28,7 @@ const ignore = (): void => undefined
 
 export class WatchedFeed implements WatchObserver, GatedFeed {
   readonly #session: Session
+  readonly #retry: RetryTimer
   readonly #root: string
   readonly #options: FollowOptions
   readonly #receiver: SubtreeFeedReceiver
@@ -37,11 +40,10 @@ export class WatchedFeed implements WatchObserver, GatedFeed {
   /** How many events of `#cuts` the receiver's state reflects. */
   #told = NOTHING_TOLD
   #isStale = false
-  #attempt = 0
-  #cancelRetry = ignore
 
   constructor(session: Session, watches: Watches, root: string, options: FollowOptions, receiver: SubtreeFeedReceiver) {
     this.#session = session
+    this.#retry = new RetryTimer(session)
     this.#root = root
     this.#options = options
     this.#receiver = receiver
@@ -99,7 +101,7 @@ export class WatchedFeed implements WatchObserver, GatedFeed {
 
   #pause(): void {
     this.#cuts = undefined
-    this.#cancelRetry()
+    this.#retry.cancel()
     this.#session.gate.open()
   }
 
@@ -123,7 +125,7 @@ export class WatchedFeed implements WatchObserver, GatedFeed {
     if (!isTransient(code) && !isFinal(code) && code !== 'NOT_READ_ONLY')
       return this.ended(new ZooKeeperError(code, `reading the subtree ${this.#root}`))
     this.#pause()
-    this.#cancelRetry = this.#session.retryLater(this.#attempt++, () => {
+    this.#retry.schedule(() => {
       if (this.#session.attached) this.resumed()
     })
     this.#stale(true)
@@ -137,7 +139,7 @@ export class WatchedFeed implements WatchObserver, GatedFeed {
     this.#znodes ??= new Map()
     const changes = apply(this.#znodes, read, this.#told === NOTHING_TOLD)
     this.#told = events
-    this.#attempt = 0
+    this.#retry.succeeded()
     const isStale = !isExact || !this.#session.current
     if (isStale) this.#stale(true)
     if (this.#cuts === undefined) return

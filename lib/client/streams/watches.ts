@@ -8,13 +8,16 @@
  * - A subscriber that throws does not affect the others.
  * ZooKeeper: watches; ZOOKEEPER-1416 (persistent watches).
  */
+
 import type { ErrorCode, ZooKeeperError } from '../../model/errors.js'
 import type { AddWatchMode, Request, SetWatchesRequest } from '../../model/messages/request.js'
 import type { WatchEvent } from '../../model/messages/watch-event.js'
 import type { Zxid } from '../../model/zxid.js'
 import { isTransient } from '../channel/retry.js'
 import { replyError } from '../session/reply-error.js'
-import type { Session, SessionListener } from '../session/session.js'
+import type { Session } from '../session/session.js'
+import { RetryTimer } from '../session/session-timers.js'
+import type { SessionListener } from '../session/session-types.js'
 
 /** The methods must not throw. */
 export interface WatchObserver {
@@ -31,8 +34,7 @@ interface Watch {
   readonly path: string
   readonly mode: AddWatchMode
   readonly observers: Set<WatchObserver>
-  attempt: number
-  cancelRetry: () => void
+  readonly retry: RetryTimer
 }
 
 /** ZooKeeper's limit for the paths in one setWatches request, in UTF-16 units. */
@@ -65,7 +67,7 @@ export class Watches implements SessionListener {
     const watches = this.#watches[mode]
     let watch = watches.get(path)
     if (watch === undefined) {
-      watch = { path, mode, observers: new Set(), attempt: 0, cancelRetry: () => undefined }
+      watch = { path, mode, observers: new Set(), retry: new RetryTimer(this.#session) }
       watches.set(path, watch)
       this.#register(watch)
     }
@@ -75,7 +77,7 @@ export class Watches implements SessionListener {
     return () => {
       if (!observed.observers.delete(observer) || observed.observers.size > 0 || watches.get(path) !== observed) return
       watches.delete(path)
-      observed.cancelRetry()
+      observed.retry.cancel()
       this.#deregister(path, mode)
     }
   }
@@ -93,8 +95,8 @@ export class Watches implements SessionListener {
       persistentRecursive = []
       size = 0
     }
-    for (const { path, mode, cancelRetry } of this.#all()) {
-      cancelRetry()
+    for (const { path, mode, retry } of this.#all()) {
+      retry.cancel()
       if (size + path.length > sizeMax) close()
       if (mode === 'persistent') persistent.push(path)
       else persistentRecursive.push(path)
@@ -132,7 +134,7 @@ export class Watches implements SessionListener {
 
   #endWatch(watch: Watch, error: ZooKeeperError | undefined): void {
     this.#watches[watch.mode].delete(watch.path)
-    watch.cancelRetry()
+    watch.retry.cancel()
     const observers = [...watch.observers]
     watch.observers.clear()
     for (const observer of observers) observer.ended(error)
@@ -148,7 +150,7 @@ export class Watches implements SessionListener {
     this.#session.ask(
       { kind: 'addWatch', path: watch.path, mode: watch.mode },
       ({ response }) => {
-        watch.attempt = 0
+        watch.retry.succeeded()
         if (response.kind === 'error') this.#refused(watch, replyError(response, 'addWatch', watch.path))
       },
       error => this.#refused(watch, error),
@@ -191,8 +193,7 @@ export class Watches implements SessionListener {
       return
     }
     this.#suspend(watch, true)
-    watch.cancelRetry()
-    watch.cancelRetry = this.#session.retryLater(watch.attempt++, () => {
+    watch.retry.schedule(() => {
       // If detached, the next attachment restores the watch and resumes every observer.
       if (!this.#session.attached) return
       this.#register(watch)

@@ -143,6 +143,10 @@ export function badArguments(message: string, path?: string): ZooKeeperError {
   return new ZooKeeperError('BAD_ARGUMENTS', message, { path: typeof path === 'string' ? path : undefined })
 }
 
+export function checkCodec(call: string, codec: unknown, path?: string): void {
+  if (!isCodec(codec)) throw badArguments(`${call}: a codec must have a name, encode and decode`, path)
+}
+
 export function isCodec(value: unknown): value is Codec<unknown> {
   const codec = value as Partial<Codec<unknown>> | null | undefined
   return typeof codec?.encode === 'function' && typeof codec.decode === 'function' && typeof codec.name === 'string'

@@ -7,7 +7,6 @@
  * compose.ts builds the cbor codec with `makeCodec`, because the client imports no encoder.
  */
 import { hasCode, type SchemaIssue, ZooKeeperError } from '../../model/errors.js'
-import { invalidData, isThenable } from './schema.js'
 
 /**
  * Two pure functions. Nothing may change the bytes that `encode` has returned. `decode` must neither keep nor change
@@ -137,4 +136,21 @@ function isInvalid(cause: unknown): cause is ZooKeeperError & { readonly issues:
 
 function decodeUtf8(bytes: Uint8Array): string {
   return decoder.decode(bytes)
+}
+
+/** The maximum number of issues in a message. `error.issues` has all. */
+const SHOWN_ISSUES_MAX = 5
+
+/** The error for a value with these issues, at `path` if it is known. */
+export function invalidData(issues: readonly SchemaIssue[], path?: string): ZooKeeperError {
+  const shown = issues.slice(0, SHOWN_ISSUES_MAX).map(issue => [issue.path.map(String).join('.'), issue.message])
+  const why = shown.map(([at, message]) => (at === '' ? message : `${at}: ${message}`)).join('; ')
+  const more = issues.length > SHOWN_ISSUES_MAX ? `; and ${issues.length - SHOWN_ISSUES_MAX} more` : ''
+  const what = path === undefined ? 'the value' : `the value of ${path}`
+  return new ZooKeeperError('INVALID_DATA', `${what} does not fit its schema: ${why}${more}`, { path, issues })
+}
+
+/** True if an application's value is a promise. */
+export function isThenable<T>(value: T | PromiseLike<T>): value is PromiseLike<T> {
+  return typeof (value as PromiseLike<T> | undefined)?.then === 'function'
 }

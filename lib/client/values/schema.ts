@@ -6,8 +6,10 @@
  *   read, and the schema never sees the application's own object.
  * - The znode stores the value as it was given. A schema's transforms apply when the value is read.
  */
+
 import { type SchemaIssue, ZooKeeperError } from '../../model/errors.js'
 import type { Codec } from './codec.js'
+import { invalidData, isThenable } from './codec.js'
 
 /**
  * The part of the Standard Schema interface, version 1, that a codec uses. Declared here to avoid a dependency: its
@@ -27,9 +29,6 @@ interface StandardIssue {
   readonly message: string
   readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined
 }
-
-/** The maximum number of issues in a message. `error.issues` has all. */
-const TOLD_MAX = 5
 
 /**
  * A codec whose values fit a schema. The value that a client reads is the schema's output.
@@ -86,20 +85,6 @@ export function validate<T>(
   return result.issues === undefined ? result : { issues: result.issues.map(plainIssue) }
 }
 
-/** The error for a value with these issues, at `path` if it is known. */
-export function invalidData(issues: readonly SchemaIssue[], path?: string): ZooKeeperError {
-  const told = issues.slice(0, TOLD_MAX).map(issue => [issue.path.map(String).join('.'), issue.message])
-  const why = told.map(([at, message]) => (at === '' ? message : `${at}: ${message}`)).join('; ')
-  const more = issues.length > TOLD_MAX ? `; and ${issues.length - TOLD_MAX} more` : ''
-  const what = path === undefined ? 'the value' : `the value of ${path}`
-  return new ZooKeeperError('INVALID_DATA', `${what} does not fit its schema: ${why}${more}`, { path, issues })
-}
-
 function plainIssue({ message, path = [] }: StandardIssue): SchemaIssue {
   return { path: path.map(step => (typeof step === 'object' ? step.key : step)), message }
-}
-
-/** True if an application's value is a promise. */
-export function isThenable<T>(value: T | PromiseLike<T>): value is PromiseLike<T> {
-  return typeof (value as PromiseLike<T> | undefined)?.then === 'function'
 }

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { pooledRaw } from '../../../../lib/client/values/pooled-bytes.js'
+import { pooledRaw } from '../../../../lib/client/streams/changes.js'
 
 describe('pooled bytes', () => {
   it('are copies that do not overlap', () => {

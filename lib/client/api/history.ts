@@ -1,0 +1,42 @@
+/** The calls of a `Client` on the znode history. */
+import type { HistoryOptions, PastData, RestoreOptions, ZnodeChange, ZnodeDiff } from '../calls/history.js'
+import type { CallOptions } from '../values/client-options.js'
+
+export interface ClientHistory<T> {
+  /**
+   * The changes of a znode, the latest first: time, session, and the state before and after. The history is limited by
+   * this peer's `historyKept`, and by the last snapshot that the peer has received.
+   * Rejects with UNIMPLEMENTED if the peer keeps no history or the client comes from `connect`, and with NO_AUTH.
+   *
+   * @example for (const { time, after } of await zk.history('/config')) console.log(new Date(time), after?.value)
+   */
+  history(path: string, options?: HistoryOptions): Promise<ZnodeChange<T>[]>
+
+  /**
+   * The value and Stat that a znode had right after a transaction. Undefined if it did not exist.
+   * Rejects with UNIMPLEMENTED, NO_AUTH, and with HISTORY_PURGED if the history begins later. The message of
+   * HISTORY_PURGED names the earliest zxid.
+   *
+   * @example const before = await zk.getAt('/config', stat.mzxid - 1n)
+   */
+  getAt(path: string, zxid: bigint, options?: CallOptions): Promise<PastData<T> | undefined>
+
+  /**
+   * Every znode of a subtree that differs between two transactions, sorted by path. Omits znodes that this client may
+   * not read. Rejects as `getAt` does.
+   *
+   * @example for (const { kind, path } of await zk.diff(yesterday, today, '/config')) console.log(kind, path)
+   */
+  diff(from: bigint, to: bigint, path: string, options?: CallOptions): Promise<ZnodeDiff<T>[]>
+
+  /**
+   * Restores a znode to its state right after a transaction: sets, creates or deletes it. With `recursive`, restores
+   * the whole subtree in one `multi`. Resolves with the changed paths.
+   * Missing ancestors are restored too. Ephemeral znodes and the ACLs of existing znodes are not changed.
+   * Rejects with BAD_VERSION if another client sets a znode meanwhile; then nothing has changed. Also with the codes of
+   * `getAt` and `multi`.
+   *
+   * @example await zk.restoreAt('/config', yesterday, { recursive: true })
+   */
+  restoreAt(path: string, zxid: bigint, options?: RestoreOptions): Promise<string[]>
+}

@@ -1,0 +1,56 @@
+/** The state, the identities and the end of the session of a `Client`. */
+import type { Observable } from 'rxjs'
+import type { ClientIdentity } from '../../model/messages/response.js'
+import type { ClientState, SessionInfo } from '../session/session-types.js'
+import type { CallOptions } from '../values/client-options.js'
+
+export interface ClientSession {
+  /**
+   * The state of the session now and whenever it changes; completes after `closed`.
+   *
+   * @example zk.state$.subscribe(console.log)
+   */
+  readonly state$: Observable<ClientState>
+
+  /**
+   * The current session, and each new one. With `onExpiry: 'renew'`, recreate ephemeral znodes here. Completes when
+   * the client has ended.
+   *
+   * @example zk.session$.subscribe(() => zk.create('/members/me', address, { ephemeral: true }).catch(log))
+   */
+  readonly session$: Observable<SessionInfo>
+
+  /**
+   * The session's id (as in `stat.ephemeralOwner`) and negotiated timeout in ms. Between two sessions, the values of
+   * the previous one.
+   *
+   * @example zk.session.id
+   */
+  readonly session: SessionInfo
+
+  /**
+   * Authenticates with the credentials `auth` and adds that identity. It applies to all later calls, also after a
+   * reconnect, and ACL entries of the scheme `auth` expand to it.
+   * Rejects with AUTH_FAILED, which ends the client, and with IDENTITY_LIMIT past 64 identities, which does not.
+   *
+   * @example
+   * await zk.addAuth('digest', 'alice:secret')
+   * await zk.create('/alice', undefined, { acl: CREATOR_ALL_ACL })
+   */
+  addAuth(scheme: string, auth: string | Uint8Array, options?: CallOptions): Promise<void>
+
+  /**
+   * The identities of this client, by scheme and name. A client in the peer's process is `super`.
+   *
+   * @example const [{ scheme, user }] = await zk.whoAmI()
+   */
+  whoAmI(options?: CallOptions): Promise<ClientIdentity[]>
+
+  /**
+   * Closes the session after the earlier calls, which deletes its ephemeral znodes. Observables complete. Idempotent,
+   * and never rejects. If the ensemble is unreachable, the session expires there.
+   *
+   * @example await zk.close()
+   */
+  close(): Promise<void>
+}

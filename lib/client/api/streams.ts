@@ -1,0 +1,73 @@
+/** The observables and mirrors of a `Client`. */
+import type { Observable } from 'rxjs'
+import type { Mirror } from '../mirror/mirror.js'
+import type { MirrorOptions } from '../mirror/open-mirror.js'
+import type { ChangeRecord, ChangesOptions } from '../streams/changes.js'
+import type { ChildrenState, DataState, ExistsState, SubtreeState, ZnodeEvent } from '../streams/streams.js'
+
+export interface ClientStreams<T> {
+  /**
+   * A znode's value now and after every change. A missing znode is a state too.
+   * The last state of a burst is always emitted, earlier ones if the subscriber keeps up. Survives reconnects and
+   * leader changes. Completes on `close()`. Errors with SESSION_EXPIRED, NO_AUTH, CODEC_ERROR.
+   *
+   * @example zk.data$('/config').subscribe(({ exists, value, zxid, stale }) => …)
+   */
+  data$(path: string): Observable<DataState<T>>
+
+  /**
+   * Whether a znode exists, and its Stat, now and after every change of it. Otherwise like `data$`.
+   *
+   * @example zk.exists$('/lock').subscribe(({ exists }) => …)
+   */
+  exists$(path: string): Observable<ExistsState>
+
+  /**
+   * The sorted names of a znode's children, now and after each child is created or deleted. Otherwise like `data$`.
+   *
+   * @example zk.children$('/members').subscribe(({ children }) => …)
+   */
+  children$(path: string): Observable<ChildrenState>
+
+  /**
+   * All znodes of a subtree by path, now and after every change, the whole map each time.
+   * The entries may have been read at slightly different zxids. An entry is replaced when its value changes. Until
+   * then its Stat does not reflect changes of children or ACL. Otherwise like `data$`.
+   *
+   * @example zk.subtree$('/config').subscribe(({ znodes }) => console.log(znodes.get('/config/dark')?.value))
+   */
+  subtree$(path: string): Observable<SubtreeState<T>>
+
+  /**
+   * A live copy of a subtree, for synchronous reads. Resolves when it is loaded. It runs until it or the client is
+   * closed. Rejects with CONNECTION_LOSS if the subtree is not loaded within `timeout`.
+   *
+   * @example
+   * const config = await zk.mirror('/config', { codec: json })
+   * const { retries } = config.get('gateway')
+   */
+  mirror<U = T>(path: string, options?: MirrorOptions<U>): Promise<Mirror<U>>
+
+  /**
+   * Each watch event of a znode, from the subscription on. With `recursive`, each event of its subtree except
+   * `childrenChanged`. After a reconnect, a `gap` event reports that events may be missing.
+   *
+   * @example zk.events$('/jobs', { recursive: true }).subscribe(({ type, path, zxid }) => …)
+   */
+  events$(path: string, options?: { readonly recursive?: boolean | undefined }): Observable<ZnodeEvent>
+
+  /**
+   * Every committed change of a subtree: first a snapshot of all znodes, then each transaction, in order, without gaps
+   * or duplicates. The changes of a `multi` come together. Survives reconnects and leader changes.
+   * Each record has a `token`. Pass the last one as `since` to resume after it, also after a restart. If this peer's
+   * log does not reach back that far, the first record is `resynchronised`, with the whole subtree.
+   * `recursive: false` follows the znode alone. Data that do not decode are reported as `invalid`.
+   * Throws BAD_ARGUMENTS, and INVALID_TOKEN for a token that is damaged or belongs to another path. Errors with
+   * INVALID_TOKEN if the token comes from another ensemble, and with SESSION_EXPIRED. Completes on `close()`.
+   * A client of `connect` gets no transactions: each new state is a record `resynchronised`.
+   *
+   * @example
+   * zk.changes$('/config', { since: await lastToken() }).pipe(concatMap(record => apply(record))).subscribe()
+   */
+  changes$(path: string, options?: ChangesOptions): Observable<ChangeRecord<T>>
+}

@@ -1,0 +1,103 @@
+/** The writes of a `Client`, with their options. */
+import type { Acl } from '../../model/tree/acl.js'
+import type { Transaction, TransactOptions } from '../calls/transact.js'
+import type { CreateStepOptions, MultiOp, MultiResults, VersionOption } from '../calls/transaction.js'
+import type { CallOptions } from '../values/client-options.js'
+import type { Stat } from '../values/stat.js'
+
+export interface CreateOptions extends CallOptions, CreateStepOptions {
+  /** Creates missing ancestors, without data and with the same ACL. @default false */
+  readonly parents?: boolean | undefined
+  /** Succeeds if the znode exists, whatever its data. @default false */
+  readonly ifMissing?: boolean | undefined
+}
+export interface VersionOptions extends CallOptions, VersionOption {}
+export interface SetOptions extends VersionOptions {
+  /** Creates a missing znode. Excludes `version`. @default false */
+  readonly upsert?: boolean | undefined
+}
+export interface DeleteOptions extends VersionOptions {
+  /** Deletes the descendants first. Not atomic. @default false */
+  readonly recursive?: boolean | undefined
+  /** Succeeds if the znode is missing. @default false */
+  readonly ifExists?: boolean | undefined
+}
+
+export interface ClientWrites<T> {
+  /**
+   * Creates a znode and resolves with its final path.
+   * Rejects with NODE_EXISTS, NO_NODE (no parent), NO_CHILDREN_FOR_EPHEMERALS, INVALID_ACL, DATA_TOO_LARGE,
+   * CODEC_ERROR. With `ttl`, also with UNIMPLEMENTED if TTL znodes are disabled.
+   *
+   * @example
+   * await zk.create('/a/b', { size: 1 }, { parents: true })
+   * const path = await zk.create('/queue/n-', job, { sequential: true, ephemeral: true })   // '/queue/n-0000000000'
+   * await zk.create('/rooms/red', undefined, { container: true })
+   * await zk.create('/seen/me', 'here', { ttl: 3_600_000 })
+   */
+  create(path: string, value?: T, options?: CreateOptions): Promise<string>
+
+  /**
+   * Sets a znode's value and resolves with its new Stat.
+   * Rejects with NO_NODE, BAD_VERSION, DATA_TOO_LARGE, CODEC_ERROR.
+   *
+   * @example await zk.set('/config', { dark: false }, { version: stat.version })
+   * @example await zk.set('/config', { dark: false }, { upsert: true })
+   */
+  set(path: string, value: T | undefined, options?: SetOptions): Promise<Stat>
+
+  /**
+   * Reads a value, calls `change`, and writes the result if the version is still the same. Otherwise it tries again,
+   * until its timeout. Resolves with the written value.
+   * `change` may run several times and may be asynchronous. If it throws, the call rejects with that error.
+   * The clients of one peer serialize their updates of a znode, so any number may be called at once.
+   * Rejects with NO_NODE, DATA_TOO_LARGE, CODEC_ERROR.
+   *
+   * @example await zk.update('/counter', count => (count ?? 0) + 1)
+   */
+  update(
+    path: string,
+    change: (value: T | undefined, stat: Stat) => T | undefined | Promise<T | undefined>,
+    options?: CallOptions,
+  ): Promise<{ readonly value: T | undefined; readonly stat: Stat }>
+
+  /**
+   * Deletes a znode. Rejects with NO_NODE, BAD_VERSION, NOT_EMPTY.
+   *
+   * @example await zk.delete('/jobs', { recursive: true, ifExists: true })
+   */
+  delete(path: string, options?: DeleteOptions): Promise<void>
+
+  /**
+   * Replaces a znode's ACL and resolves with its Stat. `version` is compared with `aversion`.
+   * Rejects with NO_NODE, BAD_VERSION, INVALID_ACL.
+   *
+   * @example await zk.setAcl('/config', [{ perms: Permission.READ, scheme: 'world', id: 'anyone' }])
+   */
+  setAcl(path: string, acl: Acl, options?: VersionOptions): Promise<Stat>
+
+  /**
+   * Applies all steps atomically, in one transaction. Resolves with one result for each step.
+   * Rejects with the code and path of the failed step, and its position in `error.index`.
+   *
+   * @example
+   * const [created, stat] = await zk.multi([op.create('/a', 1), op.set('/b', 2, { version: 3 }), op.check('/c')])
+   */
+  multi<const Ops extends readonly MultiOp<T>[]>(ops: Ops, options?: CallOptions): Promise<MultiResults<Ops>>
+
+  /**
+   * Runs a function as one optimistic transaction. The function reads and writes through its view, and all writes are
+   * committed atomically at the end. If anything that it read has changed by then, nothing is written and the function
+   * runs again. Resolves with the function's result, and rejects with what it throws.
+   * Rejects with BAD_VERSION after `attemptsMax` runs (100), and with the codes of `multi`.
+   *
+   * @example
+   * await zk.transact(async view => {
+   *   const stock = (await view.get('/stock')) ?? 0
+   *   if (stock === 0) throw new Error('sold out')
+   *   view.set('/stock', stock - 1)
+   *   view.create(`/orders/${id}`, order)
+   * })
+   */
+  transact<R>(decide: Transaction<T, R>, options?: TransactOptions): Promise<R>
+}

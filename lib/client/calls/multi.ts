@@ -1,0 +1,68 @@
+/** `multi` and `multiRead`: validates the application's steps, and applies the codec to them and to their results. */
+import { ZooKeeperError } from '../../model/errors.js'
+import type { MultiStep } from '../../model/messages/request.js'
+import type { CallScope } from '../session/session-types.js'
+import { badArguments, checkCallOptions } from '../values/client-options.js'
+import { type Codec, decodeValue } from '../values/codec.js'
+import { toStat } from '../values/stat.js'
+import { encodeFor, type Requests } from './requests.js'
+import type { MultiOp, MultiReadResults, MultiResults, ReadChildren, ReadOp, ReadValue } from './transaction.js'
+
+const stepNames: ReadonlyMap<string, ReadonlySet<string>> = new Map([
+  ['create', new Set(['ephemeral', 'sequential', 'container', 'ttl', 'acl'])],
+  ['set', new Set(['version'])],
+  ['delete', new Set(['version'])],
+  ['check', new Set(['version'])],
+])
+
+export function multi<T, Ops extends readonly MultiOp<T>[]>(
+  requests: Requests,
+  codec: Codec<T>,
+  ops: Ops,
+  scope: CallScope,
+): Promise<MultiResults<Ops>> {
+  if (!Array.isArray(ops)) throw badArguments('multi: takes a list of steps')
+  // Unlike `map`, `Array.from` does not skip holes.
+  const steps = Array.from(ops as readonly MultiOp<T>[], step => encodeStep(requests, codec, step))
+  const paths = ops.map(step => step.path)
+  return requests.multi(steps, paths, scope) as Promise<MultiResults<Ops>>
+}
+
+export function multiRead<T, Ops extends readonly ReadOp[]>(
+  requests: Requests,
+  codec: Codec<T>,
+  ops: Ops,
+  scope: CallScope,
+): Promise<MultiReadResults<T, Ops>> {
+  if (!Array.isArray(ops)) throw badArguments('multiRead: takes a list of steps')
+  for (const step of Array.from(ops as readonly ReadOp[])) {
+    if (step?.kind !== 'get' && step?.kind !== 'getChildren')
+      throw badArguments('multiRead: a step must come from op.get or op.getChildren')
+  }
+  return requests.multiRead(ops, scope, (path, found): ReadValue<T> | ReadChildren | ZooKeeperError => {
+    const stat = toStat(found.stat)
+    if (found.kind === 'children') return { children: [...found.children].sort(), stat }
+    try {
+      return { value: decodeValue(codec, found.data, path), stat }
+    } catch (error) {
+      if (error instanceof ZooKeeperError) return error
+      throw error
+    }
+  }) as Promise<MultiReadResults<T, Ops>>
+}
+
+function encodeStep<T>(requests: Requests, codec: Codec<T>, step: MultiOp<T>): MultiStep {
+  const names = stepNames.get(step?.kind)
+  if (names === undefined) throw badArguments('multi: a step must come from op.create, op.set, op.delete or op.check')
+  checkCallOptions(step.options, names)
+  switch (step.kind) {
+    case 'create':
+      return requests.createStep(step.path, encodeFor(codec, step.path, step.value), step.options)
+    case 'set':
+      return requests.setStep(step.path, encodeFor(codec, step.path, step.value), step.options.version)
+    case 'delete':
+      return requests.deleteStep(step.path, step.options.version)
+    case 'check':
+      return requests.checkStep(step.path, step.options.version)
+  }
+}

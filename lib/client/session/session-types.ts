@@ -1,0 +1,57 @@
+/** The types that a session shares with its parts and its callers. */
+import type { ZooKeeperError } from '../../model/errors.js'
+import type { Request } from '../../model/messages/request.js'
+import type { WatchEvent } from '../../model/messages/watch-event.js'
+import type { Zxid } from '../../model/zxid.js'
+import type { TracedCall } from '../../platform/tracing/call-spans.js'
+
+/**
+ * `connecting`: not attached, and calls wait. `connected`: the peer is part of a working ensemble. `suspended`: the
+ * peer is cut off, so calls wait or reads may be stale. `expired` and `closed` are final. A client with
+ * `onExpiry: 'renew'` is never `expired`: it is `connecting` until it has the next session.
+ */
+export type ClientState = 'connecting' | 'connected' | 'suspended' | 'expired' | 'closed'
+
+export interface SessionInfo {
+  /** As in `stat.ephemeralOwner`. */
+  readonly id: bigint
+  /** The timeout that the ensemble has granted. */
+  readonly timeoutMs: number
+}
+
+/** Receives the events of the session. `Watches` implements it. The methods must not throw. */
+export interface SessionListener {
+  /** The requests that restore the watches on a new attachment. They are sent before any call. */
+  greeting(since: Zxid): readonly Request[]
+  /** The session is attached with its watches restored, or the replica serves again. Earlier reads may be stale. */
+  resumed(): void
+  /** The session is cut off. Known states may become stale. */
+  suspended(): void
+  event(event: WatchEvent): void
+  /** The session has ended, with an error, or with undefined if the application closed it. */
+  ended(error: ZooKeeperError | undefined): void
+}
+
+export interface SessionOptions {
+  readonly sessionTimeoutMs: number
+  readonly timeoutMs: number
+  /** @default timeoutMs */
+  readonly openTimeoutMs?: number
+  readonly pendingCallsMax: number
+  readonly pendingBytesMax: number
+  readonly inFlightMax: number
+  readonly onExpiry: 'end' | 'renew'
+}
+
+/** The context of one call, shared by all its steps. */
+export interface CallScope {
+  readonly signal: AbortSignal | undefined
+  /** On the channel's clock. */
+  readonly deadline: number
+  /** Which of the client's sessions the call belongs to, counted from 0. */
+  readonly session: number
+  /** Throws if a reply at this zxid is too old. A read with this check is always sent in order, never looked up. */
+  readonly accept?: (zxid: Zxid) => void
+  /** Only while the tracing channel has a subscriber. */
+  readonly span: TracedCall | undefined
+}
