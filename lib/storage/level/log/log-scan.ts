@@ -13,7 +13,7 @@ import type { LostHistory } from '../../storage.js'
 import { type Database, WHAT_TO_DO } from '../leveldb/database.js'
 import { reasonOf } from '../leveldb/fail-stop.js'
 import { groupsOf, zxidOfGroupKey } from '../leveldb/keys.js'
-import { entriesOf } from '../leveldb/reading.js'
+import { entriesOf } from '../leveldb/sliced-reads.js'
 import { type Now, TimeSlice } from '../leveldb/time-slice.js'
 import { LogSegments } from './log-segments.js'
 

@@ -12,11 +12,11 @@ import { ZooKeeperError } from '../../../model/errors.js'
 import type { SessionId } from '../../../model/ids.js'
 import type { Database, Operation } from '../leveldb/database.js'
 import { nodeKeyOf, packKey, packsOf, sessionKey } from '../leveldb/keys.js'
-import { valuesOf } from '../leveldb/reading.js'
+import { valuesOf } from '../leveldb/sliced-reads.js'
 import { type Now, TimeSlice } from '../leveldb/time-slice.js'
-import { LoadedNodes } from './loaded-nodes.js'
 import { encodeTreeEntry, requireIntactValue } from './tree-entry.js'
 import { type LoadedTree, loadSessions, loadTree } from './tree-reader.js'
+import { LoadedNodes } from './znode-loader.js'
 
 export class ReceivedTree {
   readonly #database: Database

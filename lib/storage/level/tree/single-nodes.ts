@@ -2,7 +2,7 @@
 import { ZooKeeperError } from '../../../model/errors.js'
 import type { Database } from '../leveldb/database.js'
 import type { KeyRange } from '../leveldb/keys.js'
-import { type TreeSnapshot, valuesOf } from '../leveldb/reading.js'
+import { type TreeSnapshot, valuesOf } from '../leveldb/sliced-reads.js'
 import { pathOfTreeEntry, requireIntactValue, valueOfTreeEntry } from './tree-entry.js'
 
 /** A znode under its own key. It overrides the pack's entry for the same path. */

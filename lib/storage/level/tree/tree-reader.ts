@@ -10,11 +10,11 @@ import { decodeSession } from '../../../model/codec/tree-codec.js'
 import type { SessionRecord } from '../../../model/tree/session-record.js'
 import type { Database } from '../leveldb/database.js'
 import { nodesOf, packsOf, pathInKey, sessionsOf } from '../leveldb/keys.js'
-import { entriesOf, type TreeSnapshot, valuesOf } from '../leveldb/reading.js'
+import { entriesOf, type TreeSnapshot, valuesOf } from '../leveldb/sliced-reads.js'
 import { type Now, TimeSlice } from '../leveldb/time-slice.js'
-import { LoadedNodes } from './loaded-nodes.js'
 import { requireOwnKey, type SingleNode, SingleNodes } from './single-nodes.js'
 import { decodeTreeEntry, keyOfTreeEntry, requireIntactValue, valueOfTreeEntry } from './tree-entry.js'
+import { LoadedNodes } from './znode-loader.js'
 
 export interface LoadedTree {
   readonly nodes: LoadedNodes
@@ -48,7 +48,12 @@ export async function loadTree(database: Database, generation: number, packed: b
   return { nodes, sessions: await loadSessions(database, generation), singleBytes }
 }
 
-async function loadPacks(database: Database, generation: number, nodes: LoadedNodes, timeSlice: TimeSlice): Promise<void> {
+async function loadPacks(
+  database: Database,
+  generation: number,
+  nodes: LoadedNodes,
+  timeSlice: TimeSlice,
+): Promise<void> {
   for await (const slice of entriesOf(database, packsOf(generation))) {
     for (const [key, value] of slice) {
       const reader = new SnapshotChunkReader(value)
