@@ -52,7 +52,7 @@ describe('bad input: places', () => {
       expect(contents(peer)).to.deep.equal(wanted)
     }
 
-    it('say PORT_IN_USE, and let go of the data directory', async () => {
+    it('fail with PORT_IN_USE, and release the data directory', async () => {
       const before = await used()
       const network = memoryNetwork()
       const blocker = createServer()
@@ -85,7 +85,7 @@ describe('bad input: places', () => {
       await holds(before)
     })
 
-    it('DATA_DIR_LOCKED names the owner in this process, who is not disturbed', async () => {
+    it('DATA_DIR_LOCKED names the owner in this process, which is unaffected', async () => {
       await using peer = await Peer.open({ id: 1, dataDir })
       await using zk = await peer.client({ codec: text })
       await zk.create('/a', 'one')
@@ -110,7 +110,7 @@ describe('bad input: places', () => {
       }
     })
 
-    it('DATA_DIR_LOCKED names the other process, which goes on and ends by itself', async () => {
+    it('DATA_DIR_LOCKED names the other process, which keeps running and ends normally', async () => {
       const { child, line, ended } = run(`
         import { Peer, text } from '${index}'
         const peer = await Peer.open({ id: 1, dataDir: ${JSON.stringify(dataDir)} })
@@ -148,7 +148,7 @@ describe('bad input: places', () => {
       await holds(before)
     })
 
-    it('DATA_CORRUPT: a damaged, emptied or missing identity is neither guessed nor made anew', async () => {
+    it('DATA_CORRUPT: a damaged, emptied or missing identity is neither guessed nor recreated', async () => {
       const before = await used()
       const file = join(dataDir, 'identity')
       const original = await readFile(file)
@@ -177,7 +177,7 @@ describe('bad input: places', () => {
       await holds(before)
     })
 
-    it('what cannot be a data directory is refused with a code too', async () => {
+    it('a path that cannot be a data directory is refused with a code too', async () => {
       const file = join(dataDir, 'file')
       await writeFile(file, 'important')
       await refused(Peer.open({ id: 1, dataDir: file }), ['STORAGE_FAILED', 'BAD_OPTIONS'])

@@ -1,7 +1,7 @@
 /**
- * D1: damaged old history costs a member only that history.
+ * D1: damage in the log before the checkpoint costs a member only that part of its log.
  * - The member votes and serves.
- * - A member that was away for longer is sent the tree instead.
+ * - A member that lags further behind gets a snapshot instead.
  */
 
 import { cp, mkdtemp, rm } from 'node:fs/promises'
@@ -95,7 +95,7 @@ describe('old history that has rotted', function () {
     }
   }
 
-  it('is found at a start: the member votes all the same, and a member that was away gets a snapshot', async () => {
+  it('is found at a start: the member still votes, and a lagging member gets a snapshot', async () => {
     for (const id of [1, 2]) {
       const key = await middle(id)
       const database = new Level<Buffer, Buffer>(join(place(id), 'log'), {
@@ -112,7 +112,7 @@ describe('old history that has rotted', function () {
     await start(3)
     await serving()
     await expectAllEqual()
-    // The logs of the others are sound again.
+    // The logs of the others are intact again.
     await closeAll()
     await start(...ids)
     await serving()
@@ -120,7 +120,7 @@ describe('old history that has rotted', function () {
     await expectAllEqual()
   })
 
-  it('is found when it is read for a member that was away: that one gets a snapshot, and the leader goes on', async () => {
+  it('is found when it is read for a lagging member, which gets a snapshot while the leader continues', async () => {
     const keys = new Set([(await middle(1)).toString('hex'), (await middle(2)).toString('hex')])
     await start(1, 2)
     await serving()

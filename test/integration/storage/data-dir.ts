@@ -46,7 +46,7 @@ export class DataDir {
     return this.with(async (_, recovered) => recovered)
   }
 
-  /** The error with which opening ends. The code is `resolved` if there is none. */
+  /** The error with which opening fails. The code is `resolved` if there is none. */
   async failure(): Promise<{ readonly code: string; readonly message: string }> {
     const store = this.store()
     const opening = store.open()

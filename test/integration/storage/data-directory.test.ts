@@ -27,7 +27,7 @@ describe('data directory', () => {
     expect((await stat(data.file('identity'))).mode & 0o077).to.equal(0)
   })
 
-  it('says in its identity file whose it is', async () => {
+  it('names its peer in its identity file', async () => {
     const { identity } = await data.recovered()
     const text = await readFile(data.file('identity'), 'utf8')
     expect(text.split('\n').slice(0, 5)).to.deep.equal([
@@ -39,7 +39,7 @@ describe('data directory', () => {
     ])
   })
 
-  it('D9: takes no identity file with a flipped bit', async () => {
+  it('D9: refuses an identity file with a flipped bit', async () => {
     await data.recovered()
     const intact = await readFile(data.file('identity'))
     for (let at = 0; at < intact.length; at++) {
@@ -193,7 +193,7 @@ describe('data directory', () => {
     }
   })
 
-  it('D5: begins its first start again wherever it broke off', async () => {
+  it('D5: restarts its first start wherever that was interrupted', async () => {
     await data.recovered()
     for (const left of [
       [],
@@ -226,7 +226,7 @@ describe('data directory', () => {
     }
   })
 
-  it('D2: is let go of when it cannot be left tidy, and says so', async () => {
+  it('D2: is released even if the clean-up fails, and reports the failure', async () => {
     const store = data.store()
     await store.open()
     await rm(data.file('owner'))
@@ -237,7 +237,7 @@ describe('data directory', () => {
   })
 
   describe('has one owner', () => {
-    it('and tells a second one of this process where the first is', async () => {
+    it('and reports the first opener to a second one in this process', async () => {
       const first = data.store()
       await first.open()
       const { code, message } = await data.failure()
@@ -247,7 +247,7 @@ describe('data directory', () => {
       expect((await data.failure()).code).to.equal('resolved')
     })
 
-    it('by whatever name the directory is called', async () => {
+    it('under any path to the directory', async () => {
       const first = data.store()
       await first.open()
       const alias = `${data.location}-alias`
@@ -259,7 +259,7 @@ describe('data directory', () => {
       expect(await codeOf(third.open())).to.equal('DATA_DIR_LOCKED')
     })
 
-    it('and lets two that begin at the same time have one winner', async () => {
+    it('and only one of two concurrent openers wins', async () => {
       const stores = [data.store(), data.store(), data.store()]
       const codes = await Promise.all(stores.map(store => codeOf(store.open())))
       expect(codes.sort()).to.deep.equal(['DATA_DIR_LOCKED', 'DATA_DIR_LOCKED', 'resolved'])

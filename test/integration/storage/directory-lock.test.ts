@@ -132,7 +132,7 @@ describe('D10: the lock of a data directory', function () {
     expect((await elsewhere({ env })).says).to.equal('open')
   })
 
-  it('is free after a crash, whoever has the process id by then', async () => {
+  it('is free after a crash, even if another process has the pid by then', async () => {
     for (const change of [{ pid: process.pid }, { system: 'before the machine lost power' }]) {
       await killed((await elsewhere()).child)
       const owner = JSON.parse(await readFile(data.file('owner'), 'utf8'))
@@ -165,7 +165,7 @@ describe('D10: the lock of a data directory', function () {
       return code
     }
 
-    it('is refused beside the original if that was open, and is taken afterwards', async () => {
+    it('is refused while the original is open, and is accepted afterwards', async () => {
       const copy = `${data.location}-copy`
       await data.with(async store => {
         await store.append(proposals(ZERO, 1, 3))
@@ -186,7 +186,7 @@ describe('D10: the lock of a data directory', function () {
       expect((await elsewhere({}, copy)).says).to.equal('open')
     })
 
-    it('is refused where nobody can tell whether the original is open, until the operator says so', async () => {
+    it('is refused if the state of the original is unknown, until the operator confirms', async () => {
       const copy = `${data.location}-copy`
       await data.with(() => cp(data.location, copy, { recursive: true }))
       const owner = path.join(copy, 'owner')
@@ -199,7 +199,7 @@ describe('D10: the lock of a data directory', function () {
       expect(await openCopy(copy)).to.equal('resolved')
     })
 
-    it('is taken if the peer was stopped, and so is a directory that was moved', async () => {
+    it('is accepted if the peer was stopped, and so is a directory that was moved', async () => {
       await data.with(store => store.append(proposals(ZERO, 1, 3)))
       const [backup, moved] = [`${data.location}-backup`, `${data.location}-moved`]
       await cp(data.location, backup, { recursive: true })

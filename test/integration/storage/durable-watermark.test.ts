@@ -32,14 +32,14 @@ describe('durable mark', () => {
     await mark.close()
   }
 
-  it('is what was written last, up or down', async () => {
+  it('has the last value written, whether higher or lower', async () => {
     for (const counter of [5, 9, 3]) {
       await write(counter)
       expect(await read()).to.deep.equal({ generation: 1, zxid: zxid(1, counter), epochs })
     }
   })
 
-  it('D5: is the one before when the last write is torn, and damage when both are gone', async () => {
+  it('D5: falls back to the previous slot after a torn write, and is damaged when both are lost', async () => {
     await write(5, 6)
     const content = await readFile(file)
     const counters = new Set<number>()
@@ -61,7 +61,7 @@ describe('durable mark', () => {
     }
   })
 
-  it('follows the log also when nothing more happens', async () => {
+  it('follows the log on an idle store too', async () => {
     const storage = data.store()
     await storage.open()
     await storage.append(proposals(ZERO, 1, 7))
@@ -81,7 +81,7 @@ describe('durable mark', () => {
     expect(await read()).to.deep.equal({ generation: 1, zxid: zxid(1, 7), epochs: { accepted: 5, current: 4 } })
   })
 
-  it('is lowered before the log is cut: never ahead of it', async () => {
+  it('is lowered before the log is truncated, so it is never ahead', async () => {
     await data.with(storage => storage.append(proposals(ZERO, 1, 7)))
     expect((await read()).zxid).to.deep.equal(zxid(1, 7))
     const storage = data.store()
@@ -96,7 +96,7 @@ describe('durable mark', () => {
     await killed!.destroy()
   })
 
-  it('D1: with its newest half broken after a cut, the other is ahead of the log: refused, as nobody can tell it from a loss', async () => {
+  it('D1: is refused if its newest slot breaks after a truncation: the older one looks like lost entries', async () => {
     await data.with(storage => storage.append(proposals(ZERO, 1, 7)))
     await data.with(storage => storage.truncate(zxid(1, 3)))
     const content = await readFile(file)

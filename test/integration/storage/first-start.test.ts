@@ -24,7 +24,7 @@ describe('first start', () => {
   }
 
   for (const name of ['log', 'tree'] as const) {
-    it(`D5: begins again after a power cut that has left half of ${name}/`, async () => {
+    it(`D5: restarts after a power cut that has left half of ${name}/`, async () => {
       await writeFile(path.join(dataDir, 'first-start'), '')
       await cutShort(name)
       const first = store()
@@ -37,7 +37,7 @@ describe('first start', () => {
       await second.close()
     })
 
-    it(`D8: takes the same in ${name}/ for damage once the first start has come to its end`, async () => {
+    it(`D8: treats the same state of ${name}/ as damage once the first start is complete`, async () => {
       const first = store()
       await first.open()
       await first.close()

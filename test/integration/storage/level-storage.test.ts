@@ -22,7 +22,7 @@ runChecks(
 )
 
 describe('LevelStorage', () => {
-  it('tells how much room its disk has left, and how much it has taken', async () => {
+  it('reports the free and the used space of its disk', async () => {
     const dataDir = await mkdtemp(path.join(tmpdir(), 'vivarium-storage-'))
     const store = new LevelStorage({ dataDir, ensemble: 'test', peer: 1 as PeerId })
     try {

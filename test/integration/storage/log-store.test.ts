@@ -19,7 +19,7 @@ describe('log store', () => {
   })
   afterEach(() => data.destroy())
 
-  /** Writes three groups of four entries. The mark covers `marked` of the groups. */
+  /** Writes three groups of four entries. The watermark covers `marked` of the groups. */
   async function fill(marked: number) {
     await data.with(async storage => {
       for (const group of groups.slice(0, marked)) await storage.append(group)
@@ -46,7 +46,7 @@ describe('log store', () => {
 
   for (const [what, damage] of damages) {
     for (const group of [0, 1, 2]) {
-      it(`D1: calls a group ${what} at or below the mark damage (group ${group})`, async () => {
+      it(`D1: reports a group ${what} at or below the watermark as damage (group ${group})`, async () => {
         await fill(3)
         await change(group, damage)
         const { code, message } = await data.failure()
@@ -58,7 +58,7 @@ describe('log store', () => {
       })
     }
 
-    it(`D3: cuts a group ${what} above the mark, and all behind it`, async () => {
+    it(`D3: truncates a group ${what} above the watermark, and all after it`, async () => {
       await fill(1)
       await change(1, damage)
       const { suffix, history: found } = await data.recovered()
@@ -73,12 +73,12 @@ describe('log store', () => {
     })
   }
 
-  it('D1: keeps intact entries above the mark', async () => {
+  it('D1: keeps intact entries above the watermark', async () => {
     await fill(1)
     expect(plain((await data.recovered()).suffix)).to.deep.equal(plain(all))
   })
 
-  it('D3: calls what is broken before the checkpoint damage, whatever the mark says', async () => {
+  it('D3: reports a log that ends before the checkpoint as damage, whatever the watermark says', async () => {
     await fill(0)
     const mark = await readFile(data.file('mark'))
     await data.with(storage => storage.checkpoint(changes(zxid(1, 12), [])))
@@ -89,7 +89,7 @@ describe('log store', () => {
     expect((await data.failure()).code).to.equal('DATA_CORRUPT')
   })
 
-  it('takes a group of a later version for newer, not for torn', async () => {
+  it('treats a group of a later version as too new, not as torn', async () => {
     await fill(1)
     await change(2, value => encodeWords(2, [value.length]))
     expect((await data.failure()).code).to.equal('DATA_TOO_NEW')
@@ -130,7 +130,7 @@ describe('log store', () => {
     expect(await codeOf(storage.append(proposals(zxid(1, 12), 1, 1)))).to.equal('STORAGE_FAILED')
   })
 
-  it('D2, D4: does nothing more after a write that failed, and finds at the next open what is there', async () => {
+  it('D2, D4: stops after a failed write, and recovers the state on disk at the next open', async () => {
     for (const stored of [false, true]) {
       const copy = await DataDir.make()
       const storage = copy.store()
@@ -163,7 +163,7 @@ describe('log store', () => {
     }
   })
 
-  it('has each write on disk when it says so: a copy of the directory at any moment opens with it', async () => {
+  it('resolves a write only once it is on disk: a copy of the directory opens with it', async () => {
     const storage = data.store()
     await storage.open()
     const copies: [DataDir, number, { accepted: number; current: number }][] = []

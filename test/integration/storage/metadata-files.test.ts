@@ -19,7 +19,7 @@ describe('the notes of a data directory', () => {
     await rm(root, { recursive: true })
   })
 
-  it('may be older than the first start, and outlast a repair', async () => {
+  it('may precede the first start, and survive a repair', async () => {
     expect(await storage.readNote('join')).to.equal(undefined)
     await storage.saveNote('join', 'ä\ncrc32 0\n')
     await storage.open()

@@ -44,7 +44,7 @@ for (const [name, make] of Object.entries(stores)) {
       expect(await batches()).to.deep.equal([2, 2, 2, 2, 1, 1])
     })
 
-    it('goes on with what the log has after a cut in the group that a reader is in', async () => {
+    it('continues with the new entries after a truncation in the group that a reader is in', async () => {
       await storage.append(proposals(ZERO, 1, 1500))
       const reader = storage.readHistory(ZERO)[Symbol.asyncIterator]()
       expect((await reader.next()).value).to.have.length(1000)
@@ -61,7 +61,7 @@ for (const [name, make] of Object.entries(stores)) {
       expect(storage.logBytesSinceCheckpoint()).to.be.within(10_000, 13_000)
     })
 
-    it('takes arguments that no peer would give for a bug of the caller', async () => {
+    it('treats invalid arguments as a bug of the caller', async () => {
       await storage.append(proposals(ZERO, 1, 3))
       await storage.saveEpochs({ accepted: 3, current: 2 })
       const wrong = [

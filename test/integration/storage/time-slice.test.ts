@@ -5,7 +5,7 @@ import { changes, proposals, znode } from '../../../lib/testing/compliance/stora
 import { DataDir } from './data-dir.js'
 
 describe('a slice of time', () => {
-  it('is over after 4 ms by the clock, and begins again behind a turn for others', async () => {
+  it('is over after 4 ms by the clock, and restarts after yielding', async () => {
     let time = 100
     const slice = new TimeSlice(() => time)
     const worked = () => Array.from({ length: 16 }, () => slice.isOver(10)).includes(true)
@@ -21,7 +21,7 @@ describe('a slice of time', () => {
     expect(worked()).to.equal(false)
   })
 
-  it('looks at the clock at each large entry', () => {
+  it('reads the clock at each large entry', () => {
     let looks = 0
     const slice = new TimeSlice(() => looks++)
     expect(looks).to.equal(1)

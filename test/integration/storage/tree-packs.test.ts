@@ -95,7 +95,7 @@ describe('packs of the tree', () => {
   const many = (count: number, bytes = 300): Model =>
     new Map(Array.from({ length: count }, (_, n) => [`/d${n % 7}/n${n}`, znode(n, bytes)]))
 
-  it('Z27: have what was written, whatever is created, changed, deleted, packed, sent and received in whatever order', async () => {
+  it('Z27: hold what was written, for any order of creating, changing, deleting, packing, sending and receiving', async () => {
     const name = fc.tuple(fc.constantFrom('/a', '/a/b', '/é', '/z'), fc.nat(300)).map(([a, n]) => `${a}/${n}`)
     const some = fc.array(fc.tuple(name, fc.option(fc.nat(5000), { freq: 4 })), { maxLength: 1200, size: 'max' })
     const step = fc.oneof(
@@ -159,7 +159,7 @@ describe('packs of the tree', () => {
     await expectTree(new Map([...model, ...few]))
   })
 
-  it('D6: are whole wherever packing is broken off', async () => {
+  it('D6: are consistent wherever packing is interrupted', async () => {
     const model = many(1500)
     await write(model)
     await pack()
@@ -202,7 +202,7 @@ describe('packs of the tree', () => {
     await expectTree(new Map([...model, ...scattered]))
   })
 
-  it('Z27, D6: have a large checkpoint whole or not at all, wherever it is broken off', async () => {
+  it('Z27, D6: take a large checkpoint atomically, wherever it is interrupted', async () => {
     const states = [many(1200), new Map([...many(1600, 200)].filter((_, n) => n % 3 > 0))]
     const towards = (state: Model) => [...many(1600).keys()].map(name => [name, state.get(name)] as const)
     let model: Model = new Map()
@@ -221,7 +221,7 @@ describe('packs of the tree', () => {
     expect(at).to.be.greaterThan(8)
   })
 
-  it('D6: are named by the checkpoint record from the write on that makes the first one', async () => {
+  it('D6: are flagged in the checkpoint record by the write that makes the first one', async () => {
     const seen = new Set<string>()
     const before = async () => {
       const { packed } = decodeCheckpoint(await database.get(CHECKPOINT_KEY), 'the record')
@@ -263,7 +263,7 @@ describe('packs of the tree', () => {
     expect(await codeOf()).to.equal('DATA_CORRUPT')
   })
 
-  it('D9: a received pack that the disk gives back otherwise is found before it counts', async () => {
+  it('D9: a received pack that reads back differently is found before the switch', async () => {
     const received = store.receive()
     const writer = new SnapshotChunkWriter()
     for (const [name, node] of [...many(100)].sort(([a], [b]) => byBytes(a, b)))

@@ -92,7 +92,7 @@ describe('tree store', () => {
     expect([...acls][0]).to.deep.equal(OPEN_ACL_UNSAFE)
   })
 
-  it('lets others have their turn while it writes a large checkpoint', async () => {
+  it('yields to the event loop while it writes a large checkpoint', async () => {
     await data.with(async storage => {
       await storage.append(proposals(ZERO, 1, 1))
       const nodes = changes(
@@ -118,7 +118,7 @@ describe('tree store', () => {
       const { chunks } = await snapshotOf(storage)
       const installer = await storage.installSnapshot({ zxid: zxid(2, 9), time: 7, digest: { high: 1, low: 2 } })
       for (const chunk of chunks) await installer.write(chunk)
-      // The checkpoint is requested while the switch to the snapshot has its turn, so it runs after the switch.
+      // The checkpoint is requested while the switch to the snapshot holds the lock, so it runs after the switch.
       let overtaken: Promise<unknown> | undefined
       let writes = 0
       const before = () => {

@@ -1,4 +1,4 @@
-/** What both stores keep of the past of znodes, and what is left of it after a restart. */
+/** The znode history of both stores, and what is left of it after a restart. */
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -17,7 +17,7 @@ import { changes, codeOf, proposals, znode } from '../../../lib/testing/complian
 const peer = { ensemble: 'test', peer: 1 as PeerId }
 
 interface Medium {
-  /** Over the data of the former one, which is closed. */
+  /** Opens a store over the data of the previous one, which is closed. */
   open(kept?: HistoryKept): Storage
   remove(): void
 }
@@ -138,7 +138,7 @@ for (const [name, create] of Object.entries(media)) {
       }
     })
 
-    it('begins anew with a snapshot', async () => {
+    it('is reset by a snapshot', async () => {
       await begin({})
       await checkpoint(2, [replaced('/a', 1), replaced('/a', 2)])
       const installer = await storage.installSnapshot({ zxid: zxid(2, 9), time: 1, digest: { high: 0, low: 0 } })
@@ -180,7 +180,7 @@ describe('the directory of a history', () => {
     await third.close()
   })
 
-  it('may be damaged: the peer goes on, with a warning and a new history', async () => {
+  it('may be damaged: the peer continues, with a warning and an empty history', async () => {
     const { storage: first } = await open({})
     await first.append(proposals(ZERO, 1, 9))
     await first.checkpoint({ ...changes(zxid(1, 5), []), replaced: piecesOf([replaced('/a', 4)]) })
@@ -207,7 +207,7 @@ describe('the directory of a history', () => {
     expect(files()).to.deep.equal(['0x100000002.states', '0x100000003.states'])
   })
 
-  it('overwrites the file that it gave up last, and leaves none of its states', async () => {
+  it('overwrites the file that it released last, and leaves none of its states', async () => {
     const { storage } = await open({ changes: 1 })
     await storage.append(proposals(ZERO, 1, 3))
     const keep = (n: number, bytes: number) =>

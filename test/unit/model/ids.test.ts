@@ -2,7 +2,7 @@ import { expect } from 'chai'
 import { sessionIdFromBigint, sessionIdFromWords } from '../../../lib/model/ids.js'
 
 describe('a session id from two words', () => {
-  it('is its own, whichever ids came before', () => {
+  it('is correct, whichever ids are cached', () => {
     const words = [0, 1, 1024, 2048, 0x01000000, 0x01000400, 0x80000000, 0xffffffff]
     const pairs = words.flatMap(a => words.flatMap(b => [[a, b] as const, [a, b] as const, [b, a] as const]))
     for (const [high, low] of pairs)

@@ -31,7 +31,7 @@ function judged(
 const whole = entries.map(each => [each.zxid, [each]] as const)
 
 describe('a judged log', () => {
-  it('Z14: counts as far as it is one chain, and hands out what the checkpoint does not have', () => {
+  it('Z14: is kept as far as it is one chain, and returns the entries after the checkpoint', () => {
     const judge = judged(zxid(2, 2), whole)
     expect(judge.damage).to.equal(undefined)
     expect(judge.last).to.deep.equal(zxid(2, 2))
@@ -50,27 +50,27 @@ describe('a judged log', () => {
   ] as const) {
     const groups = [...whole.slice(0, 2), broken, whole[3]!]
 
-    it(`D3: is torn where a group is ${what} and nothing behind it was promised; nothing behind it counts`, () => {
+    it(`D3: is truncated where a group is ${what} and nothing after it was acknowledged`, () => {
       const judge = judged(zxid(1, 2), groups)
       expect(judge.damage).to.equal(undefined)
       expect(judge.last).to.deep.equal(zxid(1, 2))
       expect(judge.take(zxid(2, 2), [entries[3]!])).to.equal('cut')
     })
 
-    it(`D3: is damaged where a group is ${what} and something behind it was promised`, () => {
+    it(`D3: is damaged where a group is ${what} and something after it was acknowledged`, () => {
       expect(judged(zxid(2, 1), groups).damage).to.match(
         /entries after 0x100000002, at least up to 0x200000001, .* lost/,
       )
     })
   }
 
-  it('D3: is damaged where a group is missing, though it goes on behind the gap', () => {
+  it('D3: is damaged where a group is missing, though it continues after the gap', () => {
     expect(judged(zxid(2, 2), [whole[0]!, whole[2]!, whole[3]!]).damage).to.include(
       'follows 0x100000002, not 0x100000001',
     )
   })
 
-  it('D1: begins anew behind what is bad and has been checkpointed', () => {
+  it('D1: restarts after damage that the checkpoint covers', () => {
     const judge = new LogJudge({ base: ZERO, checkpoint: zxid(2, 1), required: zxid(2, 2) })
     const unreadable = [zxid(1, 2), 'the checksum does not match'] as const
     const verdicts = [whole[0]!, unreadable, whole[2]!, whole[3]!].map(([first, group]) => judge.take(first, group))
@@ -81,14 +81,14 @@ describe('a judged log', () => {
     expect(judge.suffix).to.deep.equal([entries[3]])
   })
 
-  it('D1: is damaged where it ends before the mark, and sound where it goes on behind it', () => {
+  it('D1: is damaged if it ends before the watermark, and intact if it continues after it', () => {
     expect(judged(zxid(2, 2), whole.slice(0, 3)).damage).to.include('it ends there')
     expect(judged(zxid(2, 1), whole).damage).to.equal(undefined)
   })
 })
 
 describe('judged epochs', () => {
-  it('D5: are never below the marked ones, and current never passes accepted', () => {
+  it("D5: are never below the watermark's, and current never exceeds accepted", () => {
     const marked = { accepted: 3, current: 2 }
     expect(wrongWithEpochs({ accepted: 3, current: 2 }, marked)).to.equal(undefined)
     expect(wrongWithEpochs({ accepted: 4, current: 4 }, marked)).to.equal(undefined)

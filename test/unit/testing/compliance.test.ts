@@ -1,4 +1,4 @@
-/** The checks of `vivarium/testing/compliance` find planted bugs. */
+/** The checks of `vivarium/testing/compliance` catch mutants. */
 import { expect } from 'chai'
 import type { PeerId } from '../../../lib/model/ids.js'
 import type { Connection, ConnectionHandlers, Transport } from '../../../lib/platform/transport/transport.js'
@@ -58,7 +58,7 @@ function started(connection: Connection, change: (handlers: ConnectionHandlers) 
 }
 
 describe('the checks of a transport', () => {
-  it('pass for one that is as it should be', async () => {
+  it('pass for a correct one', async () => {
     const checks = planted(() => ({}))
     expect(new Set(checks.map(each => each.name)).size).to.equal(checks.length)
     for (const { name, run } of checks.filter(each => /^(frames|listening)/.test(each.name)))
@@ -70,7 +70,7 @@ describe('the checks of a transport', () => {
     expect(await outcomeOf(checks, 'nothing after the current frame until resume')).to.include('3 frames came, not 1')
   })
 
-  it('find an end that is told twice', async () => {
+  it('find an end that is reported twice', async () => {
     const checks = planted(connection =>
       started(connection, ({ closed }) => ({
         closed(error) {
@@ -91,7 +91,7 @@ describe('the checks of a transport', () => {
         },
       })),
     )
-    expect(await outcomeOf(checks, 'names the other side')).to.include('came after closed()')
+    expect(await outcomeOf(checks, 'names the other side')).to.include('arrived after closed()')
   })
 })
 

@@ -54,7 +54,7 @@ describe('openEnsemble', () => {
         expect((await again.get('/a')).value).to.equal('2')
       })
 
-      it('cuts the network, and joins it again', async () => {
+      it('partitions the network, and heals it', async () => {
         const ensemble = await open(3, { clock })
         const first = ensemble.leader()!
         const others = [1, 2, 3].filter(id => id !== first)
@@ -72,7 +72,7 @@ describe('openEnsemble', () => {
         expect(states).to.deep.equal(['1', '1 stale', '2'])
       })
 
-      it('makes a peer stand still', async () => {
+      it('pauses a peer', async () => {
         const ensemble = await open(3, { clock })
         const first = ensemble.leader()!
         const zk = await ensemble.client(
@@ -88,7 +88,7 @@ describe('openEnsemble', () => {
         await ensemble.until(() => ensemble.peers.get(first)!.view.get('/a') !== undefined)
       })
 
-      it('waits in time of its own, and says so when that is too long', async () => {
+      it('waits on its own clock, and times out', async () => {
         const ensemble = await open(1, { clock })
         const before = ensemble.clock.now()
         await ensemble.advance(20)
@@ -103,7 +103,7 @@ describe('openEnsemble', () => {
         expect(await ensemble.until(wrong).catch(error => error)).to.equal(rejection)
       })
 
-      it('ends with nothing left, whatever goes on', async () => {
+      it('closes with nothing left, whatever is in flight', async () => {
         const handles = () => process.getActiveResourcesInfo().filter(kind => kind !== 'Immediate').length
         await new Promise(resolve => setImmediate(resolve))
         const before = handles()
@@ -130,7 +130,7 @@ describe('openEnsemble', () => {
   }
 
   describe('time', () => {
-    it('stands still while nobody waits, and passes for calls by as much as they take', async () => {
+    it('does not pass unless the test waits, and passes for calls by as much as they take', async () => {
       const ensemble = await open()
       const zk = await ensemble.client(1)
       const before = ensemble.clock.now()
@@ -150,7 +150,7 @@ describe('openEnsemble', () => {
       expect(ensemble.clock.now()).to.equal(began + 100)
     })
 
-    it('passes for several who wait at once', async () => {
+    it('passes for several concurrent waits', async () => {
       const ensemble = await open()
       const began = ensemble.clock.now()
       const order: string[] = []
@@ -161,7 +161,7 @@ describe('openEnsemble', () => {
       expect(order).to.deep.equal(['100 at 100', '200 at 200'])
     })
 
-    it('passes for whoever makes the new value of an update', async () => {
+    it('passes for the callback that computes the new value of an update', async () => {
       const ensemble = await open()
       const zk: Client<string> = await ensemble.client(1, { codec: text })
       await zk.create('/a', '1')
@@ -174,7 +174,7 @@ describe('openEnsemble', () => {
       expect(ensemble.clock.now() - began).to.be.at.least(100)
     })
 
-    it('goes on when a callback throws, whom somebody waits for or nobody', async () => {
+    it('continues when a callback throws, with or without a pending wait', async () => {
       const ensemble = await open()
       const zk = await ensemble.client(1)
       const bug = new Error('of the application')
@@ -190,7 +190,7 @@ describe('openEnsemble', () => {
       expect(await uncaught).to.equal(bug)
     })
 
-    it('of a member stands still with it, and ends with it', async () => {
+    it('of a member pauses with it, and ends with it', async () => {
       const ensemble = await open()
       const rings: number[] = []
       const ringsOf = (id: number): void => {
@@ -229,7 +229,7 @@ describe('openEnsemble', () => {
       }
     })
 
-    it('does not pass for ever for a call that nobody can answer', async () => {
+    it('does not pass forever for a call that no peer can answer', async () => {
       const ensemble = await open()
       const zk = await ensemble.client(1)
       ensemble.pause(1)
@@ -246,7 +246,7 @@ describe('openEnsemble', () => {
     }).timeout(60_000)
   })
 
-  it('R4: goes the same way for the same seed, and another way for another', async () => {
+  it('R4: runs identically for the same seed, and differently for another', async () => {
     const play = async (seed: number): Promise<string> => {
       const ensemble = await open(3, { seed })
       const zk: Client<string> = await ensemble.client(2, { codec: text })
@@ -264,7 +264,7 @@ describe('openEnsemble', () => {
     expect(await play(12)).to.not.equal(hash)
   })
 
-  it('knows no leader who is cut off from the majority, or whose followers are dead', async () => {
+  it('reports no leader if it is cut off from the majority, or its followers are dead', async () => {
     const ensemble = await open()
     const first = ensemble.leader()!
     const others = [1, 2, 3].filter(id => id !== first)
@@ -296,7 +296,7 @@ describe('openEnsemble', () => {
     expect(ensemble.peers.size).to.equal(3)
   })
 
-  it('complains of what it is not to be asked', async () => {
+  it('refuses invalid options and arguments', async () => {
     const error: unknown = await openEnsemble(0, {
       seed: 1.5,
       clock: 'lunar',

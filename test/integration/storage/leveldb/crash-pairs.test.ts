@@ -1,7 +1,7 @@
 /**
  * Tests the table in level-parts.ts with every combination that crashes, lost writes and mixed-up backups can leave.
- * - One life of a store is copied before each of its writes.
- * - Every state of log/ is combined with every state of tree/. The states of the mark take turns.
+ * - The directory of a running store is copied before each of its writes.
+ * - Every state of log/ is combined with every state of tree/. The states of the watermark are used in rotation.
  * - The rows of the table predict what opening does, from the records as docs/format.md defines them.
  * - Each row must occur.
  */
@@ -214,7 +214,7 @@ describe('every pair of a log and a tree', function () {
     return logOf(copy)
   }
 
-  it('opens as its row of the table says, and every row is met', async () => {
+  it('opens as its row of the table says, and every row occurs', async () => {
     const met = new Map<string, number>()
     const place = await DataDir.make()
     dirs.push(place)

@@ -1,6 +1,6 @@
 /**
  * Tests the rows of the table in level-parts.ts that have `damaged/` or `discarded/`.
- * - A repair is begun, begun again and ended. Before each call that changes a file or a name, the directory is copied.
+ * - A repair is begun, restarted and ended. Before each call that changes a file or a name, the directory is copied.
  * - Each copy must open as its row says, and a repair must be able to continue from it.
  */
 import { readdirSync } from 'node:fs'
@@ -90,7 +90,7 @@ describe('a crash while a member is repaired', function () {
     expect(readdirSync(place.location)).to.not.include.members(['damaged', 'discarded'])
   }
 
-  it('sets aside once, wherever it breaks off, and then goes on', async () => {
+  it('sets the data aside once, wherever it is interrupted, and then continues', async () => {
     const store = data.store()
     const damage = await failed(store)
     const copies = await copiesDuring(() => store.beginRepair(damage))
@@ -106,7 +106,7 @@ describe('a crash while a member is repaired', function () {
     }
   })
 
-  it('begins again with what the first one has made, and keeps what was damaged first', async () => {
+  it('restarts over the files of the first attempt, and keeps the data that were damaged first', async () => {
     const first = data.store()
     await first.beginRepair(await failed(first))
     await first.append(proposals(ZERO, 1, 3))
@@ -134,7 +134,7 @@ describe('a crash while a member is repaired', function () {
     }
   })
 
-  it('is whole by one step at the end', async () => {
+  it('ends in one atomic step', async () => {
     const store = data.store()
     await store.beginRepair(await failed(store))
     await store.append(proposals(ZERO, 1, 3))

@@ -59,7 +59,7 @@ describe('crash table', () => {
     return copies
   }
 
-  it('Z27, D6: a checkpoint is there whole or not at all, wherever it is killed', async () => {
+  it('Z27, D6: a checkpoint is atomic, wherever it is killed', async () => {
     const data = await make()
     await withCheckpoint(data)
     const copies = await killedBeforeEachWrite(data, storage => storage.checkpoint(allNodes(5)))
@@ -82,7 +82,7 @@ describe('crash table', () => {
     expect(new Set(seen).size).to.equal(2)
   })
 
-  it('Z27, D6: a snapshot is switched to whole or not at all, wherever it is killed; the old log never comes back', async () => {
+  it('Z27, D6: the switch to a snapshot is atomic, wherever it is killed; the old log never returns', async () => {
     const source = await make()
     // More than one batch of a received snapshot holds.
     await withCheckpoint(source, 500)
@@ -104,7 +104,7 @@ describe('crash table', () => {
       for (const chunk of chunks) await installer.write(chunk)
       await installer.finish()
     })
-    // The writes are two of packs, the switch, the base of the log, and maybe the removal of invalid entries.
+    // The writes: two of packs, the switch, the base of the log, and maybe the removal of stale entries.
     expect(copies.length).to.be.at.least(4)
     const seen: number[] = []
     for (const copy of copies) {
@@ -141,7 +141,7 @@ describe('crash table', () => {
     expect((await data.failure()).message).to.match(/after 0x100000002, at least up to 0x100000004, were acknowledged/)
   })
 
-  it('a tree from before what the log let go is damage', async () => {
+  it('a tree older than the base of the purged log is damage', async () => {
     const data = await make()
     await data.recovered()
     const early = await copyOf(data)
@@ -169,7 +169,7 @@ describe('crash table', () => {
     expect((await data.failure()).message).to.match(/an installed snapshot is lost/)
   })
 
-  it('a mark from before an installed snapshot is void', async () => {
+  it('a watermark from before an installed snapshot is ignored', async () => {
     const data = await make()
     await withCheckpoint(data)
     const early = await copyOf(data)
@@ -181,7 +181,7 @@ describe('crash table', () => {
     expect((await data.recovered()).history).to.deep.equal({ base: zxid(1, 3), ranges: [] })
   })
 
-  it('a purge that was killed before it deleted has purged', async () => {
+  it('a purge that was killed before its deletions still takes effect', async () => {
     const data = await make()
     const storage = data.store({ logBytesKept: 0 })
     await storage.open()

@@ -16,7 +16,7 @@ describe('a database', () => {
 
   const key = (name: string): Buffer => Buffer.from(name)
 
-  it('D2: begins no write while another is under way, and none after one that has failed', async () => {
+  it('D2: begins no write while another is in flight, and none after one has failed', async () => {
     const begun: string[] = []
     let fail: (error: Error) => void = () => {}
     const { put } = database

@@ -1,5 +1,5 @@
 /**
- * D1: a damaged block in a table of the log costs only history, if the block holds nothing but old history.
+ * D1: a damaged block in a table of the log only shortens the log, if it holds only entries before the checkpoint.
  * A damaged block with anything else in it is reported as damage.
  */
 import { readdir, readFile, writeFile } from 'node:fs/promises'
@@ -66,7 +66,7 @@ describe('a damaged block of a table of the log', function () {
     })
   }
 
-  it('is blanked when only history lies in it, wherever it lies, and nothing else is lost', async () => {
+  it('is blanked if it holds only old entries, wherever it lies, and nothing else is lost', async () => {
     const { length } = await readFile(original.file('log', table))
     expect(length).to.be.greaterThan(100_000)
     const bases = new Map<number, number | undefined>()
@@ -85,7 +85,7 @@ describe('a damaged block of a table of the log', function () {
     expect(found.slice(1 + shortened.length)).to.deep.equal(found.slice(1 + shortened.length).map(() => undefined))
   })
 
-  it('is blanked together with another, and LevelDB can live with it', async () => {
+  it('is blanked together with another, and LevelDB still works', async () => {
     const data = await damaged(bytes => bytes.fill(0, 8192, 20_480))
     const base = await lostUpTo(data, 'three pages of zeros')
     expect(base).to.be.within(10, 60)

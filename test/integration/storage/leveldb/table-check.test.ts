@@ -11,7 +11,7 @@ import { SeededRandom } from '../../../../lib/testing/seeded-random.js'
 import { flipped } from '../data-dir.js'
 
 describe('CRC32C', () => {
-  it('is that of the standard', () => {
+  it('matches the standard', () => {
     // RFC 3720, B.4
     const sums: [Buffer, number][] = [
       [Buffer.from('123456789'), 0xe3069283],
@@ -70,7 +70,7 @@ describe('Snappy', () => {
     return { input: Uint8Array.from([...length, ...body]), output }
   }
 
-  it('gives back what was compressed, in every form of its elements', () => {
+  it('restores what was compressed, in every form of its elements', () => {
     fc.assert(
       fc.property(fc.array(element, { maxLength: 30 }), fc.integer({ min: 0, max: 3 }), (elements, form) => {
         const { input, output } = compress(elements, form)
@@ -143,7 +143,7 @@ describe('the check of LevelDB files', () => {
     })
   }
 
-  it('finds a table that is missing, cut, longer, zeroed or another', async () => {
+  it('finds a table that is missing, truncated, extended, zeroed or swapped', async () => {
     const location = await make('tables', {})
     const files = await filesOf(location, /\.ldb$/)
     const intact = await readFile(files[0]!)
@@ -166,7 +166,7 @@ describe('the check of LevelDB files', () => {
     expect(await found()).to.deep.equal([])
   })
 
-  it('finds a damaged CURRENT or MANIFEST, but passes over a record torn at the end, as LevelDB does', async () => {
+  it('finds a damaged CURRENT or MANIFEST, but ignores a torn last record, as LevelDB does', async () => {
     const location = await make('manifest', {})
     const [current] = await filesOf(location, /^CURRENT$/)
     const [manifest] = await filesOf(location, /^MANIFEST/)
@@ -214,7 +214,7 @@ describe('the check of LevelDB files', () => {
       return { location, before }
     }
 
-    it('is one that a power cut may have left without its name: the record is taken back', async () => {
+    it('may have lost its name in a power cut: the record is rolled back', async () => {
       const { location, before } = await made('torn edit')
       const [manifest] = await filesOf(location, /^MANIFEST/)
       const cut = path.join(before, path.basename(manifest!))
@@ -229,7 +229,7 @@ describe('the check of LevelDB files', () => {
       await database.close()
     })
 
-    it('is lost when what the record replaced is gone: nothing is touched', async () => {
+    it('is lost if the files that the record replaced are gone: nothing is touched', async () => {
       const { location } = await made('lost table')
       const [manifest] = await filesOf(location, /^MANIFEST/)
       const [table] = await filesOf(location, /\.ldb$/)

@@ -1,4 +1,4 @@
-/** D1: damage in the log before the checkpoint costs only history. After the checkpoint it is reported as damage. */
+/** D1: damage before the checkpoint only shortens the log. After the checkpoint it is reported as damage. */
 import { expect } from 'chai'
 import { Level } from 'level'
 import { encodeGroup } from '../../../../lib/model/codec/record.js'
@@ -44,7 +44,7 @@ describe('history behind the checkpoint', () => {
       [10, 1, 8],
       [8, 1, 8],
     ] as const) {
-      it(`is let go up to a group ${what}, when the checkpoint is at ${checkpoint} (group ${group})`, async () => {
+      it(`is dropped up to a group ${what}, when the checkpoint is at ${checkpoint} (group ${group})`, async () => {
         await fill(checkpoint)
         await change(group, damage)
         await data.with(async (storage, found) => {
@@ -72,7 +72,7 @@ describe('history behind the checkpoint', () => {
       [11, 2],
       [12, 2],
     ] as const) {
-      it(`D3: is damage where a group ${what} has, or may have, what the checkpoint at ${checkpoint} has not`, async () => {
+      it(`D3: is damage if a group ${what} may have entries after the checkpoint at ${checkpoint}`, async () => {
         await fill(checkpoint)
         await change(group, damage)
         const { code, message } = await data.failure()
@@ -82,7 +82,7 @@ describe('history behind the checkpoint', () => {
     }
   }
 
-  it('is let go up to the last of several damaged groups', async () => {
+  it('is dropped up to the last of several damaged groups', async () => {
     await fill(10)
     for (const group of [0, 1]) await change(group, value => flipped(value, 20))
     const { history: found, lostHistory } = await data.recovered()
@@ -90,7 +90,7 @@ describe('history behind the checkpoint', () => {
     expect(lostHistory?.base).to.deep.equal(zxid(1, 8))
   })
 
-  it('Z19: that was cut once does not come back for another', async () => {
+  it('Z19: does not reappear once it was truncated', async () => {
     const branch = proposals(zxid(1, 6), 2, 4)
     let old: Buffer | undefined
     await data.with(async storage => {
@@ -109,7 +109,7 @@ describe('history behind the checkpoint', () => {
     expect((await data.failure()).code).to.equal('DATA_CORRUPT')
   })
 
-  it('is given up in one step, wherever it is killed', async () => {
+  it('is dropped atomically, wherever it is killed', async () => {
     await fill(10)
     await change(0, () => Buffer.from('nonsense'))
     const copies: DataDir[] = []
@@ -143,7 +143,7 @@ describe('history behind the checkpoint', () => {
       }
     }
 
-    it('is let go up to what has rotted; the reader is told so, and the store goes on', async () => {
+    it('is dropped up to the damage; the reader gets an error, and the store continues', async () => {
       await fill(10)
       const storage = data.store()
       await storage.open()
@@ -165,7 +165,7 @@ describe('history behind the checkpoint', () => {
       expect(found.history.base).to.deep.equal(zxid(1, 8))
     })
 
-    it('from its end on, is read past what has rotted before', async () => {
+    it('from a later position, is not affected by earlier damage', async () => {
       await fill(10)
       const storage = data.store()
       await storage.open()
@@ -174,7 +174,7 @@ describe('history behind the checkpoint', () => {
       })
     })
 
-    it('D9: is damage ahead of the checkpoint, and stops the store', async () => {
+    it('D9: is damage after the checkpoint, and stops the store', async () => {
       await fill(7)
       const storage = data.store()
       await storage.open()

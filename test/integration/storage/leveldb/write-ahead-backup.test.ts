@@ -30,7 +30,7 @@ async function aroundOpen<T>(
   }
 }
 
-/** In place of a file, what LevelDB cannot open or read. It takes that for the end of the file. */
+/** Replaces a file by something that LevelDB cannot open or read. LevelDB treats that as the end of the file. */
 const errors = {
   'cannot be opened': (file: string) => symlink(file, file),
   'cannot be read': (file: string) => mkdir(file),
@@ -96,7 +96,7 @@ describe('a write-ahead file that LevelDB does not read to its end', () => {
     expect((await data.recovered()).suffix).to.have.length(5)
   })
 
-  /** By `get`, which takes the first entry that it finds. An iterator compares sequence numbers instead. */
+  /** Reads with `get`, which takes the first entry that it finds. An iterator compares sequence numbers instead. */
   async function contents(data: DataDir, ...changes: Operation[]): Promise<Record<string, string>> {
     const database = await openDatabase(data.location, false)
     const keys = ['changed', 'deleted', 'same']

@@ -51,7 +51,7 @@ describe('names of write-ahead files', () => {
     })
   }
 
-  it('are looked for after few of many small writes', async () => {
+  it('are listed after only a few of many small writes', async () => {
     const bufferBytes = 1024 * 1024
     const database = new Level<string, Buffer>(directory, { valueEncoding: 'buffer' })
     await database.open({ writeBufferSize: bufferBytes })
@@ -67,7 +67,7 @@ describe('names of write-ahead files', () => {
     expect(looks).to.be.within(1, writes / 20)
   })
 
-  it('are looked for only when the buffer may be full, and a failure to do so stays', async () => {
+  it('are listed only when the buffer may be full, and a failure to do so is permanent', async () => {
     const names = await WriteAheadNames.open(directory, 1024 * 1024, () => Number.POSITIVE_INFINITY)
     await rm(directory, { recursive: true })
     const write = () => names.around(10_000, () => Promise.resolve())

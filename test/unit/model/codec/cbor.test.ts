@@ -28,7 +28,7 @@ const plain = fc.letrec<{ value: unknown }>(tie => ({
 })).value
 
 describe('cbor value codec', () => {
-  it('R5: gives back plain values as they were', () => {
+  it('R5: round-trips plain values', () => {
     fc.assert(
       fc.property(plain, value => {
         let bytes: Uint8Array
@@ -45,7 +45,7 @@ describe('cbor value codec', () => {
     )
   })
 
-  it('answers bytes that are nobody else’s', () => {
+  it('returns bytes that share no buffer', () => {
     const first = encodeCborValue({ a: 'x'.repeat(100) })
     const kept = Uint8Array.from(first)
     for (let i = 0; i < 1000; i++) encodeCborValue({ b: 'y'.repeat(100) })
@@ -60,7 +60,7 @@ describe('cbor value codec', () => {
     expect(value).to.deep.equal({ a: Buffer.from('abc') })
   })
 
-  it('obeys toJSON as JSON does, wherever it stands, and leaves the value as it is', () => {
+  it('calls toJSON as JSON does, at any depth, and does not change the value', () => {
     class Money {
       readonly #cents = 199
       toJSON(key: string): unknown {
@@ -181,7 +181,7 @@ describe('cbor value codec', () => {
     })
   }
 
-  it('holds a count against the bytes that remain before it looks further', () => {
+  it('checks a count against the remaining bytes before it reads further', () => {
     expect(() => scanCbor(Buffer.from(`9affffffff${'00'.repeat(1000)}`, 'hex'))).to.throw(/more items than bytes/)
   })
 

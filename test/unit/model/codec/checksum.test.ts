@@ -13,7 +13,7 @@ function reference(bytes: Uint8Array): number {
 }
 
 describe('crc32', () => {
-  it('is the one of the standard', () => {
+  it('matches the standard', () => {
     expect(crc32(Buffer.from('123456789'))).to.equal(0xcbf43926)
     expect(crc32(new Uint8Array(0))).to.equal(0)
   })
@@ -27,7 +27,7 @@ describe('crc32', () => {
     )
   })
 
-  it('goes on from a seed', () => {
+  it('continues from a seed', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 600 }), fc.nat(600), (bytes, cut) => {
         const middle = Math.min(cut, bytes.length)

@@ -29,7 +29,7 @@ describe('pieces of a history', () => {
     expect(read).to.be.within(200, 280)
   })
 
-  it('give back each field of each kind of state', () => {
+  it('round-trip each field of each kind of state', () => {
     const restricted = [{ perms: Permission.READ, scheme: 'digest', id: 'ünï:x' }]
     const owner = 'fe000000ffffffff' as SessionId
     const long = Uint8Array.from({ length: 600 }, (_, at) => at)

@@ -28,7 +28,7 @@ const refuses = (frame: Iterable<number>, why?: string) => {
 
 describe('message codec', () => {
   for (const [kind, arbitrary] of Object.entries(peerMessages)) {
-    it(`R5: gives back every ${kind} message as it was`, () => {
+    it(`R5: round-trips every ${kind} message`, () => {
       fc.assert(
         fc.property(arbitrary as fc.Arbitrary<PeerMessage>, message => {
           const frame = frameOf(message)
@@ -68,7 +68,7 @@ describe('message codec', () => {
     )
   })
 
-  it('hands a received proposal its record, in the very bytes that came', () => {
+  it('gives a received proposal its record, byte for byte', () => {
     fc.assert(
       fc.property(proposal, entry => {
         const sent = recordOf(entry)
@@ -93,7 +93,7 @@ describe('message codec', () => {
     expect(first).to.deep.equal(kept)
   })
 
-  it('refuses every frame that is cut short, and every byte behind the last item', () => {
+  it('refuses every truncated frame, and every trailing byte', () => {
     fc.assert(
       fc.property(peerMessage, message => {
         const frame = frameOf(message)
@@ -105,7 +105,7 @@ describe('message codec', () => {
     )
   })
 
-  it('R5: reads no byte in place of another, unless it stands for another message', () => {
+  it('R5: accepts a changed byte only if the frame encodes another message', () => {
     const samples: PeerMessage[] = [
       { kind: 'ack', zxid: zxid(1, 300) },
       { kind: 'pong', number: 70_000, touched: [session] },
@@ -132,7 +132,7 @@ describe('message codec', () => {
     }
   })
 
-  it('refuses every initial byte that is outside the subset, wherever an item stands', () => {
+  it('refuses every initial byte outside the subset, at the position of any item', () => {
     // ack = [15, epoch, counter]. The byte is tried in the place of each item.
     for (let byte = 0x18; byte <= 0xff; byte++) {
       refuses([0x83, byte, 1, 2])
@@ -189,7 +189,7 @@ describe('message codec', () => {
   }
   for (const [what, frame] of Object.entries(hostile)) it(`refuses ${what}`, () => refuses(frame))
 
-  it('holds a count against the bytes that remain before it builds anything', () => {
+  it('checks a count against the remaining bytes before it builds anything', () => {
     const frame = Uint8Array.from([0x83, 18, 1, 0x9a, 0xff, 0xff, 0xff, 0xfe, ...new Array(1000).fill(0)])
     expect(() => decodeMessage(frame)).to.throw(/array longer than its frame/)
   })

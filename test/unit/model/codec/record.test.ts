@@ -44,7 +44,7 @@ const refuses = (code: string, act: () => unknown) => expect(act).to.throw(ZooKe
 
 describe('txn codec', () => {
   for (const [kind, arbitrary] of Object.entries(txns)) {
-    it(`R5: gives back every ${kind} txn as it was`, () => {
+    it(`R5: round-trips every ${kind} txn`, () => {
       fc.assert(
         fc.property(arbitrary as fc.Arbitrary<Txn>, txn => {
           const bytes = encodeTxn(txn)
@@ -56,7 +56,7 @@ describe('txn codec', () => {
     })
   }
 
-  it('takes every other input for damage', () => {
+  it('treats every other input as damage', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 30 }), bytes => {
         try {
@@ -71,7 +71,7 @@ describe('txn codec', () => {
 })
 
 describe('record', () => {
-  it('R5: gives back every proposal as it was, and the same bytes', () => {
+  it('R5: round-trips every proposal, with the same bytes', () => {
     fc.assert(
       fc.property(proposal, entry => {
         const bytes = recordOf({ ...entry })
@@ -144,7 +144,7 @@ describe('record', () => {
     refuses('DATA_CORRUPT', () => decodeRecord(new Uint8Array(64)))
   })
 
-  it('tells a newer format from damage', () => {
+  it('distinguishes a newer format from damage', () => {
     const newer = Uint8Array.from(recordOf(sample()))
     newer[0] = PROTOCOL_HIGHEST + 1
     refuses('DATA_CORRUPT', () => decodeRecord(newer))
@@ -173,7 +173,7 @@ describe('record', () => {
     }
   })
 
-  it('R5: whatever has a right checksum is canonical or refused', () => {
+  it('R5: any input with a valid checksum is canonical or refused', () => {
     const bytes = recordOf(sample({ kind: 'multi', steps: [{ kind: 'check', path: '/é', version: -1 }] }))
     for (let at = 1; at < bytes.length - 4; at++) {
       for (let byte = 0; byte <= 0xff; byte++) {
@@ -191,7 +191,7 @@ describe('record', () => {
     }
   })
 
-  it('takes a value outside the format for a programmer error, and is unharmed by it', () => {
+  it('treats a value outside the format as a programmer error, and keeps working', () => {
     const bad: Partial<Proposal>[] = [
       { time: -1 },
       { time: 0.5 },
@@ -211,7 +211,7 @@ describe('record', () => {
 describe('group', () => {
   const group = fc.array(proposal, { maxLength: 8 })
 
-  it('R5: gives back its proposals in order, each with its own record', () => {
+  it('R5: round-trips its proposals in order, each with its own record', () => {
     fc.assert(
       fc.property(group, entries => {
         const bytes = encodeGroup(entries)

@@ -24,7 +24,7 @@ const entry: fc.Arbitrary<SnapshotEntry> = fc.record({
 const refuses = (act: () => unknown) => expect(act).to.throw(ZooKeeperError).with.property('code', 'DATA_CORRUPT')
 
 describe('snapshot chunk', () => {
-  it('R5: gives back its entries in order, over as many chunks as they need', () => {
+  it('R5: round-trips its entries in order, over as many chunks as they need', () => {
     fc.assert(
       fc.property(fc.array(entry, { maxLength: 60 }), entries => {
         const chunks = chunksOf(entries)
@@ -66,7 +66,7 @@ describe('snapshot chunk', () => {
     expect(chunks.map(chunk => decodeSnapshotChunk(chunk))).to.deep.equal([[small], [large], [small]])
   })
 
-  it('has nothing to say when nothing was added', () => {
+  it('is not produced when nothing was added', () => {
     expect(new SnapshotChunkWriter().end()).to.equal(undefined)
   })
 
@@ -85,7 +85,7 @@ describe('snapshot chunk', () => {
     }
   })
 
-  it('R5: takes nothing but the canonical form, even under a right checksum', () => {
+  it('R5: accepts only the canonical form, even with a valid checksum', () => {
     const chunk = chunksOf([{ kind: 'node', key: '/é', value: Uint8Array.of(1, 2) }])[0]!
     for (let at = 1; at < chunk.length - 4; at++) {
       for (let byte = 0; byte <= 0xff; byte++) {

@@ -37,7 +37,7 @@ const resealed = (bytes: Uint8Array): Uint8Array => {
 }
 
 describe('tree codec', () => {
-  it('R5: gives back every znode as it was, with shared ACLs and without', () => {
+  it('R5: round-trips every znode, with shared ACLs and without', () => {
     const shared = new SharedParts()
     fc.assert(
       fc.property(znode, value => {
@@ -51,7 +51,7 @@ describe('tree codec', () => {
     )
   })
 
-  it('R5: gives back every session as it was', () => {
+  it('R5: round-trips every session', () => {
     fc.assert(
       fc.property(sessionRecord, value => {
         const bytes = encodeSession(value)
@@ -98,13 +98,13 @@ describe('tree codec', () => {
       }
     })
 
-    it(`tells a newer ${what} from a damaged one`, () => {
+    it(`distinguishes a newer ${what} from a damaged one`, () => {
       const newer = Uint8Array.from(bytes)
       newer[0] = 3
       refuses('DATA_TOO_NEW', () => decode(resealed(newer)))
     })
 
-    it(`R5: takes nothing but the canonical form of a ${what}, even under a right checksum`, () => {
+    it(`R5: accepts only the canonical form of a ${what}, even with a valid checksum`, () => {
       const shared = new SharedParts()
       const encode = (what === 'znode' ? encodeZnode : encodeSession) as (value: unknown) => Uint8Array
       for (let at = 1; at < bytes.length - 4; at++) {

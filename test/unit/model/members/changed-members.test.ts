@@ -18,20 +18,20 @@ const joining = (joiningServers: string, leavingServers = '') =>
   changeOf({ ...recordOf({}), joiningServers, leavingServers })
 
 describe('a change of members', () => {
-  it('takes back the text of /zookeeper/config', () => {
+  it('accepts the text of /zookeeper/config', () => {
     const change = changeOf({ ...recordOf({}), newMembers: LINES.join() })
     expect(changeComplaints(present, change)).to.deep.equal([])
     expect(memberLines(changedMembers(present, change))).to.deep.equal(LINES)
   })
 
-  it('takes equal ports only from a member that is shown so', () => {
+  it('accepts equal ports only from a member that already has them', () => {
     const newMembers = 'server.1=a:1:1:participant'
     const change = changeOf({ ...recordOf({}), newMembers })
     expect(changeComplaints(readConfigText(newMembers).members, change)).to.deep.equal([])
     expect(changeComplaints(present, change)).to.deep.equal(['member 1: its two ports must differ'])
   })
 
-  it('keeps what its source cannot say, unless the member leaves first', () => {
+  it('keeps the fields that its source cannot express, unless the member leaves first', () => {
     const changes = [joining(LINES[0]!), { join: listed, source: 'options' } as const, { join: listed }]
     const kept = [...changes, joining(LINES[0]!, '1')].map(change => changedMembers(present, change)[0]!)
     expect(kept.map(({ zone = '-', incarnation = '-' }) => zone + incarnation)).to.deep.equal(['zi', '-i', '--', '--'])

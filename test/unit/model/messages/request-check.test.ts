@@ -28,7 +28,7 @@ describe('what peers can write down', () => {
   const notText = ['\ud800', 'a\udc00b', undefined, null, 7, {}, Symbol('path')]
   const entry = { perms: 31, scheme: 'world', id: 'anyone' }
 
-  it('takes every sound request', () => {
+  it('accepts every valid request', () => {
     const paths = { data: ['/a'], exist: [], child: [], persistent: [], persistentRecursive: [] }
     for (const request of [
       create,
@@ -46,7 +46,7 @@ describe('what peers can write down', () => {
       expect(refusal(request), JSON.stringify(request)).to.equal(undefined)
   })
 
-  it('refuses a version that is no signed number of 32 bits', () => {
+  it('refuses a version that is not a signed 32-bit integer', () => {
     for (const version of notInt32)
       for (const kind of ['delete', 'setData', 'check', 'setAcl'] as const) {
         const step = { kind, path: '/a', data: null, acl: [entry], version }
@@ -55,7 +55,7 @@ describe('what peers can write down', () => {
       }
   })
 
-  it('refuses a path that is no text, or has no UTF-8 form', () => {
+  it('refuses a path that is not a string, or has no UTF-8 form', () => {
     for (const path of notText)
       for (const kind of ['create', 'delete', 'setData', 'check', 'setAcl', 'sync', 'exists', 'getData', 'addWatch'])
         expect(refusal({ ...create, kind, path, version: 0 }), kind).to.equal('BAD_ARGUMENTS')
@@ -74,7 +74,7 @@ describe('what peers can write down', () => {
     }
   })
 
-  it('refuses what is no request, and a createSession, which only peers make', () => {
+  it('refuses a value that is not a request, and a createSession, which only peers make', () => {
     const holes: unknown[] = [create]
     holes.length = 2
     for (const request of [

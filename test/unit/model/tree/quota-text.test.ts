@@ -15,13 +15,13 @@ describe('text of a quota', () => {
     expect(numbers('')).to.deep.equal([-1, -1, -1, -1])
   })
 
-  it('counts for nothing where it is none', () => {
+  it('ignores malformed parts', () => {
     for (const text of ['count', 'count=x', 'count=0x10', 'count=1.5', 'count=9223372036854775807', '=5', 'null'])
       expect(numbers(text), text).to.deep.equal([-1, -1, -1, -1])
     fc.assert(fc.property(fc.string(), text => void readQuota(text)))
   })
 
-  it('is written with the further pairs sorted behind the odd sign', () => {
+  it('is written with the further pairs sorted after the odd `=`', () => {
     expect(writeQuota(2, 30)).to.equal('count=2,bytes=30')
     const { all } = readQuota('count=5,bytes=7=;countHardLimit=8;byteHardLimit=9')
     expect(writeQuota(2, 30, all)).to.equal('count=2,bytes=30=;byteHardLimit=9;countHardLimit=8')

@@ -4,7 +4,7 @@ import { VirtualTime } from '../../../../lib/testing/virtual/timeline.js'
 import { VirtualProcess } from '../../../../lib/testing/virtual/virtual-process.js'
 
 describe('virtual time', () => {
-  it('runs events by their time, then by their making, and lets all that follows run dry between two', async () => {
+  it('runs events by time, then in insertion order, and drains ticks and microtasks between two', async () => {
     const time = new VirtualTime()
     const seen: string[] = []
     time.after(2, () => seen.push(`third at ${time.now()}`))
@@ -80,7 +80,7 @@ describe('virtual time', () => {
     expect(time.events).to.equal(2)
   })
 
-  it('passes for one at a time', () => {
+  it('refuses a second concurrent run', () => {
     const time = new VirtualTime()
     void time.run(1)
     let thrown: unknown
@@ -94,7 +94,7 @@ describe('virtual time', () => {
 })
 
 describe('virtual process', () => {
-  it('stands still, and has everything happen in order when it goes on', async () => {
+  it('pauses, and runs the held events in order when it resumes', async () => {
     const time = new VirtualTime()
     const process = new VirtualProcess(time)
     const seen: string[] = []

@@ -80,7 +80,7 @@ describe('virtual disk', () => {
     }
   })
 
-  it('keeps all that was promised at a crash, and of the rest a beginning or nothing', async () => {
+  it('keeps every resolved write in a crash, and a prefix of the rest', async () => {
     const left = new Set<number>()
     for (let seed = 1; seed <= 60; seed++) {
       const time = new VirtualTime()
@@ -105,7 +105,7 @@ describe('virtual disk', () => {
     expect([...left].sort()).to.deep.equal([2, 3, 4, 5, 6])
   })
 
-  it('D4: takes nothing more after a failure, until it is opened again', async () => {
+  it('D4: refuses writes after a failure, until it is reopened', async () => {
     const time = new VirtualTime()
     const disk = makeDisk(time, 1, 1)
     const store = disk.storage(new VirtualProcess(time))
@@ -120,7 +120,7 @@ describe('virtual disk', () => {
     expect(hasCode(next.error, 'STORAGE_FAILED')).to.equal(true)
   })
 
-  it('tells a process that stands still only when it goes on, and one that is gone never', async () => {
+  it('delivers a result to a paused process when it resumes, and never to a dead one', async () => {
     const time = new VirtualTime()
     const process = new VirtualProcess(time)
     const disk = makeDisk(time, 1, 1)
@@ -172,7 +172,7 @@ describe('virtual disk', () => {
     expect(disk.whole).to.equal(true)
   })
 
-  it('Z29: is empty, and another one, once it was wiped', async () => {
+  it('Z29: is empty, with a new incarnation, once it was wiped', async () => {
     const time = new VirtualTime()
     const disk = makeDisk(time, 1, 1)
     const before = await life(disk, time)
@@ -185,7 +185,7 @@ describe('virtual disk', () => {
     expect(disk.whole).to.equal(false)
   })
 
-  it('D7: takes neither a write nor a start while it is full, and both when there is room', async () => {
+  it('D7: refuses writes and starts while it is full, and accepts both when there is room', async () => {
     const time = new VirtualTime()
     const disk = makeDisk(time, 1, 1)
     const { store } = await life(disk, time)
@@ -198,7 +198,7 @@ describe('virtual disk', () => {
     expect((await life(disk, time)).opened).to.have.property('value')
   })
 
-  it('fails one read, and takes as long as it is stuck', async () => {
+  it('fails one read, and delays operations while it is stalled', async () => {
     const time = new VirtualTime()
     const disk = makeDisk(time, 1, 1)
     disk.failRead = true
@@ -212,7 +212,7 @@ describe('virtual disk', () => {
     await time.run(time.now() + 20)
     expect(appended).to.have.property('value')
   })
-  it('ends what it is stuck with in the time that it takes otherwise, when it is released', async () => {
+  it('completes stalled operations with the usual latency when it is released', async () => {
     const time = new VirtualTime()
     const disk = makeDisk(time, 1, 1)
     const { store } = await life(disk, time)

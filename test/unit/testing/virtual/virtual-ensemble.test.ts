@@ -115,7 +115,7 @@ describe('virtual ensemble', () => {
     expect([...made].sort()).to.deep.equal(['Immediate', 'Microtask', 'PROMISE', 'TickObject'])
   })
 
-  it('takes what a graceful close writes and says with it', async () => {
+  it('delivers the writes and messages of a graceful close', async () => {
     const world = new TestWorld(5)
     await world.open()
     const zk = await world.client(1)

@@ -78,7 +78,7 @@ describe('virtual network', () => {
     expect(far.frames.splice(0)).to.deep.equal(['hello'])
   })
 
-  it('keeps what goes into a blocked direction, and lets the other one pass', async () => {
+  it('holds the bytes of a blocked direction, and lets the other one pass', async () => {
     network.block(two, one)
     near.say('a')
     near.say('b')
@@ -91,7 +91,7 @@ describe('virtual network', () => {
     expect(far.frames).to.deep.equal(['a', 'b'])
   })
 
-  it('lets an end live on that does not know of a reset, until it says something', async () => {
+  it('leaves an end half-open after a reset, until it sends something', async () => {
     network.reset(one, two, 1e9)
     await pass(100)
     expect(far.closings).to.have.length(1)
@@ -101,7 +101,7 @@ describe('virtual network', () => {
     expect(near.closings).to.have.length(1)
   })
 
-  it('closes the connections of a process that is gone, without its own hearing of it', async () => {
+  it('closes the connections of a dead process, without calling its handlers', async () => {
     processes[0].kill()
     network.crashed(processes[0], false)
     await pass(10)
@@ -110,7 +110,7 @@ describe('virtual network', () => {
     expect(network.liveEnds).to.equal(0)
   })
 
-  it('tells nobody of a machine that is gone until the keepalive does', async () => {
+  it('reports a failed machine only by the keepalive', async () => {
     processes[0].kill()
     network.crashed(processes[0], true)
     near.say('anyone?')
@@ -120,7 +120,7 @@ describe('virtual network', () => {
     expect(near.closings).to.have.length(1)
   })
 
-  it('tells an end whose reset was lost on the way when the keepalive gets through again (host seed 700008620)', async () => {
+  it('reports a lost reset once the keepalive gets through again (host seed 700008620)', async () => {
     network.block(one, two)
     far.connection.destroy()
     await pass(10_000)
@@ -130,7 +130,7 @@ describe('virtual network', () => {
     expect(near.closings).to.have.length(1)
   })
 
-  it('hands a damaged frame over shorter than it was', async () => {
+  it('delivers a damaged frame truncated', async () => {
     expect(network.damage(two, one)).to.equal(true)
     near.say('a long enough text')
     await pass(10)
@@ -138,7 +138,7 @@ describe('virtual network', () => {
     expect(far.frames[0]).to.not.equal('a long enough text')
   })
 
-  it('tells the length of a frame wrong: what comes behind it is read at the wrong place, or not at all', async () => {
+  it('corrupts the length of a frame: later bytes are read at the wrong offset, or not at all', async () => {
     expect(network.damage(two, one, 'flipped')).to.equal(true)
     near.say('a')
     near.say('b')
@@ -147,7 +147,7 @@ describe('virtual network', () => {
     expect(far.frames).to.not.include('b')
   })
 
-  it('lets so many bytes through a narrow direction in so much time, and the others pass', async () => {
+  it('throttles one direction, and leaves the others alone', async () => {
     network.narrow(two, one, { bytes: 1, everyMs: 10 })
     near.say('0123456789')
     far.say('hello')
@@ -162,7 +162,7 @@ describe('virtual network', () => {
     expect(far.frames).to.have.length(2)
   })
 
-  it('delivers to a process that stands still when it goes on, in order', async () => {
+  it('delivers to a paused process when it resumes, in order', async () => {
     processes[0].pause()
     near.say('a')
     await pass(5)
@@ -174,7 +174,7 @@ describe('virtual network', () => {
     expect(far.frames).to.deep.equal(['a', 'b'])
   })
 
-  it('lets a dial wait while there is no way, and go through afterwards', async () => {
+  it('holds a dial during a partition, and completes it afterwards', async () => {
     network.block(one, two)
     const again = new End()
     const abort = new AbortController()

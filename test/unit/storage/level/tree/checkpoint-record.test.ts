@@ -33,19 +33,19 @@ describe('checkpoint record', () => {
     expect(decodeCheckpoint(written(record), 'it')).to.deep.equal(record)
   })
 
-  it('of earlier versions is read, and says nothing of them', () => {
+  it('of earlier versions is read, without that digest', () => {
     const { high, low } = record.digest
     const before = { ...record, digest: { high, low } }
     expect(decodeCheckpoint(encodeWords(2, words.slice(0, 12)), 'it')).to.deep.equal(before)
     expect(decodeCheckpoint(encodeWords(1, words.slice(0, 11)), 'it')).to.deep.equal({ ...before, packed: false })
   })
 
-  it('is of the version before when nobody knows that digest', () => {
+  it('is written as the previous version when that digest is unknown', () => {
     const { high, low } = record.digest
     expect(written({ ...record, digest: { high, low } })).to.deep.equal(encodeWords(2, words.slice(0, 12)))
   })
 
-  it('is refused when it is of a later version, too short, or neither packed nor not', () => {
+  it('is refused when it is of a later version, too short, or has an invalid packed flag', () => {
     const refused = (bytes: Uint8Array | undefined, code: string) =>
       expect(() => decodeCheckpoint(bytes, 'it'))
         .to.throw()

@@ -42,7 +42,7 @@ function addPack(nodes: LoadedNodes, paths: readonly string[]): void {
 }
 
 describe('loaded znodes', () => {
-  it('make the same replica when they are given away as when they are copied', () => {
+  it('give the same replica whether they are handed over or copied', () => {
     const [given, copied] = [loaded(), [...loaded()]].map(nodes => Replica.from({ ...header, nodes }))
     const made = Replica.from({ ...header, nodes: znodes })
     for (const { tree, digest } of [given!, copied!]) {
@@ -55,7 +55,7 @@ describe('loaded znodes', () => {
     }
   })
 
-  it('share one list of equal ACLs, which nobody can change, with the tree', () => {
+  it('share one frozen instance of equal ACLs with the tree', () => {
     const { tree } = Replica.from({ ...header, nodes: loaded() })
     expect(tree.get('/b/x')!.acl).to.equal(tree.get('/b')!.acl).and.to.be.frozen.and.deep.equal(OWN_ACL)
     expect(tree.get('/bb')!.acl).to.equal(OPEN_ACL_UNSAFE)
@@ -67,7 +67,7 @@ describe('loaded znodes', () => {
     expect(() => Replica.from({ ...header, nodes })).to.throw('given away once')
   })
 
-  it('leave out what a pack has of znodes that have changed or gone since', () => {
+  it('ignore the pack entries of znodes that were changed or deleted since', () => {
     const nodes = new LoadedNodes()
     for (const [path, znode] of znodes) nodes.addSingle(path, Buffer.from(encodeZnode(znode)), 0)
     addPack(nodes, ['/b', '/b/gone', '/b/gone/too'])
@@ -78,14 +78,14 @@ describe('loaded znodes', () => {
     expect(tree.childrenOf('/b')).to.deep.equal(made.tree.childrenOf('/b'))
   })
 
-  it('D9: are damaged when two packs have a path, also behind a single', () => {
+  it('D9: are damaged when two packs have a path, even if a single overrides it', () => {
     const nodes = new LoadedNodes()
     nodes.addSingle('/b', Buffer.from(encodeZnode(znodes.get('/b')!)), 0)
     for (let n = 0; n < 2; n++) addPack(nodes, ['/b'])
     expect(() => nodes.end()).to.throw('occurs twice')
   })
 
-  it('D9: are damaged when a path comes twice', () => {
+  it('D9: are damaged when a path occurs twice', () => {
     const nodes = new LoadedNodes()
     const bytes = Buffer.from(encodeZnode(znodes.get('/b')!))
     for (let n = 0; n < 2; n++) nodes.addSingle('/b', bytes, 0)
