@@ -1,17 +1,21 @@
 /**
  * Connects the peers of one machine by Unix sockets, on Windows by named pipes.
- * File modes admit only processes of the same user (socket-file.ts).
+ *
+ * - The socket has mode 0600, in a directory of this user with mode 0700. So no other user can connect, even between
+ *   the creation of the socket and the change of its mode.
+ * - A symbolic link is never followed.
  */
+
+import { chmodSync, lstatSync, mkdirSync } from 'node:fs'
 import { connect, createServer } from 'node:net'
+import { dirname, isAbsolute } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { ZooKeeperError } from '../../lib/model/errors.js'
-import { isOwnSocket, removeStale, withLock } from '../../lib/platform/transport/socket-file.js'
+import { isOurs, isOwnSocket, removeStale, withLock } from '../../lib/platform/transport/socket-file.js'
 import type { Connection, Transport } from '../../lib/platform/transport/transport.js'
 import { transportError } from '../../lib/platform/transport/transport-errors.js'
 import { withBlueprint } from '../blueprint.js'
 import { StreamSockets } from '../stream-sockets.js'
-import { complaintAboutPath, formatIpcAddress, parseIpcAddress } from './ipc-address.js'
-import { narrow, prepareDirectory } from './socket-file.js'
 
 export interface IpcOptions {
   /**
@@ -70,7 +74,7 @@ class IpcTransport implements Transport {
         await withLock(this.#path, pause, async () => {
           await removeStale(this.#path)
           await this.#bind(accept)
-          narrow(this.#path)
+          chmodSync(this.#path, 0o600)
         })
       }
     } catch (error) {
@@ -97,5 +101,51 @@ class IpcTransport implements Transport {
 
   close(): Promise<void> {
     return this.#sockets.close()
+  }
+}
+
+const SCHEME = 'ipc://'
+const PIPE = '\\\\.\\pipe\\'
+/** The capacity of `sockaddr_un` without the final NUL. A longer path is silently truncated to another socket's. */
+const PATH_BYTES_MAX = process.platform === 'linux' ? 107 : 103
+
+export function formatIpcAddress(path: string): string {
+  return `${SCHEME}${path.replaceAll('\\', '/')}`
+}
+
+/** The path in `ipc:///path`, or undefined if it is invalid. On Windows `ipc:////./pipe/a` is `\\.\pipe\a`. */
+export function parseIpcAddress(address: string, platform: NodeJS.Platform = process.platform): string | undefined {
+  if (!address.startsWith(SCHEME)) return undefined
+  const rest = address.slice(SCHEME.length)
+  const path = platform === 'win32' ? rest.replaceAll('/', '\\') : rest
+  return complaintAboutPath(path, platform) === undefined ? path : undefined
+}
+
+/** The validation error for the path of a socket. Undefined if it is valid. */
+function complaintAboutPath(path: unknown, platform: NodeJS.Platform = process.platform): string | undefined {
+  if (typeof path !== 'string' || path === '') return 'path must be a text'
+  if (path.includes('\0')) return 'path must not contain NUL'
+  if (platform === 'win32') {
+    return path.startsWith(PIPE) && path.length > PIPE.length ? undefined : `path must begin with ${PIPE}`
+  }
+  if (!isAbsolute(path) || path.endsWith('/')) return 'path must be absolute and name a file'
+  const bytes = Buffer.byteLength(path)
+  return bytes <= PATH_BYTES_MAX ? undefined : `path has ${bytes} bytes, a socket's may have ${PATH_BYTES_MAX}`
+}
+
+/** Creates the directory, or checks the existing one. Throws BAD_OPTIONS. */
+function prepareDirectory(path: string): void {
+  const directory = dirname(path)
+  try {
+    mkdirSync(directory, { recursive: true, mode: 0o700 })
+  } catch (cause) {
+    throw new ZooKeeperError('BAD_OPTIONS', `cannot make ${directory}: ${(cause as Error).message}`, { cause })
+  }
+  const found = lstatSync(directory)
+  if (!found.isDirectory() || !isOurs(found) || (found.mode & 0o077) !== 0) {
+    throw new ZooKeeperError(
+      'BAD_OPTIONS',
+      `${directory} must be a directory of this user with mode 0700, so that no other user can reach the socket`,
+    )
   }
 }

@@ -1,3 +1,2 @@
 /** The entry point `vivarium/transports/memory`. */
-export { type MemoryNetwork, memoryNetwork } from './memory-network.js'
-export { type MemoryOptions, memory } from './memory-transport.js'
+export { type MemoryNetwork, type MemoryOptions, memory, memoryNetwork } from './memory-transport.js'

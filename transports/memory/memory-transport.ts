@@ -8,10 +8,27 @@ import { ZooKeeperError } from '../../lib/model/errors.js'
 import type { Connection, Transport } from '../../lib/platform/transport/transport.js'
 import { dialAborted, transportClosed, transportError } from '../../lib/platform/transport/transport-errors.js'
 import { MemoryLink } from './memory-link.js'
-import type { MemoryListener, MemoryNetwork } from './memory-network.js'
 
 const SCHEME = 'memory://'
 const NAME_LENGTH_MAX = 100
+
+/** What a listening transport registers in the network. */
+interface MemoryListener {
+  accept(link: MemoryLink): void
+  /** An accepted link has closed. */
+  forget(link: MemoryLink): void
+}
+
+/** The registry in which peers find each other by name. Opaque: make it with `memoryNetwork()` and give it to `memory()`. */
+export interface MemoryNetwork {
+  /** For the transports: the listener of each name. */
+  readonly listeners: Map<string, MemoryListener>
+}
+
+/** @example const network = memoryNetwork(); const one = memory({ network, name: '1' }) */
+export function memoryNetwork(): MemoryNetwork {
+  return { listeners: new Map() }
+}
 
 export interface MemoryOptions {
   /** Made by `memoryNetwork()`. Peers find only peers of the same network. */

@@ -11,7 +11,6 @@ import { isIP } from 'node:net'
 import { hostname } from 'node:os'
 import { join } from 'node:path'
 import { transportError } from '../../lib/platform/transport/transport-errors.js'
-import { fullNames } from './search-domains.js'
 
 const { SystemRoot = 'C:\\Windows' } = process.env
 const HOSTS_FILE = process.platform === 'win32' ? join(SystemRoot, 'System32', 'drivers', 'etc', 'hosts') : '/etc/hosts'
@@ -96,4 +95,37 @@ function readText(path: string): string {
   } catch {
     return ''
   }
+}
+
+/** The limit of glibc. */
+const NDOTS_MAX = 15
+
+/**
+ * The names to query in this order, by the rules of resolv.conf(5). LOCALDOMAIN and RES_OPTIONS are not read.
+ *
+ * @example fullNames('zoo-1', 'search a.example b.example', '') // ['zoo-1.a.example', 'zoo-1.b.example', 'zoo-1']
+ * @param resolvConf the text of resolv.conf. The last `search` or `domain` counts.
+ * @param hostname the name of this machine. Without `search` and `domain`, its domain is searched.
+ */
+export function fullNames(name: string, resolvConf: string, hostname: string): readonly string[] {
+  if (name.endsWith('.')) return [name.slice(0, -1)]
+  let domains = [hostname.split('.').slice(1).join('.')]
+  let ndots = 1
+  for (const line of resolvConf.split('\n')) {
+    const [keyword, ...values] = line.trim().split(/\s+/)
+    if (keyword === 'search') domains = values
+    else if (keyword === 'domain') domains = values.slice(0, 1)
+    else if (keyword === 'options') ndots = ndotsOf(values) ?? ndots
+  }
+  const searched = domains
+    .map(domain => domain.toLowerCase().replace(/\.$/, ''))
+    .filter(domain => domain !== '')
+    .map(domain => `${name}.${domain}`)
+  const dots = name.split('.').length - 1
+  return dots >= ndots ? [name, ...searched] : [...searched, name]
+}
+
+function ndotsOf(options: readonly string[]): number | undefined {
+  const found = options.map(option => /^ndots:(\d+)$/.exec(option)?.[1]).findLast(digits => digits !== undefined)
+  return found === undefined ? undefined : Math.min(Number(found), NDOTS_MAX)
 }

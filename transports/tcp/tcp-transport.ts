@@ -6,7 +6,6 @@
  * - A TLS handshake may take 5 s.
  * - Nagle's algorithm is off. Idle connections have keep-alive probes.
  */
-
 import { constants } from 'node:crypto'
 import { type AddressInfo, connect, createServer, isIP, type Server, type Socket } from 'node:net'
 import {
@@ -25,6 +24,7 @@ import {
   withHealthCode,
   wrapError,
 } from '../../lib/platform/transport/transport-errors.js'
+import { withBlueprint } from '../blueprint.js'
 import { StreamSockets } from '../stream-sockets.js'
 import { SEAL_BYTES } from './frame-seal.js'
 import { resolveHost } from './resolve-host.js'
@@ -32,7 +32,7 @@ import { SealedConnection } from './sealed-connection.js'
 import { EXCHANGE_FRAMES } from './secret-exchange.js'
 import type { SharedSecret } from './shared-secret.js'
 import { formatTcpAddress, parseTcpAddress } from './tcp-address.js'
-import type { ResolvedTcpOptions, TlsOptions } from './tcp-options.js'
+import { type ResolvedTcpOptions, resolveTcpOptions, type TcpOptions, type TlsOptions } from './tcp-options.js'
 import { complaintAboutAuthorities, warningsAboutCertificate } from './tls-material.js'
 import { judge, refuse } from './tls-verdict.js'
 
@@ -46,6 +46,30 @@ const PLAIN = { noDelay: true, ...KEEP_ALIVE } as const
 const TLS_HANDSHAKE_MS = 5_000
 /** The frames of the exchange come before the owner's first frame. A seal is added to each frame. */
 const SEALED = { greetingFrames: EXCHANGE_FRAMES + 1, overheadBytes: SEAL_BYTES } as const
+
+/**
+ * A transport over TCP. Members' addresses are `tcp://host:port`, with IPv6 literals in brackets.
+ *
+ * @example
+ * const transport = tcp({ port: 2888 })                                            // loopback
+ * const transport = tcp({ port: 2888, host: '10.0.0.1', tls: { key, cert, ca } })  // elsewhere: mutual TLS
+ * const transport = tcp({ port: 2888, host: '10.0.0.1', secret })                  // or a secret: no encryption
+ *
+ * Throws BAD_OPTIONS, which lists all invalid options.
+ * `listen` rejects with PORT_IN_USE, TRANSPORT_FAILED, or BAD_OPTIONS if tls.ca holds no certificate.
+ * `dial` rejects with TRANSPORT_FAILED, ABORTED, or HANDSHAKE_REFUSED if one side did not prove the secret.
+ */
+export function tcp(options: TcpOptions): Transport {
+  const transport = new TcpTransport(resolveTcpOptions(options))
+  return withBlueprint(transport, { kind: 'tcp', options: copyOf(options) })
+}
+
+/** Copies the secrets, because the application may zero them once it has the transport. */
+function copyOf({ port, host, advertise, insecure, secret, tls }: TcpOptions): unknown {
+  const own = (value: string | Uint8Array | undefined) => (value instanceof Uint8Array ? new Uint8Array(value) : value)
+  const ownTls = tls && { key: own(tls.key), cert: own(tls.cert), ca: own(tls.ca), names: tls.names?.slice() }
+  return { port, host, advertise, insecure, secret: own(secret), tls: ownTls }
+}
 
 export class TcpTransport implements Transport {
   readonly #options: ResolvedTcpOptions

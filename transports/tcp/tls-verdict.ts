@@ -2,13 +2,13 @@
  * Verifies the certificate of the other side of a TLS connection, and reports a refusal to both sides.
  *
  * - Names are proven only by a certificate that OpenSSL has verified against `tls.ca` in a full handshake.
+ * - Only subject alternative names count: no common name, reverse lookup or wildcard (CVE-2026-24281, CVE-2023-44981).
  * - A refused side gets one frame with the reason. Its own frames are ignored.
  */
-import type { Socket } from 'node:net'
+import { isIP, type Socket } from 'node:net'
 import type { PeerCertificate, TLSSocket } from 'node:tls'
 import { frameHeader } from '../../lib/platform/transport/frame.js'
 import { encodeRefusal } from '../../lib/platform/transport/handshake.js'
-import { namesOf, provesOneOf } from './tls-identity.js'
 
 export interface Verdict {
   /** The names in the certificate. Proven only without a `refusal`. */
@@ -29,9 +29,28 @@ export function judge(socket: TLSSocket, accepted: readonly string[] | undefined
   // A resumed session would use a certificate that was never checked.
   if (!socket.authorized || socket.isSessionReused())
     return { names, refusal: `${which} ${causeOf(String(socket.authorizationError), certificate)}` }
-  if (accepted !== undefined && !provesOneOf(names, accepted))
+  if (accepted !== undefined && !accepted.some(name => names.includes(canonicalName(name))))
     return { names, refusal: `${which} does not speak for ${accepted.join(', ')}` }
   return { names, refusal: undefined }
+}
+
+/** The DNS names (lower case) and IP addresses of a certificate. Empty if it has none. */
+export function namesOf(certificate: PeerCertificate | undefined): readonly string[] {
+  const text = certificate?.subjectaltname
+  // Node.js quotes an entry that contains a comma or other unusual characters. Such a name is not accepted.
+  if (typeof text !== 'string' || text.includes('"')) return []
+  const names: string[] = []
+  for (const entry of text.split(', ')) {
+    if (entry.startsWith('DNS:')) names.push(entry.slice('DNS:'.length).toLowerCase())
+    else if (entry.startsWith('IP Address:')) names.push(canonicalName(entry.slice('IP Address:'.length)))
+  }
+  return names.filter(name => name !== '')
+}
+
+/** One spelling for each name, so that names can be compared as text. */
+export function canonicalName(name: string): string {
+  if (isIP(name) !== 6) return name.toLowerCase()
+  return new URL(`http://[${name}]/`).hostname.slice(1, -1)
 }
 
 const NAME_LENGTH_MAX = 100

@@ -23,7 +23,7 @@ import { bytesOfData } from '../../model/tree/znode-data.js'
 import { isAfter, type Zxid } from '../../model/zxid.js'
 
 /** The session of the leader's own requests (core/pipeline/leader/prepare.ts). */
-const NO_SESSION = '0000000000000000' as SessionId
+export const NO_SESSION = '0000000000000000' as SessionId
 
 /** `waiting`: for the core, or for a txn that this replica has not applied. `reading`: the log. */
 export type FollowerPhase = 'waiting' | 'reading' | 'live' | 'ended'

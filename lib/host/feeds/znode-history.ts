@@ -10,16 +10,13 @@ import type { Replica } from '../../core/replica.js'
 import type { Access } from '../../core/tree/access.js'
 import { PieceWriter, piecesFor, statesIn } from '../../model/codec/history-piece.js'
 import { ZooKeeperError } from '../../model/errors.js'
-import type { SessionId } from '../../model/ids.js'
 import { type Identities, Permission } from '../../model/tree/acl.js'
 import type { HistoryPiece } from '../../model/tree/history-piece.js'
 import type { ReplacedState, ReplacedZnode } from '../../model/tree/replaced-znode.js'
 import { bytesOfData } from '../../model/tree/znode-data.js'
 import { formatZxid, isAfter, sameZxid, type Zxid } from '../../model/zxid.js'
 import type { ReplacedQuery, ZnodeHistory } from '../../storage/znode-history.js'
-
-/** The session of the leader's own requests (core/pipeline/leader/prepare.ts). */
-const NO_SESSION = '0000000000000000' as SessionId
+import { NO_SESSION } from './subscription.js'
 
 export interface ZnodePastPorts {
   readonly store: () => ZnodeHistory

@@ -18,30 +18,28 @@ type AdmissionOptions = ExchangePorts & Pick<ResolvedPeerOptions, 'id' | 'random
 export class Admission {
   readonly #host: MemberHost
   readonly #options: AdmissionOptions
-  readonly #isServing: () => boolean
   readonly #founders: MemberStanding['founders']
   #isBusy = false
 
   constructor(
     host: MemberHost,
     options: AdmissionOptions,
-    isServing: () => boolean,
+
     founders?: MemberStanding['founders'],
   ) {
     this.#host = host
     this.#options = options
-    this.#isServing = isServing
     this.#founders = founders
   }
 
   open(): void {
     const respond = (inquiry: Inquiry) => this.#answer(inquiry)
-    this.#host.parts.links.answerInquiries(connection => answerOn(connection, this.#options, respond))
+    this.#host.links.answerInquiries(connection => answerOn(connection, this.#options, respond))
   }
 
   /** Never rejects. */
   async admit(applicant: Applicant): Promise<Answer> {
-    if (!this.#isServing()) return refused('it has no quorum')
+    if (!this.#host.isServing()) return refused('it has no quorum')
     if (this.#isBusy) return refused('it is admitting another peer')
     this.#isBusy = true
     const answer = await this.#enter(applicant).catch(error =>
@@ -59,12 +57,12 @@ export class Admission {
 
   #standing(): MemberStanding {
     const { appliedList, epoch } = this.#host.core.status
-    const { committed } = this.#host.parts.links.known
+    const { committed } = this.#host.links.known
     return {
       kind: 'member',
       id: this.#options.id,
       list: committed ?? appliedList,
-      serving: this.#isServing(),
+      serving: this.#host.isServing(),
       founders: committed === undefined && epoch === 0 ? this.#founders : undefined,
     }
   }

@@ -1,16 +1,40 @@
 /**
- * Computes a joining peer's entry in the member list. Pure functions.
+ * Computes a joining peer's entry in the member list.
  * - A data directory has one entry, however often it joins. It keeps its role, weight and group. The leader corrects
  *   addresses.
  * - A new entry is a standby observer. Ids are assigned round-robin, so a freed one is reused as late as possible.
  */
-
 import { MAX_PEER_ID, type PeerId } from '../../model/ids.js'
 import type { Member } from '../../model/members/ensemble-config.js'
 import type { LoggedList } from '../../model/members/member-list.js'
+import { hostOf } from '../links/link-errors.js'
+import type { ResolvedPeerOptions } from '../options/peer-options.js'
+import type { Addresses, PortAddress } from '../running-peer.js'
 import type { Applicant } from './messages.js'
 
 const STATED = ['incarnation', 'zone', 'clientAddress', 'secureClientAddress'] as const
+
+/** Describes this peer: its data directory, its zone, and its addresses. Client ports are known once they listen. */
+export function applicantOf(
+  { transport, join }: Pick<ResolvedPeerOptions, 'transport' | 'join'>,
+  { id, incarnation }: Pick<Applicant, 'id' | 'incarnation'>,
+  { clientPort, secureClientPort }: Addresses = {},
+): Applicant {
+  const { address } = transport!
+  const dialled = ({ host, port }: PortAddress): string => {
+    const isWildcard = host === '0.0.0.0' || host === '::'
+    const name = isWildcard && address.startsWith('tcp://') ? (hostOf(address) ?? host) : host
+    return `${name.includes(':') ? `[${name}]` : name}:${port}`
+  }
+  return {
+    id,
+    incarnation,
+    address,
+    ...(join?.zone !== undefined && { zone: join.zone }),
+    ...(clientPort && { clientAddress: dialled(clientPort) }),
+    ...(secureClientPort && { secureClientAddress: dialled(secureClientPort) }),
+  }
+}
 
 /** An entry from a fixed list has no incarnation, and is matched by its id. */
 export function entryOf(

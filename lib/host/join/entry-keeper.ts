@@ -19,15 +19,13 @@ import { Survey } from './probe.js'
 import { waitLog } from './wait-log.js'
 
 export interface EntryKeeperPorts {
-  readonly host: MemberHost
+  readonly host: MemberHost & { fail(code: 'DUPLICATE_PEER', message: string): void }
   readonly options: ExchangePorts & Pick<ResolvedPeerOptions, 'id' | 'random' | 'autopilot'>
   readonly admission: Admission
   readonly discover: Discover
   readonly self: Applicant
   /** Aborts when the peer closes or fails. */
   readonly signal: AbortSignal
-  /** Fails the peer. */
-  readonly stop: (error: { readonly code: 'DUPLICATE_PEER'; readonly message: string }) => void
 }
 
 /** How often a peer that does not serve checks with the others whether it is still a member. */
@@ -94,7 +92,7 @@ export class EntryKeeper {
       if (answer.kind === 'refused') log(answer.reason)
       if (answer.kind !== 'displaced') continue
       const message = `this peer was removed, and another member has the id ${id}. Open it again to get a new id`
-      this.#ports.stop({ code: 'DUPLICATE_PEER', message })
+      host.fail('DUPLICATE_PEER', message)
     }
     this.#isApplying = false
   }
@@ -106,6 +104,6 @@ export class EntryKeeper {
     const { addresses } = await discover(signal)
     const member = await new Survey(options.clock, ask).servingMember([...addresses, ...listed], signal)
     if (member === undefined || !this.#mustApply) return refused('no reachable member has a quorum')
-    return ask(member.at, { kind: 'admit', founding: host.parts.links.known.committed?.founding }, signal)
+    return ask(member.at, { kind: 'admit', founding: host.links.known.committed?.founding }, signal)
   }
 }

@@ -3,18 +3,18 @@
  * - A directory that has seen the ensemble never bootstraps one, and prevents the peers that probe it from doing so.
  * - It bootstraps only with the option `bootstrap`, when discovery works and every probed address has answered.
  */
-
 import { ZooKeeperError } from '../../model/errors.js'
+import type { Clock } from '../../platform/clock.js'
+import { SEEDS_MAX } from '../options/join-options.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import { FoundingBallot } from './ballot.js'
 import type { Discover } from './discovery.js'
 import { type EarlierData, seatInFixedList } from './earlier-data.js'
+import { applicantOf } from './entries.js'
 import { asker, type ExchangePorts } from './exchange.js'
 import { chooseFounders, doubtIn, named, obstacleAmong, seatAmong } from './initial-voters.js'
 import type { JoinNote } from './join-state.js'
-import { Acquaintances } from './known-addresses.js'
 import { type Answer, type Applicant, type Founder, type Question, type Seat, whyNot } from './messages.js'
-import { applicantOf } from './peer-description.js'
 import { Survey, type View } from './probe.js'
 
 export interface NewcomerPorts {
@@ -127,7 +127,8 @@ export class Newcomer {
     const own =
       chosen.find(founder => founder.incarnation === incarnation) ??
       chosen.find(founder => mayInherit && founder.volatile && founder.address === address)
-    if (own === undefined) return doubt ?? `the initial voters must all start: ${named(chosen.map(each => each.address))}`
+    if (own === undefined)
+      return doubt ?? `the initial voters must all start: ${named(chosen.map(each => each.address))}`
     await this.#ports.note.learn({ chosen })
     return this.#sit(seatAmong(chosen, own.id), own.incarnation)
   }
@@ -144,4 +145,33 @@ export function foreignData(member: string): ZooKeeperError {
     `the data directory is not from the ensemble at ${member}, which has the same name. ` +
       'Start with an empty directory to join it, or stop that ensemble to keep these data',
   )
+}
+
+const KEPT_MS = 30_000
+
+/**
+ * The addresses that a joining peer knows directly: from discovery, and from the peers that have contacted it.
+ * - An address is kept for a while, so one partial answer of discovery hides no peer.
+ * - Addresses that other peers report are not kept, so the address of a peer that is gone eventually expires.
+ */
+class Acquaintances {
+  readonly #clock: Clock
+  readonly #metAt = new Map<string, number>()
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+  }
+
+  get addresses(): readonly string[] {
+    return [...this.#metAt.keys()]
+  }
+
+  /** Keeps one address more than the limit, so that a probe can detect that it is incomplete. */
+  meet(address: string): void {
+    if (this.#metAt.has(address) || this.#metAt.size <= SEEDS_MAX) this.#metAt.set(address, this.#clock.now())
+  }
+
+  forgetOld(): void {
+    for (const [address, at] of this.#metAt) if (this.#clock.now() - at > KEPT_MS) this.#metAt.delete(address)
+  }
 }

@@ -11,10 +11,10 @@ import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { LocalPeer } from '../running-peer.js'
 import { Admission } from './admission.js'
 import { discoverer, type LookUp } from './discovery.js'
+import { applicantOf } from './entries.js'
 import { EntryKeeper } from './entry-keeper.js'
 import { SeatSearch } from './find-membership.js'
 import { Reception } from './join-listener.js'
-import { applicantOf } from './peer-description.js'
 
 export interface JoinPorts {
   readonly home: () => Promise<Home>
@@ -41,7 +41,7 @@ export async function openJoining(given: ResolvedPeerOptions, ports: JoinPorts):
   }
   if (given.join === undefined || given.join.isListed) {
     const peer = await open(given)
-    new Admission(peer.host, given, () => peer.isServing()).open()
+    new Admission(peer.host, given).open()
     return peer
   }
 
@@ -62,7 +62,7 @@ export async function openJoining(given: ResolvedPeerOptions, ports: JoinPorts):
     const { host } = peer
     host.loggerFailure ??= loggerFailure
     const founders = sameZxid(list.version, ZERO) ? pledges.chosen : undefined
-    const admission = new Admission(host, options, () => peer.isServing(), founders)
+    const admission = new Admission(host, options, founders)
     admission.open()
     const self = applicantOf(options, { id, incarnation }, peer.addresses())
     new EntryKeeper({

@@ -5,10 +5,12 @@
  * - stop() leaves no timer and no attempt.
  */
 import { hasCode } from '../../model/errors.js'
+import type { PeerId } from '../../model/ids.js'
 import { invariant } from '../../model/invariant.js'
 import type { Connection } from '../../platform/transport/transport.js'
 import { healthCodeOf } from '../../platform/transport/transport-errors.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
+import type { DialTarget } from './dial-targets.js'
 import type { LastError } from './link-errors.js'
 import { Redial } from './redial.js'
 
@@ -94,4 +96,55 @@ export class Dialer {
 export function discard(connection: Connection): void {
   connection.start({ frame() {}, closed() {}, drained() {} })
   connection.destroy()
+}
+
+interface DialersPorts extends Pick<ResolvedPeerOptions, 'clock' | 'random' | 'transport'> {
+  /** The address is not dialled again until `done` is called. */
+  readonly connected: (connection: Connection, expected: PeerId | undefined, done: () => void) => void
+  readonly failed: (address: string, expected: PeerId | undefined, error: LastError, distrusted: boolean) => void
+}
+
+/** Keeps one dialer for each target of dial-targets.ts. An address is not dialled while its handshake is in flight. */
+export class Dialers {
+  readonly #ports: DialersPorts
+  readonly #dialers = new Map<string, Dialer>()
+  readonly #shakingHands = new Set<string>()
+  #targets: ReadonlyMap<string, DialTarget> = new Map()
+
+  constructor(ports: DialersPorts) {
+    this.#ports = ports
+  }
+
+  follow(targets: ReadonlyMap<string, DialTarget>): void {
+    this.#targets = targets
+    for (const [address, dialer] of this.#dialers) {
+      if (!targets.get(address)?.wanted) dialer.stop()
+      if (!targets.has(address)) this.#dialers.delete(address)
+    }
+    for (const [address, { wanted }] of targets) {
+      if (!wanted || this.#shakingHands.has(address)) continue
+      if (!this.#dialers.has(address)) this.#dialers.set(address, this.#makeDialer(address))
+      this.#dialers.get(address)!.dialLater()
+    }
+  }
+
+  /** The link with this peer has ended after `livedMs`. */
+  linkEnded(peer: PeerId, livedMs: number): void {
+    for (const [address, dialer] of this.#dialers)
+      if (this.#targets.get(address)?.peer === peer) dialer.linkEnded(livedMs)
+  }
+
+  #makeDialer(address: string): Dialer {
+    const target = () => this.#targets.get(address)!
+    return new Dialer({
+      ...this.#ports,
+      address,
+      waitMs: () => target().waitMs,
+      connected: connection => {
+        this.#shakingHands.add(address)
+        this.#ports.connected(connection, target().peer, () => this.#shakingHands.delete(address))
+      },
+      failed: (error, distrusted) => this.#ports.failed(address, target().peer, error, distrusted),
+    })
+  }
 }

@@ -14,8 +14,7 @@ import { memberLines } from '../../platform/transport/member-lines.js'
 import type { Whereabouts } from '../../platform/transport/membership-view.js'
 import type { Storage } from '../../storage/storage.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
-import { type Sighting, sighted } from './last-seen-addresses.js'
-import { type MembersNote, MembersNoteWriter } from './member-metadata.js'
+import { type MembersNote, MembersNoteWriter, type Sighting, sighted } from './member-metadata.js'
 import { isListedByHand, isWildcard, OwnAddress } from './own-address.js'
 
 /** What a peer knows of the members when it starts. */

@@ -7,9 +7,27 @@
 import { hasCode } from '../../model/errors.js'
 import type { LoggedList } from '../../model/members/member-list.js'
 import type { Logger } from '../../platform/logger.js'
+import type { Whereabouts } from '../../platform/transport/membership-view.js'
 import type { Storage } from '../../storage/storage.js'
-import type { Sighting } from './last-seen-addresses.js'
 import type { AddressHistory } from './own-address.js'
+
+/**
+ * The address and data directory that another peer had at its last link. An entry without an incarnation admits any
+ * directory, so only this record shows that one directory has replaced another.
+ */
+export interface Sighting extends Whereabouts {
+  /** The incarnation that had this id before. */
+  readonly replaced?: string | undefined
+  /** The address of that incarnation, while the member's entry still has it. */
+  readonly left?: string | undefined
+}
+
+/** @param listed the address in the peer's entry */
+export function sighted(now: Whereabouts, before: Sighting | undefined, listed: string | undefined): Sighting {
+  const isOther = before !== undefined && before.incarnation !== now.incarnation
+  const hasLeft = listed !== now.address && (listed === before?.left || (isOther && listed === before.address))
+  return { ...now, replaced: isOther ? before.incarnation : before?.replaced, left: hasLeft ? listed : undefined }
+}
 
 export interface MembersNote {
   /** The incarnation of the data directory that wrote the file. */

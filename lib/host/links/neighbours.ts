@@ -8,7 +8,6 @@
 import { causeFields, type HealthCode } from '../../model/health-causes.js'
 import type { PeerId } from '../../model/ids.js'
 import type { Logger } from '../../platform/logger.js'
-import { TWINS, TwinAlarm } from './duplicate-detector.js'
 import type { KnownMembers } from './known-members.js'
 import type { Link } from './link.js'
 import { isMisconfigured, type LastError } from './link-errors.js'
@@ -30,6 +29,28 @@ export interface NeighboursPorts {
   readonly logger: Logger
   /** Called when `state` has changed. */
   readonly changed: () => void
+}
+
+const TIMES = 5
+const WITHIN_MS = 10_000
+
+const TWINS =
+  `DUPLICATE_PEER: its live link was replaced ${TIMES} times within ${WITHIN_MS / 1000} s. Two processes seem to run from ` +
+  'the same data, such as a volume and its clone: stop one of them'
+
+/**
+ * Detects two processes that run as one peer from the same data, such as a cloned volume or machine. Their disks are
+ * identical, but they keep replacing each other's link more often than a single process would.
+ */
+class TwinAlarm {
+  #replaced: readonly number[] = []
+
+  /** Counts a replacement of a live link. Returns true when the rate first reaches the limit. */
+  replaced(now: number): boolean {
+    // One more than the limit is kept, so that only the fifth raises the alarm.
+    this.#replaced = [...this.#replaced.filter(at => now - at < WITHIN_MS), now].slice(-TIMES - 1)
+    return this.#replaced.length === TIMES
+  }
 }
 
 class Neighbour {

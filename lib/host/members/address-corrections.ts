@@ -46,7 +46,7 @@ export class AddressCorrections {
   }
 
   #due(): readonly Member[] {
-    const { known, moves } = this.#host.parts.links
+    const { known, moves } = this.#host.links
     const { role, serving, list } = known.status
     const mayChange = role === 'leading' && serving && known.committed !== undefined && list.former === undefined
     return mayChange ? correctedEntries(list.members, moves) : []
@@ -63,8 +63,8 @@ export class AddressCorrections {
   }
 
   async #correct(): Promise<void> {
-    const { logger, parts } = this.#host
-    const change = { join: this.#due(), version: parts.links.known.status.list.version }
+    const { logger, links } = this.#host
+    const change = { join: this.#due(), version: links.known.status.list.version }
     if (change.join.length === 0) return
     try {
       await submitChange(this.#host, this.#options, change, { signal: this.#closing.signal })
@@ -80,7 +80,7 @@ export class AddressCorrections {
 }
 
 /** The entries that change. */
-export function correctedEntries(members: readonly Member[], moves: ReadonlyMap<PeerId, Move>): readonly Member[] {
+function correctedEntries(members: readonly Member[], moves: ReadonlyMap<PeerId, Move>): readonly Member[] {
   return members.flatMap(member => {
     const { address = member.address, left = [] } = moves.get(member.id) ?? {}
     return address !== member.address && left.includes(member.address) ? [movedTo(member, address)] : []

@@ -55,7 +55,7 @@ export async function sayGoodbye(host: MemberHost, options: LeaveOptions, timeou
   const leftMs = () => Math.ceil(deadline - clock.now())
   let cause: unknown
   // Close the sessions first: after its removal this peer may have no leader.
-  await host.parts.channels.endSessions(timeoutMs * CLIENTS_END_FOR)
+  await host.endSessions(timeoutMs * CLIENTS_END_FOR)
   for (let hasServed = false; ; await nextChange(host, options, Math.min(RETRY_MS, leftMs()))) {
     const { appliedList: list, serving } = host.core.status
     // Until this peer serves, its list may predate its own admission.

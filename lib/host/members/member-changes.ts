@@ -21,12 +21,12 @@ export type ChangeOptions = Pick<ResolvedPeerOptions, 'random' | 'transport'>
  * Rejects as `peer.reconfigure` does, by default after 30 s. It never retries a request.
  */
 export function submitChange(
-  host: Pick<MemberHost, 'parts'>,
+  host: Pick<MemberHost, 'channel'>,
   options: ChangeOptions,
   change: MemberChange,
   call: CallOptions = {},
 ): Promise<LoggedList> {
-  return submitOver(host.parts.channels.channel(), options, change, call)
+  return submitOver(host.channel(), options, change, call)
 }
 
 /** The same over a channel, which may lead to another thread. */

@@ -9,10 +9,10 @@ export interface MemberHost {
   readonly core: { readonly status: PeerStatus; readonly leadership: LeadershipStatus | undefined }
   readonly lifecycle: Pick<Lifecycle, 'ended' | 'refusal'>
   readonly logger: Logger
-  readonly parts: {
-    readonly channels: { channel(): Channel; endSessions(limitMs: number): Promise<unknown> }
-    readonly links: Pick<Links, 'known' | 'moves' | 'answerInquiries'>
-  }
+  readonly links: Pick<Links, 'known' | 'moves' | 'answerInquiries'>
+  channel(): Channel
+  endSessions(limitMs: number): Promise<unknown>
+  isServing(): boolean
   /** Calls `listener` after each change of the status. Returns a function that unsubscribes. */
   onChange(listener: () => void): () => void
 }

@@ -7,13 +7,11 @@
  * - Both sides choose the same protocol version: the highest that both speak.
  * See E8 and E9.
  */
-
 import { type ErrorCode, type ownCodes, ZooKeeperError } from '../../model/errors.js'
 import type { HealthCode } from '../../model/health-causes.js'
 import { isPeerId, type PeerId } from '../../model/ids.js'
 import { invariant } from '../../model/invariant.js'
 import type { EnsembleConfig, MemberRole } from '../../model/members/ensemble-config.js'
-import { fnv1a64 } from './fnv1a64.js'
 import { memberLines } from './member-lines.js'
 import { FIRST_FRAME_BYTES_MAX } from './transport.js'
 import { transportError } from './transport-errors.js'
@@ -102,6 +100,19 @@ export function membersHash(config: EnsembleConfig): string {
   return fnv1a64(new TextEncoder().encode(lines.join('')))
 }
 
+const OFFSET_BASIS = 0xcbf29ce484222325n
+const PRIME = 0x100000001b3n
+
+/**
+ * 64-bit FNV-1a (Fowler, Noll, Vo) as 16 lowercase hexadecimal digits. It detects mistakes only: collisions are easy to
+ * make. Bigints are fast enough, because this runs once per member list.
+ */
+export function fnv1a64(bytes: Uint8Array): string {
+  let hash = OFFSET_BASIS
+  for (const byte of bytes) hash = BigInt.asUintN(64, (hash ^ BigInt(byte)) * PRIME)
+  return hash.toString(16).padStart(16, '0')
+}
+
 // Layout: magic (4) kind (1) layout version (1), then
 //   hello:   lowest (2) highest (2) peer (1) role (1) members hash (8) incarnation (16) ensemble (1 + n) zero (1)
 //   refusal: index of the code (1) reason (2 + n)
@@ -110,8 +121,6 @@ export function membersHash(config: EnsembleConfig): string {
 const MAGIC = 0x5649_5641 // VIVA
 /** The kinds of handshake frames. Only transports/tcp uses nonces and proofs, for its shared secret. */
 export const handshakeKinds = { hello: 1, refusal: 2, nonce: 3, proof: 4, inquiry: 5, roster: 8 } as const
-const KIND_HELLO = handshakeKinds.hello
-const KIND_REFUSAL = handshakeKinds.refusal
 const LAYOUT_VERSION = 1
 /** Magic, kind and layout version. Each of these frames begins with them. */
 export const HANDSHAKE_HEAD_BYTES = 6
@@ -131,7 +140,7 @@ export function encodeHello(hello: Hello): Uint8Array {
   )
   invariant(isPeerId(hello.peer), 'a peer id is 1 … 254')
   const bytes = new Uint8Array(HELLO_FIXED_BYTES + 1 + ensemble.length + 1)
-  const view = writeHead(bytes, KIND_HELLO)
+  const view = writeHandshakeHead(bytes, handshakeKinds.hello)
   view.setUint16(6, hello.protocolLowest)
   view.setUint16(8, hello.protocolHighest)
   view.setUint8(10, hello.peer)
@@ -149,7 +158,7 @@ export function decodeHello(bytes: Uint8Array): Hello {
     const { code, reason } = decodeRefusal(bytes)
     throw new ZooKeeperError(code, `refused by the other side: ${reason}`)
   }
-  const view = readHead(bytes, KIND_HELLO, HELLO_FIXED_BYTES + 2)
+  const view = readHead(bytes, handshakeKinds.hello, HELLO_FIXED_BYTES + 2)
   const protocolLowest = view.getUint16(6)
   const protocolHighest = view.getUint16(8)
   const peer: number = view.getUint8(10)
@@ -177,7 +186,7 @@ export function encodeRefusal({ code, reason, members = [] }: Refusal): Uint8Arr
   const long = new TextEncoder().encode(`${reason.slice(0, REASON_LENGTH_MAX)}: ${members.join('; ')}`)
   const text = members.length === 0 || long.length > FIRST_FRAME_BYTES_MAX - HEAD_BYTES - 3 ? short : long
   const bytes = new Uint8Array(HEAD_BYTES + 3 + text.length)
-  const view = writeHead(bytes, KIND_REFUSAL)
+  const view = writeHandshakeHead(bytes, handshakeKinds.refusal)
   view.setUint8(6, refusalCodes.indexOf(code))
   view.setUint16(7, text.length)
   bytes.set(text, 9)
@@ -186,12 +195,12 @@ export function encodeRefusal({ code, reason, members = [] }: Refusal): Uint8Arr
 
 /** Whether a frame claims to be a refusal, which may come in place of a hello or after it. */
 export function isRefusal(bytes: Uint8Array): boolean {
-  return bytes.length > HEAD_BYTES && viewOf(bytes).getUint32(0) === MAGIC && bytes[4] === KIND_REFUSAL
+  return bytes.length > HEAD_BYTES && viewOf(bytes).getUint32(0) === MAGIC && bytes[4] === handshakeKinds.refusal
 }
 
 /** Throws PROTOCOL_ERROR for any other frame. Replaces control characters in the reason, because it is logged. */
 export function decodeRefusal(bytes: Uint8Array): Refusal {
-  const view = readHead(bytes, KIND_REFUSAL, HEAD_BYTES + 3)
+  const view = readHead(bytes, handshakeKinds.refusal, HEAD_BYTES + 3)
   const code = refusalCodes[view.getUint8(6)]
   if (code === undefined) throw malformed('code')
   if (view.getUint16(7) !== bytes.length - 9) throw malformed('length')
@@ -225,22 +234,18 @@ function viewOf(bytes: Uint8Array): DataView {
 }
 
 /** Fills the first HANDSHAKE_HEAD_BYTES. */
-export function writeHandshakeHead(bytes: Uint8Array, kind: number): void {
+export function writeHandshakeHead(bytes: Uint8Array, kind: number): DataView {
   const view = viewOf(bytes)
   view.setUint32(0, MAGIC)
   view.setUint8(4, kind)
   view.setUint8(5, LAYOUT_VERSION)
+  return view
 }
 
 /** The kind in the head of a frame. Undefined without a head of this layout. */
 export function handshakeKindOf(bytes: Uint8Array): number | undefined {
   if (bytes.length < HEAD_BYTES || viewOf(bytes).getUint32(0) !== MAGIC || bytes[5] !== LAYOUT_VERSION) return undefined
   return bytes[4]
-}
-
-function writeHead(bytes: Uint8Array, kind: number): DataView {
-  writeHandshakeHead(bytes, kind)
-  return viewOf(bytes)
 }
 
 function readHead(bytes: Uint8Array, kind: number, bytesMin: number): DataView {

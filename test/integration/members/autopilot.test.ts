@@ -59,7 +59,7 @@ describe('peers with autopilot', function () {
     expect(second.status).to.nested.include({ state: 'closed', 'autopilot.voters': 3 })
     await says(first, 'goodbye')
     const { stdout } = await place.run(`status -s 127.0.0.1:${first.clientPort!.port}`)
-    expect(stdout).to.match(/^autopilot: \S+ removes member 2: member 2 said goodbye\nautopilot: waits: 3 voters/m)
+    expect(stdout).to.match(/^autopilot: \S+ removes member 2: member 2 asked to leave\nautopilot: waits: 3 voters/m)
   })
 
   it('change nothing in an ensemble with a fixed list until the upgrade is confirmed', async () => {

@@ -8,7 +8,7 @@ describe('links while the members change', () => {
   beforeEach(() => {
     world = new World()
   })
-  const overruled = ({ warnings }: Machine) => warnings.filter(each => each.includes('the logged one counts'))
+  const overruled = ({ warnings }: Machine) => warnings.filter(each => each.includes('the logged one is used'))
   const codeOf = (work: Promise<unknown>) =>
     work.then(
       () => 'resolved',

@@ -9,7 +9,7 @@ import { hasCode } from '../../../lib/model/errors.js'
 import type { Transport } from '../../../lib/platform/transport/transport.js'
 import { transportChecks } from '../../../lib/testing/compliance/index.js'
 import { ipc } from '../../../transports/ipc/index.js'
-import { formatIpcAddress, parseIpcAddress } from '../../../transports/ipc/ipc-address.js'
+import { formatIpcAddress, parseIpcAddress } from '../../../transports/ipc/ipc-transport.js'
 import { runChecks } from '../../support/run-checks.js'
 
 const posixOnly = process.platform !== 'win32'

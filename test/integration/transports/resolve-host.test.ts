@@ -1,7 +1,6 @@
 import { expect } from 'chai'
 import { type ErrorCode, hasCode } from '../../../lib/model/errors.js'
-import { findInHosts, type NameService, resolveHost } from '../../../transports/tcp/resolve-host.js'
-import { fullNames } from '../../../transports/tcp/search-domains.js'
+import { findInHosts, fullNames, type NameService, resolveHost } from '../../../transports/tcp/resolve-host.js'
 import { resolveTcpOptions } from '../../../transports/tcp/tcp-options.js'
 import { TcpTransport } from '../../../transports/tcp/tcp-transport.js'
 import { NameServer } from '../../support/name-server.js'

@@ -2,7 +2,7 @@ import { expect } from 'chai'
 import { hasCode } from '../../../lib/model/errors.js'
 import { tcp } from '../../../transports/tcp/index.js'
 import { formatTcpAddress, parseTcpAddress } from '../../../transports/tcp/tcp-address.js'
-import { canonicalName, namesOf } from '../../../transports/tcp/tls-identity.js'
+import { canonicalName, namesOf } from '../../../transports/tcp/tls-verdict.js'
 
 describe('tcp options', () => {
   const complaint = (options: unknown): string => {

@@ -51,7 +51,7 @@ describe('the decision of autopilot', () => {
   })
 
   it('shrinks after a goodbye without a successor, down to the last voter', () => {
-    expect(says(5, ...up(4), leaver)).to.equal('demotes member 4 and removes member 5: voter 5 said goodbye')
+    expect(says(5, ...up(4), leaver)).to.equal('demotes member 4 and removes member 5: voter 5 asked to leave')
     expect(says(3, ...up(2), leaver)).to.match(/^removes member 3:/)
     expect(says(3, leaver, leaver, leaver)).to.match(/^removes members 2, 3:/)
     expect(says(3, leaver)).to.match(/^waits: .* no other member can take over/)
@@ -87,6 +87,6 @@ describe('the decision of autopilot', () => {
   it('waits while the voters change', () => {
     const situation = situationOf(3, [...up(2), leaver])
     const list = { ...situation.list, former: situation.list.members }
-    expect(decide({ ...situation, list }).waiting).to.deep.equal(['a change of the voters is under way'])
+    expect(decide({ ...situation, list }).waiting).to.deep.equal(['a change of the voters is in progress'])
   })
 })

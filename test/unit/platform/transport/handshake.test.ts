@@ -4,12 +4,12 @@ import { hasCode, ZooKeeperError } from '../../../../lib/model/errors.js'
 import type { PeerId } from '../../../../lib/model/ids.js'
 import type { EnsembleConfig, Member } from '../../../../lib/model/members/ensemble-config.js'
 import { ZERO } from '../../../../lib/model/zxid.js'
-import { fnv1a64 } from '../../../../lib/platform/transport/fnv1a64.js'
 import {
   decodeHello,
   decodeRefusal,
   encodeHello,
   encodeRefusal,
+  fnv1a64,
   type Hello,
   isRefusal,
   judgeHello,
