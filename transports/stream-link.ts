@@ -21,7 +21,7 @@ import { transportError, withHealthCode, wrapError } from '../lib/platform/trans
 import { WriteBatch } from './write-batch.js'
 
 /** The high-water mark: above it `send` returns false. At or below it `drained` is called. */
-const SEND_MARK_BYTES = 1024 * 1024
+const HIGH_WATER_BYTES = 1024 * 1024
 /** How long `close` waits for the other side to receive the rest. */
 const LINGER_MS = 5_000
 const FRAME_MS = 10_000
@@ -63,7 +63,7 @@ export class StreamLink implements Connection {
   // Sending
   readonly #batch = new WriteBatch()
   #flushing: NodeJS.Immediate | undefined
-  #wanted = false
+  #awaitsDrain = false
   #sentFirst = false
 
   // Ending
@@ -72,7 +72,7 @@ export class StreamLink implements Connection {
   #linger: NodeJS.Timeout | undefined
   #error: Error | undefined
   #socketClosed = false
-  #told = false
+  #closeReported = false
 
   constructor(socket: Duplex, options: StreamLinkOptions) {
     this.#socket = socket
@@ -97,7 +97,7 @@ export class StreamLink implements Connection {
   start(handlers: ConnectionHandlers): void {
     invariant(this.#handlers === undefined, 'a connection is started once')
     this.#handlers = handlers
-    if (this.#socketClosed) setImmediate(this.#tellClosed)
+    if (this.#socketClosed) setImmediate(this.#reportClosed)
     else this.#socket.on('data', this.#onData)
   }
 
@@ -122,12 +122,12 @@ export class StreamLink implements Connection {
     this.#batch.add(parts, length)
     this.#flushing ??= setImmediate(this.#flush)
     const buffered = this.bufferedBytes
-    if (buffered <= SEND_MARK_BYTES) return true
+    if (buffered <= HIGH_WATER_BYTES) return true
     if (buffered > SEND_BYTES_MAX) {
       this.#fail(transportError('OVERLOADED', `${this.remote} does not read: ${buffered} bytes wait to be sent`))
       return false
     }
-    this.#wanted = true
+    this.#awaitsDrain = true
     return false
   }
 
@@ -148,8 +148,8 @@ export class StreamLink implements Connection {
 
   /** Only checks for room. Errors arrive by 'error' and 'close' too. */
   readonly #onWritten = (): void => {
-    if (!this.#wanted || this.#ending || this.#socketClosed || this.bufferedBytes > SEND_MARK_BYTES) return
-    this.#wanted = false
+    if (!this.#awaitsDrain || this.#ending || this.#socketClosed || this.bufferedBytes > HIGH_WATER_BYTES) return
+    this.#awaitsDrain = false
     this.#handlers?.drained()
   }
 
@@ -198,7 +198,7 @@ export class StreamLink implements Connection {
       this.#delivering = false
     }
     if (this.#paused || this.#ending) return
-    if (this.#socketClosed) this.#tellClosed()
+    if (this.#socketClosed) this.#reportClosed()
     else {
       if (decoder.midFrame) this.#watchFrame()
       if (this.#socket.isPaused()) this.#socket.resume()
@@ -234,7 +234,7 @@ export class StreamLink implements Connection {
     if (this.#ending) return
     this.#ending = true
     if (this.#socketClosed) {
-      setImmediate(this.#tellClosed)
+      setImmediate(this.#reportClosed)
       return
     }
     this.#flush()
@@ -247,7 +247,7 @@ export class StreamLink implements Connection {
   }
 
   destroy(): void {
-    if (!this.#ending && this.#socketClosed) setImmediate(this.#tellClosed)
+    if (!this.#ending && this.#socketClosed) setImmediate(this.#reportClosed)
     this.#ending = true
     clearImmediate(this.#flushing)
     this.#flushing = undefined
@@ -269,13 +269,13 @@ export class StreamLink implements Connection {
     clearTimeout(this.#frameTimer)
     clearImmediate(this.#flushing)
     // Frames that arrived before the end and wait for `resume` are still delivered.
-    if (this.#ending || !(this.#paused || this.#resuming !== undefined)) this.#tellClosed()
+    if (this.#ending || !(this.#paused || this.#resuming !== undefined)) this.#reportClosed()
   }
 
-  readonly #tellClosed = (): void => {
+  readonly #reportClosed = (): void => {
     this.#options.onClosed(this)
-    if (this.#told || this.#handlers === undefined) return
-    this.#told = true
+    if (this.#closeReported || this.#handlers === undefined) return
+    this.#closeReported = true
     clearImmediate(this.#resuming)
     const own = this.#ending && !this.#failed
     const error = this.#error ?? transportError('TRANSPORT_FAILED', `${this.remote} closed the connection`)

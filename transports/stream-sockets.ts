@@ -12,7 +12,7 @@ import type { Connection } from '../lib/platform/transport/transport.js'
 import { dialAborted, transportClosed, transportError, wrapError } from '../lib/platform/transport/transport-errors.js'
 import { StreamLink, type StreamLinkOptions } from './stream-link.js'
 
-const STRANGERS_MAX = 100
+const UNIDENTIFIED_MAX = 100
 const CONNECTIONS_MAX = 10_000
 /** How long `close` waits for the other sides before it destroys the links. */
 const CLOSE_MS = 1_000
@@ -55,7 +55,7 @@ export class StreamSockets {
   readonly #links = new Set<StreamLink>()
   readonly #dials = new Set<(error: Error) => void>()
   /** Accepted sockets that have not yet sent a frame to the owner. */
-  readonly #strangers = new Map<string, Socket>()
+  readonly #unidentified = new Map<string, Socket>()
 
   constructor(framing: Framing = {}) {
     this.#framing = framing
@@ -85,13 +85,13 @@ export class StreamSockets {
     this.#listener = listener
     server.maxConnections = CONNECTIONS_MAX
     // On the raw socket, so that an unfinished TLS handshake counts too.
-    server.prependListener('connection', (socket: Socket) => this.#greet(socket))
+    server.prependListener('connection', (socket: Socket) => this.#track(socket))
     server.on(event, (socket: Socket) => {
       if (socket.destroyed || this.closed) {
         socket.destroy()
         return
       }
-      const identity = listening.identify?.(socket, this.#strangers.get(remoteOf(socket) ?? ''))
+      const identity = listening.identify?.(socket, this.#unidentified.get(remoteOf(socket) ?? ''))
       if (listening.identify !== undefined && identity === undefined) return
       accept(this.#adopt(socket, remoteOf(socket) ?? `${address}#${++this.#accepted}`, identity))
     })
@@ -155,7 +155,7 @@ export class StreamSockets {
   async #close(): Promise<void> {
     const unbound = this.#listener?.close()
     for (const fail of [...this.#dials]) fail(transportClosed())
-    for (const socket of this.#strangers.values()) socket.destroy()
+    for (const socket of this.#unidentified.values()) socket.destroy()
     for (const link of this.#links) link.close()
     const cut = setTimeout(() => {
       for (const link of this.#links) link.destroy()
@@ -172,17 +172,17 @@ export class StreamSockets {
   }
   #onEmpty: (() => void) | undefined
 
-  #greet(socket: Socket): void {
-    if (this.#strangers.size >= STRANGERS_MAX) {
+  #track(socket: Socket): void {
+    if (this.#unidentified.size >= UNIDENTIFIED_MAX) {
       socket.destroy()
       return
     }
-    const key = remoteOf(socket) ?? `${++this.#strangerNumber}`
-    this.#strangers.set(key, socket)
+    const key = remoteOf(socket) ?? `${++this.#unidentifiedCount}`
+    this.#unidentified.set(key, socket)
     this.#keys.set(socket, key)
-    socket.once('close', () => this.#strangers.delete(key))
+    socket.once('close', () => this.#unidentified.delete(key))
   }
-  #strangerNumber = 0
+  #unidentifiedCount = 0
   readonly #keys = new WeakMap<Socket, string>()
 
   #adopt(socket: Socket, remote: string, identity: readonly string[] | undefined): StreamLink {
@@ -191,9 +191,9 @@ export class StreamSockets {
       ...this.#framing,
       remote,
       identity,
-      onFirstFrame: () => this.#strangers.delete(key),
+      onFirstFrame: () => this.#unidentified.delete(key),
       onClosed: closed => {
-        this.#strangers.delete(key)
+        this.#unidentified.delete(key)
         this.#links.delete(closed)
         if (this.#links.size === 0) this.#onEmpty?.()
       },

@@ -45,7 +45,7 @@ export function ipc(options: IpcOptions): Transport {
   const complaints = Object.keys(options)
     .filter(name => name !== 'path')
     .map(name => `unknown option '${name}'`)
-  const complaint = complaintAboutPath(options.path)
+  const complaint = pathError(options.path)
   if (complaint !== undefined) complaints.push(complaint)
   if (complaints.length > 0) throw new ZooKeeperError('BAD_OPTIONS', `ipc(): ${complaints.join('; ')}`)
   return withBlueprint(new IpcTransport(options.path), { kind: 'ipc', options: { path: options.path } })
@@ -118,11 +118,11 @@ export function parseIpcAddress(address: string, platform: NodeJS.Platform = pro
   if (!address.startsWith(SCHEME)) return undefined
   const rest = address.slice(SCHEME.length)
   const path = platform === 'win32' ? rest.replaceAll('/', '\\') : rest
-  return complaintAboutPath(path, platform) === undefined ? path : undefined
+  return pathError(path, platform) === undefined ? path : undefined
 }
 
 /** The validation error for the path of a socket. Undefined if it is valid. */
-function complaintAboutPath(path: unknown, platform: NodeJS.Platform = process.platform): string | undefined {
+function pathError(path: unknown, platform: NodeJS.Platform = process.platform): string | undefined {
   if (typeof path !== 'string' || path === '') return 'path must be a text'
   if (path.includes('\0')) return 'path must not contain NUL'
   if (platform === 'win32') {

@@ -16,7 +16,7 @@ import {
 } from '../../lib/platform/transport/transport.js'
 import { transportError } from '../../lib/platform/transport/transport-errors.js'
 
-const SEND_MARK_BYTES = 1024 * 1024
+const HIGH_WATER_BYTES = 1024 * 1024
 /** Added to the size of each frame, so that empty frames also count towards the limits. */
 const FRAME_OVERHEAD_BYTES = 4
 
@@ -33,7 +33,7 @@ export class MemoryLink implements Connection {
   #turn: NodeJS.Immediate | undefined
 
   #bufferedBytes = 0
-  #wanted = false
+  #awaitsDrain = false
   #sentFirst = false
 
   /** This side has ended. Nothing more is delivered. */
@@ -41,7 +41,7 @@ export class MemoryLink implements Connection {
   #failure: Error | undefined
   /** The other side has ended. `closed` follows after the last frame. */
   #otherEnded = false
-  #told = false
+  #closeReported = false
 
   private constructor(remote: string, onClosed: (link: MemoryLink) => void) {
     this.remote = remote
@@ -87,7 +87,7 @@ export class MemoryLink implements Connection {
     other.#inbox.push(frame)
     other.#schedule()
     this.#bufferedBytes += length + FRAME_OVERHEAD_BYTES
-    if (this.#bufferedBytes <= SEND_MARK_BYTES) return true
+    if (this.#bufferedBytes <= HIGH_WATER_BYTES) return true
     if (this.#bufferedBytes > SEND_BYTES_MAX) {
       this.#failure = transportError(
         'OVERLOADED',
@@ -96,7 +96,7 @@ export class MemoryLink implements Connection {
       this.destroy()
       return false
     }
-    this.#wanted = true
+    this.#awaitsDrain = true
     return false
   }
 
@@ -117,7 +117,7 @@ export class MemoryLink implements Connection {
 
   destroy(): void {
     const other = this.#other
-    if (other !== undefined && !this.#told) other.#dropInbox()
+    if (other !== undefined && !this.#closeReported) other.#dropInbox()
     this.#end()
   }
 
@@ -138,7 +138,7 @@ export class MemoryLink implements Connection {
   }
 
   #schedule(): void {
-    if (this.#told) return
+    if (this.#closeReported) return
     this.#turn ??= setImmediate(this.#deliver)
   }
 
@@ -161,12 +161,12 @@ export class MemoryLink implements Connection {
     } finally {
       this.#compact()
     }
-    if (this.#ending) this.#tellClosed(this.#failure)
+    if (this.#ending) this.#reportClosed(this.#failure)
     else if (this.#paused) return
     else if (this.#head < this.#inbox.length) this.#schedule()
     else if (this.#otherEnded) {
       this.#ending = true
-      this.#tellClosed(transportError('TRANSPORT_FAILED', `${this.remote} closed the connection`))
+      this.#reportClosed(transportError('TRANSPORT_FAILED', `${this.remote} closed the connection`))
     }
   }
 
@@ -180,16 +180,16 @@ export class MemoryLink implements Connection {
   #credit(bytes: number): void {
     const other = this.#other!
     other.#bufferedBytes -= bytes
-    if (!other.#wanted || other.#bufferedBytes > SEND_MARK_BYTES) return
-    other.#wanted = false
+    if (!other.#awaitsDrain || other.#bufferedBytes > HIGH_WATER_BYTES) return
+    other.#awaitsDrain = false
     setImmediate(() => {
       if (!other.#ending) other.#handlers?.drained()
     })
   }
 
-  #tellClosed(error: Error | undefined): void {
-    if (this.#told) return
-    this.#told = true
+  #reportClosed(error: Error | undefined): void {
+    if (this.#closeReported) return
+    this.#closeReported = true
     this.#onClosed(this)
     this.#handlers!.closed(error)
   }

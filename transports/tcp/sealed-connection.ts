@@ -79,7 +79,7 @@ export class SealedConnection implements Connection {
   start(handlers: ConnectionHandlers): void {
     invariant(this.#settled && this.#handlers === undefined, 'a connection is started once, after its exchange')
     this.#handlers = handlers
-    if (this.#closedWith !== undefined) setImmediate(() => this.#tellClosed())
+    if (this.#closedWith !== undefined) setImmediate(() => this.#reportClosed())
     else this.#link.resume()
   }
 
@@ -165,7 +165,7 @@ export class SealedConnection implements Connection {
 
   #onClosed(error: Error | undefined): void {
     this.#closedWith = { error: this.#ended ? undefined : (this.#error ?? error) }
-    if (this.#settled) this.#tellClosed()
+    if (this.#settled) this.#reportClosed()
     else {
       const why = error?.message ?? 'this side closed the connection'
       const code = error instanceof ZooKeeperError ? error.code : 'TRANSPORT_FAILED'
@@ -176,7 +176,7 @@ export class SealedConnection implements Connection {
     }
   }
 
-  #tellClosed(): void {
+  #reportClosed(): void {
     if (this.#closedWith === undefined) return
     this.#handlers?.closed(this.#closedWith.error)
   }

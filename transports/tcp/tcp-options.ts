@@ -71,7 +71,7 @@ export function resolveTcpOptions(options: TcpOptions): ResolvedTcpOptions {
   if (advertise !== undefined && (typeof advertise !== 'string' || parseTcpAddress(advertise) === undefined)) {
     complaints.push("advertise must be an address like 'tcp://10.0.0.1:2888'")
   }
-  if (tls !== undefined) complaints.push(...complaintsAboutTls(tls))
+  if (tls !== undefined) complaints.push(...tlsErrors(tls))
   const secretBytes = typeof secret === 'string' ? Buffer.from(secret) : secret
   if (secret !== undefined && !(secretBytes instanceof Uint8Array && secretBytes.length >= SECRET_BYTES_MIN)) {
     complaints.push(`secret must be text or bytes, at least ${SECRET_BYTES_MIN} bytes`)
@@ -90,7 +90,7 @@ export function resolveTcpOptions(options: TcpOptions): ResolvedTcpOptions {
   return { port, host, advertise, tls, secret: secretBytes === undefined ? undefined : new SharedSecret(secretBytes) }
 }
 
-function complaintsAboutTls(tls: TlsOptions): string[] {
+function tlsErrors(tls: TlsOptions): string[] {
   if (typeof tls !== 'object' || tls === null) return ['tls must be an object { key, cert, ca }']
   const complaints: string[] = []
   for (const name of Object.keys(tls)) if (!tlsOptionNames.has(name)) complaints.push(`unknown option 'tls.${name}'`)

@@ -33,8 +33,8 @@ import { EXCHANGE_FRAMES } from './secret-exchange.js'
 import type { SharedSecret } from './shared-secret.js'
 import { formatTcpAddress, parseTcpAddress } from './tcp-address.js'
 import { type ResolvedTcpOptions, resolveTcpOptions, type TcpOptions, type TlsOptions } from './tcp-options.js'
-import { complaintAboutAuthorities, warningsAboutCertificate } from './tls-material.js'
-import { judge, refuse } from './tls-verdict.js'
+import { caError, warningsAboutCertificate } from './tls-material.js'
+import { refuse, verifyCertificate } from './tls-verdict.js'
 
 /**
  * The link between two followers can be idle for hours. If the other machine restarts after a crash and cannot dial,
@@ -106,7 +106,7 @@ export class TcpTransport implements Transport {
     refused: (connection: RefusedConnection) => void = () => undefined,
   ): Promise<void> {
     const { host, port, tls, secret } = this.#options
-    const complaint = tls && complaintAboutAuthorities(tls)
+    const complaint = tls && caError(tls)
     if (complaint !== undefined) throw new ZooKeeperError('BAD_OPTIONS', `tcp(): ${complaint}`)
     this.#sockets.reserve()
     try {
@@ -123,7 +123,7 @@ export class TcpTransport implements Transport {
             ? {}
             : { identify: (socket: Socket, raw: Socket | undefined) => this.#admit(socket, raw, tls.names, refused) }),
         },
-        secret === undefined ? accept : connection => this.#demand(connection, secret, accept),
+        secret === undefined ? accept : connection => this.#requireSecret(connection, secret, accept),
       )
       this.#port = (server.address() as AddressInfo).port
     } catch (error) {
@@ -162,7 +162,7 @@ export class TcpTransport implements Transport {
   }
 
   /** If a connection does not prove the secret, the owner gets it already closed, with the reason and no frames. */
-  #demand(link: Connection, secret: SharedSecret, accept: (connection: Connection) => void): void {
+  #requireSecret(link: Connection, secret: SharedSecret, accept: (connection: Connection) => void): void {
     new SealedConnection(link, {
       secret,
       role: 'acceptor',
@@ -221,7 +221,7 @@ export class TcpTransport implements Transport {
     accepted: readonly string[] | undefined,
     refused: (connection: RefusedConnection) => void,
   ): readonly string[] | undefined {
-    const { names, refusal } = judge(socket as TLSSocket, accepted)
+    const { names, refusal } = verifyCertificate(socket as TLSSocket, accepted)
     if (refusal === undefined) return names
     const { remoteAddress = '' } = socket
     refuse(socket as TLSSocket, raw, refusal, this.#refusals)
@@ -235,7 +235,7 @@ export class TcpTransport implements Transport {
 
   /** The names that the dialled peer has proven. Throws TRANSPORT_FAILED, with the refusal as its cause. */
   #verifyServer(socket: Socket, accepted: readonly string[], address: string): readonly string[] {
-    const { names, refusal } = judge(socket as TLSSocket, accepted)
+    const { names, refusal } = verifyCertificate(socket as TLSSocket, accepted)
     if (refusal === undefined) return names
     refuse(socket as TLSSocket, this.#raw.get(socket), refusal, this.#refusals)
     const cause = transportError('HANDSHAKE_REFUSED', refusal, { health: 'wrong-certificate' })

@@ -12,7 +12,7 @@ const BLOCK = /-----BEGIN (?:X509 |TRUSTED )?CERTIFICATE-----[^-]+-----END (?:X5
 const USAGES = { server: '1.3.6.1.5.5.7.3.1', client: '1.3.6.1.5.5.7.3.2' } as const
 
 /** @example 'tls.ca holds no certificate: it is in DER; convert it to PEM (openssl x509 -inform DER)' */
-export function complaintAboutAuthorities({ ca }: TlsOptions): string | undefined {
+export function caError({ ca }: TlsOptions): string | undefined {
   const text = textOf(ca)
   // OpenSSL reads no certificate if more text follows its last line without a line end.
   if (/-----END [A-Z0-9 ]+-----[^\r\n]*-----BEGIN/.test(text))

@@ -43,7 +43,7 @@ export class BackupCheck {
   readonly #shared = new SharedParts()
   readonly #digest = new TreeDigest()
   /** The earlier paths that are prefixes of the last one. `/a-b` sorts between `/a` and `/a/b`, so `/a` must stay. */
-  readonly #beginnings: string[] = []
+  readonly #prefixes: string[] = []
   #last = ''
   #head: BackupHead | undefined
   #znodes = 0
@@ -79,12 +79,12 @@ export class BackupCheck {
   }
 
   #takeZnode(path: string, znode: StoredZnode): void {
-    const beginnings = this.#beginnings
-    while (!path.startsWith(beginnings.at(-1) ?? '')) beginnings.pop()
+    const prefixes = this.#prefixes
+    while (!path.startsWith(prefixes.at(-1) ?? '')) prefixes.pop()
     if (validatePath(path) !== undefined || path <= this.#last || !this.#hasParent(path))
       throw damaged(`the znode ${JSON.stringify(path)} is out of place`)
     this.#last = path
-    if (sessionOf(znode.owner) === undefined) beginnings.push(path)
+    if (sessionOf(znode.owner) === undefined) prefixes.push(path)
     if (FROM_THE_START.has(path)) this.#digest.subtract(path, systemZnode(path))
     else if (isCounted(path)) this.#znodes += 1
     this.#digest.add(path, znode)
@@ -92,15 +92,15 @@ export class BackupCheck {
   }
 
   #hasParent(path: string): boolean {
-    return path === '/' || this.#beginnings.lastIndexOf(parentOf(path)) >= 0 || FROM_THE_START.has(parentOf(path))
+    return path === '/' || this.#prefixes.lastIndexOf(parentOf(path)) >= 0 || FROM_THE_START.has(parentOf(path))
   }
 
   #finish(expected: StateDigest): void {
     const { stat, acl, system } = this.#digest
     const { ensemble, zxid, takenAt } = this.#head!
     // A store has no digest before its first txn.
-    const isBlank = sameZxid(zxid, ZERO) && this.#last === ''
-    if (!isBlank && !sameDigest({ ...addDigests(stat.value, acl.value), system: system.value }, expected))
+    const isEmpty = sameZxid(zxid, ZERO) && this.#last === ''
+    if (!isEmpty && !sameDigest({ ...addDigests(stat.value, acl.value), system: system.value }, expected))
       throw damaged('its znodes do not have the digest of the tree that it was taken from')
     if (takenAt > TIME_MAX) throw damaged(`its time ${takenAt} is no date`)
     this.contents = { ensemble, zxid: zxidToBigint(zxid), takenAt, znodes: this.#znodes }

@@ -49,11 +49,11 @@ const INTERRUPTED = failure(
 )
 
 export class BackupService {
-  readonly #ports: BackupPorts
+  readonly #dependencies: BackupPorts
   readonly #transfers = new Map<object, Transfer>()
 
-  constructor(ports: BackupPorts) {
-    this.#ports = ports
+  constructor(dependencies: BackupPorts) {
+    this.#dependencies = dependencies
   }
 
   /** The record with this number, or no bytes if it is not ready yet. Number 0 begins a backup. Never rejects. */
@@ -69,11 +69,13 @@ export class BackupService {
     const transfer = this.#transfers.get(client)
     this.#transfers.delete(client)
     transfer?.cancelIdle?.()
-    transfer?.records.return().catch(error => this.#ports.logger.warn('a backup cannot release its data', { error }))
+    transfer?.records
+      .return()
+      .catch(error => this.#dependencies.logger.warn('a backup cannot release its data', { error }))
   }
 
   #begin(client: object, caller: BackupCaller): BackupFailure | undefined {
-    if (!this.#ports.permits(caller)) return failure('NO_AUTH', 'a backup needs every permission on /')
+    if (!this.#dependencies.permits(caller)) return failure('NO_AUTH', 'a backup needs every permission on /')
     const isRemote = caller.address !== undefined
     if ([...this.#transfers.values()].filter(other => other.isRemote === isRemote).length >= TRANSFERS_MAX)
       return failure('OVERLOADED', `${TRANSFERS_MAX} backups of this peer are in progress. Try again later`)
@@ -83,7 +85,7 @@ export class BackupService {
   }
 
   async #take(client: object, index: number): Promise<BackupRecord | undefined> {
-    const { clock } = this.#ports
+    const { clock } = this.#dependencies
     const transfer = this.#transfers.get(client)
     if (transfer?.index !== index) return INTERRUPTED
     transfer.cancelIdle?.()
@@ -99,7 +101,7 @@ export class BackupService {
   }
 
   async #make(records: Transfer['records']): Promise<BackupRecord> {
-    await new Promise<void>(resolve => this.#ports.clock.afterLoop(resolve))
+    await new Promise<void>(resolve => this.#dependencies.clock.afterLoop(resolve))
     try {
       return (await records.next()).value ?? INTERRUPTED
     } catch (error) {
@@ -108,8 +110,8 @@ export class BackupService {
   }
 
   async *#records({ identities }: BackupCaller): Transfer['records'] {
-    const { ensemble, clock, access } = this.#ports
-    const checkpoint = await this.#ports.checkpoint()
+    const { ensemble, clock, access } = this.#dependencies
+    const checkpoint = await this.#dependencies.checkpoint()
     try {
       yield { kind: 'head', ensemble, zxid: checkpoint.zxid, takenAt: Math.max(0, Math.floor(clock.wall())) }
       yield* checkpointRecords(checkpoint, access, identities)

@@ -30,22 +30,22 @@ export interface LogReplayPorts {
 export type ReplayEnd = 'joined' | 'gone' | 'foreign'
 
 export class LogReplay {
-  readonly #ports: LogReplayPorts
-  readonly #follower: Follower
+  readonly #dependencies: LogReplayPorts
+  readonly #subscription: Follower
   readonly #joins: () => boolean
   readonly #values: LoggedValues
 
   /** @param joins called after each batch. Returns true if the subscription has gone live. */
-  constructor(ports: LogReplayPorts, follower: Follower, since: Zxid, joins: () => boolean) {
-    this.#ports = ports
-    this.#follower = follower
+  constructor(dependencies: LogReplayPorts, subscription: Follower, since: Zxid, joins: () => boolean) {
+    this.#dependencies = dependencies
+    this.#subscription = subscription
     this.#joins = joins
-    this.#values = new LoggedValues(ports.storage, ports.log, path => follower.covers(path), since)
+    this.#values = new LoggedValues(dependencies.storage, dependencies.log, path => subscription.covers(path), since)
   }
 
   /** Undefined if the subscription has ended meanwhile. */
   async run(since: Zxid): Promise<ReplayEnd | undefined> {
-    const { log, logGrown } = this.#ports
+    const { log, logGrown } = this.#dependencies
     if (!reachesBack(log(), since)) return 'gone'
     try {
       if (!(await this.#knows(since))) return 'foreign'
@@ -65,7 +65,7 @@ export class LogReplay {
   }
 
   get #isOver(): boolean {
-    return this.#follower.phase !== 'reading'
+    return this.#subscription.phase !== 'reading'
   }
 
   /** Reads to the end of what is applied and durable. */
@@ -73,16 +73,16 @@ export class LogReplay {
     let at = after
     if (this.#joins()) return 'joined'
     try {
-      for await (const batch of this.#ports.storage.readHistory(after)) {
-        const applied = this.#ports.applied()
+      for await (const batch of this.#dependencies.storage.readHistory(after)) {
+        const applied = this.#dependencies.applied()
         const end = batch.findIndex(({ zxid }) => isAfter(zxid, applied))
         const entries = end < 0 ? batch : batch.slice(0, end)
         const list = await this.#transactions(entries)
         if (this.#isOver) return undefined
         if (list === undefined) return 'gone'
         at = entries.at(-1)?.zxid ?? at
-        this.#follower.replayed(list, at)
-        await new Promise<void>(resolve => this.#ports.afterLoop(resolve))
+        this.#subscription.replayed(list, at)
+        await new Promise<void>(resolve => this.#dependencies.afterLoop(resolve))
         if (this.#isOver) return undefined
         if (this.#joins()) return 'joined'
         if (end >= 0) return at
@@ -103,7 +103,7 @@ export class LogReplay {
       if (logged === undefined) return undefined
       const changes: CommittedChange[] = []
       for (const { kind, path, data, replaces } of logged) {
-        if (!this.#follower.covers(path)) continue
+        if (!this.#subscription.covers(path)) continue
         const version = replaces && this.#values.version(path, replaces)
         const change = { kind, path, data, previous: version?.data, stat: undefined }
         if (replaces !== undefined && version === undefined) wanted.push({ path, replaces, change })
@@ -118,13 +118,13 @@ export class LogReplay {
 
   /** Whether the log has the entry that the receiver knows. The base of the log cannot be compared, and passes. */
   async #knows(since: Zxid): Promise<boolean> {
-    const log = this.#ports.log()
+    const log = this.#dependencies.log()
     if (sameZxid(log.base, since)) return true
     const before = entryBefore(log, since)
     if (before === undefined) return false
-    const { sinceTime } = this.#follower
+    const { sinceTime } = this.#subscription
     if (sinceTime === undefined) return true
-    for await (const [entry] of this.#ports.storage.readHistory(before))
+    for await (const [entry] of this.#dependencies.storage.readHistory(before))
       return entry !== undefined && sameZxid(entry.zxid, since) && entry.time === sinceTime
     // The entry is applied but not yet on this disk, so it cannot be compared.
     return true

@@ -13,7 +13,7 @@ import { loggedChanges } from './txn-changes.js'
 /** A look-up decodes up to 256 KiB of log: some milliseconds. */
 const LOOK_UPS_MAX = 100
 /** The size of the cache. Each znode counts with its data and 100 bytes. */
-const REMEMBERED_BYTES_MAX = 64 * 1024 * 1024
+const CACHE_BYTES_MAX = 64 * 1024 * 1024
 
 interface Version {
   readonly zxid: Zxid
@@ -51,7 +51,7 @@ export class LoggedValues {
 
   written(path: string, zxid: Zxid, data: Uint8Array | null): void {
     this.#bytes += (data?.length ?? 0) + 100
-    if (this.#bytes > REMEMBERED_BYTES_MAX) {
+    if (this.#bytes > CACHE_BYTES_MAX) {
       this.#versions.clear()
       this.#bytes = 0
     }
@@ -70,7 +70,7 @@ export class LoggedValues {
     const kept = wanted.filter(({ replaces }) => isAfter(replaces, base))
     this.#lookUps += kept.length
     if (this.#lookUps <= LOOK_UPS_MAX) for (const each of kept) await this.#lookUp(each)
-    else await this.#passOver(kept)
+    else await this.#scan(kept)
   }
 
   async #lookUp({ path, replaces, change }: Wanted): Promise<void> {
@@ -85,7 +85,7 @@ export class LoggedValues {
   }
 
   /** Scans from the oldest wanted version up to `#passed`, and caches the last version of each znode. */
-  async #passOver(wanted: readonly Wanted[]): Promise<void> {
+  async #scan(wanted: readonly Wanted[]): Promise<void> {
     const end = this.#passed
     const older = wanted.filter(({ replaces }) => isAtMost(replaces, end))
     if (older.length === 0) return

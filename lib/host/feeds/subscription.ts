@@ -26,10 +26,10 @@ import { isAfter, type Zxid } from '../../model/zxid.js'
 export const NO_SESSION = '0000000000000000' as SessionId
 
 /** `waiting`: for the core, or for a txn that this replica has not applied. `reading`: the log. */
-export type FollowerPhase = 'waiting' | 'reading' | 'live' | 'ended'
+export type SubscriptionPhase = 'waiting' | 'reading' | 'live' | 'ended'
 
 export class Follower {
-  phase: FollowerPhase = 'waiting'
+  phase: SubscriptionPhase = 'waiting'
   /** Until it is live: the zxid up to which everything was delivered. Undefined before the first snapshot. */
   at: Zxid | undefined
   readonly path: string
@@ -80,7 +80,7 @@ export class Follower {
   /** Delivers txns that were read from the log up to `at`. */
   replayed(list: readonly CommittedTransaction[], at: Zxid): void {
     this.at = at
-    if (list.length > 0) this.#tell(() => this.#receiver.transactions(list))
+    if (list.length > 0) this.#deliver(() => this.#receiver.transactions(list))
   }
 
   /** Delivers the queued txns. */
@@ -89,7 +89,7 @@ export class Follower {
     const list = this.#queue
     this.#queue = []
     this.#zxid = undefined
-    this.#tell(() => this.#receiver.transactions(list))
+    this.#deliver(() => this.#receiver.transactions(list))
   }
 
   /** Delivers the current state of the whole subtree, which includes the queued changes. */
@@ -101,7 +101,7 @@ export class Follower {
       if (this.mayRead?.(znode.acl) ?? true)
         znodes.set(path, { data: bytesOfData(znode.data), stat: tree.statOf(path, znode) })
     }
-    this.#tell(() => this.#receiver.snapshot(zxid, znodes, why, time))
+    this.#deliver(() => this.#receiver.snapshot(zxid, znodes, why, time))
   }
 
   /**
@@ -120,11 +120,11 @@ export class Follower {
   }
 
   stale(stale: boolean): void {
-    this.#tell(() => this.#receiver.stale(stale))
+    this.#deliver(() => this.#receiver.stale(stale))
   }
 
   end(error?: ZooKeeperError): void {
-    this.#tell(() => this.#receiver.ended(error))
+    this.#deliver(() => this.#receiver.ended(error))
     this.phase = 'ended'
   }
 
@@ -139,7 +139,7 @@ export class Follower {
     }
   }
 
-  #tell(call: () => void): void {
+  #deliver(call: () => void): void {
     if (this.phase === 'ended') return
     try {
       call()

@@ -29,8 +29,8 @@ export interface SubtreeFeedsPorts extends Omit<LogReplayPorts, 'applied'> {
 }
 
 export class SubtreeFeeds {
-  readonly #ports: SubtreeFeedsPorts
-  readonly #followers = new Set<Follower>()
+  readonly #dependencies: SubtreeFeedsPorts
+  readonly #subscriptions = new Set<Follower>()
   readonly #waiting = new Set<Follower>()
   /** The subscriptions with queued changes. */
   readonly #due = new Set<Follower>()
@@ -47,43 +47,43 @@ export class SubtreeFeeds {
   #stale = false
   #closed = false
 
-  constructor(ports: SubtreeFeedsPorts) {
-    this.#ports = ports
+  constructor(dependencies: SubtreeFeedsPorts) {
+    this.#dependencies = dependencies
   }
 
   /** See `Channel.followSubtree`. Returns a function that ends the feed. */
   follow(path: string, options: FollowOptions, receiver: SubtreeFeedReceiver, identities: Identities): () => void {
-    const { access, logger, push } = this.#ports
+    const { access, logger, push } = this.#dependencies
     const mayRead = identities.some(({ scheme }) => scheme === 'super')
       ? undefined
       : (acl: Parameters<Access['permits']>[0]) => access.permits(acl, identities, Permission.READ)
-    const follower = new Follower(path, options, receiver, mayRead, error => {
+    const subscription = new Follower(path, options, receiver, mayRead, error => {
       logger.error('a receiver of a feed threw; its feed is ended', { path, error })
-      this.#leave(follower)
+      this.#leave(subscription)
     })
     if (this.#closed) {
-      queueMicrotask(() => follower.end())
-      return () => this.#leave(follower)
+      queueMicrotask(() => subscription.end())
+      return () => this.#leave(subscription)
     }
-    this.#followers.add(follower)
-    this.#waiting.add(follower)
+    this.#subscriptions.add(subscription)
+    this.#waiting.add(subscription)
     push({ kind: 'follow', follow: true })
-    return () => this.#leave(follower)
+    return () => this.#leave(subscription)
   }
 
   // --- effects of the core, during a batch of steps
 
   followed(replaced: boolean): void {
-    this.#reported = this.#followers.size > 0
+    this.#reported = this.#subscriptions.size > 0
     this.#replaced ||= replaced
   }
 
   applied(txn: AppliedTxn): void {
     this.#recent?.push(txn)
     if (this.#live.size > 0) this.#distribute(txn)
-    for (const follower of this.#restricted) {
-      const covered = txn.touched.filter(({ path }) => follower.covers(path))
-      for (const change of seenBy(follower.mayRead!, covered)) this.#give(follower, change, txn)
+    for (const subscription of this.#restricted) {
+      const covered = txn.touched.filter(({ path }) => subscription.covers(path))
+      for (const change of seenBy(subscription.mayRead!, covered)) this.#give(subscription, change, txn)
     }
   }
 
@@ -94,20 +94,22 @@ export class SubtreeFeeds {
     if (this.#replaced) {
       this.#replaced = false
       this.#recent = undefined
-      for (const follower of this.#followers) if (!this.#waiting.has(follower)) this.#resynchronise(follower)
+      for (const subscription of this.#subscriptions)
+        if (!this.#waiting.has(subscription)) this.#resynchronise(subscription)
     }
     if (this.#due.size > 0) {
       const due = [...this.#due]
       this.#due.clear()
-      for (const follower of due) follower.flush()
+      for (const subscription of due) subscription.flush()
     }
-    if (this.#reported) for (const follower of this.#waiting) this.#begin(follower)
+    if (this.#reported) for (const subscription of this.#waiting) this.#begin(subscription)
   }
 
   serving(serving: boolean): void {
     if (this.#stale === !serving) return
     this.#stale = !serving
-    for (const follower of this.#followers) if (!this.#waiting.has(follower)) follower.stale(this.#stale)
+    for (const subscription of this.#subscriptions)
+      if (!this.#waiting.has(subscription)) subscription.stale(this.#stale)
   }
 
   /** Ends all feeds. Resolves when none reads the log any more. */
@@ -115,46 +117,47 @@ export class SubtreeFeeds {
     this.#closed = true
     // Receivers must not be called inside the step in which the peer stops.
     await Promise.resolve()
-    for (const follower of this.#followers) follower.end()
-    this.#followers.clear()
+    for (const subscription of this.#subscriptions) subscription.end()
+    this.#subscriptions.clear()
     await Promise.all(this.#replays)
   }
 
   // --- one subscription
 
-  #begin(follower: Follower): void {
-    const replica = this.#ports.replica()
+  #begin(subscription: Follower): void {
+    const replica = this.#dependencies.replica()
     const { zxid, time } = replica
-    const { at: since } = follower
+    const { at: since } = subscription
     if (since !== undefined && isAfter(since, zxid)) return
-    this.#waiting.delete(follower)
+    this.#waiting.delete(subscription)
     if (since === undefined) {
-      this.#join(follower)
-      follower.snapshot(replica, 'begin')
+      this.#join(subscription)
+      subscription.snapshot(replica, 'begin')
     } else if (sameZxid(since, zxid)) {
-      if (follower.sinceTime === undefined || follower.sinceTime === time) this.#join(follower)
-      else return this.#refuse(follower)
-    } else if (follower.mayRead !== undefined) {
+      if (subscription.sinceTime === undefined || subscription.sinceTime === time) this.#join(subscription)
+      else return this.#refuse(subscription)
+    } else if (subscription.mayRead !== undefined) {
       // The log does not record which ACL a znode had.
-      this.#resynchronise(follower)
-    } else this.#replay(follower, since)
-    if (this.#stale) follower.stale(true)
+      this.#resynchronise(subscription)
+    } else this.#replay(subscription, since)
+    if (this.#stale) subscription.stale(true)
   }
 
-  #replay(follower: Follower, since: Zxid): void {
-    follower.phase = 'reading'
-    this.#recent ??= new RecentTxns(this.#ports.replica().zxid)
-    const ports = { ...this.#ports, applied: () => this.#ports.replica().zxid }
-    const run = new LogReplay(ports, follower, since, () => this.#joinFromLog(follower))
+  #replay(subscription: Follower, since: Zxid): void {
+    subscription.phase = 'reading'
+    this.#recent ??= new RecentTxns(this.#dependencies.replica().zxid)
+    const dependencies = { ...this.#dependencies, applied: () => this.#dependencies.replica().zxid }
+    const run = new LogReplay(dependencies, subscription, since, () => this.#joinFromLog(subscription))
       .run(since)
       .then(end => {
-        if (follower.phase !== 'reading') return
-        if (end === 'foreign') this.#refuse(follower)
-        else if (follower.isQuiet(this.#ports.replica().tree, follower.at ?? since)) this.#join(follower)
-        else this.#resynchronise(follower)
+        if (subscription.phase !== 'reading') return
+        if (end === 'foreign') this.#refuse(subscription)
+        else if (subscription.isQuiet(this.#dependencies.replica().tree, subscription.at ?? since))
+          this.#join(subscription)
+        else this.#resynchronise(subscription)
       })
       .catch((error: unknown) => {
-        if (!this.#closed) this.#ports.push(storageFailed(error))
+        if (!this.#closed) this.#dependencies.push(storageFailed(error))
       })
       .finally(() => {
         this.#replays.delete(run)
@@ -164,65 +167,65 @@ export class SubtreeFeeds {
   }
 
   /** Switches from the log to the recent txns, and goes live. Returns false if they do not reach back far enough. */
-  #joinFromLog(follower: Follower): boolean {
-    const txns = this.#recent?.after(follower.at!)
+  #joinFromLog(subscription: Follower): boolean {
+    const txns = this.#recent?.after(subscription.at!)
     if (txns === undefined) return false
     for (const { proposal, touched } of txns) {
       for (const change of appliedChanges(proposal.txn, touched))
-        if (follower.covers(change.path)) follower.take(change, proposal)
+        if (subscription.covers(change.path)) subscription.take(change, proposal)
     }
-    this.#join(follower)
-    follower.flush()
+    this.#join(subscription)
+    subscription.flush()
     return true
   }
 
-  #resynchronise(follower: Follower): void {
-    this.#join(follower)
-    follower.snapshot(this.#ports.replica(), 'resynchronised')
+  #resynchronise(subscription: Follower): void {
+    this.#join(subscription)
+    subscription.snapshot(this.#dependencies.replica(), 'resynchronised')
   }
 
-  #refuse(follower: Follower): void {
+  #refuse(subscription: Follower): void {
     const why = 'this ensemble has no such transaction: the token is from another ensemble'
-    follower.end(new ZooKeeperError('INVALID_TOKEN', why, { path: follower.path }))
-    this.#leave(follower)
+    subscription.end(new ZooKeeperError('INVALID_TOKEN', why, { path: subscription.path }))
+    this.#leave(subscription)
   }
 
-  #join(follower: Follower): void {
-    follower.phase = 'live'
-    if (follower.mayRead !== undefined) {
-      this.#restricted.add(follower)
+  #join(subscription: Follower): void {
+    subscription.phase = 'live'
+    if (subscription.mayRead !== undefined) {
+      this.#restricted.add(subscription)
       return
     }
-    const others = this.#live.get(follower.path)
-    if (others === undefined) this.#live.set(follower.path, new Set([follower]))
-    else others.add(follower)
+    const others = this.#live.get(subscription.path)
+    if (others === undefined) this.#live.set(subscription.path, new Set([subscription]))
+    else others.add(subscription)
   }
 
-  #leave(follower: Follower): void {
-    follower.phase = 'ended'
-    if (!this.#followers.delete(follower)) return
-    this.#waiting.delete(follower)
-    this.#restricted.delete(follower)
-    const others = this.#live.get(follower.path)
-    if (others?.delete(follower) && others.size === 0) this.#live.delete(follower.path)
-    if (this.#followers.size > 0) return
+  #leave(subscription: Follower): void {
+    subscription.phase = 'ended'
+    if (!this.#subscriptions.delete(subscription)) return
+    this.#waiting.delete(subscription)
+    this.#restricted.delete(subscription)
+    const others = this.#live.get(subscription.path)
+    if (others?.delete(subscription) && others.size === 0) this.#live.delete(subscription.path)
+    if (this.#subscriptions.size > 0) return
     this.#reported = false
-    this.#ports.push({ kind: 'follow', follow: false })
+    this.#dependencies.push({ kind: 'follow', follow: false })
   }
 
   /** Visits only the subscriptions to a changed path and to its ancestors. */
   #distribute(txn: AppliedTxn): void {
     for (const change of appliedChanges(txn.proposal.txn, txn.touched)) {
       for (let path = change.path; ; path = parentOf(path)) {
-        for (const follower of this.#live.get(path) ?? [])
-          if (follower.recursive || path === change.path) this.#give(follower, change, txn)
+        for (const subscription of this.#live.get(path) ?? [])
+          if (subscription.recursive || path === change.path) this.#give(subscription, change, txn)
         if (path === '/') break
       }
     }
   }
 
-  #give(follower: Follower, change: CommittedChange, { proposal }: AppliedTxn): void {
-    follower.take(change, proposal)
-    this.#due.add(follower)
+  #give(subscription: Follower, change: CommittedChange, { proposal }: AppliedTxn): void {
+    subscription.take(change, proposal)
+    this.#due.add(subscription)
   }
 }

@@ -27,16 +27,16 @@ export interface ZnodePastPorts {
 type MayRead = (znode: ReplacedState | undefined) => boolean
 
 export class ZnodePast {
-  readonly #ports: ZnodePastPorts
+  readonly #dependencies: ZnodePastPorts
   /** The states since the last checkpoint that the core has requested. */
   #latest = new PieceWriter()
   /** The states that are being written, one list for each checkpoint. */
-  #leaving: (readonly HistoryPiece[])[] = []
+  #writing: (readonly HistoryPiece[])[] = []
   /** Incremented whenever states move to the disk or are dropped. */
-  #round = 0
+  #generation = 0
 
-  constructor(ports: ZnodePastPorts) {
-    this.#ports = ports
+  constructor(dependencies: ZnodePastPorts) {
+    this.#dependencies = dependencies
   }
 
   // --- calls from the core and the checkpointer
@@ -48,33 +48,35 @@ export class ZnodePast {
   /** The states that the next checkpoint writes. */
   take(): readonly HistoryPiece[] {
     const taken = this.#latest.take()
-    this.#leaving.push(taken)
-    return this.#ports.store().copiesPieces ? taken : taken.map(piece => ({ ...piece, states: piece.states.slice() }))
+    this.#writing.push(taken)
+    return this.#dependencies.store().copiesPieces
+      ? taken
+      : taken.map(piece => ({ ...piece, states: piece.states.slice() }))
   }
 
   /** Called when the oldest list from `take` is durable. */
   written(): void {
-    this.#latest.recycle(this.#leaving.shift() ?? [])
-    this.#round += 1
+    this.#latest.recycle(this.#writing.shift() ?? [])
+    this.#generation += 1
   }
 
   /** A snapshot has replaced the replica. */
   restart(): void {
     this.#latest = new PieceWriter()
-    this.#leaving = this.#leaving.map(() => [])
-    this.#round += 1
+    this.#writing = this.#writing.map(() => [])
+    this.#generation += 1
   }
 
   /** Where the history begins. */
   get since(): Zxid {
-    return this.#ports.store().since
+    return this.#dependencies.store().since
   }
 
   // --- queries
 
   of(identities: Identities): ChannelHistory {
     const mayRead: MayRead = znode =>
-      znode === undefined || this.#ports.access.permits(znode.acl, identities, Permission.READ)
+      znode === undefined || this.#dependencies.access.permits(znode.acl, identities, Permission.READ)
     return {
       at: (path, zxid) => this.#at(path, zxid, mayRead),
       changes: (path, limit) => this.#changes(path, limit, mayRead),
@@ -92,7 +94,7 @@ export class ZnodePast {
     })
     const latest = present ?? (await this.#some({ ...query, newestFirst: true }, 1, ([last]) => last?.before))
     if (!mayRead(found) || !mayRead(latest)) throw new ZooKeeperError('NO_AUTH', `getAt ${path}`, { path })
-    return found && pastOf(found)
+    return found && toHistoryState(found)
   }
 
   async #changes(path: string, limit: number, mayRead: MayRead): Promise<readonly PastChange[]> {
@@ -107,7 +109,7 @@ export class ZnodePast {
       if (mayRead(before) && mayRead(after))
         changes.push({
           ...{ path, zxid, time, session: session === NO_SESSION ? undefined : session },
-          ...{ before: before && pastOf(before), after: after && pastOf(after) },
+          ...{ before: before && toHistoryState(before), after: after && toHistoryState(after) },
         })
       after = before
     }
@@ -148,7 +150,11 @@ export class ZnodePast {
         const present = this.#present(changed)
         const after = later === undefined ? present : later.before
         if (!isSame(before, after) && [before, after, present ?? last].every(mayRead))
-          differences.push({ path: changed, before: before && pastOf(before), after: after && pastOf(after) })
+          differences.push({
+            path: changed,
+            before: before && toHistoryState(before),
+            after: after && toHistoryState(after),
+          })
       }
       return differences.sort((a, b) => (a.path < b.path ? -1 : 1))
     })
@@ -185,31 +191,32 @@ export class ZnodePast {
     const { path } = query
     if (isSystem(path)) throw new ZooKeeperError('BAD_ARGUMENTS', `${path} belongs to the system, and has no history`)
     for (;;) {
-      const round = this.#round
+      const generation = this.#generation
       const visit = begin()
-      for await (const batch of this.#ports.store().read(query)) if (round !== this.#round || visit(batch)) break
-      if (round === this.#round) return end(this.#recent(query))
+      for await (const batch of this.#dependencies.store().read(query))
+        if (generation !== this.#generation || visit(batch)) break
+      if (generation === this.#generation) return end(this.#recent(query))
     }
   }
 
   *#recent(query: ReplacedQuery): Iterable<readonly ReplacedZnode[]> {
-    for (const { states } of piecesFor([...this.#leaving.flat(), ...this.#latest.pieces], query))
+    for (const { states } of piecesFor([...this.#writing.flat(), ...this.#latest.pieces], query))
       yield statesIn(states, query)
   }
 
   #present(path: string): ReplacedState | undefined {
-    return this.#ports.replica().tree.get(path)
+    return this.#dependencies.replica().tree.get(path)
   }
 
   #requireKept(zxid: Zxid): void {
-    const { since } = this.#ports.store()
+    const { since } = this.#dependencies.store()
     if (!isAfter(since, zxid)) return
     const why = `the history of this peer begins at ${formatZxid(since)}, after ${formatZxid(zxid)}`
     throw new ZooKeeperError('HISTORY_PURGED', why)
   }
 
   #requireApplied(zxid: Zxid): void {
-    const { zxid: last } = this.#ports.replica()
+    const { zxid: last } = this.#dependencies.replica()
     if (!isAfter(zxid, last)) return
     const why = `${formatZxid(zxid)} is later than ${formatZxid(last)}, the last transaction that this peer has applied`
     throw new ZooKeeperError('BAD_ARGUMENTS', why)
@@ -226,6 +233,6 @@ function isSame(a: ReplacedState | undefined, b: ReplacedState | undefined): boo
   return sameZxid(a.mzxid, b.mzxid) && a.aversion === b.aversion
 }
 
-function pastOf({ data, acl, czxid, mzxid, ctime, mtime, version, aversion, owner }: ReplacedState): PastZnode {
+function toHistoryState({ data, acl, czxid, mzxid, ctime, mtime, version, aversion, owner }: ReplacedState): PastZnode {
   return { data: bytesOfData(data), acl, czxid, mzxid, ctime, mtime, version, aversion, owner }
 }

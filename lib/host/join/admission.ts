@@ -10,22 +10,22 @@ import { submitChange } from '../members/member-changes.js'
 import type { MemberHost } from '../members/member-host.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import { entryFor, entryOf, isCurrent, isForeign } from './entries.js'
-import { answerOn, EXCHANGE_MS, type ExchangePorts } from './exchange.js'
-import { type Answer, type Applicant, type Inquiry, type MemberStanding, refused } from './messages.js'
+import { answerOn, EXCHANGE_MS, type ExchangeDependencies } from './exchange.js'
+import { type Answer, type JoinRequest, type MemberState, type PeerDescription, refused } from './messages.js'
 
-type AdmissionOptions = ExchangePorts & Pick<ResolvedPeerOptions, 'id' | 'random'>
+type AdmissionOptions = ExchangeDependencies & Pick<ResolvedPeerOptions, 'id' | 'random'>
 
 export class Admission {
   readonly #host: MemberHost
   readonly #options: AdmissionOptions
-  readonly #founders: MemberStanding['founders']
+  readonly #founders: MemberState['founders']
   #isBusy = false
 
   constructor(
     host: MemberHost,
     options: AdmissionOptions,
 
-    founders?: MemberStanding['founders'],
+    founders?: MemberState['founders'],
   ) {
     this.#host = host
     this.#options = options
@@ -33,29 +33,29 @@ export class Admission {
   }
 
   open(): void {
-    const respond = (inquiry: Inquiry) => this.#answer(inquiry)
+    const respond = (request: JoinRequest) => this.#answer(request)
     this.#host.links.answerInquiries(connection => answerOn(connection, this.#options, respond))
   }
 
   /** Never rejects. */
-  async admit(applicant: Applicant): Promise<Answer> {
+  async admit(peer: PeerDescription): Promise<Answer> {
     if (!this.#host.isServing()) return refused('it has no quorum')
     if (this.#isBusy) return refused('it is admitting another peer')
     this.#isBusy = true
-    const answer = await this.#enter(applicant).catch(error =>
+    const answer = await this.#join(peer).catch(error =>
       refused(hasCode(error, 'BAD_VERSION') ? 'another change of the members came first' : error),
     )
     this.#isBusy = false
     return answer
   }
 
-  async #answer(inquiry: Inquiry): Promise<Answer> {
-    if (inquiry.kind !== 'admit') return this.#standing()
-    if (!isForeign(this.#host.core.status.appliedList, inquiry.founding)) return this.admit(inquiry.from)
+  async #answer(request: JoinRequest): Promise<Answer> {
+    if (request.kind !== 'admit') return this.#state()
+    if (!isForeign(this.#host.core.status.appliedList, request.founding)) return this.admit(request.from)
     return refused('it belongs to another ensemble of the same name')
   }
 
-  #standing(): MemberStanding {
+  #state(): MemberState {
     const { appliedList, epoch } = this.#host.core.status
     const { committed } = this.#host.links.known
     return {
@@ -67,10 +67,10 @@ export class Admission {
     }
   }
 
-  async #enter(applicant: Applicant): Promise<Answer> {
+  async #join(peer: PeerDescription): Promise<Answer> {
     let list = this.#host.core.status.appliedList
     const { version } = list
-    const entry = entryFor(list, applicant)
+    const entry = entryFor(list, peer)
     const limit = { timeout: EXCHANGE_MS }
     if (entry === 'full') return refused(`all ${MAX_PEER_ID} ids are taken: remove members that are gone`)
     if (entry === 'displaced') {
@@ -80,8 +80,8 @@ export class Admission {
     }
     const { id, address } = entry
     if (!this.#options.transport!.understands(address)) return refused(`${address} is no address of its transport`)
-    const present = entryOf(list, applicant)
-    if (sameZxid(version, ZERO) || !isCurrent(present, applicant)) {
+    const present = entryOf(list, peer)
+    if (sameZxid(version, ZERO) || !isCurrent(present, peer)) {
       list = await submitChange(this.#host, this.#options, { join: [entry], version }, limit)
       if (present === undefined) this.#host.logger.info('admitted a member', { member: id, address })
     }

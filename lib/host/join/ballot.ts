@@ -6,39 +6,39 @@
  * - A crashed proposer blocks nothing: a higher ballot takes over its proposal.
  */
 import { compareBallots } from './join-state.js'
-import type { Ask, Ballot, Founder, Pledges, Question } from './messages.js'
+import type { AcceptorState, Ballot, InitialVoter, Question, SendRequest } from './messages.js'
 import type { View } from './probe.js'
 
 export class FoundingBallot {
-  readonly #ask: Ask
+  readonly #sendRequest: SendRequest
   readonly #acceptors: View['newcomers']
   readonly #ballot: Ballot
 
   /** @param acceptors includes the proposer, whose incarnation is `by` */
-  constructor(ask: Ask, acceptors: View['newcomers'], by: string) {
-    this.#ask = ask
+  constructor(sendRequest: SendRequest, acceptors: View['newcomers'], by: string) {
+    this.#sendRequest = sendRequest
     this.#acceptors = acceptors
     this.#ballot = { round: 1 + Math.max(...acceptors.map(({ pledges }) => pledges.promised?.round ?? 0)), by }
   }
 
   /** Resolves with the initial voters, which may be an earlier ballot's. Undefined if any acceptor does not agree. */
-  async decide(wanted: readonly Founder[], signal: AbortSignal): Promise<readonly Founder[] | undefined> {
+  async decide(wanted: readonly InitialVoter[], signal: AbortSignal): Promise<readonly InitialVoter[] | undefined> {
     const ballot = this.#ballot
-    const promises = await this.#askAll({ kind: 'prepare', ballot }, signal)
+    const promises = await this.#requestAll({ kind: 'prepare', ballot }, signal)
     if (!promises.every(({ promised }) => this.#isOwn(promised))) return undefined
     const earlier = promises
       .flatMap(({ accepted }) => accepted ?? [])
       .sort((a, b) => compareBallots(a.ballot, b.ballot))
     const founders = earlier.at(-1)?.founders ?? wanted
-    const votes = await this.#askAll({ kind: 'accept', plan: { ballot, founders } }, signal)
+    const votes = await this.#requestAll({ kind: 'accept', plan: { ballot, founders } }, signal)
     return votes.every(({ accepted }) => this.#isOwn(accepted?.ballot)) ? founders : undefined
   }
 
   /** A response from another data directory at an acceptor's address does not count. */
-  #askAll(question: Question, signal: AbortSignal): Promise<Pledges[]> {
+  #requestAll(body: Question, signal: AbortSignal): Promise<AcceptorState[]> {
     return Promise.all(
       this.#acceptors.map(async ({ at, self }) => {
-        const answer = await this.#ask(at, question, signal)
+        const answer = await this.#sendRequest(at, body, signal)
         return answer.kind === 'newcomer' && answer.self.incarnation === self.incarnation ? answer.pledges : {}
       }),
     )

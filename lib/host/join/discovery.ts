@@ -14,7 +14,7 @@ export type LookUp = (name: SeedName, signal: AbortSignal) => Promise<readonly s
 export interface Discovered {
   readonly addresses: readonly string[]
   /** Why addresses may be missing. */
-  readonly trouble?: string | undefined
+  readonly failure?: string | undefined
 }
 
 /** Never rejects. */
@@ -30,19 +30,19 @@ export function discoverer(
   if (find === undefined) return async () => ({ addresses: [] })
   const discover: Discover = async signal => {
     const seeds = await Promise.race([find(signal), aborted(signal).then(() => [])])
-    let trouble = signal.aborted ? `no answer within ${DISCOVERY_MS} ms` : complaintAboutSeeds(seeds, transport!)
-    if (trouble !== undefined) return { addresses: [], trouble }
+    let failure = signal.aborted ? `no answer within ${DISCOVERY_MS} ms` : complaintAboutSeeds(seeds, transport!)
+    if (failure !== undefined) return { addresses: [], failure }
     const addresses = new Set<string>()
     for (const result of await Promise.allSettled(seeds.map(seed => addressesOf(seed, lookUp, signal)))) {
-      if (result.status === 'rejected') trouble ??= reasonOf(result.reason)
+      if (result.status === 'rejected') failure ??= reasonOf(result.reason)
       else for (const address of result.value) addresses.add(address)
     }
-    if (addresses.size === 0) trouble ??= 'it has found no address'
-    if (addresses.size > SEEDS_MAX) trouble ??= `it has found more than ${SEEDS_MAX} addresses`
-    return { addresses: [...addresses].slice(0, SEEDS_MAX), trouble }
+    if (addresses.size === 0) failure ??= 'it has found no address'
+    if (addresses.size > SEEDS_MAX) failure ??= `it has found more than ${SEEDS_MAX} addresses`
+    return { addresses: [...addresses].slice(0, SEEDS_MAX), failure }
   }
   return signal =>
-    within(clock, DISCOVERY_MS, signal, discover).catch(error => ({ addresses: [], trouble: reasonOf(error) }))
+    within(clock, DISCOVERY_MS, signal, discover).catch(error => ({ addresses: [], failure: reasonOf(error) }))
 }
 
 async function addressesOf(seed: string, lookUp: LookUp, signal: AbortSignal): Promise<readonly string[]> {

@@ -8,7 +8,7 @@ import { electorateOf, type Member, sameElectorate } from '../../model/members/e
 import type { Epochs } from '../../model/messages/log-summary.js'
 import { ZERO } from '../../model/zxid.js'
 import { entryOf } from './entries.js'
-import type { Seat } from './messages.js'
+import type { Membership } from './messages.js'
 import type { View } from './probe.js'
 
 export interface EarlierData {
@@ -21,7 +21,10 @@ export interface EarlierData {
  * Returns the list of a running member, or else a list built from all former voters, which each of them builds alike.
  * A string is the reason to wait. Undefined means that there are members, and none of them lists this directory.
  */
-export function seatInFixedList(data: EarlierData, { members, newcomers }: View): Seat | string | undefined {
+export function membershipInFixedList(
+  data: EarlierData,
+  { members, newcomers }: View,
+): Membership | string | undefined {
   const { id, incarnation, epochs } = data
   const voters = epochs.electorates?.at(-1) ?? []
   // If this peer was the only voter, the voter set cannot have changed without it.

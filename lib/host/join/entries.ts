@@ -10,16 +10,16 @@ import type { LoggedList } from '../../model/members/member-list.js'
 import { hostOf } from '../links/link-errors.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { Addresses, PortAddress } from '../running-peer.js'
-import type { Applicant } from './messages.js'
+import type { PeerDescription } from './messages.js'
 
 const STATED = ['incarnation', 'zone', 'clientAddress', 'secureClientAddress'] as const
 
 /** Describes this peer: its data directory, its zone, and its addresses. Client ports are known once they listen. */
-export function applicantOf(
+export function describePeer(
   { transport, join }: Pick<ResolvedPeerOptions, 'transport' | 'join'>,
-  { id, incarnation }: Pick<Applicant, 'id' | 'incarnation'>,
+  { id, incarnation }: Pick<PeerDescription, 'id' | 'incarnation'>,
   { clientPort, secureClientPort }: Addresses = {},
-): Applicant {
+): PeerDescription {
   const { address } = transport!
   const dialled = ({ host, port }: PortAddress): string => {
     const isWildcard = host === '0.0.0.0' || host === '::'
@@ -39,27 +39,27 @@ export function applicantOf(
 /** An entry from a fixed list has no incarnation, and is matched by its id. */
 export function entryOf(
   { members }: LoggedList,
-  { id, incarnation }: Pick<Applicant, 'id' | 'incarnation'>,
+  { id, incarnation }: Pick<PeerDescription, 'id' | 'incarnation'>,
 ): Member | undefined {
   if (id === undefined) return members.find(each => each.incarnation === incarnation)
   return members.find(each => each.id === id && (each.incarnation ?? incarnation) === incarnation)
 }
 
-export function isCurrent(entry: Member | undefined, applicant: Applicant): boolean {
+export function isCurrent(entry: Member | undefined, peer: PeerDescription): boolean {
   if (entry === undefined || entry.leaving) return false
-  return STATED.every(name => applicant[name] === undefined || applicant[name] === entry[name])
+  return STATED.every(name => peer[name] === undefined || peer[name] === entry[name])
 }
 
 /** 'displaced': another data directory has the peer's id. 'full': no id is free. */
-export function entryFor(list: LoggedList, applicant: Applicant): Member | 'displaced' | 'full' {
-  const present = entryOf(list, applicant)
+export function entryFor(list: LoggedList, peer: PeerDescription): Member | 'displaced' | 'full' {
+  const present = entryOf(list, peer)
   if (present !== undefined) {
     const { leaving: _, ...kept } = present
-    return { ...kept, ...applicant, id: present.id, address: present.address }
+    return { ...kept, ...peer, id: present.id, address: present.address }
   }
-  if (list.members.some(each => each.id === applicant.id)) return 'displaced'
-  const id = applicant.id ?? nextId(list)
-  return id === undefined ? 'full' : { ...applicant, id, role: 'observer', standby: true }
+  if (list.members.some(each => each.id === peer.id)) return 'displaced'
+  const id = peer.id ?? nextId(list)
+  return id === undefined ? 'full' : { ...peer, id, role: 'observer', standby: true }
 }
 
 /** Whether data with this bootstrap id (`founding`) belong to another ensemble than the list. */

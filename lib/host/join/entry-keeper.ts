@@ -13,46 +13,46 @@ import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { Admission } from './admission.js'
 import type { Discover } from './discovery.js'
 import { entryOf, isCurrent } from './entries.js'
-import { asker, type ExchangePorts } from './exchange.js'
-import { type Answer, type Applicant, refused } from './messages.js'
+import { type ExchangeDependencies, requester } from './exchange.js'
+import { type Answer, type PeerDescription, refused } from './messages.js'
 import { Survey } from './probe.js'
 import { waitLog } from './wait-log.js'
 
-export interface EntryKeeperPorts {
+export interface EntryKeeperDependencies {
   readonly host: MemberHost & { fail(code: 'DUPLICATE_PEER', message: string): void }
-  readonly options: ExchangePorts & Pick<ResolvedPeerOptions, 'id' | 'random' | 'autopilot'>
+  readonly options: ExchangeDependencies & Pick<ResolvedPeerOptions, 'id' | 'random' | 'autopilot'>
   readonly admission: Admission
   readonly discover: Discover
-  readonly self: Applicant
+  readonly self: PeerDescription
   /** Aborts when the peer closes or fails. */
   readonly signal: AbortSignal
 }
 
 /** How often a peer that does not serve checks with the others whether it is still a member. */
-const ASK_EVERY_MS = 5000
+const CHECK_EVERY_MS = 5000
 /** Autopilot may remove an absent peer just as it returns. A removal within this time does not count as seen. */
 const RETURNED_MS = 5000
 
 export class EntryKeeper {
-  readonly #ports: EntryKeeperPorts
+  readonly #dependencies: EntryKeeperDependencies
   /** Since when the peer has continuously been serving and listed. */
   #presentSince: number | undefined
   #wasPresent = false
   #wasCurrent = false
-  #isDismissed = false
-  #isApplying = false
+  #staysOut = false
+  #isJoining = false
 
-  constructor(ports: EntryKeeperPorts) {
-    this.#ports = ports
+  constructor(dependencies: EntryKeeperDependencies) {
+    this.#dependencies = dependencies
   }
 
   start(): void {
-    this.#ports.host.onChange(() => this.#look())
-    this.#look()
+    this.#dependencies.host.onChange(() => this.#check())
+    this.#check()
   }
 
-  #look(): void {
-    const { host, options, self } = this.#ports
+  #check(): void {
+    const { host, options, self } = this.#dependencies
     const { serving, list, appliedList } = host.core.status
     const [entry, now] = [entryOf(list, self), options.clock.now()]
     if (serving && entry !== undefined && !entry.leaving) {
@@ -60,50 +60,50 @@ export class EntryKeeper {
       this.#presentSince ??= now
       this.#wasPresent = true
       this.#wasCurrent ||= !sameZxid(appliedList.version, ZERO) && isCurrent(entryOf(appliedList, self), self)
-      this.#isDismissed = false
+      this.#staysOut = false
     } else {
       const graceMs = options.autopilot === undefined ? 0 : RETURNED_MS
       const sawRemoval = this.#presentSince !== undefined && now - this.#presentSince >= graceMs
-      if (serving) this.#isDismissed ||= entry?.leaving ? this.#wasPresent : sawRemoval
+      if (serving) this.#staysOut ||= entry?.leaving ? this.#wasPresent : sawRemoval
       this.#presentSince = undefined
     }
-    if (!this.#isApplying && this.#mustApply) void this.#apply()
+    if (!this.#isJoining && this.#mustJoin) void this.#join()
   }
 
-  get #mustApply(): boolean {
-    if (this.#ports.signal.aborted || this.#isDismissed) return false
+  get #mustJoin(): boolean {
+    if (this.#dependencies.signal.aborted || this.#staysOut) return false
     return this.#presentSince === undefined || !this.#wasCurrent
   }
 
-  async #apply(): Promise<void> {
-    const { host, options, admission, self, signal } = this.#ports
+  async #join(): Promise<void> {
+    const { host, options, admission, self, signal } = this.#dependencies
     const { clock, random, id } = options
     const [pauses, log] = [new Redial(random), waitLog(clock, host.logger, 'waiting to renew its membership')]
-    let askedAt = clock.now()
-    this.#isApplying = true
+    let requestedAt = clock.now()
+    this.#isJoining = true
     for (;;) {
       await pause(clock, pauses.next(), signal)
-      if (!this.#mustApply) break
+      if (!this.#mustJoin) break
       const { serving } = host.core.status
-      if (!serving && clock.now() - askedAt < ASK_EVERY_MS) continue
-      const answer = await (serving ? admission.admit(self) : this.#askOthers())
-      askedAt = clock.now()
-      if (!this.#mustApply) break
+      if (!serving && clock.now() - requestedAt < CHECK_EVERY_MS) continue
+      const answer = await (serving ? admission.admit(self) : this.#requestFromOthers())
+      requestedAt = clock.now()
+      if (!this.#mustJoin) break
       if (answer.kind === 'refused') log(answer.reason)
       if (answer.kind !== 'displaced') continue
       const message = `this peer was removed, and another member has the id ${id}. Open it again to get a new id`
       host.fail('DUPLICATE_PEER', message)
     }
-    this.#isApplying = false
+    this.#isJoining = false
   }
 
-  async #askOthers(): Promise<Answer> {
-    const { host, options, discover, self, signal } = this.#ports
-    const ask = asker(options, () => self)
+  async #requestFromOthers(): Promise<Answer> {
+    const { host, options, discover, self, signal } = this.#dependencies
+    const sendRequest = requester(options, () => self)
     const listed = host.core.status.list.members.map(({ address }) => address)
     const { addresses } = await discover(signal)
-    const member = await new Survey(options.clock, ask).servingMember([...addresses, ...listed], signal)
-    if (member === undefined || !this.#mustApply) return refused('no reachable member has a quorum')
-    return ask(member.at, { kind: 'admit', founding: host.links.known.committed?.founding }, signal)
+    const member = await new Survey(options.clock, sendRequest).servingMember([...addresses, ...listed], signal)
+    if (member === undefined || !this.#mustJoin) return refused('no reachable member has a quorum')
+    return sendRequest(member.at, { kind: 'admit', founding: host.links.known.committed?.founding }, signal)
   }
 }

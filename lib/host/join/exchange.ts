@@ -16,21 +16,24 @@ import { within } from '../../platform/waits.js'
 import { provesHost } from '../links/link-errors.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import { decodeAnswer, decodeInquiry, encodeJoinMessage } from './message-codec.js'
-import { type Answer, type Applicant, type Ask, type Inquiry, refused } from './messages.js'
+import { type Answer, type JoinRequest, type PeerDescription, refused, type SendRequest } from './messages.js'
 
-export type ExchangePorts = Pick<ResolvedPeerOptions, 'ensemble' | 'clock' | 'transport'>
-export type Respond = (inquiry: Inquiry) => Promise<Answer>
+export type ExchangeDependencies = Pick<ResolvedPeerOptions, 'ensemble' | 'clock' | 'transport'>
+export type Respond = (request: JoinRequest) => Promise<Answer>
 
 export const EXCHANGE_MS = 5000
 
-export function asker({ ensemble, clock, transport }: ExchangePorts, self: () => Applicant): Ask {
-  return (address, question, outer) =>
+export function requester(
+  { ensemble, clock, transport }: ExchangeDependencies,
+  self: () => PeerDescription,
+): SendRequest {
+  return (address, body, outer) =>
     within(clock, EXCHANGE_MS, outer, async signal => {
       let connection: Connection | undefined
       try {
         connection = await transport!.dial(address, { signal })
         const answer = receive(connection, signal)
-        send(connection, { ...question, ensemble, from: self() })
+        send(connection, { ...body, ensemble, from: self() })
         return decodeAnswer(await answer)
       } catch (error) {
         return refused(signal.aborted ? `no answer within ${EXCHANGE_MS} ms` : error)
@@ -41,20 +44,25 @@ export function asker({ ensemble, clock, transport }: ExchangePorts, self: () =>
 }
 
 /** The handlers for an incoming connection whose head frame has arrived. */
-export function answerOn(connection: Connection, ports: ExchangePorts, respond: Respond): ConnectionHandlers {
-  const cancelDeadline = ports.clock.schedule(EXCHANGE_MS, () => connection.destroy())
+export function answerOn(
+  connection: Connection,
+  dependencies: ExchangeDependencies,
+  respond: Respond,
+): ConnectionHandlers {
+  const cancelDeadline = dependencies.clock.schedule(EXCHANGE_MS, () => connection.destroy())
   const answerTo = async (bytes: Uint8Array): Promise<Answer> => {
-    const inquiry = decodeInquiry(bytes)
-    const { address } = inquiry.from
-    if (inquiry.ensemble !== ports.ensemble) return refused(`it belongs to the ensemble '${ports.ensemble}'`)
+    const request = decodeInquiry(bytes)
+    const { address } = request.from
+    if (request.ensemble !== dependencies.ensemble)
+      return refused(`it belongs to the ensemble '${dependencies.ensemble}'`)
     if (!provesHost(connection, address)) return refused(`the certificate does not name the host of ${address}`)
-    return respond(inquiry)
+    return respond(request)
   }
-  let isAsked = false
+  let hasRequest = false
   return {
     frame(bytes) {
-      if (isAsked) return connection.destroy()
-      isAsked = true
+      if (hasRequest) return connection.destroy()
+      hasRequest = true
       void answerTo(bytes)
         .catch(refused)
         .then(answer => {
@@ -68,12 +76,12 @@ export function answerOn(connection: Connection, ports: ExchangePorts, respond: 
 }
 
 export function isHead(frame: Uint8Array): boolean {
-  return handshakeKindOf(frame) === handshakeKinds.inquiry
+  return handshakeKindOf(frame) === handshakeKinds.joinRequest
 }
 
-function send(connection: Connection, message: Inquiry | Answer): void {
+function send(connection: Connection, message: JoinRequest | Answer): void {
   const head = new Uint8Array(HANDSHAKE_HEAD_BYTES)
-  writeHandshakeHead(head, handshakeKinds.inquiry)
+  writeHandshakeHead(head, handshakeKinds.joinRequest)
   connection.send([head])
   connection.send([encodeJoinMessage(message)])
 }

@@ -1,13 +1,13 @@
 /** Decides whether a probe's result allows a bootstrap, and chooses the initial voters. Pure functions. */
 import type { PeerId } from '../../model/ids.js'
 import { ZERO } from '../../model/zxid.js'
-import type { Founder, NewcomerStanding, Seat } from './messages.js'
+import type { InitialVoter, JoiningPeerState, Membership } from './messages.js'
 import type { View } from './probe.js'
 
 const NAMED_MAX = 5
 
 /** A reason to suspect an existing ensemble, although none of its running members has answered. */
-export function doubtIn({ newcomers, silent }: View): string | undefined {
+export function reasonToSuspectEnsemble({ newcomers, silent }: View): string | undefined {
   const witness = newcomers.find(({ pledges }) => pledges.witness)
   const unheard = silent.length === 0 ? undefined : `no answer from ${named(silent)}`
   if (witness === undefined) return unheard
@@ -15,7 +15,7 @@ export function doubtIn({ newcomers, silent }: View): string | undefined {
 }
 
 /** The reason why these peers cannot bootstrap an ensemble of `expect` voters, if there is one. */
-export function obstacleAmong(newcomers: readonly NewcomerStanding[], expect: number): string | undefined {
+export function bootstrapBlocker(newcomers: readonly JoiningPeerState[], expect: number): string | undefined {
   const candidates = candidatesAmong(newcomers)
   const other = candidates.find(each => each.expect !== expect)
   if (other !== undefined) return `bootstrap expects ${expect} here, but ${other.expect} at ${other.self.address}`
@@ -29,10 +29,10 @@ export function obstacleAmong(newcomers: readonly NewcomerStanding[], expect: nu
 }
 
 /** Takes a restored directory first, with its id. Each further voter comes from the zone with the fewest so far. */
-export function chooseFounders(newcomers: readonly NewcomerStanding[], expect: number): readonly Founder[] {
+export function chooseFounders(newcomers: readonly JoiningPeerState[], expect: number): readonly InitialVoter[] {
   const left = candidatesAmong(newcomers)
-  const founders: Founder[] = []
-  const rank = (each: NewcomerStanding) =>
+  const founders: InitialVoter[] = []
+  const rank = (each: JoiningPeerState) =>
     isRestored(each) ? -1 : founders.filter(({ zone }) => zone === each.self.zone).length
   let free = 1
   while (founders.length < expect) {
@@ -43,7 +43,7 @@ export function chooseFounders(newcomers: readonly NewcomerStanding[], expect: n
   return founders
 }
 
-export function seatAmong(founders: readonly Founder[], id: PeerId): Seat {
+export function seatAmong(founders: readonly InitialVoter[], id: PeerId): Membership {
   const members = founders.map(({ volatile: _, ...entry }) => ({ ...entry, role: 'participant' as const }))
   members.sort((one, other) => one.id - other.id)
   return { id, list: { version: ZERO, members } }
@@ -54,10 +54,10 @@ export function named(texts: readonly string[]): string {
   return `${texts.slice(0, NAMED_MAX).join(', ')}${more}`
 }
 
-function candidatesAmong(newcomers: readonly NewcomerStanding[]): NewcomerStanding[] {
+function candidatesAmong(newcomers: readonly JoiningPeerState[]): JoiningPeerState[] {
   return newcomers.filter(({ expect }) => expect !== undefined)
 }
 
-function isRestored({ self }: NewcomerStanding): boolean {
+function isRestored({ self }: JoiningPeerState): boolean {
   return self.id !== undefined
 }

@@ -4,16 +4,16 @@
  */
 import { encodeRefusal } from '../../platform/transport/handshake.js'
 import type { Connection, ConnectionHandlers, Transport } from '../../platform/transport/transport.js'
-import { answerOn, EXCHANGE_MS, type ExchangePorts, isHead, type Respond } from './exchange.js'
+import { answerOn, EXCHANGE_MS, type ExchangeDependencies, isHead, type Respond } from './exchange.js'
 
-export class Reception implements Transport {
-  readonly #ports: ExchangePorts
+export class JoinListener implements Transport {
+  readonly #dependencies: ExchangeDependencies
   readonly #transport: Transport
   #listeners: Parameters<Transport['listen']> | undefined
 
-  constructor(ports: ExchangePorts) {
-    this.#ports = ports
-    this.#transport = ports.transport!
+  constructor(dependencies: ExchangeDependencies) {
+    this.#dependencies = dependencies
+    this.#transport = dependencies.transport!
   }
 
   get address(): string {
@@ -48,12 +48,12 @@ export class Reception implements Transport {
   }
 
   #receive(connection: Connection, respond: Respond): void {
-    const cancelDeadline = this.#ports.clock.schedule(EXCHANGE_MS, () => connection.destroy())
-    let inquiry: ConnectionHandlers | undefined
+    const cancelDeadline = this.#dependencies.clock.schedule(EXCHANGE_MS, () => connection.destroy())
+    let request: ConnectionHandlers | undefined
     connection.start({
       frame: bytes => {
-        if (inquiry !== undefined) inquiry.frame(bytes)
-        else if (isHead(bytes)) inquiry = answerOn(connection, this.#ports, respond)
+        if (request !== undefined) request.frame(bytes)
+        else if (isHead(bytes)) request = answerOn(connection, this.#dependencies, respond)
         else {
           connection.send([encodeRefusal({ code: 'CLOSED', reason: 'the peer at this address has not joined yet' })])
           connection.close()
@@ -61,7 +61,7 @@ export class Reception implements Transport {
       },
       closed: error => {
         cancelDeadline()
-        inquiry?.closed(error)
+        request?.closed(error)
       },
       drained() {},
     })

@@ -4,26 +4,26 @@
  * - Changes are written one at a time. After one has failed, all later ones fail.
  */
 import type { Home } from '../../storage/home.js'
-import type { Ballot, Plan, Pledges, Seat } from './messages.js'
+import type { AcceptorState, Ballot, BootstrapProposal, Membership } from './messages.js'
 
-export interface Noted {
+export interface StoredJoinState {
   readonly ensemble: string
   readonly incarnation: string
-  readonly pledges: Pledges
-  readonly seat?: Seat
+  readonly pledges: AcceptorState
+  readonly seat?: Membership
 }
 
 export class JoinNote {
   readonly #home: Pick<Home, 'saveNote'>
-  #value: Noted
+  #value: StoredJoinState
   #last: Promise<void> = Promise.resolve()
 
-  constructor(home: Pick<Home, 'saveNote'>, value: Noted) {
+  constructor(home: Pick<Home, 'saveNote'>, value: StoredJoinState) {
     this.#home = home
     this.#value = value
   }
 
-  get value(): Noted {
+  get value(): StoredJoinState {
     return this.#value
   }
 
@@ -31,17 +31,17 @@ export class JoinNote {
     return this.#change(pledges => (isOpenTo(ballot, pledges) ? { pledges: { ...pledges, promised: ballot } } : {}))
   }
 
-  accept(plan: Plan): Promise<void> {
+  accept(plan: BootstrapProposal): Promise<void> {
     const { ballot } = plan
     return this.#change(pledges => (isOpenTo(ballot, pledges) ? { pledges: { promised: ballot, accepted: plan } } : {}))
   }
 
   /** Records a fact after which this directory takes part in no further ballot. */
-  learn(fact: Pick<Pledges, 'chosen' | 'witness'>): Promise<void> {
+  learn(fact: Pick<AcceptorState, 'chosen' | 'witness'>): Promise<void> {
     return this.#change(pledges => ({ pledges: { ...pledges, ...fact } }))
   }
 
-  sit(seat: Seat, incarnation = this.#value.incarnation): Promise<void> {
+  saveMembership(seat: Membership, incarnation = this.#value.incarnation): Promise<void> {
     return this.#change(() => ({ seat, incarnation }))
   }
 
@@ -50,7 +50,7 @@ export class JoinNote {
     return this.#last
   }
 
-  #change(change: (pledges: Pledges) => Partial<Noted>): Promise<void> {
+  #change(change: (pledges: AcceptorState) => Partial<StoredJoinState>): Promise<void> {
     this.#last = this.#last.then(async () => {
       const value = { ...this.#value, ...change(this.#value.pledges) }
       const text = JSON.stringify(value)
@@ -65,6 +65,6 @@ export function compareBallots(one: Ballot, other: Ballot): number {
   return one.round - other.round || Number(one.by > other.by) - Number(one.by < other.by)
 }
 
-function isOpenTo(ballot: Ballot, { promised, chosen, witness }: Pledges): boolean {
+function isOpenTo(ballot: Ballot, { promised, chosen, witness }: AcceptorState): boolean {
   return !witness && chosen === undefined && (promised === undefined || compareBallots(ballot, promised) >= 0)
 }

@@ -9,7 +9,7 @@ import { isPeerId } from '../../model/ids.js'
 import { isLoggedList } from '../../model/members/member-list.js'
 import { isRecord } from '../../platform/option-checks.js'
 import { ADDRESS_LENGTH_MAX, SEEDS_MAX } from '../options/join-options.js'
-import type { Answer, Inquiry } from './messages.js'
+import type { Answer, JoinRequest } from './messages.js'
 
 /** Returns the checked value, or throws. */
 type Read = (value: unknown, name: string) => unknown
@@ -48,7 +48,7 @@ const flag = when(value => typeof value === 'boolean')
 const id = when(isPeerId)
 const incarnation = when(value => typeof value === 'string' && /^[0-9a-f]{32}$/.test(value))
 const address = text(ADDRESS_LENGTH_MAX)
-const applicant = {
+const description = {
   incarnation,
   address,
   id: optional(id),
@@ -56,13 +56,13 @@ const applicant = {
   clientAddress: optional(address),
   secureClientAddress: optional(address),
 }
-const founders = listOf(record({ ...applicant, id, volatile: flag }), 1, 7)
+const founders = listOf(record({ ...description, id, volatile: flag }), 1, 7)
 const ballot = record({ round: count, by: incarnation })
 const plan = record({ ballot, founders })
 const seat = { id, list: when(isLoggedList) }
-const sender = { ensemble: when(value => typeof value === 'string'), from: record(applicant) }
+const sender = { ensemble: when(value => typeof value === 'string'), from: record(description) }
 
-const inquiries: Record<Inquiry['kind'], Fields> = {
+const requests: Record<JoinRequest['kind'], Fields> = {
   survey: sender,
   prepare: { ...sender, ballot },
   accept: { ...sender, plan },
@@ -71,7 +71,7 @@ const inquiries: Record<Inquiry['kind'], Fields> = {
 
 const answers: Record<Answer['kind'], Fields> = {
   newcomer: {
-    self: record(applicant),
+    self: record(description),
     volatile: flag,
     expect: optional(count),
     knows: listOf(address, 0, SEEDS_MAX + 1),
@@ -88,18 +88,18 @@ const answers: Record<Answer['kind'], Fields> = {
   refused: { reason: text(1000) },
 }
 
-export function encodeJoinMessage(message: Inquiry | Answer): Uint8Array {
+export function encodeJoinMessage(message: JoinRequest | Answer): Uint8Array {
   return new TextEncoder().encode(JSON.stringify(message))
 }
 
 /** Throws PROTOCOL_ERROR. */
-export function decodeInquiry(bytes: Uint8Array): Inquiry {
-  return decode(bytes, inquiries, 'inquiry') as Inquiry
+export function decodeInquiry(bytes: Uint8Array): JoinRequest {
+  return decode(bytes, requests, 'join request') as JoinRequest
 }
 
 /** Throws PROTOCOL_ERROR. */
 export function decodeAnswer(bytes: Uint8Array): Answer {
-  return decode(bytes, answers, 'answer') as Answer
+  return decode(bytes, answers, 'join response') as Answer
 }
 
 function decode(bytes: Uint8Array, kinds: Readonly<Record<string, Fields>>, what: string): unknown {

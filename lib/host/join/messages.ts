@@ -8,13 +8,13 @@ import type { Member } from '../../model/members/ensemble-config.js'
 import type { LoggedList } from '../../model/members/member-list.js'
 
 /** A peer's description of itself, from which its entry in the member list is made. */
-export interface Applicant extends Pick<Member, 'address' | 'zone' | 'clientAddress' | 'secureClientAddress'> {
+export interface PeerDescription extends Pick<Member, 'address' | 'zone' | 'clientAddress' | 'secureClientAddress'> {
   readonly incarnation: string
   /** The id that its data directory already has. */
   readonly id?: PeerId | undefined
 }
 
-export interface Founder extends Applicant {
+export interface InitialVoter extends PeerDescription {
   readonly id: PeerId
   /** True if its data are in memory only. */
   readonly volatile: boolean
@@ -26,24 +26,24 @@ export interface Ballot {
   readonly by: string
 }
 
-export interface Plan {
+export interface BootstrapProposal {
   readonly ballot: Ballot
-  readonly founders: readonly Founder[]
+  readonly founders: readonly InitialVoter[]
 }
 
 /** The Paxos acceptor state of a joining peer. It is durable before another peer sees it. */
-export interface Pledges {
+export interface AcceptorState {
   /** The peer accepts no proposal of a lower ballot. */
   readonly promised?: Ballot
-  readonly accepted?: Plan
+  readonly accepted?: BootstrapProposal
   /** The initial voters, once they are chosen. */
-  readonly chosen?: readonly Founder[]
+  readonly chosen?: readonly InitialVoter[]
   /** The peer has seen that the ensemble exists. */
   readonly witness?: boolean
 }
 
 /** A member id and the member list, which is all that a host needs to start. */
-export interface Seat {
+export interface Membership {
   readonly id: PeerId
   readonly list: LoggedList
 }
@@ -51,42 +51,42 @@ export interface Seat {
 export type Question =
   | { readonly kind: 'survey' }
   | { readonly kind: 'prepare'; readonly ballot: Ballot }
-  | { readonly kind: 'accept'; readonly plan: Plan }
+  | { readonly kind: 'accept'; readonly plan: BootstrapProposal }
   /** `founding` is the bootstrap id in the list of the sender's data. */
   | { readonly kind: 'admit'; readonly founding?: string | undefined }
 
-export type Inquiry = Question & { readonly ensemble: string; readonly from: Applicant }
+export type JoinRequest = Question & { readonly ensemble: string; readonly from: PeerDescription }
 
-export interface NewcomerStanding {
+export interface JoiningPeerState {
   readonly kind: 'newcomer'
-  readonly self: Applicant
+  readonly self: PeerDescription
   readonly volatile: boolean
   /** From `bootstrap`. */
   readonly expect?: number | undefined
   /** The addresses that it has discovered, and those of the peers that have contacted it. */
   readonly knows: readonly string[]
-  readonly pledges: Pledges
+  readonly pledges: AcceptorState
 }
 
-export interface MemberStanding extends Seat {
+export interface MemberState extends Membership {
   readonly kind: 'member'
   readonly serving: boolean
   /** The initial voters. Set only while it waits for the others among them. */
-  readonly founders?: readonly Founder[] | undefined
+  readonly founders?: readonly InitialVoter[] | undefined
 }
 
-export type Standing = NewcomerStanding | MemberStanding
+export type PeerState = JoiningPeerState | MemberState
 
 export type Answer =
-  | Standing
-  | { readonly kind: 'admitted'; readonly seat: Seat }
+  | PeerState
+  | { readonly kind: 'admitted'; readonly seat: Membership }
   /** The sender's id belongs to another data directory. */
   | { readonly kind: 'displaced' }
   /** Also used locally when no response has arrived. */
   | { readonly kind: 'refused'; readonly reason: string }
 
 /** Never rejects. */
-export type Ask = (address: string, question: Question, signal: AbortSignal) => Promise<Answer>
+export type SendRequest = (address: string, body: Question, signal: AbortSignal) => Promise<Answer>
 
 /** @param why a text or an error. */
 export function refused(why: unknown): Answer {

@@ -11,12 +11,12 @@ import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { LocalPeer } from '../running-peer.js'
 import { Admission } from './admission.js'
 import { discoverer, type LookUp } from './discovery.js'
-import { applicantOf } from './entries.js'
+import { describePeer } from './entries.js'
 import { EntryKeeper } from './entry-keeper.js'
 import { SeatSearch } from './find-membership.js'
-import { Reception } from './join-listener.js'
+import { JoinListener } from './join-listener.js'
 
-export interface JoinPorts {
+export interface JoinDependencies {
   readonly home: () => Promise<Home>
   readonly lookUp: LookUp
   /** Opens a peer whose options have an id and a list. */
@@ -24,19 +24,19 @@ export interface JoinPorts {
 }
 
 /** Also opens a peer with `members` and `reconfigEnabled`, because that peer admits joining peers. */
-export async function openJoining(given: ResolvedPeerOptions, ports: JoinPorts): Promise<LocalPeer> {
-  const discover = discoverer(given, ports.lookUp)
+export async function openJoining(given: ResolvedPeerOptions, dependencies: JoinDependencies): Promise<LocalPeer> {
+  const discover = discoverer(given, dependencies.lookUp)
   const ending = new AbortController()
   const { signal } = ending
   const seeds = given.join && (async () => (await discover(signal)).addresses)
   const open = async (options: ResolvedPeerOptions): Promise<LocalPeer> => {
-    const peer = await ports.open({ ...options, seeds }).catch(error => {
+    const peer = await dependencies.open({ ...options, seeds }).catch(error => {
       ending.abort()
       throw error
     })
-    const look = () => peer.host.lifecycle.state !== 'running' && ending.abort()
-    peer.host.onChange(look)
-    look()
+    const abortIfEnded = () => peer.host.lifecycle.state !== 'running' && ending.abort()
+    peer.host.onChange(abortIfEnded)
+    abortIfEnded()
     return peer
   }
   if (given.join === undefined || given.join.isListed) {
@@ -46,37 +46,29 @@ export async function openJoining(given: ResolvedPeerOptions, ports: JoinPorts):
   }
 
   takeTransport(given.transport)
-  const reception = new Reception(given)
+  const listener = new JoinListener(given)
   let loggerFailure: unknown
   const logger = guardLogger(given.logger, {}, error => {
     loggerFailure = error
   })
   try {
-    const home = await ports.home()
-    const search = new SeatSearch({ options: given, home, reception, discover, logger })
+    const home = await dependencies.home()
+    const search = new SeatSearch({ options: given, home, listener, discover, logger })
     const { incarnation, pledges, seat } = await search.run()
     const { id, list } = seat
     const storage = home.storage(id, incarnation)
-    const options = { ...given, id, config: list, storage, transport: reception }
+    const options = { ...given, id, config: list, storage, transport: listener }
     const peer = await open(options)
     const { host } = peer
     host.loggerFailure ??= loggerFailure
     const founders = sameZxid(list.version, ZERO) ? pledges.chosen : undefined
     const admission = new Admission(host, options, founders)
     admission.open()
-    const self = applicantOf(options, { id, incarnation }, peer.addresses())
-    new EntryKeeper({
-      host,
-      options,
-      admission,
-      discover,
-      self,
-      signal,
-      stop: error => host.parts.ports.stop(error),
-    }).start()
+    const self = describePeer(options, { id, incarnation }, peer.addresses())
+    new EntryKeeper({ host, options, admission, discover, self, signal }).start()
     return peer
   } catch (error) {
-    await reception.close()
+    await listener.close()
     throw error
   }
 }

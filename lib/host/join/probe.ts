@@ -5,39 +5,39 @@
 import type { Clock } from '../../platform/clock.js'
 import { within } from '../../platform/waits.js'
 import { SEEDS_MAX } from '../options/join-options.js'
-import { type Ask, type MemberStanding, type NewcomerStanding, whyNot } from './messages.js'
+import { type JoiningPeerState, type MemberState, type SendRequest, whyNot } from './messages.js'
 
-export type Found<Standing> = Standing & { readonly at: string }
+export type Found<PeerState> = PeerState & { readonly at: string }
 
 export interface View {
   /** One for each data directory, even if it answered at several addresses. Sorted by incarnation. */
-  readonly newcomers: readonly Found<NewcomerStanding>[]
-  readonly members: readonly Found<MemberStanding>[]
+  readonly newcomers: readonly Found<JoiningPeerState>[]
+  readonly members: readonly Found<MemberState>[]
   /** Each address that reported no state, with the reason. */
   readonly silent: readonly string[]
 }
 
 export class Survey {
   readonly #clock: Clock
-  readonly ask: Ask
+  readonly sendRequest: SendRequest
 
-  constructor(clock: Clock, ask: Ask) {
+  constructor(clock: Clock, sendRequest: SendRequest) {
     this.#clock = clock
-    this.ask = ask
+    this.sendRequest = sendRequest
   }
 
   of(addresses: readonly string[], outer: AbortSignal): Promise<View> {
     return within(this.#clock, undefined, outer, async signal => {
-      const asked = new Set<string>()
-      const newcomers = new Map<string, Found<NewcomerStanding>>()
-      const members: Found<MemberStanding>[] = []
+      const probed = new Set<string>()
+      const newcomers = new Map<string, Found<JoiningPeerState>>()
+      const members: Found<MemberState>[] = []
       const silent = new Set<string>()
       await new Promise<unknown>((end, fail) => {
         const visit = async (at: string): Promise<unknown> => {
-          if (asked.has(at)) return
-          if (asked.size >= SEEDS_MAX) return silent.add(`the addresses beyond the limit of ${SEEDS_MAX}`)
-          asked.add(at)
-          const answer = await this.ask(at, { kind: 'survey' }, signal)
+          if (probed.has(at)) return
+          if (probed.size >= SEEDS_MAX) return silent.add(`the addresses beyond the limit of ${SEEDS_MAX}`)
+          probed.add(at)
+          const answer = await this.sendRequest(at, { kind: 'survey' }, signal)
           if (answer.kind === 'newcomer') {
             newcomers.set(answer.self.incarnation, { ...answer, at })
             return Promise.all([answer.self.address, ...answer.knows].map(visit))
@@ -56,7 +56,7 @@ export class Survey {
     })
   }
 
-  async servingMember(addresses: readonly string[], signal: AbortSignal): Promise<Found<MemberStanding> | undefined> {
+  async servingMember(addresses: readonly string[], signal: AbortSignal): Promise<Found<MemberState> | undefined> {
     return (await this.of(addresses, signal)).members.find(({ serving }) => serving)
   }
 }

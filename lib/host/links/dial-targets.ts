@@ -41,18 +41,18 @@ export function dialTargets(
   }
   const targets = new Map<string, DialTarget>()
   const taken = new Set([known.own.address, ...links.map(({ address }) => address)])
-  const hearsay = links.flatMap(({ roster }) => roster?.moved ?? [])
-  const patience = known.committed === undefined ? SMALLER_WAITS_UNLOGGED_MS : SMALLER_WAITS_MS
+  const reported = links.flatMap(({ view }) => view?.moved ?? [])
+  const smallerWaitMs = known.committed === undefined ? SMALLER_WAITS_UNLOGGED_MS : SMALLER_WAITS_MS
   for (const [peer, entries] of known.entries) {
     if (peer === id) continue
     const places = [
       known.lastSeen(peer),
       ...entries,
       config.members.find(member => member.id === peer),
-      ...hearsay.filter(each => each.peer === peer),
+      ...reported.filter(each => each.peer === peer),
     ]
     const addresses = new Set(places.flatMap(each => (each && canDial(options, each.address) ? [each.address] : [])))
-    const waitMs = peer > id && known.entries.has(id) ? patience : 0
+    const waitMs = peer > id && known.entries.has(id) ? smallerWaitMs : 0
     for (const address of [...addresses].slice(0, ADDRESSES_PER_MEMBER_MAX)) {
       const wanted = !linked.has(peer) && !taken.has(address)
       if (!targets.get(address)?.wanted) targets.set(address, { peer, wanted, waitMs })

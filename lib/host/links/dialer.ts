@@ -14,7 +14,7 @@ import type { DialTarget } from './dial-targets.js'
 import type { LastError } from './link-errors.js'
 import { Redial } from './redial.js'
 
-export interface DialerPorts extends Pick<ResolvedPeerOptions, 'clock' | 'random' | 'transport'> {
+export interface DialerDependencies extends Pick<ResolvedPeerOptions, 'clock' | 'random' | 'transport'> {
   readonly address: string
   /** The minimum delay before the next attempt. */
   readonly waitMs: () => number
@@ -32,21 +32,21 @@ const DIAL_MS_MAX = 5000
 const UNANSWERED_GROWTH = 1.1
 
 export class Dialer {
-  readonly #ports: DialerPorts
+  readonly #dependencies: DialerDependencies
   readonly #redial: Redial
   /** Cancels the pending timer or the attempt in flight. */
   #cancel: (() => void) | undefined
 
-  constructor(ports: DialerPorts) {
-    this.#ports = ports
-    this.#redial = new Redial(ports.random)
+  constructor(dependencies: DialerDependencies) {
+    this.#dependencies = dependencies
+    this.#redial = new Redial(dependencies.random)
   }
 
   /** @param growth the factor by which the back-off grows */
   dialLater(growth?: number): void {
     if (this.#cancel !== undefined) return
-    const pause = Math.max(this.#redial.next(growth), this.#ports.waitMs())
-    this.#cancel = this.#ports.clock.schedule(pause, () => this.#dial())
+    const pause = Math.max(this.#redial.next(growth), this.#dependencies.waitMs())
+    this.#cancel = this.#dependencies.clock.schedule(pause, () => this.#dial())
   }
 
   /** The link with the peer at this address has ended after `livedMs`. */
@@ -60,7 +60,7 @@ export class Dialer {
   }
 
   #dial(): void {
-    const { clock, transport, address } = this.#ports
+    const { clock, transport, address } = this.#dependencies
     invariant(transport !== undefined, 'only a peer with a transport dials')
     const abort = new AbortController()
     const cancelDeadline = clock.schedule(DIAL_MS_MAX, () => abort.abort())
@@ -78,7 +78,7 @@ export class Dialer {
       connection => {
         if (isStopped) return discard(connection)
         settled()
-        this.#ports.connected(connection)
+        this.#dependencies.connected(connection)
       },
       (error: unknown) => {
         if (isStopped) return
@@ -86,7 +86,7 @@ export class Dialer {
         const isRefusal = [error, (error as Error).cause].some(each => hasCode(each, 'HANDSHAKE_REFUSED'))
         this.dialLater(isRefusal ? undefined : UNANSWERED_GROWTH)
         const text = error instanceof Error ? error.message : String(error)
-        this.#ports.failed({ text, health: healthCodeOf(error) }, isRefusal)
+        this.#dependencies.failed({ text, health: healthCodeOf(error) }, isRefusal)
       },
     )
   }
@@ -98,7 +98,7 @@ export function discard(connection: Connection): void {
   connection.destroy()
 }
 
-interface DialersPorts extends Pick<ResolvedPeerOptions, 'clock' | 'random' | 'transport'> {
+interface DialersDependencies extends Pick<ResolvedPeerOptions, 'clock' | 'random' | 'transport'> {
   /** The address is not dialled again until `done` is called. */
   readonly connected: (connection: Connection, expected: PeerId | undefined, done: () => void) => void
   readonly failed: (address: string, expected: PeerId | undefined, error: LastError, distrusted: boolean) => void
@@ -106,13 +106,13 @@ interface DialersPorts extends Pick<ResolvedPeerOptions, 'clock' | 'random' | 't
 
 /** Keeps one dialer for each target of dial-targets.ts. An address is not dialled while its handshake is in flight. */
 export class Dialers {
-  readonly #ports: DialersPorts
+  readonly #dependencies: DialersDependencies
   readonly #dialers = new Map<string, Dialer>()
-  readonly #shakingHands = new Set<string>()
+  readonly #inHandshake = new Set<string>()
   #targets: ReadonlyMap<string, DialTarget> = new Map()
 
-  constructor(ports: DialersPorts) {
-    this.#ports = ports
+  constructor(dependencies: DialersDependencies) {
+    this.#dependencies = dependencies
   }
 
   follow(targets: ReadonlyMap<string, DialTarget>): void {
@@ -122,7 +122,7 @@ export class Dialers {
       if (!targets.has(address)) this.#dialers.delete(address)
     }
     for (const [address, { wanted }] of targets) {
-      if (!wanted || this.#shakingHands.has(address)) continue
+      if (!wanted || this.#inHandshake.has(address)) continue
       if (!this.#dialers.has(address)) this.#dialers.set(address, this.#makeDialer(address))
       this.#dialers.get(address)!.dialLater()
     }
@@ -137,14 +137,14 @@ export class Dialers {
   #makeDialer(address: string): Dialer {
     const target = () => this.#targets.get(address)!
     return new Dialer({
-      ...this.#ports,
+      ...this.#dependencies,
       address,
       waitMs: () => target().waitMs,
       connected: connection => {
-        this.#shakingHands.add(address)
-        this.#ports.connected(connection, target().peer, () => this.#shakingHands.delete(address))
+        this.#inHandshake.add(address)
+        this.#dependencies.connected(connection, target().peer, () => this.#inHandshake.delete(address))
       },
-      failed: (error, distrusted) => this.#ports.failed(address, target().peer, error, distrusted),
+      failed: (error, distrusted) => this.#dependencies.failed(address, target().peer, error, distrusted),
     })
   }
 }

@@ -11,11 +11,11 @@ import { compareLists, type LoggedList } from '../../model/members/member-list.j
 import { formatZxid, isAfter, sameZxid, ZERO } from '../../model/zxid.js'
 import type { Logger } from '../../platform/logger.js'
 import { memberLines } from '../../platform/transport/member-lines.js'
-import type { Whereabouts } from '../../platform/transport/membership-view.js'
+import type { PeerAddress } from '../../platform/transport/membership-view.js'
 import type { Storage } from '../../storage/storage.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
-import { type MembersNote, MembersNoteWriter, type Sighting, sighted } from './member-metadata.js'
-import { isListedByHand, isWildcard, OwnAddress } from './own-address.js'
+import { type LastSeenAddress, type MemberMetadata, MemberMetadataWriter, updateLastSeen } from './member-metadata.js'
+import { isListedInOptions, isWildcard, OwnAddress } from './own-address.js'
 
 /** What a peer knows of the members when it starts. */
 export interface RecoveredMembers {
@@ -25,10 +25,10 @@ export interface RecoveredMembers {
   /** The last list in the log, committed or not. */
   readonly logged?: LoggedList | undefined
   readonly committed?: LoggedList | undefined
-  readonly note?: MembersNote | undefined
+  readonly note?: MemberMetadata | undefined
 }
 
-export interface KnownMembersPorts {
+export interface KnownMembersDependencies {
   readonly options: Pick<ResolvedPeerOptions, 'id' | 'config' | 'transport' | 'protocol'>
   readonly members: RecoveredMembers
   readonly storage: Pick<Storage, 'saveNote'>
@@ -40,9 +40,9 @@ export interface KnownMembersPorts {
 export type ListStatus = Pick<PeerStatus, 'list' | 'appliedList' | 'serving' | 'epoch' | 'role'>
 
 export class KnownMembers {
-  readonly #ports: KnownMembersPorts
-  readonly #writer: MembersNoteWriter
-  readonly #seen: Map<PeerId, Sighting>
+  readonly #dependencies: KnownMembersDependencies
+  readonly #writer: MemberMetadataWriter
+  readonly #seen: Map<PeerId, LastSeenAddress>
   #committed: LoggedList | undefined
   #status: ListStatus
   #own: OwnAddress | undefined
@@ -50,10 +50,10 @@ export class KnownMembers {
   #hasServed = false
   #hasWarned = false
 
-  constructor(ports: KnownMembersPorts) {
-    this.#ports = ports
-    const { committed, note, logged = ports.options.config } = ports.members
-    this.#writer = new MembersNoteWriter(ports.storage, ports.logger, note)
+  constructor(dependencies: KnownMembersDependencies) {
+    this.#dependencies = dependencies
+    const { committed, note, logged = dependencies.options.config } = dependencies.members
+    this.#writer = new MemberMetadataWriter(dependencies.storage, dependencies.logger, note)
     this.#seen = new Map(note?.seen.map(each => [each.peer, each]))
     this.#committed = committed
     this.#status = { list: logged, appliedList: logged, serving: false, epoch: 0, role: 'looking' }
@@ -76,23 +76,23 @@ export class KnownMembers {
 
   /** Valid once the transport listens. */
   get own(): OwnAddress {
-    this.#own ??= new OwnAddress(this.#ports.options, this.#ports.members.note?.own)
+    this.#own ??= new OwnAddress(this.#dependencies.options, this.#dependencies.members.note?.own)
     return this.#own
   }
 
   /** True if the list comes from the options and cannot be reconfigured. */
   get isFixed(): boolean {
-    return this.#committed === undefined && !this.#ports.options.protocol.reconfigEnabled
+    return this.#committed === undefined && !this.#dependencies.options.protocol.reconfigEnabled
   }
 
   /** The id of this peer belongs to another data directory. */
   get displaced(): boolean {
-    return !this.allows(this.#ports.options.id, this.#ports.members.incarnation)
+    return !this.allows(this.#dependencies.options.id, this.#dependencies.members.incarnation)
   }
 
   /** False if the committed list, and any later one in the log, assign this id only to other data directories. */
   allows(peer: PeerId, incarnation: string): boolean {
-    const base = this.#committed ?? this.#ports.options.config
+    const base = this.#committed ?? this.#dependencies.options.config
     const lists = isAfter(this.#status.list.version, base.version) ? [base, this.#status.list] : [base]
     const entries = lists.flatMap(entriesIn).filter(({ id }) => id === peer)
     return entries.length === 0 || entries.some(entry => (entry.incarnation ?? incarnation) === incarnation)
@@ -103,7 +103,7 @@ export class KnownMembers {
     return this.#entries.get(peer)?.[0]?.address
   }
 
-  lastSeen(peer: PeerId): Sighting | undefined {
+  lastSeen(peer: PeerId): LastSeenAddress | undefined {
     return this.#seen.get(peer)
   }
 
@@ -113,25 +113,25 @@ export class KnownMembers {
     this.#status = status
     this.#hasServed ||= serving
     const isSame = compareLists(list, status.list) === 0 && compareLists(appliedList, status.appliedList) === 0
-    const isNews = this.#adopt(status.appliedList) || !isSame
-    if (isNews) this.#index()
+    const hasChanged = this.#adopt(status.appliedList) || !isSame
+    if (hasChanged) this.#index()
     const isPresent = status.serving && this.#committed && sameZxid(status.list.version, this.#committed.version)
-    if (isPresent) this.own.listedAt(this.listedAddress(this.#ports.options.id))
-    return isNews || (!this.isFixed && (serving !== status.serving || role !== status.role))
+    if (isPresent) this.own.listedAt(this.listedAddress(this.#dependencies.options.id))
+    return hasChanged || (!this.isFixed && (serving !== status.serving || role !== status.role))
   }
 
   /** Adopts a committed list of this ensemble that another peer has sent, if it is newer. */
-  hear(list: LoggedList): void {
-    if (this.#committed === undefined) this.#ports.listCommitted()
+  adoptFromPeer(list: LoggedList): void {
+    if (this.#committed === undefined) this.#dependencies.listCommitted()
     if (this.#adopt(list)) this.#index()
   }
 
   /** Saves the metadata file if it has changed. @param linked the addresses of the linked peers */
-  remember(linked: readonly Whereabouts[]): void {
+  save(linked: readonly PeerAddress[]): void {
     if (this.isFixed) return
     for (const each of linked)
-      this.#seen.set(each.peer, sighted(each, this.#seen.get(each.peer), this.listedAddress(each.peer)))
-    const { incarnation } = this.#ports.members
+      this.#seen.set(each.peer, updateLastSeen(each, this.#seen.get(each.peer), this.listedAddress(each.peer)))
+    const { incarnation } = this.#dependencies.members
     this.#writer.save({ incarnation, list: this.#committed, own: this.own.history, seen: [...this.#seen.values()] })
   }
 
@@ -147,16 +147,16 @@ export class KnownMembers {
 
   #index(): void {
     const logged = [this.#status.list, this.#status.appliedList].filter(({ version }) => !sameZxid(version, ZERO))
-    const lists = [this.#committed ?? this.#ports.options.config, ...logged]
+    const lists = [this.#committed ?? this.#dependencies.options.config, ...logged]
     this.#entries = new Map()
     for (const entry of lists.sort((one, other) => compareLists(other, one)).flatMap(entriesIn))
       this.#entries.set(entry.id, [...(this.#entries.get(entry.id) ?? []), entry])
-    if (this.#committed !== undefined && !this.#hasServed) this.#warnIfOverruled(this.#committed)
+    if (this.#committed !== undefined && !this.#hasServed) this.#warnIfOptionsDiffer(this.#committed)
   }
 
-  #warnIfOverruled(list: LoggedList): void {
-    const { options, logger } = this.#ports
-    if (this.#hasWarned || !isListedByHand(options)) return
+  #warnIfOptionsDiffer(list: LoggedList): void {
+    const { options, logger } = this.#dependencies
+    if (this.#hasWarned || !isListedInOptions(options)) return
     const listed = (id: PeerId) => list.members.find(member => member.id === id)?.address ?? ''
     const members = options.config.members.map(each =>
       isWildcard(each.address) ? { ...each, address: listed(each.id) } : each,

@@ -7,9 +7,9 @@ import type { EnsembleConfig } from '../../model/members/ensemble-config.js'
 import { encodeRefusal, refusalCodeOf } from '../../platform/transport/handshake.js'
 import type { Connection } from '../../platform/transport/transport.js'
 import { defaultHealthCode, healthCodeOf } from '../../platform/transport/transport-errors.js'
-import { isListedByHand, isWildcard } from './own-address.js'
+import { isListedInOptions, isWildcard } from './own-address.js'
 
-export interface Complaint {
+export interface LinkError {
   readonly code: ErrorCode
   readonly message: string
   /** @default defaultHealthCode(code) */
@@ -19,7 +19,7 @@ export interface Complaint {
 }
 
 /** The two peers have another connection, or a peer has dialled itself. Neither side reports this code. */
-export const SURPLUS: Complaint = { code: 'CLOSED', message: 'this connection is not needed' }
+export const REDUNDANT: LinkError = { code: 'CLOSED', message: 'this connection is not needed' }
 
 /** Why a peer has no link. `text` is public as `status.members[].trouble`. */
 export interface LastError {
@@ -28,14 +28,14 @@ export interface LastError {
 }
 
 /** Converts a thrown error. The message of a ZooKeeperError begins with its code, which is split off. */
-export function complaintOf(error: unknown, otherwise: ErrorCode): Complaint {
+export function linkErrorOf(error: unknown, otherwise: ErrorCode): LinkError {
   if (error instanceof ZooKeeperError)
     return { code: error.code, message: error.message.slice(error.code.length + 2), health: healthCodeOf(error) }
   const message = error instanceof Error ? error.message : String(error)
   return { code: otherwise, message, health: healthCodeOf(error, `${otherwise}: ${message}`) }
 }
 
-export function lastErrorOf({ code, message, health = defaultHealthCode(code) }: Complaint, suffix = ''): LastError {
+export function lastErrorOf({ code, message, health = defaultHealthCode(code) }: LinkError, suffix = ''): LastError {
   return { text: `${code}: ${message}${suffix}`, health }
 }
 
@@ -44,24 +44,24 @@ export function isMisconfigured(health: HealthCode): boolean {
   return health !== 'member-down' && health !== 'member-silent'
 }
 
-export function refusalOf({ code, message }: Complaint): Uint8Array {
+export function refusalOf({ code, message }: LinkError): Uint8Array {
   return encodeRefusal({ code: refusalCodeOf(code), reason: message })
 }
 
-export function differentLists(id: PeerId, peer: PeerId): Complaint {
+export function differentLists(id: PeerId, peer: PeerId): LinkError {
   return { code: 'MEMBERS_MISMATCH', message: `peers ${id} and ${peer} have different lists of members` }
 }
 
-export function tooOld(other: string): Complaint {
+export function tooOld(other: string): LinkError {
   return { code: 'PROTOCOL_ERROR', message: `a list of members that changes needs a later release: upgrade ${other}` }
 }
 
-export function wrongName(peer: PeerId, address = 'no address'): Complaint {
+export function wrongName(peer: PeerId, address = 'no address'): LinkError {
   const message = `the certificate does not speak for peer ${peer} (${address})`
   return { code: 'HANDSHAKE_REFUSED', message, health: 'wrong-certificate' }
 }
 
-export function displaced(peer: PeerId): Complaint {
+export function displaced(peer: PeerId): LinkError {
   const advice = 'Start that peer with an empty directory and the option join, or remove the member first'
   return {
     code: 'DUPLICATE_PEER',
@@ -70,7 +70,7 @@ export function displaced(peer: PeerId): Complaint {
   }
 }
 
-export function superseded(peer: PeerId): Complaint {
+export function superseded(peer: PeerId): LinkError {
   const what = `another data directory has taken the place of this peer ${peer}, at another address`
   return { code: 'DUPLICATE_PEER', message: `${what}. Stop the old peer and delete its directory` }
 }
@@ -81,7 +81,7 @@ export function superseded(peer: PeerId): Complaint {
  * addresses must be equal. Peers that bootstrapped together compare data directories instead of addresses.
  */
 export function compared(config: EnsembleConfig, id: PeerId, other: PeerId): EnsembleConfig {
-  if (!isListedByHand({ config }))
+  if (!isListedInOptions({ config }))
     return { ...config, members: config.members.map(each => ({ ...each, address: each.incarnation ?? each.address })) }
   const own = config.members.find(member => member.id === id)
   if (own === undefined || !isWildcard(own.address)) return config

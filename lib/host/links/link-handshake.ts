@@ -24,31 +24,31 @@ import { differenceOf, linesIn, memberLines } from '../../platform/transport/mem
 import {
   decodeRoster,
   encodeRoster,
-  ROSTERS_FOLLOW,
-  ROSTERS_SINCE,
   type Roster,
+  VIEWS_FOLLOW,
+  VIEWS_SINCE,
 } from '../../platform/transport/membership-view.js'
 import type { Connection, ConnectionHandlers } from '../../platform/transport/transport.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import {
-  type Complaint,
   compared,
-  complaintOf,
   differentLists,
+  type LinkError,
+  linkErrorOf,
   provesHost,
+  REDUNDANT,
   refusalOf,
-  SURPLUS,
   tooOld,
   wrongName,
 } from './link-errors.js'
-import type { Rosters } from './membership-views.js'
+import type { MembershipViews } from './membership-views.js'
 
 /** The information that the handshake has exchanged. */
-export interface Greeting {
+export interface HandshakeResult {
   readonly hello: Hello
   /** The version that both sides speak. */
   readonly protocol: number
-  readonly roster?: Roster
+  readonly view?: Roster
   /** The membership view that this side has sent. */
   readonly sent?: Roster | undefined
 }
@@ -59,25 +59,25 @@ export interface Dialled {
 }
 
 /** Takes over a started connection, including its deadline and closing it. `frame` is valid during the call only. */
-export type InquiryHandler = (connection: Connection, frame: Uint8Array) => ConnectionHandlers
+export type JoinRequestHandler = (connection: Connection, frame: Uint8Array) => ConnectionHandlers
 
-export interface LinkHandshakePorts {
+export interface LinkHandshakeDependencies {
   readonly options: Pick<ResolvedPeerOptions, 'id' | 'ensemble' | 'config' | 'clock' | 'protocol'>
   readonly incarnation: string
-  readonly rosters: Pick<Rosters, 'required' | 'to' | 'take'>
+  readonly views: Pick<MembershipViews, 'required' | 'to' | 'take'>
   /** Undefined on the accepting side. */
   readonly dialled: Dialled | undefined
-  readonly inquiries: () => InquiryHandler | undefined
+  readonly joinRequests: () => JoinRequestHandler | undefined
   /** Called when the hellos agree, before the membership views. Returns false if this connection is redundant. */
   readonly proceeds: (peer: PeerId) => boolean
   /** A reason to refuse this peer although both sides agree. */
-  readonly admit: (greeting: Greeting) => Complaint | undefined
+  readonly admit: (result: HandshakeResult) => LinkError | undefined
   /** Called first, however the handshake ends. */
   readonly ended: () => void
   /** Both sides agree. Returns the handlers of the link. */
-  readonly established: (greeting: Greeting) => ConnectionHandlers
+  readonly established: (result: HandshakeResult) => ConnectionHandlers
   /** `peer` is the id that the other side claims, or undefined if it sent none. */
-  readonly failed: (peer: PeerId | undefined, complaint: Complaint) => void
+  readonly failed: (peer: PeerId | undefined, failure: LinkError) => void
 }
 
 const DEADLINE_MS = 5000
@@ -85,28 +85,28 @@ const LOG_THE_LIST = '. Lists may differ once the ensemble has logged its own: v
 
 export class LinkHandshake {
   readonly #connection: Connection
-  readonly #ports: LinkHandshakePorts
+  readonly #dependencies: LinkHandshakeDependencies
   #stage: ConnectionHandlers
   #over = false
-  #askedForRosters = false
+  #requestedViews = false
   /** Set when the hellos agree and the other side's membership view is expected next. */
-  #greeting: Greeting | undefined
+  #result: HandshakeResult | undefined
   #cancelDeadline: (() => void) | undefined
   /** Set while this side has refused the other side's member list and waits to receive that list. */
-  #differing: { readonly peer: PeerId; readonly complaint: Complaint } | undefined
+  #differing: { readonly peer: PeerId; readonly failure: LinkError } | undefined
 
-  constructor(connection: Connection, ports: LinkHandshakePorts) {
+  constructor(connection: Connection, dependencies: LinkHandshakeDependencies) {
     this.#connection = connection
-    this.#ports = ports
+    this.#dependencies = dependencies
     this.#stage = {
       frame: bytes => this.#onFrame(bytes),
-      closed: error => this.#fail(undefined, complaintOf(error ?? new Error('closed'), 'TRANSPORT_FAILED')),
+      closed: error => this.#fail(undefined, linkErrorOf(error ?? new Error('closed'), 'TRANSPORT_FAILED')),
       drained() {},
     }
   }
 
   start(): void {
-    this.#cancelDeadline = this.#ports.options.clock.schedule(DEADLINE_MS, () => {
+    this.#cancelDeadline = this.#dependencies.options.clock.schedule(DEADLINE_MS, () => {
       this.#fail(undefined, {
         code: 'TRANSPORT_FAILED',
         message: `no hello within ${DEADLINE_MS} ms`,
@@ -118,11 +118,11 @@ export class LinkHandshake {
       closed: error => this.#stage.closed(error),
       drained: () => this.#stage.drained(),
     })
-    const { dialled, rosters, options } = this.#ports
+    const { dialled, views, options } = this.#dependencies
     if (dialled === undefined || this.#over) return
     const { expected = options.id } = dialled
-    this.#askedForRosters = rosters.required || expected >= options.id
-    this.#connection.send([encodeHello(this.#helloTo(expected, this.#askedForRosters))])
+    this.#requestedViews = views.required || expected >= options.id
+    this.#connection.send([encodeHello(this.#helloTo(expected, this.#requestedViews))])
   }
 
   /** Ends the handshake because this peer is closing. Neither `established` nor `failed` is called. */
@@ -132,27 +132,28 @@ export class LinkHandshake {
 
   #onFrame(bytes: Uint8Array): void {
     if (this.#over) return
-    const isFirst = this.#ports.dialled === undefined && this.#greeting === undefined && this.#differing === undefined
-    if (isFirst && handshakeKindOf(bytes) === handshakeKinds.inquiry) return this.#onInquiry(bytes)
+    const isFirst =
+      this.#dependencies.dialled === undefined && this.#result === undefined && this.#differing === undefined
+    if (isFirst && handshakeKindOf(bytes) === handshakeKinds.joinRequest) return this.#onJoinRequest(bytes)
     let theirs: Hello | Roster
     try {
-      theirs = this.#greeting === undefined || isRefusal(bytes) ? decodeHello(bytes) : decodeRoster(bytes)
+      theirs = this.#result === undefined || isRefusal(bytes) ? decodeHello(bytes) : decodeRoster(bytes)
     } catch (error) {
-      const complaint = complaintOf(error, 'PROTOCOL_ERROR')
-      if (!isRefusal(bytes)) this.#refuse(undefined, complaint)
-      else if (complaint.code === 'MEMBERS_MISMATCH') this.#compare(complaint)
-      else this.#fail(undefined, complaint)
+      const failure = linkErrorOf(error, 'PROTOCOL_ERROR')
+      if (!isRefusal(bytes)) this.#refuse(undefined, failure)
+      else if (failure.code === 'MEMBERS_MISMATCH') this.#compare(failure)
+      else this.#fail(undefined, failure)
       return
     }
     if (this.#differing !== undefined) return
     if ('peer' in theirs) this.#onHello(theirs)
-    else this.#onRoster(this.#greeting!, theirs)
+    else this.#onView(this.#result!, theirs)
   }
 
-  #onInquiry(frame: Uint8Array): void {
-    const answer = this.#ports.inquiries()
+  #onJoinRequest(frame: Uint8Array): void {
+    const answer = this.#dependencies.joinRequests()
     if (answer === undefined) {
-      const message = `peer ${this.#ports.options.id} takes no new members: it needs the option reconfigEnabled`
+      const message = `peer ${this.#dependencies.options.id} takes no new members: it needs the option reconfigEnabled`
       return this.#refuse(undefined, { code: 'HANDSHAKE_REFUSED', message })
     }
     this.#end()
@@ -160,106 +161,106 @@ export class LinkHandshake {
   }
 
   #onHello(hello: Hello): void {
-    const { dialled, rosters } = this.#ports
+    const { dialled, views } = this.#dependencies
     const { peer } = hello
-    const withRosters = hello.membersHash === ROSTERS_FOLLOW || (dialled ? this.#askedForRosters : rosters.required)
-    const own = this.#helloTo(peer, withRosters)
-    if (withRosters && own.peer === peer && own.incarnation === hello.incarnation) return this.#refuse(peer, SURPLUS)
-    const judgement = judgeHello(own, hello, withRosters ? undefined : dialled?.expected, { sameMembers: !withRosters })
-    if (!judgement.accepted) return this.#disagree(peer, { code: judgement.code, message: judgement.reason })
-    const greeting = { hello, protocol: judgement.protocol }
-    if (!withRosters) {
-      const address = this.#ports.options.config.members.find(member => member.id === peer)?.address
+    const withViews = hello.membersHash === VIEWS_FOLLOW || (dialled ? this.#requestedViews : views.required)
+    const own = this.#helloTo(peer, withViews)
+    if (withViews && own.peer === peer && own.incarnation === hello.incarnation) return this.#refuse(peer, REDUNDANT)
+    const check = judgeHello(own, hello, withViews ? undefined : dialled?.expected, { sameMembers: !withViews })
+    if (!check.accepted) return this.#disagree(peer, { code: check.code, message: check.reason })
+    const result = { hello, protocol: check.protocol }
+    if (!withViews) {
+      const address = this.#dependencies.options.config.members.find(member => member.id === peer)?.address
       if (!provesHost(this.#connection, address ?? '')) return this.#refuse(peer, wrongName(peer, address))
-      return this.#conclude(greeting, () => encodeHello(own))
+      return this.#conclude(result, () => encodeHello(own))
     }
-    if (greeting.protocol < ROSTERS_SINCE) return this.#refuse(peer, tooOld(`peer ${peer}`))
-    if (!this.#ports.proceeds(peer)) return this.#refuse(peer, SURPLUS)
-    const sent = dialled && rosters.to(peer)
-    this.#greeting = { ...greeting, sent }
+    if (result.protocol < VIEWS_SINCE) return this.#refuse(peer, tooOld(`peer ${peer}`))
+    if (!this.#dependencies.proceeds(peer)) return this.#refuse(peer, REDUNDANT)
+    const sent = dialled && views.to(peer)
+    this.#result = { ...result, sent }
     this.#connection.send([sent ? encodeRoster(sent) : encodeHello(own)])
   }
 
-  #onRoster(greeting: Greeting, roster: Roster): void {
-    const { dialled, rosters } = this.#ports
-    const { peer } = greeting.hello
-    const complaint = rosters.take(peer, roster, this.#connection)
-    const { sent = rosters.to(peer) } = greeting
-    if (complaint === undefined) return this.#conclude({ ...greeting, roster, sent }, () => encodeRoster(sent))
-    if (dialled === undefined && complaint.isInList) this.#connection.send([encodeRoster(sent)])
-    this.#disagree(peer, complaint)
+  #onView(result: HandshakeResult, view: Roster): void {
+    const { dialled, views } = this.#dependencies
+    const { peer } = result.hello
+    const failure = views.take(peer, view, this.#connection)
+    const { sent = views.to(peer) } = result
+    if (failure === undefined) return this.#conclude({ ...result, view, sent }, () => encodeRoster(sent))
+    if (dialled === undefined && failure.isInList) this.#connection.send([encodeRoster(sent)])
+    this.#disagree(peer, failure)
   }
 
   /** @param answer makes the frame with which the acceptor agrees */
-  #conclude(greeting: Greeting, answer: () => Uint8Array): void {
-    const complaint = this.#ports.admit(greeting)
-    if (complaint !== undefined) return this.#refuse(greeting.hello.peer, complaint)
+  #conclude(result: HandshakeResult, answer: () => Uint8Array): void {
+    const failure = this.#dependencies.admit(result)
+    if (failure !== undefined) return this.#refuse(result.hello.peer, failure)
     this.#end()
-    if (this.#ports.dialled === undefined) this.#connection.send([answer()])
-    this.#stage = this.#ports.established(greeting)
+    if (this.#dependencies.dialled === undefined) this.#connection.send([answer()])
+    this.#stage = this.#dependencies.established(result)
   }
 
-  #helloTo(other: PeerId, withRosters: boolean): Hello {
-    const { id, ensemble, config } = this.#ports.options
+  #helloTo(other: PeerId, withViews: boolean): Hello {
+    const { id, ensemble, config } = this.#dependencies.options
     return {
       protocolLowest: PROTOCOL_LOWEST,
       protocolHighest: PROTOCOL_HIGHEST,
       ensemble,
       peer: id,
-      incarnation: this.#ports.incarnation,
-      membersHash: withRosters ? ROSTERS_FOLLOW : membersHash(compared(config, id, other)),
+      incarnation: this.#dependencies.incarnation,
+      membersHash: withViews ? VIEWS_FOLLOW : membersHash(compared(config, id, other)),
       role: votersOf(config).has(id) ? 'participant' : 'observer',
     }
   }
 
-  #refuse(peer: PeerId | undefined, complaint: Complaint): void {
+  #refuse(peer: PeerId | undefined, failure: LinkError): void {
     if (this.#over) return
-    this.#connection.send([refusalOf(complaint)])
-    this.#fail(peer, complaint)
+    this.#connection.send([refusalOf(failure)])
+    this.#fail(peer, failure)
   }
 
   /**
    * Refuses the link. If the member lists differ, it sends this side's list and waits for the other side's list until
    * the connection closes. An older release closes without sending one.
    */
-  #disagree(peer: PeerId, complaint: Complaint): void {
-    if (complaint.code !== 'MEMBERS_MISMATCH') return this.#refuse(peer, complaint)
-    this.#differing = { peer, complaint }
-    this.#sendMembers(peer, complaint.message)
+  #disagree(peer: PeerId, failure: LinkError): void {
+    if (failure.code !== 'MEMBERS_MISMATCH') return this.#refuse(peer, failure)
+    this.#differing = { peer, failure }
+    this.#sendMembers(peer, failure.message)
   }
 
   /**
    * Handles a refusal because of different member lists. Reports the difference, and sends this side's list unless it
    * was already sent.
    */
-  #compare({ message }: Complaint): void {
-    const { id } = this.#ports.options
-    const peer = this.#differing?.peer ?? this.#greeting?.hello.peer ?? this.#ports.dialled?.expected
-    if (this.#askedForRosters && this.#greeting === undefined)
+  #compare({ message }: LinkError): void {
+    const { id } = this.#dependencies.options
+    const peer = this.#differing?.peer ?? this.#result?.hello.peer ?? this.#dependencies.dialled?.expected
+    if (this.#requestedViews && this.#result === undefined)
       return this.#fail(peer, tooOld(peer === undefined ? 'the other side' : `peer ${peer}`))
     const lines = linesIn(message)
     if (peer === undefined || lines.length === 0)
-      return this.#fail(peer, this.#differing?.complaint ?? { code: 'MEMBERS_MISMATCH', message })
+      return this.#fail(peer, this.#differing?.failure ?? { code: 'MEMBERS_MISMATCH', message })
     const reason = differentLists(id, peer).message
     if (this.#differing === undefined) this.#sendMembers(peer, reason)
-    const own = memberLines(compared(this.#ports.options.config, id, peer))
+    const own = memberLines(compared(this.#dependencies.options.config, id, peer))
     const difference = differenceOf({ peer: id, lines: own }, { peer, lines })
     this.#differing = undefined
-    const advice = this.#ports.options.protocol.reconfigEnabled ? LOG_THE_LIST : ''
+    const advice = this.#dependencies.options.protocol.reconfigEnabled ? LOG_THE_LIST : ''
     this.#fail(peer, { code: 'MEMBERS_MISMATCH', message: `${reason}: ${difference}${advice}` })
   }
 
   #sendMembers(peer: PeerId, reason: string): void {
-    const members = memberLines(compared(this.#ports.options.config, this.#ports.options.id, peer))
+    const members = memberLines(compared(this.#dependencies.options.config, this.#dependencies.options.id, peer))
     this.#connection.send([encodeRefusal({ code: 'MEMBERS_MISMATCH', reason, members })])
   }
 
-  #fail(peer: PeerId | undefined, complaint: Complaint): void {
+  #fail(peer: PeerId | undefined, failure: LinkError): void {
     if (!this.#end()) return
     this.#connection.close()
-    this.#ports.failed(
-      this.#differing?.peer ?? this.#greeting?.hello.peer ?? peer,
-      this.#differing?.complaint ?? complaint,
+    this.#dependencies.failed(
+      this.#differing?.peer ?? this.#result?.hello.peer ?? peer,
+      this.#differing?.failure ?? failure,
     )
   }
 
@@ -267,7 +268,7 @@ export class LinkHandshake {
     if (this.#over) return false
     this.#over = true
     this.#cancelDeadline?.()
-    this.#ports.ended()
+    this.#dependencies.ended()
     return true
   }
 }

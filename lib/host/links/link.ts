@@ -33,9 +33,9 @@ export class Link {
   readonly openedAt: number
   readonly protocolHighest: number
   /** The last membership view of the other side. Undefined between peers with a fixed list. */
-  roster: Roster | undefined
+  view: Roster | undefined
   /** Identifies the last membership view that this side has sent (see links.ts). */
-  told: string | undefined
+  sentViewKey: string | undefined
   /** When this side last resent its election notification (peer-probe.ts). */
   repeatedAt = Number.NEGATIVE_INFINITY
   readonly #connection: Connection
@@ -47,7 +47,7 @@ export class Link {
   /** Whether a frame has arrived since the last call of `silentMs`. A flag is cheaper than a clock read per frame. */
   #isHeard = false
   #hasAnswered = false
-  #isAsked = false
+  #isProbed = false
   #silentSince: number
   #notification: Notification | undefined
 
@@ -74,7 +74,7 @@ export class Link {
 
   /** The address that the other side advertises. With TLS, its certificate must name that host. */
   get address(): string | undefined {
-    const address = this.roster?.address
+    const address = this.view?.address
     return address !== undefined && provesHost(this, address) ? address : undefined
   }
 
@@ -106,7 +106,7 @@ export class Link {
   /** Forgets silence from an earlier role, in which it may have been normal. An unanswered probe still counts. */
   roleChanged(): void {
     if (this.owesAnswer) return
-    this.#isAsked = false
+    this.#isProbed = false
     this.#isHeard = true
     this.#hasAnswered = false
   }
@@ -119,13 +119,13 @@ export class Link {
   /** Probes the other side. Silence is counted from the first unanswered probe. */
   ask(now: number): void {
     if (!this.owesAnswer) this.#silentSince = now
-    this.#isAsked = true
+    this.#isProbed = true
     this.#hasAnswered = false
     this.repeatNotification(now)
   }
 
   get owesAnswer(): boolean {
-    return this.#isAsked && !this.#hasAnswered
+    return this.#isProbed && !this.#hasAnswered
   }
 
   /** Whether a frame has arrived since the last role change and the last probe. */

@@ -10,21 +10,21 @@ import { type HealthCode, silenceReasons } from '../../model/health-causes.js'
 import type { LinkId, PeerId } from '../../model/ids.js'
 import type { PeerMessage } from '../../model/messages/messages.js'
 import { isRefusal, refusalIn } from '../../platform/transport/handshake.js'
-import { decodeRoster, encodeRoster, isRoster, type Roster } from '../../platform/transport/membership-view.js'
+import { decodeRoster, encodeRoster, isMembershipView, type Roster } from '../../platform/transport/membership-view.js'
 import type { Connection, ConnectionHandlers } from '../../platform/transport/transport.js'
 import { healthCodeOf } from '../../platform/transport/transport-errors.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
-import { KnownMembers, type KnownMembersPorts, type ListStatus } from './known-members.js'
+import { KnownMembers, type KnownMembersDependencies, type ListStatus } from './known-members.js'
 import { Link } from './link.js'
-import { type Complaint, type LastError, lastErrorOf, refusalOf } from './link-errors.js'
-import type { Greeting, InquiryHandler } from './link-handshake.js'
-import { LinkMaker, type LinkMakerPorts } from './link-maker.js'
-import { Rosters } from './membership-views.js'
+import { type LastError, type LinkError, lastErrorOf, refusalOf } from './link-errors.js'
+import type { HandshakeResult, JoinRequestHandler } from './link-handshake.js'
+import { LinkMaker, type LinkMakerDependencies } from './link-maker.js'
+import { MembershipViews } from './membership-views.js'
 import { type LinkState, Neighbours } from './neighbours.js'
 import type { Move } from './own-address.js'
 
-export interface LinksPorts extends KnownMembersPorts {
-  readonly options: LinkMakerPorts['options'] & Pick<ResolvedPeerOptions, 'linkQueueBytesMax'>
+export interface LinksDependencies extends KnownMembersDependencies {
+  readonly options: LinkMakerDependencies['options'] & Pick<ResolvedPeerOptions, 'linkQueueBytesMax'>
   /** For the hello. It differs in each copy of a data directory. */
   readonly incarnation: string
   readonly linked: (peer: PeerId, link: LinkId, protocol: number) => void
@@ -44,10 +44,10 @@ const down = (text: string): LastError => ({ text, health: 'member-down' })
 
 export class Links {
   readonly known: KnownMembers
-  readonly #ports: LinksPorts
+  readonly #dependencies: LinksDependencies
   readonly #links = new Map<LinkId, Link>()
   readonly #neighbours: Neighbours
-  readonly #rosters: Rosters
+  readonly #views: MembershipViews
   readonly #maker: LinkMaker
   #lastLink = 0
   #paused = false
@@ -55,17 +55,17 @@ export class Links {
   #listening = false
   #closed = false
 
-  constructor(ports: LinksPorts) {
-    this.#ports = ports
-    this.known = new KnownMembers(ports)
-    this.#neighbours = new Neighbours(ports, this.known)
-    this.#rosters = new Rosters(ports, this.known, this.#links)
+  constructor(dependencies: LinksDependencies) {
+    this.#dependencies = dependencies
+    this.known = new KnownMembers(dependencies)
+    this.#neighbours = new Neighbours(dependencies, this.known)
+    this.#views = new MembershipViews(dependencies, this.known, this.#links)
     this.#maker = new LinkMaker({
-      ...ports,
+      ...dependencies,
       known: this.known,
-      rosters: this.#rosters,
+      views: this.#views,
       neighbours: this.#neighbours,
-      established: (connection, greeting) => this.#establish(connection, greeting),
+      established: (connection, result) => this.#establish(connection, result),
       review: () => this.#review(),
     })
   }
@@ -91,11 +91,11 @@ export class Links {
 
   /** The current and former addresses of this peer and of the linked peers. */
   get moves(): ReadonlyMap<PeerId, Move> {
-    return this.#rosters.moves
+    return this.#views.moves
   }
 
   async start(): Promise<void> {
-    const { transport } = this.#ports.options
+    const { transport } = this.#dependencies.options
     if (transport !== undefined) await this.#maker.listen(transport)
     this.#listening = true
     this.#review()
@@ -109,8 +109,8 @@ export class Links {
   }
 
   /** `answer` gets each incoming connection that begins with a join request. */
-  answerInquiries(answer: InquiryHandler): void {
-    this.#maker.inquiries = answer
+  answerInquiries(answer: JoinRequestHandler): void {
+    this.#maker.joinRequests = answer
   }
 
   /** Sends a message of the core. Drops it if the link is gone. */
@@ -159,28 +159,28 @@ export class Links {
     this.#closed = true
     this.#maker.close()
     for (const link of [...this.#links.values()]) this.#end(link, down('this peer is closing'), 'close')
-    await Promise.all([this.#ports.options.transport?.close(), this.known.saved()])
+    await Promise.all([this.#dependencies.options.transport?.close(), this.known.saved()])
   }
 
   /** Updates the links, the dials, the metadata file and the other peers after a change of the known members. */
   #review(): void {
     if (!this.#listening || this.#closed) return
-    if (this.#rosters.required) {
-      for (const link of [...this.#links.values()]) this.#refuse(link, this.#rosters.outdated(link))
-      const news = newsKey(this.#rosters.news)
+    if (this.#views.required) {
+      for (const link of [...this.#links.values()]) this.#refuse(link, this.#views.outdated(link))
+      const current = viewKey(this.#views.current)
       for (const link of this.#links.values()) {
-        if (link.told !== news) link.sendFrame(encodeRoster(this.#rosters.to(link.peer)))
-        link.told = news
+        if (link.sentViewKey !== current) link.sendFrame(encodeRoster(this.#views.to(link.peer)))
+        link.sentViewKey = current
         if (link.overfull) this.#end(link, QUEUE_FULL, 'destroy')
       }
     }
     this.#neighbours.follow()
-    this.known.remember(this.#rosters.whereabouts)
+    this.known.save(this.#views.addresses)
     this.#maker.follow([...this.#links.values()])
   }
 
-  #establish(connection: Connection, { hello, protocol, roster, sent }: Greeting): ConnectionHandlers {
-    const { clock, linkQueueBytesMax } = this.#ports.options
+  #establish(connection: Connection, { hello, protocol, view, sent }: HandshakeResult): ConnectionHandlers {
+    const { clock, linkQueueBytesMax } = this.#dependencies.options
     const old = this.#neighbours.linkTo(hello.peer)
     if (old !== undefined) {
       this.#end(old, down('replaced by a newer connection'), 'destroy')
@@ -194,15 +194,15 @@ export class Links {
       openedAt: clock.now(),
       queueBytesMax: linkQueueBytesMax,
     })
-    link.roster = roster
-    link.told = sent && newsKey(sent)
+    link.view = view
+    link.sentViewKey = sent && viewKey(sent)
     this.#neighbours.linked(link)
     this.#links.set(link.id, link)
     if (this.#paused) link.pause('congestion')
-    this.#ports.logger.debug('linked', { to: link.peer, remote: link.remote })
-    this.#ports.linked(link.peer, link.id, protocol)
+    this.#dependencies.logger.debug('linked', { to: link.peer, remote: link.remote })
+    this.#dependencies.linked(link.peer, link.id, protocol)
     this.#review()
-    this.#ports.changed()
+    this.#dependencies.changed()
     return {
       frame: bytes => this.#frame(link, bytes),
       drained: () => link.onDrained(),
@@ -220,41 +220,42 @@ export class Links {
     link.heard()
     let message: PeerMessage | Roster
     try {
-      message = isRoster(bytes) ? decodeRoster(bytes) : decodeMessage(bytes)
+      message = isMembershipView(bytes) ? decodeRoster(bytes) : decodeMessage(bytes)
     } catch (error) {
       // The other side may still send a refusal after this side has accepted the link.
       const text = isRefusal(bytes) ? refusalIn(bytes) : error instanceof Error ? error.message : String(error)
       this.#drop(link, { text, health: isRefusal(bytes) ? healthCodeOf(text) : 'link-refused' }, 'destroy')
       return
     }
-    if (!('kind' in message)) return this.#onRoster(link, message)
+    if (!('kind' in message)) return this.#onView(link, message)
     switch (message.kind) {
       case 'snapshotChunk':
-        if (!this.#ports.snapshots.chunk(link.id, message.bytes))
+        if (!this.#dependencies.snapshots.chunk(link.id, message.bytes))
           this.#drop(link, down('unexpected snapshot chunk'), 'destroy')
         return
       case 'snapshotEnd':
-        if (!this.#ports.snapshots.end(link.id)) this.#drop(link, down('unexpected end of a snapshot'), 'destroy')
+        if (!this.#dependencies.snapshots.end(link.id))
+          this.#drop(link, down('unexpected end of a snapshot'), 'destroy')
         return
       case 'snapshotBegin':
-        this.#ports.snapshots.begin(link.id)
+        this.#dependencies.snapshots.begin(link.id)
         break
     }
-    this.#ports.message(link.id, message)
+    this.#dependencies.message(link.id, message)
   }
 
-  #onRoster(link: Link, roster: Roster): void {
-    link.roster = roster
-    this.#refuse(link, this.#rosters.take(link.peer, roster, link))
+  #onView(link: Link, view: Roster): void {
+    link.view = view
+    this.#refuse(link, this.#views.take(link.peer, view, link))
     this.#review()
-    this.#ports.changed()
+    this.#dependencies.changed()
   }
 
   /** If there is a failure, sends it to the other side and ends the link. */
-  #refuse(link: Link, complaint: Complaint | undefined): void {
-    if (complaint === undefined) return
-    link.sendFrame(refusalOf(complaint))
-    this.#end(link, lastErrorOf(complaint), 'close', 'warn')
+  #refuse(link: Link, failure: LinkError | undefined): void {
+    if (failure === undefined) return
+    link.sendFrame(refusalOf(failure))
+    this.#end(link, lastErrorOf(failure), 'close', 'warn')
   }
 
   #drop(link: Link, error: LastError, how: 'close' | 'destroy'): void {
@@ -271,12 +272,12 @@ export class Links {
     if (how === 'close') link.close()
     else link.destroy()
     this.#neighbours.unlinked(link.peer, error, level)
-    this.#ports.unlinked(link.peer, link.id)
+    this.#dependencies.unlinked(link.peer, link.id)
     this.#maker.linkEnded(link)
   }
 }
 
 /** A key that is equal for two membership views of this peer with the same content. */
-function newsKey({ list, left, moved }: Pick<Roster, 'list' | 'left' | 'moved'>): string {
+function viewKey({ list, left, moved }: Pick<Roster, 'list' | 'left' | 'moved'>): string {
   return JSON.stringify([list?.version, list?.former === undefined, left, moved])
 }

@@ -7,7 +7,7 @@
 import { hasCode } from '../../model/errors.js'
 import type { LoggedList } from '../../model/members/member-list.js'
 import type { Logger } from '../../platform/logger.js'
-import type { Whereabouts } from '../../platform/transport/membership-view.js'
+import type { PeerAddress } from '../../platform/transport/membership-view.js'
 import type { Storage } from '../../storage/storage.js'
 import type { AddressHistory } from './own-address.js'
 
@@ -15,7 +15,7 @@ import type { AddressHistory } from './own-address.js'
  * The address and data directory that another peer had at its last link. An entry without an incarnation admits any
  * directory, so only this record shows that one directory has replaced another.
  */
-export interface Sighting extends Whereabouts {
+export interface LastSeenAddress extends PeerAddress {
   /** The incarnation that had this id before. */
   readonly replaced?: string | undefined
   /** The address of that incarnation, while the member's entry still has it. */
@@ -23,26 +23,30 @@ export interface Sighting extends Whereabouts {
 }
 
 /** @param listed the address in the peer's entry */
-export function sighted(now: Whereabouts, before: Sighting | undefined, listed: string | undefined): Sighting {
+export function updateLastSeen(
+  now: PeerAddress,
+  before: LastSeenAddress | undefined,
+  listed: string | undefined,
+): LastSeenAddress {
   const isOther = before !== undefined && before.incarnation !== now.incarnation
   const hasLeft = listed !== now.address && (listed === before?.left || (isOther && listed === before.address))
   return { ...now, replaced: isOther ? before.incarnation : before?.replaced, left: hasLeft ? listed : undefined }
 }
 
-export interface MembersNote {
+export interface MemberMetadata {
   /** The incarnation of the data directory that wrote the file. */
   readonly incarnation: string
   /** The newest committed list. */
   readonly list?: LoggedList | undefined
   readonly own: AddressHistory
-  readonly seen: readonly Sighting[]
+  readonly seen: readonly LastSeenAddress[]
 }
 
 /** A damaged file is treated as missing, and adds a text to `warnings`. */
 export async function readMembersNote(
   storage: Pick<Storage, 'readNote'>,
   warnings: string[] = [],
-): Promise<MembersNote | undefined> {
+): Promise<MemberMetadata | undefined> {
   try {
     const text = await storage.readNote?.('members')
     return text === undefined ? undefined : JSON.parse(text)
@@ -53,20 +57,20 @@ export async function readMembersNote(
   }
 }
 
-export class MembersNoteWriter {
+export class MemberMetadataWriter {
   readonly #storage: Pick<Storage, 'saveNote'>
   readonly #logger: Logger
   #saved: string | undefined
   #wanted: string | undefined
   #writing: Promise<void> = Promise.resolve()
 
-  constructor(storage: Pick<Storage, 'saveNote'>, logger: Logger, saved: MembersNote | undefined) {
+  constructor(storage: Pick<Storage, 'saveNote'>, logger: Logger, saved: MemberMetadata | undefined) {
     this.#storage = storage
     this.#logger = logger
     this.#saved = JSON.stringify(saved)
   }
 
-  save(note: MembersNote): void {
+  save(note: MemberMetadata): void {
     if (this.#wanted === undefined) this.#writing = this.#writing.then(() => this.#write())
     this.#wanted = JSON.stringify(note)
   }

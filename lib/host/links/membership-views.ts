@@ -8,121 +8,119 @@
 import type { PeerId } from '../../model/ids.js'
 import type { LoggedList } from '../../model/members/member-list.js'
 import { membersHash } from '../../platform/transport/handshake.js'
-import { ROSTERS_SINCE, type Roster, type Whereabouts } from '../../platform/transport/membership-view.js'
+import { type PeerAddress, type Roster, VIEWS_SINCE } from '../../platform/transport/membership-view.js'
 import type { Connection } from '../../platform/transport/transport.js'
-import { entriesIn, type KnownMembers, type KnownMembersPorts } from './known-members.js'
+import { entriesIn, type KnownMembers, type KnownMembersDependencies } from './known-members.js'
 import type { Link } from './link.js'
 import {
-  type Complaint,
   compared,
   differentLists,
   displaced,
+  type LinkError,
   provesHost,
   superseded,
   tooOld,
   wrongName,
 } from './link-errors.js'
-import { canDial, isListedByHand, type Move } from './own-address.js'
+import { canDial, isListedInOptions, type Move } from './own-address.js'
 
 type Identified = Pick<Connection, 'identity'>
-type RostersPorts = Pick<KnownMembersPorts, 'options' | 'members'>
+type MembershipViewsDependencies = Pick<KnownMembersDependencies, 'options' | 'members'>
 
-export class Rosters {
-  readonly #ports: RostersPorts
+export class MembershipViews {
+  readonly #dependencies: MembershipViewsDependencies
   readonly #known: KnownMembers
   readonly #links: ReadonlyMap<unknown, Link>
 
-  constructor(ports: RostersPorts, known: KnownMembers, links: ReadonlyMap<unknown, Link>) {
-    this.#ports = ports
+  constructor(dependencies: MembershipViewsDependencies, known: KnownMembers, links: ReadonlyMap<unknown, Link>) {
+    this.#dependencies = dependencies
     this.#known = known
     this.#links = links
   }
 
   /** Whether a link needs membership views in addition to matching hellos. */
   get required(): boolean {
-    return this.#known.committed !== undefined || !isListedByHand(this.#ports.options)
+    return this.#known.committed !== undefined || !isListedInOptions(this.#dependencies.options)
   }
 
   /** The addresses that the linked peers advertise. */
-  get whereabouts(): readonly Whereabouts[] {
+  get addresses(): readonly PeerAddress[] {
     // A peer that has not adopted the list may belong to another ensemble, and be about to refuse this link.
     const ours = [...this.#links.values()].filter(
-      ({ roster }) => roster?.list?.founding === this.#known.committed?.founding,
+      ({ view }) => view?.list?.founding === this.#known.committed?.founding,
     )
-    return ours.flatMap(({ peer, roster, address }) =>
-      roster === undefined || address === undefined ? [] : [{ peer, incarnation: roster.incarnation, address }],
+    return ours.flatMap(({ peer, view, address }) =>
+      view === undefined || address === undefined ? [] : [{ peer, incarnation: view.incarnation, address }],
     )
   }
 
   /** For this peer and the linked ones. A peer that listens on 0.0.0.0 takes its address from another's `members`. */
   get moves(): ReadonlyMap<PeerId, Move> {
     const links = [...this.#links.values()]
-    const { address = links.find(({ roster }) => roster?.yours)?.roster?.yours, left } = this.#known.own
-    const moves = new Map<PeerId, Move>([[this.#ports.options.id, { address, left }]])
+    const { address = links.find(({ view }) => view?.yours)?.view?.yours, left } = this.#known.own
+    const moves = new Map<PeerId, Move>([[this.#dependencies.options.id, { address, left }]])
     for (const link of links) {
-      const { peer, roster } = link
+      const { peer, view } = link
       moves.set(peer, {
-        address: roster?.address === undefined ? this.#givenAddress(peer) : link.address,
-        left: [roster?.left ?? [], this.#known.lastSeen(peer)?.left ?? []].flat(),
+        address: view?.address === undefined ? this.#givenAddress(peer) : link.address,
+        left: [view?.left ?? [], this.#known.lastSeen(peer)?.left ?? []].flat(),
       })
     }
     return moves
   }
 
   /** The part of this peer's membership view that can change. */
-  get news(): Pick<Roster, 'list' | 'left' | 'moved'> {
+  get current(): Pick<Roster, 'list' | 'left' | 'moved'> {
     const { committed, own } = this.#known
-    const moved = this.whereabouts.filter(
-      ({ peer, address }) => (this.#known.listedAddress(peer) ?? address) !== address,
-    )
+    const moved = this.addresses.filter(({ peer, address }) => (this.#known.listedAddress(peer) ?? address) !== address)
     return { list: committed, left: own.left, moved }
   }
 
   to(peer: PeerId): Roster {
-    const { incarnation } = this.#ports.members
+    const { incarnation } = this.#dependencies.members
     const { address } = this.#known.own
-    return { incarnation, membersHash: this.#hash(peer), address, yours: this.#givenAddress(peer), ...this.news }
+    return { incarnation, membersHash: this.#hash(peer), address, yours: this.#givenAddress(peer), ...this.current }
   }
 
   /** Adopts the list in the view if it is newer. Returns the reason to refuse the sender, if there is one. */
-  take(peer: PeerId, roster: Roster, connection: Identified): Complaint | undefined {
-    const { id, protocol } = this.#ports.options
-    const { address, list, incarnation } = roster
+  take(peer: PeerId, view: Roster, connection: Identified): LinkError | undefined {
+    const { id, protocol } = this.#dependencies.options
+    const { address, list, incarnation } = view
     const mayBeNew = protocol.reconfigEnabled && address !== undefined && provesHost(connection, address)
     if (!mayBeNew && !this.#provesListedHost(peer, connection)) return wrongName(peer, address)
-    const hasSameOptions = roster.membersHash === this.#hash(peer)
+    const hasSameOptions = view.membersHash === this.#hash(peer)
     if (list !== undefined) {
-      const complaint = this.#foreign(peer, list, hasSameOptions)
-      if (complaint !== undefined) return complaint
-      this.#known.hear(list)
+      const failure = this.#foreign(peer, list, hasSameOptions)
+      if (failure !== undefined) return failure
+      this.#known.adoptFromPeer(list)
     }
     if (this.#known.committed === undefined && !hasSameOptions) return differentLists(id, peer)
-    return this.#wrongDirectory(peer, roster) ?? this.#impostor(peer, incarnation, connection)
+    return this.#wrongDirectory(peer, view) ?? this.#wrongCertificate(peer, incarnation, connection)
   }
 
   /** The reason to end a link after a change of the list, if there is one. */
-  outdated(link: Link): Complaint | undefined {
-    const { peer, roster, protocolHighest } = link
-    if (this.required && protocolHighest < ROSTERS_SINCE) return tooOld(`peer ${peer}`)
-    return roster && (this.#wrongDirectory(peer, roster) ?? this.#impostor(peer, roster.incarnation, link))
+  outdated(link: Link): LinkError | undefined {
+    const { peer, view, protocolHighest } = link
+    if (this.required && protocolHighest < VIEWS_SINCE) return tooOld(`peer ${peer}`)
+    return view && (this.#wrongDirectory(peer, view) ?? this.#wrongCertificate(peer, view.incarnation, link))
   }
 
   #givenAddress(peer: PeerId): string | undefined {
-    const { options } = this.#ports
+    const { options } = this.#dependencies
     return options.config.members.find(({ id, address }) => id === peer && canDial(options, address))?.address
   }
 
   #hash(peer: PeerId): string {
-    const { config, id } = this.#ports.options
+    const { config, id } = this.#dependencies.options
     return membersHash(compared(config, id, peer))
   }
 
-  #foreign(peer: PeerId, list: LoggedList, hasSameOptions: boolean): Complaint | undefined {
+  #foreign(peer: PeerId, list: LoggedList, hasSameOptions: boolean): LinkError | undefined {
     const { committed } = this.#known
     const isOurs =
       committed === undefined ? hasSameOptions || this.#mayBeOurs(list) : committed.founding === list.founding
     if (isOurs) return undefined
-    const { id } = this.#ports.options
+    const { id } = this.#dependencies.options
     const message =
       committed === undefined
         ? `the list of members of peer ${id} has too little in common with the logged list of peer ${peer}. ` +
@@ -133,7 +131,7 @@ export class Rosters {
 
   /** A peer that was down when the first list was logged does not know its ensemble's bootstrap id (`founding`). */
   #mayBeOurs(list: LoggedList): boolean {
-    const { options, members } = this.#ports
+    const { options, members } = this.#dependencies
     const { epoch, list: logged } = this.#known.status
     if (options.protocol.reconfigEnabled && !members.hasHistory && epoch === 0) return true
     if (logged.founding !== undefined && logged.founding === list.founding) return true
@@ -143,11 +141,11 @@ export class Rosters {
           own[field] !== undefined && entriesIn(list).some(each => each.id === own.id && each[field] === own[field]),
       ).length
     // One shared address proves nothing: two ensembles meet precisely because one has reused an address of the other.
-    return isListedByHand(options) ? sharing('address') > 1 : sharing('incarnation') > 0
+    return isListedInOptions(options) ? sharing('address') > 1 : sharing('incarnation') > 0
   }
 
-  #wrongDirectory(peer: PeerId, { incarnation, address }: Roster): Complaint | undefined {
-    if (this.#known.displaced) return displaced(this.#ports.options.id)
+  #wrongDirectory(peer: PeerId, { incarnation, address }: Roster): LinkError | undefined {
+    if (this.#known.displaced) return displaced(this.#dependencies.options.id)
     if (!this.#known.allows(peer, incarnation)) return displaced(peer)
     // A replaced directory lacks the txns that its successor has acknowledged, so it must not vote under that id.
     const entry = this.#known.entries.get(peer)?.[0]
@@ -156,7 +154,7 @@ export class Rosters {
   }
 
   /** A certificate for another host is accepted for a member only together with that member's data directory. */
-  #impostor(peer: PeerId, incarnation: string, connection: Identified): Complaint | undefined {
+  #wrongCertificate(peer: PeerId, incarnation: string, connection: Identified): LinkError | undefined {
     const entries = this.#known.entries.get(peer)
     if (entries === undefined || this.#provesListedHost(peer, connection)) return undefined
     const isRecognised = [...entries, this.#known.lastSeen(peer)].some(each => each?.incarnation === incarnation)
@@ -165,7 +163,7 @@ export class Rosters {
 
   #provesListedHost(peer: PeerId, connection: Identified): boolean {
     if (connection.identity === undefined) return true
-    const given = this.#ports.options.config.members.filter(({ id }) => id === peer)
+    const given = this.#dependencies.options.config.members.filter(({ id }) => id === peer)
     return [...(this.#known.entries.get(peer) ?? []), ...given].some(({ address }) => provesHost(connection, address))
   }
 }

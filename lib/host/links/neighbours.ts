@@ -24,73 +24,73 @@ export interface LinkState {
   readonly protocolHighest: number | undefined
 }
 
-export interface NeighboursPorts {
+export interface NeighboursDependencies {
   readonly options: { readonly id: PeerId }
   readonly logger: Logger
   /** Called when `state` has changed. */
   readonly changed: () => void
 }
 
-const TIMES = 5
+const REPLACEMENTS_MAX = 5
 const WITHIN_MS = 10_000
 
-const TWINS =
-  `DUPLICATE_PEER: its live link was replaced ${TIMES} times within ${WITHIN_MS / 1000} s. Two processes seem to run from ` +
+const DUPLICATE_WARNING =
+  `DUPLICATE_PEER: its live link was replaced ${REPLACEMENTS_MAX} times within ${WITHIN_MS / 1000} s. Two processes seem to run from ` +
   'the same data, such as a volume and its clone: stop one of them'
 
 /**
  * Detects two processes that run as one peer from the same data, such as a cloned volume or machine. Their disks are
  * identical, but they keep replacing each other's link more often than a single process would.
  */
-class TwinAlarm {
+class DuplicateDetector {
   #replaced: readonly number[] = []
 
   /** Counts a replacement of a live link. Returns true when the rate first reaches the limit. */
   replaced(now: number): boolean {
     // One more than the limit is kept, so that only the fifth raises the alarm.
-    this.#replaced = [...this.#replaced.filter(at => now - at < WITHIN_MS), now].slice(-TIMES - 1)
-    return this.#replaced.length === TIMES
+    this.#replaced = [...this.#replaced.filter(at => now - at < WITHIN_MS), now].slice(-REPLACEMENTS_MAX - 1)
+    return this.#replaced.length === REPLACEMENTS_MAX
   }
 }
 
 class Neighbour {
-  readonly twins = new TwinAlarm()
+  readonly duplicates = new DuplicateDetector()
   link: Link | undefined
   protocolHighest: number | undefined
   /** The errors since the last link, newest last. */
-  troubles: readonly LastError[] = []
+  errors: readonly LastError[] = []
 }
 
 /** A peer may be dialled at several addresses, and each has its own error. */
-const TROUBLES_KEPT = 16
+const ERRORS_KEPT = 16
 
 export class Neighbours {
-  readonly #ports: NeighboursPorts
+  readonly #dependencies: NeighboursDependencies
   readonly #known: KnownMembers
   readonly #all = new Map<PeerId, Neighbour>()
 
-  constructor(ports: NeighboursPorts, known: KnownMembers) {
-    this.#ports = ports
+  constructor(dependencies: NeighboursDependencies, known: KnownMembers) {
+    this.#dependencies = dependencies
     this.#known = known
     this.follow()
   }
 
   get state(): readonly LinkState[] {
-    return [...this.#all].map(([peer, { link, troubles, protocolHighest }]) => ({
+    return [...this.#all].map(([peer, { link, errors, protocolHighest }]) => ({
       peer,
       connected: link !== undefined,
-      trouble: link === undefined ? troubles.at(-1)?.text : undefined,
+      trouble: link === undefined ? errors.at(-1)?.text : undefined,
       address: link?.address ?? this.#known.listedAddress(peer),
       protocolHighest,
     }))
   }
 
-  get guests(): number {
+  get nonMembers(): number {
     return [...this.#all.keys()].filter(peer => !this.#known.entries.has(peer)).length
   }
 
   causeOf(peer: PeerId): HealthCode {
-    return this.#all.get(peer)?.troubles.at(-1)?.health ?? 'member-down'
+    return this.#all.get(peer)?.errors.at(-1)?.health ?? 'member-down'
   }
 
   has(peer: PeerId): boolean {
@@ -104,7 +104,7 @@ export class Neighbours {
   /** Adds new members, and forgets former ones that have no link. */
   follow(): void {
     const { entries } = this.#known
-    for (const peer of entries.keys()) if (peer !== this.#ports.options.id) this.#of(peer)
+    for (const peer of entries.keys()) if (peer !== this.#dependencies.options.id) this.#of(peer)
     for (const [peer, { link }] of this.#all) if (link === undefined && !entries.has(peer)) this.#all.delete(peer)
   }
 
@@ -112,32 +112,36 @@ export class Neighbours {
     const neighbour = this.#of(link.peer)
     neighbour.link = link
     neighbour.protocolHighest = link.protocolHighest
-    neighbour.troubles = []
+    neighbour.errors = []
   }
 
   unlinked(peer: PeerId, error: LastError, level: 'debug' | 'warn'): void {
     this.#of(peer).link = undefined
-    this.trouble(peer, error, level)
+    this.recordError(peer, error, level)
   }
 
   /** A new connection has replaced the live link of this peer. */
   replaced(peer: PeerId, now: number): void {
-    if (this.#of(peer).twins.replaced(now))
-      this.#ports.logger.warn('a peer runs twice', { member: peer, why: TWINS, ...causeFields('duplicate-id') })
+    if (this.#of(peer).duplicates.replaced(now))
+      this.#dependencies.logger.warn('a peer runs twice', {
+        member: peer,
+        why: DUPLICATE_WARNING,
+        ...causeFields('duplicate-id'),
+      })
   }
 
-  trouble(peer: PeerId, error: LastError, level: 'debug' | 'warn', remote?: string): void {
+  recordError(peer: PeerId, error: LastError, level: 'debug' | 'warn', remote?: string): void {
     const { text: why, health } = error
     const neighbour = this.#all.get(peer)
-    if (neighbour === undefined || neighbour.troubles.at(-1)?.text === why) return
-    const others = neighbour.troubles.filter(({ text }) => text !== why)
-    if (this.#known.isFixed || others.length === neighbour.troubles.length) {
+    if (neighbour === undefined || neighbour.errors.at(-1)?.text === why) return
+    const others = neighbour.errors.filter(({ text }) => text !== why)
+    if (this.#known.isFixed || others.length === neighbour.errors.length) {
       const isRefusal = level === 'warn' && isMisconfigured(health)
       const fields = { to: peer, why, ...(remote !== undefined && { remote }), ...(isRefusal && causeFields(health)) }
-      this.#ports.logger[isRefusal ? 'warn' : 'debug']('no link', fields)
+      this.#dependencies.logger[isRefusal ? 'warn' : 'debug']('no link', fields)
     }
-    neighbour.troubles = [...others, error].slice(-TROUBLES_KEPT)
-    this.#ports.changed()
+    neighbour.errors = [...others, error].slice(-ERRORS_KEPT)
+    this.#dependencies.changed()
   }
 
   #of(peer: PeerId): Neighbour {

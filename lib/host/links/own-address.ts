@@ -32,7 +32,7 @@ export function canDial({ transport }: Pick<ResolvedPeerOptions, 'transport'>, a
 }
 
 /** Whether `config` comes from the option `members`. Otherwise the peer got it by joining or bootstrapping. */
-export function isListedByHand({ config }: Pick<ResolvedPeerOptions, 'config'>): boolean {
+export function isListedInOptions({ config }: Pick<ResolvedPeerOptions, 'config'>): boolean {
   return sameZxid(config.version, ZERO) && config.members.some(({ incarnation }) => incarnation === undefined)
 }
 
@@ -49,7 +49,7 @@ export class OwnAddress {
     const isDirect = given === listening || given === history?.direct
     this.#direct = isDirect ? given : undefined
     // An address in `members` that the transport never had is an alias or a proxy.
-    const choices = isListedByHand(options) && !isDirect && given !== ALONE ? [given, listening] : [listening]
+    const choices = isListedInOptions(options) && !isDirect && given !== ALONE ? [given, listening] : [listening]
     this.address = choices.find(each => each !== undefined && canDial(options, each))
     const held = history?.held ?? (given === undefined ? [] : [given])
     // Always keep the oldest address, because the entry most likely has it.

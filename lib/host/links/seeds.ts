@@ -7,7 +7,7 @@
 import type { Logger } from '../../platform/logger.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 
-export interface SeedsPorts extends Pick<ResolvedPeerOptions, 'seeds' | 'clock'> {
+export interface SeedsDependencies extends Pick<ResolvedPeerOptions, 'seeds' | 'clock'> {
   readonly logger: Logger
   /** Called when `addresses` was updated. */
   readonly found: () => void
@@ -20,13 +20,13 @@ const ANSWER_MS_MAX = 30_000
 const ADDRESSES_MAX = 512
 
 export class Seeds {
-  readonly #ports: SeedsPorts
+  readonly #dependencies: SeedsDependencies
   #addresses: readonly string[] = []
   #cancel: (() => void) | undefined
   #isFailing = false
 
-  constructor(ports: SeedsPorts) {
-    this.#ports = ports
+  constructor(dependencies: SeedsDependencies) {
+    this.#dependencies = dependencies
   }
 
   /** Empty unless the peer searches. */
@@ -35,7 +35,7 @@ export class Seeds {
   }
 
   search(): void {
-    if (this.#ports.seeds !== undefined && this.#cancel === undefined) this.#askAfter(FIRST_PAUSE_MS)
+    if (this.#dependencies.seeds !== undefined && this.#cancel === undefined) this.#pollAfter(FIRST_PAUSE_MS)
   }
 
   stop(): void {
@@ -44,26 +44,26 @@ export class Seeds {
     this.#addresses = []
   }
 
-  #askAfter(ms: number): void {
+  #pollAfter(ms: number): void {
     this.#cancel?.()
-    this.#cancel = this.#ports.clock.schedule(ms, () => void this.#ask())
+    this.#cancel = this.#dependencies.clock.schedule(ms, () => void this.#poll())
   }
 
-  async #ask(): Promise<void> {
-    this.#askAfter(ANSWER_MS_MAX)
+  async #poll(): Promise<void> {
+    this.#pollAfter(ANSWER_MS_MAX)
     const round = this.#cancel
     let addresses = this.#addresses
     try {
-      addresses = await this.#ports.seeds!()
+      addresses = await this.#dependencies.seeds!()
       this.#isFailing = false
     } catch (error) {
       if (round !== this.#cancel) return
-      if (!this.#isFailing) this.#ports.logger.warn('the option join gave no addresses; asking again', { error })
+      if (!this.#isFailing) this.#dependencies.logger.warn('the option join gave no addresses; asking again', { error })
       this.#isFailing = true
     }
     if (round !== this.#cancel) return
     this.#addresses = addresses.slice(0, ADDRESSES_MAX)
-    this.#askAfter(PAUSE_MS)
-    this.#ports.found()
+    this.#pollAfter(PAUSE_MS)
+    this.#dependencies.found()
   }
 }

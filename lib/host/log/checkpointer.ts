@@ -40,7 +40,7 @@ interface Waiting {
 }
 
 export class Checkpointer {
-  readonly #ports: CheckpointerPorts
+  readonly #dependencies: CheckpointerPorts
   #queue: {
     readonly effect: CheckpointEffect
     readonly replaced: readonly HistoryPiece[] | undefined
@@ -48,14 +48,14 @@ export class Checkpointer {
   }[] = []
   /** Callers that wait for the next checkpoint that the core requests. */
   #awaited: Waiting[] = []
-  #underWay: Promise<void> | undefined
+  #inFlight: Promise<void> | undefined
   #stopped = false
   /** The log bytes at the last request to the core. Undefined after a checkpoint. */
-  #askedAt: number | undefined
+  #requestedAt: number | undefined
   #cancelWatch: (() => void) | undefined
 
-  constructor(ports: CheckpointerPorts) {
-    this.#ports = ports
+  constructor(dependencies: CheckpointerPorts) {
+    this.#dependencies = dependencies
   }
 
   /**
@@ -74,45 +74,45 @@ export class Checkpointer {
     return new Promise((resolve, reject) => {
       if (this.#stopped) return reject(stopped())
       this.#awaited.push({ resolve, reject })
-      this.#ports.input({ kind: 'checkpointDue' })
+      this.#dependencies.input({ kind: 'checkpointDue' })
     })
   }
 
   submit(effect: CheckpointEffect): void {
     if (this.#stopped) return
-    this.#queue.push({ effect, replaced: this.#ports.past?.take(), awaited: this.#awaited })
+    this.#queue.push({ effect, replaced: this.#dependencies.past?.take(), awaited: this.#awaited })
     this.#awaited = []
-    this.#underWay ??= this.#run()
+    this.#inFlight ??= this.#run()
   }
 
   /** Resolves when no checkpoint is in progress. */
   async settled(): Promise<void> {
-    await this.#underWay
+    await this.#inFlight
   }
 
   async stop(): Promise<void> {
     this.#stopped = true
     this.#cancelWatch?.()
-    this.#giveUp()
-    await this.#underWay
+    this.#rejectWaiting()
+    await this.#inFlight
   }
 
   /** @param bytesBefore the log bytes QUIET_MS ago */
   #review(bytesBefore: number): void {
-    if (this.#stopped || this.#underWay !== undefined) return
-    const { storage, logBytes } = this.#ports
+    if (this.#stopped || this.#inFlight !== undefined) return
+    const { storage, logBytes } = this.#dependencies
     const bytes = storage.logBytesSinceCheckpoint()
-    const grown = bytes - (this.#askedAt ?? 0)
+    const grown = bytes - (this.#requestedAt ?? 0)
     if (grown < logBytes * QUIET_DUE) return
     const isQuiet = bytes >= bytesBefore && bytes - bytesBefore < logBytes * QUIET_GROWTH
     if (grown >= logBytes || isQuiet) {
-      this.#askedAt = bytes
-      this.#ports.input({ kind: 'checkpointDue' })
+      this.#requestedAt = bytes
+      this.#dependencies.input({ kind: 'checkpointDue' })
     } else this.#cancelWatch ??= this.#watch(bytes)
   }
 
   #watch(bytes: number): () => void {
-    return this.#ports.clock.schedule(QUIET_MS, () => {
+    return this.#dependencies.clock.schedule(QUIET_MS, () => {
       this.#cancelWatch = undefined
       this.#review(bytes)
     })
@@ -122,26 +122,26 @@ export class Checkpointer {
     try {
       for (let next = this.#queue[0]; next !== undefined; next = this.#queue[0]) {
         const { op, changes } = next.effect
-        const { base } = await this.#ports.storage.checkpoint({ ...changes, replaced: next.replaced })
-        this.#ports.past?.written()
-        this.#askedAt = undefined
+        const { base } = await this.#dependencies.storage.checkpoint({ ...changes, replaced: next.replaced })
+        this.#dependencies.past?.written()
+        this.#requestedAt = undefined
         if (this.#stopped) return
         this.#queue.shift()
-        this.#ports.input({ kind: 'checkpointed', op, zxid: changes.zxid, base })
+        this.#dependencies.input({ kind: 'checkpointed', op, zxid: changes.zxid, base })
         for (const { resolve } of next.awaited) resolve()
       }
     } catch (error) {
-      if (!this.#stopped) this.#ports.input(storageFailed(error))
+      if (!this.#stopped) this.#dependencies.input(storageFailed(error))
       this.#stopped = true
-      this.#giveUp()
+      this.#rejectWaiting()
     } finally {
-      this.#underWay = undefined
+      this.#inFlight = undefined
     }
     // The log may have grown meanwhile, and no further commit may come to trigger a review.
     this.review()
   }
 
-  #giveUp(): void {
+  #rejectWaiting(): void {
     const awaited = [...this.#queue.flatMap(each => each.awaited), ...this.#awaited]
     this.#queue = []
     this.#awaited = []

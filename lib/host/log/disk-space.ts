@@ -31,18 +31,18 @@ export interface DiskSpacePorts {
 }
 
 export class DiskSpace {
-  readonly #ports: DiskSpacePorts
+  readonly #dependencies: DiskSpacePorts
   #low = false
   #freeBytes: number | undefined
   #freeBytesMin: number
   #failing = false
   #stopped = false
   #cancelTimer: (() => void) | undefined
-  #looking: Promise<void> = Promise.resolve()
+  #polling: Promise<void> = Promise.resolve()
 
-  constructor(ports: DiskSpacePorts) {
-    this.#ports = ports
-    this.#freeBytesMin = ports.freeBytesMin ?? FREE_BYTES_MIN
+  constructor(dependencies: DiskSpacePorts) {
+    this.#dependencies = dependencies
+    this.#freeBytesMin = dependencies.freeBytesMin ?? FREE_BYTES_MIN
   }
 
   /** Whether the disk is low, and writes are refused. */
@@ -61,26 +61,26 @@ export class DiskSpace {
 
   /** Resolves after the first measurement. */
   async start(): Promise<void> {
-    if (this.#ports.freeBytes === undefined || this.#ports.freeBytesMin === 0) return
-    await this.#look()
+    if (this.#dependencies.freeBytes === undefined || this.#dependencies.freeBytesMin === 0) return
+    await this.#poll()
   }
 
   async stop(): Promise<void> {
     this.#stopped = true
     this.#cancelTimer?.()
-    await this.#looking
+    await this.#polling
   }
 
-  #look(): Promise<void> {
-    this.#looking = this.#measure().then(() => {
+  #poll(): Promise<void> {
+    this.#polling = this.#measure().then(() => {
       if (this.#stopped) return
-      this.#cancelTimer = this.#ports.clock.schedule(DISK_LOOK_MS, () => void this.#look())
+      this.#cancelTimer = this.#dependencies.clock.schedule(DISK_LOOK_MS, () => void this.#poll())
     })
-    return this.#looking
+    return this.#polling
   }
 
   async #measure(): Promise<void> {
-    const { freeBytes, freeBytesMin, volumeBytes, logger } = this.#ports
+    const { freeBytes, freeBytesMin, volumeBytes, logger } = this.#dependencies
     try {
       const free = await freeBytes!()
       // Measured each time, because a volume can grow.
@@ -89,17 +89,17 @@ export class DiskSpace {
       if (volume !== undefined) this.#freeBytesMin = Math.min(FREE_BYTES_MIN, Math.floor(volume * FREE_SHARE_MIN))
       this.#failing = false
       this.#freeBytes = free
-      this.#judge(free < this.#freeBytesMin * (this.#low ? RECOVERY_FACTOR : 1))
+      this.#setLow(free < this.#freeBytesMin * (this.#low ? RECOVERY_FACTOR : 1))
     } catch (error) {
       if (!this.#stopped && !this.#failing) logger.warn('the free space of the disk cannot be measured', { error })
       this.#failing = true
     }
   }
 
-  #judge(low: boolean): void {
+  #setLow(low: boolean): void {
     if (low === this.#low) return
     this.#low = low
-    const { logger, input, changed } = this.#ports
+    const { logger, input, changed } = this.#dependencies
     const fields = { freeBytes: this.#freeBytes, diskFreeBytesMin: this.#freeBytesMin }
     const refused = 'the disk is low: writes are refused (STORAGE_LOW) until there is room again'
     if (low) logger.error(refused, { ...fields, ...causeFields('disk-full') })

@@ -30,12 +30,12 @@ export interface HistorySenderPorts {
 }
 
 export class HistorySender {
-  readonly #ports: HistorySenderPorts
+  readonly #dependencies: HistorySenderPorts
   readonly #streaming = new Set<LinkId>()
   readonly #running = new Set<Promise<void>>()
 
-  constructor(ports: HistorySenderPorts) {
-    this.#ports = ports
+  constructor(dependencies: HistorySenderPorts) {
+    this.#dependencies = dependencies
   }
 
   sendHistory(effect: HistoryEffect): void {
@@ -69,21 +69,22 @@ export class HistorySender {
   async #run(link: LinkId, stream: () => Promise<Zxid | undefined>): Promise<void> {
     try {
       const zxid = await stream()
-      if (zxid !== undefined && this.#streaming.delete(link)) this.#ports.input({ kind: 'syncStreamEnded', link, zxid })
+      if (zxid !== undefined && this.#streaming.delete(link))
+        this.#dependencies.input({ kind: 'syncStreamEnded', link, zxid })
     } catch (error) {
       const wanted = this.#streaming.delete(link)
       // The log was purged or truncated while a slow learner read it. The learner reconnects and syncs again.
       if (hasCode(error, 'HISTORY_PURGED') || hasCode(error, 'HISTORY_CONFLICT')) {
-        if (wanted) this.#ports.disconnect(link, 'the log entries that it was reading are gone')
+        if (wanted) this.#dependencies.disconnect(link, 'the log entries that it was reading are gone')
         return
       }
-      this.#ports.input(storageFailed(error))
+      this.#dependencies.input(storageFailed(error))
     }
   }
 
   /** Resolves with the snapshot's zxid; undefined when the link has closed meanwhile. */
   async #snapshot(link: LinkId): Promise<Zxid | undefined> {
-    const reader = await this.#ports.storage.readSnapshot()
+    const reader = await this.#dependencies.storage.readSnapshot()
     try {
       const { zxid, time, digest } = reader
       if (!(await this.#send(link, { kind: 'snapshotBegin', zxid, time, digest }))) return undefined
@@ -100,8 +101,8 @@ export class HistorySender {
     let reached = after
     for (;;) {
       // Requested before reading. Otherwise a group commit during the reading would be missed.
-      const grown = this.#ports.logGrown()
-      for await (const batch of this.#ports.storage.readHistory(reached)) {
+      const grown = this.#dependencies.logGrown()
+      for await (const batch of this.#dependencies.storage.readHistory(reached)) {
         for (const proposal of batch) {
           if (as === 'inform' && isAfter(proposal.zxid, upTo)) return reached
           if (!(await this.#send(link, { kind: as, proposal }))) return undefined
@@ -119,7 +120,7 @@ export class HistorySender {
   /** False when the link has closed, which ends the stream. */
   async #send(link: LinkId, message: PeerMessage): Promise<boolean> {
     if (!this.#streaming.has(link)) return false
-    if (!this.#ports.send(link, message)) await this.#ports.drained(link)
+    if (!this.#dependencies.send(link, message)) await this.#dependencies.drained(link)
     return this.#streaming.has(link)
   }
 }

@@ -32,18 +32,18 @@ const GROUP_BYTES_MAX = 8 * 1024 * 1024
 const CONGESTED_BYTES = 64 * 1024 * 1024
 
 export class LogWriter {
-  readonly #ports: LogWriterPorts
+  readonly #dependencies: LogWriterPorts
   #queue: LogOperation[] = []
   /** The size of each queued append at `submit`. It is stored because encoding the records changes the estimate. */
   #appendBytes: number[] = []
   #waitingBytes = 0
-  #underWay: Promise<void> | undefined
+  #inFlight: Promise<void> | undefined
   #stopped = false
   #lastOp = -1
   #awaitsGrowth: (() => void)[] = []
 
-  constructor(ports: LogWriterPorts) {
-    this.#ports = ports
+  constructor(dependencies: LogWriterPorts) {
+    this.#dependencies = dependencies
   }
 
   get congested(): boolean {
@@ -52,7 +52,7 @@ export class LogWriter {
 
   /** True if no operation is queued or in flight. */
   get idle(): boolean {
-    return this.#queue.length === 0 && this.#underWay === undefined
+    return this.#queue.length === 0 && this.#inFlight === undefined
   }
 
   submit(operation: LogOperation): void {
@@ -68,7 +68,7 @@ export class LogWriter {
 
   /** Called after a batch of steps, so that the batch's appends are written as one group. */
   flush(): void {
-    if (this.#underWay === undefined && this.#queue.length > 0 && !this.#stopped) this.#underWay = this.#run()
+    if (this.#inFlight === undefined && this.#queue.length > 0 && !this.#stopped) this.#inFlight = this.#run()
   }
 
   /** Resolves after the next group commit, or when the writer stops. */
@@ -83,8 +83,8 @@ export class LogWriter {
     this.#queue = []
     this.#appendBytes = []
     this.#waitingBytes = 0
-    this.#tellGrowth()
-    await this.#underWay
+    this.#notifyGrowth()
+    await this.#inFlight
   }
 
   async #run(): Promise<void> {
@@ -92,21 +92,21 @@ export class LogWriter {
       while (this.#queue.length > 0) {
         const completion = await this.#next()
         if (this.#stopped) return
-        this.#ports.completed(completion)
-        if (completion.kind === 'logged') this.#tellGrowth()
+        this.#dependencies.completed(completion)
+        if (completion.kind === 'logged') this.#notifyGrowth()
       }
     } catch (error) {
       if (this.#stopped) return
       this.#stopped = true
       this.#queue = []
-      this.#ports.completed(storageFailed(error))
-      this.#tellGrowth()
+      this.#dependencies.completed(storageFailed(error))
+      this.#notifyGrowth()
     } finally {
-      this.#underWay = undefined
+      this.#inFlight = undefined
     }
   }
 
-  #tellGrowth(): void {
+  #notifyGrowth(): void {
     for (const resolve of this.#awaitsGrowth.splice(0)) resolve()
   }
 
@@ -116,14 +116,14 @@ export class LogWriter {
     this.#queue.shift()
     switch (operation.kind) {
       case 'truncate':
-        await this.#ports.storage.truncate(operation.after)
+        await this.#dependencies.storage.truncate(operation.after)
         return { kind: 'truncated', op: operation.op }
       case 'saveEpochs':
-        await this.#ports.storage.saveEpochs(operation.epochs)
-        if (operation.endsRepair) await this.#ports.storage.endRepair?.()
+        await this.#dependencies.storage.saveEpochs(operation.epochs)
+        if (operation.endsRepair) await this.#dependencies.storage.endRepair?.()
         return { kind: 'epochsSaved', op: operation.op }
       case 'installSnapshot':
-        return this.#ports.installSnapshot(operation)
+        return this.#dependencies.installSnapshot(operation)
       default:
         return unreachable(operation)
     }
@@ -148,8 +148,8 @@ export class LogWriter {
     this.#waitingBytes -= bytes
     const last = group.at(-1)
     invariant(last !== undefined, 'an append holds at least one proposal')
-    const durable = this.#ports.writing(group)
-    await this.#ports.storage.append(group)
+    const durable = this.#dependencies.writing(group)
+    await this.#dependencies.storage.append(group)
     durable()
     return { kind: 'logged', op, zxid: last.zxid }
   }

@@ -31,11 +31,11 @@ export interface SnapshotReceiverPorts {
 }
 
 export class SnapshotReceiver {
-  readonly #ports: SnapshotReceiverPorts
+  readonly #dependencies: SnapshotReceiverPorts
   readonly #streams = new Map<LinkId, Stream>()
 
-  constructor(ports: SnapshotReceiverPorts) {
-    this.#ports = ports
+  constructor(dependencies: SnapshotReceiverPorts) {
+    this.#dependencies = dependencies
   }
 
   /**
@@ -57,7 +57,7 @@ export class SnapshotReceiver {
     stream.bytes += bytes.byteLength
     if (stream.bytes > WINDOW_BYTES && !stream.paused) {
       stream.paused = true
-      this.#ports.pause(link)
+      this.#dependencies.pause(link)
     }
     stream.wake?.()
     return true
@@ -85,9 +85,9 @@ export class SnapshotReceiver {
   async install(effect: InstallEffect): Promise<Input> {
     const stream = this.#streams.get(effect.link)
     if (stream === undefined) return { kind: 'snapshotAborted', op: effect.op }
-    await this.#ports.checkpointSettled()
+    await this.#dependencies.checkpointSettled()
     const { zxid, time, digest } = effect.begin
-    const installer = await this.#ports.storage.installSnapshot({ zxid, time, digest })
+    const installer = await this.#dependencies.storage.installSnapshot({ zxid, time, digest })
     for (;;) {
       const chunk = stream.chunks.shift()
       if (chunk !== undefined) {
@@ -95,7 +95,7 @@ export class SnapshotReceiver {
         stream.bytes -= chunk.byteLength
         if (stream.paused && stream.bytes * 2 <= WINDOW_BYTES) {
           stream.paused = false
-          this.#ports.resume(effect.link)
+          this.#dependencies.resume(effect.link)
         }
       } else if (stream.state === 'ended') {
         const image = await installer.finish()

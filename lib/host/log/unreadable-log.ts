@@ -16,17 +16,17 @@ export interface LostHistoryPorts {
   readonly input: (input: Input) => void
 }
 
-export function watchHistory({ lostHistory }: Pick<Recovered, 'lostHistory'>, ports: LostHistoryPorts): void {
-  const tell = ({ base, reason }: LostHistory): void => {
-    ports.symptoms?.historyLost(reason)
-    ports.logger.warn(
+export function watchHistory({ lostHistory }: Pick<Recovered, 'lostHistory'>, dependencies: LostHistoryPorts): void {
+  const report = ({ base, reason }: LostHistory): void => {
+    dependencies.symptoms?.historyLost(reason)
+    dependencies.logger.warn(
       'history before the checkpoint is damaged and was dropped; the tree is complete, but the disk may be failing',
       { reason, upTo: formatZxid(base), ...causeFields('disk-damaged') },
     )
   }
-  if (lostHistory !== undefined) tell(lostHistory)
-  ports.storage.onHistoryLost?.(lost => {
-    tell(lost)
-    ports.input({ kind: 'historyLost', base: lost.base })
+  if (lostHistory !== undefined) report(lostHistory)
+  dependencies.storage.onHistoryLost?.(lost => {
+    report(lost)
+    dependencies.input({ kind: 'historyLost', base: lost.base })
   })
 }

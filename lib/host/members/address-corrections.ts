@@ -26,7 +26,7 @@ export class AddressCorrections {
   readonly #options: CorrectionOptions
   readonly #closing = new AbortController()
   #cancel: (() => void) | undefined
-  #underWay: Promise<void> | undefined
+  #inFlight: Promise<void> | undefined
   #pauseMs = PAUSE_MS
 
   constructor(host: MemberHost, options: CorrectionOptions) {
@@ -42,7 +42,7 @@ export class AddressCorrections {
   async close(): Promise<void> {
     this.#closing.abort()
     this.#cancel?.()
-    await this.#underWay
+    await this.#inFlight
   }
 
   #due(): readonly Member[] {
@@ -55,7 +55,7 @@ export class AddressCorrections {
   #consider(): void {
     if (this.#closing.signal.aborted || this.#cancel !== undefined || this.#due().length === 0) return
     this.#cancel = this.#options.clock.schedule(this.#pauseMs, () => {
-      this.#underWay = this.#correct().then(() => {
+      this.#inFlight = this.#correct().then(() => {
         this.#cancel = undefined
         this.#consider()
       })
@@ -80,7 +80,7 @@ export class AddressCorrections {
 }
 
 /** The entries that change. */
-function correctedEntries(members: readonly Member[], moves: ReadonlyMap<PeerId, Move>): readonly Member[] {
+export function correctedEntries(members: readonly Member[], moves: ReadonlyMap<PeerId, Move>): readonly Member[] {
   return members.flatMap(member => {
     const { address = member.address, left = [] } = moves.get(member.id) ?? {}
     return address !== member.address && left.includes(member.address) ? [movedTo(member, address)] : []

@@ -25,14 +25,14 @@ interface AutopilotHost extends MemberHost {
   openEndpoint(endpoint: Pick<Autopilot, 'open' | 'close'>): Promise<void>
 }
 
-const LOOK_EVERY_MS_MAX = 250
+const CHECK_EVERY_MS_MAX = 250
 const DECISIONS_KEPT = 10
 const UNCONFIRMED = 'the member list is not in the log yet; peer.confirmUpgrade() puts it there'
 
 /** The state of one leadership of this peer. */
 interface Term {
   readonly epoch: number
-  readonly sightings: Sightings
+  readonly health: Sightings
   readonly ended: AbortController
   /** Why the last change failed, and when the next may be tried. */
   refusal?: { readonly reason: string; readonly until: number } | undefined
@@ -50,7 +50,7 @@ class Autopilot {
   #report: AutopilotReport
   #term: Term | undefined
   #isChanging = false
-  #cancelLook: (() => void) | undefined
+  #cancelCheck: (() => void) | undefined
   #unlisten: (() => void) | undefined
 
   constructor(host: AutopilotHost, peer: PeerOptions, options: ResolvedAutopilot) {
@@ -61,45 +61,45 @@ class Autopilot {
   }
 
   async open(): Promise<void> {
-    this.#unlisten = this.#host.onChange(() => this.#look())
+    this.#unlisten = this.#host.onChange(() => this.#check())
     this.#host.autopilot = this.#report
-    this.#look()
+    this.#check()
   }
 
   async close(): Promise<void> {
     this.#unlisten?.()
     this.#unlisten = undefined
-    this.#look()
+    this.#check()
   }
 
-  #look(): void {
-    this.#cancelLook?.()
+  #check(): void {
+    this.#cancelCheck?.()
     const { id, clock, protocol } = this.#peer
     const { status, leadership } = this.#host.core
     const leads = this.#unlisten !== undefined && leadership !== undefined
     if (!leads || this.#term?.epoch !== status.epoch) this.#endTerm()
     if (!leads) return
-    this.#term ??= { epoch: status.epoch, sightings: new Sightings(id, protocol.tickMs), ended: new AbortController() }
-    this.#cancelLook = clock.schedule(Math.min(protocol.tickMs / 2, LOOK_EVERY_MS_MAX), () => this.#look())
+    this.#term ??= { epoch: status.epoch, health: new Sightings(id, protocol.tickMs), ended: new AbortController() }
+    this.#cancelCheck = clock.schedule(Math.min(protocol.tickMs / 2, CHECK_EVERY_MS_MAX), () => this.#check())
     const { list, appliedList, committed, serving } = status
     const [term, now] = [this.#term, clock.now()]
-    const sightings = term.sightings.take({ now, members: list.members, learners: leadership.learners, committed })
+    const health = term.health.take({ now, members: list.members, learners: leadership.learners, committed })
     if (!serving || this.#isChanging || !sameZxid(list.version, appliedList.version)) return
-    const { step, waiting, failuresSurvived } = decide({ list, leader: id, sightings, options: this.#options })
+    const { step, waiting, failuresSurvived } = decide({ list, leader: id, health, options: this.#options })
     // Logging the first list rules out a downgrade, so autopilot leaves that step to the operator.
     if (sameZxid(list.version, ZERO)) {
-      this.#tell({ failuresSurvived, waiting: [UNCONFIRMED] })
+      this.#publish({ failuresSurvived, waiting: [UNCONFIRMED] })
       return
     }
     if (step === undefined) term.refusal = undefined
-    this.#tell({ failuresSurvived, waiting: term.refusal === undefined ? waiting : [term.refusal.reason] })
+    this.#publish({ failuresSurvived, waiting: term.refusal === undefined ? waiting : [term.refusal.reason] })
     if (step !== undefined && now >= (term.refusal?.until ?? now)) void this.#submit(step, term)
   }
 
   #endTerm(): void {
     this.#term?.ended.abort()
     this.#term = undefined
-    this.#tell({ failuresSurvived: undefined, waiting: [] })
+    this.#publish({ failuresSurvived: undefined, waiting: [] })
   }
 
   async #submit({ change, reason }: Step, term: Term): Promise<void> {
@@ -110,7 +110,7 @@ class Autopilot {
     try {
       await submitChange(this.#host, this.#peer, change, { signal: term.ended.signal })
       term.refusal = undefined
-      this.#tell({ decisions: [...this.#report.decisions, { at: clock.wall(), reason }].slice(-DECISIONS_KEPT) })
+      this.#publish({ decisions: [...this.#report.decisions, { at: clock.wall(), reason }].slice(-DECISIONS_KEPT) })
     } catch (error) {
       if (hasCode(error, 'BAD_VERSION') || hasCode(error, 'RECONFIG_IN_PROGRESS')) {
         this.#host.logger.info('autopilot decides again: another change of the members came first')
@@ -120,11 +120,11 @@ class Autopilot {
       }
     }
     this.#isChanging = false
-    this.#look()
+    this.#check()
   }
 
-  #tell(news: Partial<AutopilotReport>): void {
-    const report = { ...this.#report, ...news }
+  #publish(changes: Partial<AutopilotReport>): void {
+    const report = { ...this.#report, ...changes }
     if (JSON.stringify(report) === JSON.stringify(this.#report)) return
     for (const reason of report.waiting)
       if (!this.#report.waiting.includes(reason)) this.#host.logger.info(`autopilot waits: ${reason}`)

@@ -27,31 +27,32 @@ export interface Decision {
 }
 
 export function decide(situation: Situation): Decision {
-  const roster = new Roster(situation)
+  const ensemble = new Roster(situation)
   const { former, version } = situation.list
-  const survived = roster.failuresSurvived(roster.voters)
+  const survived = ensemble.failuresSurvived(ensemble.voters)
   const failuresSurvived = Math.max(0, survived)
   if (former !== undefined) return { failuresSurvived, waiting: ['a change of the voters is in progress'] }
-  if (!roster.hasQuorum(roster.voters)) return { failuresSurvived, waiting: ['no quorum keeps up with the leader'] }
+  if (!ensemble.hasQuorum(ensemble.voters)) return { failuresSurvived, waiting: ['no quorum keeps up with the leader'] }
   const waiting: string[] = []
   for (const rule of rules) {
-    const plan = rule(roster)
+    const plan = rule(ensemble)
     if (plan === undefined) continue
     if (typeof plan === 'string') waiting.push(plan)
-    else if (roster.hasQuorum(plan.voters) && roster.failuresSurvived(plan.voters) >= survived)
-      return { failuresSurvived, waiting: [], step: stepOf(roster, plan, version) }
+    else if (ensemble.hasQuorum(plan.voters) && ensemble.failuresSurvived(plan.voters) >= survived)
+      return { failuresSurvived, waiting: [], step: stepOf(ensemble, plan, version) }
     else waiting.push(`${plan.why}, but too few of the other voters keep up with the leader`)
   }
   return { failuresSurvived, waiting }
 }
 
-function stepOf(roster: Roster, { voters, cleared = [], why }: Plan, version: Zxid): Step {
-  const promoted = without(voters, roster.voters)
-  const unseated = without(roster.voters, voters)
+function stepOf(ensemble: Roster, { voters, cleared = [], why }: Plan, version: Zxid): Step {
+  const promoted = without(voters, ensemble.voters)
+  const formerVoters = without(ensemble.voters, voters)
   // A voter that is linked but lags may still catch up.
-  const isGone = (voter: Member) => voter.leaving || (roster.isLost(voter) && roster.seen(voter).awayMs !== undefined)
-  const removed = [...unseated.filter(isGone), ...cleared]
-  const demoted = without(unseated, removed)
+  const isGone = (voter: Member) =>
+    voter.leaving || (ensemble.isLost(voter) && ensemble.seen(voter).awayMs !== undefined)
+  const removed = [...formerVoters.filter(isGone), ...cleared]
+  const demoted = without(formerVoters, removed)
   const actions = Object.entries({ promotes: promoted, demotes: demoted, removes: removed })
     .filter(([, members]) => members.length > 0)
     .map(([action, members]) => `${action} ${named('member', members)}`)

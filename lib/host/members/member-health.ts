@@ -29,9 +29,9 @@ export class Sightings {
   readonly #leader: PeerId
   readonly #tickMs: number
   #seen = new Map<PeerId, Sighting & { readonly incarnation: string | undefined }>()
-  #lookedAt = 0
+  #checkedAt = 0
   /** Every learner should have logged `due` by now, and `next` one tick after `at`. */
-  #mark = { due: ZERO, next: ZERO, at: Number.NEGATIVE_INFINITY }
+  #deadline = { due: ZERO, next: ZERO, at: Number.NEGATIVE_INFINITY }
 
   constructor(leader: PeerId, tickMs: number) {
     this.#leader = leader
@@ -40,15 +40,15 @@ export class Sightings {
 
   /** Call this at least twice a tick. */
   take({ now, members, learners, committed }: Look): ReadonlyMap<PeerId, Sighting> {
-    const watchedMs = Math.min(now - this.#lookedAt, this.#tickMs)
-    this.#lookedAt = now
-    if (now - this.#mark.at >= this.#tickMs) this.#mark = { due: this.#mark.next, next: committed, at: now }
+    const watchedMs = Math.min(now - this.#checkedAt, this.#tickMs)
+    this.#checkedAt = now
+    if (now - this.#deadline.at >= this.#tickMs) this.#deadline = { due: this.#deadline.next, next: committed, at: now }
     const earlier = this.#seen
     this.#seen = new Map()
     for (const { id, incarnation } of members) {
       const learner = learners.find(({ peer }) => peer === id)
       const isHeard = learner !== undefined && now - learner.heardAt <= this.#tickMs
-      const inStep = id === this.#leader || (isHeard && learner.inStep && !isAfter(this.#mark.due, learner.acked))
+      const inStep = id === this.#leader || (isHeard && learner.inStep && !isAfter(this.#deadline.due, learner.acked))
       // A silent learner counts as present. It would see its removal, assume an operator made it, and never rejoin.
       const isThere = inStep || learner !== undefined
       const before = earlier.get(id)?.incarnation === incarnation ? earlier.get(id) : undefined

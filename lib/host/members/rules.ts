@@ -11,7 +11,7 @@ export interface Plan {
 }
 
 /** A string is the reason why the rule waits. */
-type Rule = (roster: Roster) => Plan | string | undefined
+type Rule = (ensemble: Roster) => Plan | string | undefined
 
 /** How long a lagging member is expected to catch up. Most members lag briefly after an election. */
 const EXPECTED_MS = 1000
@@ -19,24 +19,24 @@ const EXPECTED_MS = 1000
 export const rules: readonly Rule[] = [releaseVoters, releaseOthers, replace, grow, makeOdd, spread, clearStandbys]
 
 /** A leaving process exits soon, so any caught-up standby may replace it. Without one, the list shrinks. */
-function releaseVoters(roster: Roster): ReturnType<Rule> {
-  const leaving = roster.voters.filter(voter => voter.leaving)
+function releaseVoters(ensemble: Roster): ReturnType<Rule> {
+  const leaving = ensemble.voters.filter(voter => voter.leaving)
   if (leaving.length === 0) return undefined
-  const standbys = roster.ready.length >= leaving.length ? roster.ready : roster.standbys.filter(roster.isUp)
-  const isExpected = (member: Member) => !roster.seen(member).inStep && roster.seen(member).forMs < EXPECTED_MS
-  if (standbys.length < leaving.length && roster.standbys.some(isExpected))
+  const standbys = ensemble.ready.length >= leaving.length ? ensemble.ready : ensemble.standbys.filter(ensemble.isUp)
+  const isExpected = (member: Member) => !ensemble.seen(member).inStep && ensemble.seen(member).forMs < EXPECTED_MS
+  if (standbys.length < leaving.length && ensemble.standbys.some(isExpected))
     return `${named('voter', leaving)} asked to leave, and a standby may be about to catch up`
-  let voters: readonly Member[] = withSuccessors(roster, leaving, standbys)
-  if (!voters.some(roster.isUp)) voters = [...voters, ...leaving.filter(({ id }) => id === roster.leader)]
+  let voters: readonly Member[] = withSuccessors(ensemble, leaving, standbys)
+  if (!voters.some(ensemble.isUp)) voters = [...voters, ...leaving.filter(({ id }) => id === ensemble.leader)]
   const released = without(leaving, voters)
-  if (released.length === 0) return `voter ${roster.leader} asked to leave, but no other member can take over`
+  if (released.length === 0) return `voter ${ensemble.leader} asked to leave, but no other member can take over`
   // Drop voters that are down until the rest is a quorum.
-  while (roster.isPlain && !roster.hasQuorum(voters)) {
-    const down = mostDispensable(roster, voters)
+  while (ensemble.isPlain && !ensemble.hasQuorum(voters)) {
+    const down = mostDispensable(ensemble, voters)
     if (down === undefined || isExpected(down)) break
     voters = without(voters, [down])
   }
-  return { voters: madeOdd(roster, voters), why: `${named('voter', released)} asked to leave` }
+  return { voters: madeOdd(ensemble, voters), why: `${named('voter', released)} asked to leave` }
 }
 
 function releaseOthers({ voters, nonVoters }: Roster): ReturnType<Rule> {
@@ -44,56 +44,57 @@ function releaseOthers({ voters, nonVoters }: Roster): ReturnType<Rule> {
   return cleared.length === 0 ? undefined : { voters, cleared, why: `${named('member', cleared)} asked to leave` }
 }
 
-function replace(roster: Roster): ReturnType<Rule> {
-  const { voters, ready, options } = roster
-  const down = voters.filter(voter => !roster.seen(voter).inStep)
+function replace(ensemble: Roster): ReturnType<Rule> {
+  const { voters, ready, options } = ensemble
+  const down = voters.filter(voter => !ensemble.seen(voter).inStep)
   // A new leader waits, because its followers connect one after the other.
-  if (down.length === 0 || roster.seen({ id: roster.leader }).forMs < EXPECTED_MS) return undefined
-  const lost = down.filter(roster.isLost)
+  if (down.length === 0 || ensemble.seen({ id: ensemble.leader }).forMs < EXPECTED_MS) return undefined
+  const lost = down.filter(ensemble.isLost)
   const limit = `${options.replaceAfterMs} ms (replaceAfterMs)`
   if (lost.length === 0) return `${named('voter', down)} may still return within ${limit}`
   const why = (gone: readonly Member[]) => `${named('voter', gone)} did not follow the leader for ${limit}`
   const replaced = lost.slice(0, ready.length)
-  if (replaced.length > 0) return { voters: withSuccessors(roster, replaced, ready), why: why(replaced) }
-  const surplus = roster.isPlain ? lost.slice(0, Math.max(0, voters.length - options.voters)) : []
+  if (replaced.length > 0) return { voters: withSuccessors(ensemble, replaced, ready), why: why(replaced) }
+  const surplus = ensemble.isPlain ? lost.slice(0, Math.max(0, voters.length - options.voters)) : []
   if (surplus.length === 0) return `${why(lost)}, and no standby is ready`
   return {
-    voters: madeOdd(roster, without(voters, surplus)),
+    voters: madeOdd(ensemble, without(voters, surplus)),
     why: `${why(surplus)}, and only ${options.voters} voters are wanted`,
   }
 }
 
-function grow(roster: Roster): ReturnType<Rule> {
-  const { voters, ready, options } = roster
-  if (!roster.isPlain || voters.length === options.voters) return undefined
+function grow(ensemble: Roster): ReturnType<Rule> {
+  const { voters, ready, options } = ensemble
+  if (!ensemble.isPlain || voters.length === options.voters) return undefined
   const why = `${options.voters} voters are wanted, and the list has ${voters.length}`
   if (voters.length > options.voters) return `${why}, but fewer would survive fewer failures`
   const choices = [7, 5, 3]
     .filter(count => count > voters.length && count <= Math.min(options.voters, voters.length + ready.length))
     .map(count => withMore(voters, ready, count - voters.length))
   if (choices.length === 0) return `${why}, but too few standbys are ready for the next odd number`
-  const more = choices.find(choice => roster.survivesZone(choice) || !roster.survivesZone(voters))
+  const more = choices.find(choice => ensemble.survivesZone(choice) || !ensemble.survivesZone(voters))
   return more === undefined
     ? `${why}, but with the ready standbys the quorum would depend on one zone`
     : { voters: more, why }
 }
 
-function makeOdd(roster: Roster): ReturnType<Rule> {
-  const voters = madeOdd(roster, roster.voters)
+function makeOdd(ensemble: Roster): ReturnType<Rule> {
+  const voters = madeOdd(ensemble, ensemble.voters)
   // A member that has just arrived or left may change the choice. For a new leader, that is every member.
-  if (voters === roster.voters || ![...roster.voters, ...roster.standbys].every(roster.isSteady)) return undefined
-  return { voters, why: `${roster.voters.length} voters survive no more failures than ${voters.length}` }
+  if (voters === ensemble.voters || ![...ensemble.voters, ...ensemble.standbys].every(ensemble.isSteady))
+    return undefined
+  return { voters, why: `${ensemble.voters.length} voters survive no more failures than ${voters.length}` }
 }
 
-function spread(roster: Roster): ReturnType<Rule> {
-  const { voters, ready } = roster
-  const crowded = mostDispensable(roster, voters)
-  if (!roster.isPlain || crowded === undefined || !voters.every(roster.isUp)) return undefined
+function spread(ensemble: Roster): ReturnType<Rule> {
+  const { voters, ready } = ensemble
+  const crowded = mostDispensable(ensemble, voters)
+  if (!ensemble.isPlain || crowded === undefined || !voters.every(ensemble.isUp)) return undefined
   const votes = votesInZone(voters, crowded)
   const elsewhere = ready.filter(standby => standby.zone !== undefined && votesInZone(voters, standby) < votes - 1)
   if (elsewhere.length === 0) return undefined
   const where = crowded.zone === undefined ? 'name no zone' : `are in zone ${JSON.stringify(crowded.zone)}`
-  return { voters: withSuccessors(roster, [crowded], elsewhere), why: `${votes} of ${voters.length} voters ${where}` }
+  return { voters: withSuccessors(ensemble, [crowded], elsewhere), why: `${votes} of ${voters.length} voters ${where}` }
 }
 
 function clearStandbys({ voters, standbys, seen, options }: Roster): ReturnType<Rule> {

@@ -14,7 +14,7 @@ export interface Situation {
   readonly list: LoggedList
   readonly leader: PeerId
   /** One for each member of the list. */
-  readonly sightings: ReadonlyMap<PeerId, Sighting>
+  readonly health: ReadonlyMap<PeerId, Sighting>
   readonly options: Omit<ResolvedAutopilot, 'leaveOnClose'>
 }
 
@@ -26,9 +26,9 @@ export class Roster {
   readonly standbys: readonly Member[]
   /** True without weights and groups. With them, the operator chooses the number of voters and their zones. */
   readonly isPlain: boolean
-  readonly #sightings: Situation['sightings']
+  readonly #health: Situation['health']
 
-  constructor({ list, leader, sightings, options }: Situation) {
+  constructor({ list, leader, health, options }: Situation) {
     const voting = votersOf(list)
     this.options = options
     this.leader = leader
@@ -36,10 +36,10 @@ export class Roster {
     this.nonVoters = list.members.filter(({ id }) => !voting.has(id))
     this.standbys = list.members.filter(({ role, standby, leaving }) => role === 'observer' && standby && !leaving)
     this.isPlain = this.voters.every(({ weight = 1, group }) => weight === 1 && group === undefined)
-    this.#sightings = sightings
+    this.#health = health
   }
 
-  readonly seen = ({ id }: Pick<Member, 'id'>): Sighting => this.#sightings.get(id)!
+  readonly seen = ({ id }: Pick<Member, 'id'>): Sighting => this.#health.get(id)!
 
   readonly isUp = (member: Member): boolean => this.seen(member).inStep && !member.leaving
 

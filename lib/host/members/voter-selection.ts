@@ -18,12 +18,12 @@ export function withMore(voters: readonly Member[], standbys: readonly Member[],
 }
 
 /** Replaces `departing` by standbys, while there are any. A successor inherits weight and group. */
-export function withSuccessors(roster: Roster, departing: readonly Member[], standbys: readonly Member[]): Member[] {
-  const voters = without(roster.voters, departing)
+export function withSuccessors(ensemble: Roster, departing: readonly Member[], standbys: readonly Member[]): Member[] {
+  const voters = without(ensemble.voters, departing)
   for (const former of departing) {
     // A group usually represents a location, so prefer a successor in the same zone.
     const cost = (standby: Member) =>
-      !roster.isPlain && standby.zone === former.zone ? -1 : votesInZone(voters, standby)
+      !ensemble.isPlain && standby.zone === former.zone ? -1 : votesInZone(voters, standby)
     const next = least(without(standbys, voters), cost)
     if (next !== undefined) voters.push(asVoter(next, former))
   }
@@ -31,16 +31,16 @@ export function withSuccessors(roster: Roster, departing: readonly Member[], sta
 }
 
 /** The voter to remove first: the one that has been down longest, or else one in the zone with the most votes. */
-export function mostDispensable(roster: Roster, voters: readonly Member[]): Member | undefined {
-  const others = voters.filter(({ id }) => id !== roster.leader).reverse()
-  const down = others.filter(voter => !roster.isUp(voter))
-  return least(down, voter => -roster.seen(voter).forMs) ?? least(others, voter => -votesInZone(voters, voter))
+export function mostDispensable(ensemble: Roster, voters: readonly Member[]): Member | undefined {
+  const others = voters.filter(({ id }) => id !== ensemble.leader).reverse()
+  const down = others.filter(voter => !ensemble.isUp(voter))
+  return least(down, voter => -ensemble.seen(voter).forMs) ?? least(others, voter => -votesInZone(voters, voter))
 }
 
 /** 3 voters survive as many failures as 4. Two voters are kept, so that each write is on two disks. */
-export function madeOdd(roster: Roster, voters: readonly Member[]): readonly Member[] {
-  if (!roster.isPlain || voters.length % 2 === 1 || voters.length < 4) return voters
-  return without(voters, [mostDispensable(roster, voters)!])
+export function madeOdd(ensemble: Roster, voters: readonly Member[]): readonly Member[] {
+  if (!ensemble.isPlain || voters.length % 2 === 1 || voters.length < 4) return voters
+  return without(voters, [mostDispensable(ensemble, voters)!])
 }
 
 export function asStandby({ weight: _weight, group: _group, ...member }: Member): Member {

@@ -51,11 +51,11 @@ export const refusalCodes = [
 ] as const satisfies readonly (typeof ownCodes)[number][]
 export type RefusalCode = (typeof refusalCodes)[number]
 
-export type Judgement =
+export type HelloCheck =
   | { readonly accepted: true; readonly protocol: number }
   | { readonly accepted: false; readonly code: RefusalCode; readonly reason: string }
 
-export interface JudgeOptions {
+export interface HelloCheckOptions {
   /**
    * Whether a different member list is a reason to refuse. False while only one side may know of a reconfiguration.
    * @default true
@@ -71,7 +71,7 @@ export interface JudgeOptions {
  * const judgement = judgeHello(own, decodeHello(firstFrame), expected)
  * if (!judgement.accepted) connection.send([encodeRefusal(judgement)])
  */
-export function judgeHello(own: Hello, theirs: Hello, expected?: PeerId, options: JudgeOptions = {}): Judgement {
+export function judgeHello(own: Hello, theirs: Hello, expected?: PeerId, options: HelloCheckOptions = {}): HelloCheck {
   const protocol = Math.min(own.protocolHighest, theirs.protocolHighest)
   if (protocol < Math.max(own.protocolLowest, theirs.protocolLowest)) {
     return refuse('PROTOCOL_ERROR', `no common protocol version: ${versionsOf(own)} here, ${versionsOf(theirs)} there`)
@@ -120,7 +120,7 @@ export function fnv1a64(bytes: Uint8Array): string {
 
 const MAGIC = 0x5649_5641 // VIVA
 /** The kinds of handshake frames. Only transports/tcp uses nonces and proofs, for its shared secret. */
-export const handshakeKinds = { hello: 1, refusal: 2, nonce: 3, proof: 4, inquiry: 5, roster: 8 } as const
+export const handshakeKinds = { hello: 1, refusal: 2, nonce: 3, proof: 4, joinRequest: 5, view: 8 } as const
 const LAYOUT_VERSION = 1
 /** Magic, kind and layout version. Each of these frames begins with them. */
 export const HANDSHAKE_HEAD_BYTES = 6
@@ -217,7 +217,7 @@ export function refusalIn(frame: Uint8Array): string {
   }
 }
 
-function refuse(code: RefusalCode, reason: string): Judgement {
+function refuse(code: RefusalCode, reason: string): HelloCheck {
   return { accepted: false, code, reason }
 }
 

@@ -35,44 +35,44 @@ export interface Roster {
   /** The sender's former addresses. If its entry has one of them, that entry is out of date. */
   readonly left: readonly string[]
   /** The linked peers whose address differs from the one in `list`. */
-  readonly moved: readonly Whereabouts[]
+  readonly moved: readonly PeerAddress[]
 }
 
-export interface Whereabouts {
+export interface PeerAddress {
   readonly peer: PeerId
   readonly incarnation: string
   readonly address: string
 }
 
 /** The first version of the peer protocol with membership views. */
-export const ROSTERS_SINCE = 5
+export const VIEWS_SINCE = 5
 /** Replaces the members hash in a hello to announce a membership view. Earlier releases see a mismatch and refuse. */
-export const ROSTERS_FOLLOW = '0000000000000000'
+export const VIEWS_FOLLOW = '0000000000000000'
 /** These two limits ensure that a view fits into a frame, even if it repeats what other peers have sent. */
 const LIST_BYTES_MAX = 3 * 1024 * 1024
 const TEXT_LENGTH_MAX = 512
 
-export function isRoster(frame: Uint8Array): boolean {
+export function isMembershipView(frame: Uint8Array): boolean {
   // This runs for every frame of a link, so the first comparison rejects most of them.
-  return frame[4] === handshakeKinds.roster && handshakeKindOf(frame) !== undefined
+  return frame[4] === handshakeKinds.view && handshakeKindOf(frame) !== undefined
 }
 
-export function encodeRoster(roster: Roster): Uint8Array {
-  const frame = new TextEncoder().encode(' '.repeat(HANDSHAKE_HEAD_BYTES) + JSON.stringify(roster))
-  writeHandshakeHead(frame, handshakeKinds.roster)
+export function encodeRoster(view: Roster): Uint8Array {
+  const frame = new TextEncoder().encode(' '.repeat(HANDSHAKE_HEAD_BYTES) + JSON.stringify(view))
+  writeHandshakeHead(frame, handshakeKinds.view)
   return frame
 }
 
 /** Throws PROTOCOL_ERROR. */
 export function decodeRoster(frame: Uint8Array): Roster {
-  const text = isRoster(frame) ? new TextDecoder().decode(frame.subarray(HANDSHAKE_HEAD_BYTES)) : ''
-  const roster = parseAs(hasRosterShape, text)
-  if (roster === undefined) throw transportError('PROTOCOL_ERROR', 'malformed roster')
-  const { incarnation, membersHash, list, address, yours, left, moved } = roster
+  const text = isMembershipView(frame) ? new TextDecoder().decode(frame.subarray(HANDSHAKE_HEAD_BYTES)) : ''
+  const view = parseAs(hasViewShape, text)
+  if (view === undefined) throw transportError('PROTOCOL_ERROR', 'malformed membership view')
+  const { incarnation, membersHash, list, address, yours, left, moved } = view
   return { incarnation, membersHash, list, address, yours, left, moved }
 }
 
-function hasRosterShape(value: unknown): value is Roster {
+function hasViewShape(value: unknown): value is Roster {
   const moved = listOf(each => hasShape(each, { peer: isPeerId, incarnation: isShort, address: isShort }, {}))
   const required = { incarnation: isShort, membersHash: isShort, left: listOf(isShort), moved }
   return hasShape(value, required, { list: isCommittedList, address: isShort, yours: isShort })

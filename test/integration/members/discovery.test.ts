@@ -29,7 +29,7 @@ describe('discovery', () => {
 
   it('finds all A and AAAA records, by the search domains', async () => {
     const addresses = ['tcp://127.0.0.2:2888', 'tcp://127.0.0.3:2888', 'tcp://[::1]:2888']
-    expect(await discover('dns://peers:2888')).to.deep.equal({ addresses, trouble: undefined })
+    expect(await discover('dns://peers:2888')).to.deep.equal({ addresses, failure: undefined })
   })
 
   it('finds hosts and ports of SRV records, also for a function', async () => {
@@ -38,15 +38,15 @@ describe('discovery', () => {
   })
 
   it('reports a name that does not exist, and keeps the other seeds', async () => {
-    const { addresses, trouble } = await discover(['srv://missing', 'tcp://127.0.0.1:1'])
+    const { addresses, failure } = await discover(['srv://missing', 'tcp://127.0.0.1:1'])
     expect(addresses).to.deep.equal(['tcp://127.0.0.1:1'])
-    expect(trouble).to.include('missing has no address')
+    expect(failure).to.include('missing has no address')
   })
 
   it('ends a query when it is aborted', async () => {
     const asking = new AbortController()
     setImmediate(() => asking.abort())
-    expect((await discover('srv://silent', asking)).trouble).to.include('ABORTED')
+    expect((await discover('srv://silent', asking)).failure).to.include('ABORTED')
   })
 })
 

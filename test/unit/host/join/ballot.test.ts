@@ -2,9 +2,9 @@
 import { expect } from 'chai'
 import fc from 'fast-check'
 import { FoundingBallot } from '../../../../lib/host/join/ballot.js'
-import { chooseFounders, obstacleAmong } from '../../../../lib/host/join/initial-voters.js'
+import { bootstrapBlocker, chooseFounders } from '../../../../lib/host/join/initial-voters.js'
 import { JoinNote } from '../../../../lib/host/join/join-state.js'
-import type { Ask } from '../../../../lib/host/join/messages.js'
+import type { SendRequest } from '../../../../lib/host/join/messages.js'
 import type { PeerId } from '../../../../lib/model/ids.js'
 import { newcomer } from './joining-peers.js'
 
@@ -12,14 +12,14 @@ const { signal } = new AbortController()
 const blank = { ensemble: 'test', incarnation: '', pledges: {} }
 const peers = [1, 2, 3].map(number => newcomer(number))
 
-function acceptors(): Ask {
+function acceptors(): SendRequest {
   const notes = peers.map(() => new JoinNote({ saveNote: async () => undefined }, blank))
-  return async (address, question) => {
+  return async (address, body) => {
     const index = peers.findIndex(({ at }) => at === address)
-    const note = notes[index]!
-    if (question.kind === 'prepare') await note.promise(question.ballot)
-    if (question.kind === 'accept') await note.accept(question.plan)
-    return { ...peers[index]!, pledges: note.value.pledges }
+    const state = notes[index]!
+    if (body.kind === 'prepare') await state.promise(body.ballot)
+    if (body.kind === 'accept') await state.accept(body.plan)
+    return { ...peers[index]!, pledges: state.value.pledges }
   }
 }
 
@@ -29,9 +29,9 @@ describe('a ballot on the founders', function () {
   it('J1: decides one plan among views that overlap in one peer, in any order of the messages', async () => {
     const property = fc.asyncProperty(fc.scheduler(), async scheduler => {
       const answer = acceptors()
-      const ask: Ask = (...question) => scheduler.schedule(Promise.resolve()).then(() => answer(...question))
+      const sendRequest: SendRequest = (...body) => scheduler.schedule(Promise.resolve()).then(() => answer(...body))
       const ballots = peers.map((own, index) => {
-        const ballot = new FoundingBallot(ask, [own, peers[(index + 1) % 3]!], own.self.incarnation)
+        const ballot = new FoundingBallot(sendRequest, [own, peers[(index + 1) % 3]!], own.self.incarnation)
         return ballot.decide(chooseFounders([own], 1), signal)
       })
       const decided = (await scheduler.waitFor(Promise.all(ballots))).flatMap(founders => founders ?? [])
@@ -46,15 +46,15 @@ describe('a ballot on the founders', function () {
   })
 
   it('gets no promise from a peer that has seen the ensemble', async () => {
-    const note = new JoinNote({ saveNote: async () => undefined }, blank)
-    await Promise.all([note.learn({ witness: true }), note.promise({ round: 1, by: 'a' })])
-    expect(note.value.pledges).to.deep.equal({ witness: true })
+    const state = new JoinNote({ saveNote: async () => undefined }, blank)
+    await Promise.all([state.learn({ witness: true }), state.promise({ round: 1, by: 'a' })])
+    expect(state.value.pledges).to.deep.equal({ witness: true })
   })
 
   it('gets no promise before it is on disk', async () => {
-    const note: JoinNote = new JoinNote({ saveNote: async () => void expect(note.value).to.equal(blank) }, blank)
-    await note.promise({ round: 1, by: 'a' })
-    expect(note.value.pledges).to.have.property('promised')
+    const state: JoinNote = new JoinNote({ saveNote: async () => void expect(state.value).to.equal(blank) }, blank)
+    await state.promise({ round: 1, by: 'a' })
+    expect(state.value.pledges).to.have.property('promised')
   })
 })
 
@@ -67,7 +67,7 @@ describe('the founders', () => {
   })
 
   it('have at most one restored directory, and each its own address', () => {
-    expect(obstacleAmong([...peers, restored(4), restored(5)], 3)).to.include('have restored data')
-    expect(obstacleAmong([...peers, newcomer(4, { address: 'memory://1' })], 3)).to.include('two peers advertise')
+    expect(bootstrapBlocker([...peers, restored(4), restored(5)], 3)).to.include('have restored data')
+    expect(bootstrapBlocker([...peers, newcomer(4, { address: 'memory://1' })], 3)).to.include('two peers advertise')
   })
 })

@@ -1,6 +1,6 @@
 /** Connections to a peer that has no id yet: bad ones get a refusal or are closed, and reach no handler. */
 import { expect } from 'chai'
-import { Reception } from '../../../../lib/host/join/join-listener.js'
+import { JoinListener } from '../../../../lib/host/join/join-listener.js'
 import { encodeJoinMessage } from '../../../../lib/host/join/message-codec.js'
 import type { PeerId } from '../../../../lib/model/ids.js'
 import { VirtualProcess } from '../../../../lib/testing/virtual/virtual-process.js'
@@ -15,7 +15,7 @@ async function answerTo(...frames: readonly Uint8Array[]): Promise<string> {
   const machines = new Machines(0, () => ({}))
   const process = new VirtualProcess(machines.time)
   const [transport, caller] = [1, 2].map(place => machines.world.network.transport(place as PeerId, process))
-  await new Reception({ ensemble: 'a', clock: process.clock, transport }).answerWith(async () => newcomer(1))
+  await new JoinListener({ ensemble: 'a', clock: process.clock, transport }).answerWith(async () => newcomer(1))
   const connection = await machines.settled(caller!.dial('memory://1', new AbortController()))
   let last = ''
   const frame = (bytes: Uint8Array): void => {

@@ -1,11 +1,11 @@
 import { expect } from 'chai'
 import {
-  complaintOf,
   differentLists,
   displaced,
   lastErrorOf,
+  linkErrorOf,
+  REDUNDANT,
   refusalOf,
-  SURPLUS,
   superseded,
   tooOld,
   wrongName,
@@ -28,7 +28,7 @@ import { until } from '../../../../lib/testing/compliance/until.js'
 import { memory, memoryNetwork } from '../../../../transports/memory/index.js'
 import { SecretExchange } from '../../../../transports/tcp/secret-exchange.js'
 import { type Role, SharedSecret } from '../../../../transports/tcp/shared-secret.js'
-import { judge } from '../../../../transports/tcp/tls-verdict.js'
+import { verifyCertificate } from '../../../../transports/tcp/tls-verdict.js'
 import { ManualClock } from '../manual-clock.js'
 
 const [ONE, TWO] = [1, 2] as [PeerId, PeerId]
@@ -149,14 +149,14 @@ describe('the health code of a link error', () => {
     it(`is ${health} if an earlier release refuses with: ${reason}`, () => {
       const frame = encodeRefusal({ code, reason })
       const inHandshake = thrownBy(() => decodeHello(frame))
-      expect(complaintOf(inHandshake, 'PROTOCOL_ERROR').health).to.equal(health)
+      expect(linkErrorOf(inHandshake, 'PROTOCOL_ERROR').health).to.equal(health)
       expect(healthCodeOf(refusalIn(frame)), 'on an established link').to.equal(health)
     })
 
   it('is the same at the receiver of a refusal, which has only the text', () => {
     const errors = [
-      ...[wrongName(TWO), differentLists(ONE, TWO), displaced(TWO), superseded(TWO), tooOld('peer 2'), SURPLUS],
-      ...Object.values(secretErrors).map(make => complaintOf(make(), 'PROTOCOL_ERROR')),
+      ...[wrongName(TWO), differentLists(ONE, TWO), displaced(TWO), superseded(TWO), tooOld('peer 2'), REDUNDANT],
+      ...Object.values(secretErrors).map(make => linkErrorOf(make(), 'PROTOCOL_ERROR')),
     ]
     for (const error of errors)
       expect(healthCodeOf(refusalIn(refusalOf(error))), error.message).to.equal(lastErrorOf(error).health)
@@ -166,7 +166,7 @@ describe('the health code of a link error', () => {
       [{ raw: [] }, true],
     ]) {
       const socket = { getPeerCertificate: () => certificate, authorized, isSessionReused: () => false }
-      const reason = judge(socket as never, ['b']).refusal!
+      const reason = verifyCertificate(socket as never, ['b']).refusal!
       const frame = encodeRefusal({ code: 'HANDSHAKE_REFUSED', reason })
       expect(healthCodeOf(refusalIn(frame)), reason).to.equal('wrong-certificate')
     }

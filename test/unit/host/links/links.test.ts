@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { Links, type LinksPorts } from '../../../../lib/host/links/links.js'
+import { Links, type LinksDependencies } from '../../../../lib/host/links/links.js'
 import { resolvePeerOptions } from '../../../../lib/host/options/peer-options.js'
 import { decodeMessage } from '../../../../lib/model/codec/message-codec.js'
 import type { LinkId, PeerId } from '../../../../lib/model/ids.js'
@@ -67,7 +67,7 @@ describe('links', () => {
     const messages: PeerMessage[] = []
     const chunks: number[] = []
     const open = new Map<number, LinkId>()
-    const ports: LinksPorts = {
+    const dependencies: LinksDependencies = {
       options: resolvePeerOptions({
         id,
         dataDir: ':memory:',
@@ -96,7 +96,7 @@ describe('links', () => {
       changed: () => {},
     }
     const made: Side = {
-      links: new Links(ports),
+      links: new Links(dependencies),
       told,
       warnings,
       messages,

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import { KnownMembers } from '../../../../lib/host/links/known-members.js'
-import { Rosters } from '../../../../lib/host/links/membership-views.js'
+import { MembershipViews } from '../../../../lib/host/links/membership-views.js'
 import { correctedEntries } from '../../../../lib/host/members/address-corrections.js'
 import { resolvePeerOptions } from '../../../../lib/host/options/peer-options.js'
 import type { PeerId } from '../../../../lib/model/ids.js'
@@ -14,22 +14,22 @@ const [TWO, FOUR] = [2, 4] as [PeerId, PeerId]
 const optionsOf = (reconfigEnabled: boolean) =>
   resolvePeerOptions({ id: 1, dataDir: ':memory:', members, transport: tcp({ port: 0 }), reconfigEnabled })
 const list = { ...optionsOf(true).config, version: zxid(1, 1), founding: 'f' }
-const roster: Roster = { incarnation: 'b', membersHash: '0', list, address: 'tcp://new.test:1', left: [], moved: [] }
+const view: Roster = { incarnation: 'b', membersHash: '0', list, address: 'tcp://new.test:1', left: [], moved: [] }
 
 /** Peer 1, which neither listens nor dials. */
 function first(reconfigEnabled = true) {
   const told: string[] = []
-  const ports = {
+  const dependencies = {
     options: optionsOf(reconfigEnabled),
     members: { incarnation: 'a', hasHistory: true },
     storage: {},
     logger: silentLogger,
     listCommitted: () => told.push('listCommitted'),
   }
-  const known = new KnownMembers(ports)
-  const rosters = new Rosters(ports, known, new Map())
+  const known = new KnownMembers(dependencies)
+  const views = new MembershipViews(dependencies, known, new Map())
   const take = (peer: PeerId, name: string, more: Partial<Roster> = {}) =>
-    rosters.take(peer, { ...roster, ...more }, { identity: [name] })?.code
+    views.take(peer, { ...view, ...more }, { identity: [name] })?.code
   return { known, told, take }
 }
 
@@ -58,13 +58,13 @@ describe('rosters', () => {
   it("E12: let the certificate of a new host speak for a member only with that member's directory", () => {
     const { known, take } = first()
     expect(take(TWO, 'new.test')).to.equal('HANDSHAKE_REFUSED')
-    known.remember([{ peer: TWO, incarnation: 'b', address: members[2] }])
+    known.save([{ peer: TWO, incarnation: 'b', address: members[2] }])
     expect(take(TWO, 'new.test', { incarnation: 'c' })).to.equal('HANDSHAKE_REFUSED')
     expect(take(TWO, 'new.test')).to.equal(undefined)
   })
 
   it('are read with fields of a later release', () => {
-    expect(decodeRoster(encodeRoster({ ...roster, later: 1 } as Roster))).to.deep.include(roster)
+    expect(decodeRoster(encodeRoster({ ...view, later: 1 } as Roster))).to.deep.include(view)
   })
 
   for (const [what, wrong] of Object.entries({
@@ -77,7 +77,7 @@ describe('rosters', () => {
     'null for a peer': { moved: [null] },
   })) {
     it(`E8: are malformed with ${what}`, () => {
-      expect(() => decodeRoster(encodeRoster({ ...roster, ...wrong } as Roster))).to.throw(/^PROTOCOL_ERROR/)
+      expect(() => decodeRoster(encodeRoster({ ...view, ...wrong } as Roster))).to.throw(/^PROTOCOL_ERROR/)
     })
   }
 })

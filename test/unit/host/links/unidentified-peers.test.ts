@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { Strangers } from '../../../../lib/host/links/unidentified-peers.js'
+import { UnidentifiedPeers } from '../../../../lib/host/links/unidentified-peers.js'
 import type { PeerId } from '../../../../lib/model/ids.js'
 import { silentLogger } from '../../../../lib/platform/logger.js'
 import { ManualClock } from '../manual-clock.js'
@@ -7,7 +7,7 @@ import { ManualClock } from '../manual-clock.js'
 describe('refused strangers', () => {
   const clock = new ManualClock()
   const told: string[] = []
-  const strangers = new Strangers({
+  const unidentified = new UnidentifiedPeers({
     clock,
     logger: {
       ...silentLogger,
@@ -18,11 +18,11 @@ describe('refused strangers', () => {
       { peer: 2 as PeerId, host: 'two' },
       { peer: 3 as PeerId, host: 'three' },
     ],
-    trouble: (peer, { text }, level) => told.push(`${level} ${peer}: ${text}`),
+    recordError: (peer, { text }, level) => told.push(`${level} ${peer}: ${text}`),
   })
   const refused = (names: readonly string[], message: string) => {
     told.length = 0
-    strangers.refused('10.0.0.9', names, { code: 'HANDSHAKE_REFUSED', message })
+    unidentified.refused('10.0.0.9', names, { code: 'HANDSHAKE_REFUSED', message })
     return told.join()
   }
 

@@ -4,11 +4,11 @@ import { Sightings } from '../../../../lib/host/members/member-health.js'
 import type { PeerId } from '../../../../lib/model/ids.js'
 import { ZERO, zxidFromBigint } from '../../../../lib/model/zxid.js'
 
-describe("a leader's sightings of a member", () => {
+describe("a leader's health of a member", () => {
   const [id, committed] = [2 as PeerId, zxidFromBigint(0x100000005n)]
-  let sightings: Sightings
+  let health: Sightings
   beforeEach(() => {
-    sightings = new Sightings(1 as PeerId, 1000)
+    health = new Sightings(1 as PeerId, 1000)
   })
 
   function look(now: number, learner?: Partial<LearnerStatus>, incarnation = 'first') {
@@ -16,7 +16,7 @@ describe("a leader's sightings of a member", () => {
     const learners = learner
       ? [{ peer: id, inStep: true, acked: committed, heardAt: now, protocol: 5, ...learner }]
       : []
-    return sightings.take({ now, members, learners, committed }).get(id)
+    return health.take({ now, members, learners, committed }).get(id)
   }
 
   it('begin at zero, and count a stall of the leader as one tick', () => {

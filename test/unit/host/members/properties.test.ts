@@ -48,7 +48,7 @@ const forAll = (among: fc.Arbitrary<Situation>, check: (situation: Situation) =>
     { numRuns: 1000 },
   )
 const forEachStep = (check: Check, among = situations()) => forAll(among, situation => settle(situation, check))
-const inStep = (situation: Situation) => votersIn(situation).filter(({ id }) => situation.sightings.get(id)!.inStep)
+const inStep = (situation: Situation) => votersIn(situation).filter(({ id }) => situation.health.get(id)!.inStep)
 const ids = (members: readonly Member[]) => members.map(({ id }) => id)
 
 /** By letting one voter fail after the other, in every order. */
@@ -79,13 +79,13 @@ describe('autopilot, in any situation', function () {
     ))
 
   it('promotes only standbys in step, and removes only members that left or are gone', () =>
-    forEachStep(({ list, sightings, leader }, _, { change }) => {
+    forEachStep(({ list, health, leader }, _, { change }) => {
       for (const { id, role, standby, leaving } of list.members) {
         const entry = change.join.find(member => member.id === id)
-        if (entry?.role === 'participant') expect(standby && !leaving && sightings.get(id)!.inStep).to.equal(true)
+        if (entry?.role === 'participant') expect(standby && !leaving && health.get(id)!.inStep).to.equal(true)
         if (entry?.role === 'observer') expect(role === 'participant' && id !== leader).to.equal(true)
         if (!change.leave.includes(id) || leaving) continue
-        expect(sightings.get(id)).to.equal(states.gone)
+        expect(health.get(id)).to.equal(states.gone)
         expect(role === 'participant' || standby).to.equal(true)
       }
     }))

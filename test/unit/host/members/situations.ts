@@ -32,7 +32,7 @@ export function situationOf(voters: 3 | 5 | 7, sketches: readonly Sketch[]): Sit
   return {
     list: { version: ZERO, members },
     leader: 1 as PeerId,
-    sightings: new Map(members.map(({ id }) => [id, states[sketches[id - 1]!.state]])),
+    health: new Map(members.map(({ id }) => [id, states[sketches[id - 1]!.state]])),
     options: { voters, replaceAfterMs: 60_000, promoteAfterMs: 2000 },
   }
 }
@@ -47,5 +47,5 @@ export function after(situation: Situation, { change: { join, leave } }: Step): 
     .map(member => join.find(({ id }) => id === member.id) ?? member)
   const next = { ...situation, list: { ...situation.list, members } }
   if (!leave.includes(situation.leader)) return next
-  return { ...next, leader: votersIn(next).find(({ id }) => situation.sightings.get(id)!.inStep)!.id }
+  return { ...next, leader: votersIn(next).find(({ id }) => situation.health.get(id)!.inStep)!.id }
 }
