@@ -6,6 +6,8 @@
  */
 import { ZooKeeperError } from '../model/errors.js'
 import { failure, type Health, healthOf } from '../model/health-causes.js'
+import { aFunction, checkOptions, trueOrFalse } from '../platform/option-checks.js'
+import { type HttpResponse, isRead, respond } from './http-adapter.js'
 import { type HealthPath, healthPaths, OPENING, probe } from './probes.js'
 
 interface HasHealth {
@@ -18,7 +20,7 @@ export type HealthSource = HasHealth | PromiseLike<HasHealth> | (() => HasHealth
 export interface HealthHandlerOptions {
   /** The application's own condition for /readyz, such as a warm cache. @default always true */
   readonly ready?: () => boolean
-  /** With false an answer has only `ok`, for a public port. Reasons name addresses and certificates. @default true */
+  /** False answers only `ok`, for a public port: the reasons name addresses and certificates. @default true */
   readonly details?: boolean
 }
 
@@ -26,21 +28,12 @@ interface Request {
   readonly method?: string | undefined
   readonly url?: string | undefined
 }
-interface NodeResponse {
-  writeHead(status: number, headers: Record<string, string>): { end(body: string): unknown }
-}
-interface FastifyReply {
-  code(status: number): { headers(headers: Record<string, string>): { send(body: string): unknown } }
-}
 
 /** A listener of node:http, a middleware or route of express, and an `onRequest` hook or route of fastify. */
-export type HealthHandler = (request: Request, response: NodeResponse | FastifyReply, next?: () => void) => void
+export type HealthHandler = (request: Request, response: HttpResponse, next?: () => void) => void
 
-const HEADERS = {
-  'content-type': 'application/json; charset=utf-8',
-  'cache-control': 'no-store',
-  'x-content-type-options': 'nosniff',
-}
+const JSON_TYPE = 'application/json; charset=utf-8'
+const checks = { ready: aFunction(), details: trueOrFalse }
 
 /**
  * Probes for Kubernetes and load balancers. Each answers 200 or 503, with `{ ok, reasons, causes }` as JSON.
@@ -48,7 +41,7 @@ const HEADERS = {
  * - `/readyz`: the peer serves, with a quorum.
  * - `/startupz`: `Peer.open` has resolved, and the peer has not failed.
  *
- * As a middleware it answers these three paths, and passes on all others. As a server or a route it goes by the end of
+ * As a middleware it answers these three paths, and passes on all others. As a server or a route it matches the end of
  * the path, and answers 404 to others. Methods other than GET and HEAD get 405.
  *
  * @example createServer(healthHandler(peer)).listen(8080)
@@ -57,29 +50,26 @@ const HEADERS = {
  * @throws BAD_OPTIONS
  */
 export function healthHandler(source: HealthSource, options: HealthHandlerOptions = {}): HealthHandler {
-  const { ready = () => true, details = true } = checked(options)
-  const look = follow(source)
+  checkOptions('healthHandler', options, checks)
+  const { ready = () => true, details = true } = options
+  const current = follow(source)
   const answer = (path: HealthPath): Health => {
     try {
-      return probe(path, { ...look(), isReady: () => ready() === true })
+      return probe(path, { ...current(), isReady: () => ready() === true })
     } catch (error) {
-      // A function of the application has thrown. That must not end the process from within a probe.
+      // An application function threw. A probe must not crash the process.
       return failedWith(error)
     }
   }
   return (request, response, next) => {
-    const send = (status: number, body: object, more = {}): void => {
-      const [headers, text] = [{ ...HEADERS, ...more }, JSON.stringify(body)]
-      if ('writeHead' in response) response.writeHead(status, headers).end(text)
-      else response.code(status).headers(headers).send(text)
-    }
-    const [asked = ''] = (request.url ?? '').split('?', 1)
-    // express calls a route with `next`, too.
+    const send = (status: number, body: object, more = {}): void =>
+      void respond(response, status, { 'content-type': JSON_TYPE, ...more }, JSON.stringify(body))
+    const [requested = ''] = (request.url ?? '').split('?', 1)
+    // express also passes `next` to a route.
     const isMiddleware = next !== undefined && !('route' in request && request.route !== undefined)
-    const path = healthPaths.find(each => (isMiddleware ? asked === each : asked.endsWith(each)))
+    const path = healthPaths.find(each => (isMiddleware ? requested === each : requested.endsWith(each)))
     if (path === undefined) return next ? next() : send(404, { error: `the probes are ${healthPaths.join(', ')}` })
-    if (request.method !== 'GET' && request.method !== 'HEAD')
-      return send(405, { error: 'a probe takes GET or HEAD' }, { allow: 'GET, HEAD' })
+    if (!isRead(request)) return send(405, { error: 'a probe takes GET or HEAD' }, { allow: 'GET, HEAD' })
     const health = answer(path)
     send(health.ok ? 200 : 503, details ? health : { ok: health.ok })
   }
@@ -111,15 +101,4 @@ function failedWith(error: unknown): Health {
 
 function hasMethod<Type>(value: unknown, name: keyof Type): value is Type {
   return typeof (value as Type | undefined)?.[name] === 'function'
-}
-
-function checked(options: HealthHandlerOptions): HealthHandlerOptions {
-  const refuse = (what: string) => new ZooKeeperError('BAD_OPTIONS', `healthHandler: ${what}`)
-  if (typeof options !== 'object' || options === null) throw refuse('the options must be an object')
-  const { ready, details, ...others } = options
-  const [unknown] = Object.keys(others)
-  if (unknown !== undefined) throw refuse(`there is no option ${unknown}; the options are ready and details`)
-  if (ready !== undefined && typeof ready !== 'function') throw refuse('ready must be a function')
-  if (details !== undefined && typeof details !== 'boolean') throw refuse('details must be true or false')
-  return options
 }

@@ -1,7 +1,8 @@
 /** The entry point `vivarium/http`: routes to mount in `node:http`, express or fastify. */
 
 export { healthCodes } from '../model/health-causes.js'
-export { type AdminHandler, type AdminOptions, adminHandler } from './admin/admin-handler.js'
+export { type AdminHandler, adminHandler } from './admin/admin-handler.js'
+export type { AdminOptions } from './admin/source.js'
 export {
   type HealthHandler,
   type HealthHandlerOptions,

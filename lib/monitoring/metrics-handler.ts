@@ -8,26 +8,12 @@
 import { checkMetricsOptions, type MetricsOptions } from '../host/metrics/metrics-options.js'
 import type { OpenedPeer } from '../host/peer.js'
 import { ZooKeeperError } from '../model/errors.js'
-
-type Headers = Record<string, string>
-
-interface NodeResponse {
-  readonly headersSent: boolean
-  writeHead(status: number, headers: Headers): unknown
-  end(body: string): unknown
-}
-
-interface FastifyReply {
-  readonly raw: Pick<NodeResponse, 'headersSent'>
-  code(status: number): unknown
-  headers(headers: Headers): unknown
-  send(body: string): unknown
-}
+import { type HttpResponse, isRead, isSent, respond } from './http-adapter.js'
 
 export type MetricsHandlerOptions = Omit<MetricsOptions, 'format'>
 export type MetricsHandler = (
   request: { readonly method?: string | undefined },
-  response: NodeResponse | FastifyReply,
+  response: HttpResponse,
 ) => Promise<void>
 
 const TEXT = 'text/plain; charset=utf-8'
@@ -43,28 +29,23 @@ export function metricsHandler(peer: Pick<OpenedPeer, 'metrics'>, options: Metri
   if (typeof peer?.metrics !== 'function')
     throw new ZooKeeperError('BAD_ARGUMENTS', 'metricsHandler needs a peer, from await Peer.open()')
   checkMetricsOptions(options, ['labels', 'zookeeperPrefix'])
-  const asked = { ...options, labels: { ...options.labels }, format: 'prometheus' } as const
-  return async ({ method }, response) => {
-    if (method !== 'GET' && method !== 'HEAD')
+  const query = { ...options, labels: { ...options.labels }, format: 'prometheus' } as const
+  return async (request, response) => {
+    if (!isRead(request))
       return send(response, 405, { 'content-type': TEXT, allow: 'GET, HEAD' }, 'metrics are read with GET\n')
-    return peer.metrics(asked).then(
+    return peer.metrics(query).then(
       text => send(response, 200, { 'content-type': 'text/plain; version=0.0.4; charset=utf-8' }, text),
       (error: unknown) => send(response, 500, { 'content-type': TEXT }, `no metrics: ${String(error)}\n`),
     )
   }
 }
 
-async function send(response: NodeResponse | FastifyReply, status: number, own: Headers, body: string): Promise<void> {
+async function send(
+  response: HttpResponse,
+  status: number,
+  headers: Record<string, string>,
+  body: string,
+): Promise<void> {
   // A timeout of the application may have answered meanwhile.
-  if (('raw' in response ? response.raw : response).headersSent) return
-  const headers = { ...own, 'cache-control': 'no-store', 'x-content-type-options': 'nosniff' }
-  if ('raw' in response) {
-    response.code(status)
-    response.headers(headers)
-    // Fastify answers by itself when an async handler ends before its reply has left.
-    await Promise.allSettled([response.send(body)])
-  } else {
-    response.writeHead(status, headers)
-    response.end(body)
-  }
+  if (!isSent(response)) await Promise.allSettled([respond(response, status, headers, body)])
 }

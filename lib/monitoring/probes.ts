@@ -1,7 +1,7 @@
 /**
  * The three probes of an orchestrator, as functions of a peer's health.
  *
- * - Liveness fails only if a restart helps. A restart does not bring back a majority, and it destroys data in memory.
+ * - Liveness fails only if a restart helps. A restart does not restore a majority, and it destroys data in memory.
  * - Start-up does not wait for a majority either, since an orchestrator restarts what starts too slowly.
  */
 import { FAILED, type Health, healthOf, obstacle } from '../model/health-causes.js'
@@ -20,7 +20,7 @@ export interface Probed {
 
 export const OPENING: Health = healthOf([obstacle('not-running', 'the peer is opening')])
 
-/** `ok` is the verdict of this probe. The reasons are all that the peer has, also those that the probe ignores. */
+/** `ok` is the verdict of this probe. The reasons are all of the peer's, including those that the probe ignores. */
 export function probe(path: HealthPath, { health, isOpen, isReady }: Probed): Health {
   switch (path) {
     case '/livez':
@@ -29,13 +29,13 @@ export function probe(path: HealthPath, { health, isOpen, isReady }: Probed): He
       return { ...health, ok: isOpen && !hasFailed(health) }
     case '/readyz':
       if (!health.ok) return health
-      // A leader that hears no member has no quorum, although it steps down only after syncLimitTicks.
+      // A partitioned leader has no quorum, although it steps down only after syncLimitTicks.
       if (health.causes.some(({ code }) => code === 'cut-off')) return { ...health, ok: false }
       return isReady() ? health : healthOf([obstacle('not-running', 'the application is not ready'), ...health.causes])
   }
 }
 
-/** The code alone does not tell: a peer with a damaged disk has failed, or waits for its repair. */
+/** The code alone is ambiguous: a peer with a damaged disk has either failed or waits for its repair. */
 function hasFailed({ causes: [first] }: Health): boolean {
   return first !== undefined && (first.code === 'thread-silent' || first.message.startsWith(FAILED))
 }

@@ -1,5 +1,5 @@
 /**
- * Time as a port. The core, the host and the client get the time and their timers only from a `Clock`. So a whole
+ * The clock interface. The core, the host and the client get the time and their timers only from a `Clock`, so a whole
  * ensemble can run on virtual time (lib/testing, test/simulation).
  */
 import { uptime } from 'node:os'
@@ -7,13 +7,13 @@ import { type Stall, WakefulClock } from './suspend-aware-clock.js'
 
 /** The client's only source of time: the host's clock, or virtual time in tests. */
 export interface ClientClock {
-  /** Monotonic milliseconds. They include the time that the machine sleeps, so leases can be over when it wakes up. */
+  /** Monotonic milliseconds. They include the time that the machine sleeps, so leases expire during a sleep. */
   now(): number
   /** Calls back once. Returns a function that cancels it. */
   schedule(afterMs: number, callback: () => void): () => void
   /**
    * Calls back after this process was blocked or suspended: in a microtask once the clock is read, and otherwise before
-   * any I/O. Returns a function that stops this. A clock without it notices no stalls.
+   * any I/O. Returns a function that unregisters the listener. A clock without this method detects no stalls.
    */
   onStall?(listener: () => void): () => void
   /**
@@ -30,8 +30,8 @@ export interface Clock extends ClientClock {
   /** Calls back after the event loop has had a turn for I/O and timers. */
   afterLoop(callback: () => void): void
   /**
-   * The longest time for which the event loop stood still since the last call, as far as `now` was read. It may still go
-   * on. A clock has one peer that calls this. Without it, the peer notices no stalls.
+   * The longest stall of the event loop since the last call, up to the last reading of `now`. It may not be over yet.
+   * Only one peer per clock may call this. Without this method, the peer detects no stalls.
    */
   takeStall?(): Stall | undefined
 }
@@ -39,15 +39,15 @@ export interface Clock extends ClientClock {
 /** setTimeout takes a signed 32-bit delay and fires at once beyond it. */
 const DELAY_MAX_MS = 0x7fffffff
 
-/** The monotonic clocks of macOS and Windows go on while the machine sleeps. */
-const sleepless = process.platform !== 'linux'
+/** The monotonic clocks of macOS and Windows keep running while the machine sleeps. */
+const countsSleep = process.platform !== 'linux'
 
 /** @example const clock = systemClock(); const cancel = clock.schedule(100, () => …) */
 export function systemClock(): Clock {
   const clock = new WakefulClock({
     monotonic: () => performance.now(),
     wall: () => Date.now(),
-    up: sleepless ? () => performance.now() : () => uptime() * 1000,
+    up: countsSleep ? () => performance.now() : () => uptime() * 1000,
     schedule(afterMs, callback) {
       const timer = setTimeout(callback, Math.min(Math.max(0, afterMs), DELAY_MAX_MS))
       return () => clearTimeout(timer)

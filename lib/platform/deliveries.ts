@@ -1,9 +1,9 @@
 /**
- * The queue of what one client is told, in order.
+ * The ordered queue of answers and events for one client.
  *
  * - Between two deliveries all microtasks run, so an awaited answer is seen before a later event (W1). Two answers need
  *   no such gap, since their promises keep the order.
- * - Nothing is delivered in the turn in which it was queued.
+ * - Delivery is never synchronous with `push`.
  */
 export class Deliveries<Item extends { readonly kind: string }> {
   readonly #deliver: (item: Item) => void
@@ -13,7 +13,7 @@ export class Deliveries<Item extends { readonly kind: string }> {
   #scheduled = false
   #ended = false
 
-  /** @param failed gets what `deliver` throws. */
+  /** @param failed receives the errors that `deliver` throws. */
   constructor(deliver: (item: Item) => void, failed: (error: unknown) => void) {
     this.#deliver = deliver
     this.#failed = failed
@@ -36,7 +36,7 @@ export class Deliveries<Item extends { readonly kind: string }> {
     process.nextTick(this.#next)
   }
 
-  /** Drops what was not delivered, and everything later. */
+  /** Drops the undelivered items, and all that are pushed later. */
   end(): void {
     this.#ended = true
     this.#items = []
@@ -62,7 +62,7 @@ export class Deliveries<Item extends { readonly kind: string }> {
       this.#head = 0
       this.#scheduled = false
     } else {
-      // Only from a microtask: a tick scheduled by a tick would run before the microtasks in between.
+      // Schedule from a microtask: a tick that a tick schedules would run before the pending microtasks.
       queueMicrotask(this.#again)
     }
   }

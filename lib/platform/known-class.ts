@@ -12,9 +12,9 @@ interface Prototyped {
   readonly prototype: object
 }
 
-/** The real members, keyed by the prototype that has a stand-in for each. */
+/** The real members, keyed by the prototype that has a placeholder for each. */
 const realMembers = new WeakMap<object, ReadonlyMap<Key, PropertyDescriptor>>()
-const standIns = new WeakSet<object>()
+const placeholders = new WeakSet<object>()
 
 /**
  * A class to extend. Instances of any class that extends one of this `name` are instances of it.
@@ -23,21 +23,21 @@ const standIns = new WeakSet<object>()
  * @example const ClientClass = knownClass('Client', { get: 'method', session: 'getter' })
  */
 export function knownClass(name: string, members: Readonly<Record<Key, MemberKind>> = {}): new () => object {
-  const mark = Symbol.for(`vivarium.${name}`)
+  const brand = Symbol.for(`vivarium.${name}`)
   const known = class {}
   for (const key of Reflect.ownKeys(members))
-    Object.defineProperty(known.prototype, key, standIn(known, key, members[key]!))
-  Object.defineProperty(known.prototype, mark, { value: true })
+    Object.defineProperty(known.prototype, key, placeholder(known, key, members[key]!))
+  Object.defineProperty(known.prototype, brand, { value: true })
   Object.defineProperty(known, 'name', { value: name, configurable: true })
   Object.defineProperty(known, Symbol.hasInstance, {
-    value: (object: unknown): boolean => typeof object === 'object' && object !== null && mark in object,
+    value: (object: unknown): boolean => typeof object === 'object' && object !== null && brand in object,
   })
   return known
 }
 
 /**
  * Moves the members of the real class to the known class that it extends.
- * So an application's stubs and wrappers in that prototype hold for every instance, whenever they were made.
+ * So an application's stubs and wrappers on that prototype apply to every instance, whenever they were installed.
  *
  * @example fillKnownClass(ClientClass, Client)
  */
@@ -49,14 +49,14 @@ export function fillKnownClass(known: Prototyped, real: Prototyped): void {
     if (key === 'constructor') continue
     members.set(key, member)
     const shown = Reflect.getOwnPropertyDescriptor(known.prototype, key)
-    if (shown === undefined || standIns.has(shown.get ?? shown.value))
+    if (shown === undefined || placeholders.has(shown.get ?? shown.value))
       Object.defineProperty(known.prototype, key, member)
   }
   realMembers.set(known.prototype, members)
 }
 
-/** Calls the real member. So a stand-in that was wrapped before the real class was loaded keeps working. */
-function standIn({ prototype }: Prototyped, key: Key, kind: MemberKind): PropertyDescriptor {
+/** Forwards to the real member, so a placeholder that was wrapped before the real class loaded keeps working. */
+function placeholder({ prototype }: Prototyped, key: Key, kind: MemberKind): PropertyDescriptor {
   const real = (): PropertyDescriptor => {
     const member = realMembers.get(prototype)?.get(key)
     if (member === undefined) throw new TypeError(`${String(key)}: there is no instance before the first Peer.open`)
@@ -66,6 +66,6 @@ function standIn({ prototype }: Prototyped, key: Key, kind: MemberKind): Propert
     const { get, value } = real()
     return Reflect.apply(get ?? value, this, given)
   }
-  standIns.add(call)
+  placeholders.add(call)
   return kind === 'getter' ? { get: call, configurable: true } : { value: call, configurable: true, writable: true }
 }

@@ -1,5 +1,5 @@
 /**
- * The interface for messages to operators. The library itself never writes to the console (R1).
+ * The logger interface. The library itself never writes to the console (R1).
  *
  * A logger that throws does not affect the peer (`guardLogger`). health() reports the failure.
  */
@@ -24,8 +24,8 @@ export type LogLevel = (typeof logLevels)[number]
 export const silentLogger: Logger = Object.freeze({ debug() {}, info() {}, warn() {}, error() {} })
 
 /**
- * One line per message on the console, from `level` on. Fields follow the message as `name=value`. Line breaks and
- * other control characters are escaped, so a line that a search finds is whole, and no client can forge one.
+ * Writes one console line per message, at `level` and above. Fields follow the message as `name=value`. Line breaks and
+ * other control characters are escaped, so a search finds whole messages, and no client can forge a line.
  *
  * @example consoleLogger({ level: 'warn' })
  * @param options.level lowest level that is written. @default 'info'
@@ -43,7 +43,7 @@ export function consoleLogger(options: { readonly level?: LogLevel } = {}): Logg
   return { debug: write('debug'), info: write('info'), warn: write('warn'), error: write('error') }
 }
 
-/** The part of a pino instance that is used. Fields come first there. */
+/** The methods of a pino instance that are used. pino takes the fields first. */
 export interface PinoLike {
   debug(fields: object, message: string): void
   info(fields: object, message: string): void
@@ -67,7 +67,7 @@ export function pinoLogger(pino: PinoLike): Logger {
   }
 }
 
-/** The same logger, but it cannot throw. `failed` gets each error. */
+/** Wraps a logger so that it cannot throw, and adds the `common` fields. `failed` receives each error. */
 export function guardLogger(logger: Logger, common: LogFields, failed: (error: unknown) => void): Logger {
   const guard =
     (level: LogLevel) =>

@@ -34,6 +34,21 @@ export function optionErrors(
   })
 }
 
+/** The defined options of the nested option `name`. If any is invalid, adds to `errors` and returns undefined. */
+export function nestedOptions<Options>(
+  name: string,
+  given: unknown,
+  checks: Checks<Options>,
+  errors: string[],
+  required: readonly string[] = [],
+): Options | undefined {
+  if (!isRecord(given)) return void errors.push(`${name} must be an object`)
+  const options = defined(given)
+  const found = optionErrors(options, checks, { prefix: `${name}.`, required })
+  errors.push(...found)
+  return found.length === 0 ? (options as Options) : undefined
+}
+
 /** Throws one error with all `errors`, if there are any. `caller` is the function that took the options, or ''. */
 export function throwIfAny(caller: string, errors: readonly string[], code: ErrorCode = 'BAD_OPTIONS'): void {
   if (errors.length > 0) throw new ZooKeeperError(code, `${caller && `${caller}: `}${errors.join('; ')}`)
@@ -112,6 +127,3 @@ export function isObject(value: unknown): value is object {
 export function isRecord(value: unknown): value is Record<string, unknown> {
   return isObject(value) && !Array.isArray(value)
 }
-
-export const checkNumber = (range: Range, value: unknown) => wholeNumber(range)(value)
-export const switchComplaint = trueOrFalse

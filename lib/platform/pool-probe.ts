@@ -1,8 +1,6 @@
 /**
- * Measures the queueing delay of libuv's thread pool with a job that does almost nothing. Also tells how long the event
- * loop has been busy, since a blocked loop hears late of everything.
- *
- * A port: tests have one of their own.
+ * Measures the queueing delay of libuv's thread pool with a job that does almost nothing. Also reports how long the
+ * event loop has been busy, since a blocked loop delays every callback. Tests substitute their own probe.
  */
 import { randomFill } from 'node:crypto'
 import { performance } from 'node:perf_hooks'
@@ -10,7 +8,7 @@ import { performance } from 'node:perf_hooks'
 export interface PoolProbe {
   /** Calls back when the job ran. */
   ask(done: () => void): void
-  /** Milliseconds since the process began. */
+  /** The event loop's busy time since the process started, in ms. */
   loopBusyMs(): number
   readonly threads: number
 }
@@ -25,7 +23,7 @@ export function systemPoolProbe(): PoolProbe {
   const given = Number.parseInt(UV_THREADPOOL_SIZE ?? '', 10)
   return {
     ask(done) {
-      // An error would do as well, since the job has then had its thread.
+      // Errors are ignored: the job got its thread either way.
       randomFill(byte, () => done())
     },
     loopBusyMs: () => performance.eventLoopUtilization().active,

@@ -1,13 +1,11 @@
 /**
- * Facts of this process and its machine for the four-letter words `envi` and `mntr`. They need no port of the host,
- * since they are only shown and decide nothing.
+ * Facts of this process and its machine for the four-letter words `envi` and `mntr`. They are not injected, since they
+ * are only displayed and affect no decision.
  */
 import { readdir, readFile } from 'node:fs/promises'
 import { freemem, homedir, hostname, release, totalmem, type, userInfo } from 'node:os'
 
-/**
- * The number of open files and sockets, and its limit. Undefined on other systems than Linux, which has them in /proc.
- */
+/** The number of open file descriptors, and its limit. Read from /proc, so undefined outside Linux. */
 export async function openDescriptors(): Promise<{ readonly open: number; readonly max: number } | undefined> {
   try {
     const [open, limits] = await Promise.all([readdir('/proc/self/fd'), readFile('/proc/self/limits', 'utf8')])
@@ -18,7 +16,7 @@ export async function openDescriptors(): Promise<{ readonly open: number; readon
   }
 }
 
-/** By ZooKeeper's names where it has one. */
+/** Uses ZooKeeper's property names where they exist. */
 export function processEnvironment(): readonly (readonly [name: string, value: string])[] {
   return [
     ['host.name', hostname()],
@@ -35,7 +33,7 @@ export function processEnvironment(): readonly (readonly [name: string, value: s
   ]
 }
 
-/** The account may have no name: in a container, for one. */
+/** The account may have no name, as in a container. */
 function userName(): string {
   try {
     return userInfo().username

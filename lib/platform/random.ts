@@ -1,8 +1,6 @@
 /**
- * Randomness as a port, from the cryptographic generator of the operating system, since session ids and passwords come
- * from here. Small draws are served from a pool, which saves a system call for each.
- *
- * Links take their jitter from it.
+ * Randomness from the operating system's cryptographic generator, since session ids and passwords come from here.
+ * Small draws are served from a pool, which saves a system call for each.
  */
 import { randomBytes } from 'node:crypto'
 import type { Random } from '../model/random.js'

@@ -1,24 +1,24 @@
 /**
- * A monotonic clock, and timers, that also count the time during which the machine slept. Those of Node.js stand still
- * then on Linux. A peer that wakes up would trust its leadership and its clients' sessions for too long.
+ * A monotonic clock and timers that also count the time during which the machine slept. On Linux, those of Node.js
+ * pause during a sleep, so a peer that wakes up would trust its leadership and its clients' sessions for too long.
  * - `now` never goes back, and a step of the wall clock does not move it.
- * - The uptime of the machine is slow to read. `now` reads it only when the wall clock has stepped.
- * - After a sleep, a timer that is due by `now` rings within LOOK_MS.
- * - A look that is late shows how long the event loop stood still. So that needs no timer of its own.
+ * - The machine's uptime is slow to read. `now` reads it only when the wall clock has stepped.
+ * - After a sleep, a timer that is due by `now` fires within POLL_MS.
+ * - A late poll measures a stall of the event loop, so stall detection needs no timer of its own.
  */
 
-/** What an operating system offers. All times are in milliseconds. */
+/** The clocks and timers of the operating system. All times are in milliseconds. */
 export interface ClockSources {
-  /** May stand still while the machine sleeps. */
+  /** May pause while the machine sleeps. */
   monotonic(): number
   wall(): number
-  /** Since some moment, with the time that the machine slept. */
+  /** The uptime, which includes the time that the machine slept. */
   up(): number
-  /** May stand still, too. Returns how to cancel it. */
+  /** May pause, too. Returns a function that cancels the timer. */
   schedule(afterMs: number, callback: () => void): () => void
 }
 
-/** The event loop stood still: it was blocked, the process was suspended, or the machine slept. By `now`. */
+/** A time in which the event loop was blocked, the process was suspended, or the machine slept. Measured by `now`. */
 export interface Stall {
   readonly since: number
   readonly ms: number
@@ -26,113 +26,110 @@ export interface Stall {
 
 interface Timer {
   readonly at: number
-  readonly ring: () => void
+  readonly fire: () => void
   stop: () => void
 }
 
-/** The interval of looks at the clock when nothing else reads it. */
-const LOOK_MS = 200
-/** Two clocks differ by more than their errors: the wall clock has stepped, or the machine has slept. */
+/** The interval of the poll that checks the clock when nothing else reads it. */
+const POLL_MS = 200
+/** If two clocks diverge by this much, the wall clock has stepped or the machine has slept. */
 const STEP_MS = 50
-/** How often to read two clocks at most, until both were read within one moment. */
+/** The most attempts to read two clocks without an interruption between them. */
 const READS_MAX = 10
 
 export class WakefulClock {
   readonly #sources: ClockSources
   readonly #timers = new Set<Timer>()
-  /** By how much the wall clock was ahead of the monotonic one at the last look. */
-  #wallLead: number
-  /** By how much `up` was ahead of it at first. */
-  readonly #upLead: number
+  /** The wall clock's offset from the monotonic clock at the last step. */
+  #wallOffset: number
+  /** The initial offset of `up` from the monotonic clock. */
+  readonly #upOffset: number
   #sleptMs = 0
-  #stopLooking: (() => void) | undefined
-  /** When the next look is due, by `now`. */
-  #lookAt = Number.POSITIVE_INFINITY
-  /** The longest since it was taken last. */
+  #stopPolling: (() => void) | undefined
+  /** When the next poll is due, by `now`. */
+  #pollAt = Number.POSITIVE_INFINITY
+  /** The longest stall since the last `takeStall`. */
   #stall: Stall | undefined
   readonly #stallListeners = new Set<() => void>()
-  /** The listeners know that the present look is late. */
-  #isTold = false
+  /** The listeners were notified that the current poll is late. */
+  #isNotified = false
 
   constructor(sources: ClockSources) {
     this.#sources = sources
-    this.#wallLead = sources.wall() - sources.monotonic()
-    this.#upLead = this.#readUpLead()
+    this.#wallOffset = sources.wall() - sources.monotonic()
+    this.#upOffset = this.#readUpOffset()
   }
 
   now(): number {
     const monotonic = this.#sources.monotonic()
-    const wallLead = this.#sources.wall() - monotonic
-    if (Math.abs(wallLead - this.#wallLead) >= STEP_MS) {
-      this.#wallLead = wallLead
+    const wallOffset = this.#sources.wall() - monotonic
+    if (Math.abs(wallOffset - this.#wallOffset) >= STEP_MS) {
+      this.#wallOffset = wallOffset
       this.look()
     }
     const now = monotonic + this.#sleptMs
-    if (now - this.#lookAt >= STEP_MS) this.#stoodStill(now - this.#lookAt)
+    if (now - this.#pollAt >= STEP_MS) this.#recordStall(now - this.#pollAt)
     return now
   }
 
   schedule(afterMs: number, callback: () => void): () => void {
-    const ring = (): void => {
-      // The last timer ends the looks, and a stall must not be forgotten with them.
+    const fire = (): void => {
+      // Polling stops with the last timer, so record a pending stall first.
       this.now()
-      // If that has found a sleep, it has set this timer again.
+      // If `now` detected a sleep, it has rearmed this timer.
       timer.stop()
       this.#forget(timer)
       callback()
     }
-    const timer: Timer = { at: this.now() + afterMs, ring, stop: this.#sources.schedule(afterMs, ring) }
+    const timer: Timer = { at: this.now() + afterMs, fire, stop: this.#sources.schedule(afterMs, fire) }
     this.#timers.add(timer)
-    this.#keepLooking()
+    this.#keepPolling()
     return () => {
       timer.stop()
       this.#forget(timer)
     }
   }
 
-  /** See `Clock`. A look that is late by less than STEP_MS is no stall. */
+  /** See `Clock`. A poll that is late by less than STEP_MS is not a stall. */
   takeStall(): Stall | undefined {
     const stall = this.#stall
     this.#stall = undefined
     return stall
   }
 
-  #stoodStill(ms: number): void {
-    if (ms >= (this.#stall?.ms ?? 0)) this.#stall = { since: this.#lookAt, ms }
-    if (this.#isTold) return
-    this.#isTold = true
+  #recordStall(ms: number): void {
+    if (ms >= (this.#stall?.ms ?? 0)) this.#stall = { since: this.#pollAt, ms }
+    if (this.#isNotified) return
+    this.#isNotified = true
     for (const listener of this.#stallListeners) queueMicrotask(listener)
   }
 
-  /** See `ClientClock`. It needs a timer that runs. */
+  /** See `ClientClock`. Stalls are detected only while a timer is pending. */
   onStall(listener: () => void): () => void {
     this.#stallListeners.add(listener)
     return () => this.#stallListeners.delete(listener)
   }
 
-  /** Counts what the machine has slept since the last look. */
+  /** Adds the time that the machine slept since the last check, and rearms the timers. */
   look(): void {
-    const sleptMs = this.#readUpLead() - this.#upLead
+    const sleptMs = this.#readUpOffset() - this.#upOffset
     if (sleptMs - this.#sleptMs < STEP_MS) return
     this.#sleptMs = sleptMs
-    this.#isTold = false
+    this.#isNotified = false
     const now = this.#sources.monotonic() + sleptMs
     for (const timer of this.#timers) {
       timer.stop()
-      timer.stop = this.#sources.schedule(Math.max(0, timer.at - now), timer.ring)
+      timer.stop = this.#sources.schedule(Math.max(0, timer.at - now), timer.fire)
     }
-    if (this.#stopLooking === undefined) return
-    // The next look has slept, too. Until it came, the time since would count as a stall.
-    this.#stopLooking()
-    this.#stopLooking = undefined
-    this.#keepLooking()
+    if (this.#stopPolling === undefined) return
+    // The poll's timer paused too. Rearm it, or the time until it fires would count as a stall.
+    this.#stopPolling()
+    this.#stopPolling = undefined
+    this.#keepPolling()
   }
 
-  /**
-   * By how much `up` is ahead of the monotonic clock. A process that is suspended between the two readings must not
-   * count as a sleep, so they are repeated.
-   */
-  #readUpLead(): number {
+  /** The offset of `up` from the monotonic clock. Retries, so that a pause between the readings counts as no sleep. */
+  #readUpOffset(): number {
     let least = Number.POSITIVE_INFINITY
     for (let reads = 0; reads < READS_MAX; reads++) {
       const before = this.#sources.monotonic()
@@ -142,25 +139,25 @@ export class WakefulClock {
     return least
   }
 
-  #keepLooking(): void {
-    if (this.#stopLooking !== undefined) return
-    this.#lookAt = this.now() + LOOK_MS
-    this.#isTold = false
-    this.#stopLooking = this.#sources.schedule(LOOK_MS, () => {
-      this.#stopLooking = undefined
+  #keepPolling(): void {
+    if (this.#stopPolling !== undefined) return
+    this.#pollAt = this.now() + POLL_MS
+    this.#isNotified = false
+    this.#stopPolling = this.#sources.schedule(POLL_MS, () => {
+      this.#stopPolling = undefined
       this.look()
-      // The process may have stood still again since the listeners were told.
-      this.#isTold = false
+      // The process may have stalled again since the listeners were notified.
+      this.#isNotified = false
       this.now()
-      if (this.#timers.size > 0) this.#keepLooking()
+      if (this.#timers.size > 0) this.#keepPolling()
     })
   }
 
   #forget(timer: Timer): void {
     this.#timers.delete(timer)
     if (this.#timers.size > 0) return
-    this.#stopLooking?.()
-    this.#stopLooking = undefined
-    this.#lookAt = Number.POSITIVE_INFINITY
+    this.#stopPolling?.()
+    this.#stopPolling = undefined
+    this.#pollAt = Number.POSITIVE_INFINITY
   }
 }

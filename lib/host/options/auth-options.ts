@@ -1,9 +1,6 @@
 /**
- * The options of Peer.open about identities and permissions of clients. All peers of an ensemble should have the same.
+ * The options of Peer.open for authentication and ACLs. All peers of an ensemble should have the same.
  * The leader checks all writes by its own options, and each peer checks the reads of its clients.
- *
- * peer-parts.ts gives the schemes to the
- * channels of the clients.
  */
 
 import { Access } from '../../core/tree/access.js'
@@ -12,6 +9,7 @@ import { RESERVED_SCHEMES } from '../../model/tree/id-scheme.js'
 import type { AuthScheme } from '../../platform/auth/auth-scheme.js'
 import { standardSchemes } from '../../platform/auth/authenticator.js'
 import { DIGEST_ALGORITHM, isDigestAlgorithm } from '../../platform/auth/digest.js'
+import { aFunction, type Checks, must, trueOrFalse } from '../../platform/option-checks.js'
 import type { AuditListener } from '../clients/audit.js'
 
 export interface AuthOptions {
@@ -21,19 +19,19 @@ export interface AuthOptions {
    */
   readonly superDigest?: string
   /**
-   * The hash of the scheme `digest`, by its name in node:crypto. The same on all peers, as long as the data live
+   * The hash of the scheme `digest`, by its name in node:crypto. It must be the same on all peers, and never change
    * (DigestAuthenticationProvider.digestAlg).
    * @default 'sha1'
    */
   readonly digestAlgorithm?: string
-  /** Schemes beside `digest`, `ip`, `x509` and `sasl`; the same on all peers. @default none */
+  /** Schemes in addition to `digest`, `ip`, `x509` and `sasl`; the same on all peers. @default none */
   readonly authSchemes?: readonly AuthScheme[]
   /** Clients outside this process must authenticate by one of these schemes first. @default none */
   readonly enforceAuthSchemes?: readonly string[]
   /** Stores ACLs and does not enforce them. @default false */
   readonly skipAcl?: boolean
   /**
-   * Gets audit events: start and stop, authentications, denials, ends of sessions. Each peer reports its own decisions.
+   * Receives audit events: start and stop, authentications, denials, session ends. Each peer reports its own decisions.
    * @default none
    */
   readonly audit?: AuditListener
@@ -50,21 +48,21 @@ export interface ResolvedAuthOptions {
 
 const parts = ['authenticate', 'acceptsId', 'matches', 'userName']
 
-export const authShapes = {
-  superDigest: (value: unknown) =>
-    typeof value === 'string' && /^[^:\0]*:[A-Za-z0-9+/]{27,}={0,2}$/.test(value)
-      ? undefined
-      : 'must be user:BASE64(SHA1("user:password"))',
-  digestAlgorithm: (value: unknown) => (isDigestAlgorithm(value) ? undefined : "must be a hash such as 'sha256'"),
-  authSchemes: (value: unknown) => {
+export const authChecks: Checks<AuthOptions> = {
+  superDigest: must(
+    value => typeof value === 'string' && /^[^:\0]*:[A-Za-z0-9+/]{27,}={0,2}$/.test(value),
+    'user:BASE64(SHA1("user:password"))',
+  ),
+  digestAlgorithm: must(isDigestAlgorithm, "a hash such as 'sha256'"),
+  authSchemes: value => {
     if (!Array.isArray(value)) return 'must be an array of schemes'
     const names = new Set([...RESERVED_SCHEMES, ...standardSchemes().map(({ name }) => name)])
-    // An application may bring its own `sasl`, which then takes the place of the standard one.
+    // An application may replace the standard `sasl` scheme.
     names.delete('sasl')
     for (const scheme of value as readonly (Partial<AuthScheme> | null | undefined)[]) {
       const name = scheme?.name
       if (!isText(name) || name === '') return 'must have schemes with a name'
-      if (names.has(name)) return `has the scheme ${name} twice, or it is one that every peer has`
+      if (names.has(name)) return `has the scheme ${name} twice, or redefines a built-in scheme`
       names.add(name)
       const missing = parts.filter(part => typeof (scheme as Record<string, unknown>)[part] !== 'function')
       if (missing.length > 0 || typeof scheme?.authenticates !== 'boolean')
@@ -72,13 +70,13 @@ export const authShapes = {
     }
     return undefined
   },
-  enforceAuthSchemes: (value: unknown) =>
-    Array.isArray(value) && value.every(name => isText(name) && name !== '')
-      ? undefined
-      : "must be an array of names, such as ['digest']",
-  audit: (value: unknown) => (typeof value === 'function' ? undefined : 'must be a function of an event'),
-  skipAcl: (value: unknown) => (typeof value === 'boolean' ? undefined : 'must be true or false'),
-} as const
+  enforceAuthSchemes: must(
+    value => Array.isArray(value) && value.every(name => isText(name) && name !== ''),
+    "an array of names, such as ['digest']",
+  ),
+  audit: aFunction('an event'),
+  skipAcl: trueOrFalse,
+}
 
 export function resolveAuthOptions(options: AuthOptions): ResolvedAuthOptions {
   const { authSchemes = [], enforceAuthSchemes = [], skipAcl = false, audit } = options

@@ -1,12 +1,12 @@
 /** The option `autopilot` of Peer.open: its meaning, bounds and checks. */
-import { checkNumber, chosen, isRecord } from '../../platform/option-checks.js'
+import { checksFor, chosen, oneOf, trueOrFalse, wholeNumber } from '../../platform/option-checks.js'
 
 const DAY_MS = 86_400_000
 
 export const autopilotNumbers = {
-  /** A voter that is gone for this long is replaced, and a standby is removed, in ms. @default 60_000 */
+  /** After this many ms of absence, a voter is replaced and a standby is removed. @default 60_000 */
   replaceAfterMs: { min: 100, max: 30 * DAY_MS, byDefault: 60_000, cfg: 'vivarium.autopilot.replaceAfterMs' },
-  /** How long a standby must keep up with the leader before it gets a vote, in ms. @default 2000 */
+  /** How long a standby must stay caught up before it is promoted to voter, in ms. @default 2000 */
   promoteAfterMs: { min: 0, max: DAY_MS, byDefault: 2000, cfg: 'vivarium.autopilot.promoteAfterMs' },
 } as const
 
@@ -14,9 +14,9 @@ type AutopilotNumbers = { readonly [Name in keyof typeof autopilotNumbers]: numb
 
 /** @example { voters: 5, replaceAfterMs: 300_000 } */
 export interface AutopilotOptions extends Partial<AutopilotNumbers> {
-  /** How many members should vote. @default 3, or as many as `members` or `bootstrap` begin with */
+  /** The target number of voters. @default 3, or the initial number in `members` or `bootstrap` */
   readonly voters?: 3 | 5 | 7
-  /** Whether `close()` says goodbye, as `leave()` does. @default true for ':memory:' with `join`, else false */
+  /** Whether `close()` leaves the ensemble, as `leave()` does. @default true for ':memory:' with `join`, else false */
   readonly leaveOnClose?: boolean
 }
 
@@ -24,24 +24,13 @@ export type ResolvedAutopilot = Required<AutopilotOptions>
 
 const VOTERS = [3, 5, 7] as const
 
-export function autopilotComplaint(given: unknown): string | undefined {
-  if (typeof given === 'boolean') return undefined
-  if (!isRecord(given)) return 'must be true, false or an object such as { voters: 5 }'
-  const wrong = Object.entries(given).flatMap(([name, value]) => {
-    const complaint = value === undefined ? undefined : complaintAbout(name, value)
-    return complaint === undefined ? [] : [`${name} ${complaint}`]
-  })
-  return wrong.length === 0 ? undefined : `is wrong: ${wrong.join(', and ')}`
+export const autopilotChecks = {
+  ...checksFor(autopilotNumbers, wholeNumber),
+  voters: oneOf(VOTERS),
+  leaveOnClose: trueOrFalse,
 }
 
-function complaintAbout(name: string, value: unknown): string | undefined {
-  if (name === 'voters') return VOTERS.some(count => count === value) ? undefined : 'must be 3, 5 or 7'
-  if (name === 'leaveOnClose') return typeof value === 'boolean' ? undefined : 'must be true or false'
-  if (!Object.hasOwn(autopilotNumbers, name)) return 'is not an option'
-  return checkNumber(autopilotNumbers[name as keyof AutopilotNumbers], value)
-}
-
-/** @param peer `neverReturns`: the next process in its place is another member. */
+/** @param peer `neverReturns`: after a restart, this process joins as a new member. */
 export function resolveAutopilot(
   given: boolean | AutopilotOptions | undefined,
   peer: { readonly firstVoters: number; readonly neverReturns: boolean },

@@ -10,26 +10,39 @@ import type {
   ResolvedClientSasl,
   ResolvedClientTls,
 } from '../../platform/auth/client-tls.js'
-import { checkNumber, chosen, isRecord } from '../../platform/option-checks.js'
+import {
+  type Checks,
+  checksFor,
+  chosen,
+  defined,
+  isRecord,
+  isWhole,
+  must,
+  nonEmptyString,
+  numberIn,
+  optionErrors,
+  trueOrFalse,
+  wholeNumber,
+} from '../../platform/option-checks.js'
 import { type AdminServerOptions, type ResolvedAdminServer, resolveAdminServer } from './admin-server-options.js'
 import { resolveClientSasl, resolveClientTls } from './client-tls-options.js'
 
 const MIB = 1024 * 1024
 /** The usual secureClientPort. */
 const TLS_PORT = 2281
-/** The room in `sockaddr_un`, less the 7 bytes of the socket's first name (zookeeper/server/unix-socket.ts). */
+/** The size of `sun_path`, less the 7 extra bytes of the socket's temporary name (zookeeper/server/unix-socket.ts). */
 const PATH_BYTES_MAX = process.platform === 'linux' ? 100 : 96
 
 /** The limits that are whole numbers. `cfg` is the key in a configuration file. */
 export const clientPortNumbers = {
   /** Connections that wait to be accepted (clientPortListenBacklog). @default 511 */
   listenBacklog: { min: 1, max: 65_535, byDefault: 511, cfg: 'clientPortListenBacklog' },
-  /** Connections from one address; 0 for any number (maxClientCnxns). @default 60 */
+  /** Connections from one address; 0 for no limit (maxClientCnxns). @default 60 */
   connectionsPerAddressMax: { min: 0, max: 1_000_000, byDefault: 60, cfg: 'maxClientCnxns' },
-  /** Connections from all addresses; 0 for any number (maxCnxns). @default 10_000 */
+  /** Connections from all addresses; 0 for no limit (maxCnxns). @default 10_000 */
   connectionsMax: { min: 0, max: 1_000_000, byDefault: 10_000, cfg: 'maxCnxns' },
   /**
-   * New connections a second, from all addresses; 0 for any number. After a second without any, as many at once.
+   * New connections per second, from all addresses; 0 for no limit. After an idle second, as many may come in a burst.
    * @default 1000
    */
   connectionsPerSecondMax: { min: 0, max: 1_000_000, byDefault: 1000, cfg: 'vivarium.connectionsPerSecondMax' },
@@ -40,7 +53,7 @@ export const clientPortNumbers = {
     byDefault: 200,
     cfg: 'vivarium.connectionsPerSecondPerAddressMax',
   },
-  /** Connections without a session; 0 for any number. @default 100 */
+  /** Connections without a session; 0 for no limit. @default 100 */
   sessionlessMax: { min: 0, max: 10_000, byDefault: 100, cfg: 'vivarium.sessionlessMax' },
   /** A connection without a session is closed after this time (nio.sessionlessCnxnTimeout). @default 10_000 */
   sessionlessTimeoutMs: { min: 1, max: 3_600_000, byDefault: 10_000, cfg: 'nio.sessionlessCnxnTimeout' },
@@ -49,68 +62,69 @@ export const clientPortNumbers = {
   /** Bytes of a request; a longer one closes its connection (jute.maxbuffer). @default 1_048_575 */
   frameBytesMax: { min: 1024, max: 64 * MIB, byDefault: 1_048_575, cfg: 'jute.maxbuffer' },
   /**
-   * Bytes of all incomplete requests together. Past it the connection with the oldest one is closed.
+   * Bytes of all incomplete requests together. Above it, the connection with the oldest one is closed.
    * @default 64 MiB
    */
   partialBytesMax: { min: MIB, max: 4096 * MIB, byDefault: 64 * MIB },
   /**
-   * Unanswered requests of all connections. Past it the peer stops reading from those that have one
+   * Unanswered requests of all connections. Above it, the peer stops reading from connections that have one
    * (globalOutstandingLimit).
    * @default 1000
    */
   outstandingMax: { min: 1, max: 1_000_000, byDefault: 1000, cfg: 'globalOutstandingLimit' },
-  /** Unanswered requests of one connection. Past it the peer stops reading from it. @default 1000 */
+  /** Unanswered requests of one connection. Above it, the peer stops reading from that connection. @default 1000 */
   connectionOutstandingMax: { min: 1, max: 1_000_000, byDefault: 1000 },
   /**
-   * Requests of all connections in the peer at once; the others wait in one queue. 0 for any number
+   * Requests in flight, of all connections. Further requests wait in the throttle queue. 0 for no limit
    * (request_throttle_max_requests).
    * @default 0
    */
   requestThrottleMax: { min: 0, max: 1_000_000, byDefault: 0, cfg: 'request_throttle_max_requests' },
-  /** How often that queue is checked for late requests (request_throttle_stall_time). @default 100 */
+  /** How often the throttle queue is checked for late requests (request_throttle_stall_time). @default 100 */
   requestThrottleStallMs: { min: 1, max: 3_600_000, byDefault: 100, cfg: 'request_throttle_stall_time' },
   /**
-   * A request that waited there longer gets THROTTLED_OP, without effect; 0 for never (throttled_op_wait_time).
+   * A request that was queued longer fails with THROTTLED_OP, without effect; 0 for never (throttled_op_wait_time).
    * @default 0
    */
   throttledOpWaitMs: { min: 0, max: 3_600_000, byDefault: 0, cfg: 'throttled_op_wait_time' },
   /**
-   * Sessions that may begin or continue at once. One more is closed and comes back later. 0 for any number
+   * The size of the token bucket for new and resumed sessions. A connection without a token is closed. 0 for no limit
    * (connection_throttle_tokens).
    * @default 0
    */
   connectionTokensMax: { min: 0, max: 1_000_000, byDefault: 0, cfg: 'connection_throttle_tokens' },
-  /** `connectionTokensFillCount` tokens come back in this time (connection_throttle_fill_time). @default 1 */
+  /** `connectionTokensFillCount` tokens are refilled per this interval (connection_throttle_fill_time). @default 1 */
   connectionTokensFillMs: { min: 1, max: 3_600_000, byDefault: 1, cfg: 'connection_throttle_fill_time' },
   /** See `connectionTokensFillMs` (connection_throttle_fill_count). @default 1 */
   connectionTokensFillCount: { min: 1, max: 1_000_000, byDefault: 1, cfg: 'connection_throttle_fill_count' },
   /**
-   * How often the chance of a refusal despite free tokens is adjusted; −1 for never (connection_throttle_freeze_time).
+   * How often the drop probability, which refuses connections despite free tokens, is adjusted; −1 for never
+   * (connection_throttle_freeze_time).
    * @default -1
    */
   connectionTokensFreezeMs: { min: -1, max: 3_600_000, byDefault: -1, cfg: 'connection_throttle_freeze_time' },
-  /** A request of more bytes is a large one; 0 for none (largeRequestThreshold). @default 0 */
+  /** A request above this size counts as large; 0 for none (largeRequestThreshold). @default 0 */
   largeRequestBytes: { min: 0, max: 64 * MIB, byDefault: 0, cfg: 'largeRequestThreshold' },
   /**
-   * Bytes of all unanswered large requests. A request past it closes its connection (largeRequestMaxBytes).
+   * Bytes of all unanswered large requests. A request that exceeds it closes its connection (largeRequestMaxBytes).
    * @default 104_857_600
    */
   largeRequestBytesMax: { min: 1, max: 4096 * MIB, byDefault: 100 * MIB, cfg: 'largeRequestMaxBytes' },
   /**
-   * Unsent bytes of a connection. Past it its next requests wait until the client has read. Events alone past it close
-   * the connection.
+   * Unsent bytes of a connection. Above it, its requests wait until the client has read. If events alone exceed it,
+   * the connection is closed.
    * @default 16 MiB
    */
   outQueueBytesMax: { min: 1024, max: 1024 * MIB, byDefault: 16 * MIB },
 } as const
 
-/** Those from 0 to 1. */
+/** The limits that are fractions, from 0 to 1. */
 export const clientPortFractions = {
-  /** How much that chance grows when no token is left (connection_throttle_drop_increase). @default 0.02 */
+  /** The rise of the drop probability when no token is left (connection_throttle_drop_increase). @default 0.02 */
   connectionDropIncrease: { byDefault: 0.02, cfg: 'connection_throttle_drop_increase' },
-  /** How much it falls when few tokens are missing (connection_throttle_drop_decrease). @default 0.002 */
+  /** Its decrease when few tokens are in use (connection_throttle_drop_decrease). @default 0.002 */
   connectionDropDecrease: { byDefault: 0.002, cfg: 'connection_throttle_drop_decrease' },
-  /** The part of the tokens that counts as few (connection_throttle_decrease_ratio). @default 0 */
+  /** The share of the tokens that counts as few (connection_throttle_decrease_ratio). @default 0 */
   connectionDropDecreaseRatio: { byDefault: 0, cfg: 'connection_throttle_decrease_ratio' },
 } as const
 
@@ -118,25 +132,25 @@ type Numbers = { readonly [Name in keyof typeof clientPortNumbers]?: number }
 type Fractions = { readonly [Name in keyof typeof clientPortFractions]?: number }
 
 export interface ClientPortOptions extends Numbers, Fractions {
-  /** 0 takes a free one; `peer.clientPort` tells which. @default 2281 with `tls` and no `tls.port`, else none */
+  /** 0 picks a free port, which `peer.clientPort` reports. @default 2281 with `tls` and no `tls.port`, else none */
   readonly port?: number
   /** TLS. `port` then takes no plain connections, unless `tls.port` or `tls.portUnification` is given. @default none */
   readonly tls?: ClientTlsOptions
   /** Users for SASL DIGEST-MD5. @default none */
   readonly sasl?: ClientSaslOptions
   /**
-   * A Unix socket, beside `port` or in its place: `connect('unix:/run/app.sock')`. At most 100 bytes (96 outside Linux),
-   * in a directory that exists. It speaks no TLS. On Windows a pipe: `\\.\pipe\name`.
+   * A Unix socket, with or without `port`: `connect('unix:/run/app.sock')`. At most 100 bytes (96 outside Linux), in a
+   * directory that exists. It has no TLS. On Windows it is a pipe: `\\.\pipe\name`.
    * @default none
    */
   readonly path?: string
   /** The permissions of that socket. `0o660` admits its group too. @default 0o600 */
   readonly pathMode?: number
-  /** The interface to listen at. `'0.0.0.0'` is every IPv4 address, `'::'` every address. @default '127.0.0.1' */
+  /** The address to listen on. `'0.0.0.0'` is every IPv4 address, `'::'` every address. @default '127.0.0.1' */
   readonly host?: string
-  /** `false`: a leader leaves clients to the other members (leaderServes). @default true */
+  /** With `false`, this port accepts no clients while the peer leads (leaderServes). @default true */
   readonly leaderServes?: boolean
-  /** Whether TCP probes silent clients (clientTcpKeepAlive). @default false */
+  /** Enables TCP keep-alive on client connections (clientTcpKeepAlive). @default false */
   readonly keepAlive?: boolean
   /**
    * Four-letter words that are answered; `'*'` for all (4lw.commands.whitelist).
@@ -146,13 +160,13 @@ export interface ClientPortOptions extends Numbers, Fractions {
   /** ZooKeeper's AdminServer: `GET /commands/NAME` answers in JSON. A port, or options. @default none */
   readonly adminServer?: number | AdminServerOptions
   /**
-   * Drops a request that waited there longer than its session's timeout, and its connection
+   * Drops a request that was in the throttle queue longer than its session's timeout, and closes its connection
    * (request_stale_latency_check).
    * @default false
    */
   readonly requestThrottleDropLate?: boolean
   /**
-   * Tokens for a new session, a continued one and a new local one, in place of 1 (connection_throttle_weight_enabled).
+   * The token cost of a new, a resumed and a new local session, instead of 1 (connection_throttle_weight_enabled).
    * @default none
    */
   readonly connectionTokenWeights?: { readonly global: number; readonly renew: number; readonly local: number }
@@ -172,93 +186,61 @@ interface Absent {
 
 export type ResolvedClientPort = Required<Omit<ClientPortOptions, keyof Absent>> & Absent
 
-/** The options that have options of their own. */
-const parts = new Map<string, (given: unknown, complaints: string[]) => unknown>([
-  ['adminServer', resolveAdminServer],
-  ['tls', resolveClientTls],
-  ['sasl', resolveClientSasl],
-])
+const checks: Checks = {
+  ...checksFor(clientPortNumbers, wholeNumber),
+  ...checksFor(clientPortFractions, () => numberIn({ min: 0, max: 1 })),
+  port: wholeNumber({ min: 0, max: 65_535 }),
+  host: nonEmptyString,
+  path: value =>
+    isText(value) && /[^/]$/.test(value) && !value.includes('\0') && utf8Bytes(value) <= PATH_BYTES_MAX
+      ? undefined
+      : `must name a file, in at most ${PATH_BYTES_MAX} bytes`,
+  pathMode: must(value => isWhole(value, 0o600, 0o777), 'an octal mode from 0o600 to 0o777'),
+  keepAlive: trueOrFalse,
+  leaderServes: trueOrFalse,
+  requestThrottleDropLate: trueOrFalse,
+  connectionTokenWeights: must(areWeights, '{ global, renew, local }, whole numbers, none below local'),
+  fourLetterWords: must(
+    value => Array.isArray(value) && value.every(word => word === '*' || /^[a-z]{4}$/.test(String(word))),
+    "a list of four-letter words, or ['*']",
+  ),
+}
 
-/** Undefined without the option, and with a wrong one, which adds its complaints. */
+/** Undefined if the option is missing or invalid. Validation errors are added to `errors`. */
 export function resolveClientPort(
   given: number | ClientPortOptions | undefined,
-  complaints: string[],
+  errors: string[],
   readOnlyMode: boolean,
 ): ResolvedClientPort | undefined {
   if (given === undefined) return undefined
   const options: unknown = typeof given === 'number' ? { port: given } : given
-  if (typeof options !== 'object' || options === null || Array.isArray(options)) {
-    complaints.push('clientPort must be a port, or an object such as { port: 2181 }')
-    return undefined
-  }
-  const found: string[] = []
-  const resolved: Record<string, unknown> = {
+  if (!isRecord(options)) return void errors.push('clientPort must be a port, or an object such as { port: 2181 }')
+  const { adminServer, tls, sasl, ...plain } = defined(options)
+  const found = optionErrors(plain, checks, { prefix: 'clientPort.' })
+  const resolved = {
     host: '127.0.0.1',
     fourLetterWords: readOnlyMode ? ['srvr', 'isro'] : ['srvr'],
     keepAlive: false,
     leaderServes: true,
     requestThrottleDropLate: false,
     connectionTokenWeights: undefined,
-    adminServer: undefined,
+    adminServer: adminServer === undefined ? undefined : resolveAdminServer(adminServer, found),
     port: undefined,
     path: undefined,
     pathMode: 0o600,
-    tls: undefined,
-    sasl: undefined,
+    tls: tls === undefined ? undefined : resolveClientTls(tls, found),
+    sasl: sasl === undefined ? undefined : resolveClientSasl(sasl, found),
     ...chosen(clientPortNumbers, {}),
     ...chosen(clientPortFractions, {}),
-  }
-  // Clients behind one address all reconnect at once.
-  if ((options as ClientPortOptions).connectionsPerAddressMax === 0)
-    Object.assign(resolved, { connectionsPerSecondPerAddressMax: 0 })
-  for (const [name, value] of Object.entries(options)) {
-    if (value === undefined) continue
-    const resolvePart = parts.get(name)
-    if (resolvePart !== undefined) {
-      resolved[name] = resolvePart(value, found)
-      continue
-    }
-    const complaint = complaintAbout(name, value)
-    if (complaint === undefined) resolved[name] = value
-    else found.push(`clientPort.${name} ${complaint}`)
-  }
-  const limits = resolved as unknown as ResolvedClientPort
-  const { tls, path } = limits
-  const port = limits.port ?? (tls !== undefined && tls.port === undefined ? TLS_PORT : undefined)
-  const needsPort = tls === undefined ? path === undefined : tls.portUnification
+    // Without that limit, many clients may share one address and reconnect at once.
+    ...((options as ClientPortOptions).connectionsPerAddressMax === 0 && { connectionsPerSecondPerAddressMax: 0 }),
+    ...plain,
+  } as ResolvedClientPort
+  const port = resolved.port ?? (resolved.tls !== undefined && resolved.tls.port === undefined ? TLS_PORT : undefined)
+  const needsPort = resolved.tls?.portUnification ?? resolved.path === undefined
   if (port === undefined && needsPort && found.length === 0) found.push('clientPort.port is missing')
-  complaints.push(...found)
-  return found.length === 0 ? { ...limits, port } : undefined
-}
-
-function complaintAbout(name: string, value: unknown): string | undefined {
-  if (name === 'port') return checkNumber({ min: 0, max: 65_535 }, value)
-  if (Object.hasOwn(clientPortNumbers, name))
-    return checkNumber(clientPortNumbers[name as keyof typeof clientPortNumbers], value)
-  if (Object.hasOwn(clientPortFractions, name))
-    return typeof value === 'number' && value >= 0 && value <= 1 ? undefined : 'must be a number from 0 to 1'
-  switch (name) {
-    case 'keepAlive':
-    case 'leaderServes':
-    case 'requestThrottleDropLate':
-      return typeof value === 'boolean' ? undefined : 'must be true or false'
-    case 'connectionTokenWeights':
-      return areWeights(value) ? undefined : 'must be { global, renew, local }, whole numbers, none below local'
-    case 'path':
-      return isText(value) && /[^/]$/.test(value) && !value.includes('\0') && utf8Bytes(value) <= PATH_BYTES_MAX
-        ? undefined
-        : `must name a file, in at most ${PATH_BYTES_MAX} bytes`
-    case 'pathMode':
-      return checkNumber({ min: 0o600, max: 0o777 }, value) && 'must be an octal mode from 0o600 to 0o777'
-    case 'host':
-      return typeof value === 'string' && value.length > 0 ? undefined : 'must be a non-empty string'
-    case 'fourLetterWords':
-      return Array.isArray(value) && value.every(word => word === '*' || /^[a-z]{4}$/.test(String(word)))
-        ? undefined
-        : "must be a list of four-letter words, or ['*']"
-    default:
-      return 'is not an option'
-  }
+  errors.push(...found)
+  return found.length === 0 ? { ...resolved, port } : undefined
 }
 
 function areWeights(value: unknown): boolean {

@@ -1,6 +1,6 @@
 /**
- * Checks the shapes of `clientPort.tls` and `clientPort.sasl`. The port checks the certificates when it reads them.
- * No complaint contains a value, since most are secrets.
+ * Validates the options `clientPort.tls` and `clientPort.sasl`. The port validates the certificates when it reads them.
+ * No error contains a value, since most are secrets.
  */
 
 import { ZooKeeperError } from '../../model/errors.js'
@@ -14,29 +14,31 @@ import {
   type ResolvedClientTls,
   TLS_VERSIONS,
 } from '../../platform/auth/client-tls.js'
-import { checkNumber, isRecord } from '../../platform/option-checks.js'
-
-type Shape = (value: unknown) => string | undefined
-type Shapes<Options> = Readonly<Record<keyof Options, Shape>>
+import {
+  type Check,
+  type Checks,
+  isRecord,
+  must,
+  nestedOptions,
+  oneOf,
+  trueOrFalse,
+  wholeNumber,
+} from '../../platform/option-checks.js'
 
 const isName = (value: unknown): boolean => isText(value) && value !== ''
-const name: Shape = value => (isName(value) ? undefined : 'must be a non-empty string')
-const oneOf =
-  (words: readonly unknown[]): Shape =>
-  value =>
-    words.includes(value) ? undefined : `must be one of ${words.join(', ')}`
+const name = must(isName, 'a non-empty string')
 
-const source: Shape = value => {
+const source: Check = value => {
   if (typeof value === 'string' || value instanceof Uint8Array) return undefined
   const { file, ...others } = isRecord(value) ? value : {}
   return isName(file) && Object.keys(others).length === 0 ? undefined : 'must be text, bytes or { file: path }'
 }
-const store: Shape = value =>
+const store: Check = value =>
   typeof value === 'string' && !value.includes('-----BEGIN ')
     ? 'is not PEM: give the bytes of the file, or { file: path }'
     : source(value)
 
-const certificateShapes: Shapes<Certificates> = {
+const certificateChecks: Checks<Certificates> = {
   key: store,
   cert: store,
   pfx: store,
@@ -46,31 +48,31 @@ const certificateShapes: Shapes<Certificates> = {
   crl: store,
 }
 
-export const tlsShapes: Shapes<ClientTlsOptions> = {
-  ...certificateShapes,
-  port: value => checkNumber({ min: 0, max: 65_535 }, value),
+export const tlsShapes: Checks<ClientTlsOptions> = {
+  ...certificateChecks,
+  port: wholeNumber({ min: 0, max: 65_535 }),
   host: name,
-  portUnification: oneOf([true, false]),
+  portUnification: trueOrFalse,
   clientAuth: oneOf(CLIENT_AUTH_MODES),
   superUser: name,
   minVersion: oneOf(TLS_VERSIONS),
   maxVersion: oneOf(TLS_VERSIONS),
   ciphers: name,
-  reloadMs: value => checkNumber({ min: 0, max: 86_400_000 }, value),
+  reloadMs: wholeNumber({ min: 0, max: 86_400_000 }),
 }
 
-export const saslShapes: Shapes<ClientSaslOptions> = {
-  users: value =>
-    isRecord(value) && entriesOf(value).flat().every(isName)
-      ? undefined
-      : 'must be { name: password }, none of them empty',
-  superUsers: value => (Array.isArray(value) && value.every(isName) ? undefined : 'must be a list of user names'),
+export const saslShapes: Checks<ClientSaslOptions> = {
+  users: must(
+    value => isRecord(value) && entriesOf(value).flat().every(isName),
+    '{ name: password }, none of them empty',
+  ),
+  superUsers: must(value => Array.isArray(value) && value.every(isName), 'a list of user names'),
 }
 
 const NO_KEY = 'needs either key and cert, or pfx'
 
-export function resolveClientTls(given: unknown, complaints: string[]): ResolvedClientTls | undefined {
-  const options = shaped<ClientTlsOptions>('clientPort.tls', tlsShapes, given, complaints)
+export function resolveClientTls(given: unknown, errors: string[]): ResolvedClientTls | undefined {
+  const options = nestedOptions<ClientTlsOptions>('clientPort.tls', given, tlsShapes, errors)
   if (options === undefined) return undefined
   const tls: ResolvedClientTls = {
     portUnification: false,
@@ -80,11 +82,11 @@ export function resolveClientTls(given: unknown, complaints: string[]): Resolved
     reloadMs: 1000,
     ...options,
   }
-  if (!hasOneKey(tls)) complaints.push(`clientPort.tls ${NO_KEY}`)
+  if (!hasOneKey(tls)) errors.push(`clientPort.tls ${NO_KEY}`)
   if (tls.ca === undefined && (tls.clientAuth !== 'none' || (tls.crl ?? tls.superUser) !== undefined))
-    complaints.push('clientPort.tls.ca is missing: clientAuth, crl and superUser need it')
-  if (tls.host !== undefined && tls.port === undefined) complaints.push('clientPort.tls.host needs clientPort.tls.port')
-  if (tls.minVersion > tls.maxVersion) complaints.push('clientPort.tls.minVersion is above maxVersion')
+    errors.push('clientPort.tls.ca is missing: clientAuth, crl and superUser need it')
+  if (tls.host !== undefined && tls.port === undefined) errors.push('clientPort.tls.host needs clientPort.tls.port')
+  if (tls.minVersion > tls.maxVersion) errors.push('clientPort.tls.minVersion is above maxVersion')
   return tls
 }
 
@@ -93,9 +95,9 @@ export function resolveClientTls(given: unknown, complaints: string[]): Resolved
  * @throws BAD_OPTIONS
  */
 export function certificateChanges(given: unknown): Certificates {
-  const complaints: string[] = []
-  const changes = shaped<Certificates>('certificates', certificateShapes, given, complaints)
-  if (changes === undefined) throw new ZooKeeperError('BAD_OPTIONS', complaints.join('; '))
+  const errors: string[] = []
+  const changes = nestedOptions<Certificates>('certificates', given, certificateChecks, errors)
+  if (changes === undefined) throw new ZooKeeperError('BAD_OPTIONS', errors.join('; '))
   const { key, cert, pfx } = changes
   if ((key ?? cert ?? pfx) === undefined) return changes
   if (!hasOneKey(changes)) throw new ZooKeeperError('BAD_OPTIONS', `replaceCertificates ${NO_KEY}`)
@@ -106,26 +108,14 @@ function hasOneKey({ key, cert, pfx }: Certificates): boolean {
   return pfx === undefined ? key !== undefined && cert !== undefined : (key ?? cert) === undefined
 }
 
-export function resolveClientSasl(given: unknown, complaints: string[]): ResolvedClientSasl | undefined {
-  const options = shaped<Partial<ClientSaslOptions>>('clientPort.sasl', saslShapes, given, complaints)
+export function resolveClientSasl(given: unknown, errors: string[]): ResolvedClientSasl | undefined {
+  const options = nestedOptions<Partial<ClientSaslOptions>>('clientPort.sasl', given, saslShapes, errors)
   if (options === undefined) return undefined
   const users = new Map(entriesOf(options.users ?? {}))
-  if (users.size === 0) complaints.push('clientPort.sasl.users must have at least one user')
+  if (users.size === 0) errors.push('clientPort.sasl.users must have at least one user')
   return { users, superUsers: [...(options.superUsers ?? [])] }
 }
 
 function entriesOf(users: object): [string, string][] {
   return users instanceof Map ? [...users] : Object.entries(users)
-}
-
-/** The options that are defined. Undefined if one is wrong, which adds its complaint. */
-function shaped<Options>(label: string, shapes: Shapes<Options>, given: unknown, complaints: string[]) {
-  if (!isRecord(given)) return void complaints.push(`${label} must be an object`)
-  const defined = Object.entries(given).filter(([, value]) => value !== undefined)
-  const found = defined.flatMap(([option, value]) => {
-    const complaint = Object.hasOwn(shapes, option) ? shapes[option as keyof Options](value) : 'is not an option'
-    return complaint === undefined ? [] : [`${label}.${option} ${complaint}`]
-  })
-  complaints.push(...found)
-  return found.length === 0 ? (Object.fromEntries(defined) as Options) : undefined
 }

@@ -1,9 +1,9 @@
 /** The options with which a peer finds its ensemble without a list of members. */
 
-import { checkNumber, isRecord } from '../../platform/option-checks.js'
+import { abortSignal, type Checks, isRecord, must, wholeNumber } from '../../platform/option-checks.js'
 import type { Transport } from '../../platform/transport/transport.js'
 
-/** Returns seeds, as `join` takes them. `signal` aborts when the answer is not needed any more. */
+/** Returns seeds, in the form of `join`. `signal` aborts when the result is no longer needed. */
 export type FindSeeds = (signal: AbortSignal) => readonly string[] | Promise<readonly string[]>
 
 export interface JoinOptions {
@@ -16,12 +16,12 @@ export interface JoinOptions {
    */
   readonly join?: string | readonly string[] | FindSeeds
   /**
-   * Lets a new directory found the ensemble if `join` shows that there is none: with `expect` voters (3, 5 or 7), or
-   * as the `'single'` one.
+   * Lets a peer with an empty directory bootstrap the ensemble if `join` finds none: with `expect` voters (3, 5 or 7),
+   * or as the `'single'` one.
    * @default this peer only joins
    */
   readonly bootstrap?: { readonly expect: number } | 'single'
-  /** The failure domain of a peer that joins, such as a rack. Autopilot spreads the voters over zones. @default none */
+  /** The failure domain of a joining peer, such as a rack. Autopilot spreads the voters over zones. @default none */
   readonly zone?: string
   /** How long `Peer.open` waits for an id, in ms. Then it rejects with OPERATION_TIMEOUT. @default no limit */
   readonly joinTimeoutMs?: number
@@ -31,7 +31,7 @@ export interface JoinOptions {
 
 export interface ResolvedJoin {
   readonly find: FindSeeds | undefined
-  /** The number of founders. Undefined for a peer that never founds. */
+  /** The number of initial voters. Undefined for a peer that never bootstraps. */
   readonly expect: number | undefined
   readonly zone: string | undefined
   readonly timeoutMs: number | undefined
@@ -40,7 +40,7 @@ export interface ResolvedJoin {
   readonly isListed: boolean
 }
 
-/** A name in DNS. Without a port it has SRV records. */
+/** A DNS name. Without a port, it is looked up as SRV. */
 export interface SeedName {
   readonly name: string
   readonly port: number | undefined
@@ -49,49 +49,50 @@ export interface SeedName {
 export const SEEDS_MAX = 512
 export const ADDRESS_LENGTH_MAX = 300
 
-/** Checks of single options. Each returns a complaint or undefined. */
-export const joinShapes = {
-  join: (value: unknown) =>
-    typeof value === 'function' || typeof value === 'string' || (Array.isArray(value) && value.length > 0)
-      ? undefined
-      : 'must be an address, a list of addresses that is not empty, or a function',
-  bootstrap: (value: unknown) =>
-    value === 'single' ||
-    (isRecord(value) && Object.keys(value).join() === 'expect' && [3, 5, 7].includes(Object.values(value)[0] as number))
-      ? undefined
-      : "must be 'single', or { expect } with 3, 5 or 7",
-  zone: (value: unknown) =>
-    typeof value === 'string' && /^[^\p{Cc}\p{Cs}]+$/u.test(value) && value.length <= 255
-      ? undefined
-      : 'must be a text of 1 to 255 characters, without control characters',
-  joinTimeoutMs: (value: unknown) => checkNumber({ min: 1, max: 86_400_000 }, value),
-  signal: (value: unknown) => (value instanceof AbortSignal ? undefined : 'must be an AbortSignal'),
-} as const
+export const joinChecks: Checks<JoinOptions> = {
+  join: must(
+    value => typeof value === 'function' || typeof value === 'string' || (Array.isArray(value) && value.length > 0),
+    'an address, a non-empty list of addresses, or a function',
+  ),
+  bootstrap: must(value => value === 'single' || isExpectation(value), "'single', or { expect } with 3, 5 or 7"),
+  zone: must(
+    value => typeof value === 'string' && /^[^\p{Cc}\p{Cs}]+$/u.test(value) && value.length <= 255,
+    'a text of 1 to 255 characters, without control characters',
+  ),
+  joinTimeoutMs: wholeNumber({ min: 1, max: 86_400_000 }),
+  signal: abortSignal,
+}
+
+function isExpectation(value: unknown): boolean {
+  return (
+    isRecord(value) && Object.keys(value).join() === 'expect' && [3, 5, 7].includes(Object.values(value)[0] as number)
+  )
+}
 
 type Given = JoinOptions & { readonly transport?: Transport } & Partial<Record<'id' | 'members' | 'storage', unknown>>
 
-/** Undefined without `join` and `bootstrap`. Errors go to `complaints`. */
-export function resolveJoin(options: Given, complaints: string[]): ResolvedJoin | undefined {
+/** Undefined without `join` and `bootstrap`. Validation errors are added to `errors`. */
+export function resolveJoin(options: Given, errors: string[]): ResolvedJoin | undefined {
   const { join, bootstrap, zone, joinTimeoutMs, signal, transport } = options
   const refuse = (names: readonly (keyof Given)[], why: string): void => {
-    for (const name of names) if (options[name] !== undefined) complaints.push(`${name} ${why}`)
+    for (const name of names) if (options[name] !== undefined) errors.push(`${name} ${why}`)
   }
   if (join === undefined && bootstrap === undefined) {
     refuse(['zone', 'joinTimeoutMs'], 'needs join or bootstrap')
     return undefined
   }
   const seeds = typeof join === 'function' ? [] : [join ?? []].flat()
-  if (transport === undefined) complaints.push('transport is missing: join and bootstrap need one')
-  else if (complaints.length === 0) {
-    const complaint = complaintAboutSeeds(seeds, transport)
-    if (complaint !== undefined) complaints.push(`join: ${complaint}`)
+  if (transport === undefined) errors.push('transport is missing: join and bootstrap need one')
+  else if (errors.length === 0) {
+    const error = complaintAboutSeeds(seeds, transport)
+    if (error !== undefined) errors.push(`join: ${error}`)
   }
   const isListed = options.members !== undefined
   if (isListed) refuse(['bootstrap', 'zone', 'joinTimeoutMs'], 'cannot be used with members')
   else
     refuse(['id', 'storage'], 'needs members: a peer that joins gets its id from the ensemble, and keeps it in dataDir')
   if (join === undefined && bootstrap !== 'single')
-    complaints.push('join is missing: the founders must find each other')
+    errors.push('join is missing: the initial voters need it to find each other')
   const find = typeof join === 'function' || join === undefined ? join : () => seeds
   const expect = bootstrap === 'single' ? 1 : bootstrap?.expect
   return { find, expect, zone, timeoutMs: joinTimeoutMs, signal, isListed }
@@ -105,13 +106,13 @@ export function complaintAboutSeeds(seeds: unknown, transport: Pick<Transport, '
     if (nameIn(seed) !== undefined) {
       if (!transport.understands('tcp://localhost:1')) return `${seed} needs the transport tcp()`
     } else if (!transport.understands(seed)) {
-      return `'${seed}' is no address of this transport, no dns://NAME:PORT and no srv://NAME`
+      return `'${seed}' must be an address of this transport, dns://NAME:PORT or srv://NAME`
     }
   }
   return undefined
 }
 
-/** Undefined for a seed that is no name in DNS. */
+/** Parses a `dns://` or `srv://` seed. Undefined for any other seed. */
 export function nameIn(seed: string): SeedName | undefined {
   const [, scheme, name = '', digits] = /^(dns|srv):\/\/([\w.-]{1,253})(?::(\d{1,5}))?$/.exec(seed) ?? []
   const port = Number(digits)

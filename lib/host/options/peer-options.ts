@@ -1,7 +1,4 @@
-/**
- * The options of Peer.open: their meaning, bounds and checks. One BAD_OPTIONS error has every complaint, unknown names
- * included.
- */
+/** The options of Peer.open: their meaning, bounds and validation. One BAD_OPTIONS error lists all that are invalid. */
 import {
   type ProtocolChoices,
   type ProtocolOptions,
@@ -11,29 +8,45 @@ import {
 } from '../../core/protocol-options.js'
 import { ZooKeeperError } from '../../model/errors.js'
 import { isPeerId, MAX_PEER_ID, type PeerId } from '../../model/ids.js'
-import { type EnsembleConfig, votersOf } from '../../model/members/ensemble-config.js'
+import { type EnsembleConfig, type Member, votersOf } from '../../model/members/ensemble-config.js'
+import { type MemberEntries, type MemberOptions, readEntries } from '../../model/members/member-entries.js'
+import { isPlain, listComplaints } from '../../model/members/member-rules.js'
 import { isText } from '../../model/messages/request-check.js'
 import type { Random } from '../../model/random.js'
 import { ZERO } from '../../model/zxid.js'
 import { type Clock, systemClock } from '../../platform/clock.js'
 import { type Logger, logLevels, silentLogger } from '../../platform/logger.js'
-import { checkNumber, chosen, isRecord, methods, switchComplaint } from '../../platform/option-checks.js'
+import {
+  anyValue,
+  type Checks,
+  checksFor,
+  chosen,
+  defined,
+  isRecord,
+  isWhole,
+  methods,
+  must,
+  nestedOptions,
+  optionErrors,
+  throwIfAny,
+  trueOrFalse,
+  wholeNumber,
+} from '../../platform/option-checks.js'
 import type { PoolProbe } from '../../platform/pool-probe.js'
 import { systemRandom } from '../../platform/random.js'
 import type { Transport } from '../../platform/transport/transport.js'
 import { type LogRetention, retentionNumbers } from '../../storage/log-retention.js'
 import type { Storage } from '../../storage/storage.js'
 import { type HistoryKept, historyNumbers } from '../../storage/znode-history.js'
-import { type AuthOptions, authShapes, type ResolvedAuthOptions, resolveAuthOptions } from './auth-options.js'
+import { type AuthOptions, authChecks, type ResolvedAuthOptions, resolveAuthOptions } from './auth-options.js'
 import {
   type AutopilotOptions,
-  autopilotComplaint,
+  autopilotChecks,
   type ResolvedAutopilot,
   resolveAutopilot,
 } from './autopilot-options.js'
 import { type ClientPortOptions, type ResolvedClientPort, resolveClientPort } from './client-port-options.js'
-import { type JoinOptions, joinShapes, type ResolvedJoin, resolveJoin } from './join-options.js'
-import { type MemberOptions, resolveMembers } from './member-options.js'
+import { type JoinOptions, joinChecks, type ResolvedJoin, resolveJoin } from './join-options.js'
 
 /**
  * @example one peer, nothing on disk: { id: 1, dataDir: ':memory:' }
@@ -48,15 +61,15 @@ export interface PeerOptions
     JoinOptions {
   /** This peer's number in the ensemble, 1 … 254 (ZooKeeper's myid), fixed for a data directory. Not with `join`. */
   readonly id?: number
-  /** A directory of this peer alone. ':memory:' keeps data only while a majority of the processes lives. */
+  /** This peer's own directory. With ':memory:', data survive only while a majority of the processes runs. */
   readonly dataDir?: string
   /** A storage of your own, in place of `dataDir`. */
   readonly storage?: Storage
   /** How this peer reaches the others. A lone peer needs none. */
   readonly transport?: Transport
   /**
-   * All peers of the ensemble by id, this one included; the same on all. At most 7 vote. Once the log has a list
-   * (`reconfigEnabled`), that one counts.
+   * All peers of the ensemble by id, this one included; the same on all. At most 7 vote. A dynamic configuration in the
+   * log (`reconfigEnabled`) takes precedence.
    * @default this peer alone
    */
   readonly members?: Readonly<Record<number, string | MemberOptions>>
@@ -65,20 +78,20 @@ export interface PeerOptions
   /** Where ZooKeeper's own clients connect: a port of 127.0.0.1, or an object with host and limits. @default none */
   readonly clientPort?: number | ClientPortOptions
   /**
-   * Runs the whole peer in a worker thread, so that it goes on while the application blocks its event loop. The
+   * Runs the whole peer in a worker thread, so that it keeps running while the application blocks its event loop. The
    * application's own sessions still expire then. Needs `dataDir`, and `tcp()` or `ipc()` as a transport.
    * @default false
    */
   readonly thread?: boolean
   /**
-   * Lets the leader keep the quorum: it promotes standbys, replaces dead voters and releases members that leave. The
+   * Lets the leader maintain the quorum: it promotes standbys, replaces dead voters and removes leaving members. The
    * same on all members. It implies `reconfigEnabled`.
    * @default false
    */
   readonly autopilot?: boolean | AutopilotOptions
-  /** Whether the peer counts and times its work for `peer.metrics()`. Gauges need no counting. @default true */
+  /** Whether the peer records counters and timings for `peer.metrics()`. Gauges work without it. @default true */
   readonly metrics?: boolean
-  /** Gets the messages for operators. @default silent */
+  /** Receives the log messages. @default silent */
   readonly logger?: Logger
   /**
    * Free bytes below which writes are refused with STORAGE_LOW; 0 for never.
@@ -86,8 +99,8 @@ export interface PeerOptions
    */
   readonly diskFreeBytesMin?: number
   /**
-   * Keeps past states of znodes, for `history`, `getAt`, `diff` and `restoreAt` of this peer's clients: so many
-   * `changes`, `bytes` of data, and `ageMs`. The first limit that is reached decides, and `{}` keeps 64 MiB.
+   * Keeps the history of znodes, for `history`, `getAt`, `diff` and `restoreAt` of this peer's clients. The limits are
+   * `changes`, `bytes` of data, and `ageMs`. The first limit that is reached applies, and `{}` keeps 64 MiB.
    * @default none
    */
   readonly historyKept?: HistoryKept
@@ -98,7 +111,7 @@ export interface PeerOptions
 }
 
 export interface ResolvedPeerOptions extends Required<LogRetention>, HostNumbers, ResolvedAuthOptions {
-  /** A peer that joins gets `id` and `config` from host/join/open-joining.ts. */
+  /** A joining peer gets `id` and `config` from host/join/. */
   readonly id: PeerId
   readonly join?: ResolvedJoin | undefined
   readonly ensemble: string
@@ -112,13 +125,13 @@ export interface ResolvedPeerOptions extends Required<LogRetention>, HostNumbers
   readonly clientPort: ResolvedClientPort | undefined
   readonly logger: Logger
   readonly metrics: boolean
-  /** Undefined: by the size of the volume, see disk-space.ts. */
+  /** Undefined derives it from the size of the volume (disk-space.ts). */
   readonly diskFreeBytesMin: number | undefined
   readonly historyKept: HistoryKept | undefined
   readonly autopilot: ResolvedAutopilot | undefined
   readonly clock: Clock
   readonly random: Random
-  /** Addresses at which members may be found, beside those of the list. From the option `join`. */
+  /** Further addresses at which members may be found, from the option `join`. */
   readonly seeds?: (() => Promise<readonly string[]>) | undefined
   /** Replaces the probe of libuv's pool. Virtual time has no pool to wait for. */
   readonly poolProbe?: PoolProbe
@@ -128,18 +141,15 @@ export interface ResolvedPeerOptions extends Required<LogRetention>, HostNumbers
 
 const MIB = 1024 * 1024
 
-/**
- * Whole numbers of the host. Those of the core are in core/protocol-options.ts. `cfg` is the key in a configuration
- * file.
- */
+/** The host's integer options; the core's are in core/protocol-options.ts. `cfg` is the key in a `zoo.cfg`. */
 const hostNumbers = {
   /** The tree is written to disk after this many bytes of log. @default 16 MiB */
   checkpointLogBytes: { min: 1024, max: 1024 * MIB, byDefault: 16 * MIB },
-  /** Unsent bytes to one peer. Past it the link closes, and the peer catches up later. @default 64 MiB */
+  /** Unsent bytes to one peer. Above it, the link closes and that peer catches up later. @default 64 MiB */
   linkQueueBytesMax: { min: MIB, max: 1024 * MIB, byDefault: 64 * MIB },
   /** How long a graceful close may take, in ms. @default 5000 */
   closeTimeoutMs: { min: 1, max: 3_600_000, byDefault: 5000 },
-  /** With more watches at this peer, `health()` says `too-many-watches`. None is refused. 0: never. @default 1000000 */
+  /** Above this many watches, `health()` reports `too-many-watches`. None is refused. 0: never. @default 1000000 */
   watchesWarnAbove: { min: 0, max: 1_000_000_000, byDefault: 1_000_000, cfg: 'vivarium.watchesWarnAbove' },
 } as const
 
@@ -149,91 +159,87 @@ export const peerNumbers = {
   ...retentionNumbers,
   diskFreeBytesMin: { min: 0, max: 1024 * 1024 * MIB, cfg: 'vivarium.diskFreeBytesMin' },
 } as const
-type NumberName = keyof typeof peerNumbers
 type HostNumbers = { readonly [Name in keyof typeof hostNumbers]: number }
 
-const shapes = {
-  id: (value: unknown) => (isPeerId(value) ? undefined : `must be a whole number from 1 to ${MAX_PEER_ID}`),
-  dataDir: (value: unknown) =>
-    typeof value === 'string' && value.length > 0 && !value.includes('\0') ? undefined : 'must be a non-empty string',
+const checks: Checks = {
+  ...checksFor(peerNumbers, wholeNumber),
+  ...checksFor(protocolSwitches, () => trueOrFalse),
+  id: must(isPeerId, `a whole number from 1 to ${MAX_PEER_ID}`),
+  dataDir: must(value => typeof value === 'string' && value !== '' && !value.includes('\0'), 'a non-empty string'),
   storage: methods('open', 'append', 'truncate', 'saveEpochs', 'checkpoint', 'readHistory', 'readSnapshot', 'close'),
   transport: methods('listen', 'dial', 'understands', 'close'),
-  members: (value: unknown) =>
-    isRecord(value) ? undefined : "must be an object such as { 1: 'tcp://10.0.0.1:2888' }, by peer id",
-  ensemble: (value: unknown) =>
-    isText(value) && value.length > 0 && Buffer.byteLength(value) <= 255
-      ? undefined
-      : 'must be a string of 1 to 255 bytes of UTF-8',
-  clientPort: () => undefined, // resolved below, with complaints of its own
-  thread: switchComplaint,
-  metrics: switchComplaint,
-  autopilot: autopilotComplaint,
+  members: must(isRecord, "an object such as { 1: 'tcp://10.0.0.1:2888' }, by peer id"),
+  ensemble: must(
+    value => isText(value) && isWhole(Buffer.byteLength(value), 1, 255),
+    'a string of 1 to 255 bytes of UTF-8',
+  ),
+  clientPort: anyValue,
+  thread: trueOrFalse,
+  metrics: trueOrFalse,
+  autopilot: must(
+    value => typeof value === 'boolean' || isRecord(value),
+    'true, false or an object such as { voters: 5 }',
+  ),
   logger: methods(...logLevels),
-  historyKept: historyComplaint,
+  historyKept: must(isRecord, 'an object, such as { changes: 10_000 }'),
   clock: methods('now', 'wall', 'schedule', 'afterLoop'),
   random: methods('uint32', 'bytes'),
-  ...authShapes,
-  ...joinShapes,
-} as const
+  ...authChecks,
+  ...joinChecks,
+}
 
-/** Throws BAD_OPTIONS with every complaint. */
+/** Throws BAD_OPTIONS with all validation errors. */
 export function resolvePeerOptions(options: PeerOptions): ResolvedPeerOptions {
   if (!isRecord(options as unknown)) throw new ZooKeeperError('BAD_OPTIONS', 'options must be an object')
-  const complaints: string[] = []
-  const given = new Map<string, unknown>(Object.entries(options).filter(([, value]) => value !== undefined))
-  for (const [name, value] of given) {
-    const complaint = complaintAbout(name, value)
-    if (complaint !== undefined) complaints.push(`${name} ${complaint}`)
-  }
-  const join = resolveJoin(options, complaints)
-  if (!given.has('id') && (join?.isListed ?? true)) complaints.push('id is missing')
-  if (join !== undefined && options.reconfigEnabled === false)
-    complaints.push('join and bootstrap need reconfigEnabled')
+  const given = new Map(Object.entries(defined(options)))
+  const errors = optionErrors(defined(options), checks)
+  if (isRecord(options.autopilot)) nestedOptions('autopilot', options.autopilot, autopilotChecks, errors)
+  if (isRecord(options.historyKept))
+    errors.push(
+      ...optionErrors(options.historyKept, checksFor(historyNumbers, wholeNumber), { prefix: 'historyKept.' }),
+    )
+  const join = resolveJoin(options, errors)
+  if (!given.has('id') && (join?.isListed ?? true)) errors.push('id is missing')
+  if (join !== undefined && options.reconfigEnabled === false) errors.push('join and bootstrap need reconfigEnabled')
   if (given.has('dataDir') === given.has('storage')) {
-    complaints.push("one of dataDir (a path, or ':memory:') and storage must be given")
+    errors.push("one of dataDir (a path, or ':memory:') and storage must be given")
   }
 
-  if (options.autopilot && options.reconfigEnabled === false) complaints.push('autopilot needs reconfigEnabled')
+  if (options.autopilot && options.reconfigEnabled === false) errors.push('autopilot needs reconfigEnabled')
   if (options.autopilot || join) given.set('reconfigEnabled', true)
 
   const protocol = protocolOptions({
-    // Values of other types have a complaint already.
+    // Values of other types already have a validation error.
     ...Object.fromEntries([...given].filter(([, value]) => typeof value === 'number' || typeof value === 'boolean')),
     auditWrites: options.auditWrites === true && options.audit !== undefined,
   })
-  if (protocol.sessionTimeoutMinMs > protocol.sessionTimeoutMaxMs) {
-    complaints.push(
-      `sessionTimeoutMinMs (${protocol.sessionTimeoutMinMs}) is above sessionTimeoutMaxMs (${protocol.sessionTimeoutMaxMs})`,
-    )
-  }
-  if (protocol.notificationMinMs > protocol.notificationMaxMs) {
-    complaints.push(
-      `notificationMinMs (${protocol.notificationMinMs}) is above notificationMaxMs (${protocol.notificationMaxMs})`,
-    )
+  for (const range of ['sessionTimeout', 'notification'] as const) {
+    const [min, max] = [`${range}MinMs`, `${range}MaxMs`] as const
+    if (protocol[min] > protocol[max]) errors.push(`${min} (${protocol[min]}) is above ${max} (${protocol[max]})`)
   }
 
   const warnings: string[] = [...(options.transport?.warnings ?? [])]
   const id = options.id as PeerId
-  const members = resolveMembers(options.members, id, complaints, warnings)
+  const members = resolveMembers(options.members, id, errors, warnings)
   if (members.length > 1 && options.transport === undefined) {
-    complaints.push('transport is missing: an ensemble of several members needs one')
+    errors.push('transport is missing: an ensemble of several members needs one')
   }
-  if (members.length > 1 && complaints.length === 0) {
+  if (members.length > 1 && errors.length === 0) {
     for (const { id, address } of members) {
       if (options.transport?.understands(address) === false) {
-        complaints.push(
+        errors.push(
           `members.${id}: ${address} is no address of this transport, whose own is ${options.transport.address}`,
         )
       }
     }
   }
-  const clientPort = resolveClientPort(options.clientPort, complaints, options.readOnlyModeEnabled === true)
+  const clientPort = resolveClientPort(options.clientPort, errors, options.readOnlyModeEnabled === true)
   const hasOwnSasl = Array.isArray(options.authSchemes) && options.authSchemes.some(scheme => scheme?.name === 'sasl')
   if (hasOwnSasl && clientPort?.sasl !== undefined)
-    complaints.push('clientPort.sasl cannot be used with a scheme of your own named sasl')
-  if (complaints.length > 0) throw new ZooKeeperError('BAD_OPTIONS', complaints.join('; '))
+    errors.push('clientPort.sasl cannot be used with a scheme of your own named sasl')
+  throwIfAny('', errors)
 
-  // It has no address that could go into the log.
+  // A standalone peer has no address to put into a dynamic configuration.
   const isStandalone = join === undefined && (options.members === undefined || options.transport === undefined)
   const host = chosen(hostNumbers, options)
   return {
@@ -244,7 +250,7 @@ export function resolvePeerOptions(options: PeerOptions): ResolvedPeerOptions {
     storage: options.storage,
     transport: options.transport,
     config: { version: ZERO, members },
-    // A leader sends each follower what the clients of all peers have under way.
+    // A leader sends each follower the in-flight writes of all peers' clients.
     protocol: {
       ...protocol,
       underWayBytesMax: host.linkQueueBytesMax / 8,
@@ -270,18 +276,24 @@ export function resolvePeerOptions(options: PeerOptions): ResolvedPeerOptions {
   }
 }
 
-function complaintAbout(name: string, value: unknown): string | undefined {
-  if (Object.hasOwn(peerNumbers, name)) return checkNumber(peerNumbers[name as NumberName], value)
-  if (Object.hasOwn(protocolSwitches, name)) return switchComplaint(value)
-  return Object.hasOwn(shapes, name) ? shapes[name as keyof typeof shapes](value) : 'is not an option'
-}
-
-function historyComplaint(value: unknown): string | undefined {
-  if (!isRecord(value)) return 'must be an object, such as { changes: 10_000 }'
-  for (const [name, limit] of Object.entries(value)) {
-    if (!Object.hasOwn(historyNumbers, name)) return `has no option ${name}`
-    const complaint = limit === undefined ? undefined : checkNumber(historyNumbers[name as keyof HistoryKept], limit)
-    if (complaint !== undefined) return `has a wrong limit: ${name} ${complaint}`
-  }
-  return undefined
+/** Sorted by id. A valid list has each address once, this peer, and at least one voter. */
+function resolveMembers(
+  given: MemberEntries | undefined,
+  self: PeerId,
+  errors: string[],
+  warnings: string[],
+): Member[] {
+  if (given === undefined) return isPeerId(self) ? [{ id: self, address: 'memory://alone', role: 'participant' }] : []
+  if (!isRecord(given)) return []
+  const members = readEntries(given, 'members', errors)
+  for (const { id, address } of members)
+    if (members.some(other => other.id < id && other.address === address))
+      errors.push(`members.${id}: the address ${address} is given twice`)
+  if (isPeerId(self) && !members.some(({ id }) => id === self)) errors.push(`members does not name this peer (${self})`)
+  if (members.length === 0) return members
+  errors.push(...listComplaints(members))
+  const voters = votersOf({ members }).size
+  if (voters % 2 === 0 && members.every(isPlain))
+    warnings.push(`${voters} voters tolerate no more failures than ${voters - 1}: use an odd number`)
+  return members
 }

@@ -1,16 +1,16 @@
 /**
- * Routes the requests of the admin page. Only the end of a path counts, so the page works under any prefix.
+ * Routes the requests of the admin page. It matches only the end of a path, so the page works under any prefix.
  *
  * - `…/` is the page and `…/-/NAME` one of its files. They hold no data and need no token.
  * - `…/-/api/NAME` needs the token. GET reads a view, or with `live` a stream of it. POST changes a znode.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Clock } from '../../platform/clock.js'
+import { isRead } from '../http-adapter.js'
 import { Guard, type GuardOptions } from './guard.js'
 import { Refusal, send, sendFailure } from './http-answers.js'
 import { LiveStreams } from './live-streams.js'
-import { PageFiles } from './page-files.js'
-import { PAGE } from './page-shell.js'
+import { PAGE, PageFiles } from './page-files.js'
 import type { Source } from './source.js'
 import { Views } from './views/views.js'
 import { changeZnode } from './znode-changes.js'
@@ -32,8 +32,8 @@ export class AdminService {
   /** @param body the request's body, if a framework has read it. */
   async handle(request: IncomingMessage, response: ServerResponse, body?: unknown): Promise<void> {
     try {
-      this.#guard.checkPlace(request)
-      // express takes the prefix off `url`.
+      this.#guard.checkAddress(request)
+      // express strips the mount prefix from `url`.
       const { originalUrl: url = request.url ?? '/' } = request as { readonly originalUrl?: string }
       const [path = ''] = url.split('?', 1)
       const [, api, name] = /\/-\/(api\/)?([\w.-]+)$/.exec(path) ?? []
@@ -54,23 +54,23 @@ export class AdminService {
     }
   }
 
-  /** The ensemble has changed, so the streams need not wait for their next turn. */
+  /** Updates the streams at once, because the ensemble has changed. */
   refresh(): void {
     this.#views.forget()
     this.#streams.refresh()
   }
 
-  /** Later requests still get what needs no session. A later stream ends after its first events. */
+  /** Later requests still get the views that need no session. A later stream ends after its first events. */
   async close(): Promise<void> {
     this.#streams.close()
     await this.#source.close()
   }
 
-  async #sendFile({ method }: IncomingMessage, response: ServerResponse, path: string, name?: string): Promise<void> {
-    if (method !== 'GET' && method !== 'HEAD') throw new Refusal(405, 'BAD_METHOD', 'Only GET is answered here.')
+  async #sendFile(request: IncomingMessage, response: ServerResponse, path: string, name?: string): Promise<void> {
+    if (!isRead(request)) throw new Refusal(405, 'BAD_METHOD', 'Only GET is answered here.')
     if (name !== undefined) return send(response, 200, ...(await this.#files.get(name)))
     if (path.endsWith('/')) return send(response, 200, 'text/html', PAGE)
-    // The page names its files by relative URLs, which need the slash.
+    // The page refers to its files by relative URLs, which need the trailing slash.
     const last = path.slice(path.lastIndexOf('/') + 1)
     send(response, 307, 'text/plain', '', { location: `./${last.replace(/[^\w.~%@+-]/g, '_')}/` })
   }

@@ -2,7 +2,7 @@
  * Decides which requests the admin page answers.
  *
  * - The address is that of the socket. No header can change it (CVE-2024-51504).
- * - The Host header must be a known name, so a foreign site whose name resolves to this machine gets nothing.
+ * - The Host header must be an allowed name, which prevents DNS rebinding.
  * - The token travels in a header, never in a cookie or a URL. It is compared in constant time.
  */
 import { createHash, timingSafeEqual } from 'node:crypto'
@@ -34,7 +34,7 @@ export class Guard {
   }
 
   /** For every request. */
-  checkPlace({ socket, headers }: IncomingMessage): void {
+  checkAddress({ socket, headers }: IncomingMessage): void {
     // A Unix socket has no address at either end. Neither has a TCP socket that is closed.
     const isUnix = socket.localAddress === undefined && !socket.destroyed
     if (!this.#options.allowRemote && !isUnix && !isLoopback(socket.remoteAddress ?? ''))

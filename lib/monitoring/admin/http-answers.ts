@@ -1,6 +1,6 @@
 /**
  * The HTTP answers of the admin page: their headers, and the status of each error.
- * The policy lets the page load and ask only its own origin, and forbids it to turn text into markup.
+ * The content security policy restricts the page to its own origin, and forbids turning text into markup.
  */
 import type { OutgoingHttpHeaders, ServerResponse } from 'node:http'
 import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
@@ -17,7 +17,7 @@ export function headersFor(type: string): OutgoingHttpHeaders {
   return {
     'content-type': `${type}; charset=utf-8`,
     'content-security-policy': POLICY,
-    // no-transform keeps a compressing middleware from holding events back.
+    // no-transform keeps a compressing middleware from buffering events.
     'cache-control': 'no-store, no-transform',
     'cross-origin-opener-policy': 'same-origin',
     'cross-origin-resource-policy': 'same-origin',
@@ -56,7 +56,7 @@ const statuses: { readonly [Code in ErrorCode]?: number } = {
   UNIMPLEMENTED: 501,
 }
 
-/** The client's message for these names only the request. */
+/** Replacements for the client's messages, which name only the request. */
 const refusals: { readonly [Code in ErrorCode]?: string } = {
   NODE_EXISTS: 'A znode with this name exists already',
   NOT_EMPTY: 'The znode has children. Delete them first',
@@ -67,7 +67,7 @@ export function failureOf(error: unknown): Failure {
   if (error instanceof Refusal) return { code: error.code, message: error.message }
   if (!(error instanceof ZooKeeperError)) return { code: 'INTERNAL', message: String(error) }
   const doubt = error.outcome === 'unknown' ? ' The change may have taken effect.' : ''
-  const what = refusals[error.code] ?? error.message.replace(`${error.code}: `, '')
+  const what = refusals[error.code] ?? error.reason
   return { code: error.code, message: `${what}.${doubt}` }
 }
 

@@ -3,25 +3,25 @@
  *
  * - It sets no watches, so a busy tree costs no more than a quiet one.
  * - A view that waits for the ensemble does not hold up the others.
- * - Nothing queues for a slow reader: it gets the newest state when it has room.
+ * - Nothing is queued for a slow reader. It gets the newest state once its socket has drained.
  */
 import type { ServerResponse } from 'node:http'
 import type { Clock } from '../../platform/clock.js'
 import { failureOf, headersFor, Refusal } from './http-answers.js'
 
 export const STREAMS_MAX = 32
-const TURN_MS = 1000
-/** A comment at this interval keeps proxies from closing the stream, and tells the page that the server runs. */
-const HEARTBEAT_TURNS = 3
+const TICK_MS = 1000
+/** A comment at this interval keeps proxies from closing the stream, and shows the page that the server is up. */
+const HEARTBEAT_TICKS = 3
 
-/** By the name of its event. */
+/** The function that reads each view, by event name. */
 export type Readers = ReadonlyMap<string, () => Promise<unknown>>
 
 export class LiveStreams {
   readonly #clock: Pick<Clock, 'schedule'>
   readonly #streams = new Set<Stream>()
   #cancel: (() => void) | undefined
-  #turns = 0
+  #ticks = 0
   #closed = false
 
   constructor(clock: Pick<Clock, 'schedule'>) {
@@ -37,7 +37,7 @@ export class LiveStreams {
     if (this.#closed) return void stream.refresh().then(() => response.end())
     this.#streams.add(stream)
     response.once('close', () => this.#remove(stream))
-    this.#cancel ??= this.#clock.schedule(TURN_MS, () => this.#turn())
+    this.#cancel ??= this.#clock.schedule(TICK_MS, () => this.#tick())
     void stream.refresh()
   }
 
@@ -53,9 +53,9 @@ export class LiveStreams {
     }
   }
 
-  #turn(): void {
-    this.#cancel = this.#clock.schedule(TURN_MS, () => this.#turn())
-    if (++this.#turns % HEARTBEAT_TURNS === 0) for (const stream of this.#streams) stream.write(':\n\n')
+  #tick(): void {
+    this.#cancel = this.#clock.schedule(TICK_MS, () => this.#tick())
+    if (++this.#ticks % HEARTBEAT_TICKS === 0) for (const stream of this.#streams) stream.write(':\n\n')
     this.refresh()
   }
 
@@ -81,10 +81,10 @@ class Stream {
   /** Never rejects. */
   async refresh(): Promise<void> {
     const due = [...this.#readers].filter(([name]) => !this.#reading.has(name))
-    if (!this.#response.writableNeedDrain) await Promise.all(due.map(([name, read]) => this.#tell(name, read)))
+    if (!this.#response.writableNeedDrain) await Promise.all(due.map(([name, read]) => this.#send(name, read)))
   }
 
-  /** False if the reader has left, or has no room. */
+  /** Returns false if the reader has disconnected, or its buffer is full. */
   write(text: string): boolean {
     const { writableEnded, writableNeedDrain, destroyed } = this.#response
     if (writableEnded || writableNeedDrain || destroyed) return false
@@ -97,7 +97,7 @@ class Stream {
     else this.#response.end()
   }
 
-  async #tell(name: string, read: () => Promise<unknown>): Promise<void> {
+  async #send(name: string, read: () => Promise<unknown>): Promise<void> {
     this.#reading.add(name)
     // JSON has no line breaks, so no content can end an event.
     const data = JSON.stringify(await read().catch(error => ({ failure: failureOf(error) })))

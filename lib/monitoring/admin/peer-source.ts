@@ -1,5 +1,5 @@
 /**
- * The facts of the admin page from the peer of its own process, and with `servers` from the other members too.
+ * The admin page's data from the peer in its own process, and with `servers` from the other members too.
  * Members, sessions, watches and elections need no session, so they are shown without a quorum.
  */
 import type { Client } from '../../client/client.js'
@@ -8,9 +8,16 @@ import { inspectionOf } from '../../host/status/peer-inspection.js'
 import { ZooKeeperError } from '../../model/errors.js'
 import type { InspectedMember, Inspections, RoleChange, Topic } from '../../model/messages/inspection.js'
 import { type Clock, systemClock } from '../../platform/clock.js'
-import type { AdminOptions } from './admin-handler.js'
 import { AdminService } from './admin-service.js'
-import { CALL_TIMEOUT_MS, KeptSession, type ListTopic, notPermitted, type Sighting, type Source } from './source.js'
+import {
+  type AdminOptions,
+  CALL_TIMEOUT_MS,
+  LazySession,
+  type ListTopic,
+  type MemberAnswer,
+  notPermitted,
+  type Source,
+} from './source.js'
 
 export async function servePeer(peer: OpenedPeer, options: AdminOptions & { token: string }): Promise<AdminService> {
   const clock = systemClock()
@@ -33,7 +40,7 @@ class PeerSource implements Source {
   readonly #peer: OpenedPeer
   readonly #identities: AdminOptions['identities']
   readonly #others: Source | undefined
-  readonly #session: KeptSession
+  readonly #session: LazySession
   #roles: readonly RoleChange[] = []
   #subscription: { unsubscribe(): void } | undefined
 
@@ -41,7 +48,7 @@ class PeerSource implements Source {
     this.#peer = peer
     this.#identities = identities
     this.#others = others
-    this.#session = new KeptSession(signal =>
+    this.#session = new LazySession(signal =>
       peer.client({ identities, signal, timeout: CALL_TIMEOUT_MS, onExpiry: 'renew' }),
     )
   }
@@ -56,8 +63,8 @@ class PeerSource implements Source {
     return this.#session.get()
   }
 
-  async sightings(): Promise<readonly Sighting[]> {
-    const others = (await this.#others?.sightings()) ?? []
+  async queryMembers(): Promise<readonly MemberAnswer[]> {
+    const others = (await this.#others?.queryMembers()) ?? []
     const report = this.#report()
     const own = others.find(({ id }) => id === report.id)
     return [{ id: report.id, report, roles: report.roles, status: own?.status }, ...others.filter(each => each !== own)]
@@ -65,7 +72,7 @@ class PeerSource implements Source {
 
   async list<T extends ListTopic>(topic: T, filter: string): Promise<readonly Inspections[T][]> {
     const own = this.#inspect(topic, filter)
-    // The page of members shows why another member has no answer.
+    // The members screen shows why another member does not answer.
     return [own, ...((await this.#others?.list(topic, filter).catch(() => [])) ?? [])]
   }
 
@@ -88,7 +95,7 @@ class PeerSource implements Source {
       this.#roles = report.roles
       return report
     } catch {
-      // The peer's thread has ended or is silent. Its health says which.
+      // The peer's thread has exited or does not respond. Its health reports which.
       const { id, ensemble, state, role, epoch, applied, members } = this.#peer.status
       return {
         ...{ id, ensemble, state, role, epoch, serving: false, applied: `0x${applied.toString(16)}` },

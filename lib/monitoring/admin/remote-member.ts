@@ -1,6 +1,6 @@
 /**
- * One member, asked through its client port. `srvr` tells its role without a session, also of Apache ZooKeeper.
- * A vivarium that serves tells the rest over a session that stays with this member.
+ * One member, queried through its client port. `srvr` reports its role without a session, even for Apache ZooKeeper.
+ * A serving vivarium peer reports the rest over a session that is pinned to it.
  */
 
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
@@ -12,9 +12,9 @@ import type { ConnectOptions } from '../../zookeeper/client/connect-options.js'
 import type { MemberStatus } from '../../zookeeper/client/member-status.js'
 import { openConnection } from '../../zookeeper/client/open-connection.js'
 import type { Problem } from './page/answers.js'
-import { KeptSession, notPermitted, type Sighting } from './source.js'
+import { LazySession, type MemberAnswer, notPermitted } from './source.js'
 
-/** A member that is silent for this time is shown as unreachable. */
+/** A member that does not answer within this time is shown as unreachable. */
 export const ANSWER_TIMEOUT_MS = 3000
 const ROLES_MAX = 400
 const roleNames = new Map([
@@ -26,11 +26,11 @@ const roleNames = new Map([
 ])
 
 export class RemoteMember {
-  readonly #session: KeptSession
+  readonly #session: LazySession
   readonly #clock: Pick<Clock, 'wall'>
   #id: number | undefined
   #roles: readonly RoleChange[] = []
-  /** Whether it serves, and is a vivarium. */
+  /** Whether it is a vivarium peer, and serves. */
   isInspectable = false
 
   /** @param server as `MemberStatus` names it: `host:port`, then the address in brackets if the host is a name. */
@@ -39,12 +39,12 @@ export class RemoteMember {
     const ports = address === undefined ? {} : { resolve: async () => [address] }
     const limits = { timeout: ANSWER_TIMEOUT_MS, connectTimeoutMs: ANSWER_TIMEOUT_MS }
     this.#clock = clock
-    this.#session = new KeptSession(signal =>
+    this.#session = new LazySession(signal =>
       openConnection(name, { ...options, ...limits, learnServers: false, onExpiry: 'renew', signal }, ports),
     )
   }
 
-  async ask<T extends Topic>(topic: T, filter: string): Promise<Inspections[T]> {
+  async inspect<T extends Topic>(topic: T, filter: string): Promise<Inspections[T]> {
     const path = `${INSPECT_PATHS}${topic}${filter && `/${Buffer.from(filter).toString('hex')}`}`
     const { value } = await (await this.#session.get()).get(path).catch(error => {
       if (hasCode(error, 'NO_NODE')) throw notInspectable()
@@ -53,19 +53,19 @@ export class RemoteMember {
     return JSON.parse(new TextDecoder().decode(value))
   }
 
-  async sighting(status: MemberStatus): Promise<Sighting> {
+  async query(status: MemberStatus): Promise<MemberAnswer> {
     const role = roleNames.get(status.role) ?? 'looking'
     this.isInspectable = role !== 'looking' && status.version?.includes('vivarium') === true
     let problem = problemOf(status)
     let report: InspectedMember | undefined
     try {
-      report = this.isInspectable ? await this.ask('member', '') : undefined
+      report = this.isInspectable ? await this.inspect('member', '') : undefined
     } catch (error) {
       const next = 'Check the credentials of the admin page, and the release of this member'
       problem = { code: 'not-inspected', message: (error as Error).message, next, blocking: false }
     }
     this.#id = report?.id ?? this.#id
-    this.#roles = (report === undefined ? this.#observed(role, status) : this.#told(report.roles)).slice(-ROLES_MAX)
+    this.#roles = (report === undefined ? this.#observed(role, status) : this.#reported(report.roles)).slice(-ROLES_MAX)
     return { id: this.#id, report, status, problem, roles: this.#roles }
   }
 
@@ -73,8 +73,8 @@ export class RemoteMember {
     return this.#session.close()
   }
 
-  /** What the member remembers, after what is known of its earlier lives. */
-  #told(roles: readonly RoleChange[]): readonly RoleChange[] {
+  /** Appends the roles that the member reports to those recorded before its last restart. */
+  #reported(roles: readonly RoleChange[]): readonly RoleChange[] {
     return [...this.#roles.filter(({ at }) => at < (roles[0]?.at ?? 0)), ...roles]
   }
 

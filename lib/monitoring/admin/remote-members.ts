@@ -1,6 +1,6 @@
 /**
- * The facts of the admin page from the client ports of an ensemble. It asks every address of the given servers, and
- * the members that are still missing if `/zookeeper/config` has their client ports.
+ * The admin page's data from the client ports of an ensemble. It queries every address of the given servers, and the
+ * remaining members if `/zookeeper/config` has their client ports.
  */
 import type { Client } from '../../client/client.js'
 import { ZooKeeperError } from '../../model/errors.js'
@@ -14,7 +14,7 @@ import { type Asking, askServer } from '../../zookeeper/client/member-status.js'
 import { openConnection } from '../../zookeeper/client/open-connection.js'
 import { systemPorts } from '../../zookeeper/client/system-dependencies.js'
 import { ANSWER_TIMEOUT_MS, notInspectable, RemoteMember } from './remote-member.js'
-import { CALL_TIMEOUT_MS, KeptSession, type ListTopic, type Sighting, type Source } from './source.js'
+import { CALL_TIMEOUT_MS, LazySession, type ListTopic, type MemberAnswer, type Source } from './source.js'
 
 export class RemoteMembers implements Source {
   readonly #servers: readonly Server[]
@@ -22,7 +22,7 @@ export class RemoteMembers implements Source {
   readonly #clock: Clock
   readonly #asking: Asking
   readonly #closing = new AbortController()
-  readonly #session: KeptSession
+  readonly #session: LazySession
   /** By the name that `askServer` gives. */
   readonly #members = new Map<string, RemoteMember>()
   /** The client addresses in the last member list that was read, by id. */
@@ -38,7 +38,7 @@ export class RemoteMembers implements Source {
     this.#clock = clock
     this.#asking = { ports: systemPorts(wire.tls), timeoutMs: ANSWER_TIMEOUT_MS, signal: this.#closing.signal }
     const limits = { timeout: CALL_TIMEOUT_MS, connectTimeoutMs: CALL_TIMEOUT_MS }
-    this.#session = new KeptSession(signal =>
+    this.#session = new LazySession(signal =>
       openConnection(servers, { ...limits, ...options, onExpiry: 'renew', signal }),
     )
   }
@@ -47,20 +47,20 @@ export class RemoteMembers implements Source {
     return this.#session.get()
   }
 
-  async sightings(): Promise<readonly Sighting[]> {
-    const given = await this.#sight(this.#servers)
-    const found = await this.#sight(await this.#missing(given))
-    const asked = new Set([...given, ...found].map(({ status }) => status!.server))
-    const former = [...this.#members].filter(([server]) => !asked.has(server))
+  async queryMembers(): Promise<readonly MemberAnswer[]> {
+    const given = await this.#query(this.#servers)
+    const found = await this.#query(await this.#missing(given))
+    const queried = new Set([...given, ...found].map(({ status }) => status!.server))
+    const former = [...this.#members].filter(([server]) => !queried.has(server))
     for (const [server] of former) this.#members.delete(server)
     await Promise.all(former.map(([, member]) => member.close()))
-    // A listed address may be out of reach from here, behind a tunnel. That says nothing about its member.
+    // A listed address may be unreachable from here, as behind a tunnel, while its member is healthy.
     return [...given, ...found.filter(({ id }) => id !== undefined)]
   }
 
   async list<T extends ListTopic>(topic: T, filter: string): Promise<readonly Inspections[T][]> {
     const members = [...this.#members.values()].filter(({ isInspectable }) => isInspectable)
-    const outcomes = await Promise.allSettled(members.map(member => member.ask(topic, filter)))
+    const outcomes = await Promise.allSettled(members.map(member => member.inspect(topic, filter)))
     const answers = outcomes.flatMap(outcome => (outcome.status === 'fulfilled' ? [outcome.value] : []))
     if (answers.length > 0) return answers
     throw outcomes.find(outcome => outcome.status === 'rejected')?.reason ?? notInspectable()
@@ -71,7 +71,7 @@ export class RemoteMembers implements Source {
     await Promise.all([this.#session, ...this.#members.values()].map(each => each.close()))
   }
 
-  async #sight(servers: readonly Server[]): Promise<Sighting[]> {
+  async #query(servers: readonly Server[]): Promise<MemberAnswer[]> {
     const { signal } = this.#closing
     const statuses = await Promise.all(servers.map(server => askServer(server, this.#asking))).catch(error => {
       if (signal.aborted) return []
@@ -82,12 +82,12 @@ export class RemoteMembers implements Source {
       statuses.flat().map(status => {
         const member = this.#members.get(status.server) ?? new RemoteMember(status.server, this.#options, this.#clock)
         this.#members.set(status.server, member)
-        return member.sighting(status)
+        return member.query(status)
       }),
     )
   }
 
-  async #missing(given: readonly Sighting[]): Promise<readonly Server[]> {
+  async #missing(given: readonly MemberAnswer[]): Promise<readonly Server[]> {
     if (given.some(({ report }) => report !== undefined && report.links.length > given.length)) {
       // Without an answer, the last list stays in use.
       this.#listed = await this.#readList().catch(() => this.#listed)

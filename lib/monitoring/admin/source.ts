@@ -1,16 +1,35 @@
-/** Where the admin page gets its facts: from the peer of its own process, or from the client ports of an ensemble. */
+/** The admin page's data source: the peer in its own process, or the client ports of an ensemble. */
 import type { Client } from '../../client/client.js'
 import { ZooKeeperError } from '../../model/errors.js'
 import type { InspectedMember, Inspections, RoleChange, Topic } from '../../model/messages/inspection.js'
+import type { Identities } from '../../model/tree/acl.js'
+import type { ConnectOptions } from '../../zookeeper/client/connect-options.js'
 import type { MemberStatus } from '../../zookeeper/client/member-status.js'
 import type { Problem } from './page/answers.js'
 
-/** The limit of a call to the tree. A page should say soon that the ensemble does not answer. */
+export interface AdminOptions {
+  /** Every request for data needs it: 16 to 512 visible ASCII characters. @default a random one, in `handler.token` */
+  readonly token?: string | undefined
+  /** Refuses every change. @default false */
+  readonly readOnly?: boolean | undefined
+  /** The page reads and writes as a client with these identities. @default all permissions */
+  readonly identities?: Identities | undefined
+  /** Also answers connections from other machines. The token travels with each request, so use TLS. @default false */
+  readonly allowRemote?: boolean | undefined
+  /** The allowed host names, without ports. `localhost` and loopback addresses are always allowed. */
+  readonly hosts?: readonly string[] | undefined
+  /** The client ports of the members, as for `connect`. The page then queries them too. @default only this peer */
+  readonly servers?: string | undefined
+  /** How to connect to `servers`. */
+  readonly connectOptions?: Pick<ConnectOptions, 'tls' | 'sasl' | 'auth'> | undefined
+}
+
+/** The timeout of a call to the tree. It is short, so that the page soon reports an unresponsive ensemble. */
 export const CALL_TIMEOUT_MS = 10_000
 
-/** What one member has answered. */
-export interface Sighting {
-  /** Undefined until the member has told it. Apache ZooKeeper never does. */
+/** The result of querying one member. */
+export interface MemberAnswer {
+  /** Undefined until the member has reported it. Apache ZooKeeper never does. */
   readonly id: number | undefined
   readonly report: InspectedMember | undefined
   /** The answer of its client port to `srvr`. */
@@ -26,14 +45,14 @@ export interface Source {
   /** The session for the tree. */
   client(): Promise<Client>
   /** Never rejects. */
-  sightings(): Promise<readonly Sighting[]>
-  /** The answers of the members that have one. Rejects if none has. */
+  queryMembers(): Promise<readonly MemberAnswer[]>
+  /** The answers of the members that responded. Rejects if none did. */
   list<T extends ListTopic>(topic: T, filter: string): Promise<readonly Inspections[T][]>
   close(): Promise<void>
 }
 
 /** A session that opens at its first use, and again after a failure. */
-export class KeptSession {
+export class LazySession {
   readonly #open: (signal: AbortSignal) => Promise<Client>
   readonly #closing = new AbortController()
   #client: Promise<Client> | undefined
@@ -60,7 +79,7 @@ export class KeptSession {
 
   async close(): Promise<void> {
     this.#closing.abort()
-    // A failed opening has told its callers, and has left nothing.
+    // A failed open has already rejected for its callers, and leaves nothing to close.
     await (await this.#client?.catch(() => undefined))?.close()
   }
 

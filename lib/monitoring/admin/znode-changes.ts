@@ -2,7 +2,7 @@
  * The changes that the admin page makes: `set`, `create` and `delete` of one znode.
  *
  * - `set` and `delete` name the `version` and `mzxid` that the operator has seen, and fail with BAD_VERSION otherwise.
- *   The zxid tells a znode from a later one of the same path and version.
+ *   The zxid distinguishes a znode from a recreated one with the same path and version.
  * - The body is the value in base64 as `text/plain`, which every framework passes on.
  */
 import type { IncomingMessage } from 'node:http'
@@ -29,7 +29,7 @@ export async function changeZnode(
 
   const [version, mzxid] = [wholeNumberIn(query, 'version'), query.get('mzxid')]
   if (version === undefined || version === -1 || mzxid === null)
-    throw badParameter('A change names the version and the mzxid that it replaces.')
+    throw badParameter('A change must give the version and the mzxid that it replaces.')
   const zk = await source.client()
   const stat = await zk.exists(path, { fresh: true })
   if (stat !== undefined && hexOf(stat.mzxid) !== mzxid)
@@ -42,8 +42,8 @@ export async function changeZnode(
 async function bodyOf(request: IncomingMessage): Promise<string> {
   const tooLarge = new Refusal(413, 'TOO_LARGE', 'The admin page writes values of at most 4 MiB.')
   if (Number(request.headers['content-length']) > BODY_BYTES_MAX) throw tooLarge
-  // Taking it for an empty value would erase the znode's data.
-  if (request.readableDidRead) throw badParameter('A middleware has taken the body. Send it as text/plain.')
+  // Treating a consumed body as an empty value would erase the znode's data.
+  if (request.readableDidRead) throw badParameter('A middleware has consumed the body. Send it as text/plain.')
   let text = ''
   for await (const chunk of request.iterator({ destroyOnReturn: false })) {
     text += chunk

@@ -20,14 +20,14 @@ import { ZooKeeperError } from '../../model/errors.js'
 
 /** Options of `bridgeMetrics`. */
 export interface MetricsBridgeOptions {
-  /** @default the global one, which must be registered before */
+  /** @default the global one, which must already be registered */
   readonly meterProvider?: MeterProvider | undefined
   /** Attributes of every data point. They keep several peers of one process apart. @default none */
   readonly labels?: MetricLabels | undefined
 }
 
 /**
- * Reports all that `peer.metrics()` has to OpenTelemetry. Returns a function that stops it. Until then a peer that has
+ * Reports all of `peer.metrics()` to OpenTelemetry. Returns a function that stops it. Until then a peer that has
  * failed or closed still reports its health.
  *
  * @example

@@ -1,9 +1,10 @@
 /**
  * Turns the spans of the tracing channels into spans of OpenTelemetry.
- * - A call is a child of the active span. The leader's span is a child of the call's, also in another process.
- * - Only a sampled call takes its context to the leader.
+ * - A call is a child of the active span. The leader's span is a child of the call's, even in another process.
+ * - Only a sampled call propagates its context to the leader.
  */
 import {
+  type Attributes,
   context,
   createTraceState,
   isSpanContextValid,
@@ -17,23 +18,31 @@ import {
   type TracerProvider,
   trace,
 } from '@opentelemetry/api'
-import { ZooKeeperError } from '../../model/errors.js'
+import { checkOptions, must, trueOrFalse } from '../../platform/option-checks.js'
 import { type CallSpan, callChannel, type LeaderSpan, leaderChannel } from '../../platform/tracing/spans.js'
-import { attributesAtEnd, attributesAtStart } from './tracing-attributes.js'
 
 /** Options of `bridgeTracing`. */
 export interface TracingBridgeOptions {
-  /** @default the global one, also if it is registered later */
+  /** @default the global one, even if it is registered later */
   readonly tracerProvider?: TracerProvider | undefined
-  /** Traces only calls inside an active span. So the background calls of recipes begin no traces. @default false */
+  /** Traces only calls inside an active span, so the background calls of recipes start no traces. @default false */
   readonly requireParentSpan?: boolean | undefined
   /** False leaves the paths of znodes out of the spans. @default true */
   readonly paths?: boolean | undefined
 }
 
+const checks = {
+  tracerProvider: must(
+    value => typeof (value as TracerProvider | null)?.getTracer === 'function',
+    'a TracerProvider of OpenTelemetry',
+  ),
+  requireParentSpan: trueOrFalse,
+  paths: trueOrFalse,
+}
+
 /**
- * Reports the calls of all clients of this thread to OpenTelemetry, and the requests that its peers take as leaders.
- * Call it once in each process. Returns a function that stops it. Spans under way then still end.
+ * Reports the calls of all clients of this thread to OpenTelemetry, and the requests that its peers handle as leaders.
+ * Call it once in each process. Returns a function that stops it. Spans in flight then still end.
  * Throws BAD_OPTIONS.
  *
  * @example
@@ -41,7 +50,7 @@ export interface TracingBridgeOptions {
  * const stop = bridgeTracing({ requireParentSpan: true })
  */
 export function bridgeTracing(options: TracingBridgeOptions = {}): () => void {
-  checkOptions(options)
+  checkOptions('bridgeTracing', options, checks)
   const { tracerProvider = trace.getTracerProvider(), requireParentSpan = false, paths = true } = options
   const tracer = tracerProvider.getTracer('vivarium')
   const stops = [
@@ -66,7 +75,7 @@ function beginCall(tracer: Tracer, call: CallSpan, paths: boolean): Span {
   return span
 }
 
-/** The active context is that of whatever woke the peer, so it is not used. */
+/** Ignores the active context, which belongs to the unrelated work that woke the peer. */
 function beginAtLeader(tracer: Tracer, request: LeaderSpan, paths: boolean): Span {
   const options = { kind: SpanKind.SERVER, startTime: new Date(request.startTime) }
   const attributes = attributesAtStart(request, paths)
@@ -80,7 +89,7 @@ function parentOf({ traceparent, tracestate }: LeaderSpan): SpanContext {
   return { traceId, spanId, traceFlags: Number.parseInt(flags, 16), isRemote: true, ...state }
 }
 
-/** Returns a function after which no span begins. The last span that ends then removes the last subscriber. */
+/** Returns a function that stops new spans. The subscription to `asyncEnd` stays until the last open span ends. */
 function follow<S extends CallSpan | LeaderSpan>(
   { start, asyncEnd }: typeof callChannel | typeof leaderChannel,
   begin: (message: S) => Span | undefined,
@@ -113,19 +122,34 @@ function end(span: Span, message: CallSpan | LeaderSpan): void {
   if (span.isRecording()) span.setAttributes(attributesAtEnd(message))
   if (message.error !== undefined) span.setStatus({ code: SpanStatusCode.ERROR, message: message.error.message })
   if (!('startTime' in message)) return span.end()
-  // Seconds and nanoseconds. An SDK may take a plain number for a reading of `performance.now()`.
+  // Pass seconds and nanoseconds, because an SDK may treat a plain number as a reading of `performance.now()`.
   const ns = (message.startTime % 1000) * 1e6 + Math.round(message.durationMs! * 1e6)
   span.end([Math.floor(message.startTime / 1000) + Math.floor(ns / 1e9), ns % 1e9])
 }
 
-function checkOptions(options: TracingBridgeOptions): void {
-  if (typeof options !== 'object' || options === null)
-    throw new ZooKeeperError('BAD_OPTIONS', 'bridgeTracing: options must be an object')
-  const { tracerProvider, requireParentSpan, paths, ...others } = options
-  const complaints = Object.keys(others).map(name => `${name}: there is no such option`)
-  if (tracerProvider !== undefined && typeof tracerProvider?.getTracer !== 'function')
-    complaints.push('tracerProvider: must be a TracerProvider of OpenTelemetry')
-  for (const [name, value] of Object.entries({ requireParentSpan, paths }))
-    if (value !== undefined && typeof value !== 'boolean') complaints.push(`${name}: must be true or false`)
-  if (complaints.length > 0) throw new ZooKeeperError('BAD_OPTIONS', `bridgeTracing: ${complaints.join('; ')}`)
+/** `db.*` and `error.type` follow OpenTelemetry's semantic conventions for database spans. */
+function attributesAtStart(span: CallSpan | LeaderSpan, paths: boolean): Attributes {
+  const attributes: Attributes = {
+    'db.system.name': 'vivarium',
+    'db.operation.name': span.operation,
+    'vivarium.session': hex(span.session),
+  }
+  if (paths && span.path !== undefined) attributes['vivarium.path'] = span.path
+  if ('leader' in span) {
+    attributes['vivarium.leader'] = span.leader
+    attributes['vivarium.from'] = span.from
+  }
+  return attributes
+}
+
+function attributesAtEnd({ outcome, zxid, error }: CallSpan | LeaderSpan): Attributes {
+  const attributes: Attributes = { 'vivarium.outcome': outcome }
+  if (zxid !== undefined) attributes['vivarium.zxid'] = hex(zxid)
+  if (error !== undefined) attributes['error.type'] = error.code ?? '_OTHER'
+  return attributes
+}
+
+/** Formats a 64-bit id as ZooKeeper's tools print it. */
+function hex(id: bigint): string {
+  return `0x${BigInt.asUintN(64, id).toString(16)}`
 }

@@ -2,7 +2,7 @@
  * The interface of an authentication scheme. `authenticate` turns what a client sends into identities. The rest says
  * what these identities mean in an ACL (model/tree/id-scheme.ts).
  *
- * - Implementations: digest.ts, ip.ts, x509.ts, sasl.ts, and those of an application (`Peer.open({ authSchemes })`).
+ * - Implementations: authenticator.ts, ip.ts, and those of an application (`Peer.open({ authSchemes })`).
  * - All peers of an ensemble have the same schemes. The peer that a client is connected to authenticates it.
  * - The identities go with each later request of the connection.
  * ZooKeeper: AuthenticationProvider.
@@ -10,7 +10,7 @@
 import type { Identities, Identity } from '../../model/tree/acl.js'
 import type { IdScheme } from '../../model/tree/id-scheme.js'
 
-/** What a connection has proved without an auth packet. The client port fills it in. */
+/** The identities that a connection has proved without an auth packet. The client port fills them in. */
 export interface ProvedByConnection {
   /** By its TLS handshake. */
   x509?: Identities | undefined
@@ -18,10 +18,10 @@ export interface ProvedByConnection {
   sasl?: Identities | undefined
 }
 
-/** What a peer knows of a connection. */
+/** The facts of a connection that a scheme may use. */
 export interface ConnectionInfo {
   /**
-   * The address of the socket, never one that the client names (CVE-2024-51504). Undefined for a client in this
+   * The socket's remote address, never one that the client claims (CVE-2024-51504). Undefined for a client in this
    * process, `'unix'` for one at the Unix socket.
    */
   readonly address: string | undefined

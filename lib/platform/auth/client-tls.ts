@@ -1,13 +1,9 @@
-/**
- * The options `clientPort.tls` and `clientPort.sasl`, as the host and the client port both know them. All are plain
- * data. ZooKeeper's names are in brackets.
- * jute/server/ uses them.
- */
+/** The options `clientPort.tls` and `clientPort.sasl`. All are plain data. ZooKeeper's names are in brackets. */
 
 /** Text, bytes, or a file. A file is read again when it changes. */
 export type TlsSource = string | Uint8Array | { readonly file: string }
 
-/** What can be replaced while the peer runs. */
+/** The TLS material, which can be replaced while the peer runs. */
 export interface Certificates {
   /** The private key, in PEM. */
   readonly key?: TlsSource | undefined
@@ -58,7 +54,7 @@ export type ResolvedClientTls = ClientTlsOptions &
 export interface ClientSaslOptions {
   /** Passwords by user name, for DIGEST-MD5. A client that proves one has the identity `sasl:NAME`. */
   readonly users: Readonly<Record<string, string>> | ReadonlyMap<string, string>
-  /** Users who pass every ACL (superUser). @default none */
+  /** Users that bypass every ACL (superUser). @default none */
   readonly superUsers?: readonly string[]
 }
 

@@ -1,7 +1,7 @@
 /**
  * Reads DER, the encoding of certificates and key stores: each value is a tag, a length and its content.
  *
- * - Values are views of the input, and are read one level at a time. So no input costs memory or stack of its choice.
+ * - Values are views of the input, and are read one level at a time. So input cannot force allocations or recursion.
  * Source: ITU-T X.690.
  */
 import { ZooKeeperError } from '../../model/errors.js'
@@ -10,7 +10,7 @@ export const Tag = { integer: 0x02, octets: 0x04, oid: 0x06, sequence: 0x30, exp
 const CONSTRUCTED = 0x20
 const OID_BYTES_MAX = 64
 
-/** Every member throws BAD_OPTIONS if the bytes are not what it reads. */
+/** Every member throws BAD_OPTIONS for malformed input. */
 export class Der {
   readonly tag: number
   readonly content: Buffer
@@ -52,7 +52,7 @@ export class Der {
     return this.content
   }
 
-  /** A small integer without a sign. */
+  /** A small unsigned integer. */
   get count(): number {
     const { length } = this.content
     if (this.tag !== Tag.integer || length === 0 || length > 6) throw damaged()

@@ -1,5 +1,5 @@
 /**
- * The client's side of SASL DIGEST-MD5, for one connection. It has no I/O and no chance of its own.
+ * The client's side of SASL DIGEST-MD5, for one connection. It does no I/O, and its randomness is passed in.
  *
  * 1. The client sends an empty token and gets the challenge.
  * 2. It sends `respond(challenge)` and gets the server's proof.
@@ -42,7 +42,7 @@ export class DigestMd5Client {
     const offered = readDirectives(challenge)
     const nonce = offered.get('nonce')
     if (nonce === undefined || offered.get('algorithm') !== 'md5-sess')
-      throw authFailed('the challenge of the server is not one of DIGEST-MD5')
+      throw authFailed("the server's challenge is not a DIGEST-MD5 challenge")
     if (!(offered.get('qop') ?? 'auth').split(',').some(qop => qop.trim() === 'auth'))
       throw authFailed('the server does not offer qop=auth')
     const { username, password } = this.#credentials

@@ -58,7 +58,7 @@ export class DigestMd5Server {
     const user = textOf(required('username'))
     const password = this.#passwords.get(user)
     const exchange = { realm: given.get('realm') ?? '', nonce, cnonce, uri, authzid: given.get('authzid') }
-    // Python's pure-sasl hashes UTF-8 also where the RFC asks for ISO 8859-1.
+    // Python's pure-sasl hashes UTF-8 even where the RFC requires ISO 8859-1.
     const proofs = [asHashed, inUtf8]
       .map(encoded => proofsOf({ ...exchange, username: encoded(user), password: encoded(password ?? '') }))
       .find(({ client }) => sameText(client, required('response')))
@@ -67,7 +67,7 @@ export class DigestMd5Server {
   }
 }
 
-/** The bytes decide between UTF-8 and ISO 8859-1, since not every client that sends UTF-8 says so. */
+/** Detects UTF-8 or ISO 8859-1 from the bytes, since not every client that sends UTF-8 declares it. */
 function textOf(binary: string): string {
   const text = Buffer.from(binary, 'latin1').toString()
   return inUtf8(text) === binary ? text : binary

@@ -1,5 +1,5 @@
 /**
- * What both sides of SASL DIGEST-MD5 share: the syntax of its tokens, and the proofs of a password.
+ * The parts that both sides of SASL DIGEST-MD5 share: the token syntax, and the proofs of a password.
  *
  * - Only authentication (`qop=auth`), as in ZooKeeper. Later requests are neither signed nor encrypted.
  * - Values are binary strings, one character a byte, since the proofs are hashes of the bytes as they were sent.
@@ -15,7 +15,7 @@ export const DIGEST_URI = `zookeeper/${REALM}`
 export const NONCE_COUNT = '00000001'
 const TOKEN_BYTES_MAX = 4096
 
-/** What the proofs are made of, as binary strings. */
+/** The inputs of the proofs, as binary strings. */
 export interface Exchange {
   readonly username: string
   readonly password: string
@@ -59,7 +59,7 @@ export function writeDirectives(directives: Readonly<Record<string, string>>): U
 }
 
 /**
- * The directives of a token, by their names in lower case. Of several realms the first counts.
+ * The directives of a token, by their names in lower case. Of several realms, the first is used.
  * @example readDirectives(Buffer.from('realm="a",qop=auth')).get('realm') // 'a'
  * @throws AUTH_FAILED
  */

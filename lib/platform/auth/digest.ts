@@ -1,8 +1,8 @@
 /**
- * The ids of `digest`, which stand for a user name and a password. A client sends `user:password`. Its identity, also in
- * an ACL, is `user:BASE64(SHA1("user:password"))`. These are ZooKeeper's bytes, so its ACLs can be taken over.
+ * The ids of the scheme `digest`. A client sends `user:password`, and its identity is
+ * `user:BASE64(SHA1("user:password"))`. The format is ZooKeeper's, so its ACLs can be imported.
  *
- * The hash is unsalted and fast, so a reader of an ACL can guess passwords. It stays because every client speaks it.
+ * The hash is unsalted and fast, so a reader of an ACL can guess passwords. It stays because every client supports it.
  */
 import { createHash, getHashes } from 'node:crypto'
 

@@ -2,7 +2,7 @@
  * `ip`: the address of a client. Every connection over a network has the identity `ip:ADDRESS` from the start.
  *
  * - An ACL names one address, or a range such as `10.0.0.0/8` or `2001:db8::/32`.
- * - An address does not prove who uses it. So the ACL scheme `auth` does not stand for it.
+ * - An address does not authenticate a user, so the ACL scheme `auth` does not expand to it.
  * Source: ZooKeeper, IPAuthenticationProvider; IPv6 since 3.9.4 (ZOOKEEPER-4240).
  */
 import type { Identities } from '../../model/tree/acl.js'

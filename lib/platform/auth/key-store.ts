@@ -1,7 +1,7 @@
 /**
  * Key stores and trust stores, in PEM or PKCS#12, as the PEM that node:tls takes.
  *
- * - The content tells the format. Since Java 9, keytool writes PKCS#12 also into a file named `.jks`.
+ * - The format is detected from the content. Since Java 9, keytool writes PKCS#12 even into a file named `.jks`.
  * - Errors are BAD_OPTIONS, and never contain the content or the password.
  * ZooKeeper: X509Util, PemReader.
  */
@@ -19,7 +19,7 @@ export interface KeyAndChain {
 export interface Store {
   readonly keys: readonly KeyObject[]
   readonly certificates: readonly X509Certificate[]
-  /** The certificates that count if it is a trust store. */
+  /** The certificates to trust if it is used as a trust store. */
   readonly trusted: readonly X509Certificate[]
 }
 

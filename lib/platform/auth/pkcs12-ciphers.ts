@@ -1,5 +1,5 @@
 /**
- * What a password does in a PKCS#12 file: it proves that the file is whole, and decrypts its parts.
+ * The password-based cryptography of a PKCS#12 file: the integrity check, and the decryption of its parts.
  *
  * - Current tools use PBES2 with AES. Older ones use 3DES for keys and RC2 for certificates.
  * Source: RFC 7292, appendices B and C; RFC 8018.
@@ -9,7 +9,7 @@ import { type Der, Tag, unusable } from './der.js'
 import { decryptRc2 } from './rc2.js'
 
 export const WRONG_PASSWORD = 'its password is wrong or missing, or it is damaged'
-/** keytool takes up to 100,000. The peer does nothing else meanwhile. */
+/** keytool uses up to 100,000. The derivation blocks the event loop. */
 const ITERATIONS_MAX = 1_000_000
 
 const PBES2 = '1.2.840.113549.1.5.13'

@@ -1,5 +1,5 @@
 /**
- * The subject of a certificate, spelled as Java spells it. ACLs compare the text, so each character counts.
+ * The subject of a certificate, formatted as in Java. ACLs compare the text, so it must match exactly.
  *
  * - The last part of the name comes first, and no blank follows a comma: `CN=alice,O=Shop,C=DE`.
  * - An attribute without a keyword, such as an e-mail address, is `OID=#HEX`.

@@ -1,6 +1,6 @@
 /**
  * Publishes the span of one call of a client on `vivarium:call`.
- * - The client makes none without a subscriber.
+ * - The client creates no span without a subscriber.
  * - Node's `tracePromise` is not used, because it would publish the result and the error, and so the data.
  */
 import { ZooKeeperError } from '../../model/errors.js'
@@ -9,7 +9,7 @@ import { sameZxid, ZERO, type Zxid, zxidToBigint } from '../../model/zxid.js'
 import { type CallOperation, type CallSpan, callChannel, finish, type Open } from './spans.js'
 
 export class TracedCall {
-  /** What the subscribers of `start` have set, if it is valid. */
+  /** The trace context that the subscribers of `start` have set, if it is valid. */
   context: TraceContext | undefined
   readonly #span: Open<CallSpan>
   #zxid: Zxid | undefined
@@ -43,7 +43,7 @@ export class TracedCall {
     return result!
   }
 
-  /** A request of the call was answered. Zero says that the answer has no place in the order. */
+  /** Records the zxid of an answer. Zero means that the answer has none. */
   answered(zxid: Zxid): void {
     if (!sameZxid(zxid, ZERO)) this.#zxid = zxid
   }
@@ -53,7 +53,7 @@ export class TracedCall {
     finish(callChannel, this.#span, 'ok', undefined)
   }
 
-  /** An error of the application's own function ends a call before its write. */
+  /** Any other error comes from the application's function, before the write. So it is `not-applied`. */
   failed(error: unknown): void {
     const known = error instanceof ZooKeeperError ? error : undefined
     this.#span.zxid = this.#zxid && zxidToBigint(this.#zxid)

@@ -12,7 +12,7 @@ export class LeaderSpans {
     else if (leaderChannel.hasSubscribers) this.#begin(effect)
   }
 
-  /** The peer has stopped. @param at monotonic ms. */
+  /** Ends all open spans, because the peer has stopped. @param at monotonic ms. */
   close(at: number): void {
     for (const span of this.#open.keys()) this.#end({ kind: 'spanEnded', span, at, outcome: 'unknown', code: 'CLOSED' })
   }

@@ -1,6 +1,6 @@
 /**
- * Takes the spans of a leader from the peer's thread to the application's, since each thread has its own channels.
- * A span crosses once, when it is over. So a dropped message or a dead thread leaves no span open.
+ * Relays the spans of a leader from the peer's thread to the application's, since each thread has its own channels.
+ * A span is sent once, when it has ended. So a dropped message or a dead thread leaves no span open.
  */
 import type { ErrorCode } from '../../model/errors.js'
 import type { SpanOutcome } from '../../model/messages/span-events.js'

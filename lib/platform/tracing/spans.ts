@@ -14,7 +14,7 @@ export type CallOperation =
   | ('get' | 'exists' | 'getChildren' | 'getEphemerals' | 'countDescendants' | 'multiRead' | 'getAcl' | 'walk')
   | ('sync' | 'mirror' | 'memberList' | 'history' | 'getAt' | 'diff' | 'whoAmI' | 'addAuth')
 
-/** Stands for the error of a failed span. The original may quote a value, so only its code is kept. */
+/** The error of a failed span. The original may quote a value, so only its code is kept. */
 export interface SpanError extends Error {
   /** Undefined if the application's own function threw, as in `update`. */
   readonly code: ErrorCode | undefined
@@ -23,7 +23,7 @@ export interface SpanError extends Error {
 interface Span {
   /** As in `stat.ephemeralOwner`. */
   readonly session: bigint
-  /** Set when the span is over. `ok`, or the `outcome` of the error. */
+  /** Set when the span ends: `ok`, or the `outcome` of the error. */
   readonly outcome: SpanOutcome | undefined
   /** Set when the span has failed. */
   readonly error: SpanError | undefined
@@ -46,7 +46,7 @@ export interface CallSpan extends Span {
    * Undefined without an answer.
    */
   readonly zxid: bigint | undefined
-  /** A subscriber of `start` sets this W3C header. The call's writes and syncs then take it to the leader. */
+  /** A subscriber of `start` sets this W3C header. The call's writes and syncs then carry it to the leader. */
   traceparent: string | undefined
   /** Goes with `traceparent`, up to 512 characters. */
   tracestate: string | undefined
@@ -68,14 +68,14 @@ export interface LeaderSpan extends Span {
   readonly path: string | undefined
   /** The id of this leader. */
   readonly leader: number
-  /** The id of the peer that has the client. */
+  /** The id of the peer that the client is attached to. */
   readonly from: number
-  /** That of the call, so it names the parent of this span. */
+  /** The call's header, which names the parent of this span. */
   readonly traceparent: string
   readonly tracestate: string | undefined
-  /** When the leader took the request, in ms since 1970. */
+  /** When the leader received the request, in ms since 1970. */
   readonly startTime: number
-  /** Set when the span is over. */
+  /** Set when the span ends. */
   readonly durationMs: number | undefined
   /** The transaction of a write, or the last one before a sync. Undefined if the leader has not committed it. */
   readonly zxid: bigint | undefined

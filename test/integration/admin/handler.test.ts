@@ -91,7 +91,7 @@ describe('adminHandler', function () {
   it('answers only this machine, whatever a header says, unless allowRemote is set', () => {
     const headers = { host: 'localhost', 'x-forwarded-for': '127.0.0.1' }
     const check = (socket: object, allowRemote = false) =>
-      new Guard({ token: TOKEN, allowRemote }).checkPlace({ socket, headers } as unknown as IncomingMessage)
+      new Guard({ token: TOKEN, allowRemote }).checkAddress({ socket, headers } as unknown as IncomingMessage)
     const from = (remoteAddress: string) => ({ remoteAddress, localAddress: '192.0.2.1' })
     for (const socket of [from('192.0.2.7'), from('::ffff:192.0.2.7'), { destroyed: true }])
       expect(() => check(socket)).to.throw('only on its own machine')
@@ -154,7 +154,7 @@ describe('adminHandler', function () {
   it('checks its options at once, and shows no token in the error', () => {
     const bad = { token: 'too-short', hosts: ['a:80'], readonly: true } as AdminOptions
     expect(() => createServer(adminHandler(peer, bad)))
-      .to.throw(/BAD_OPTIONS: admin page: token must .*; hosts must .*; there is no option readonly/)
+      .to.throw(/BAD_OPTIONS: admin page: token must .*; hosts must .*; readonly is not an option/)
       .that.satisfies(({ message }: Error) => !message.includes('too-short'))
     expect(() => adminHandler(Promise.resolve(peer) as never)).to.throw('BAD_ARGUMENTS')
     expect(adminHandler(peer).token).to.have.length(32).and.not.equal(adminHandler(peer).token)

@@ -1,5 +1,5 @@
 /**
- * What the server of the admin page sends to its script, as JSON. Both sides are compiled against these types.
+ * The JSON that the admin page's server sends to its script. Both sides are compiled against these types.
  * Times are wall-clock milliseconds. Zxids are hexadecimal text with `0x`.
  */
 import type { InspectedSession, Inspections, RoleChange, Rows } from '../../../model/messages/inspection.js'
@@ -29,7 +29,7 @@ export interface MemberView {
   readonly clients: number | undefined
   readonly watches: number | undefined
   readonly links: readonly { readonly id: number; readonly connected: boolean }[]
-  /** False if all that is known of it comes from other members. */
+  /** False if the member was not queried, so all its facts come from other members. */
   readonly asked: boolean
   readonly problems: readonly Problem[]
 }
@@ -61,7 +61,7 @@ export interface ElectionsView {
 
 export interface Contender {
   readonly path: string
-  /** Its data: what its process calls itself. */
+  /** The znode's data: the name of its process. */
   readonly name: string
   readonly since: number
   readonly session: string | undefined

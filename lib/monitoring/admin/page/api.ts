@@ -39,7 +39,7 @@ export async function request(name: string, parameters: Parameters, init: Reques
   })
   if (response.ok) return response
   const fallback = { code: `HTTP ${response.status}`, message: response.statusText }
-  // A proxy or a framework answers in its own way.
+  // An error from a proxy or a framework may have another format.
   throw new Failed({ ...fallback, ...(await response.json().catch(() => ({}))) })
 }
 

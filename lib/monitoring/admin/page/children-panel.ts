@@ -1,6 +1,6 @@
 /**
- * The children of a znode, a page at a time. The server filters and cuts, so 100,000 children cost the page no more
- * than a hundred. The arrow keys move through the rows.
+ * The children of a znode, one page at a time. The server filters and paginates, so 100,000 children cost the browser
+ * no more than a hundred. The arrow keys move through the rows.
  */
 import type { ChildrenView, TreeView } from './answers.js'
 import { button, type Content, h, update } from './dom.js'

@@ -1,4 +1,4 @@
-/** Makes and updates elements. A string always becomes a text node, so no content can become markup. */
+/** Creates and updates elements. A string always becomes a text node, so no content can become markup. */
 
 export type Content = Node | string | undefined | false | readonly Content[]
 export type Attributes = Readonly<Record<string, string | number | boolean | undefined>>

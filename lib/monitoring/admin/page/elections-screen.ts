@@ -1,4 +1,4 @@
-/** The screen of elections: a lane of roles for each member over time, and the same as tables. */
+/** The elections screen: a timeline of each member's roles, and the same data as tables. */
 import type { RoleChange } from '../../../model/messages/inspection.js'
 import type { ElectionsView } from './answers.js'
 import { type Content, h, svg, update } from './dom.js'
@@ -37,7 +37,7 @@ export function electionsScreen(): Screen {
   span.addEventListener('change', draw)
   const timer = setInterval(() => {
     if (!lanes.isConnected) clearInterval(timer)
-    // Only a live page knows that the roles still hold.
+    // Extend the timeline only while the page is live. Otherwise the roles may have changed.
     else if (lanes.closest('.live') !== null) draw()
   }, 1000)
   const timeLine = card(
@@ -61,11 +61,11 @@ function lanesOf({ lanes }: ElectionsView, spanMs: number): Content {
   const times = lanes.flatMap(({ changes }) => changes.map(({ at }) => at))
   const end = Math.max(Date.now(), ...times) + 1
   const begin = Math.max(end - spanMs, Math.min(end - 1, ...times))
-  const place = (at: number) => (100 * (Math.max(at, begin) - begin)) / (end - begin)
+  const xOf = (at: number) => (100 * (Math.max(at, begin) - begin)) / (end - begin)
   const bar = (change: RoleChange, until: number): Content => {
     const [tone, words] = lookOf(change.role)
-    const width = Math.max(WIDTH_MIN, place(until) - place(change.at))
-    const x = `${Math.min(place(change.at), 100 - width)}%`
+    const width = Math.max(WIDTH_MIN, xOf(until) - xOf(change.at))
+    const x = `${Math.min(xOf(change.at), 100 - width)}%`
     const title = svg('title', {}, `${words}, ${duration(until - change.at)}`)
     const isLabelled = tone === 'good' && width > LABELLED_FROM
     return [

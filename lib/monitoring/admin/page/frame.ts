@@ -1,4 +1,4 @@
-/** What surrounds every screen: the ensemble's state, the tabs, the theme, and whether the page is live. */
+/** The frame around every screen: the ensemble's state, the tabs, the theme, and whether the page is live. */
 import type { EnsembleView, Failure } from './answers.js'
 import { button, form, h, replace, update } from './dom.js'
 import { hrefOf } from './route.js'

@@ -7,17 +7,17 @@ import { filterField, heading } from './widgets.js'
 export function listScreen(title: string, filter: string, parts: Parts): Screen {
   const field = filterField(filter)
   const views = Object.keys(parts) as (keyof Parts)[]
-  const places = new Map(views.map(name => [name as string, h('div', { class: 'stack' })]))
+  const sections = new Map(views.map(name => [name as string, h('div', { class: 'stack' })]))
   const top = h('div', { class: 'row' }, heading(title), h('span', { class: 'push' }), field.element)
   return {
-    element: h('div', { class: 'stack' }, top, [...places.values()]),
+    element: h('div', { class: 'stack' }, top, [...sections.values()]),
     views,
     go: field.go,
     show({ name, view }) {
       const draw = parts[name] as ((view: object) => Content) | undefined
-      if (draw !== undefined) update(places.get(name)!, draw(view))
+      if (draw !== undefined) update(sections.get(name)!, draw(view))
     },
-    fail: name => places.get(name)?.replaceChildren(),
+    fail: name => sections.get(name)?.replaceChildren(),
   }
 }
 

@@ -1,5 +1,5 @@
 /**
- * Reads the server-sent events of one screen, and connects again when they end or fall silent.
+ * Reads the server-sent events of one screen, and reconnects when the stream ends or times out.
  * It uses `fetch`, because an EventSource cannot send the token in a header.
  */
 import type { Failure } from './answers.js'
@@ -15,7 +15,7 @@ export interface Listener {
   lost(failure: Failure): void
 }
 
-/** Returns a function that ends it. */
+/** Returns a function that stops listening. */
 export function listen(parameters: Parameters, listener: Listener): () => void {
   let attempt: AbortController
   let timer: number | undefined

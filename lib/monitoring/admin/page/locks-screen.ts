@@ -1,4 +1,4 @@
-/** The screen of locks, each with its holders and its queue. */
+/** The locks screen: each lock with its holders and its wait queue. */
 import type { Contender, LockView } from './answers.js'
 import { type Content, h } from './dom.js'
 import { listScreen } from './list-screen.js'
@@ -12,9 +12,9 @@ export function locksScreen(): Screen {
 }
 
 export function lockCard({ path, kind, holders, waiters }: LockView): Content {
-  const rowOf = (place: Content, contender: Contender) => [
+  const rowOf = (position: Content, contender: Contender) => [
     pathLink(contender.path, contender.name || '(no name)'),
-    [place, contender.mode !== undefined && [' ', badge('plain', contender.mode)]],
+    [position, contender.mode !== undefined && [' ', badge('plain', contender.mode)]],
     contender.session !== undefined && sessionLink(contender.session),
     time(contender.since),
   ]
@@ -26,7 +26,7 @@ export function lockCard({ path, kind, holders, waiters }: LockView): Content {
   const hidden = holders.total + waiters.total - rows.length
   return card(
     h('div', { class: 'row' }, h('h2', {}, pathLink(path)), h('span', { class: 'push soft' }, summary)),
-    table(`Contenders of ${path}`, ['Contender', 'Place', 'Session', 'In line since'], rows),
+    table(`Contenders of ${path}`, ['Contender', 'Position', 'Session', 'Queued since'], rows),
     hidden > 0 && soft(`${count(hidden)} more are not shown.`),
   )
 }

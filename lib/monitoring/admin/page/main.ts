@@ -24,7 +24,7 @@ const screens = new Map<string, readonly [title: string, make: () => Screen]>([
 const titles = new Map([...screens].map(([name, [title]]) => [name, title]))
 
 let frame: Frame | undefined
-let shown: { readonly place: string; readonly screen: Screen } | undefined
+let shown: { readonly key: string; readonly screen: Screen } | undefined
 let stopListening: (() => void) | undefined
 let isPaused = false
 
@@ -34,10 +34,10 @@ function navigate(): void {
   frame ??= new Frame(togglePause, () => signOut(false))
   const route = currentRoute()
   const name = screens.has(route.name) ? route.name : 'members'
-  const place = `${name} ${route.query.get('path') ?? '/'}`
-  if (shown?.place !== place) {
+  const key = `${name} ${route.query.get('path') ?? '/'}`
+  if (shown?.key !== key) {
     const isFirst = shown === undefined
-    shown = { place, screen: screens.get(name)![1]() }
+    shown = { key, screen: screens.get(name)![1]() }
     frame.showScreen(shown.screen.element, name, titles)
     if (!isFirst) frame.focus()
   }

@@ -1,4 +1,4 @@
-/** The screen of members: role, lag, links, and what is wrong with each. */
+/** The members screen: the role, lag, links and problems of each member. */
 import type { EnsembleView, MemberView, Problem } from './answers.js'
 import { type Content, h, update } from './dom.js'
 import type { Screen } from './route.js'
@@ -62,7 +62,7 @@ function lagOf({ lag, role }: MemberView): Content {
   return ['follower', 'observer'].includes(role) && 'known to the leader'
 }
 
-/** All that is said under one code. */
+/** One note for all problems with the same code. */
 function problemNote(problems: readonly Problem[]): Content {
   const { code, next } = problems[0]!
   const said = ({ message, seenBy }: Problem) =>

@@ -1,4 +1,4 @@
-/** The place in the page is the fragment of its URL, such as `#/tree?path=%2Fconfig`. So links and Back work. */
+/** The route is the fragment of the URL, such as `#/tree?path=%2Fconfig`, so links and the Back button work. */
 import type { Answers, Failure } from './answers.js'
 
 export type Parameters = Readonly<Record<string, string>>
@@ -11,15 +11,15 @@ export interface Route {
 /** One event of the live stream. */
 export type Update = { [Name in keyof Answers]: { readonly name: Name; readonly view: Answers[Name] } }[keyof Answers]
 
-/** What the page shows under one tab. */
+/** The content of one tab. */
 export interface Screen {
   readonly element: HTMLElement
-  /** The views that it wants live. The ensemble always comes. */
+  /** The views to stream. `ensemble` is always included. */
   readonly views: readonly (keyof Answers)[]
   /** Called first, and when the query changes. */
   go?(query: URLSearchParams): void
   show(update: Update): void
-  /** Removes what was shown of this view. The frame shows the failure. */
+  /** Clears this view. The frame shows the failure. */
   fail?(name: string, failure: Failure): void
 }
 

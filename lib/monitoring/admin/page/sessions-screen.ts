@@ -1,6 +1,4 @@
-/**
- * The screens of sessions with their ephemeral znodes, and of watches. A session id in the filter shows one session.
- */
+/** The screens for sessions with their ephemerals, and for watches. A session id in the filter selects one session. */
 import type { InspectedSession } from '../../../model/messages/inspection.js'
 import type { Answers } from './answers.js'
 import { type Content, h } from './dom.js'
@@ -16,7 +14,7 @@ export function watchesScreen(): Screen {
   return listScreen('Watches', 'Filter by path or session', { watches })
 }
 
-/** Where the client of a session is, and who it is. */
+/** The member that a session's client is attached to, and the client's identities. */
 export function clientOf({ client }: InspectedSession): Content {
   if (client === undefined) return h('span', { class: 'soft' }, 'not at a member that was asked')
   const names = client.identities.map(name => [', ', typed(name)])

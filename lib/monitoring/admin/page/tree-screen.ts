@@ -1,4 +1,4 @@
-/** The screen of one znode: the way to it, its children, its value, its stat and the lock that its children form. */
+/** The screen of one znode: its breadcrumbs, children, value and stat, and the lock that its children form. */
 import type { TreeView } from './answers.js'
 import { childrenPanel } from './children-panel.js'
 import { button, type Content, form, h, update } from './dom.js'

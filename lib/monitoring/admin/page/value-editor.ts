@@ -26,7 +26,7 @@ export class ValueEditor {
   readonly #events: EditorEvents
   readonly #field = h('textarea', { rows: 14, spellcheck: 'false', autocapitalize: 'off' })
   readonly #alert = h('div', { role: 'alert' })
-  /** What the draft was made from, and what a save replaces. They differ after a conflict. */
+  /** The value that the draft started from, and the one that a save replaces. They differ after a conflict. */
   readonly #origin: ValueView
   #base: ValueView
   #isSaving = false
@@ -116,8 +116,8 @@ export class ValueEditor {
   #difference(before: Uint8Array, after: Uint8Array): Content {
     const forms = formsOf(before).filter(form => formsOf(after).includes(form))
     for (const form of forms.slice(Math.max(0, forms.indexOf(this.#form)))) {
-      const [old, fresh] = [draftOf(before, form).text, draftOf(after, form).text]
-      if (old !== fresh) return differenceOf(old, fresh)
+      const [old, next] = [draftOf(before, form).text, draftOf(after, form).text]
+      if (old !== next) return differenceOf(old, next)
     }
     return soft('The values are the same.')
   }

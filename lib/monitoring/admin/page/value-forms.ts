@@ -1,7 +1,7 @@
 /**
  * A value as JSON, text or hex, and back to bytes. It needs no DOM.
  *
- * - A value that is opened for editing and left alone gives the same bytes. A form that cannot do so is not offered.
+ * - An unedited draft encodes to the original bytes. A form that cannot guarantee this is not offered.
  * - JSON is laid out token by token, so numbers beyond 2⁵³ and repeated keys stay as they are.
  */
 
@@ -18,7 +18,7 @@ export interface Draft {
   encode(text: string): Uint8Array
 }
 
-/** The forms in which these bytes can be shown and edited, the most fitting first. */
+/** The forms in which these bytes can be shown and edited, best first. */
 export function formsOf(bytes: Uint8Array): Form[] {
   const text = textOf(bytes)
   if (text === undefined) return ['Hex']

@@ -25,7 +25,7 @@ export class ValuePanel {
   readonly #body = h('div', { class: 'stack' })
   #value: ValueView | undefined
   #chosen: Form | undefined
-  /** The last `mzxid` that the stream has told. */
+  /** The last `mzxid` that the stream has reported. */
   #newest: string | undefined
   #editor: ValueEditor | undefined
 

@@ -1,4 +1,4 @@
-/** The parts that several screens share: tables, badges, links, figures in words. */
+/** The parts that several screens share: tables, badges, links and formatted numbers. */
 import type { Rows } from '../../../model/messages/inspection.js'
 import type { Failure } from './answers.js'
 import { type Content, h } from './dom.js'
@@ -13,7 +13,7 @@ export const badge = (tone: Tone, text: string) => h('span', { class: `badge ${t
 export const soft = (...content: Content[]) => h('p', { class: 'soft' }, ...content)
 export const card = (...content: Content[]) => h('section', { class: 'card stack' }, ...content)
 export const heading = (text: string) => h('h1', { tabindex: -1 }, text)
-/** Users' text. Its writing direction cannot reorder what stands around it. */
+/** User-supplied text, isolated so that its writing direction cannot reorder the text around it. */
 export const typed = (text: string) => h('bdi', { class: 'name' }, text)
 export const pathLink = (path: string, text = path) => h('a', { href: hrefOf('tree', { path }) }, typed(text))
 
@@ -35,7 +35,7 @@ export function facts(pairs: readonly (readonly [string, Content])[]): HTMLEleme
   return h('dl', { class: 'facts' }, ...filled.map(([name, content]) => [h('dt', {}, name), h('dd', {}, content)]))
 }
 
-/** A heading that begins with `#` is that of a column of numbers. */
+/** A heading that begins with `#` marks a numeric column. */
 export function table(label: string, headings: readonly string[], rows: readonly (readonly Content[])[]): HTMLElement {
   const style = (column: number) => ({ class: headings[column]!.startsWith('#') && 'number' })
   const head = headings.map((text, column) => h('th', { scope: 'col', ...style(column) }, text.replace(/^#/, '')))
@@ -44,14 +44,14 @@ export function table(label: string, headings: readonly string[], rows: readonly
   return h('div', { class: 'scroll', role: 'group', 'aria-label': label, tabindex: 0 }, whole)
 }
 
-/** Says what a list leaves out. */
+/** A note for a list that is truncated or empty. */
 export function remainder({ rows, total, partial }: Rows<unknown>, none: string): Content {
   if (partial) return soft(`${count(rows.length)} of at least ${count(total)}. The search has stopped at its limit.`)
   if (total === 0) return soft(none)
   return total > rows.length && soft(`The first ${count(rows.length)} of ${count(total)}.`)
 }
 
-/** A field that keeps the route's `filter`. The key `/` focuses it. */
+/** A field that is bound to the route's `filter`. The key `/` focuses it. */
 export function filterField(label: string) {
   const input = h('input', { type: 'search', maxlength: 1024, 'aria-label': label, placeholder: label })
   input.spellcheck = false
@@ -71,7 +71,7 @@ export function filterField(label: string) {
 
 export function time(at: number): HTMLElement {
   const date = new Date(at)
-  // Swedish has the order of ISO 8601, in the browser's time zone.
+  // The Swedish locale formats like ISO 8601, in the browser's time zone.
   return h('time', { datetime: date.toJSON(), title: date.toJSON() }, date.toLocaleString('sv'))
 }
 
@@ -85,7 +85,7 @@ export function size(bytes: number): string {
   return bytes < 10_000 ? `${count(bytes)} B` : `${count(Math.round(bytes / 1024))} KiB`
 }
 
-/** Screen readers read what is put here. */
+/** A live region for screen readers. */
 export const announcer = h('div', { class: 'spoken', role: 'status' })
 
 export function announce(text: string): void {

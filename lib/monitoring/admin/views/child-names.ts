@@ -1,18 +1,18 @@
 /**
- * The sorted names of a znode's children. Listing 100,000 of them takes the peer's time, so long lists are kept.
+ * The sorted names of a znode's children. Listing 100,000 of them is expensive for the peer, so long lists are cached.
  *
- * - A kept list serves until the znode's `pzxid` changes. Under a busy parent it serves for RELIST_MS more.
+ * - A cached list is used until the znode's `pzxid` changes, and for at least RELIST_MS.
  * - The caller has just read the znode's stat, which needs the same permission as the list.
  */
 import type { Client } from '../../../client/client.js'
 import type { Stat } from '../../../client/values/stat.js'
 import type { Clock } from '../../../platform/clock.js'
 
-const KEPT_FROM = 2000
+const CACHED_FROM = 2000
 const LISTS_MAX = 4
 const RELIST_MS = 5000
 
-interface Kept {
+interface Cached {
   readonly stat: Stat
   readonly at: number
   readonly names: Promise<readonly string[]>
@@ -21,18 +21,18 @@ interface Kept {
 export class ChildNames {
   readonly #clock: Pick<Clock, 'now'>
   /** The oldest first. */
-  readonly #lists = new Map<string, Kept>()
+  readonly #lists = new Map<string, Cached>()
 
   constructor(clock: Pick<Clock, 'now'>) {
     this.#clock = clock
   }
 
   async of(zk: Client, path: string, stat: Stat): Promise<readonly string[]> {
-    if (stat.numChildren < KEPT_FROM) return (await zk.getChildren(path)).sort()
+    if (stat.numChildren < CACHED_FROM) return (await zk.getChildren(path)).sort()
     const at = this.#clock.now()
-    const kept = this.#lists.get(path)
-    const isSameZnode = kept?.stat.czxid === stat.czxid && kept.stat.aversion === stat.aversion
-    if (isSameZnode && (kept.stat.pzxid === stat.pzxid || at < kept.at + RELIST_MS)) return kept.names
+    const cached = this.#lists.get(path)
+    const isSameZnode = cached?.stat.czxid === stat.czxid && cached.stat.aversion === stat.aversion
+    if (isSameZnode && (cached.stat.pzxid === stat.pzxid || at < cached.at + RELIST_MS)) return cached.names
     const names = zk.getChildren(path).then(found => found.sort())
     this.#lists.delete(path)
     this.#lists.set(path, { stat, at, names })

@@ -1,10 +1,10 @@
 /**
- * The members as the admin page shows them, out of what some of them have answered.
- * What a member says of itself wins. The others add its links, its lag if they lead, and why they miss it.
+ * The members as the admin page shows them, merged from the answers of those that responded.
+ * A member's own report wins. The others add its links, the errors of those links, and its lag if they lead.
  */
 import type { InspectedMember } from '../../../model/messages/inspection.js'
-import type { EnsembleView, MemberView, Problem } from '../page/answers.js'
-import type { Sighting } from '../source.js'
+import type { Election, ElectionsView, EnsembleView, MemberView, Problem } from '../page/answers.js'
+import type { MemberAnswer } from '../source.js'
 
 const roleNames = new Map([
   ['leading', 'leader'],
@@ -14,23 +14,23 @@ const roleNames = new Map([
 ])
 const SERVING = ['leader', 'follower', 'observer']
 
-export function nameOf({ id, status }: Pick<Sighting, 'id' | 'status'>): string {
+function nameOf({ id, status }: Pick<MemberAnswer, 'id' | 'status'>): string {
   return id === undefined ? (status?.server ?? '') : `Member ${id}`
 }
 
-export function ensembleView(answered: readonly Sighting[], readOnly: boolean): EnsembleView {
-  const sightings = identified(answered)
-  const reports = sightings.flatMap(({ report }) => report ?? []).sort((a, b) => b.epoch - a.epoch)
+export function ensembleView(answered: readonly MemberAnswer[], readOnly: boolean): EnsembleView {
+  const answers = identified(answered)
+  const reports = answers.flatMap(({ report }) => report ?? []).sort((a, b) => b.epoch - a.epoch)
   const witness = reports.find(({ serving }) => serving)
-  const ids = new Set([...sightings, ...reports.flatMap(({ links }) => links)].flatMap(({ id }) => id ?? []))
+  const ids = new Set([...answers, ...reports.flatMap(({ links }) => links)].flatMap(({ id }) => id ?? []))
   const seen = [
-    ...[...ids].sort((a, b) => a - b).map(id => memberView(id, bestOf(sightings, id), reports)),
-    ...sightings.filter(({ id }) => id === undefined).map(sighting => memberView(undefined, sighting, reports)),
+    ...[...ids].sort((a, b) => a - b).map(id => memberView(id, bestOf(answers, id), reports)),
+    ...answers.filter(({ id }) => id === undefined).map(answer => memberView(undefined, answer, reports)),
   ]
-  // A leader that is cut off may not know yet that there is a newer one.
+  // A partitioned leader may not know yet that there is a newer one.
   const [leader] = seen.filter(({ role }) => role === 'leader').sort((a, b) => Number(zxidOf(b) - zxidOf(a)))
   const members = seen.map(member => ({ ...member, lag: lagOf(member, leader) }))
-  const status = sightings.find(({ status }) => status?.server === leader?.server)?.status
+  const status = answers.find(({ status }) => status?.server === leader?.server)?.status
   const serves = members.some(({ role, asked }) => asked && SERVING.includes(role))
   return {
     name: reports[0]?.ensemble,
@@ -44,27 +44,31 @@ export function ensembleView(answered: readonly Sighting[], readOnly: boolean): 
   }
 }
 
-/** A server that has never told its id is the one member that is missing, if the others miss that member too. */
-export function identified(sightings: readonly Sighting[]): readonly Sighting[] {
-  const links = sightings.flatMap(({ report }) => report?.links ?? [])
-  const missing = new Set(links.map(({ id }) => id).filter(id => !sightings.some(sighting => sighting.id === id)))
-  const nameless = sightings.filter(({ id }) => id === undefined)
+/** Gives the only server without an id that of the only missing member, if no other member has a link to that one. */
+function identified(answers: readonly MemberAnswer[]): readonly MemberAnswer[] {
+  const links = answers.flatMap(({ report }) => report?.links ?? [])
+  const missing = new Set(links.map(({ id }) => id).filter(id => !answers.some(answer => answer.id === id)))
+  const nameless = answers.filter(({ id }) => id === undefined)
   const [id] = missing
   if (missing.size !== 1 || nameless.length !== 1 || links.some(link => link.id === id && link.connected))
-    return sightings
-  return sightings.map(sighting => (sighting === nameless[0] ? { ...sighting, id } : sighting))
+    return answers
+  return answers.map(answer => (answer === nameless[0] ? { ...answer, id } : answer))
 }
 
-function bestOf(sightings: readonly Sighting[], wanted: number): Sighting | undefined {
-  const own = sightings.filter(({ id }) => id === wanted)
+function bestOf(answers: readonly MemberAnswer[], wanted: number): MemberAnswer | undefined {
+  const own = answers.filter(({ id }) => id === wanted)
   return own.find(({ report }) => report !== undefined) ?? own[0]
 }
 
-function memberView(id: number | undefined, own: Sighting | undefined, all: readonly InspectedMember[]): MemberView {
+function memberView(
+  id: number | undefined,
+  own: MemberAnswer | undefined,
+  all: readonly InspectedMember[],
+): MemberView {
   const { report, status, problem } = own ?? {}
   const others = all.filter(other => other.id !== id)
   const toIt = others.flatMap(other => other.links.filter(link => link.id === id).map(link => ({ other, link })))
-  const told = status?.zxid === undefined ? undefined : `0x${status.zxid.toString(16)}`
+  const reported = status?.zxid === undefined ? undefined : `0x${status.zxid.toString(16)}`
   const links =
     report?.links.filter(link => link.id !== id) ?? toIt.map(({ other, link }) => ({ ...link, id: other.id }))
   const problems: Problem[] = [
@@ -79,9 +83,9 @@ function memberView(id: number | undefined, own: Sighting | undefined, all: read
     id,
     address: (report?.links.find(link => link.id === id) ?? toIt[0]?.link)?.address,
     server: status?.server,
-    // A client port may be out of reach while its member works.
+    // A client port may be unreachable while its member works.
     role: (status?.role === 'unreachable' && report === undefined ? undefined : ownRole(own)) ?? roleSeenBy(toIt),
-    zxid: report?.applied ?? told ?? toIt.find(({ link }) => link.acked !== undefined)?.link.acked,
+    zxid: report?.applied ?? reported ?? toIt.find(({ link }) => link.acked !== undefined)?.link.acked,
     lag: undefined,
     clients: report?.clients ?? status?.connections,
     watches: report?.watches,
@@ -95,14 +99,14 @@ function isListed(member: number, { id, links }: InspectedMember): boolean {
   return member !== id && links.some(link => link.id === member)
 }
 
-function ownRole(sighting: Sighting | undefined): string | undefined {
-  const { report, status } = sighting ?? {}
+function ownRole(answer: MemberAnswer | undefined): string | undefined {
+  const { report, status } = answer ?? {}
   if (report === undefined) return status && (roleNames.get(status.role) ?? status.role)
   if (report.state !== 'running') return report.state
   return report.causes.some(({ blocking }) => blocking) ? 'looking' : (roleNames.get(report.role) ?? report.role)
 }
 
-/** Only the leader knows who follows it. A follower with a link to another member assumes that it does. */
+/** Only the leader knows its followers. If only a follower has a link to this member, it is assumed to follow. */
 function roleSeenBy(toIt: readonly { other: InspectedMember; link: InspectedMember['links'][number] }[]): string {
   const linked = toIt.filter(({ link }) => link.connected)
   if (linked.length === 0) return 'unreachable'
@@ -123,4 +127,22 @@ function lagOf(member: MemberView, leader: MemberView | undefined): number | und
   if (member.zxid === undefined || leader?.zxid === undefined || !SERVING.includes(member.role)) return undefined
   const [own, newest] = [zxidOf(member), zxidOf(leader)]
   return own >> 32n >= newest >> 32n ? Math.max(0, Number(newest - own)) : Number(BigInt.asUintN(32, newest))
+}
+
+/** Each queried member's roles, by its own wall clock, and one election for each epoch among them. */
+export function electionsView(answers: readonly MemberAnswer[]): ElectionsView {
+  const lanes = [...identified(answers)]
+    .sort((a, b) => (a.id ?? 0) - (b.id ?? 0))
+    .map(answer => ({ name: nameOf(answer), changes: answer.roles }))
+  const byEpoch = new Map<number, Election>()
+  for (const { name, changes } of lanes)
+    for (const [index, { at, role, leader, epoch }] of changes.entries()) {
+      if (leader === undefined && role !== 'leading') continue
+      // A member that joins later sees the same leader, but no election.
+      if (at >= (byEpoch.get(epoch)?.at ?? Number.POSITIVE_INFINITY)) continue
+      const before = changes[index - 1]
+      const leaderlessMs = before?.role === 'looking' ? Math.max(0, at - before.at) : undefined
+      byEpoch.set(epoch, { at, epoch, leader: leader === undefined ? name : nameOf({ id: leader }), leaderlessMs })
+    }
+  return { lanes, elections: [...byEpoch.values()].sort((a, b) => b.epoch - a.epoch) }
 }

@@ -13,7 +13,7 @@ const CONTENDERS_SHOWN = 10
 const NAME_BYTES_MAX = 200
 const READERS = ['-__READ__', '__rlock__']
 
-interface Place {
+interface Entry {
   readonly path: string
   readonly label: string
   readonly number: number
@@ -24,15 +24,15 @@ export async function locksView(reads: TreeReads, filter: string): Promise<Rows<
   const searching = reads.list('lines', filter)
   const [found] =
     (validatePath(filter) === undefined ? await unless(['UNIMPLEMENTED'], searching) : await searching) ?? []
-  const lines = found?.rows ?? [filter]
-  const paths = [...new Set(await Promise.all(lines.map(line => lockOf(reads, line))))].sort()
+  const queues = found?.rows ?? [filter]
+  const paths = [...new Set(await Promise.all(queues.map(queue => lockOf(reads, queue))))].sort()
   const views = await Promise.all(paths.slice(0, LOCKS_SHOWN).map(path => lockView(reads, path, CONTENDERS_SHOWN)))
   const rows = views.filter(view => view !== undefined)
-  const hidden = Math.max(0, paths.length - LOCKS_SHOWN) + (found?.total ?? 1) - lines.length
+  const hidden = Math.max(0, paths.length - LOCKS_SHOWN) + (found?.total ?? 1) - queues.length
   return { rows, total: rows.length + hidden, partial: found?.partial ?? false }
 }
 
-/** Undefined if no contender stands at this path. */
+/** Undefined if this path has no contenders. */
 export async function lockView(
   reads: TreeReads,
   path: string,
@@ -42,36 +42,36 @@ export async function lockView(
   const names = children ?? (await namesAt(reads, path))
   const { kind, holders, waiters } = names.includes('leases')
     ? await semaphoreAt(reads, path)
-    : lineOf(placesOf(path, names))
+    : queueOf(entriesOf(path, names))
   if (holders.length + waiters.length === 0) return undefined
-  const rowsOf = async (places: readonly Place[]): Promise<Rows<Contender>> => {
-    const rows = await Promise.all(places.slice(0, shown).map(place => contenderAt(reads, place, kind)))
-    return { rows: rows.filter(row => row !== undefined), total: places.length, partial: false }
+  const rowsOf = async (entries: readonly Entry[]): Promise<Rows<Contender>> => {
+    const rows = await Promise.all(entries.slice(0, shown).map(entry => contenderAt(reads, entry, kind)))
+    return { rows: rows.filter(row => row !== undefined), total: entries.length, partial: false }
   }
   return { path, kind, holders: await rowsOf(holders), waiters: await rowsOf(waiters) }
 }
 
-/** A semaphore has two lines, `leases` and `locks`, below its own path. */
-async function lockOf({ zk }: TreeReads, line: string): Promise<string> {
-  if (!['leases', 'locks'].includes(nameOf(line))) return line
-  return (await ifReadable(zk.exists(joinPath(parentOf(line), 'leases')))) ? parentOf(line) : line
+/** A semaphore has two wait queues, `leases` and `locks`, below its own path. */
+async function lockOf({ zk }: TreeReads, queue: string): Promise<string> {
+  if (!['leases', 'locks'].includes(nameOf(queue))) return queue
+  return (await ifReadable(zk.exists(joinPath(parentOf(queue), 'leases')))) ? parentOf(queue) : queue
 }
 
-function lineOf(places: readonly Place[]) {
-  const firstWriter = places.findIndex(({ label }) => !READERS.includes(label))
-  const held = firstWriter < 0 ? places.length : Math.max(1, firstWriter)
-  const isShared = places.some(({ label }) => READERS.includes(label) || label === '-__WRIT__')
-  const kind = isShared ? 'Read-write lock' : places[0]?.label === '-lease-' ? 'Semaphore' : 'Lock or election'
-  const count = kind === 'Semaphore' ? places.length : held
-  return { kind, holders: places.slice(0, count), waiters: places.slice(count) } as const
+function queueOf(entries: readonly Entry[]) {
+  const firstWriter = entries.findIndex(({ label }) => !READERS.includes(label))
+  const held = firstWriter < 0 ? entries.length : Math.max(1, firstWriter)
+  const isShared = entries.some(({ label }) => READERS.includes(label) || label === '-__WRIT__')
+  const kind = isShared ? 'Read-write lock' : entries[0]?.label === '-lease-' ? 'Semaphore' : 'Lock or election'
+  const count = kind === 'Semaphore' ? entries.length : held
+  return { kind, holders: entries.slice(0, count), waiters: entries.slice(count) } as const
 }
 
-/** Curator's next holder creates its lease before there is room for it. The data of `leases` say how much there is. */
+/** Curator's next holder creates its lease before a permit is free. The data of `leases` are the number of permits. */
 async function semaphoreAt(reads: TreeReads, path: string) {
-  const placesAt = async (line: string) => placesOf(line, await namesAt(reads, line))
+  const entriesAt = async (queue: string) => entriesOf(queue, await namesAt(reads, queue))
   const [leases, waiters, data] = await Promise.all([
-    placesAt(joinPath(path, 'leases')),
-    placesAt(joinPath(path, 'locks')),
+    entriesAt(joinPath(path, 'leases')),
+    entriesAt(joinPath(path, 'locks')),
     ifReadable(reads.zk.get(joinPath(path, 'leases'))),
   ])
   const permits = Number(textOf(data?.value)) || leases.length
@@ -83,20 +83,20 @@ async function namesAt({ zk, names }: TreeReads, path: string): Promise<readonly
   return (stat && (await ifReadable(names.of(zk, path, stat)))) ?? []
 }
 
-/** The places of a long list of names are found once. */
-const known = new WeakMap<readonly string[], readonly Place[]>()
+/** Caches the parsed contenders of each list of names. */
+const known = new WeakMap<readonly string[], readonly Entry[]>()
 
-function placesOf(line: string, names: readonly string[]): readonly Place[] {
-  const placeOf = (name: string): Place[] => {
+function entriesOf(queue: string, names: readonly string[]): readonly Entry[] {
+  const entryOf = (name: string): Entry[] => {
     const contender = contenderOf(name)
-    return contender === undefined ? [] : [{ path: joinPath(line, name), ...contender }]
+    return contender === undefined ? [] : [{ path: joinPath(queue, name), ...contender }]
   }
-  const places = known.get(names) ?? names.flatMap(placeOf).sort((a, b) => a.number - b.number)
-  known.set(names, places)
-  return places
+  const entries = known.get(names) ?? names.flatMap(entryOf).sort((a, b) => a.number - b.number)
+  known.set(names, entries)
+  return entries
 }
 
-async function contenderAt({ zk }: TreeReads, { path, label }: Place, kind: string): Promise<Contender | undefined> {
+async function contenderAt({ zk }: TreeReads, { path, label }: Entry, kind: string): Promise<Contender | undefined> {
   const found = await ifReadable(zk.get(path))
   if (found === undefined) return undefined
   const mode = kind !== 'Read-write lock' ? undefined : READERS.includes(label) ? 'read' : 'write'

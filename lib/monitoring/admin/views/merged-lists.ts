@@ -1,5 +1,5 @@
 /**
- * Joins the lists of several members. Each member knows all sessions, but only its own clients and their watches.
+ * Merges the lists of several members. Each member knows all sessions, but only its own clients and their watches.
  * A member may have answered twice: in the process, and through its client port.
  */
 import {

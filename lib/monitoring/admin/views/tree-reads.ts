@@ -1,4 +1,4 @@
-/** What the views of the tree read with, and how they pass over a znode that is gone or may not be read. */
+/** The reads that the tree's views share. They skip a znode that is deleted or unreadable. */
 import type { Client } from '../../../client/client.js'
 import type { Stat } from '../../../client/values/stat.js'
 import { type ErrorCode, hasCode } from '../../../model/errors.js'

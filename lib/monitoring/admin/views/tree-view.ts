@@ -25,7 +25,7 @@ const letters = [
 
 export interface Wanted {
   readonly path: string
-  /** A part of the children's names. */
+  /** A substring of the children's names. */
   readonly filter: string
   readonly offset: number
 }
@@ -45,7 +45,7 @@ export async function treeView(reads: TreeReads, wanted: Wanted): Promise<TreeVi
 }
 
 export async function valueView(zk: Client, path: string): Promise<ValueView> {
-  // A read there would begin a backup.
+  // Reading such a path could start a backup.
   if (path.startsWith(PEER_PATHS)) throw new ZooKeeperError('NO_NODE', `there is no znode ${path}`, { path })
   const { value, stat } = await zk.get(path)
   const base64 = value === undefined ? null : Buffer.from(value).toString('base64')

@@ -1,6 +1,6 @@
 /**
  * The views of the admin page by name, and the parameters that they take. A view is plain data (page/answers.ts).
- * All open pages share one round of questions to the members.
+ * All open pages share one round of queries to the members.
  */
 
 import { FILTER_LENGTH_MAX, type Inspections } from '../../../model/messages/inspection.js'
@@ -8,10 +8,9 @@ import { validatePath } from '../../../model/tree/path.js'
 import type { Clock } from '../../../platform/clock.js'
 import { Refusal } from '../http-answers.js'
 import type { Readers } from '../live-streams.js'
-import type { ListTopic, Sighting, Source } from '../source.js'
+import type { ListTopic, MemberAnswer, Source } from '../source.js'
 import { ChildNames } from './child-names.js'
-import { electionsView } from './elections-view.js'
-import { ensembleView } from './ensemble-view.js'
+import { electionsView, ensembleView } from './ensemble-view.js'
 import { locksView } from './lock-view.js'
 import { mergedSessions, mergedWatches } from './merged-lists.js'
 import { treeView, valueView } from './tree-view.js'
@@ -23,7 +22,7 @@ export class Views {
   readonly #readOnly: boolean
   readonly #clock: Pick<Clock, 'now'>
   readonly #names: ChildNames
-  #round: { readonly sightings: Promise<readonly Sighting[]>; until: number } | undefined
+  #round: { readonly answers: Promise<readonly MemberAnswer[]>; until: number } | undefined
   #firstRound: Promise<unknown> | undefined
 
   constructor(source: Source, readOnly: boolean, clock: Pick<Clock, 'now'>) {
@@ -33,13 +32,13 @@ export class Views {
     this.#names = new ChildNames(clock)
   }
 
-  /** A stream has the ensemble, and the views that `view` names, with commas between them. */
+  /** The views of a stream: `ensemble`, and those in the comma-separated parameter `view`. */
   live(query: URLSearchParams): Readers {
     const names = ['ensemble', ...(query.get('view')?.split(',') ?? [])].filter(name => name !== '')
     return new Map(names.map(name => [name, this.reader(name, query)]))
   }
 
-  /** Throws at once for a wrong name or parameter. */
+  /** Throws synchronously for an invalid name or parameter. */
   reader(name: string, query: URLSearchParams): () => Promise<unknown> {
     const filter = query.get('filter') ?? ''
     if (filter.length > FILTER_LENGTH_MAX) throw badParameter(`A filter has at most ${FILTER_LENGTH_MAX} characters.`)
@@ -47,9 +46,9 @@ export class Views {
     const tree = async () => ({ zk: await this.#source.client(), names: this.#names, list })
     switch (name) {
       case 'ensemble':
-        return async () => ensembleView(await this.#sightings(), this.#readOnly)
+        return async () => ensembleView(await this.#memberAnswers(), this.#readOnly)
       case 'elections':
-        return async () => electionsView(await this.#sightings())
+        return async () => electionsView(await this.#memberAnswers())
       case 'sessions':
         return async () => mergedSessions(await list('sessions'))
       case 'ephemerals':
@@ -71,28 +70,28 @@ export class Views {
     }
   }
 
-  /** The next view asks the members anew, unless they are being asked. */
+  /** Drops the cached round, unless it is still in flight. */
   forget(): void {
     if (this.#round?.until !== Number.POSITIVE_INFINITY) this.#round = undefined
   }
 
   async #list<T extends ListTopic>(topic: T, filter: string): Promise<readonly Inspections[T][]> {
-    // A round finds out which members can answer. A list waits only for the first: a silent member makes each slow.
-    const round = this.#sightings()
+    // A round finds the members that can answer. Wait only for the first: an unresponsive member slows every round.
+    const round = this.#memberAnswers()
     this.#firstRound ??= round
     await this.#firstRound
     return this.#source.list(topic, filter)
   }
 
-  #sightings(): Promise<readonly Sighting[]> {
-    if (this.#round !== undefined && this.#clock.now() < this.#round.until) return this.#round.sightings
-    const round = { sightings: this.#source.sightings(), until: Number.POSITIVE_INFINITY }
+  #memberAnswers(): Promise<readonly MemberAnswer[]> {
+    if (this.#round !== undefined && this.#clock.now() < this.#round.until) return this.#round.answers
+    const round = { answers: this.#source.queryMembers(), until: Number.POSITIVE_INFINITY }
     const ended = (): void => {
       round.until = this.#clock.now() + SHARED_FOR_MS
     }
-    round.sightings.then(ended, ended)
+    round.answers.then(ended, ended)
     this.#round = round
-    return round.sightings
+    return round.answers
   }
 }
 
@@ -102,8 +101,8 @@ export function badParameter(message: string): Refusal {
 
 export function pathIn(query: URLSearchParams): string {
   const path = query.get('path') ?? ''
-  const complaint = validatePath(path)
-  if (complaint !== undefined) throw badParameter(`This is no path of a znode: ${complaint}.`)
+  const error = validatePath(path)
+  if (error !== undefined) throw badParameter(`This is not a valid znode path: ${error}.`)
   return path
 }
 

@@ -1,11 +1,14 @@
 import { expect } from 'chai'
 import type { AuthScheme } from '../../../../lib/platform/auth/auth-scheme.js'
-import { Authenticator, standardSchemes } from '../../../../lib/platform/auth/authenticator.js'
+import {
+  Authenticator,
+  digestScheme,
+  standardSchemes,
+  x509Scheme,
+} from '../../../../lib/platform/auth/authenticator.js'
 import { digestOf, isDigestAlgorithm } from '../../../../lib/platform/auth/digest.js'
-import { digestScheme } from '../../../../lib/platform/auth/digest-scheme.js'
 import { ipIdentities, ipScheme } from '../../../../lib/platform/auth/ip.js'
 import { sameText } from '../../../../lib/platform/auth/same-text.js'
-import { x509Scheme } from '../../../../lib/platform/auth/x509.js'
 import { bytes } from '../../../support/fake-channel.js'
 
 const nowhere = { address: undefined }

@@ -1,0 +1,48 @@
+/** Hides the differences between node:http, express and fastify from the handlers. It imports none of them. */
+import type { IncomingMessage, ServerResponse } from 'node:http'
+
+type Headers = Record<string, string>
+
+/** A response of node:http or express, or a reply of fastify. */
+export type HttpResponse =
+  | { readonly headersSent?: boolean; writeHead(status: number, headers: Headers): unknown }
+  | { readonly raw?: { readonly headersSent: boolean }; code(status: number): unknown }
+
+interface FastifyReply {
+  code(status: number): FastifyReply | undefined
+  headers(headers: Headers): FastifyReply | undefined
+  send(body: string): unknown
+}
+
+/**
+ * Sends a whole response that no cache keeps. An async handler must await the result: fastify sends an empty reply if
+ * the handler ends before the reply has left.
+ */
+export function respond(response: HttpResponse, status: number, own: Headers, body: string): unknown {
+  const headers = { ...own, 'cache-control': 'no-store', 'x-content-type-options': 'nosniff' }
+  // The frameworks' methods chain. An application's own wrapper of them may return nothing.
+  if ('writeHead' in response) return ((response.writeHead(status, headers) ?? response) as ServerResponse).end(body)
+  const reply = response as FastifyReply
+  return ((reply.code(status) ?? reply).headers(headers) ?? reply).send(body)
+}
+
+export function isSent(response: HttpResponse): boolean {
+  return ('writeHead' in response ? response : response.raw)?.headersSent === true
+}
+
+export function isRead({ method }: { readonly method?: string | undefined }): boolean {
+  return method === 'GET' || method === 'HEAD'
+}
+
+export type RawRequest = IncomingMessage | { readonly raw: IncomingMessage; readonly body?: unknown }
+export type RawResponse = ServerResponse | { readonly raw: ServerResponse; hijack(): unknown }
+
+/** The objects of node:http, for a handler that streams. `body` is set if the framework has read it. */
+export function takeOver(request: RawRequest, response: RawResponse) {
+  if ('hijack' in response) response.hijack()
+  return {
+    incoming: 'raw' in request ? request.raw : request,
+    outgoing: 'hijack' in response ? response.raw : response,
+    body: (request as { readonly body?: unknown }).body,
+  }
+}
