@@ -15,6 +15,7 @@ import { type DiskStanding, describeWait, isFirstStart, standingOf } from './ele
 import type { HeardNotifications, VoterStandings } from './election/heard-notifications.js'
 import type { Vote } from './election/vote.js'
 import type { LinkTable } from './link-table.js'
+import type { Outbox } from './outbox.js'
 import type { FirstStartWait, ListChangeWait } from './peer-status.js'
 import type { ProtocolOptions } from './protocol-options.js'
 import { describeListChange, waitsForFormer } from './quorum/list-change.js'
@@ -22,7 +23,6 @@ import { electoratesOf, type MemberLists } from './quorum/member-lists.js'
 import type { Quorum } from './quorum/quorum.js'
 import type { EpochKeeper } from './zab/epochs.js'
 import type { StateMarks } from './zab/state-marks.js'
-import type { ZabPort } from './zab/zab-dependencies.js'
 import type { History } from './zab/zab-log.js'
 
 export interface CandidacySetup {
@@ -30,9 +30,9 @@ export interface CandidacySetup {
   readonly members: MemberLists
   readonly options: ProtocolOptions
   readonly links: LinkTable
-  readonly port: ZabPort
+  readonly outbox: Outbox
   readonly epochs: EpochKeeper
-  readonly history: History
+  readonly log: History
   readonly marks: StateMarks
   /** This peer's log was damaged. Its vote does not count until it has synced with a leader. */
   readonly damaged: boolean
@@ -73,7 +73,7 @@ export class Candidacy implements Standing {
   onEpochsSaved(op: OperationNumber): void {
     if (!this.#damaged || op !== this.#setup.epochs.repairEnds) return
     this.#damaged = false
-    this.#setup.port.report('info', 'repaired: this peer holds the history of the ensemble again')
+    this.#setup.outbox.report('info', 'repaired: this peer holds the history of the ensemble again')
   }
 
   /** Records that another peer has a configuration in its log. Returns true if that changes this peer's vote. */
@@ -84,7 +84,7 @@ export class Candidacy implements Standing {
   }
 
   ownVote(standsAside: boolean): Vote {
-    const { self, history, epochs, marks, members } = this.#setup
+    const { self, log, epochs, marks, members } = this.#setup
     const isVoter = this.#quorum.voters.has(self)
     const byOptions = members.isFixed && (isVoter || !this.#heardOfList)
     const votes = (isVoter || !byOptions) && !this.#damaged
@@ -92,7 +92,7 @@ export class Candidacy implements Standing {
     // Both vote with zxid zero, so that any other candidate beats them.
     const ownVote: Vote =
       votes && !marks.diverged && !standsAside
-        ? { leader: self, zxid: history.last, epoch: epochs.current }
+        ? { leader: self, zxid: log.last, epoch: epochs.current }
         : { leader: self, zxid: ZERO, epoch: 0 }
     if (byOptions) return ownVote
     const stands = votes && !epochs.fresh && members.mayLead(self)
@@ -149,9 +149,9 @@ export class Candidacy implements Standing {
   }
 
   get own(): DiskStanding {
-    const { self, epochs, history } = this.#setup
+    const { self, epochs, log } = this.#setup
     const votes = this.#quorum.voters.has(self)
-    const own = standingOf(this.#isFresh, votes && sameZxid(history.last, ZERO), votes && epochs.origin)
+    const own = standingOf(this.#isFresh, votes && sameZxid(log.last, ZERO), votes && epochs.origin)
     return own.blank && epochs.accepted > epochs.current ? { ...own, promised: epochs.accepted } : own
   }
 
@@ -161,7 +161,7 @@ export class Candidacy implements Standing {
     const change = this.listChangeWait
     const first = wait === undefined || isFirstStart(wait) ? undefined : describeWait(this.#setup.self, wait)
     const said = change === undefined ? first : describeListChange(this.#quorum.voters, change)
-    if (said !== undefined && said !== this.#toldWait) this.#setup.port.report('info', said)
+    if (said !== undefined && said !== this.#toldWait) this.#setup.outbox.report('info', said)
     this.#toldWait = said
   }
 }

@@ -12,13 +12,13 @@ import type { History } from './zab/zab-log.js'
 
 export class Checkpoints {
   readonly #outbox: Outbox
-  readonly #history: History
+  readonly #log: History
   readonly #replica: () => Replica
   #due: OperationNumber | undefined
 
-  constructor(outbox: Outbox, history: History, replica: () => Replica) {
+  constructor(outbox: Outbox, log: History, replica: () => Replica) {
     this.#outbox = outbox
-    this.#history = history
+    this.#log = log
     this.#replica = replica
   }
 
@@ -32,13 +32,13 @@ export class Checkpoints {
 
   /** Takes the due checkpoint once every applied txn is durable in the log. */
   take(): void {
-    if (this.#due === undefined || isAfter(this.#history.applied, this.#history.durable)) return
+    if (this.#due === undefined || isAfter(this.#log.applied, this.#log.durable)) return
     this.#outbox.checkpoint(this.#due, this.#replica().captureChanges())
     this.#due = undefined
   }
 
   /** Whether applying this entry must wait for the log. */
   holdsBack(zxid: Zxid): boolean {
-    return this.#due !== undefined && isAfter(zxid, this.#history.durable)
+    return this.#due !== undefined && isAfter(zxid, this.#log.durable)
   }
 }

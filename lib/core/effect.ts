@@ -17,19 +17,20 @@
  * Effects are performed in order. append, truncate, saveEpochs and installSnapshot also complete in order (one FIFO,
  * ascending operation numbers).
  */
-import type { ErrorCode } from '../model/errors.js'
+import type { ErrorCode, ReplyCode } from '../model/errors.js'
 import type { ClientId, LinkId, OperationNumber, SessionId } from '../model/ids.js'
 import type { Epochs } from '../model/messages/log-summary.js'
 import type { PeerMessage, SnapshotBegin } from '../model/messages/messages.js'
 import type { Proposal } from '../model/messages/proposal.js'
+import type { RequestKind } from '../model/messages/request.js'
 import type { Response } from '../model/messages/response.js'
 import type { SpanBegan, SpanEnded } from '../model/messages/span-events.js'
 import type { WatchEvent } from '../model/messages/watch-event.js'
+import type { Identities } from '../model/tree/acl.js'
 import type { ReplacedZnode } from '../model/tree/replaced-znode.js'
 import type { ReplicaChanges } from '../model/tree/replica-image.js'
 import type { TouchedZnode } from '../model/tree/touched-znode.js'
 import type { Zxid } from '../model/zxid.js'
-import type { Audited } from './audited.js'
 import type { PeerStatus } from './peer-status.js'
 
 export type Effect =
@@ -121,3 +122,21 @@ export type Effect =
   | SpanEnded
   /** The last effect. With an error the peer has failed. Without one it has closed. */
   | { readonly kind: 'stop'; readonly error: { readonly code: ErrorCode; readonly message: string } | undefined }
+
+/**
+ * An audit event. The peer that makes the decision reports it once, in the same step.
+ * - The leader reports writes and closed sessions. The client's own peer reports reads.
+ * - A proposal that is lost with its leader had no effect. The next leader prepares and reports the request again,
+ *   under another `zxid`.
+ */
+export interface Audited {
+  /** Each step of a multi is reported under its own kind. */
+  readonly operation: RequestKind | 'deleteEphemeral'
+  /** NO_AUTH: denied. For closeSession: OK, or SESSION_EXPIRED when the session expired. */
+  readonly result: ReplyCode
+  readonly session: SessionId
+  readonly identities: Identities
+  readonly path: string | undefined
+  /** The zxid of a write. */
+  readonly zxid: Zxid | undefined
+}

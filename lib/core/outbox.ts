@@ -10,10 +10,10 @@ import type { Proposal } from '../model/messages/proposal.js'
 import type { ReplacedZnode } from '../model/tree/replaced-znode.js'
 import type { ReplicaChanges } from '../model/tree/replica-image.js'
 import type { Zxid } from '../model/zxid.js'
-import type { Audited } from './audited.js'
-import type { Effect } from './effect.js'
+import type { Audited, Effect } from './effect.js'
 
 export class Outbox {
+  readonly #forgetLink: (link: LinkId) => boolean
   #effects: Effect[] = []
   /** The states of the last `replaced` effect, while more can be appended to it. */
   #replaced: ReplacedZnode[] | undefined
@@ -21,6 +21,11 @@ export class Outbox {
   /** The last operation of the ordered queue (log, epochs, snapshots), and the last that has completed. */
   #ordered = 0
   #completed = 0
+
+  /** @param forgetLink removes a link from the core before it is closed. Returns false if it was already removed. */
+  constructor(forgetLink: (link: LinkId) => boolean = () => true) {
+    this.#forgetLink = forgetLink
+  }
 
   put(effect: Effect): void {
     this.#effects.push(effect)
@@ -36,6 +41,11 @@ export class Outbox {
   send(link: LinkId, message: PeerMessage): void {
     this.#effects.push({ kind: 'send', link, message })
   }
+  /** Later messages of this link are ignored. */
+  disconnect(link: LinkId, reason: string): void {
+    if (this.#forgetLink(link)) this.#effects.push({ kind: 'disconnect', link, reason })
+  }
+
   append(proposals: readonly Proposal[]): OperationNumber {
     const op = this.#next()
     this.#effects.push({ kind: 'append', op, proposals })

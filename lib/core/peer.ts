@@ -20,7 +20,6 @@ import type { ReplicaImage } from '../model/tree/replica-image.js'
 import { Checkpoints } from './checkpoints.js'
 import type { Effect } from './effect.js'
 import type { Input, Now } from './input.js'
-import { learnersOf } from './learner-statuses.js'
 import { LinkTable } from './link-table.js'
 import { Outbox } from './outbox.js'
 import { type LeadershipStatus, type PeerStatus, saysTheSame } from './peer-status.js'
@@ -34,9 +33,9 @@ import { NOT_WHOLE, StateMachine } from './state-machine.js'
 import type { Access } from './tree/access.js'
 import { TreeReports } from './tree-reports.js'
 import { EpochKeeper } from './zab/epochs.js'
+import type { Leader } from './zab/leader.js'
 import type { ZabEvents } from './zab/zab-dependencies.js'
 import { History } from './zab/zab-log.js'
-import { zabOutlet } from './zab-outlet.js'
 
 export interface PeerInitial {
   readonly peer: PeerId
@@ -59,10 +58,10 @@ export interface PeerInitial {
 
 export class PeerCore {
   readonly #initial: PeerInitial
-  readonly #outbox = new Outbox()
+  readonly #outbox = new Outbox(link => this.#forgetLink(link))
   readonly #links = new LinkTable()
   readonly #reports: TreeReports
-  readonly #history: History
+  readonly #log: History
   readonly #state: StateMachine
   readonly #members: MemberLists
   readonly #checkpoints: Checkpoints
@@ -72,7 +71,7 @@ export class PeerCore {
   /** How many more txns may be applied before the next tick, while this peer is catching up. */
   #applicable: number
   /** When to apply the next batch. Never postponed, or a steady stream of messages would starve the tick. */
-  #goesOnAt = Number.POSITIVE_INFINITY
+  #nextBatchAt = Number.POSITIVE_INFINITY
   /** True when this peer has caught up in this step. */
   #mayServe = false
   #stepping = false
@@ -92,23 +91,17 @@ export class PeerCore {
     this.#initial = initial
     this.#now = now
     this.#state = new StateMachine(recovered.image, config, options.digestEvery, now.monotonic)
-    this.#history = new History(recovered.history, recovered.image.zxid, recovered.suffix)
+    this.#log = new History(recovered.history, recovered.image.zxid, recovered.suffix)
     this.#applicable = options.applyAtOnce
     const outbox = this.#outbox
     this.#reports = new TreeReports(outbox, initial.keepsHistory === true)
-    this.#checkpoints = new Checkpoints(outbox, this.#history, () => this.replica)
-    this.#members = new MemberLists(config, { applied: () => this.#state.list, unapplied: () => this.#history.lists })
-    const parts = { self: peer, options, outbox, links: this.#links, history: this.#history, members: this.#members }
+    this.#checkpoints = new Checkpoints(outbox, this.#log, () => this.replica)
+    this.#members = new MemberLists(config, { applied: () => this.#state.list, unapplied: () => this.#log.lists })
+    const parts = { self: peer, options, outbox, links: this.#links, log: this.#log, members: this.#members }
     this.#service = new Service({ random, access, state: this.#state, now: () => this.#now, ...parts })
-    const port = zabOutlet(
-      outbox,
-      link => this.#forgetLink(link),
-      () => this.#checkpoints.request(),
-    )
     this.#roles = new Roles({
-      port,
       events: this.#events(),
-      epochs: new EpochKeeper(port, recovered.epochs, electorateOf(config)),
+      epochs: new EpochKeeper(outbox, recovered.epochs, electorateOf(config)),
       marks: this.#state.marks,
       damaged: recovered.damage !== undefined,
       ...parts,
@@ -122,7 +115,7 @@ export class PeerCore {
     this.#statusNow = undefined
     try {
       this.#now = now
-      if (input.kind === 'request' || input.kind === 'stalled') this.#lapse()
+      if (input.kind === 'request' || input.kind === 'stalled') this.#expireBeforeInput()
       this.#route(input)
       this.#settle()
       return this.#outbox.take()
@@ -138,7 +131,7 @@ export class PeerCore {
 
   /** The entries of the log, durable or still being written. */
   get log(): HistorySummary {
-    return this.#history.summary
+    return this.#log.summary
   }
 
   get status(): PeerStatus {
@@ -150,7 +143,7 @@ export class PeerCore {
   #makeStatus(): PeerStatus {
     const { shownName, phase, leaderId, epoch, serving, diverged, candidacy } = this.#roles
     const { repairing, voterStandings } = candidacy
-    const { last, committed, applied } = this.#history
+    const { last, committed, applied } = this.#log
     const confirming = this.#service.clients.attachments.confirmation.open
     return {
       peer: this.#initial.peer,
@@ -212,7 +205,7 @@ export class PeerCore {
   get leadership(): LeadershipStatus | undefined {
     const { leader } = this.#roles
     if (leader?.establishedAt === undefined) return undefined
-    const { pendingSyncs, deadlines } = this.#service
+    const { pendingSyncs = 0, deadlines = [] } = this.#service.leaderRequests ?? {}
     return { ...learnersOf(leader, this.#links), pendingSyncs, since: leader.establishedAt, deadlines }
   }
 
@@ -236,7 +229,7 @@ export class PeerCore {
     switch (input.kind) {
       case 'tick':
         this.#applicable = this.#initial.options.applyAtOnce
-        this.#goesOnAt = Number.POSITIVE_INFINITY
+        this.#nextBatchAt = Number.POSITIVE_INFINITY
         return
       case 'stalled':
         // A looking peer needs no confirmation: it syncs with the next leader anyway.
@@ -260,7 +253,7 @@ export class PeerCore {
       }
       case 'logged':
         this.#outbox.completed(input.op)
-        this.#history.logged(input.zxid)
+        this.#log.logged(input.zxid)
         this.#roles.onLogged()
         return
       case 'truncated':
@@ -271,18 +264,18 @@ export class PeerCore {
         this.#roles.onEpochsSaved(input.op, now.monotonic)
         return
       case 'checkpointDue':
-        if (!this.#history.installing) this.#checkpoints.request()
+        if (!this.#log.installing) this.#checkpoints.request()
         return
       case 'checkpointed':
-        this.#history.trim(input.base)
+        this.#log.trim(input.base)
         this.#roles.onCheckpointed(input.op, input.zxid)
         return
       case 'historyLost':
-        this.#history.trim(input.base)
+        this.#log.trim(input.base)
         return
       case 'snapshotInstalled':
         this.#outbox.completed(input.op)
-        if (!this.#history.snapshotInstalled(input.op)) return
+        if (!this.#log.snapshotInstalled(input.op)) return
         if (!this.#state.replace(input.image, now.monotonic))
           return this.#stop({ code: 'DATA_CORRUPT', message: NOT_WHOLE })
         this.#reports.snapshotInstalled()
@@ -290,7 +283,7 @@ export class PeerCore {
         return
       case 'snapshotAborted':
         this.#outbox.completed(input.op)
-        this.#history.snapshotAborted(input.op)
+        this.#log.snapshotAborted(input.op)
         return
       case 'syncStreamEnded':
         this.#roles.onSyncStreamEnded(input.link, input.zxid)
@@ -323,17 +316,17 @@ export class PeerCore {
     this.#checkpoints.take()
     this.#apply()
     this.#roles.tick(now.monotonic)
-    this.#service.expire()
+    this.#service.leaderRequests?.expire(now)
     this.#service.clients.attachments.tick(now.monotonic, this.#isSound())
     this.#serve()
-    this.#service.clients.confirm(this.#history.applied, now)
+    this.#service.clients.confirm(this.#log.applied, now)
     this.#endRole()
     this.#close()
     if (this.#stopped) return
-    this.#tellStatus()
-    if (this.#nextToApply() !== undefined) this.#goesOnAt = Math.min(this.#goesOnAt, now.monotonic + 1)
+    this.#reportStatus()
+    if (this.#nextToApply() !== undefined) this.#nextBatchAt = Math.min(this.#nextBatchAt, now.monotonic + 1)
     const closesAt = this.#closing?.until ?? Number.POSITIVE_INFINITY
-    const next = Math.min(this.#roles.nextAt, this.#service.nextAt, this.#goesOnAt, closesAt)
+    const next = Math.min(this.#roles.nextAt, this.#service.nextAt, this.#nextBatchAt, closesAt)
     // A postponed deadline needs no effect. The earlier wake-up fires, and the new time is requested then.
     if (next !== Number.POSITIVE_INFINITY && (next < this.#wakeAt || this.#wakeAt <= now.monotonic)) {
       this.#outbox.put({ kind: 'wakeAt', at: next })
@@ -345,7 +338,7 @@ export class PeerCore {
    * After a process pause, a request may arrive before the overdue tick. Expire the role and the leases first, so that
    * no reply relies on them (C14, Z24).
    */
-  #lapse(): void {
+  #expireBeforeInput(): void {
     this.#roles.tick(this.#now.monotonic)
     this.#service.clients.attachments.tick(this.#now.monotonic, this.#isSound())
     this.#endRole()
@@ -353,7 +346,7 @@ export class PeerCore {
 
   /** True when this peer's state is complete, and not known to be wrong. */
   #isSound(): boolean {
-    return !this.#roles.diverged && !this.#roles.candidacy.repairing && !this.#history.installing
+    return !this.#roles.diverged && !this.#roles.candidacy.repairing && !this.#log.installing
   }
 
   #onLinked(peer: PeerId, link: LinkId, protocol: number | undefined): void {
@@ -380,7 +373,7 @@ export class PeerCore {
       }
       const before = this.#reports.before(proposal, this.replica)
       const applied = this.#state.apply(proposal, this.#now.monotonic)
-      this.#history.markApplied(proposal)
+      this.#log.markApplied(proposal)
       // Feeds are notified before the client gets its reply.
       if (before !== undefined) this.#reports.after(proposal, before, this.replica)
       this.#service.applied(proposal, applied)
@@ -388,7 +381,7 @@ export class PeerCore {
   }
 
   #nextToApply(): Proposal | undefined {
-    const next = this.#history.installing ? undefined : this.#history.nextToApply()
+    const next = this.#log.installing ? undefined : this.#log.nextToApply()
     return next === undefined || this.#checkpoints.holdsBack(next.zxid) ? undefined : next
   }
 
@@ -426,7 +419,7 @@ export class PeerCore {
     if (this.#closing.phase === 'stays') {
       if (neededBy.length > 0 && now < this.#closing.until) return
       if (neededBy.length > 0) this.#outbox.report('warn', describeNeeded(neededBy))
-      this.#service.drain()
+      this.#service.leaderRequests?.drain()
       this.#closing = { phase: 'leaves', until: now + this.#syncLimitMs }
     }
     const waits = (leader?.established === true && !leader.handedOver) || !this.#outbox.drained
@@ -443,7 +436,7 @@ export class PeerCore {
     this.#outbox.put({ kind: 'stop', error })
   }
 
-  #tellStatus(): void {
+  #reportStatus(): void {
     const status = this.#makeStatus()
     this.#statusNow = status
     if (this.#status !== undefined && saysTheSame(status, this.#status)) return
@@ -458,6 +451,7 @@ export class PeerCore {
   }
 
   #events(): ZabEvents {
+    const service = this.#service
     return {
       roleEnded: reason => {
         this.#ending ??= reason
@@ -471,16 +465,27 @@ export class PeerCore {
       },
       advanced: () => {
         this.#apply()
-        this.#service.advanced()
+        service.leaderRequests?.advanced()
       },
-      stateReplaced: () => this.#service.clients.stateReplaced(),
+      stateReplaced: () => service.clients.stateReplaced(),
       diverged: () => {
-        this.#service.clients.attachments.alone(this.#now.monotonic)
+        service.clients.attachments.alone(this.#now.monotonic)
         // Earlier replies from this state may have been wrong. Detach the clients, since another peer may show them
         // different data.
-        this.#service.clients.stateReplaced()
+        service.clients.stateReplaced()
       },
-      ...this.#service.events,
+      needsCheckpoint: () => this.#checkpoints.request(),
+      handsOver: () => service.leaderRequests?.drain(),
+      forwarded: (from, request) => service.leaderRequests?.take(from, request, this.#now),
+      revalidate: (from, request) => service.leaderRequests?.revalidateFor(from, request, this.#now),
+      touched: sessions => {
+        for (const session of sessions) service.leaderRequests?.touch(session, this.#now)
+      },
+      pinged: number => service.pinged(number),
+      takeTouches: ping => service.clients.attachments.takeTouches(ping, this.#now.monotonic),
+      refused: message => service.clients.stations.refused(message, this.#now),
+      synced: message => service.clients.stations.synced(message, this.#now),
+      revalidated: message => service.revalidated(message),
       fatal: (code, message) => this.#stop({ code, message }),
     }
   }
@@ -489,4 +494,24 @@ export class PeerCore {
 function describeNeeded(voters: readonly PeerId[]): string {
   const named = voters.length === 1 ? `voter ${voters[0]} is` : `voters ${voters.join(', ')} are`
   return `closing, but the other voters have no quorum without this peer: ${named} not yet up to date`
+}
+
+function learnersOf(
+  { learners, quorum }: Leader,
+  links: LinkTable,
+): Pick<LeadershipStatus, 'followers' | 'observers' | 'learners'> {
+  const all = [...learners.values()]
+  const active = all.filter(({ stage }) => stage === 'active')
+  const followers = active.filter(({ votes, peer }) => votes && quorum.voters.has(peer)).length
+  return {
+    followers,
+    observers: active.length - followers,
+    learners: all.map(({ peer, link, stage, votes, setAside, differsAt, acked, heardAt }) => ({
+      peer,
+      inStep: stage === 'active' && votes && !setAside && differsAt === undefined,
+      acked,
+      heardAt,
+      protocol: links.protocolOf(link),
+    })),
+  }
 }

@@ -12,19 +12,16 @@ import { isDamaged } from './election/damaged-voter.js'
 import { type Decision, FastLeaderElection } from './election/fast-leader-election.js'
 import { HeardNotifications } from './election/heard-notifications.js'
 import type { Vote } from './election/vote.js'
-import type { Outbox } from './outbox.js'
 import type { PeerPhase } from './peer-status.js'
 import { jointQuorum } from './quorum/list-change.js'
 import { electoratesOf } from './quorum/member-lists.js'
-import type { Quorum } from './quorum/quorum.js'
-import { quorumOf } from './quorum/quorum-of.js'
+import { type Quorum, quorumOf } from './quorum/quorum.js'
 import { HandoverPause } from './zab/handover-pause.js'
 import { Leader } from './zab/leader.js'
 import { Learner } from './zab/learner.js'
 import type { ZabEvents } from './zab/zab-dependencies.js'
 
 export interface RolesSetup extends CandidacySetup {
-  readonly outbox: Outbox
   readonly events: ZabEvents
 }
 
@@ -123,7 +120,7 @@ export class Roles {
   onLinked(peer: PeerId, link: LinkId, now: number): void {
     const role = this.#role
     if (role.kind === 'looking') this.#decided(role.election?.onLinked(peer, now), now)
-    else this.#setup.port.send(link, this.#notification())
+    else this.#setup.outbox.send(link, this.#notification())
   }
 
   /** Ends an election or an unestablished role that is based on the static configuration: it cannot succeed. */
@@ -157,7 +154,7 @@ export class Roles {
       if (role.kind === 'looking') this.#early.set(peer, { link, info: message })
       else if (role.kind === 'leading') this.#join(role.leader, peer, link, message, now)
       // The learner elected this peer from a stale vote. The notification saves it from waiting for its timeout.
-      else this.#setup.port.send(link, this.#notification())
+      else this.#setup.outbox.send(link, this.#notification())
       return
     }
     if (role.kind === 'leading') role.leader.onMessage(peer, message, now)
@@ -241,16 +238,16 @@ export class Roles {
   /** Sends this peer's role to every linked member. */
   announce(): void {
     if (this.#role.kind === 'looking') return
-    for (const [, link] of this.#setup.links.entries()) this.#setup.port.send(link, this.#notification())
+    for (const [, link] of this.#setup.links.entries()) this.#setup.outbox.send(link, this.#notification())
   }
 
   #elect(now: number): void {
-    const { self, links, port, options, members } = this.#setup
+    const { self, links, outbox, options, members } = this.#setup
     // The best other candidate may have a configuration whose voters are gone, so the wait for it is limited.
     if (!members.isFixed && this.#handoverPause.standsAside(now)) this.#asideUntil = now + options.tickMs
     const reply = (to: PeerId, notification: Notification) => {
       const link = links.linkTo(to)
-      if (link !== undefined) port.send(link, notification)
+      if (link !== undefined) outbox.send(link, notification)
     }
     const election = new FastLeaderElection(
       {
@@ -261,9 +258,9 @@ export class Roles {
         repairing: this.candidacy.repairing,
         standing: this.candidacy,
         lists: () => this.#setup.epochs.lists,
-        port: {
+        peers: {
           announce: notification => {
-            for (const [, link] of links.entries()) port.send(link, notification)
+            for (const [, link] of links.entries()) outbox.send(link, notification)
           },
           reply,
           linked: () => links.peers(),
@@ -291,7 +288,7 @@ export class Roles {
       this.#decided(role.election?.onNotification(peer, heard, now), now)
       return
     }
-    if (heard.role === 'looking' || heard.role === 'repairing') this.#setup.port.send(link, this.#notification())
+    if (heard.role === 'looking' || heard.role === 'repairing') this.#setup.outbox.send(link, this.#notification())
     if (
       role.kind === 'learning' &&
       peer === role.learner.leader &&
@@ -310,7 +307,7 @@ export class Roles {
 
   #decided(decision: Decision | undefined, now: number): void {
     if (decision === undefined) return
-    const { self, port, events, epochs, history, marks, options, links, members } = this.#setup
+    const { self, outbox, events, epochs, log, marks, options, links, members } = this.#setup
     const firstStart = this.candidacy.isFirstStart()
     this.#round = decision.round
     this.#vote = decision.vote
@@ -324,10 +321,10 @@ export class Roles {
             return members.logged === undefined ? byOptions : members.quorum
           },
           reconfigurable: this.candidacy.reconfigurable,
-          port,
+          outbox,
           events,
           epochs,
-          history,
+          log,
           marks,
           handoverPause: this.#handoverPause,
           options,
@@ -347,7 +344,7 @@ export class Roles {
         {
           leader: decision.vote.leader,
           role,
-          port,
+          outbox,
           events,
           epochs,
           marks,
@@ -355,7 +352,7 @@ export class Roles {
           repairing: this.candidacy.repairing,
           firstStart: firstStart && this.candidacy.voterStandings.firstStart.origins.length > 0,
         },
-        history,
+        log,
         link,
         now,
       )
@@ -381,7 +378,7 @@ export class Roles {
   #join(leader: Leader, peer: PeerId, link: LinkId, info: LearnerInfo, now: number): void {
     // A learner syncs once per link. It must reconnect to start over.
     if (leader.learners.has(peer)) {
-      this.#setup.port.disconnect(link, 'a relationship does not outlive its link')
+      this.#setup.outbox.disconnect(link, 'a relationship does not outlive its link')
       leader.onUnlinked(peer)
     } else leader.join(peer, link, info, now)
   }

@@ -6,13 +6,14 @@
 
 import { ZooKeeperError } from '../model/errors.js'
 import type { EnsembleConfig } from '../model/members/ensemble-config.js'
-import type { LoggedList } from '../model/members/member-list.js'
+import { isLoggedList, type LoggedList, MEMBERS_PATH, parseAs } from '../model/members/member-list.js'
 import type { Proposal } from '../model/messages/proposal.js'
 import type { ReplicaImage } from '../model/tree/replica-image.js'
+import type { Znode } from '../model/tree/znode.js'
+import { bytesOfData } from '../model/tree/znode-data.js'
 import { ZERO } from '../model/zxid.js'
 import { type Applied, applyTxn } from './operations/apply-txn.js'
 import { configText } from './quorum/config-text.js'
-import { listIn } from './quorum/stored-list.js'
 import { Replica } from './replica.js'
 import { LifetimeAges } from './tree/lifetime-ages.js'
 import { StateMarks } from './zab/state-marks.js'
@@ -81,4 +82,10 @@ export class StateMachine {
 function whole(image: ReplicaImage): Replica | undefined {
   const replica = Replica.from(image)
   return replica.hasDigest(image.digest) ? replica : undefined
+}
+
+/** The configuration stored in the tree. Undefined if no reconfig was applied to it. */
+function listIn(tree: { get(path: string): Znode | undefined }): LoggedList | undefined {
+  const bytes = bytesOfData(tree.get(MEMBERS_PATH)?.data ?? null)
+  return bytes === null ? undefined : parseAs(isLoggedList, new TextDecoder().decode(bytes))
 }

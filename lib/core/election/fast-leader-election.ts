@@ -15,12 +15,11 @@ import type { ProtocolOptions } from '../protocol-options.js'
 import { isQuorumInEach } from '../quorum/list-change.js'
 import type { Quorum } from '../quorum/quorum.js'
 import { BallotBox } from './ballot-box.js'
-import { Patience } from './election-timeout.js'
 import type { DiskStanding } from './first-start.js'
 import { hasCandidate, isBetter, sameVote, type Vote, voteOf } from './vote.js'
 import { VotingRules } from './voting-rules.js'
 
-export interface ElectionPort {
+export interface ElectionPeers {
   /** To every linked member. */
   announce(notification: Notification): void
   reply(to: PeerId, notification: Notification): void
@@ -43,12 +42,12 @@ export interface Standing {
 
 const NO_LISTS = (): undefined => undefined
 
-const EVERYBODY_COUNTS: Standing = { own: {}, isFirstStart: () => false }
+const ALWAYS_COUNTS: Standing = { own: {}, isFirstStart: () => false }
 
 export class FastLeaderElection {
   readonly #self: PeerId
   readonly #rules: VotingRules
-  readonly #port: ElectionPort
+  readonly #peers: ElectionPeers
   readonly #options: ProtocolOptions
   readonly #repairing: boolean
   readonly #standing: Standing
@@ -61,7 +60,7 @@ export class FastLeaderElection {
   /** Peers that last announced that they are not candidates, or have never synced. Votes for them are stale. */
   readonly #withdrawn = new Set<PeerId>()
   readonly #fresh = new Set<PeerId>()
-  readonly #patience: Patience
+  readonly #resend: ResendTimer
   #round: number
   #vote: Vote
   /** When the wait for a better vote ends. Undefined while no quorum backs the current vote. */
@@ -71,7 +70,7 @@ export class FastLeaderElection {
     setup: {
       self: PeerId
       quorum: Quorum
-      port: ElectionPort
+      peers: ElectionPeers
       options: ProtocolOptions
       repairing?: boolean
       standing?: Standing
@@ -86,17 +85,17 @@ export class FastLeaderElection {
   ) {
     this.#self = setup.self
     this.#rules = new VotingRules(setup.quorum, setup.listCommitted ?? false)
-    this.#port = setup.port
+    this.#peers = setup.peers
     this.#options = setup.options
     this.#repairing = setup.repairing ?? false
-    this.#standing = setup.standing ?? EVERYBODY_COUNTS
+    this.#standing = setup.standing ?? ALWAYS_COUNTS
     this.#lists = setup.lists ?? NO_LISTS
     this.#ownVote = ownVote
     this.#vote = ownVote
     this.#round = round
     this.#ballots = new BallotBox(setup.quorum)
     this.#established = new BallotBox(setup.quorum)
-    this.#patience = new Patience(setup.options.notificationMinMs, setup.options.notificationMaxMs, now)
+    this.#resend = new ResendTimer(setup.options.notificationMinMs, setup.options.notificationMaxMs, now)
   }
 
   /** Whether this peer's vote counts. Can change during an election, when the last voter joins a bootstrap. */
@@ -128,9 +127,9 @@ export class FastLeaderElection {
     if (!this.#rules.takesPart(from, heard) || heard.role === 'repairing') {
       this.#ballots.remove(from)
       this.#established.remove(from)
-      // An observer or a damaged voter is looking for the leader. A voter replies, but does not count the vote (E5, E7).
+      // An observer or a damaged voter seeks the leader. A voter replies, but does not count the vote (E5, E7).
       if (this.#votes && (heard.role === 'looking' || heard.role === 'repairing')) {
-        this.#port.reply(from, this.notification())
+        this.#peers.reply(from, this.notification())
       }
       return undefined
     }
@@ -140,7 +139,7 @@ export class FastLeaderElection {
 
   /** Sends the current vote over the new link. */
   onLinked(peer: PeerId, now: number): Decision | undefined {
-    this.#port.reply(peer, this.notification())
+    this.#peers.reply(peer, this.notification())
     return this.#decide(now)
   }
 
@@ -157,19 +156,19 @@ export class FastLeaderElection {
   }
 
   tick(now: number): Decision | undefined {
-    if (this.#patience.ended(now)) {
-      if (this.#isAbsent()) this.#beginAnew()
+    if (this.#resend.ended(now)) {
+      if (this.#candidateIsAbsent()) this.#nextRound()
       this.#announce()
     }
     return this.#decide(now)
   }
 
   /** True when a quorum backs a candidate that cannot lead in this round: it is unreachable, damaged or unsynced. */
-  #isAbsent(): boolean {
+  #candidateIsAbsent(): boolean {
     const { leader } = this.#vote
     if (leader === this.#self || (this.#candidateHeard() && !this.#isStranded())) return false
     const hasNothing = this.#fresh.has(leader) && !this.#standing.isFirstStart()
-    if ([...this.#port.linked()].includes(leader) && !this.#withdrawn.has(leader) && !hasNothing) return false
+    if ([...this.#peers.linked()].includes(leader) && !this.#withdrawn.has(leader) && !hasNothing) return false
     return [this.#vote, this.#ownVote].some(vote => this.#rules.quorumFor(vote).isQuorum(this.#backers()))
   }
 
@@ -178,7 +177,7 @@ export class FastLeaderElection {
     return this.#vote.electorates !== undefined && !this.#rules.quorumFor(this.#vote).isQuorum(this.#backers())
   }
 
-  #beginAnew(): void {
+  #nextRound(): void {
     this.#round += 1
     this.#vote = this.#ownVote
     this.#ballots.clear()
@@ -186,14 +185,14 @@ export class FastLeaderElection {
   }
 
   get nextAt(): number {
-    return Math.min(this.#patience.endsAt, this.#finalizeAt ?? Number.POSITIVE_INFINITY)
+    return Math.min(this.#resend.endsAt, this.#finalizeAt ?? Number.POSITIVE_INFINITY)
   }
 
   #onLooking(from: PeerId, heard: Notification, now: number): Decision | undefined {
     this.#established.remove(from)
     if (heard.round < this.#round) {
       // Only voters reply to a stale round. Two non-voters would reply to each other's replies forever.
-      if (this.#votes) this.#port.reply(from, this.notification())
+      if (this.#votes) this.#peers.reply(from, this.notification())
       return undefined
     }
     // Never adopt another peer's vote for this peer: it may describe a disk that this peer has lost since.
@@ -234,7 +233,7 @@ export class FastLeaderElection {
    * A voter never backs a candidate that is worse than itself. This peer may have adopted such a vote while it only
    * listened, before the last voter joined the bootstrap. Keeping that vote would deadlock the election.
    */
-  #stand(): void {
+  #preferOwnVote(): void {
     if (!this.#votes || !isBetter(this.#ownVote, this.#vote)) return
     this.#vote = this.#ownVote
     this.#finalizeAt = undefined
@@ -246,7 +245,7 @@ export class FastLeaderElection {
    * live link already backs this one.
    */
   #decide(now: number): Decision | undefined {
-    this.#stand()
+    this.#preferOwnVote()
     if (this.#standing.isFounding?.(now)) return undefined
     const backers = this.#backers()
     const quorum = this.#rules.quorumFor(this.#vote)
@@ -257,7 +256,7 @@ export class FastLeaderElection {
       return undefined
     }
     this.#finalizeAt ??= now + this.#options.finalizeWaitMs
-    if (now < this.#finalizeAt && !this.#everybodyAgrees(quorum, backers)) return undefined
+    if (now < this.#finalizeAt && !this.#allLinkedAgree(quorum, backers)) return undefined
     return { vote: this.#vote, round: this.#round }
   }
 
@@ -274,8 +273,8 @@ export class FastLeaderElection {
     return this.#ballots.get(leader)?.leader === leader && !this.#withdrawn.has(leader)
   }
 
-  #everybodyAgrees({ voters }: Quorum, backers: readonly PeerId[]): boolean {
-    for (const peer of this.#port.linked()) if (voters.has(peer) && !backers.includes(peer)) return false
+  #allLinkedAgree({ voters }: Quorum, backers: readonly PeerId[]): boolean {
+    for (const peer of this.#peers.linked()) if (voters.has(peer) && !backers.includes(peer)) return false
     return true
   }
 
@@ -284,6 +283,35 @@ export class FastLeaderElection {
   }
 
   #announce(): void {
-    this.#port.announce(this.notification())
+    this.#peers.announce(this.notification())
+  }
+}
+
+/**
+ * Exponential back-off for resending the notification. A live link loses no messages, so a resend helps only with a
+ * peer that was not ready for the first one.
+ * ZooKeeper: fastleader.minNotificationInterval, maxNotificationInterval.
+ */
+class ResendTimer {
+  readonly #maxMs: number
+  #waitMs: number
+  #at: number
+
+  constructor(minMs: number, maxMs: number, now: number) {
+    this.#maxMs = maxMs
+    this.#waitMs = minMs
+    this.#at = now + minMs
+  }
+
+  get endsAt(): number {
+    return this.#at
+  }
+
+  /** True when it is time to resend. Doubles the next wait, up to the maximum. */
+  ended(now: number): boolean {
+    if (now < this.#at) return false
+    this.#waitMs = Math.min(this.#waitMs * 2, this.#maxMs)
+    this.#at = now + this.#waitMs
+    return true
   }
 }

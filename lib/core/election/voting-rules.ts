@@ -8,8 +8,7 @@
 import type { PeerId } from '../../model/ids.js'
 import type { Electorate } from '../../model/members/ensemble-config.js'
 import type { FormerLists } from '../../model/messages/log-summary.js'
-import type { Quorum } from '../quorum/quorum.js'
-import { quorumInEach } from '../quorum/quorum-of.js'
+import { type Quorum, quorumInEach } from '../quorum/quorum.js'
 import { hasCandidate, type Vote } from './vote.js'
 
 export class VotingRules {

@@ -10,13 +10,7 @@ import type { ReplyCode } from '../../model/errors.js'
 import type { SessionId } from '../../model/ids.js'
 import type { Member } from '../../model/members/ensemble-config.js'
 import type { LoggedList } from '../../model/members/member-list.js'
-import type {
-  AddWatchMode,
-  ReadRequest,
-  RemoveWatchType,
-  SetWatchesRequest,
-  WriteRequest,
-} from '../../model/messages/request.js'
+import type { ReadRequest, WriteRequest } from '../../model/messages/request.js'
 import { errorResponse, type Response } from '../../model/messages/response.js'
 import type { ErrorTxn, Txn } from '../../model/messages/txn.js'
 import type { Identities } from '../../model/tree/acl.js'
@@ -26,6 +20,7 @@ import type { Replica } from '../replica.js'
 import type { Access } from '../tree/access.js'
 import type { Quotas } from '../tree/quotas.js'
 import type { TreeOverlay } from '../tree/tree-overlay.js'
+import type { ClientWatches } from '../watch/client-watches.js'
 import type { PendingSessions } from './pending-sessions.js'
 
 /** The session and the identities that a request comes from. */
@@ -94,27 +89,7 @@ export interface ApplyContext {
   readonly changes: TreeChange[]
 }
 
-/** One client's view of the watch registry. */
-export interface Watches {
-  watchData(path: string): void
-  watchExist(path: string): void
-  watchChild(path: string): void
-  addPersistent(path: string, mode: AddWatchMode): void
-  /** False if nothing matched. */
-  remove(path: string, type: RemoveWatchType): boolean
-  has(path: string, type: RemoveWatchType): boolean
-  /** Registers the watches again, and sends the missed events that `mayRead` allows. */
-  restore(
-    request: SetWatchesRequest,
-    look: (path: string) => Seen | undefined,
-    mayRead: (path: string) => boolean,
-  ): void
-}
-export interface Seen {
-  readonly czxid: Zxid
-  readonly mzxid: Zxid
-  readonly pzxid: Zxid
-}
+export type Watches = Omit<ClientWatches, 'end'>
 
 export interface ReadContext {
   readonly replica: Replica

@@ -4,7 +4,14 @@
  */
 import type { ReadRequest, Request, RequestKind, WriteRequest } from '../../model/messages/request.js'
 import type { Txn } from '../../model/messages/txn.js'
-import type { AppliedOperation, BarrierOperation, ReadOperation, WriteOperation } from './operation.js'
+import type {
+  Answer,
+  AppliedOperation,
+  BarrierOperation,
+  ReadContext,
+  ReadOperation,
+  WriteOperation,
+} from './operation.js'
 import { addWatch } from './reads/add-watch.js'
 import { authenticated } from './reads/authenticated.js'
 import { checkWatches } from './reads/check-watches.js'
@@ -42,7 +49,7 @@ type OperationOf<R extends Request> = R extends WriteRequest
     ? ReadOperation<R>
     : BarrierOperation
 
-export type Operations = { readonly [K in RequestKind]: OperationOf<RequestOf<K>> }
+type Operations = { readonly [K in RequestKind]: OperationOf<RequestOf<K>> }
 
 export const operations: Operations = {
   create,
@@ -75,4 +82,23 @@ export const operations: Operations = {
 
 export function isRead(request: Request): request is ReadRequest {
   return operations[request.kind].kind === 'read'
+}
+
+/**
+ * Answers a read from this peer's own replica, at the replica's zxid. The watch is registered in the same step, so no
+ * change falls between the answer and the watch (W2).
+ */
+export function answerRead(request: ReadRequest, context: ReadContext): Answer {
+  // As in preparation.ts: the table pairs each kind with its request.
+  return (operations[request.kind] as ReadOperation<ReadRequest>).answer(request, context)
+}
+
+/**
+ * Whether the request can grow the tree, and so is refused while disk space is low. Deletes and sessions still work,
+ * so clients can release locks, connect and read.
+ */
+export function needsSpace(request: Request): boolean {
+  if (request.kind === 'multi') return request.steps.some(needsSpace)
+  const operation = operations[request.kind]
+  return operation.kind === 'write' && operation.needsSpace
 }

@@ -18,13 +18,13 @@ import type { Outbox } from '../outbox.js'
 import type { ProtocolOptions } from '../protocol-options.js'
 import type { Replica } from '../replica.js'
 import { SessionIds } from '../session/session-ids.js'
+import { samePassword } from '../session/session-table.js'
 import type { Touches } from '../session/touches.js'
 import type { WatchRegistry } from '../watch/watch-registry.js'
 import { AttachedClient, type ClientTable } from './clients.js'
 import { Confirmation, isOfNoPeer } from './confirmation.js'
 import { EmbeddedSessions } from './embedded-sessions.js'
 import { type AttachmentLife, LocalAttachments } from './local-attachments.js'
-import { SessionQuestions } from './session-questions.js'
 import type { Submission } from './submission.js'
 
 export interface AttachmentsSetup {
@@ -288,5 +288,36 @@ export class Attachments implements AttachmentLife {
     if (!comesBack && this.#clients.ofSession(client.session) === client) this.#embedded.left(client.session)
     this.#watches.dropClient(client.client)
     this.#clients.remove(client)
+  }
+}
+
+/**
+ * The clients whose `revalidate` is in flight to the current leader, oldest first. The answers for a session arrive in
+ * that order, so each goes to the client that sent it, even if others have left. No client gets a session through
+ * another's password (S7).
+ */
+class SessionQuestions {
+  #waiting: AttachedClient[] = []
+
+  ask(client: AttachedClient): void {
+    this.#waiting.push(client)
+  }
+
+  /** The client that sent the oldest `revalidate` for this session. It may have left since (`gone`). */
+  answered(session: SessionId): AttachedClient | undefined {
+    const index = this.#waiting.findIndex(each => each.session === session)
+    return index < 0 ? undefined : this.#waiting.splice(index, 1)[0]
+  }
+
+  /**
+   * True if another client is resuming this client's session, with the right password. Requests submitted after that
+   * `revalidate` could be confused with the new client's.
+   */
+  isAskedAbout({ session, password }: AttachedClient): boolean {
+    return this.#waiting.some(each => each.session === session && samePassword(each.password, password))
+  }
+
+  clear(): void {
+    this.#waiting = []
   }
 }

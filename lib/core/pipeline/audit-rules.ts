@@ -12,7 +12,7 @@ import type { Response } from '../../model/messages/response.js'
 import type { Txn } from '../../model/messages/txn.js'
 import type { Identities } from '../../model/tree/acl.js'
 import type { Zxid } from '../../model/zxid.js'
-import type { Audited } from '../audited.js'
+import type { Audited } from '../effect.js'
 
 type Who = { readonly session: SessionId; readonly identities: Identities }
 type Asked = { readonly kind: RequestKind; readonly path?: string }

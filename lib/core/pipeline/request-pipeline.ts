@@ -11,13 +11,12 @@ import type { Revalidated } from '../../model/messages/messages.js'
 import type { Proposal } from '../../model/messages/proposal.js'
 import type { Request } from '../../model/messages/request.js'
 import type { Identities } from '../../model/tree/acl.js'
-import type { Zxid } from '../../model/zxid.js'
+import { isAfter, type Zxid } from '../../model/zxid.js'
 import type { Attachment, Now } from '../input.js'
 import { WatchRegistry } from '../watch/watch-registry.js'
 import { Attachments, type AttachmentsSetup } from './attachments.js'
 import { type AttachedClient, ClientTable } from './clients.js'
 import { RequestStations, type StationsSetup } from './request-stages.js'
-import { RequestsInDoubt } from './requests-in-doubt.js'
 import type { Submission } from './submission.js'
 
 /** An attached client, as an operator sees it. */
@@ -123,5 +122,39 @@ export class RequestPipeline {
       const paths = this.watches.nodePathsOf(client)
       if (paths.size > 0) yield [session, paths]
     }
+  }
+}
+
+/**
+ * Resolves the requests that were in flight when the leader was lost, against the next leader's log.
+ * - A request that is in the log will be answered.
+ * - A request that is not can never be committed, since its epoch is over. It is submitted again.
+ * - A txn of the session that this client did not request came from another peer, so the session has moved (S6).
+ */
+class RequestsInDoubt {
+  readonly #bySession = new Map<SessionId, Proposal[]>()
+
+  /** @param unapplied the entries of the new leader's log that are not applied here. */
+  constructor(unapplied: readonly Proposal[]) {
+    for (const proposal of unapplied) {
+      const others = this.#bySession.get(proposal.session)
+      if (others === undefined) this.#bySession.set(proposal.session, [proposal])
+      else others.push(proposal)
+    }
+  }
+
+  /** Marks the requests to submit again. False if the session has moved. */
+  reconcile(client: AttachedClient): boolean {
+    // An earlier attachment of this session may have used the same cxids for other requests.
+    const own = (this.#bySession.get(client.session) ?? []).filter(({ zxid }) => isAfter(zxid, client.after))
+    const inHistory = new Set(own.map(({ cxid }) => cxid))
+    const asked = new Set<number>()
+    for (const entry of client.outstanding()) {
+      if (entry.submitted) asked.add(entry.cxid)
+      if (!inHistory.has(entry.cxid)) entry.submitted = false
+      entry.syncedAt = undefined
+    }
+    client.pendingSync = undefined
+    return own.every(({ cxid }) => cxid === 0 || asked.has(cxid))
   }
 }

@@ -6,30 +6,28 @@
  */
 
 import type { ErrorCode, ReplyCode } from '../../model/errors.js'
+import type { ClientId } from '../../model/ids.js'
 import type { Refused, Synced } from '../../model/messages/messages.js'
 import type { Proposal } from '../../model/messages/proposal.js'
 import type { ForwardableRequest, LookUpRequest, ReadRequest, Request } from '../../model/messages/request.js'
 import { DONE, errorResponse, type Response } from '../../model/messages/response.js'
-import type { Identities } from '../../model/tree/acl.js'
+import { type Identities, Permission } from '../../model/tree/acl.js'
 import type { TreeChange } from '../../model/tree/tree-change.js'
 import { isAfter, isAtMost, ZERO, type Zxid } from '../../model/zxid.js'
-import type { Now } from '../input.js'
+import type { Attachment, Now } from '../input.js'
 import type { Applied } from '../operations/apply-txn.js'
 import type { Answer } from '../operations/operation.js'
-import { isRead } from '../operations/operations.js'
-import { answerRead } from '../operations/reads/answer-read.js'
+import { answerRead, isRead, needsSpace } from '../operations/operations.js'
 import type { Outbox } from '../outbox.js'
 import type { ProtocolOptions } from '../protocol-options.js'
 import type { Replica } from '../replica.js'
 import type { Access } from '../tree/access.js'
-import type { WatchRegistry } from '../watch/watch-registry.js'
+import type { DataTree } from '../tree/data-tree.js'
+import type { MayRead, WatchRegistry } from '../watch/watch-registry.js'
 import type { Attachments } from './attachments.js'
 import { auditedRead, denied } from './audit-rules.js'
 import type { AttachedClient, ClientTable, Outstanding } from './clients.js'
 import { refusedEagerly } from './eager-acl-check.js'
-import { eventReaders } from './event-readers.js'
-import { keepsSession } from './keeps-session.js'
-import { needsSpace } from './needs-space.js'
 import { isRefusedReadOnly } from './read-only.js'
 
 export interface StationsSetup {
@@ -70,7 +68,7 @@ export class RequestStations {
   admit(client: AttachedClient, cxid: number, request: Request, now: Now): void {
     this.#attachments.heard(client, now)
     const atOnce = client.idle && client.attached && this.#attachments.serves(client) && isRead(request)
-    if (!atOnce && this.#isOneTooMany(client, request)) return this.#refuseOneTooMany(client, cxid, now)
+    if (!atOnce && this.#isOverloaded(client, request)) return this.#refuseOverload(client, cxid, now)
     if (request.kind === 'authenticated') client.authenticate(request.identities)
     if (atOnce) return this.#read(client, cxid, request, client.identities)
     const upgrade = this.#attachments.local.upgrade(client, request)
@@ -83,7 +81,7 @@ export class RequestStations {
     this.answerTurn(client, now)
   }
 
-  #isOneTooMany({ attachment }: AttachedClient, request: Request): boolean {
+  #isOverloaded({ attachment }: AttachedClient, request: Request): boolean {
     return this.#clients.outstanding >= this.#setup.options.outstandingMax && !keepsSession(request, attachment)
   }
 
@@ -91,7 +89,7 @@ export class RequestStations {
    * Refuses a request past `outstandingMax`. A remote client gets the refusal in order, or it would have to close its
    * connection. The client port bounds the number of queued refusals.
    */
-  #refuseOneTooMany(client: AttachedClient, cxid: number, now: Now): void {
+  #refuseOverload(client: AttachedClient, cxid: number, now: Now): void {
     if (client.attachment.embedded) return this.#fail(client, cxid, 'OVERLOADED')
     this.#clients.push(client, cxid, { kind: 'ping' }).refusal = 'THROTTLED_OP'
     this.answerTurn(client, now)
@@ -290,4 +288,31 @@ export class RequestStations {
 /** No other peer knows a local session, so this peer closes it when the request heads the queue. */
 function isClosingLocally({ request, local }: Outstanding): boolean {
   return local && request.kind === 'closeSession'
+}
+
+/**
+ * A client sees a watch event only if the znode's ACL lets it read at that moment (W7, CVE-2024-23944). For a deleted
+ * znode its last ACL counts.
+ * @param changes of the txn. If it deleted the parent too, they have the parent's last ACL.
+ */
+function eventReaders(
+  access: Access,
+  tree: DataTree,
+  changes: readonly TreeChange[],
+  identitiesOf: (client: ClientId) => Identities | undefined,
+): MayRead {
+  const lastOf = (path: string) => changes.find(each => each.type === 'deleted' && each.path === path)?.acl
+  return (client, path, change) => {
+    const acl = path === change.path ? change.acl : (tree.get(path)?.acl ?? lastOf(path))
+    const identities = identitiesOf(client)
+    return acl !== undefined && identities !== undefined && access.permits(acl, identities, Permission.READ)
+  }
+}
+
+/** Admitted even past `outstandingMax`: refusing one of these would harm the whole session, not only one call. */
+const ALWAYS_ADMITTED: ReadonlySet<Request['kind']> = new Set(['ping', 'closeSession', 'authenticated', 'setWatches'])
+
+function keepsSession({ kind }: Request, { embedded }: Attachment): boolean {
+  // `connect()` uses a sync as its heartbeat. Its refusal would occupy the same slot in the queue.
+  return ALWAYS_ADMITTED.has(kind) || (kind === 'sync' && !embedded)
 }

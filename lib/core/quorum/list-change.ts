@@ -9,8 +9,7 @@
 import type { PeerId } from '../../model/ids.js'
 import type { Electorate } from '../../model/members/ensemble-config.js'
 import type { ListChangeWait } from '../peer-status.js'
-import type { Quorum } from './quorum.js'
-import { quorumAmong } from './quorum-of.js'
+import { type Quorum, quorumAmong } from './quorum.js'
 
 /** True when `ids` have a quorum in each voter set. `ids` is iterated once. */
 export function isQuorumInEach(electorates: readonly Electorate[], ids: Iterable<PeerId>): boolean {

@@ -10,8 +10,7 @@ import type { PeerId } from '../../model/ids.js'
 import { type Electorate, type EnsembleConfig, electorateOf } from '../../model/members/ensemble-config.js'
 import type { LoggedList } from '../../model/members/member-list.js'
 import { sameZxid, ZERO } from '../../model/zxid.js'
-import type { Quorum } from './quorum.js'
-import { quorumInEach } from './quorum-of.js'
+import { type Quorum, quorumInEach } from './quorum.js'
 
 export interface ListSource {
   applied(): LoggedList | undefined

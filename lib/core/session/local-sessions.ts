@@ -6,7 +6,7 @@
  * ZooKeeper: LocalSessionTracker.
  */
 import type { SessionId } from '../../model/ids.js'
-import { samePassword } from './same-password.js'
+import { samePassword } from './session-table.js'
 
 interface LocalSession {
   readonly password: Uint8Array

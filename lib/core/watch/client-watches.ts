@@ -6,9 +6,12 @@ import type { ClientId } from '../../model/ids.js'
 import { invariant } from '../../model/invariant.js'
 import type { AddWatchMode, RemoveWatchType, SetWatchesRequest } from '../../model/messages/request.js'
 import type { WatchEvent } from '../../model/messages/watch-event.js'
-import { judgeMissed, type Look } from './missed-events.js'
-import type { OneShotWatches } from './one-shot-watches.js'
+import { isAfter, type Zxid } from '../../model/zxid.js'
 import type { PersistentWatches } from './persistent-watches.js'
+import type { OneShotWatches } from './watch-table.js'
+
+/** Looks up the zxids of a znode in the current replica. Undefined for a missing znode. */
+export type Look = (path: string) => { readonly czxid: Zxid; readonly mzxid: Zxid; readonly pzxid: Zxid } | undefined
 
 export class ClientWatches {
   readonly #client: ClientId
@@ -101,15 +104,25 @@ export class ClientWatches {
    * If `mayRead` forbids an event, its watch is removed without an event, as when it fires.
    */
   restore(request: SetWatchesRequest, look: Look, mayRead: (path: string) => boolean): void {
-    const tellOr = (register: (path: string) => void) => (path: string, type: WatchEvent['type'] | undefined) => {
-      if (type === undefined) register(path)
-      else if (mayRead(path)) this.#notify(this.#client, { type, path, zxid: undefined })
+    const fire = (type: WatchEvent['type'], path: string) => {
+      if (mayRead(path)) this.#notify(this.#client, { type, path, zxid: undefined })
     }
-    judgeMissed(request, look, {
-      data: tellOr(path => this.watchData(path)),
-      exist: tellOr(path => this.watchExist(path)),
-      child: tellOr(path => this.watchChild(path)),
-    })
+    for (const path of request.data) {
+      const znode = look(path)
+      if (znode === undefined) fire('deleted', path)
+      else if (isAfter(znode.mzxid, request.since)) fire('dataChanged', path)
+      else this.watchData(path)
+    }
+    for (const path of request.exist) {
+      if (look(path) === undefined) this.watchExist(path)
+      else fire('created', path)
+    }
+    for (const path of request.child) {
+      const znode = look(path)
+      if (znode === undefined) fire('deleted', path)
+      else if (isAfter(znode.pzxid, request.since)) fire('childrenChanged', path)
+      else this.watchChild(path)
+    }
     for (const path of request.persistent) this.addPersistent(path, 'persistent')
     for (const path of request.persistentRecursive) this.addPersistent(path, 'persistentRecursive')
   }

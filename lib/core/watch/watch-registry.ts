@@ -11,8 +11,8 @@ import { parentOf } from '../../model/tree/path.js'
 import type { TreeChange } from '../../model/tree/tree-change.js'
 import type { Zxid } from '../../model/zxid.js'
 import { ClientWatches } from './client-watches.js'
-import { OneShotWatches } from './one-shot-watches.js'
 import { PersistentWatches } from './persistent-watches.js'
+import { OneShotWatches } from './watch-table.js'
 
 /** Called synchronously, in order. It must not call back into the registry. */
 export type Notify = (client: ClientId, event: WatchEvent) => void

@@ -84,3 +84,25 @@ export class WatchTable {
 function each(watchers: Watchers): Iterable<ClientId> {
   return typeof watchers === 'object' ? watchers : [watchers]
 }
+
+/**
+ * Standard watches: each sends one event and is removed (W3). As in ZooKeeper there are two tables: getData and exists
+ * register in `data`, getChildren in `child`. A client may have one of each on the same path.
+ */
+export class OneShotWatches {
+  readonly data = new WatchTable()
+  readonly child = new WatchTable()
+
+  dropClient(client: ClientId): void {
+    this.data.dropClient(client)
+    this.child.dropClient(client)
+  }
+
+  get size(): number {
+    return this.data.size + this.child.size
+  }
+
+  count(client: ClientId): number {
+    return this.data.count(client) + this.child.count(client)
+  }
+}

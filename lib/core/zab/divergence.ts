@@ -1,6 +1,6 @@
 /**
  * The leader compares each learner's state digest with its own (Z31). A peer that has diverged serves no clients.
- * - A learner whose digest differs stops serving at once. It still logs and acknowledges: logs have their own checksums.
+ * - A learner whose digest differs stops serving at once. It still logs and acknowledges: log entries have checksums.
  * - The learner is quarantined (`setAside`) when a quorum agrees with the leader, and more voters agree than differ.
  * - It gets a snapshot (leader-synchronization.ts) once the others form a quorum without it. Until then its log counts.
  * - If more voters differ from the leader than agree, the leader steps down and needs a snapshot itself.
@@ -68,7 +68,7 @@ export class Divergence {
    * - One against one decides nothing. Only the leader serves until a third voter reports.
    */
   #judge(): void {
-    const { learners, port, marks, events, quorum, self } = this.#leadership
+    const { learners, outbox, marks, events, quorum, self } = this.#leadership
     const voters = [...learners.values()].filter(each => each.votes && quorum.voters.has(each.peer) && !each.setAside)
     const against = voters.filter(each => each.differsAt !== undefined)
     const agreeing = (from: Zxid): PeerId[] => {
@@ -78,7 +78,7 @@ export class Divergence {
     const disputed = against.map(each => each.differsAt!)
     if (against.length > 1 && disputed.every(from => against.length > agreeing(from).length)) {
       const peers = against.map(each => each.peer).join(', ')
-      port.report('error', `the state of this leader is not that of peers ${peers}: it is set aside`)
+      outbox.report('error', `the state of this leader is not that of peers ${peers}: it is set aside`)
       marks.setAside()
       events.diverged()
       this.#leadership.stepDown('its state differs from the majority')
@@ -96,11 +96,11 @@ export class Divergence {
   }
 
   #tell(learner: LearnerProgress, at: Zxid, judged: boolean): void {
-    const { port } = this.#leadership
-    port.report(
+    const { outbox } = this.#leadership
+    outbox.report(
       'error',
       `the state of peer ${learner.peer} differs at ${formatZxid(at)}${judged ? ': it is set aside' : ''}`,
     )
-    port.send(learner.link, { kind: 'diverged', zxid: at, judged })
+    outbox.send(learner.link, { kind: 'diverged', zxid: at, judged })
   }
 }

@@ -11,12 +11,12 @@ import type { OperationNumber } from '../../model/ids.js'
 import { invariant } from '../../model/invariant.js'
 import { type Electorate, sameElectorate } from '../../model/members/ensemble-config.js'
 import type { Epochs, FormerLists } from '../../model/messages/log-summary.js'
-import type { ZabPort } from './zab-dependencies.js'
+import type { Outbox } from '../outbox.js'
 
 const NONE: readonly Electorate[] = []
 
 export class EpochKeeper {
-  readonly #port: ZabPort
+  readonly #outbox: Outbox
   readonly #present: Electorate
   #epochs: Epochs
   /** Undefined when the store has no voter sets: an earlier release wrote none, or a damaged disk has lost them. */
@@ -25,8 +25,8 @@ export class EpochKeeper {
   #founding: OperationNumber | undefined
 
   /** @param present the voter set of this peer's static configuration. */
-  constructor(port: ZabPort, epochs: Epochs, present: Electorate) {
-    this.#port = port
+  constructor(outbox: Outbox, epochs: Epochs, present: Electorate) {
+    this.#outbox = outbox
     this.#present = present
     this.#epochs = epochs
     this.#former = epochs.electorates?.filter(each => !sameElectorate(each, present))
@@ -121,6 +121,6 @@ export class EpochKeeper {
 
   #save(epochs: Epochs, endsRepair = false): OperationNumber {
     this.#epochs = epochs
-    return this.#port.saveEpochs(epochs, endsRepair)
+    return this.#outbox.saveEpochs(epochs, endsRepair)
   }
 }

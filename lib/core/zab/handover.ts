@@ -34,10 +34,10 @@ export class Handover {
 
   /** True when all proposals are committed and acknowledged by every active voter. A closing leader waits for this. */
   get everybodyHasAll(): boolean {
-    const { history, learners, quorum } = this.#leadership
-    if (!sameZxid(history.committed, history.last)) return false
+    const { log, learners, quorum } = this.#leadership
+    if (!sameZxid(log.committed, log.last)) return false
     const voters = [...learners.values()].filter(each => each.votes && each.stage === 'active')
-    return voters.every(each => !quorum.voters.has(each.peer) || sameZxid(each.acked, history.last))
+    return voters.every(each => !quorum.voters.has(each.peer) || sameZxid(each.acked, log.last))
   }
 
   /** Called at the end of every step of an established leader. */
@@ -54,9 +54,9 @@ export class Handover {
 
   /** A removed leader first applies its removal. Otherwise it would be a candidate again. */
   #retire(now: number): void {
-    const { history } = this.#leadership
+    const { log } = this.#leadership
     this.#retireBy ??= now + this.#tickMs
-    if (history.lists.length === 0 && (this.everybodyHasAll || now >= this.#retireBy))
+    if (log.lists.length === 0 && (this.everybodyHasAll || now >= this.#retireBy))
       this.#leadership.stepDown('it hands over: it is no longer a voter')
   }
 
@@ -65,9 +65,9 @@ export class Handover {
     if (times === undefined) return
     const { ownMs, othersMs } = times
     if (ownMs - othersMs < this.#slowLeaderMs || ownMs < MANY_TIMES * othersMs) return
-    const { port, events } = this.#leadership
+    const { outbox, events } = this.#leadership
     const reason = `it hands over: its own log takes ${ownMs} ms, that of a quorum of the others ${othersMs} ms`
-    port.report('warn', `this leader is slow, ${reason} (medians, slowLeaderMs is ${this.#slowLeaderMs})`)
+    outbox.report('warn', `this leader is slow, ${reason} (medians, slowLeaderMs is ${this.#slowLeaderMs})`)
     this.#pause.begin(now)
     this.#under = { reason, giveUpAt: now + this.#tickMs }
     events.handsOver()

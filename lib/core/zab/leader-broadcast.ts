@@ -10,7 +10,7 @@ import { invariant } from '../../model/invariant.js'
 import type { Proposal } from '../../model/messages/proposal.js'
 import type { Txn } from '../../model/messages/txn.js'
 import { isAfter, MAX_COUNTER, sameZxid, type Zxid, zxid } from '../../model/zxid.js'
-import { committedBy } from '../quorum/committed-by.js'
+import { committedBy } from '../quorum/quorum.js'
 import type { Leadership } from './leadership.js'
 import type { LearnerProgress } from './learner-progress.js'
 
@@ -24,11 +24,11 @@ export class LeaderBroadcast {
 
   /** A quorum has acknowledged NEWLEADER, which commits the leader's whole log: the initial history of the epoch. */
   start(): void {
-    const { self, history, learners } = this.#leadership
-    this.#acked.set(self, history.durable)
+    const { self, log, learners } = this.#leadership
+    this.#acked.set(self, log.durable)
     for (const learner of learners.values())
       if (learner.votes && learner.has('synced')) this.#acked.set(learner.peer, learner.acked)
-    history.commit(history.last)
+    log.commit(log.last)
   }
 
   /**
@@ -36,27 +36,27 @@ export class LeaderBroadcast {
    * ZOOKEEPER-1277).
    */
   nextZxid(): Zxid | undefined {
-    const { epoch, history } = this.#leadership
-    const { last } = history
+    const { epoch, log } = this.#leadership
+    const { last } = log
     if (last.epoch !== epoch) return zxid(epoch, 1)
     return last.counter === MAX_COUNTER ? undefined : zxid(epoch, last.counter + 1)
   }
 
   propose(place: Zxid, session: SessionId, cxid: number, time: number, txn: Txn): void {
-    const { history, learners, port } = this.#leadership
-    const proposal: Proposal = { zxid: place, previous: history.last, session, cxid, time, txn }
-    history.append(proposal)
-    port.append([proposal])
+    const { log, learners, outbox } = this.#leadership
+    const proposal: Proposal = { zxid: place, previous: log.last, session, cxid, time, txn }
+    log.append(proposal)
+    outbox.append([proposal])
     for (const learner of learners.values()) {
       if (!learner.votes || !learner.has('streamed')) continue
       learner.sent = place
-      port.send(learner.link, { kind: 'proposal', proposal })
+      outbox.send(learner.link, { kind: 'proposal', proposal })
     }
   }
 
   /** More of this peer's own log is durable. */
   onLogged(): void {
-    this.#acked.set(this.#leadership.self, this.#leadership.history.durable)
+    this.#acked.set(this.#leadership.self, this.#leadership.log.durable)
     this.#commit()
   }
 
@@ -80,18 +80,18 @@ export class LeaderBroadcast {
   }
 
   #commit(): void {
-    const { history, learners, port, quorum, events } = this.#leadership
-    const before = history.committed
+    const { log, learners, outbox, quorum, events } = this.#leadership
+    const before = log.committed
     const reached = committedBy(quorum, this.#acked, before)
     if (reached === undefined) return
-    history.commit(reached)
+    log.commit(reached)
     let informs: readonly Proposal[] | undefined
     for (const learner of learners.values()) {
       if (learner.votes) {
-        if (learner.stage === 'active') port.send(learner.link, { kind: 'commit', zxid: reached })
+        if (learner.stage === 'active') outbox.send(learner.link, { kind: 'commit', zxid: reached })
       } else if (learner.has('streamed')) {
         informs ??= this.#between(before, reached)
-        for (const proposal of informs) port.send(learner.link, { kind: 'inform', proposal })
+        for (const proposal of informs) outbox.send(learner.link, { kind: 'inform', proposal })
         learner.sent = reached
       }
     }
@@ -99,7 +99,7 @@ export class LeaderBroadcast {
   }
 
   #between(after: Zxid, upTo: Zxid): readonly Proposal[] {
-    const behind = this.#leadership.history.after(after)
+    const behind = this.#leadership.log.after(after)
     invariant(behind !== undefined, 'what is committed now was not applied before, so it is in memory')
     const end = behind.findIndex(proposal => sameZxid(proposal.zxid, upTo))
     return behind.slice(0, end + 1)

@@ -64,10 +64,10 @@ export class LeaderDiscovery {
 
   /** Returns true if the learner may go on to synchronisation. */
   onAckEpoch(learner: LearnerProgress, message: AckEpoch, now: number): boolean {
-    const { history, firstStart, established } = this.#leadership
+    const { log, firstStart, established } = this.#leadership
     learner.setAside = message.setAside === true
-    // A new or wiped disk may have lost earlier promises and entries, so its ACKEPOCH does not count (Z29). At bootstrap
-    // it does, unless the voter sends `counted: false` for another reason than having promised this epoch before.
+    // A new or wiped disk may have lost earlier promises and entries, so its ACKEPOCH does not count (Z29). At
+    // bootstrap it does, unless the voter sends `counted: false` without having promised this epoch before.
     const isFresh = message.currentEpoch === 0 && this.#leadership.isFresh(learner.peer)
     const promises = learner.acceptedEpoch < this.#leadership.epoch && learner.promisedBefore === undefined
     const uncounted = !message.counted && (this.#done || promises)
@@ -76,7 +76,7 @@ export class LeaderDiscovery {
     if (!established && learner.votes && !learner.fresh) {
       const newer =
         message.currentEpoch > this.#currentEpoch ||
-        (message.currentEpoch === this.#currentEpoch && compareZxid(message.lastZxid, history.last) > 0)
+        (message.currentEpoch === this.#currentEpoch && compareZxid(message.lastZxid, log.last) > 0)
       // A quarantined voter is not a candidate, so this leader continues. If the others form a quorum without it, its
       // extra entries were never committed. If they do not, this leadership times out.
       if (newer && !message.setAside) {
@@ -93,7 +93,7 @@ export class LeaderDiscovery {
       }
       if (!newer && message.counted) learner.promisedBefore = this.#liveness.number + 1
     }
-    // Once this leader is established, the extra entries of a longer log are known to be uncommitted, and are truncated.
+    // Once this leader is established, the extra entries of a longer log are uncommitted, and are truncated.
     learner.stage = 'accepted'
     learner.sent = message.lastZxid
     this.#finish(now)
@@ -110,7 +110,7 @@ export class LeaderDiscovery {
   }
 
   #invite(learner: LearnerProgress): void {
-    const { port, epoch, epochs, established, quorum, reconfigurable } = this.#leadership
+    const { outbox, epoch, epochs, established, quorum, reconfigurable } = this.#leadership
     // An observer promises only to an established leader. So no later leader has a lower epoch, and observers do not
     // influence the choice of epochs (E5).
     if (!(learner.votes && quorum.voters.has(learner.peer)) && !established) return
@@ -126,7 +126,7 @@ export class LeaderDiscovery {
       return
     }
     learner.stage = 'invited'
-    port.send(learner.link, { kind: 'leaderInfo', epoch })
+    outbox.send(learner.link, { kind: 'leaderInfo', epoch })
   }
 
   /**

@@ -78,8 +78,8 @@ export class LeaderSynchronization {
   }
 
   #begin(learner: LearnerProgress): void {
-    const { port, history, established } = this.#leadership
-    const plan = planSync(history.summary, learner.sent)
+    const { outbox, log, established } = this.#leadership
+    const plan = planSync(log.summary, learner.sent)
     switch (plan.kind) {
       case 'diff':
         if (this.#prefersSnapshot(learner) && established && this.#divergence.canSpare(learner)) {
@@ -87,24 +87,22 @@ export class LeaderSynchronization {
           return
         }
         learner.stage = 'streaming'
-        port.send(learner.link, { kind: 'diff', after: plan.after })
+        outbox.send(learner.link, { kind: 'diff', after: plan.after })
         this.#join(learner)
         return
       case 'truncate':
         learner.stage = 'invited'
-        port.send(learner.link, { kind: 'truncate', after: plan.after })
+        outbox.send(learner.link, { kind: 'truncate', after: plan.after })
         return
       case 'snapshot':
-        learner.stage = 'streaming'
-        port.sendSnapshot(learner.link, this.#target(learner), learner.votes ? 'proposal' : 'inform')
-        return
+        return this.#sendSnapshot(learner)
     }
   }
 
   /** The learner has diverged, or is empty and the log is long. Replaying a txn costs several times loading a znode. */
   #prefersSnapshot({ setAside, sent }: LearnerProgress): boolean {
-    const { history } = this.#leadership
-    return setAside || (sameZxid(sent, ZERO) && entriesUpTo(history.summary, history.applied) > this.#emptyDiffMax)
+    const { log } = this.#leadership
+    return setAside || (sameZxid(sent, ZERO) && entriesUpTo(log.summary, log.applied) > this.#emptyDiffMax)
   }
 
   onSyncStreamEnded(learner: LearnerProgress, reached: Zxid): void {
@@ -114,11 +112,11 @@ export class LeaderSynchronization {
   }
 
   tick(now: number): void {
-    const { established, history, learners } = this.#leadership
+    const { established, log, learners } = this.#leadership
     if (established) this.#beginFresh(now)
     this.#beginCheckpoint()
-    history.keepsLongTail = false
-    for (const { stage } of learners.values()) history.keepsLongTail ||= stage === 'streaming'
+    log.keepsLongTail = false
+    for (const { stage } of learners.values()) log.keepsLongTail ||= stage === 'streaming'
   }
 
   /**
@@ -136,11 +134,11 @@ export class LeaderSynchronization {
 
   /** Requests a checkpoint once this leader has applied the whole log of a learner that waits for a snapshot. */
   #beginCheckpoint(): void {
-    const { port, history } = this.#leadership
+    const { events, log } = this.#leadership
     if (this.#checkpointing !== undefined) return
     for (const learner of this.#wantSnapshot) {
-      if (isAfter(learner.sent, history.applied)) continue
-      this.#checkpointing = port.checkpoint()
+      if (isAfter(learner.sent, log.applied)) continue
+      this.#checkpointing = events.needsCheckpoint()
       return
     }
   }
@@ -148,13 +146,17 @@ export class LeaderSynchronization {
   onCheckpointed(op: OperationNumber, zxid: Zxid): void {
     if (op !== this.#checkpointing) return
     this.#checkpointing = undefined
-    const { port } = this.#leadership
     for (const learner of [...this.#wantSnapshot]) {
       if (isAfter(learner.sent, zxid)) continue
       this.#wantSnapshot.delete(learner)
-      learner.stage = 'streaming'
-      port.sendSnapshot(learner.link, this.#target(learner), learner.votes ? 'proposal' : 'inform')
+      this.#sendSnapshot(learner)
     }
+  }
+
+  #sendSnapshot(learner: LearnerProgress): void {
+    learner.stage = 'streaming'
+    const as = learner.votes ? 'proposal' : 'inform'
+    this.#leadership.outbox.put({ kind: 'sendSnapshot', link: learner.link, upTo: this.#target(learner), as })
   }
 
   onAckNewLeader(learner: LearnerProgress): void {
@@ -180,11 +182,10 @@ export class LeaderSynchronization {
    * committed. The observer waits for that commit, or it would consider the write lost and submit it twice.
    */
   activate(learner: LearnerProgress): void {
-    const { port, history, caughtUp } = this.#leadership
-    if (!caughtUp || learner.stage !== 'synced' || (!learner.votes && isAfter(learner.joinedAt, history.committed)))
-      return
+    const { outbox, log, caughtUp } = this.#leadership
+    if (!caughtUp || learner.stage !== 'synced' || (!learner.votes && isAfter(learner.joinedAt, log.committed))) return
     learner.stage = 'active'
-    port.send(learner.link, { kind: 'upToDate', committed: history.committed })
+    outbox.send(learner.link, { kind: 'upToDate', committed: log.committed })
   }
 
   /** An origin keeps its flag until a quorum has its data, so that it can retry if this attempt fails (Z29). */
@@ -195,27 +196,28 @@ export class LeaderSynchronization {
   }
 
   #target(learner: LearnerProgress): Zxid {
-    return learner.votes ? this.#leadership.history.last : this.#leadership.history.committed
+    return learner.votes ? this.#leadership.log.last : this.#leadership.log.committed
   }
 
   #join(learner: LearnerProgress): void {
-    const { port, history, epoch, epochs } = this.#leadership
+    const { outbox, log, epoch, epochs } = this.#leadership
     const target = this.#target(learner)
-    const rest = history.after(learner.sent)
+    const kind = learner.votes ? 'proposal' : 'inform'
+    const rest = log.after(learner.sent)
     if (rest === undefined) {
-      port.sendHistory(learner.link, learner.sent, target, learner.votes ? 'proposal' : 'inform')
+      outbox.put({ kind: 'sendHistory', link: learner.link, after: learner.sent, upTo: target, as: kind })
       return
     }
     for (const proposal of rest) {
       if (isAfter(proposal.zxid, target)) break
-      port.send(learner.link, { kind: learner.votes ? 'proposal' : 'inform', proposal })
+      outbox.send(learner.link, { kind, proposal })
       learner.sent = proposal.zxid
     }
     learner.syncedAt = learner.sent
-    learner.joinedAt = history.last
+    learner.joinedAt = log.last
     learner.stage = 'streamed'
     const { former } = epochs
     const lists = former.length === 0 ? {} : { former }
-    port.send(learner.link, { kind: 'newLeader', epoch, zxid: learner.syncedAt, ...lists })
+    outbox.send(learner.link, { kind: 'newLeader', epoch, zxid: learner.syncedAt, ...lists })
   }
 }

@@ -4,10 +4,13 @@
  * - The leader's state for a learner lives as long as one link.
  * - A message that the learner's stage does not allow closes that link and changes nothing (Z23).
  */
+
+import { silenceReasons } from '../../model/health-causes.js'
 import type { LinkId, OperationNumber, PeerId, SessionId } from '../../model/ids.js'
 import type { LearnerInfo, PeerMessage } from '../../model/messages/messages.js'
 import type { Txn } from '../../model/messages/txn.js'
 import { isAfter, type Zxid } from '../../model/zxid.js'
+import type { Outbox } from '../outbox.js'
 import type { PeerPhase } from '../peer-status.js'
 import type { ProtocolOptions } from '../protocol-options.js'
 import type { Quorum } from '../quorum/quorum.js'
@@ -23,7 +26,7 @@ import { LearnerProgress } from './learner-progress.js'
 import { Liveness } from './liveness.js'
 import { Silence } from './silence.js'
 import type { StateMarks } from './state-marks.js'
-import type { ZabEvents, ZabPort } from './zab-dependencies.js'
+import type { ZabEvents } from './zab-dependencies.js'
 import type { History } from './zab-log.js'
 
 export interface LeaderSetup extends LeadershipSetup {
@@ -33,10 +36,10 @@ export interface LeaderSetup extends LeadershipSetup {
 
 export class Leader implements Leadership {
   readonly self: PeerId
-  readonly port: ZabPort
+  readonly outbox: Outbox
   readonly events: ZabEvents
   readonly epochs: EpochKeeper
-  readonly history: History
+  readonly log: History
   readonly marks: StateMarks
   readonly firstStart: boolean
   readonly reconfigurable: boolean
@@ -67,10 +70,10 @@ export class Leader implements Leadership {
   constructor(setup: LeaderSetup, now: number) {
     this.self = setup.self
     this.#setup = setup
-    this.port = setup.port
+    this.outbox = setup.outbox
     this.events = setup.events
     this.epochs = setup.epochs
-    this.history = setup.history
+    this.log = setup.log
     this.marks = setup.marks
     this.firstStart = setup.firstStart
     this.reconfigurable = setup.reconfigurable
@@ -88,6 +91,14 @@ export class Leader implements Leadership {
   get quorum(): Quorum {
     return this.#setup.quorum
   }
+  get port(): Outbox {
+    return this.outbox
+  }
+
+  get history(): History {
+    return this.log
+  }
+
   get isAlone(): boolean {
     return this.quorum.isQuorum([this.self])
   }
@@ -193,6 +204,14 @@ export class Leader implements Leadership {
   proof(now: number): number {
     return this.#liveness.proof(now)
   }
+  get lastProposed(): Zxid {
+    return this.log.last
+  }
+
+  get committed(): Zxid {
+    return this.log.committed
+  }
+
   get confirmedPing(): number {
     return this.#liveness.confirmed
   }
@@ -207,7 +226,7 @@ export class Leader implements Leadership {
     this.#silence.step(now)
     // Checked in every step, because the pings for syncs keep postponing the next heartbeat (Z24).
     if (this.established && this.#liveness.silentMs(now) > syncLimitTicks * tickMs)
-      return this.stepDown('a quorum is silent')
+      return this.stepDown(silenceReasons.quorum)
     this.#catchUp()
     this.#divergence.tick()
     this.#synchronization.tick(now)
@@ -236,14 +255,14 @@ export class Leader implements Leadership {
   /** Disconnects all learners. Called by roles.ts when the role ends. */
   end(reason: string): void {
     this.#ended = true
-    for (const learner of this.learners.values()) this.port.disconnect(learner.link, reason)
+    for (const learner of this.learners.values()) this.outbox.disconnect(learner.link, reason)
     this.learners.clear()
-    this.history.keepsLongTail = false
+    this.log.keepsLongTail = false
   }
 
   drop(learner: LearnerProgress, reason: string): void {
-    this.port.report('warn', `learner ${learner.peer}: ${reason}`)
-    this.port.disconnect(learner.link, reason)
+    this.outbox.report('warn', `learner ${learner.peer}: ${reason}`)
+    this.outbox.disconnect(learner.link, reason)
     this.onUnlinked(learner.peer)
   }
 
@@ -290,7 +309,7 @@ export class Leader implements Leadership {
 
   /** The leader proposes only after it has applied its whole log, which takes time after a restart. */
   #catchUp(): void {
-    if (this.#ended || this.caughtUp || !this.established || isAfter(this.history.last, this.history.applied)) return
+    if (this.#ended || this.caughtUp || !this.established || isAfter(this.log.last, this.log.applied)) return
     this.caughtUp = true
     this.events.caughtUp()
     for (const learner of [...this.learners.values()]) this.#synchronization.activate(learner)

@@ -1,20 +1,21 @@
 /** The state that the three phases of one leadership share. It is discarded when the leader steps down. */
 import type { PeerId } from '../../model/ids.js'
+import type { Outbox } from '../outbox.js'
 import type { Quorum } from '../quorum/quorum.js'
 import type { EpochKeeper } from './epochs.js'
 import type { LearnerProgress } from './learner-progress.js'
 import type { StateMarks } from './state-marks.js'
-import type { ZabEvents, ZabPort } from './zab-dependencies.js'
+import type { ZabEvents } from './zab-dependencies.js'
 import type { History } from './zab-log.js'
 
 export interface LeadershipSetup {
   readonly self: PeerId
   /** Changes with each configuration that this leader proposes, so it must not be cached. */
   readonly quorum: Quorum
-  readonly port: ZabPort
+  readonly outbox: Outbox
   readonly events: ZabEvents
   readonly epochs: EpochKeeper
-  readonly history: History
+  readonly log: History
   readonly marks: StateMarks
   /** The ensemble is bootstrapping, so unsynced voters count. Otherwise they count only once synced (Z29). */
   readonly firstStart: boolean

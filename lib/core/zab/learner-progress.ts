@@ -1,7 +1,6 @@
 import type { LinkId, PeerId } from '../../model/ids.js'
 import type { MemberRole } from '../../model/members/ensemble-config.js'
-import type { Zxid } from '../../model/zxid.js'
-import { ZERO } from '../../model/zxid.js'
+import { ZERO, type Zxid } from '../../model/zxid.js'
 
 /**
  * The stages of a learner, in order:

@@ -8,16 +8,18 @@
  * Zab paper, phases 1–3; ZooKeeper: Learner, Follower, Observer.
  */
 
+import { silenceReasons } from '../../model/health-causes.js'
 import type { LinkId, OperationNumber, PeerId } from '../../model/ids.js'
 import type { MemberRole } from '../../model/members/ensemble-config.js'
 import type { NewLeader, PeerMessage, SnapshotBegin } from '../../model/messages/messages.js'
 import type { Proposal } from '../../model/messages/proposal.js'
 import { formatZxid, isAfter, isAtMost, sameZxid, type Zxid } from '../../model/zxid.js'
+import type { Outbox } from '../outbox.js'
 import type { PeerPhase } from '../peer-status.js'
 import type { ProtocolOptions } from '../protocol-options.js'
 import type { EpochKeeper } from './epochs.js'
 import type { StateMarks } from './state-marks.js'
-import type { ZabEvents, ZabPort } from './zab-dependencies.js'
+import type { ZabEvents } from './zab-dependencies.js'
 import type { History } from './zab-log.js'
 
 type Stage =
@@ -36,7 +38,7 @@ type Stage =
 export interface LearnerSetup {
   readonly leader: PeerId
   readonly role: MemberRole
-  readonly port: ZabPort
+  readonly outbox: Outbox
   readonly events: ZabEvents
   readonly epochs: EpochKeeper
   readonly marks: StateMarks
@@ -50,14 +52,14 @@ export interface LearnerSetup {
 export class Learner {
   readonly leader: PeerId
   readonly role: MemberRole
-  readonly #port: ZabPort
+  readonly #outbox: Outbox
   readonly #events: ZabEvents
   readonly #epochs: EpochKeeper
   readonly #marks: StateMarks
   readonly #options: ProtocolOptions
   readonly #repairing: boolean
   readonly #firstStart: boolean
-  #history: History
+  #log: History
   #link: LinkId | undefined
   #stage: Stage = 'joined'
   #epoch = 0
@@ -71,17 +73,17 @@ export class Learner {
   #suspended = false
   #ended = false
 
-  constructor(setup: LearnerSetup, history: History, link: LinkId, now: number) {
+  constructor(setup: LearnerSetup, log: History, link: LinkId, now: number) {
     this.leader = setup.leader
     this.role = setup.role
-    this.#port = setup.port
+    this.#outbox = setup.outbox
     this.#events = setup.events
     this.#epochs = setup.epochs
     this.#marks = setup.marks
     this.#options = setup.options
     this.#repairing = setup.repairing ?? false
     this.#firstStart = setup.firstStart
-    this.#history = history
+    this.#log = log
     this.#link = link
     this.#heardAt = now
   }
@@ -110,7 +112,7 @@ export class Learner {
   }
 
   start(): void {
-    this.#port.send(this.#link!, { kind: 'learnerInfo', role: this.role, acceptedEpoch: this.#epochs.accepted })
+    this.#outbox.send(this.#link!, { kind: 'learnerInfo', role: this.role, acceptedEpoch: this.#epochs.accepted })
   }
 
   onUnlinked(link: LinkId): void {
@@ -129,7 +131,7 @@ export class Learner {
       case 'leaderInfo':
         return this.#onLeaderInfo(message.epoch)
       case 'diff':
-        return this.#stage === 'syncing' && sameZxid(message.after, this.#history.last)
+        return this.#stage === 'syncing' && sameZxid(message.after, this.#log.last)
       case 'truncate':
         return this.#onTruncate(message.after)
       case 'snapshotBegin':
@@ -180,7 +182,7 @@ export class Learner {
       this.leave('it has the whole history again and begins anew')
     } else if (this.#stage === 'adopting') {
       this.#stage = 'acknowledged'
-      this.#port.send(this.#link, { kind: 'ackNewLeader', epoch: this.#epoch })
+      this.#outbox.send(this.#link, { kind: 'ackNewLeader', epoch: this.#epoch })
       this.#acked = this.#newLeader!.zxid
       this.#ack()
     }
@@ -193,7 +195,7 @@ export class Learner {
 
   tick(now: number): void {
     const limit = this.established ? this.#options.syncLimitTicks : this.#options.initLimitTicks
-    if (now - this.#heardAt > limit * this.#options.tickMs) this.leave('the leader is silent')
+    if (now - this.#heardAt > limit * this.#options.tickMs) this.leave(silenceReasons.leader)
     this.#catchUp()
   }
 
@@ -211,7 +213,7 @@ export class Learner {
   /** Disconnects from the leader. Called by roles.ts when the role ends. */
   end(reason: string): void {
     this.#ended = true
-    if (this.#link !== undefined) this.#port.disconnect(this.#link, reason)
+    if (this.#link !== undefined) this.#outbox.disconnect(this.#link, reason)
   }
 
   #onLeaderInfo(epoch: number): boolean {
@@ -230,10 +232,10 @@ export class Learner {
   }
 
   #ackEpoch(counted: boolean): void {
-    this.#port.send(this.#link!, {
+    this.#outbox.send(this.#link!, {
       kind: 'ackEpoch',
       currentEpoch: this.#epochs.current,
-      lastZxid: this.#history.last,
+      lastZxid: this.#log.last,
       counted: counted && (!this.#epochs.fresh || this.#firstStart),
       ...(this.#marks.diverged ? { setAside: true } : {}),
     })
@@ -241,9 +243,9 @@ export class Learner {
 
   #onTruncate(after: Zxid): boolean {
     if (this.#stage !== 'syncing') return false
-    const cut = this.#history.lastAtMost(after)
-    if (cut === undefined || isAfter(this.#history.applied, cut)) {
-      const applied = formatZxid(this.#history.applied)
+    const cut = this.#log.lastAtMost(after)
+    if (cut === undefined || isAfter(this.#log.applied, cut)) {
+      const applied = formatZxid(this.#log.applied)
       this.#events.fatal(
         'HISTORY_CONFLICT',
         `the leader's history ends at ${formatZxid(after)}, but this peer has applied up to ${applied}. Its data is kept as it is. ` +
@@ -251,22 +253,22 @@ export class Learner {
       )
       return true
     }
-    this.#history.truncate(cut)
-    this.#port.truncate(cut)
+    this.#log.truncate(cut)
+    this.#outbox.truncate(cut)
     this.#ackEpoch(false)
     return true
   }
 
   #onSnapshotBegin(begin: SnapshotBegin): boolean {
     if (this.#stage !== 'syncing') return false
-    if (isAfter(this.#history.applied, begin.zxid)) {
+    if (isAfter(this.#log.applied, begin.zxid)) {
       this.#events.fatal(
         'HISTORY_CONFLICT',
         `the leader sends the tree of ${formatZxid(begin.zxid)}, which is behind what this peer has applied`,
       )
       return true
     }
-    this.#history.beginSnapshot(begin.zxid, this.#port.installSnapshot(this.#link!, begin))
+    this.#log.beginSnapshot(begin.zxid, this.#outbox.installSnapshot(this.#link!, begin))
     this.#events.stateReplaced()
     return true
   }
@@ -274,24 +276,24 @@ export class Learner {
   #onProposal(proposal: Proposal): boolean {
     if (this.#stage !== 'syncing' && this.#stage !== 'adopting' && this.#stage !== 'acknowledged' && !this.established)
       return false
-    if (!isAfter(proposal.zxid, this.#history.last)) return this.#history.contains(proposal.zxid)
-    if (!sameZxid(proposal.previous, this.#history.last)) return false
-    this.#history.append(proposal)
-    this.#port.append([proposal])
+    if (!isAfter(proposal.zxid, this.#log.last)) return this.#log.contains(proposal.zxid)
+    if (!sameZxid(proposal.previous, this.#log.last)) return false
+    this.#log.append(proposal)
+    this.#outbox.append([proposal])
     return true
   }
 
   #onInform(proposal: Proposal): boolean {
     if (!this.#onProposal(proposal)) return false
     if (this.established) {
-      this.#history.commit(proposal.zxid)
+      this.#log.commit(proposal.zxid)
       this.#events.advanced()
     }
     return true
   }
 
   #onNewLeader(message: NewLeader): boolean {
-    if (this.#stage !== 'syncing' || message.epoch !== this.#epoch || !sameZxid(message.zxid, this.#history.last))
+    if (this.#stage !== 'syncing' || message.epoch !== this.#epoch || !sameZxid(message.zxid, this.#log.last))
       return false
     this.#newLeader = message
     this.#stage = 'adopting'
@@ -301,21 +303,17 @@ export class Learner {
 
   /** Persists the epoch once the log is durable. The ACK of NEWLEADER follows in `onEpochsSaved`. */
   #adopt(): void {
-    if (
-      this.#saving !== undefined ||
-      this.#history.installing ||
-      !isAtMost(this.#newLeader!.zxid, this.#history.durable)
-    )
+    if (this.#saving !== undefined || this.#log.installing || !isAtMost(this.#newLeader!.zxid, this.#log.durable))
       return
     this.#saving = this.#epochs.adopt(this.#epoch, this.#newLeader!.former ?? [], this.#repairing)
   }
 
   #onUpToDate(committed: Zxid): boolean {
-    if (this.#stage !== 'acknowledged' || isAfter(committed, this.#history.last)) return false
+    if (this.#stage !== 'acknowledged' || isAfter(committed, this.#log.last)) return false
     this.#stage = 'broadcast'
     this.#epochs.settle()
-    this.#upToDate = this.role === 'observer' ? this.#history.last : committed
-    this.#history.commit(this.#upToDate)
+    this.#upToDate = this.role === 'observer' ? this.#log.last : committed
+    this.#log.commit(this.#upToDate)
     this.#events.established()
     return true
   }
@@ -323,14 +321,14 @@ export class Learner {
   /** Waits only for what was committed at UPTODATE, since under load there are always newer entries. */
   #catchUp(): void {
     if (this.#caughtUp || this.#ended || this.#upToDate === undefined) return
-    if (isAfter(this.#upToDate, this.#history.applied)) return
+    if (isAfter(this.#upToDate, this.#log.applied)) return
     this.#caughtUp = true
     this.#events.caughtUp()
   }
 
   #onCommit(zxid: Zxid): boolean {
-    if (!this.established || this.role === 'observer' || isAfter(zxid, this.#history.last)) return false
-    this.#history.commit(zxid)
+    if (!this.established || this.role === 'observer' || isAfter(zxid, this.#log.last)) return false
+    this.#log.commit(zxid)
     this.#events.advanced()
     return true
   }
@@ -339,7 +337,7 @@ export class Learner {
     this.#events.pinged(heard)
     const touched = this.#events.takeTouches(number)
     const mark = this.established ? this.#marks.newest : undefined
-    this.#port.send(this.#link!, { kind: 'pong', number, touched, ...(mark === undefined ? {} : { mark }) })
+    this.#outbox.send(this.#link!, { kind: 'pong', number, touched, ...(mark === undefined ? {} : { mark }) })
   }
 
   /** Stops serving clients. This peer still logs, acknowledges and applies, so the quorum is not weakened. */
@@ -352,8 +350,8 @@ export class Learner {
   }
 
   #ack(): void {
-    if (this.role === 'observer' || this.#acked === undefined || !isAfter(this.#history.durable, this.#acked)) return
-    this.#acked = this.#history.durable
-    this.#port.send(this.#link!, { kind: 'ack', zxid: this.#acked })
+    if (this.role === 'observer' || this.#acked === undefined || !isAfter(this.#log.durable, this.#acked)) return
+    this.#acked = this.#log.durable
+    this.#outbox.send(this.#link!, { kind: 'ack', zxid: this.#acked })
   }
 }

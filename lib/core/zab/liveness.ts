@@ -71,10 +71,10 @@ export class Liveness {
     this.#sentAt.set(this.#number, now)
     this.#wanted = false
     this.#nextAt = now + this.#intervalMs
-    const { learners, port, events } = this.#leadership
+    const { learners, outbox, events } = this.#leadership
     events.touched(events.takeTouches(this.#number))
     for (const learner of learners.values()) {
-      port.send(learner.link, { kind: 'ping', number: this.#number, heard: Math.min(learner.pong, this.#confirmed) })
+      outbox.send(learner.link, { kind: 'ping', number: this.#number, heard: Math.min(learner.pong, this.#confirmed) })
     }
     const number = this.#number
     this.#count(now)

@@ -7,7 +7,7 @@
  */
 import type { PeerId } from '../../model/ids.js'
 import { isAtMost, sameZxid, ZERO, type Zxid } from '../../model/zxid.js'
-import { committedBy } from '../quorum/committed-by.js'
+import { committedBy } from '../quorum/quorum.js'
 import type { Leadership } from './leadership.js'
 
 /** Medians in milliseconds until a proposal is durable: on this peer, and on a quorum of the others. */
@@ -48,7 +48,7 @@ export class LogRace {
   /** Called at the end of a step. */
   tick(now: number): void {
     if (this.#waiting.length > 0) this.#measure(now)
-    const { last } = this.#leadership.history
+    const { last } = this.#leadership.log
     if (sameZxid(last, this.#seen)) return
     this.#seen = last
     const newest = this.#samples.at(-1)
@@ -73,11 +73,11 @@ export class LogRace {
   /** True when a quorum of the others has the whole log, so one of them can take over. */
   get othersHaveAll(): boolean {
     const others = this.#others()
-    return others !== undefined && isAtMost(this.#leadership.history.last, others)
+    return others !== undefined && isAtMost(this.#leadership.log.last, others)
   }
 
   #measure(now: number): void {
-    const { durable } = this.#leadership.history
+    const { durable } = this.#leadership.log
     const others = this.#waiting.some(each => each.othersMs === undefined) ? this.#others() : undefined
     for (const sample of this.#waiting) {
       if (isAtMost(sample.zxid, durable)) sample.ownMs ??= now - sample.at

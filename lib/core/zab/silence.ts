@@ -1,6 +1,8 @@
 /**
  * Times out silent learners: active ones after syncLimit, others after initLimit. liveness.ts times out the quorum.
  */
+
+import { silenceReasons } from '../../model/health-causes.js'
 import type { ProtocolOptions } from '../protocol-options.js'
 import type { Leadership } from './leadership.js'
 
@@ -42,7 +44,7 @@ export class Silence {
     const { tickMs, syncLimitTicks, initLimitTicks } = this.#options
     for (const learner of [...this.#leadership.learners.values()]) {
       const limit = learner.stage === 'active' ? syncLimitTicks : initLimitTicks
-      if (now - learner.heardAt > limit * tickMs) this.#leadership.drop(learner, 'the learner is silent')
+      if (now - learner.heardAt > limit * tickMs) this.#leadership.drop(learner, silenceReasons.learner)
     }
   }
 }

@@ -1,33 +1,7 @@
 /** What Zab reports to the rest of the core. Zab orders opaque proposals, and knows nothing of the tree or clients. */
 
-import type { LinkId, OperationNumber, PeerId, SessionId } from '../../model/ids.js'
-import type { Epochs } from '../../model/messages/log-summary.js'
-import type {
-  ForwardedRequest,
-  PeerMessage,
-  Refused,
-  Revalidate,
-  Revalidated,
-  SnapshotBegin,
-  Synced,
-} from '../../model/messages/messages.js'
-import type { Proposal } from '../../model/messages/proposal.js'
-import type { Zxid } from '../../model/zxid.js'
-
-export interface ZabPort {
-  send(link: LinkId, message: PeerMessage): void
-  /** Ends the relationship. Later messages of this link are ignored. */
-  disconnect(link: LinkId, reason: string): void
-  append(proposals: readonly Proposal[]): OperationNumber
-  truncate(after: Zxid): OperationNumber
-  saveEpochs(epochs: Epochs, endsRepair: boolean): OperationNumber
-  installSnapshot(link: LinkId, begin: SnapshotBegin): OperationNumber
-  /** Makes a checkpoint of the present state. Snapshots are sent from the last checkpoint. */
-  checkpoint(): OperationNumber
-  sendHistory(link: LinkId, after: Zxid, upTo: Zxid, as: 'proposal' | 'inform'): void
-  sendSnapshot(link: LinkId, upTo: Zxid, as: 'proposal' | 'inform'): void
-  report(level: 'info' | 'warn' | 'error', message: string): void
-}
+import type { OperationNumber, PeerId, SessionId } from '../../model/ids.js'
+import type { ForwardedRequest, Refused, Revalidate, Revalidated, Synced } from '../../model/messages/messages.js'
 
 export interface ZabEvents {
   /** This peer's role ends, and it returns to the election. */
@@ -40,6 +14,8 @@ export interface ZabEvents {
   advanced(): void
   /** A snapshot is about to replace the state. The old state must not be served. */
   stateReplaced(): void
+  /** Leader: requests a checkpoint of the current state, to send as a snapshot. */
+  needsCheckpoint(): OperationNumber
   /** Leader: it is about to step down, and leaves new requests to the next leader. */
   handsOver(): void
   /** The state of this peer differs from the ensemble's and must not be served (Z31). */

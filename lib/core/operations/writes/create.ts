@@ -22,8 +22,7 @@ import {
   type PreparationLimits,
   type PrepareContext,
 } from '../operation.js'
-import { growsTooMuch } from './acl-growth.js'
-import { exceedsQuota } from './quota-check.js'
+import { exceedsQuota, growsTooMuch } from './versions.js'
 
 const BELOW_MEMBERS = `${MEMBERS_PATH}/`
 

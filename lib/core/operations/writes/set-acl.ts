@@ -11,8 +11,7 @@ import type { ErrorTxn, SetAclTxn } from '../../../model/messages/txn.js'
 import { Permission } from '../../../model/tree/acl.js'
 import { validatePath } from '../../../model/tree/path.js'
 import { type AppliedOperation, type ApplyContext, errorTxn, NO_NODE, type PrepareContext } from '../operation.js'
-import { growsTooMuch } from './acl-growth.js'
-import { nextVersion, versionMatches } from './versions.js'
+import { growsTooMuch, nextVersion, versionMatches } from './versions.js'
 
 export const setAcl: AppliedOperation<SetAclRequest, SetAclTxn> = {
   kind: 'write',

@@ -12,15 +12,11 @@ import type { SessionRecord } from '../../../model/tree/session-record.js'
 import { sameZxid, ZERO, type Zxid } from '../../../model/zxid.js'
 import type { Now } from '../../input.js'
 import type { LeaderMembers } from '../../operations/operation.js'
-import type { ProtocolOptions } from '../../protocol-options.js'
-import type { Replica } from '../../replica.js'
-import { DeniedSessions } from '../../session/denied-sessions.js'
-import { samePassword } from '../../session/same-password.js'
-import type { Access } from '../../tree/access.js'
+import { ExpiryQueue } from '../../session/expiry-queue.js'
+import { samePassword } from '../../session/session-table.js'
 import type { LifetimeAges } from '../../tree/lifetime-ages.js'
 import type { Submission } from '../submission.js'
-import { Housekeeping } from './housekeeping.js'
-import { type ForwardedWrite, PrepareStation, type Proposer } from './prepare.js'
+import { type ForwardedWrite, type PrepareSetup, PrepareStation, type Proposer } from './prepare.js'
 import { Reaper } from './reaper.js'
 import { SyncBarrier } from './sync-barrier.js'
 import type { TracedRequests } from './traced-requests.js'
@@ -31,7 +27,7 @@ export interface LeaderAnswers {
 }
 
 /** What request processing needs from the Zab leader. */
-export interface LeaderHandle extends Proposer {
+interface LeaderHandle extends Proposer {
   /**
    * `proof` is the ping that proves, once a quorum has answered it, that this peer leads after `now`. `confirmedPing`
    * is the last ping that a quorum has answered.
@@ -40,6 +36,14 @@ export interface LeaderHandle extends Proposer {
   readonly confirmedPing: number
   readonly lastProposed: Zxid
   readonly committed: Zxid
+}
+
+interface LeaderRequestsDependencies extends Omit<PrepareSetup, 'proposer'> {
+  readonly self: PeerId
+  readonly leader: LeaderHandle
+  readonly answers: LeaderAnswers
+  readonly spans: TracedRequests
+  readonly ages: LifetimeAges
 }
 
 export class LeaderRequests implements Submission {
@@ -58,32 +62,19 @@ export class LeaderRequests implements Submission {
    */
   #asked: { readonly from: PeerId; readonly question: Revalidate; readonly proof: number }[] = []
   readonly #denied = new DeniedSessions()
-  readonly #housekeeping: Housekeeping
+  readonly #expiry: ExpiryQueue
   readonly #reaper: Reaper
   #draining = false
 
-  constructor(
-    setup: {
-      self: PeerId
-      leader: LeaderHandle
-      members: LeaderMembers
-      replica: Replica
-      options: ProtocolOptions
-      access: Access
-      answers: LeaderAnswers
-      spans: TracedRequests
-      storageLow: () => boolean
-      lowestProtocol: () => number
-      ages: LifetimeAges
-    },
-    now: Now,
-  ) {
+  constructor(setup: LeaderRequestsDependencies, now: Now) {
     this.#self = setup.self
     this.#leader = setup.leader
     this.#answers = setup.answers
     this.#spans = setup.spans
     this.#station = new PrepareStation({ ...setup, proposer: setup.leader }, now)
-    this.#housekeeping = new Housekeeping(setup.options.tickMs, setup.replica.sessions.all(), now.monotonic)
+    this.#expiry = new ExpiryQueue(setup.options.tickMs)
+    for (const { session, timeoutMs } of setup.replica.sessions.all())
+      this.#expiry.track(session, timeoutMs, now.monotonic)
     this.#reaper = new Reaper(setup.replica.tree, setup.ages, setup.options, now.monotonic)
     this.#members = setup.members
     // An ensemble with data waits for its operator, because no earlier release can read a log with a configuration.
@@ -120,7 +111,7 @@ export class LeaderRequests implements Submission {
     const { session, cxid } = request
     const span = this.#spans.begin(from, request)
     if (this.#denied.refuses(from, request)) return this.#refuse(from, request, span, 'SESSION_MOVED')
-    this.#housekeeping.touch(session, now.monotonic)
+    this.#expiry.touch(session, now.monotonic)
     if (request.request.kind !== 'sync') {
       const before = this.#leader.lastProposed
       const code = this.#station.take(from, request as ForwardedWrite, now)
@@ -129,7 +120,7 @@ export class LeaderRequests implements Submission {
         this.#spans.proposed(span, this.#leader.lastProposed)
       // The timeout starts now, not when the txn is applied here: this peer's own disk may be slow or stuck (S3).
       if (request.request.kind === 'createSession')
-        this.#housekeeping.opened(session, request.request.timeoutMs, now.monotonic)
+        this.#expiry.track(session, request.request.timeoutMs, now.monotonic)
     } else if (!this.#station.ownedBy(from, session)) {
       this.#refuse(from, request, span, 'SESSION_MOVED')
     } else {
@@ -165,7 +156,7 @@ export class LeaderRequests implements Submission {
   }
 
   revalidateFor(from: PeerId, question: Revalidate, now: Now): void {
-    if (this.#recordOf(question) !== undefined) this.#housekeeping.touch(question.session, now.monotonic)
+    if (this.#recordOf(question) !== undefined) this.#expiry.touch(question.session, now.monotonic)
     this.#asked.push({ from, question, proof: this.#leader.proof(now.monotonic) })
     this.advanced()
   }
@@ -175,22 +166,23 @@ export class LeaderRequests implements Submission {
   }
 
   get deadlines() {
-    return this.#housekeeping.deadlines
+    return this.#expiry.buckets
   }
 
   touch(session: SessionId, now: Now): void {
-    this.#housekeeping.touch(session, now.monotonic)
+    this.#expiry.touch(session, now.monotonic)
   }
 
   /** Called in every step, so at least once per heartbeat, as the expiry queue requires. */
   expire(now: Now): void {
     if (this.#draining) return
-    for (const session of this.#housekeeping.expired(now.monotonic)) this.#station.close(session, now)
+    for (const session of this.#expiry.expired(now.monotonic)) this.#station.close(session, now)
     for (const request of this.#reaper.due(now.monotonic)) this.#station.reap(request, now)
   }
 
   get nextAt(): number {
-    return this.#draining ? Number.POSITIVE_INFINITY : Math.min(this.#housekeeping.nextAt, this.#reaper.nextAt)
+    if (this.#draining) return Number.POSITIVE_INFINITY
+    return Math.min(this.#expiry.nextDeadline() ?? Number.POSITIVE_INFINITY, this.#reaper.nextAt)
   }
 
   /** After a commit or a confirmed heartbeat, answers the syncs and revalidations that waited for it. */
@@ -214,7 +206,7 @@ export class LeaderRequests implements Submission {
     const { txn } = proposal
     if (txn.kind === 'createSession') this.#station.opened(txn.session)
     if (closed !== undefined) {
-      this.#housekeeping.closed(closed)
+      this.#expiry.remove(closed)
       this.#station.closed(closed)
       for (const { from, session } of this.#ending) {
         if (session === closed)
@@ -249,5 +241,38 @@ export class LeaderRequests implements Submission {
   #recordOf({ session, password }: Revalidate): SessionRecord | undefined {
     const record = this.#station.session(session)
     return record !== undefined && samePassword(record.password, password) ? record : undefined
+  }
+}
+
+const DENIED_MAX = 1000
+
+interface Denied {
+  readonly password: Uint8Array
+  /** The peer that held the local session, once it has sent the createSession. */
+  former: PeerId | undefined
+}
+
+/**
+ * The latest sessions that this leader has reported as unknown to a resuming client. Another peer may hold such a
+ * session as a local one, and be upgrading it at this moment. The client believes that the session has expired, so the
+ * upgrade is refused (C16). A `revalidate` with a wrong password does not block the owner's upgrade (S7).
+ */
+class DeniedSessions {
+  /** The oldest first. */
+  readonly #denied = new Map<SessionId, Denied>()
+
+  add({ session, password }: Revalidate): void {
+    if (this.#denied.get(session)?.former !== undefined) return
+    this.#denied.delete(session)
+    this.#denied.set(session, { password, former: undefined })
+    if (this.#denied.size > DENIED_MAX) this.#denied.delete(this.#denied.keys().next().value!)
+  }
+
+  /** Whether the request belongs to a denied session and comes from the peer that held it. */
+  refuses(from: PeerId, { session, request }: Pick<ForwardedRequest, 'session' | 'request'>): boolean {
+    const denied = this.#denied.get(session)
+    if (denied === undefined) return false
+    if (request.kind === 'createSession' && samePassword(denied.password, request.password)) denied.former = from
+    return denied.former === from
   }
 }

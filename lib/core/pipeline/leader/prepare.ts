@@ -11,33 +11,33 @@ import type { ForwardedRequest } from '../../../model/messages/messages.js'
 import { PROTOCOL_LOWEST, txnSince } from '../../../model/messages/peer-protocol.js'
 import type { ReapRequest, WriteRequest } from '../../../model/messages/request.js'
 import type { Txn } from '../../../model/messages/txn.js'
+import { RateLimit } from '../../../model/rate-limit.js'
 import type { SessionRecord } from '../../../model/tree/session-record.js'
 import type { Zxid } from '../../../model/zxid.js'
-import type { Audited } from '../../audited.js'
 import type { Now } from '../../input.js'
 import type { LeaderMembers, Requester } from '../../operations/operation.js'
+import { needsSpace } from '../../operations/operations.js'
 import { Preparation } from '../../operations/preparation.js'
 import { beginChange, endChange } from '../../operations/writes/list-txn.js'
+import type { Outbox } from '../../outbox.js'
 import type { ProtocolOptions } from '../../protocol-options.js'
 import type { Replica } from '../../replica.js'
 import type { Access } from '../../tree/access.js'
 import { auditedWrite } from '../audit-rules.js'
-import { needsSpace } from '../needs-space.js'
-import { RareReport } from '../rare-report.js'
 import { TxnClock } from './txn-clock.js'
 
 export type ForwardedWrite = ForwardedRequest & { readonly request: WriteRequest }
 
 export interface Proposer {
-  /** Undefined when this epoch has no zxid left; the leadership ends then. */
+  /** Undefined when this epoch has no zxid left. */
   nextZxid(): Zxid | undefined
-  propose(place: Zxid, session: SessionId, cxid: number, time: number, txn: ReturnType<Preparation['prepare']>): void
-  report(level: 'info' | 'warn', message: string): void
-  audit(event: Audited): void
+  propose(zxid: Zxid, session: SessionId, cxid: number, time: number, txn: Txn): void
+  stepDown(reason: string): void
 }
 
 export interface PrepareSetup {
   readonly proposer: Proposer
+  readonly outbox: Outbox
   readonly replica: Replica
   readonly options: ProtocolOptions
   readonly access: Access
@@ -49,22 +49,26 @@ export interface PrepareSetup {
 
 /** The session id of the leader's own requests. */
 const NO_SESSION = '0000000000000000' as SessionId
+/** Clients can cause quota warnings at will, so they are rate-limited. */
+const QUOTA_WARNINGS_APART_MS = 60_000
 
 export class PrepareStation {
   readonly #proposer: Proposer
+  readonly #outbox: Outbox
   readonly #preparation: Preparation
   readonly #replica: Replica
   readonly #owners = new Map<SessionId, PeerId>()
   /** Sessions whose createSession is not applied on this replica yet. */
   readonly #opening = new Map<SessionId, SessionRecord>()
   readonly #clock: TxnClock
-  readonly #overQuota: RareReport
+  readonly #quotaWarnings = new RateLimit(QUOTA_WARNINGS_APART_MS)
   readonly #storageLow: () => boolean
   readonly #auditWrites: boolean
 
   constructor(setup: PrepareSetup, now: Now) {
-    const { proposer, replica, options, access, lowestProtocol } = setup
+    const { proposer, outbox, replica, options, access, lowestProtocol } = setup
     this.#proposer = proposer
+    this.#outbox = outbox
     this.#replica = replica
     this.#storageLow = setup.storageLow
     this.#auditWrites = options.auditWrites
@@ -75,8 +79,7 @@ export class PrepareStation {
     const members = options.reconfigEnabled ? setup.members : undefined
     const limits = { dataBytesMax, extendedTypesEnabled, isReadable, enforceQuota, members, standaloneEnabled }
     this.#preparation = new Preparation(replica, access, limits)
-    this.#overQuota = new RareReport(proposer.report.bind(proposer))
-    this.#clock = new TxnClock(replica.time, now, proposer.report.bind(proposer))
+    this.#clock = new TxnClock(replica.time, now, outbox.report.bind(outbox))
   }
 
   /** Proposes the request. Returns a code if it is refused without a zxid. */
@@ -111,7 +114,7 @@ export class PrepareStation {
 
   /** The leader's own txn: the first configuration of an ensemble, or the one that ends a joint configuration. */
   logList(members: LeaderMembers, now: Now): void {
-    const zxid = this.#proposer.nextZxid()
+    const zxid = this.#nextZxid()
     if (zxid === undefined) return
     const { list } = members
     const place = { overlay: this.#preparation.overlay, zxid }
@@ -161,18 +164,33 @@ export class PrepareStation {
     return this.#preparation.overlay.ephemeralsOf(session).sort()
   }
 
+  #nextZxid(): Zxid | undefined {
+    const zxid = this.#proposer.nextZxid()
+    if (zxid === undefined) this.#proposer.stepDown('the zxids of this epoch are used up')
+    return zxid
+  }
+
+  #warnOfQuota(message: string, now: number): void {
+    const count = this.#quotaWarnings.admit(now)
+    if (count === 0) return
+    this.#outbox.report(
+      'warn',
+      count === 1 ? message : `${message} (and ${count - 1} more reports like this since the last)`,
+    )
+  }
+
   #propose(cxid: number, request: WriteRequest, requester: Requester, now: Now): void {
     const { session } = requester
-    const place = this.#proposer.nextZxid()
-    if (place === undefined) return
+    const zxid = this.#nextZxid()
+    if (zxid === undefined) return
     const time = this.#clock.next(now)
     const ending = this.#preparation.sessions.isLive(session) ? (cxid === 0 ? 'expired' : 'closed') : undefined
-    const report = (message: string) => this.#overQuota.tell(message, now.monotonic)
+    const report = (message: string) => this.#warnOfQuota(message, now.monotonic)
     const all = this.#auditWrites
     const ephemerals = all && ending !== undefined && request.kind === 'closeSession' ? this.#ephemeralsOf(session) : []
-    const txn = this.#preparation.prepare(request, requester, { zxid: place, time, report })
-    for (const audited of auditedWrite(request, requester, place, txn, { ending, ephemerals, all }))
-      this.#proposer.audit(audited)
-    this.#proposer.propose(place, session, cxid, time, txn)
+    const txn = this.#preparation.prepare(request, requester, { zxid, time, report })
+    for (const audited of auditedWrite(request, requester, zxid, txn, { ending, ephemerals, all }))
+      this.#outbox.audit(audited)
+    this.#proposer.propose(zxid, session, cxid, time, txn)
   }
 }

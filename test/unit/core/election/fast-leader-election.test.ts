@@ -2,7 +2,7 @@ import { expect } from 'chai'
 import { type Decision, FastLeaderElection } from '../../../../lib/core/election/fast-leader-election.js'
 import { isBetter, type Vote } from '../../../../lib/core/election/vote.js'
 import { defaultProtocolOptions } from '../../../../lib/core/protocol-options.js'
-import { majority } from '../../../../lib/core/quorum/majority.js'
+import { majority } from '../../../../lib/core/quorum/quorum.js'
 import type { PeerId } from '../../../../lib/model/ids.js'
 import type { Notification, RoleName } from '../../../../lib/model/messages/messages.js'
 import { zxid } from '../../../../lib/model/zxid.js'
@@ -25,13 +25,13 @@ const says = (role: RoleName, round: number, { leader, epoch, zxid: at }: Vote):
 /** The election of one peer, with a record of everything it sends. */
 function election(self: number, own: Vote, options: { round?: number; linked?: number[] } = {}) {
   const said: [to: number | 'all', heard: Notification][] = []
-  const port = {
+  const peers = {
     announce: (notification: Notification) => void said.push(['all', notification]),
     reply: (to: PeerId, notification: Notification) => void said.push([to, notification]),
     linked: () => (options.linked ?? [1, 2, 3].filter(id => id !== self)).map(peer),
   }
   const quorum = majority([1, 2, 3].map(peer))
-  const setup = { self: peer(self), quorum, port, options: defaultProtocolOptions }
+  const setup = { self: peer(self), quorum, peers, options: defaultProtocolOptions }
   return { elect: new FastLeaderElection(setup, own, options.round ?? 1, 0), said }
 }
 
@@ -160,12 +160,12 @@ describe('fast leader election', () => {
   describe('with fresh disks', () => {
     function fresh(isFirstStart: () => boolean, self = 1) {
       const said: Notification[] = []
-      const port = {
+      const peers = {
         announce: (heard: Notification) => void said.push(heard),
         reply: () => {},
         linked: () => [peer(2)],
       }
-      const setup = { self: peer(self), quorum: majority([1, 2, 3].map(peer)), port, options: defaultProtocolOptions }
+      const setup = { self: peer(self), quorum: majority([1, 2, 3].map(peer)), peers, options: defaultProtocolOptions }
       const standing = { own: { fresh: true, blank: true } as const, isFirstStart }
       return { elect: new FastLeaderElection({ ...setup, standing }, vote(self, 0, 0), 1, 0), said }
     }

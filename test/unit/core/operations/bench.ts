@@ -4,9 +4,9 @@
  */
 
 import { type Applied, applyTxn } from '../../../../lib/core/operations/apply-txn.js'
-import type { Answer, PreparationLimits } from '../../../../lib/core/operations/operation.js'
+import type { Answer, PreparationLimits, Watches } from '../../../../lib/core/operations/operation.js'
+import { answerRead } from '../../../../lib/core/operations/operations.js'
 import { Preparation } from '../../../../lib/core/operations/preparation.js'
-import { answerRead, type Watches } from '../../../../lib/core/operations/reads/answer-read.js'
 import { Replica } from '../../../../lib/core/replica.js'
 import type { SessionId } from '../../../../lib/model/ids.js'
 import type { Proposal } from '../../../../lib/model/messages/proposal.js'

@@ -5,7 +5,7 @@ import {
   jointQuorum,
   waitsForFormer,
 } from '../../../../lib/core/quorum/list-change.js'
-import { majority } from '../../../../lib/core/quorum/majority.js'
+import { majority } from '../../../../lib/core/quorum/quorum.js'
 import type { PeerId } from '../../../../lib/model/ids.js'
 import type { Electorate } from '../../../../lib/model/members/ensemble-config.js'
 

@@ -1,7 +1,6 @@
 import { expect } from 'chai'
 import fc from 'fast-check'
-import { committedBy } from '../../../../lib/core/quorum/committed-by.js'
-import { majority } from '../../../../lib/core/quorum/majority.js'
+import { committedBy, majority } from '../../../../lib/core/quorum/quorum.js'
 import type { PeerId } from '../../../../lib/model/ids.js'
 import { compareZxid, type Zxid, zxid } from '../../../../lib/model/zxid.js'
 

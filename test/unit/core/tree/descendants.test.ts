@@ -1,6 +1,6 @@
 import { expect } from 'chai'
+import { countBelow, countLarge } from '../../../../lib/core/operations/reads/count-descendants.js'
 import { DataTree } from '../../../../lib/core/tree/data-tree.js'
-import { countDescendants, countLarge } from '../../../../lib/core/tree/descendants.js'
 import { OPEN_ACL_UNSAFE } from '../../../../lib/model/tree/acl.js'
 import { zxid } from '../../../../lib/model/zxid.js'
 
@@ -12,10 +12,10 @@ describe('counting descendants', () => {
       tree.create(path, { data: null, acl: OPEN_ACL_UNSAFE, owner: undefined }, ++counter, zxid(1, counter), 5)
     for (const path of ['/a', '/ab', '/ab/c', '/a/x', '/a/x/y', '/a/x/y/z', '/a-']) create(path)
     for (const path of ['/a', '/ab', '/a/x', '/a/x/y/z', '/a-'])
-      expect(countDescendants(tree, path), path).to.equal(countLarge(tree, path))
-    expect(countDescendants(tree, '/a')).to.equal(3)
+      expect(countBelow(tree, path), path).to.equal(countLarge(tree, path))
+    expect(countBelow(tree, '/a')).to.equal(3)
     for (let n = 0; n < 1500; n++) create(`/ab/c/${n}`)
-    expect(countDescendants(tree, '/ab')).to.equal(1501)
-    expect(countDescendants(tree, '/')).to.equal(tree.size - 1)
+    expect(countBelow(tree, '/ab')).to.equal(1501)
+    expect(countBelow(tree, '/')).to.equal(tree.size - 1)
   })
 })

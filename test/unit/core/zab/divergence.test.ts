@@ -1,6 +1,5 @@
 import { expect } from 'chai'
-import type { Quorum } from '../../../../lib/core/quorum/quorum.js'
-import { weighted } from '../../../../lib/core/quorum/weighted.js'
+import { type Quorum, weighted } from '../../../../lib/core/quorum/quorum.js'
 import type { Leader } from '../../../../lib/core/zab/leader.js'
 import { StateMarks } from '../../../../lib/core/zab/state-marks.js'
 import { EMPTY_DIGEST, type StateDigest } from '../../../../lib/model/tree/digest.js'
@@ -24,7 +23,7 @@ function lead(world: ZabWorld, others = [2, 3], quorum?: Quorum): Leader {
     leader.join(peer(id), link(10 + id), { kind: 'learnerInfo', role, acceptedEpoch: 1 }, 0)
   }
   leader.onEpochsSaved(op(1))
-  const ack = { kind: 'ackEpoch', currentEpoch: 1, lastZxid: world.history.last, counted: true } as const
+  const ack = { kind: 'ackEpoch', currentEpoch: 1, lastZxid: world.log.last, counted: true } as const
   for (const id of others.filter(each => each <= 3)) world.promises(leader, id, ack)
   leader.onEpochsSaved(op(2))
   for (const id of others.filter(each => each <= 3)) leader.onMessage(peer(id), { kind: 'ackNewLeader', epoch: 2 }, 0)
@@ -192,10 +191,10 @@ describe('learner whose state differs', () => {
     learner.start()
     learner.onMessage({ kind: 'leaderInfo', epoch: 2 }, 0)
     learner.onEpochsSaved(op(1))
-    learner.onMessage({ kind: 'diff', after: w.history.last }, 0)
-    learner.onMessage({ kind: 'newLeader', epoch: 2, zxid: w.history.last }, 0)
+    learner.onMessage({ kind: 'diff', after: w.log.last }, 0)
+    learner.onMessage({ kind: 'newLeader', epoch: 2, zxid: w.log.last }, 0)
     learner.onEpochsSaved(op(2))
-    learner.onMessage({ kind: 'upToDate', committed: w.history.last }, 0)
+    learner.onMessage({ kind: 'upToDate', committed: w.log.last }, 0)
     w.effects()
     return learner
   }

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { majority } from '../../../../lib/core/quorum/majority.js'
+import { majority } from '../../../../lib/core/quorum/quorum.js'
 import { Handover } from '../../../../lib/core/zab/handover.js'
 import { HandoverPause } from '../../../../lib/core/zab/handover-pause.js'
 import type { Leadership } from '../../../../lib/core/zab/leadership.js'
@@ -23,14 +23,14 @@ class Race {
   constructor(delays: readonly number[], options: { slowLeaderMs?: number; pause?: HandoverPause } = {}) {
     this.delays = new Map(delays.map((ms, index) => [index + 1, ms]))
     const voters = [...this.delays.keys()].map(peer)
-    const { port, events, epochs, history, marks } = this.zab
+    const { outbox, events, epochs, log, marks } = this.zab
     const learners = new Map(voters.slice(1).map(id => [id, new LearnerProgress(id, link(id), 'participant', 1, 0)]))
     for (const [id, learner] of learners) {
       learner.stage = 'active'
       this.learners.set(id, learner)
     }
     const leadership: Leadership = {
-      ...{ self: peer(1), quorum: majority(voters), port, events, epochs, history, marks, learners },
+      ...{ self: peer(1), quorum: majority(voters), outbox, events, epochs, log, marks, learners },
       ...{
         firstStart: false,
         isAlone: false,
@@ -49,18 +49,18 @@ class Race {
 
   /** Advances the time. Returns the events that occurred. */
   pass(ms: number, writeEveryMs = 100): string[] {
-    const { history, told } = this.zab
+    const { log, told } = this.zab
     told.length = 0
     for (const end = this.now + ms; this.now < end; this.now += 10) {
       if (this.now % writeEveryMs === 0 && !told.includes('handsOver')) {
-        const place = zxid(1, history.last.counter + 1)
-        history.append(proposal(place, history.last))
+        const place = zxid(1, log.last.counter + 1)
+        log.append(proposal(place, log.last))
         for (const [voter, delay] of this.delays) this.#due.push({ at: this.now + delay, voter, zxid: place })
       }
       const done = this.#due.filter(each => each.at <= this.now)
       this.#due = this.#due.filter(each => each.at > this.now)
       for (const { voter, zxid: logged } of done) {
-        if (voter === 1) history.logged(logged)
+        if (voter === 1) log.logged(logged)
         else this.learners.get(voter)!.acked = logged
       }
       this.handover.tick(this.now)
@@ -81,7 +81,7 @@ describe('a leader whose log is slow', () => {
     expect(race.pass(9000)).to.deep.equal([])
     expect(race.pass(3000)).to.deep.equal(handsOver)
     expect(race.now).to.be.below(12_000)
-    expect(race.learners.get(2)!.acked).to.deep.equal(race.zab.history.last)
+    expect(race.learners.get(2)!.acked).to.deep.equal(race.zab.log.last)
   })
 
   it('hands over when its log stands still altogether', () => {

@@ -6,8 +6,8 @@ import { MAX_COUNTER, ZERO, zxid } from '../../../../lib/model/zxid.js'
 
 describe('the last zxids of an epoch', () => {
   const nextBehind = (counter: number, epoch = 5) => {
-    const history = new History({ base: ZERO, ranges: [] }, zxid(5, counter), [])
-    return new LeaderBroadcast({ epoch, history } as unknown as Leadership).nextZxid()
+    const log = new History({ base: ZERO, ranges: [] }, zxid(5, counter), [])
+    return new LeaderBroadcast({ epoch, log } as unknown as Leadership).nextZxid()
   }
 
   it('Z5, ZOOKEEPER-1277: the counter is used up to its end and never wraps', () => {

@@ -18,7 +18,7 @@ function establish(world: ZabWorld): Leader {
   leader.start()
   leader.join(peer(2), link(12), info(0), 0)
   leader.onEpochsSaved(op(1))
-  world.promises(leader, 2, { kind: 'ackEpoch', currentEpoch: 0, lastZxid: world.history.last, counted: true })
+  world.promises(leader, 2, { kind: 'ackEpoch', currentEpoch: 0, lastZxid: world.log.last, counted: true })
   leader.onEpochsSaved(op(2))
   leader.onMessage(peer(2), { kind: 'ackNewLeader', epoch: leader.epoch }, 0)
   leader.tick(0)
@@ -54,13 +54,13 @@ describe('leader', () => {
     const leader = establish(world)
     const write = (count: number): void => {
       for (let n = 0; n < count; n++) leader.propose(leader.nextZxid()!, session, 1, 0, proposal(ZERO, ZERO).txn)
-      world.history.logged(world.history.last)
+      world.log.logged(world.log.last)
       leader.onLogged()
-      leader.onMessage(peer(2), { kind: 'ack', zxid: world.history.last }, 0)
+      leader.onMessage(peer(2), { kind: 'ack', zxid: world.log.last }, 0)
       leader.tick(0)
     }
     const readings = () => world.effects().filter(({ kind }) => kind === 'sendHistory').length
-    world.history.logged(world.history.last)
+    world.log.logged(world.log.last)
     write(100)
     leader.join(peer(3), link(13), info(1), 0)
     world.promises(leader, 3, { kind: 'ackEpoch', currentEpoch: 1, lastZxid: zxid(1, 1), counted: true })
@@ -71,7 +71,7 @@ describe('leader', () => {
     expect(readings()).to.equal(0)
     leader.tick(0)
     write(1)
-    expect(world.history.after(zxid(2, 1000))).to.equal(undefined)
+    expect(world.log.after(zxid(2, 1000))).to.equal(undefined)
   })
 
   describe('with a learner whose disk is fresh', () => {
@@ -124,7 +124,7 @@ describe('leader', () => {
 
   it('L1: takes its time to send its history to those it needs, and has initLimit once more behind that (ZOOKEEPER-2678)', () => {
     const world = new ZabWorld(logOf(1, 4), { accepted: 1, current: 1 })
-    world.history.trim(zxid(1, 3))
+    world.log.trim(zxid(1, 3))
     const leader = world.leader()
     leader.start()
     leader.join(peer(2), link(12), info(1), 0)
@@ -227,7 +227,7 @@ describe('leader', () => {
     expect(leader.established).to.equal(false)
     leader.onEpochsSaved(op(2))
     expect(leader.established).to.equal(true)
-    expect(world.history.committed).to.deep.equal(zxid(1, 2))
+    expect(world.log.committed).to.deep.equal(zxid(1, 2))
     leader.tick(0)
     expect(world.sent()).to.deep.equal([[12, { kind: 'upToDate', committed: zxid(1, 2) }]])
   })
@@ -314,7 +314,7 @@ describe('leader', () => {
     ])
     leader.onMessage(peer(2), { kind: 'ack', zxid: zxid(1, 1) }, 0)
     expect(world.effects()).to.deep.equal([])
-    world.history.logged(zxid(1, 1))
+    world.log.logged(zxid(1, 1))
     leader.onLogged()
     expect(world.sent()).to.deep.equal([[12, { kind: 'commit', zxid: zxid(1, 1) }]])
   })
@@ -324,16 +324,16 @@ describe('leader', () => {
     const leader = establish(world)
     leader.onMessage(peer(2), { kind: 'ack', zxid: zxid(1, 1) }, 0)
     expect(world.effects().map(each => each.kind)).to.deep.equal(['disconnect'])
-    expect(world.history.committed).to.deep.equal(ZERO)
+    expect(world.log.committed).to.deep.equal(ZERO)
   })
 
   it('Z5: counts from 1 in its epoch, and has no zxid after the last counter', () => {
     const world = new ZabWorld()
     const leader = establish(world)
     expect(leader.nextZxid()).to.deep.equal(zxid(1, 1))
-    world.history.append(proposal(zxid(1, MAX_COUNTER - 1), ZERO))
+    world.log.append(proposal(zxid(1, MAX_COUNTER - 1), ZERO))
     expect(leader.nextZxid()).to.deep.equal(zxid(1, MAX_COUNTER))
-    world.history.append(proposal(zxid(1, MAX_COUNTER), zxid(1, MAX_COUNTER - 1)))
+    world.log.append(proposal(zxid(1, MAX_COUNTER), zxid(1, MAX_COUNTER - 1)))
     expect(leader.nextZxid()).to.equal(undefined)
   })
 
@@ -349,7 +349,7 @@ describe('leader', () => {
       [14, { kind: 'diff', after: ZERO }],
       [14, { kind: 'newLeader', epoch: 1, zxid: ZERO }],
     ])
-    world.history.logged(zxid(1, 1))
+    world.log.logged(zxid(1, 1))
     leader.onLogged()
     leader.onMessage(peer(2), { kind: 'ack', zxid: zxid(1, 1) }, 0)
     expect(world.sent().filter(([to]) => to === 14)).to.deep.equal([

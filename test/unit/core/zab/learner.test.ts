@@ -61,12 +61,12 @@ describe('learner', () => {
       { kind: 'append', op: 2, proposals: [one] },
       { kind: 'append', op: 3, proposals: [two] },
     ])
-    world.history.logged(zxid(1, 1))
+    world.log.logged(zxid(1, 1))
     learner.onLogged()
     expect(world.effects()).to.deep.equal([
       { kind: 'saveEpochs', op: 4, epochs: { accepted: 1, current: 1, electorates: [ELECTORATE] } },
     ])
-    world.history.logged(zxid(1, 2))
+    world.log.logged(zxid(1, 2))
     learner.onLogged()
     expect(world.effects()).to.deep.equal([])
     learner.onEpochsSaved(op(4))
@@ -83,7 +83,7 @@ describe('learner', () => {
     world.effects()
     learner.onMessage({ kind: 'proposal', proposal: one }, 0)
     expect(world.effects()).to.deep.equal([{ kind: 'append', op: 3, proposals: [one] }])
-    world.history.logged(zxid(1, 1))
+    world.log.logged(zxid(1, 1))
     learner.onLogged()
     learner.onLogged()
     expect(world.effects()).to.deep.equal([{ kind: 'send', link: 1, message: { kind: 'ack', zxid: zxid(1, 1) } }])
@@ -112,9 +112,9 @@ describe('learner', () => {
 
   it('Z20: stops with HISTORY_CONFLICT rather than cut what it has applied, and keeps its data', () => {
     const world = new ZabWorld(logOf(1, 3), { accepted: 1, current: 1 })
-    world.history.commit(zxid(1, 3))
-    for (let next = world.history.nextToApply(); next !== undefined; next = world.history.nextToApply())
-      world.history.markApplied(next)
+    world.log.commit(zxid(1, 3))
+    for (let next = world.log.nextToApply(); next !== undefined; next = world.log.nextToApply())
+      world.log.markApplied(next)
     const learner = world.learner()
     promised(world, learner)
     learner.onMessage({ kind: 'truncate', after: zxid(1, 2) }, 0)
@@ -132,7 +132,7 @@ describe('learner', () => {
     learner.onMessage({ kind: 'snapshotBegin', zxid: zxid(1, 1), time: 0, digest: EMPTY_DIGEST }, 0)
     learner.onMessage({ kind: 'newLeader', epoch: 1, zxid: zxid(1, 1) }, 0)
     expect(world.effects().map(each => each.kind)).to.deep.equal(['installSnapshot'])
-    world.history.snapshotInstalled(op(2))
+    world.log.snapshotInstalled(op(2))
     learner.onSnapshotInstalled()
     expect(world.effects()).to.deep.equal([
       { kind: 'saveEpochs', op: 3, epochs: { accepted: 1, current: 1, electorates: [ELECTORATE] } },
@@ -145,6 +145,6 @@ describe('learner', () => {
     broadcasting(world, learner)
     learner.onMessage({ kind: 'commit', zxid: zxid(1, 1) }, 0)
     expect(world.told).to.deep.equal(['established', 'roleEnded: unexpected commit from the leader while broadcast'])
-    expect(world.history.committed).to.deep.equal(ZERO)
+    expect(world.log.committed).to.deep.equal(ZERO)
   })
 })

@@ -30,7 +30,7 @@ class Script {
 
   begin(id: number, epochs: { accepted: number; current: number }, log: readonly Proposal[]): void {
     const zab = new ZabWorld(log, epochs)
-    if (log.length > 0) zab.history.logged(log.at(-1)!.zxid)
+    if (log.length > 0) zab.log.logged(log.at(-1)!.zxid)
     this.voters.set(id, { zab, role: undefined })
   }
 
@@ -80,11 +80,11 @@ class Script {
   }
 
   committed(id: number): Zxid {
-    return this.voters.get(id)!.zab.history.committed
+    return this.voters.get(id)!.zab.log.committed
   }
 
   holders(at: Zxid): number[] {
-    return [...this.voters.keys()].filter(id => this.voters.get(id)!.zab.history.contains(at))
+    return [...this.voters.keys()].filter(id => this.voters.get(id)!.zab.log.contains(at))
   }
 
   current(id: number): number {
@@ -114,7 +114,7 @@ class Script {
             else role.onMessage(peer(id), effect.message, this.#now)
           } else if (effect.kind === 'saveEpochs') voter.role?.onEpochsSaved(effect.op)
           else if (effect.kind === 'append') {
-            voter.zab.history.logged(effect.proposals.at(-1)!.zxid)
+            voter.zab.log.logged(effect.proposals.at(-1)!.zxid)
             voter.role?.onLogged()
           }
         }
@@ -194,7 +194,7 @@ describe('a voter that loses its disk', () => {
     expect(script.holders(written)).to.deep.equal([L, B])
     script.wipe(B, false)
     expect(held).to.have.length(1)
-    script.voters.get(L)!.zab.history.logged(written)
+    script.voters.get(L)!.zab.log.logged(written)
     leader.onLogged()
     script.follow(B, L)
     return { script, written }

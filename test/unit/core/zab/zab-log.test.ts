@@ -4,7 +4,7 @@ import type { OperationNumber } from '../../../../lib/model/ids.js'
 import { ZERO, zxid } from '../../../../lib/model/zxid.js'
 import { logOf, proposal } from './zab-world.js'
 
-function history(count: number): History {
+function logWith(count: number): History {
   return new History({ base: ZERO, ranges: [{ epoch: 1, first: 1, last: count }] }, ZERO, logOf(1, count))
 }
 
@@ -31,7 +31,7 @@ function applyAll(log: History): number {
 
 describe('history of a peer', () => {
   it('Z14: takes only the entry that continues it', () => {
-    const log = history(3)
+    const log = logWith(3)
     expect(() => log.append(proposal(zxid(1, 5), zxid(1, 4)))).to.throw('Z14')
     log.append(proposal(zxid(2, 1), zxid(1, 3)))
     expect(log.summary.ranges).to.deep.equal([
@@ -41,7 +41,7 @@ describe('history of a peer', () => {
   })
 
   it('Z22: lets everything be applied that is committed, on its disk or not, and nothing else', () => {
-    const log = history(1)
+    const log = logWith(1)
     log.append(proposal(zxid(1, 2), zxid(1, 1)))
     log.append(proposal(zxid(1, 3), zxid(1, 2)))
     expect(log.nextToApply()).to.equal(undefined)
@@ -67,7 +67,7 @@ describe('history of a peer', () => {
   })
 
   it('Z20: refuses to cut what is applied', () => {
-    const log = history(3)
+    const log = logWith(3)
     log.commit(zxid(1, 2))
     applyAll(log)
     expect(() => log.truncate(zxid(1, 1))).to.throw('Z20')
@@ -100,7 +100,7 @@ describe('history of a peer', () => {
   })
 
   it('a completion of an append that was cut away since makes nothing durable that is not there', () => {
-    const log = history(1)
+    const log = logWith(1)
     log.append(proposal(zxid(1, 2), zxid(1, 1)))
     log.truncate(zxid(1, 1))
     log.logged(zxid(1, 2))

@@ -2,13 +2,13 @@
 import type { Effect } from '../../../../lib/core/effect.js'
 import { Outbox } from '../../../../lib/core/outbox.js'
 import { defaultProtocolOptions } from '../../../../lib/core/protocol-options.js'
-import { majority } from '../../../../lib/core/quorum/majority.js'
+import { majority } from '../../../../lib/core/quorum/quorum.js'
 import { EpochKeeper } from '../../../../lib/core/zab/epochs.js'
 import { HandoverPause } from '../../../../lib/core/zab/handover-pause.js'
 import { Leader } from '../../../../lib/core/zab/leader.js'
 import { Learner } from '../../../../lib/core/zab/learner.js'
 import { StateMarks } from '../../../../lib/core/zab/state-marks.js'
-import type { ZabEvents, ZabPort } from '../../../../lib/core/zab/zab-dependencies.js'
+import type { ZabEvents } from '../../../../lib/core/zab/zab-dependencies.js'
 import { History } from '../../../../lib/core/zab/zab-log.js'
 import type { LinkId, OperationNumber, PeerId, SessionId } from '../../../../lib/model/ids.js'
 import type { MemberRole } from '../../../../lib/model/members/ensemble-config.js'
@@ -49,13 +49,12 @@ const BY = { leader: 3, link: 1 }
 export class ZabWorld {
   readonly outbox = new Outbox()
   readonly told: string[] = []
-  readonly history: History
+  readonly log: History
   readonly epochs: EpochKeeper
   readonly marks = new StateMarks(4)
   /** If false, the log is too long to be applied at once. */
   applies = true
   readonly handoverPause = new HandoverPause(defaultProtocolOptions.tickMs)
-  readonly port: ZabPort
   readonly events: ZabEvents
 
   constructor(log: readonly Proposal[] = [], epochs = { accepted: 0, current: 0 }) {
@@ -64,25 +63,8 @@ export class ZabWorld {
     for (const { zxid: at } of log) {
       ranges.set(at.epoch, { epoch: at.epoch, first: ranges.get(at.epoch)?.first ?? at.counter, last: at.counter })
     }
-    this.history = new History({ base: ZERO, ranges: [...ranges.values()] }, ZERO, log)
-    this.port = {
-      send: outbox.send.bind(outbox),
-      append: outbox.append.bind(outbox),
-      truncate: outbox.truncate.bind(outbox),
-      saveEpochs: outbox.saveEpochs.bind(outbox),
-      installSnapshot: outbox.installSnapshot.bind(outbox),
-      report: () => {},
-      checkpoint: () => {
-        const op = outbox.checkpointNumber()
-        const { applied } = this.history
-        outbox.checkpoint(op, { zxid: applied, time: 0, digest: EMPTY_DIGEST, nodes: new Map(), sessions: new Map() })
-        return op
-      },
-      sendHistory: (to, after, upTo, as) => outbox.put({ kind: 'sendHistory', link: to, after, upTo, as }),
-      sendSnapshot: (to, upTo, as) => outbox.put({ kind: 'sendSnapshot', link: to, upTo, as }),
-      disconnect: (to, reason) => outbox.put({ kind: 'disconnect', link: to, reason }),
-    }
-    this.epochs = new EpochKeeper(this.port, epochs, ELECTORATE)
+    this.log = new History({ base: ZERO, ranges: [...ranges.values()] }, ZERO, log)
+    this.epochs = new EpochKeeper(this.outbox, epochs, ELECTORATE)
     this.events = {
       roleEnded: reason => void told.push(`roleEnded: ${reason}`),
       established: () => {
@@ -92,13 +74,19 @@ export class ZabWorld {
       caughtUp: () => void told.push('caughtUp'),
       advanced: () => {
         if (!this.applies) return
-        for (let next = this.history.nextToApply(); next !== undefined; next = this.history.nextToApply()) {
-          this.history.markApplied(next)
+        for (let next = this.log.nextToApply(); next !== undefined; next = this.log.nextToApply()) {
+          this.log.markApplied(next)
           this.marks.applied(next.zxid, () => DIGEST)
         }
       },
       stateReplaced: () => void told.push('stateReplaced'),
       diverged: () => void told.push('diverged'),
+      needsCheckpoint: () => {
+        const op = outbox.checkpointNumber()
+        const { applied } = this.log
+        outbox.checkpoint(op, { zxid: applied, time: 0, digest: EMPTY_DIGEST, nodes: new Map(), sessions: new Map() })
+        return op
+      },
       handsOver: () => void told.push('handsOver'),
       forwarded: () => void told.push('forwarded'),
       revalidate: () => void told.push('revalidate'),
@@ -116,14 +104,14 @@ export class ZabWorld {
     const setup = {
       leader: peer(of.leader),
       role,
-      port: this.port,
+      outbox: this.outbox,
       events: this.events,
       epochs: this.epochs,
       marks: this.marks,
       options: defaultProtocolOptions,
       firstStart: of.firstStart ?? true,
     }
-    return new Learner(setup, this.history, link(of.link), 0)
+    return new Learner(setup, this.log, link(of.link), 0)
   }
 
   leader(
@@ -132,16 +120,16 @@ export class ZabWorld {
     self = 1,
     quorum = majority(voters.map(peer)),
   ): Leader {
-    const { port, events, epochs, history, marks } = this
+    const { outbox, events, epochs, log, marks } = this
     const { handoverPause } = this
     return new Leader(
       {
         self: peer(self),
         quorum,
-        port,
+        outbox,
         events,
         epochs,
-        history,
+        log,
         marks,
         handoverPause,
         options: defaultProtocolOptions,
@@ -159,9 +147,11 @@ export class ZabWorld {
     leader.onMessage(peer(from), { kind: 'pong', number: ping, touched: [] }, 0)
   }
 
-  /** The effects since the last call, without pings. */
+  /** The effects since the last call, without pings and log lines. */
   effects(): Effect[] {
-    return this.outbox.take().filter(effect => effect.kind !== 'send' || effect.message.kind !== 'ping')
+    return this.outbox
+      .take()
+      .filter(effect => (effect.kind === 'send' ? effect.message.kind !== 'ping' : effect.kind !== 'report'))
   }
 
   /** The messages sent since the last call, without pings. */

@@ -1,5 +1,6 @@
 import { expect } from 'chai'
 import { applyTxn } from '../../../../../lib/core/operations/apply-txn.js'
+import { Outbox } from '../../../../../lib/core/outbox.js'
 import { LeaderRequests } from '../../../../../lib/core/pipeline/leader/leader-requests.js'
 import { TracedRequests } from '../../../../../lib/core/pipeline/leader/traced-requests.js'
 import { defaultProtocolOptions } from '../../../../../lib/core/protocol-options.js'
@@ -43,8 +44,7 @@ class World {
       propose: (at: Zxid, by: SessionId, cxid: number, time: number, txn: Proposal['txn']) =>
         void proposals.push({ zxid: at, previous: last(), session: by, cxid, time, txn }),
       proof: () => world.confirmedPing + 1,
-      report() {},
-      audit() {},
+      stepDown() {},
       get confirmedPing() {
         return world.confirmedPing
       },
@@ -58,6 +58,7 @@ class World {
     const setup = {
       self: here,
       leader,
+      outbox: new Outbox(),
       replica,
       access,
       options: defaultProtocolOptions,
