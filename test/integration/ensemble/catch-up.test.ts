@@ -1,7 +1,7 @@
 /**
- * How a peer that was away catches up. The calls to the peers' disks show which way was taken:
+ * How a peer catches up after downtime. The calls to the peers' storages show which method was used:
  * - DIFF: it gets the missing proposals.
- * - TRUNC: it cuts what was never committed.
+ * - TRUNC: it truncates uncommitted proposals.
  * - SNAP: it gets the whole tree.
  *
  * The peers are real, with the memory transport and LevelDB on disk.
@@ -18,7 +18,7 @@ import { until } from '../../../lib/testing/compliance/until.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
 import { type TappedCall, TappedStorage } from '../../support/tapped-storage.js'
 
-/** Keeps so little that 3 MB of log exceed it. */
+/** A log retention that 3 MB of writes exceed. */
 const LITTLE_LOG = { logBytesKept: 1, checkpointLogBytes: 256 * 1024 }
 
 interface OpenOptions {
@@ -99,7 +99,7 @@ class Ensemble {
     this.#calls.get(id)!.length = 0
   }
 
-  /** From now on, all that this peer sends is lost. */
+  /** Drops everything that this peer sends from now on. */
   mute(id: number): void {
     this.#transports.get(id)!.muted = true
   }
@@ -169,7 +169,7 @@ describe('a peer that was away', function () {
 
   afterEach(() => ensemble.end())
 
-  it('for 10 writes gets them out of the memory of the leader: DIFF', async () => {
+  it('for 10 writes gets them from the memory of the leader: DIFF', async () => {
     ensemble = await Ensemble.make()
     await ensemble.openAll([1, 2, 3])
     const { leader, follower } = ensemble
@@ -184,7 +184,7 @@ describe('a peer that was away', function () {
     expect([...ensemble.calls(leader)]).to.deep.equal(['append'])
   })
 
-  it('for 10,000 writes gets them out of the log of the leader: DIFF', async () => {
+  it('for 10,000 writes gets them from the log of the leader: DIFF', async () => {
     ensemble = await Ensemble.make()
     await ensemble.openAll([1, 2, 3])
     const { leader, follower } = ensemble
@@ -217,7 +217,7 @@ describe('a peer that was away', function () {
     expect(ensemble.calls(follower)).to.include('installSnapshot')
     expect(ensemble.calls(follower)).to.not.include('truncate')
     expect(ensemble.calls(leader)).to.include('readSnapshot')
-    // The received tree is complete: the peer continues from it, and finds it again after a restart.
+    // The snapshot is complete: the peer continues from it, and recovers it after a restart.
     await zk.set('/n', 'after')
     await ensemble.expectEqual()
     await ensemble.close(follower)
@@ -227,7 +227,7 @@ describe('a peer that was away', function () {
     expect(ensemble.calls(follower)).to.not.include('installSnapshot')
   })
 
-  it('and had logged what was never committed cuts that off: TRUNC', async () => {
+  it('with uncommitted proposals truncates them: TRUNC', async () => {
     ensemble = await Ensemble.make()
     await ensemble.openAll([1, 2, 3])
     const former = ensemble.leader
@@ -251,7 +251,7 @@ describe('a peer that was away', function () {
     const next = await ensemble.client(ensemble.leader)
     await writeMany(next, 10)
     const back = await ensemble.open(former)
-    // The sixth is the end of the client's session, which a peer that closes asks for.
+    // The sixth entry closes the client's session, which a closing peer requests.
     expect(back.status.logged, 'still in its log').to.equal(committed + 6n)
     await back.serving({ timeout: 10_000 })
     await ensemble.expectEqual()
@@ -309,7 +309,7 @@ describe('a late joiner', function () {
     expect([...ensemble.calls(3)]).to.deep.equal(['append'])
   })
 
-  it('gets the tree, and the log behind it, when they have not', async () => {
+  it('gets a snapshot and the log after it when the others have trimmed their logs', async () => {
     ensemble = await Ensemble.make()
     await ensemble.openAll([1, 2, 3], LITTLE_LOG)
     await ensemble.close(3)

@@ -32,7 +32,7 @@ describe('a peer that is put together', () => {
     return { logBytesKept, logEntriesKept, logAgeMsKept, logPinnedBytesMax }
   }
 
-  it('keeps as much log as its options say, each of them', async () => {
+  it('passes each log retention option to the storage', async () => {
     expect(await retentionOf({})).to.deep.equal(DEFAULT_RETENTION)
     const chosen = {
       logBytesKept: 11_000_000,

@@ -1,4 +1,4 @@
-/** What `peer.metrics()` says of real peers. Counts are lower bounds where a loaded machine may add an election. */
+/** `peer.metrics()` on real peers. Counts are lower bounds where a loaded machine may add an election. */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -63,7 +63,7 @@ for (const thread of [false, true])
         expect(mntr).to.include(`${name}\t${figure(metrics, name)}\n`)
     })
 
-    it('count a look-up that needs no turn', async () => {
+    it('count a synchronous look-up', async () => {
       await using zk = await peer.client()
       const reads = async () =>
         figure(await peer.metrics(), 'vivarium_requests_total', { operation: 'getChildren' }) ?? 0
@@ -94,7 +94,7 @@ for (const thread of [false, true])
       expect(figure(metrics, 'vivarium_disk_free_bytes')).to.be.above(0)
     })
 
-    it('are status and health after closing', async () => {
+    it('contain only status and health after closing', async () => {
       const during = peer.metrics()
       await peer.close()
       await during
@@ -120,7 +120,7 @@ describe('the metrics of a peer', function () {
     expect([causesIn(metrics)[0], figure(metrics, 'vivarium_healthy')]).to.deep.equal(['disk-full', 0])
   })
 
-  it('come while the disk hangs', async () => {
+  it('are returned while the disk hangs', async () => {
     const store = new MemoryStorage({ ensemble: 'vivarium', peer: 1 as PeerId })
     await using peer = await Peer.open({
       id: 1,
@@ -138,7 +138,7 @@ describe('the metrics of a peer', function () {
     expect(await peer.metrics({ format: 'xml' } as never).catch(({ code }) => code)).to.equal('BAD_OPTIONS')
   })
 
-  it('count a snapshot at the leader that gives it, and at the member that takes it', async () => {
+  it('count a snapshot at the leader that sends it, and at the member that receives it', async () => {
     const ensemble = await TestEnsemble.make('memory', 3)
     const options = { tickMs: 1000, syncLimitTicks: 60, slowLeaderMs: 0, dataDir: ':memory:' }
     const kept = { ...options, checkpointLogBytes: 1024, logBytesKept: 0, logEntriesKept: 0 }
@@ -156,7 +156,7 @@ describe('the metrics of a peer', function () {
     }
   })
 
-  it('show the stations on every member, a failover and an expired session', async () => {
+  it('show the stages on every member, a failover and an expired session', async () => {
     const ensemble = await TestEnsemble.make('memory', 3)
     const options = { tickMs: 1000, syncLimitTicks: 60, slowLeaderMs: 0, sessionTimeoutMinMs: 100 }
     try {

@@ -61,7 +61,7 @@ describe('a damaged member', function () {
   })
 
   for (const name of ['log', 'tree'] as const) {
-    it(`D3: opens repairing with a damaged ${name}, serves nobody, is healed by the others and votes again`, async () => {
+    it(`D3: opens repairing with a damaged ${name}, serves no client, is repaired and votes again`, async () => {
       await damage(1, name)
       const damaged = await start(1)
       expect(damaged.status.state).to.equal('repairing')
@@ -97,7 +97,7 @@ describe('a damaged member', function () {
     })
   }
 
-  it('stays damaged over restarts until the others have repaired it, and keeps what was damaged until then', async () => {
+  it('stays damaged across restarts, and keeps the damaged files, until the others have repaired it', async () => {
     await damage(1, 'log')
     for (let round = 0; round < 2; round++) {
       const peer = await start(1)
@@ -113,7 +113,7 @@ describe('a damaged member', function () {
     expect((await start(1)).status.state).to.equal('running')
   })
 
-  it('E7: a majority of damaged members starts nothing, says why, and loses nothing', async () => {
+  it('E7: a majority of damaged members elects no leader, reports why, and loses nothing', async () => {
     await Promise.all([damage(1, 'log'), damage(2, 'tree')])
     const before = await Promise.all([1, 2].map(id => cp(place(id), join(root, `kept ${id}`), { recursive: true })))
     expect(before.length).to.equal(2)
@@ -127,7 +127,7 @@ describe('a damaged member', function () {
 
   it('refuses with DATA_CORRUPT alone, and with its epochs in doubt', async () => {
     const mark = await readFile(join(place(1), 'mark'))
-    // Erases the older slot of the mark. What the newer slot says of the log stays valid.
+    // Erases the older slot of the durable watermark. The newer slot stays valid for the log.
     const older = mark.readUInt32BE(5) < mark.readUInt32BE(512 + 5) ? 0 : 512
     await writeFile(join(place(1), 'mark'), Buffer.from(mark).fill(0, older, older + 512))
     await damage(1, 'log')

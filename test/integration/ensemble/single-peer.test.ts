@@ -38,7 +38,7 @@ describe('a single peer', () => {
     expect(view.zxid).to.equal(before + 1n)
   })
 
-  it('goes on where it was after any standstill: nobody else could lead meanwhile', async () => {
+  it('continues after a stall of any length, since no other peer could lead meanwhile', async () => {
     await using ensemble = await openEnsemble(1, { seed: 1 })
     const peer = ensemble.peers.get(1)!
     const { epoch } = peer.status
@@ -52,7 +52,7 @@ describe('a single peer', () => {
     expect(peer.view.exists('/mine')).to.equal(true)
   })
 
-  it('finds its data again after a restart on the same directory, in the next epoch', async () => {
+  it('recovers its data after a restart on the same directory, in the next epoch', async () => {
     const dataDir = await mkdtemp(join(tmpdir(), 'vivarium-scenario-'))
     try {
       let epoch = 0
@@ -109,7 +109,7 @@ describe('a single peer', () => {
     }
   })
 
-  it('R3: may be closed at any moment, twice, with calls pending; whoever waits is told', async () => {
+  it('R3: may be closed at any moment, twice, with calls pending; every pending call settles', async () => {
     for (const turns of [0, 1, 2, 3, 5, 8]) {
       const peer = await Peer.open({ id: 1, dataDir: ':memory:' })
       for (let turn = 0; turn < turns; turn++) await new Promise(resolve => setImmediate(resolve))
@@ -132,7 +132,7 @@ describe('a single peer', () => {
     }
   })
 
-  it('R1: is not disturbed by a logger that throws, and says so', async () => {
+  it('R1: is not affected by a logger that throws, and reports it', async () => {
     const boom = () => {
       throw new Error('a bug of the application')
     }

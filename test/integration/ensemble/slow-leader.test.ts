@@ -33,7 +33,7 @@ describe('three peers, the disks of which are slow', function () {
   })
   afterEach(() => ensemble.end())
 
-  it('L4: a leader with the slow one hands over, no call fails, and the next one stays', async () => {
+  it('L4: a leader with a slow disk hands over, no call fails, and the next leader stays', async () => {
     const { leader, followers } = ensemble
     const clients = await Promise.all([1, 2, 3].map(id => ensemble.client(id)))
     await clients[0]!.create('/a', '0')
@@ -62,7 +62,7 @@ describe('three peers, the disks of which are slow', function () {
     await Promise.all(clients.map(client => client.close()))
   })
 
-  it('L6: nobody hands over when all are equally slow', async () => {
+  it('L6: the leader does not hand over when all disks are equally slow', async () => {
     const { leader } = ensemble
     const { epoch } = ensemble.peers.get(leader)!.status
     const client = await ensemble.client(1)

@@ -47,7 +47,7 @@ describe('three peers, one of them with a disk that is low', function () {
     return peer
   }
 
-  it('D7: a low leader refuses the writes of every member, nothing else, and takes them again by itself', async () => {
+  it('D7: a leader low on disk refuses only the writes, of every member, and recovers by itself', async () => {
     const { leader, followers } = ensemble
     const clients = await Promise.all([leader, followers[0]!].map(id => ensemble.client(id)))
     await clients[0]!.create('/a', 'before')
@@ -78,7 +78,7 @@ describe('three peers, one of them with a disk that is low', function () {
     await clients[0]!.close()
   })
 
-  it('D7: a low follower refuses its own clients; the others go on', async () => {
+  it('D7: a follower low on disk refuses the writes of its own clients; the others continue', async () => {
     const { leader, followers } = ensemble
     const [there, here] = await Promise.all([leader, followers[0]!].map(id => ensemble.client(id)))
     await low(followers[0]!, true)

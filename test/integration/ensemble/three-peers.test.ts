@@ -17,7 +17,7 @@ for (const kind of ['memory', 'tcp and LevelDB'] satisfies EnsembleKind[]) {
       return (await zk.get(path)).value
     }
 
-    it('agree on one leader, and each says the same of it', async () => {
+    it('agree on one leader', async () => {
       const { leader } = ensemble
       for (const peer of ensemble.peers.values()) {
         expect(peer.status).to.include({ leader, serving: true, state: 'running' })
@@ -37,7 +37,7 @@ for (const kind of ['memory', 'tcp and LevelDB'] satisfies EnsembleKind[]) {
       expect(await one!.exists('/a')).to.equal(undefined)
     })
 
-    it('tell a watcher on one peer what happens on another', async () => {
+    it('notify a watcher on one peer of a write on another', async () => {
       const [one, two] = await Promise.all([1, 2].map(id => ensemble.client(id)))
       await one!.create('/a', 'first')
       await two!.sync('/a')
@@ -50,7 +50,7 @@ for (const kind of ['memory', 'tcp and LevelDB'] satisfies EnsembleKind[]) {
       expect(seen).to.deep.equal(['first', 'last'])
     })
 
-    it('go on without their leader, and lose nothing that was acknowledged', async () => {
+    it('survive the loss of their leader, and lose nothing that was acknowledged', async () => {
       const former = ensemble.leader
       const survivor = ensemble.followers[0]!
       const zk = await ensemble.client(survivor)
@@ -93,7 +93,7 @@ for (const kind of ['memory', 'tcp and LevelDB'] satisfies EnsembleKind[]) {
       expect((await reader.getChildren('/')).length).to.equal(52)
     })
 
-    it('find everything again after all were stopped', async () => {
+    it('recover all data after a full restart', async () => {
       const zk = await ensemble.client(1)
       for (let n = 0; n < 30; n++) await zk.create(`/n-${n}`, String(n))
       const epoch = ensemble.peers.get(1)!.status.epoch
@@ -118,7 +118,7 @@ for (const kind of ['memory', 'tcp and LevelDB'] satisfies EnsembleKind[]) {
       await gone
     })
 
-    it('take no write in a minority, and wait until there is a quorum again', async () => {
+    it('accept no write in a minority, and wait until there is a quorum again', async () => {
       const [left, right] = ensemble.followers
       const zk = await ensemble.client(ensemble.leader)
       await zk.create('/a', '1')

@@ -1,6 +1,6 @@
 /**
- * A member of an ensemble, in a process of its own, that blocks its event loop when it is told to. Before the loop has
- * another turn, it asks its peer whether it serves, and reads.
+ * A member of an ensemble, in its own process, that blocks its event loop on command. Before the next event-loop turn,
+ * it checks whether its peer serves, and reads.
  */
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'

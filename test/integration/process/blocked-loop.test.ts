@@ -1,6 +1,6 @@
 /**
- * A real process blocks its event loop for seconds. The ensemble goes on without it: whichever peer led before, a write
- * is committed before the process goes on.
+ * A real process blocks its event loop for seconds. The ensemble continues without it: whichever peer led before, a
+ * write is committed before the process resumes.
  */
 import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'
@@ -46,7 +46,7 @@ describe('a process that blocks its event loop', function () {
   })
 
   for (const ms of [1000, 3000, 10_000])
-    it(`C20: notices ${ms} ms, says so, and reads what was written meanwhile`, async () => {
+    it(`C20: detects a stall of ${ms} ms, reports it, and reads what was written meanwhile`, async () => {
       const until = join(directory, String(ms))
       const order: Order = { ms, until }
       const blocks = once(blocked, 'message')

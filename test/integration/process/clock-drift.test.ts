@@ -40,7 +40,7 @@ describe('the owner of a session whose clock is 1 % slower than the leader’s',
       ensemble.network.block(owner.id, id)
     }
   }
-  /** Whether the application would still rely on its session, if it looked at its clock now. */
+  /** Whether the application would still rely on its session, by its own clock. */
   const isHeld = (): boolean => portsOf(zk).session !== undefined && heldUntil() > owner.process!.clock.now()
   const heldUntil = (): number => portsOf(zk).session!.heldUntil
   const hasEnded = (): boolean => !leader.host!.core.replica.sessions.has(sessionIdFromBigint(zk.session.id))

@@ -1,7 +1,4 @@
-/**
- * Uses recipes and streams very often, and tells its parent what that leaves behind. A process of its own has a heap of
- * its own.
- */
+/** Uses recipes and streams many times, and reports leaks to its parent. A separate process has its own heap. */
 import { setImmediate } from 'node:timers/promises'
 import { firstValueFrom, type Observable } from 'rxjs'
 import { Peer } from '../../../lib/index.js'
@@ -30,7 +27,7 @@ await using peer = await Peer.open({
 })
 await peer.serving()
 const zk = await peer.client()
-// As in a service: one signal for its whole life, and a limit for each wait.
+// As in a service: one long-lived signal, and a timeout for each wait.
 const { signal } = new AbortController()
 
 async function work(from: number, to: number): Promise<void> {
@@ -41,7 +38,7 @@ async function work(from: number, to: number): Promise<void> {
       const cycle = next++
       const lease = await lock.acquire({ signal, timeout: 60_000 })
       await lease.release()
-      // A path of its own each time: nothing may be remembered by path either.
+      // A new path each time, to detect state that leaks per path.
       const path = `/none/${cycle}`
       const streams: Observable<unknown>[] = [zk.exists$(path), zk.data$(path), zk.children$(path), lock.holders$]
       await firstValueFrom(streams[cycle % streams.length]!)

@@ -1,4 +1,4 @@
-/** What a service that runs for months does 100,000 times leaves nothing behind. K6. */
+/** K6: operations that a long-running service repeats 100,000 times leak nothing. */
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'

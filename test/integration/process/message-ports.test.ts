@@ -21,7 +21,7 @@ describe('the ports between two threads', () => {
     expect(messages).to.equal(1)
   })
 
-  it('give up a blocking call, queue no other behind it, and never take its late answer', async () => {
+  it('time out a blocking call, queue no other behind it, and discard its late reply', async () => {
     const state = new Int32Array(new SharedArrayBuffer(4))
     const ask = askOver({ port: ports.port1, state }, 1)
     let asked = 0n

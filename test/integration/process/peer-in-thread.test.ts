@@ -99,7 +99,7 @@ describe('a peer in its own thread', function () {
       expect(view.digest).to.equal(other.view.digest)
     })
 
-    it("logs to the application's logger, and tells in its health that it threw", () => {
+    it("logs to the application's logger, and reports in its health that it threw", () => {
       expect(lines.join()).to.include('serving')
       expect(peer.health().ok).to.equal(true)
       expect(peer.health().reasons).to.include('the logger threw: Error: out of ink')
@@ -141,7 +141,7 @@ describe('a peer in its own thread', function () {
       await visit(second.cert)
     })
 
-    it("keeps its directory from all other threads, and names the application's line", async () => {
+    it("locks its directory against all other threads, and names the application's call site", async () => {
       for (const thread of [true, false]) {
         const error = await failure(Peer.open({ id: 1, dataDir: options.dataDir!, thread }))
         expect(error).to.be.instanceOf(ZooKeeperError).and.include({ code: 'DATA_DIR_LOCKED' })
@@ -149,7 +149,7 @@ describe('a peer in its own thread', function () {
       }
     })
 
-    it('keeps its transport from a second peer', async () => {
+    it('refuses to share its transport with a second peer', async () => {
       expect((await failure(Peer.open(options))).message).to.include('transport belongs to another peer')
     })
 
@@ -196,7 +196,7 @@ describe('a peer in its own thread', function () {
     expect(await failure(Peer.open({ id: 1, dataDir: ':memory:', thread: true }))).to.include({ code: 'INTERNAL' })
   })
 
-  it("cannot have a directory of the main thread, whose opener is the application's line", async () => {
+  it("cannot open a directory that the main thread holds, and names the application's call site", async () => {
     const options = { id: 1, dataDir: join(directory, 'main') }
     await using _peer = await Peer.open(options)
     for (const thread of [true, false]) {
@@ -205,7 +205,7 @@ describe('a peer in its own thread', function () {
     }
   })
 
-  it('refuses by name what cannot cross', async () => {
+  it('names the options that cannot be sent to the thread', async () => {
     const refusal = async (more: object) =>
       (await failure(Peer.open({ id: 1, dataDir: ':memory:', thread: true, ...more }))).message
     const transport = memory({ network: memoryNetwork(), name: 'one' })
@@ -218,7 +218,7 @@ describe('a peer in its own thread', function () {
     expect(await refusal({ thread: 'yes' })).to.equal('BAD_OPTIONS: thread must be true or false')
   })
 
-  it('shows no secret of a transport that may cross', () => {
+  it('does not expose the secret of a transport that can be sent to the thread', () => {
     const secret = 'a secret of enough bytes'
     expect(inspect(tcp({ port: 0, secret }), { showHidden: true, depth: 9 })).not.to.include(secret)
   })

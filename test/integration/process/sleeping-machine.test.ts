@@ -1,7 +1,4 @@
-/**
- * A leader's machine sleeps, as a laptop does. Its monotonic clock and its timers stand still while the others
- * continue.
- */
+/** A leader's machine is suspended. Its monotonic clock and its timers pause while the other peers continue. */
 import { expect } from 'chai'
 import type { Client } from '../../../lib/client/client.js'
 import { text } from '../../../lib/client/values/codec.js'
@@ -67,7 +64,7 @@ describe('a machine that sleeps', () => {
     expect(time.pending, 'events left').to.equal(0)
   })
 
-  it('C14, C16: believes in nothing that ended meanwhile, even before it hears from the others', async () => {
+  it('C14, C16: treats sessions that expired meanwhile as ended, before any message from the others', async () => {
     const states: string[] = []
     own.state$.subscribe(state => states.push(state))
     leader.process!.sleep()
@@ -81,7 +78,7 @@ describe('a machine that sleeps', () => {
     expect(states).to.deep.equal(['connected', 'expired'])
     expect(leader.opened!.status.serving).to.equal(false)
   })
-  it('C7: says of writes that were made after the end that they have no effect', async () => {
+  it('C7: reports writes that were issued after the expiry as not applied', async () => {
     const follower = ensemble.running.find(peer => peer !== leader)!
     follower.process!.sleep()
     await pass(60_000)
@@ -92,7 +89,7 @@ describe('a machine that sleeps', () => {
     await until(() => outcomes.length === 2)
     expect(outcomes).to.deep.equal(['SESSION_EXPIRED not-applied', 'SESSION_EXPIRED not-applied'])
   })
-  it('C16: tells of the end by itself, within a moment', async () => {
+  it('C16: reports the expiry promptly, without a call', async () => {
     const states: string[] = []
     own.state$.subscribe(state => states.push(state))
     leader.process!.sleep()
@@ -103,7 +100,7 @@ describe('a machine that sleeps', () => {
     expect(states).to.deep.equal(['connected', 'expired'])
     expect(leader.opened!.status.serving).to.equal(false)
   })
-  it('S2: goes on with its session after a nap', async () => {
+  it('S2: keeps its session after a short sleep', async () => {
     leader.process!.sleep()
     await pass(SESSION_MS / 4)
     leader.process!.resume()
@@ -111,7 +108,7 @@ describe('a machine that sleeps', () => {
     expect(((await of(own.get('/lock'))) as { value: string }).value).to.equal('mine')
   })
 
-  it('S2: alone in its ensemble, goes on with every session after any sleep', async () => {
+  it('S2: as a standalone peer, keeps every session after any sleep', async () => {
     const alone = new VirtualEnsemble({
       timeline: time,
       seed: 1,

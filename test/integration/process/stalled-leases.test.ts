@@ -1,6 +1,6 @@
 /**
- * A holder's process stands still for longer than its session lives. Afterwards the signal of its lease aborts before
- * the application can rely on the grant, also an application that only listens.
+ * A holder's process stalls for longer than its session timeout. Afterwards the signal of its lease aborts before the
+ * application can rely on the grant, even if the application only listens.
  */
 import { expect } from 'chai'
 import type { Client } from '../../../lib/client/client.js'

@@ -1,6 +1,6 @@
 /**
- * A process stands still, for less time than the others need to notice it. Meanwhile the ensemble goes on. The peer has
- * heard nothing of that when its application asks it again.
+ * A process stalls, too briefly for the other peers to notice. The ensemble continues meanwhile. The peer has not
+ * processed any of those messages when its application next calls it.
  */
 import { expect } from 'chai'
 import type { Client } from '../../../lib/client/client.js'
@@ -40,7 +40,7 @@ for (const [what, sleeps] of [
     const clientOf = (peer: VirtualPeer): Promise<Client<string>> =>
       of(peer.opened!.client({ codec: text, sessionTimeoutMs: 4000 }))
     const standStill = ({ process }: VirtualPeer): void => (sleeps ? process!.sleep() : process!.pause())
-    /** Ends both links of the leader without telling it, and keeps them from coming back. */
+    /** Closes both links of the leader without notifying it, and blocks reconnection. */
     const cut = (isCut: boolean): void => {
       for (const { id } of followers)
         for (const [from, to] of [
@@ -79,7 +79,7 @@ for (const [what, sleeps] of [
       expect(time.pending, 'events left').to.equal(0)
     })
 
-    it('C20: as a deposed leader, answers no read from before', async () => {
+    it('C20: as a deposed leader, serves no stale read', async () => {
       const [own, other] = [await clientOf(leader), await clientOf(followers[0]!)]
       await of(own.create('/x', 'old'))
       standStill(leader)
@@ -105,7 +105,7 @@ for (const [what, sleeps] of [
       expect((await of(own.get('/x'))).value).to.equal('new')
     })
 
-    it('says so in its status, in health() and in one warning, and serves again when its leader has answered', async () => {
+    it('reports the stall in its status, in health() and in one warning, and serves again once confirmed', async () => {
       const { opened, process } = followers[0]!
       const states: boolean[] = []
       opened!.status$.subscribe(({ serving }) => states.push(serving))

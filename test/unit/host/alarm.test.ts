@@ -12,7 +12,7 @@ describe('alarm', () => {
     alarm = new Alarm(clock, () => rings.push(clock.now()))
   })
 
-  it('rings once, at the time set last', () => {
+  it('fires once, at the time set last', () => {
     alarm.set(100)
     alarm.set(50)
     alarm.set(80)
@@ -20,7 +20,7 @@ describe('alarm', () => {
     expect(rings).to.deep.equal([80])
   })
 
-  it('may be set again when it has rung', () => {
+  it('may be set again after it has fired', () => {
     alarm.set(10)
     clock.advance(10)
     alarm.set(15)
@@ -39,7 +39,7 @@ describe('alarm', () => {
     expect(rings).to.deep.equal([])
   })
 
-  it('does not ring before its time when a timer fires early', () => {
+  it('does not fire before its deadline when a timer is early', () => {
     clock.earlyByMs = 3
     alarm.set(10)
     clock.advance(30)

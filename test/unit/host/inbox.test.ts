@@ -8,7 +8,7 @@ const tick: Input = { kind: 'tick' }
 const left = (client: number): Input => ({ kind: 'clientDetached', client: client as ClientId })
 
 describe('inbox', () => {
-  it('hands inputs out in the order in which they came, however pushes and takes mix', () => {
+  it('is FIFO for any interleaving of pushes and takes', () => {
     fc.assert(
       fc.property(fc.array(fc.oneof(fc.constant('take'), fc.nat(9000)), { maxLength: 200 }), script => {
         const inbox = new Inbox()
@@ -46,7 +46,7 @@ describe('inbox', () => {
     expect(inbox.length).to.equal(1)
   })
 
-  it('R2: refuses what clients send past its capacity, and still takes completions', () => {
+  it('R2: refuses client requests beyond its capacity, and still accepts completions', () => {
     const inbox = new Inbox(4)
     for (let n = 0; n < 4; n++) expect(inbox.offer(left(n))).to.equal(true)
     expect(inbox.offer(left(4))).to.equal(false)
@@ -60,7 +60,7 @@ describe('inbox', () => {
     expect(inbox.congested).to.equal(false)
   })
 
-  it('hands out first what happened before everything that waits', () => {
+  it('returns an input of putFirst before all queued inputs', () => {
     const inbox = new Inbox()
     const stalled: Input = { kind: 'stalled', ms: 1000 }
     inbox.push(left(1))

@@ -146,7 +146,7 @@ describe('peer host', () => {
     subscription.unsubscribe()
   })
 
-  it('wakes the core when it asked for it, and not before', async () => {
+  it('wakes the core at the requested time, and not before', async () => {
     core.react = input => (input.kind === 'tick' && core.inputs.length === 1 ? [{ kind: 'wakeAt', at: 500 }] : [])
     await open()
     await settle()
@@ -158,7 +158,7 @@ describe('peer host', () => {
     expect(core.kinds).to.deep.equal(['tick', 'tick'])
   })
 
-  it('lets the event loop breathe while turns follow one another without end', async () => {
+  it('yields to the event loop during an endless series of batches', async () => {
     let op = 0
     core.react = input => (input.kind === 'tick' || input.kind === 'epochsSaved' ? [saveEpochs(++op)] : [])
     await open()
@@ -170,7 +170,7 @@ describe('peer host', () => {
   })
 
   for (const error of [new InvariantViolation('the sky fell'), new TypeError('x is not a function')]) {
-    it(`fails with INTERNAL when a step throws ${error.name}: clients are told, the store is closed, nothing follows`, async () => {
+    it(`fails with INTERNAL when a step throws ${error.name}: notifies clients, closes the store, stops`, async () => {
       await open()
       const peer = new OpenedPeer(new LocalPeer(host!, resolve()), resolve())
       const told: string[] = []
@@ -203,7 +203,7 @@ describe('peer host', () => {
     })
   }
 
-  it('D2: hands a failed write to the core, and stops as it says', async () => {
+  it('D2: reports a failed write to the core, and stops when the core does', async () => {
     storage.saveEpochs = async () => {
       throw new ZooKeeperError('STORAGE_LOW', 'full')
     }
@@ -238,7 +238,7 @@ describe('peer host', () => {
     expect(storageClosed).to.equal(1)
   })
 
-  it('performs nothing that comes behind stop, and leaves no alarm', async () => {
+  it('performs no effect after stop, and leaves no alarm', async () => {
     const noted: string[] = []
     await open({ logger: { debug() {}, info: message => noted.push(message), warn() {}, error() {} } })
     const report = (message: string): Effect => ({ kind: 'report', level: 'info', message })
@@ -284,7 +284,7 @@ describe('peer host', () => {
       speaker.push({ kind: 'checkpointDue' })
     }
 
-    it('aborts the snapshot that was coming over it when it closes', async () => {
+    it('aborts an incoming snapshot when the link closes', async () => {
       const begin = { kind: 'snapshotBegin', zxid: ZERO, time: 0, digest: { high: 0, low: 0 } } as const
       core.react = input =>
         input.kind === 'message'
@@ -299,7 +299,7 @@ describe('peer host', () => {
       expect(core.inputs).to.deep.include({ kind: 'snapshotAborted', op: 1 })
     })
 
-    it('says nothing of a stream to it that had not ended when it closed', async () => {
+    it('reports nothing for an outgoing stream that the close of the link interrupts', async () => {
       const proposal: Proposal = {
         zxid: zxid(1, 1),
         previous: ZERO,
@@ -319,7 +319,7 @@ describe('peer host', () => {
     })
   })
 
-  it('R3: cuts a close short that takes too long', async () => {
+  it('R3: forces a close that takes too long', async () => {
     await open({ closeTimeoutMs: 700 })
     const closed = host!.close()
     await settle()
@@ -331,7 +331,7 @@ describe('peer host', () => {
     expect(storageClosed).to.equal(1)
   })
 
-  it('lets go of everything when it cannot listen', async () => {
+  it('releases everything when it cannot listen', async () => {
     let transportClosed = 0
     const transport: Transport = {
       address: 'memory://1',
@@ -350,7 +350,7 @@ describe('peer host', () => {
     expect(transportClosed).to.be.above(0)
   })
 
-  it('lets go of everything when the store cannot be opened or belongs to another', async () => {
+  it('releases everything when the store cannot be opened or belongs to another peer', async () => {
     const error = await open({ ensemble: 'other' }).catch((reason: unknown) => reason)
     expect(hasCode(error, 'ENSEMBLE_MISMATCH')).to.equal(true)
     expect(storageClosed).to.equal(1)

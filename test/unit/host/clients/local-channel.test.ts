@@ -62,20 +62,20 @@ describe('local channel', () => {
     channels = new LocalChannels(dependencies)
   })
 
-  function attach(told: string[], more: Partial<ChannelReceiver> = {}): ChannelAttachment {
+  function attach(received: string[], more: Partial<ChannelReceiver> = {}): ChannelAttachment {
     const receiver: ChannelReceiver = {
-      attached: ({ session }) => told.push(`attached ${session}`),
-      reply: cxid => told.push(`reply ${cxid}`),
-      failed: (cxid, code, outcome) => told.push(`failed ${cxid} ${code} ${outcome}`),
-      event: event => told.push(`event ${event.path}`),
-      serving: serving => told.push(`serving ${serving}`),
-      detached: code => told.push(`detached ${code}`),
+      attached: ({ session }) => received.push(`attached ${session}`),
+      reply: cxid => received.push(`reply ${cxid}`),
+      failed: (cxid, code, outcome) => received.push(`failed ${cxid} ${code} ${outcome}`),
+      event: event => received.push(`event ${event.path}`),
+      serving: serving => received.push(`serving ${serving}`),
+      detached: code => received.push(`detached ${code}`),
       ...more,
     }
     return channels.channel().attach({ timeoutMs: 5000, resume: undefined, lastZxidSeen: ZERO }, receiver)
   }
 
-  it('makes inputs of what a client does, in its order', () => {
+  it("turns a client's calls into inputs, in order", () => {
     const attachment = attach([])
     attachment.send(1, { kind: 'ping' })
     attachment.detach()
@@ -92,9 +92,9 @@ describe('local channel', () => {
     ])
   })
 
-  it('lets nothing in that has no encoding or does not fit into a message', async () => {
-    const told: string[] = []
-    const attachment = attach(told)
+  it('rejects a request that cannot be encoded or does not fit into a message', async () => {
+    const received: string[] = []
+    const attachment = attach(received)
     inputs.length = 0
     attachment.send(1, { kind: 'delete', path: '/a', version: Number.NaN })
     attachment.send(2, { kind: 'sync', path: '/\ud800' })
@@ -108,7 +108,7 @@ describe('local channel', () => {
     attachment.send(5, undefined as never)
     await settle()
     expect(inputs).to.deep.equal([])
-    expect(told.slice(1)).to.deep.equal([
+    expect(received.slice(1)).to.deep.equal([
       'failed 1 BAD_ARGUMENTS not-applied',
       'failed 2 BAD_ARGUMENTS not-applied',
       'failed 3 INVALID_ACL not-applied',
@@ -117,7 +117,7 @@ describe('local channel', () => {
     ])
   })
 
-  it('verifies an auth, and puts what it proves among the requests in its place', () => {
+  it('verifies an auth request, and queues its identities in order with the other requests', () => {
     const attachment = channels.channel({ identities: [] }).attach(sound, {} as never)
     inputs.length = 0
     const auth = bytes('alice:secret')
@@ -134,41 +134,44 @@ describe('local channel', () => {
     expect([...auth].some(byte => byte !== 0)).to.equal(false)
   })
 
-  it('lets go of whoever is refused, and takes nothing more from it', async () => {
-    const told: string[] = []
-    const attachment = attach(told)
+  it('detaches a client whose authentication fails, and ignores its further requests', async () => {
+    const received: string[] = []
+    const attachment = attach(received)
     inputs.length = 0
     attachment.send(1, { kind: 'auth', scheme: 'kerberos', auth: bytes('x') })
     attachment.send(2, { kind: 'ping' })
     attachment.send(3, { kind: 'auth', scheme: 'digest', auth: bytes('x') })
     await settle()
-    expect(told.slice(1)).to.deep.equal(['failed 1 AUTH_FAILED not-applied', 'detached AUTH_FAILED'])
+    expect(received.slice(1)).to.deep.equal(['failed 1 AUTH_FAILED not-applied', 'detached AUTH_FAILED'])
     expect(inputs).to.deep.equal([{ kind: 'clientDetached', client }])
     attachment.detach()
     expect(inputs).to.have.lengthOf(1)
   })
 
-  it('lets nobody say whom it has authenticated as', async () => {
-    const told: string[] = []
-    const attachment = attach(told)
+  it('does not let a client assert its own identities', async () => {
+    const received: string[] = []
+    const attachment = attach(received)
     inputs.length = 0
     attachment.send(1, { kind: 'authenticated', identities: TRUSTED })
     attachment.send(2, { kind: 'auth', scheme: 'digest', auth: 'alice:secret' as never })
     await settle()
-    expect(told.slice(1, 3)).to.deep.equal(['failed 1 BAD_ARGUMENTS not-applied', 'failed 2 AUTH_FAILED not-applied'])
+    expect(received.slice(1, 3)).to.deep.equal([
+      'failed 1 BAD_ARGUMENTS not-applied',
+      'failed 2 AUTH_FAILED not-applied',
+    ])
     expect(inputs).to.deep.equal([{ kind: 'clientDetached', client }])
   })
 
   it('R2: gives one attachment a bounded number of identities', async () => {
-    const told: string[] = []
-    const attachment = attach(told)
+    const received: string[] = []
+    const attachment = attach(received)
     const auth = (name: string) => ({ kind: 'auth', scheme: 'digest', auth: bytes(name) }) as const
     // The attachment is trusted, which counts as one identity.
     for (let cxid = 1; cxid <= 64; cxid++) attachment.send(cxid, auth(`u${cxid}`))
     attachment.send(65, auth('u1'))
     for (let cxid = 1; cxid <= 65; cxid++) channels.perform(reply(cxid))
     await settle()
-    expect(told.filter(each => !each.startsWith('reply'))).to.deep.equal([
+    expect(received.filter(each => !each.startsWith('reply'))).to.deep.equal([
       'serving false',
       'failed 64 IDENTITY_LIMIT not-applied',
     ])
@@ -180,8 +183,8 @@ describe('local channel', () => {
   })
 
   it('does not count an identity that the full inbox has refused', async () => {
-    const told: string[] = []
-    const attachment = attach(told)
+    const received: string[] = []
+    const attachment = attach(received)
     room = false
     for (let cxid = 1; cxid <= 100; cxid++)
       attachment.send(cxid, { kind: 'auth', scheme: 'digest', auth: bytes(`u${cxid}`) })
@@ -189,20 +192,20 @@ describe('local channel', () => {
     attachment.send(101, { kind: 'auth', scheme: 'digest', auth: bytes('u101') })
     channels.perform(reply(101))
     await settle()
-    expect(told.at(-2)).to.equal('failed 100 OVERLOADED not-applied')
-    expect(told.at(-1)).to.equal('reply 101')
+    expect(received.at(-2)).to.equal('failed 100 OVERLOADED not-applied')
+    expect(received.at(-1)).to.equal('reply 101')
   })
 
-  it('takes who proves the same again and again for one and the same', async () => {
-    const told: string[] = []
-    const attachment = attach(told)
+  it('counts a repeated identity once', async () => {
+    const received: string[] = []
+    const attachment = attach(received)
     for (let at = 0; at < 1000; at++)
       attachment.send(at, { kind: 'auth', scheme: 'digest', auth: bytes('alice:secret') })
     await settle()
-    expect(told.filter(each => each.startsWith('detached'))).to.deep.equal([])
+    expect(received.filter(each => each.startsWith('detached'))).to.deep.equal([])
   })
 
-  it('R2: and of bounded length, and of a shape that can be sent, whatever a scheme makes of it', async () => {
+  it('R2: bounds the length of identities and checks their shape, whatever a scheme returns', async () => {
     const odd = (identities: unknown): AuthScheme => ({
       ...x509Scheme,
       name: 'odd',
@@ -216,15 +219,15 @@ describe('local channel', () => {
     ]
     for (const [identities, last] of cases) {
       channels = new LocalChannels({ ...dependencies, authenticator: new Authenticator([odd(identities)]) })
-      const told: string[] = []
-      attach(told).send(1, { kind: 'auth', scheme: 'odd', auth: bytes('x') })
+      const received: string[] = []
+      attach(received).send(1, { kind: 'auth', scheme: 'odd', auth: bytes('x') })
       channels.perform(reply(1))
       await settle()
-      expect(told.at(-1), JSON.stringify(identities).slice(0, 40)).to.equal(last)
+      expect(received.at(-1), JSON.stringify(identities).slice(0, 40)).to.equal(last)
     }
   })
 
-  it('knows a client from outside by its address', () => {
+  it('identifies a remote client by its address', () => {
     channels.channel({ address: '::ffff:10.0.0.1', embedded: false }).attach(sound, {} as never)
     const input = inputs.at(-1)!
     expect(input.kind === 'clientAttached' && input.attachment.identities).to.deep.equal([
@@ -232,12 +235,12 @@ describe('local channel', () => {
     ])
   })
 
-  it('serves nobody from outside that has not authenticated, where that is wanted', async () => {
+  it('refuses an unauthenticated remote client if enforceAuthSchemes is set', async () => {
     channels = new LocalChannels({ ...dependencies, enforceAuthSchemes: ['digest'] })
-    const told: string[] = []
+    const received: string[] = []
     const receiver = {
-      failed: (cxid: number, code: string) => told.push(`failed ${cxid} ${code}`),
-      detached: (code: string) => told.push(`detached ${code}`),
+      failed: (cxid: number, code: string) => received.push(`failed ${cxid} ${code}`),
+      detached: (code: string) => received.push(`detached ${code}`),
       serving: () => undefined,
     } as unknown as ChannelReceiver
     const outside = channels.channel({ address: '10.0.0.1', embedded: false })
@@ -264,15 +267,15 @@ describe('local channel', () => {
       '5 sync',
     ])
     const code = 'SESSION_CLOSED_REQUIRE_SASL_AUTH'
-    expect(told.filter(each => each !== `detached ${code}`).sort()).to.deep.equal([
+    expect(received.filter(each => each !== `detached ${code}`).sort()).to.deep.equal([
       `failed 1 ${code}`,
       `failed 1 ${code}`,
       `failed 3 ${code}`,
     ])
-    expect(told).to.have.length(6)
+    expect(received).to.have.length(6)
   })
 
-  it('attaches nobody with a timeout or a session that has no encoding', () => {
+  it('refuses to attach with a timeout or a session that cannot be encoded', () => {
     const password = new Uint8Array(16)
     for (const wrong of [
       { timeoutMs: Number.NaN },
@@ -289,42 +292,42 @@ describe('local channel', () => {
     expect(inputs).to.deep.equal([])
   })
 
-  it('never calls a receiver from within the call that brought the effect', async () => {
-    const told: string[] = []
-    attach(told)
+  it('never calls a receiver synchronously from the call that delivers the effect', async () => {
+    const received: string[] = []
+    attach(received)
     channels.perform(reply(1))
-    expect(told).to.deep.equal([])
+    expect(received).to.deep.equal([])
     await settle()
-    expect(told).to.deep.equal(['serving false', 'reply 1'])
+    expect(received).to.deep.equal(['serving false', 'reply 1'])
   })
 
   it('W1: shows an awaited answer before a later event, however many steps the await takes', async () => {
-    const told: string[] = []
+    const received: string[] = []
     let answered = (): void => {}
     const answer = new Promise<void>(resolve => {
       answered = resolve
     })
-    attach(told, { reply: () => answered() })
+    attach(received, { reply: () => answered() })
     const deep = async (depth: number): Promise<void> => (depth === 0 ? answer : deep(depth - 1))
     const application = (async () => {
       await deep(20)
-      told.push('the application saw the answer')
+      received.push('the application saw the answer')
     })()
     channels.perform(reply(1))
     channels.perform(notify('/a'))
     channels.perform(notify('/b'))
     await application
     await settle()
-    expect(told).to.deep.equal(['serving false', 'the application saw the answer', 'event /a', 'event /b'])
+    expect(received).to.deep.equal(['serving false', 'the application saw the answer', 'event /a', 'event /b'])
   })
 
-  it('W1: does so also when the event comes about while the answer is being awaited', async () => {
-    const told: string[] = []
+  it('W1: does so also when the event arises while the answer is being awaited', async () => {
+    const received: string[] = []
     let answered = (): void => {}
     const answer = new Promise<void>(resolve => {
       answered = resolve
     })
-    attach(told, {
+    attach(received, {
       reply: () => {
         answered()
         queueMicrotask(() => channels.perform(notify('/a')))
@@ -333,47 +336,47 @@ describe('local channel', () => {
     const application = (async () => {
       await answer
       for (let step = 0; step < 20; step++) await undefined
-      told.push('the application saw the answer')
+      received.push('the application saw the answer')
     })()
     channels.perform(reply(1))
     await application
     await settle()
-    expect(told).to.deep.equal(['serving false', 'the application saw the answer', 'event /a'])
+    expect(received).to.deep.equal(['serving false', 'the application saw the answer', 'event /a'])
   })
 
-  it('W1: shows what follows an event by microtasks before the next answer', async () => {
-    const told: string[] = []
-    attach(told, {
+  it('W1: runs the microtasks that an event triggers before the next answer', async () => {
+    const received: string[] = []
+    attach(received, {
       event: event => {
         void (async () => {
           for (let step = 0; step < 10; step++) await undefined
-          told.push(`the application saw ${event.path}`)
+          received.push(`the application saw ${event.path}`)
         })()
       },
     })
     channels.perform(notify('/a'))
     channels.perform(reply(1))
     await settle()
-    expect(told).to.deep.equal(['serving false', 'the application saw /a', 'reply 1'])
+    expect(received).to.deep.equal(['serving false', 'the application saw /a', 'reply 1'])
   })
 
   it('keeps the order of mixed answers and events', async () => {
-    const told: string[] = []
-    attach(told)
+    const received: string[] = []
+    attach(received)
     for (let n = 1; n <= 100; n++) channels.perform(n % 7 === 0 ? notify(`/${n}`) : reply(n))
     await settle()
-    expect(told.slice(1)).to.deep.equal(
+    expect(received.slice(1)).to.deep.equal(
       Array.from({ length: 100 }, (_, n) => ((n + 1) % 7 === 0 ? `event /${n + 1}` : `reply ${n + 1}`)),
     )
   })
 
-  it('says nothing after detached or detach', async () => {
-    const told: string[] = []
-    attach(told)
+  it('delivers nothing after detached or detach', async () => {
+    const received: string[] = []
+    attach(received)
     channels.perform({ kind: 'detachClient', client, code: 'CONNECTION_LOSS' })
     channels.perform(reply(1))
     await settle()
-    expect(told).to.deep.equal(['serving false', 'detached CONNECTION_LOSS'])
+    expect(received).to.deep.equal(['serving false', 'detached CONNECTION_LOSS'])
     const other: string[] = []
     const attachment = attach(other)
     attachment.detach()
@@ -382,39 +385,39 @@ describe('local channel', () => {
   })
 
   it('R2: fails a request with OVERLOADED when the inbox is full', async () => {
-    const told: string[] = []
-    const attachment = attach(told)
+    const received: string[] = []
+    const attachment = attach(received)
     room = false
     attachment.send(1, { kind: 'ping' })
     await settle()
-    expect(told).to.deep.equal(['serving false', 'failed 1 OVERLOADED not-applied'])
+    expect(received).to.deep.equal(['serving false', 'failed 1 OVERLOADED not-applied'])
   })
 
-  it('R1: loses only the client whose receiver throws', async () => {
-    const told: string[] = []
+  it('R1: detaches only the client whose receiver throws', async () => {
+    const received: string[] = []
     attach([], {
       reply: () => {
         throw new Error('a bug of the application')
       },
     })
-    attach(told)
+    attach(received)
     channels.perform(reply(1))
     channels.perform({ ...reply(1), client: 2 as ClientId })
     await settle()
     expect(errors).to.have.length(1)
     expect(inputs.at(-1)).to.deep.equal({ kind: 'clientDetached', client })
-    expect(told).to.deep.equal(['serving false', 'reply 1'])
+    expect(received).to.deep.equal(['serving false', 'reply 1'])
   })
 
-  it('tells everyone when the peer has stopped, and whoever comes later', async () => {
-    const told: string[] = []
-    attach(told)
+  it('notifies all clients when the peer has stopped, including later ones', async () => {
+    const received: string[] = []
+    attach(received)
     channels.serving(true)
     channels.close('CLOSED')
     const late: string[] = []
     attach(late)
     await settle()
-    expect(told).to.deep.equal(['serving false', 'serving true', 'serving false', 'detached CLOSED'])
+    expect(received).to.deep.equal(['serving false', 'serving true', 'serving false', 'detached CLOSED'])
     expect(late).to.deep.equal(['detached CLOSED'])
     expect(channels.size).to.equal(0)
   })

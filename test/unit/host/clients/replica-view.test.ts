@@ -32,7 +32,7 @@ describe('the view of a replica', () => {
     expect(bytesOfData(replica.tree.get('/a')!.data)).to.deep.equal(bytes(1))
   })
 
-  it('tells values apart by path, no data and no bytes included', () => {
+  it('distinguishes values by path, including null and empty data', () => {
     const replica = Replica.empty()
     for (const [path, data] of [
       ['/a', bytes(1)],
@@ -53,7 +53,7 @@ describe('the view of a replica', () => {
     }
   })
 
-  it('reads the state that a snapshot has brought', () => {
+  it('reads the new state after a snapshot', () => {
     const [old, next] = [Replica.empty(), Replica.empty()]
     create(old, '/a', bytes(1))
     create(next, '/a', bytes(2))
@@ -64,7 +64,7 @@ describe('the view of a replica', () => {
     expect(view.get('/a')!.data).to.deep.equal(bytes(2))
   })
 
-  it('reads more paths than it keeps decoded', () => {
+  it('reads more paths than its cache holds', () => {
     const replica = Replica.empty()
     const paths = Array.from({ length: 5000 }, (_, n) => `/n${n}`)
     for (const [n, path] of paths.entries()) create(replica, path, Uint8Array.of(n >> 8, n & 255), n + 1)

@@ -60,7 +60,7 @@ describe('the meters of a peer', () => {
     expect(times(read(), 'zk_readlatency')).to.include({ count: 0 })
   })
 
-  it('give a read, and a write that was refused, only the station queue', () => {
+  it('record only the stage queue for a read and for a refused write', () => {
     const [refused, behindWrite] = [request(1), request(2, 'getData')]
     for (const input of [refused, behindWrite]) meters.requests.offered(input, true)
     meters.requests.stepping(COMMIT)
@@ -75,7 +75,7 @@ describe('the meters of a peer', () => {
     expect(errors.samples.map(({ labels }) => labels.code)).to.deep.equal(['STORAGE_LOW', 'OVERLOADED'])
   })
 
-  it('count every request under load, read the clock for few, and weigh those', () => {
+  it('count every request under load, time a few, and weight those', () => {
     for (let cxid = 1; cxid <= 100_000; cxid++) write(cxid, cxid % 4 === 0 ? 20 : 1)
     expect(figure(read(), 'vivarium_requests_total')).to.equal(100_000)
     expect(clockReads).to.be.below(4000)
@@ -92,7 +92,7 @@ describe('the meters of a peer', () => {
     expect(times(read(), 'zk_updatelatency')).to.include({ count: 1000, sum: 10_000 })
   })
 
-  it('forget the request of a client that has gone', () => {
+  it('drop the request of a client that has detached', () => {
     const input = request(1)
     meters.requests.offered(input, true)
     meters.requests.stepping(input)
@@ -119,7 +119,7 @@ describe('the meters of a peer', () => {
     expect(['closed', 'expired'].map(ended)).to.deep.equal([0, 1])
   })
 
-  it('time a loss of the leader as one, through an election that fails', () => {
+  it('time the loss of a leader as one outage, across a failed election', () => {
     const phases = [
       'discovery',
       'broadcast',
@@ -172,7 +172,7 @@ describe('parts of the metrics', () => {
     expect(acked.map(each => entriesAfter(each, { ranges }))).to.deep.equal([10, 6, 4, 0, 0])
   })
 
-  it('a source that hangs is asked once, and holds no caller', async () => {
+  it('a source that hangs is read once, and each caller times out', async () => {
     const clock = new VirtualClock()
     const asked: ((answer: string) => void)[] = []
     const source = new TimedRead(clock, 500, () => new Promise<string>(resolve => asked.push(resolve)))

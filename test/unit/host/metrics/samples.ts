@@ -1,4 +1,4 @@
-/** Finds samples in what `peer.metrics()` or a meter gives. */
+/** Finds samples in the result of `peer.metrics()` or of a meter. */
 
 import type { MetricName } from '../../../../lib/host/metrics/catalog.js'
 import type { DistributionSample, MetricLabels, Metrics } from '../../../../lib/index.js'
@@ -22,7 +22,7 @@ export function causesIn(metrics: Metrics): string[] {
   return metrics.vivarium_health_cause.samples.filter(({ value }) => value === 1).map(({ labels }) => labels.cause!)
 }
 
-/** Reads again until the metrics are as wanted. The test's own time limit ends it. */
+/** Polls until the metrics match. Only the test's timeout ends the wait. */
 export async function metricsWhen(
   peer: { metrics(): Promise<Metrics>; readonly status: { readonly state: string } },
   wanted: (metrics: Metrics) => boolean,

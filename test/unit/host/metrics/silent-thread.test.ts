@@ -6,7 +6,7 @@ import { TwoThreads } from '../thread/two-threads.js'
 import { causesIn, figure } from './samples.js'
 
 describe('the metrics of a peer whose thread is silent', () => {
-  it('O1: name that after 5 s, without a call that blocks the application', async () => {
+  it('O1: report that after 5 s, without a call that blocks the application', async () => {
     const two = await TwoThreads.open()
     const { mailbox, options, clock } = two
     const ended = servePeer(two.peerMailbox, two.peer, options).then(() => ({}))
@@ -30,7 +30,7 @@ describe('the metrics of a peer whose thread is silent', () => {
       ),
     )
     const asked = peer.metrics()
-    // Only the application's thread goes on.
+    // Only the application's thread runs.
     await clock.advance(5000)
     const metrics = await asked
     expect([causesIn(metrics), figure(metrics, 'vivarium_healthy'), blockingCalls]).to.deep.equal([

@@ -44,7 +44,7 @@ describe('commit watch', () => {
     expect(warnings, 'one cause does not hide the next').to.have.length(3)
   })
 
-  it('names a commit that does not end, also one that is not measured, unless the process stood still', () => {
+  it('reports a stuck commit, even an unmeasured one, unless the process stalled', () => {
     const measured = watch.begin()
     clock.advance(3000)
     expect(watch.stuck(Number.POSITIVE_INFINITY)?.code).to.equal('pool-busy')
@@ -60,7 +60,7 @@ describe('commit watch', () => {
     expect(watch.stuck(3000)).to.equal(undefined)
   })
 
-  it('tells the wait in the pool apart from the sync', () => {
+  it('distinguishes the wait in the pool from the sync', () => {
     commit(30, 5)
     expect(watch.times).to.deep.equal({ poolWaitMs: 30, syncMs: 5 })
     commit(1, 80)
@@ -68,7 +68,7 @@ describe('commit watch', () => {
     expect([watch.cause?.message, warnings]).to.deep.equal([undefined, []])
   })
 
-  it('does so also when the answer of the pool is heard behind the end of the write', () => {
+  it('does so also when the probe completes after the write', () => {
     const durable = watch.begin()
     clock.advance(300)
     durable()
@@ -78,7 +78,7 @@ describe('commit watch', () => {
     expect(watch.times).to.deep.equal({ poolWaitMs: 300, syncMs: 0 })
   })
 
-  it('names the pool and its cure when commits wait there', () => {
+  it('names the pool and the remedy when commits wait there', () => {
     for (let count = 0; count < 3; count++) commit(900, 20)
     expect(warnings.length).to.equal(1)
     expect(warnings[0]).to.match(/up to 920 ms.*4 threads of libuv's pool.*UV_THREADPOOL_SIZE/)
@@ -93,7 +93,7 @@ describe('commit watch', () => {
     expect(watch.cause?.message).to.match(/the event loop is busy/)
   })
 
-  it('says nothing of a single slow commit, forgets in ten seconds, and warns once a minute at most', () => {
+  it('ignores a single slow commit, forgets after ten seconds, and warns at most once a minute', () => {
     commit(900, 0)
     commit(900, 0)
     expect(watch.cause?.message).to.equal(undefined)
@@ -125,7 +125,7 @@ describe('commit watch', () => {
     expect(watch.times.syncMs).to.equal(1)
   })
 
-  it('asks the real pool', async () => {
+  it('probes the real pool', async () => {
     const probe = systemPoolProbe()
     await new Promise<void>(resolve => probe.ask(resolve))
     expect(probe.loopBusyMs()).to.be.at.least(0)

@@ -15,7 +15,7 @@ describe('health()', () => {
     })
   })
 
-  it('stays ok with a remark: a logger that throws', async () => {
+  it('stays ok with a warning: a logger that throws', async () => {
     const fail = () => {
       throw new Error('no room for logs')
     }

@@ -17,7 +17,7 @@ const proposal = (epoch: number, bytes: number | undefined): Proposal => ({
 describe('sizes of proposals', () => {
   const none = { last: -1, min: -1, max: -1 }
 
-  it('are those of one epoch; another one knows none', () => {
+  it('cover one epoch, and are empty for any other', () => {
     const sizes = new ProposalSizes()
     expect(sizes.of(0)).to.include(none)
     sizes.logged([proposal(1, 50), proposal(1, 90), proposal(1, undefined), proposal(1, 60)])
@@ -28,7 +28,7 @@ describe('sizes of proposals', () => {
     expect(sizes.of(1)).to.include(none)
   })
 
-  it('can be forgotten', () => {
+  it('can be reset', () => {
     const sizes = new ProposalSizes()
     sizes.logged([proposal(1, 50)])
     sizes.reset()

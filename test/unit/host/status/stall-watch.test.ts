@@ -33,7 +33,7 @@ describe('stall watch', () => {
   }
   const take = () => watch.take(clock.now())
 
-  it('C20: tells the core of each stall once, and of none below a quarter of tickMs', () => {
+  it('C20: reports each stall to the core once, and none below a quarter of tickMs', () => {
     expect(take()).to.equal(undefined)
     standStill(499)
     expect([watch.isPending, take()]).to.deep.equal([false, undefined])
@@ -42,7 +42,7 @@ describe('stall watch', () => {
     expect([watch.isPending, take()]).to.deep.equal([false, undefined])
   })
 
-  it('keeps a long stall, although a short one follows before the core has a turn', () => {
+  it('keeps a long stall, although a short one follows before the core runs', () => {
     standStill(3000)
     expect(watch.isPending).to.equal(true)
     clock.advance(10)
@@ -51,7 +51,7 @@ describe('stall watch', () => {
     expect(take()).to.deep.equal({ kind: 'stalled', ms: 3000 })
   })
 
-  it('tells the core again of a stall that went on, once it went on for long enough, and counts it once', () => {
+  it('reports a stall again if it continues for long enough, and counts it once', () => {
     standStill(600)
     const since = clock.now() - 600
     take()
@@ -81,7 +81,7 @@ describe('stall watch', () => {
     expect([watch.times, watch.causes[0]?.message]).to.deep.equal([{ longestMs: 0, last }, undefined])
   })
 
-  it('tells a frozen process from a blocked event loop, and warns of each', () => {
+  it('distinguishes a frozen process from a blocked event loop, and warns of each', () => {
     busyMs += 5000
     clock.advance(6000)
     take()

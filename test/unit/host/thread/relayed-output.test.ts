@@ -28,7 +28,7 @@ describe('the log of a peer in another thread', () => {
     expect(others).to.deep.equal({ zxid: 7n, callback: '[object Function]' })
   })
 
-  it('R6: drops what is past its backlog, says how much, and goes on', async () => {
+  it('R6: drops lines that overflow its backlog, logs their number, and continues', async () => {
     for (let line = 0; line < 10_007; line++) logger.info('line')
     await two.advance(200)
     logger.info('later')

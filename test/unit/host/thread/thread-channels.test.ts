@@ -19,7 +19,7 @@ describe('a channel to a peer in another thread', () => {
         }
       })
 
-      it(`S13: end while the application stands still, the lease first; its clock is ${leadMs} ms ahead`, async () => {
+      it(`S13: expire while the application is stalled, the lease first; its clock is ${leadMs} ms ahead`, async () => {
         const two = await TwoThreads.open({}, leadMs)
         const zk = await two.client()
         const lease = await two.run(new Lock(zk, '/lock').acquire())
@@ -36,7 +36,7 @@ describe('a channel to a peer in another thread', () => {
         })
       })
 
-      it(`lose their leases in time if both threads stand still; its clock is ${leadMs} ms ahead`, async () => {
+      it(`lose their leases in time if both threads stall; its clock is ${leadMs} ms ahead`, async () => {
         const two = await TwoThreads.open({}, leadMs)
         const lease = await two.run(new Lock(await two.client(), '/lock').acquire())
         two.blocked = true
@@ -57,7 +57,7 @@ describe('a channel to a peer in another thread', () => {
     })
   })
 
-  describe('while the application stands still', () => {
+  describe('while the application is stalled', () => {
     let two: TwoThreads
     let zk: Client<string>
     let other: Client<string>
@@ -77,7 +77,7 @@ describe('a channel to a peer in another thread', () => {
       await two.advance(3000)
     }
 
-    it('R6: few events wait; then streams tell the gap and go on in the same session', async () => {
+    it('R6: queued events are bounded; streams report the gap and continue in the same session', async () => {
       const [types, values, { id }] = [[] as string[], [] as unknown[], zk.session]
       zk.events$('/a').subscribe(({ type }) => types.push(type))
       zk.data$('/a').subscribe(({ value }) => values.push(value))
@@ -88,7 +88,7 @@ describe('a channel to a peer in another thread', () => {
       expect(zk.session.id).to.equal(id)
     })
 
-    it('few changes wait; then changes$ has every transaction once', async () => {
+    it('queued changes are bounded; changes$ then has every transaction once', async () => {
       const records: ChangeRecord<string>[] = []
       zk.changes$('/a').subscribe(record => records.push(record))
       await flood()
@@ -97,7 +97,7 @@ describe('a channel to a peer in another thread', () => {
       expect(told).to.deep.equal(['snapshot', ...numbers, ...numbers])
     })
 
-    it('few changes wait; a mirror is stale, and then has the present', async () => {
+    it('queued changes are bounded; a mirror is stale, and then catches up', async () => {
       const mirror = await two.run(zk.mirror('/a'))
       const states: string[] = []
       mirror.state$.subscribe(state => states.push(state))
@@ -119,7 +119,7 @@ describe('a channel to a peer in another thread', () => {
     ])
   })
 
-  it("leaves the rest of a codec's buffer behind", async () => {
+  it("does not copy the rest of a codec's buffer", async () => {
     const two = await TwoThreads.open()
     const codec = makeCodec('pooled', () => new Uint8Array(100_000).subarray(0, 600), String)
     await two.run((await two.client({ codec })).create('/a', ''))

@@ -57,7 +57,7 @@ describe('a peer whose thread answers no blocking call', () => {
     expect(statuses.slice(-2).map(({ clients }) => clients)).to.deep.equal([0, 1])
   })
 
-  it('tells its failure with the code, and ends its clients', async () => {
+  it('reports its failure with the code, and ends its clients', async () => {
     const zk = await two.run(peer.client())
     two.peer.host.push(storageFailed(new Error('the disk is gone')))
     await two.advance(200)

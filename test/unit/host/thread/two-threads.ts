@@ -1,4 +1,4 @@
-/** A lone peer and its application as two threads on virtual time. The application's can stand still. */
+/** A standalone peer and its application as two threads on virtual time. The application's thread can stall. */
 import { EventEmitter } from 'node:events'
 import { type Client, openClient } from '../../../../lib/client/client.js'
 import { openLocalPeer } from '../../../../lib/compose.js'
@@ -61,7 +61,7 @@ export class TwoThreads {
     return this.run(openClient(this.channels.channel(options.identities), { codec: text, ...options }, systemRandom()))
   }
 
-  /** A client in the peer's thread, which never stands still. */
+  /** A client in the peer's thread, which never stalls. */
   outsider(): Promise<Client<string>> {
     const channel = this.peer.host.parts.channels.channel({ embedded: false })
     return this.run(openClient(channel, { codec: text, sessionTimeoutMs: 40_000 }, systemRandom()))

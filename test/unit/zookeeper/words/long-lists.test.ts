@@ -20,12 +20,12 @@ describe('a list of what all sessions have that would be too long', () => {
   const lists = { watched: () => all, ephemerals: () => all } as unknown as ServerLists
   const view = { lists, traffic: { received: 0 }, report: () => ({ mode: 'leader' }) } as unknown as ServerView
 
-  it('is not made for a four-letter word', async () => {
+  it('is not built for a four-letter word', async () => {
     for (const word of ['wchc', 'wchp', 'dump'])
       expect(await answerWord(Buffer.from(word), ['*'], { view }), word).to.equal(`${TOO_LONG}\n`)
   })
 
-  it('is not made for a command of the AdminServer', async () => {
+  it('is not built for a command of the AdminServer', async () => {
     const options = { host: '127.0.0.1', port: 0, path: '/commands', idleTimeoutMs: 5000 }
     const server = new AdminServer({ options, view: () => view, snapshots: undefined, warn: () => {} })
     await server.open()
