@@ -1,11 +1,12 @@
 /**
  * Checks docs/guarantees.md against the tests:
- * - Each row names the tests that hold its promise. These files exist and name the row.
- * - Each checker of the simulation has a planted bug that triggers it.
+ * - Each row names the tests that hold its promise. These files exist and name the row in a title or a violation.
+ * - Each checker of the simulation fires, on a mutant or on a hand-written history.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
+import { histories } from '../simulation/checkers/histories.js'
 import { readKills } from '../simulation/mutants/run/kills.js'
 import { root } from './source-files.js'
 
@@ -21,22 +22,18 @@ const promises = [...page.matchAll(/^\| ([A-Z]\d+) \|.*\| (.*) \|$/gm)].map(([, 
 function checked(): Set<string> {
   const folder = join(tests, 'simulation', 'checkers')
   const sources = readdirSync(folder, { recursive: true, encoding: 'utf8' })
-    .filter(name => name.endsWith('.ts'))
+    .filter(name => name.endsWith('.ts') && !name.endsWith('.test.ts'))
     .map(name => readFileSync(join(folder, name), 'utf8'))
   const text = [...sources, readFileSync(join(tests, 'simulation', 'run.ts'), 'utf8')].join('\n')
   return new Set([...text.matchAll(/Violation\(\s*'([A-Z]\d+)'/g)].map(found => found[1]!))
 }
 
-/**
- * Rows that a planted bug breaks only together with another row, which the checkers report first.
- * A few have their planted bug elsewhere, and say so.
- */
-const seenBefore: Readonly<Record<string, string>> = {
-  Z1: 'a second leader of an epoch needs promises given twice: Z4',
-  Z8: 'another history needs a write committed without a quorum: Z15, Z21',
-  Z9: 'an order of its own needs a log with a gap: Z14',
-  Z12: 'a late commit of an old epoch needs a leader that does not notice its end (Z24) or does not know everything (Z20)',
-  Z13: 'a leader that does not know everything has cut something committed: Z20',
+/** Matches a comment, or a string literal as group 1. Scanning for both keeps `//` in a string from starting a comment. */
+const COMMENT_OR_STRING = /\/\/.*|\/\*[\s\S]*?\*\/|('(?:\\.|[^'\\\n])*'|"(?:\\.|[^"\\\n])*"|`(?:\\.|[^`\\])*`)/g
+
+/** The rows that a source names in its strings: test titles and violations. Comments do not count. */
+function rowsNamedIn(source: string): string[] {
+  return [...source.matchAll(COMMENT_OR_STRING)].flatMap(([, text]) => text?.match(/\b[A-Z]\d+\b/g) ?? [])
 }
 
 describe('docs/guarantees.md', () => {
@@ -46,13 +43,18 @@ describe('docs/guarantees.md', () => {
     expect(rows).to.deep.equal([...new Set(rows)])
   })
 
+  it('takes a row from a title or a violation, and not from a comment', () => {
+    const source = `/** Z1: 'Z2' */ it("Z3: a://b", () => fail('Z4')) // 'Z5'`
+    expect(rowsNamedIn(source)).to.deep.equal(['Z3', 'Z4'])
+  })
+
   for (const { row, files } of promises) {
     it(`${row}: names tests that exist and name it`, () => {
       expect(files, 'nothing holds it').to.not.deep.equal([])
       for (const file of files) {
         const path = join(file.startsWith('lib/') ? root : tests, file)
         expect(existsSync(path), file).to.equal(true)
-        expect(readFileSync(path, 'utf8'), file).to.match(new RegExp(`\\b${row}\\b`))
+        expect(rowsNamedIn(readFileSync(path, 'utf8')), file).to.include(row)
       }
     })
   }
@@ -62,7 +64,7 @@ describe('docs/guarantees.md', () => {
     expect([...checked()].filter(row => !known.has(row))).to.deep.equal([])
   })
 
-  it('a planted bug breaks every promise of leases and recipes', () => {
+  it('a mutant breaks every promise of leases and recipes', () => {
     const broken = new Set([...readKills().values()].filter(each => each.depth === 'recipes').map(each => each.row))
     expect([...broken].sort()).to.deep.equal(
       promises
@@ -72,9 +74,9 @@ describe('docs/guarantees.md', () => {
     )
   })
 
-  it('a planted bug fires every checker', () => {
+  it('a mutant or a hand-written history fires every checker', () => {
     const kills = [...readKills().values()].filter(({ depth }) => depth === undefined)
-    const fired = new Set(kills.flatMap(each => Object.keys(each.rows)))
-    expect([...checked()].filter(row => !fired.has(row) && !(row in seenBefore))).to.deep.equal([])
+    const fired = new Set([...kills.flatMap(each => Object.keys(each.rows)), ...histories.map(each => each.row)])
+    expect([...checked()].filter(row => !fired.has(row))).to.deep.equal([])
   })
 })

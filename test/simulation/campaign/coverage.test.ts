@@ -7,7 +7,7 @@ import { run } from '../run.js'
 import { diskFaultKinds, everyFamily, faultKinds, type ScenarioChange } from '../scenario.js'
 import { crashPoints } from '../world/crash-points.js'
 import { BUDGET, shortOf } from './budget.js'
-import { cellName, coveredFaults, impossible, phases, requiredCells, roles, UNREACHED } from './coverage.js'
+import { coveredFaults, impossible, phases, requiredCells, roles, UNREACHED } from './coverage.js'
 import { seek } from './seek.js'
 
 describe('coverage of faults', function () {
@@ -20,18 +20,28 @@ describe('coverage of faults', function () {
     )
   })
 
-  it('calls each fault, phase and role required or impossible, and says why', () => {
-    const required = new Set(requiredCells())
-    for (const fault of coveredFaults)
-      for (const phase of phases)
-        for (const role of roles) {
-          const reason = impossible(fault, phase, role)
-          expect(required.has(cellName(fault, phase, role)), `${fault} ${phase} ${role}`).to.equal(reason === undefined)
-          if (reason !== undefined) expect(reason.length).to.be.greaterThan(15)
-        }
+  it('requires a crash in each of the ten states of a live peer, and no other crash', () => {
+    const pastElection = ['following', 'leading', 'observing'].flatMap(role =>
+      ['discovery', 'synchronization', 'broadcast'].map(phase => `${phase} ${role}`),
+    )
+    expect(statesRequiredOf('crash')).to.have.members(['election looking', ...pastElection])
   })
 
-  it('requires of every fault that it hits somebody', () => {
+  it('requires of a restricted fault exactly the states that it can hit', () => {
+    expect(statesRequiredOf('isolateLeader')).to.have.members([
+      'discovery leading',
+      'synchronization leading',
+      'broadcast leading',
+    ])
+    expect(statesRequiredOf('rotSnapshot')).to.have.members(['synchronization following', 'synchronization observing'])
+    expect(statesRequiredOf('rotMark')).to.deep.equal(['election down'])
+  })
+
+  it('requires 490 cells, so that no exemption is added unnoticed', () => {
+    expect(requiredCells().filter(cell => !crashPoints.includes(cell))).to.have.lengthOf(490)
+  })
+
+  it('requires of every fault that it hits some peer', () => {
     for (const fault of coveredFaults)
       expect(
         phases.some(phase => roles.some(role => impossible(fault, phase, role) === undefined)),
@@ -68,3 +78,8 @@ describe('coverage of faults', function () {
 })
 
 const everything: ScenarioChange = { families: { ...everyFamily, aimed: true } }
+
+/** The required cells of a fault, each as `phase role`. */
+function statesRequiredOf(fault: string): string[] {
+  return requiredCells().flatMap(cell => (cell.startsWith(`${fault} `) ? cell.slice(fault.length + 1) : []))
+}

@@ -47,7 +47,7 @@ describe('the first start without a list', function () {
     })
   }
 
-  it('takes three of six, from three zones', async () => {
+  it('J1: takes three of six, from three zones', async () => {
     const machines = new Machines(6, number => ({ ...FOUNDING, zone: 'aaaabc'[number - 1]! }))
     await machines.join(1, 2, 3, 4, 5, 6)
     const voters = listOf(machines).filter(({ role }) => role === 'participant')
@@ -83,7 +83,7 @@ describe('the first start without a list', function () {
     expect(machines.foundings.size).to.equal(1)
   }
 
-  it('never founds after it has met a member without a quorum, also after a restart', meetsMemberWithoutQuorum)
+  it('J1: never founds after it has met a member without a quorum, also after a restart', meetsMemberWithoutQuorum)
 
   for (const { name, plant } of scriptedBugs) {
     it(`finds a planted bug: ${name}`, async () => {
@@ -124,7 +124,7 @@ describe('a peer that joins', function () {
     expect(machines.log.filter(line => line.includes('machine 4: ready'))).to.have.length(1)
   })
 
-  it('knows its id after a restart, without a quorum', async () => {
+  it('J3: knows its id after a restart, without a quorum', async () => {
     const machines = await four()
     machines.crash(1, 2, 3, 4)
     machines.isolate(4)
@@ -153,7 +153,7 @@ describe('a peer that joins', function () {
   })
 
   for (const absence of ['crash', 'isolate'] as const) {
-    it(`comes back as a standby if it was removed while it was away: ${absence}`, async () => {
+    it(`J3: comes back as a standby if it was removed while it was away: ${absence}`, async () => {
       const machines = await four()
       const id = idOf(machines, 2)
       machines[absence](2)
@@ -165,7 +165,7 @@ describe('a peer that joins', function () {
       expect(listOf(machines).find(each => each.id === id)).to.include({ address: 'memory://2', standby: true })
     })
 
-    it(`gets a new id if another directory has its old one: ${absence}`, async () => {
+    it(`J2: gets a new id if another directory has its old one: ${absence}`, async () => {
       const machines = await four()
       const id = idOf(machines, 2)
       machines[absence](2)
