@@ -6,7 +6,7 @@ import type { Effect } from '../../../lib/core/effect.js'
 import type { Input } from '../../../lib/core/input.js'
 import type { PeerInitial } from '../../../lib/core/peer.js'
 import type { PeerStatus } from '../../../lib/core/peer-status.js'
-import type { PeerId, SessionId } from '../../../lib/model/ids.js'
+import type { OperationNumber, PeerId, SessionId } from '../../../lib/model/ids.js'
 import type { Proposal } from '../../../lib/model/messages/proposal.js'
 import { sameZxid, ZERO, type Zxid, zxid } from '../../../lib/model/zxid.js'
 import { World } from '../world/world.js'
@@ -14,6 +14,7 @@ import { BroadcastChecker } from './broadcast.js'
 import { Ledger } from './ledger.js'
 
 const TICK = { kind: 'tick' } as Input
+const OP = 1 as OperationNumber
 
 /** Reports steps to the ledger and the broadcast checker. No core runs, and every append is durable at once. */
 export class Replay {
@@ -51,21 +52,21 @@ export class Replay {
   }
 
   proposes(id: number, ...proposals: Proposal[]): this {
-    return this.#step(id, TICK, [{ kind: 'append', proposals } as Effect])
+    return this.#step(id, TICK, [{ kind: 'append', op: OP, proposals }])
   }
 
   /** The peer logs proposals that it has received. */
   logs(id: number, ...proposals: Proposal[]): this {
     for (const proposal of proposals) {
       const input = { kind: 'message', message: { kind: 'proposal', proposal } } as Input
-      this.#step(id, input, [{ kind: 'append', proposals: [proposal] } as Effect])
+      this.#step(id, input, [{ kind: 'append', op: OP, proposals: [proposal] }])
     }
     return this
   }
 
   /** The peer follows a new leader, which truncates its whole log. */
   truncates(id: number): this {
-    return this.#step(id, TICK, [{ kind: 'truncate', after: ZERO } as Effect], { role: 'following' })
+    return this.#step(id, TICK, [{ kind: 'truncate', op: OP, after: ZERO }], { role: 'following' })
   }
 
   /** The peer applies its log up to this proposal. */

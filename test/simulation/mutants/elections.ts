@@ -11,7 +11,7 @@ export const electionMutants: readonly Mutant[] = [
   {
     name: 'a candidate says nothing of its log',
     about: 'ZOOKEEPER-335, 1081: elections compare what is not on the disk',
-    rows: ['E6', 'L1'],
+    rows: ['E6'],
     plant: () =>
       replaceMethod(FastLeaderElection.prototype, 'notification', notification => {
         return function (this: FastLeaderElection) {
@@ -22,7 +22,7 @@ export const electionMutants: readonly Mutant[] = [
   {
     name: 'a vote of an older round counts in this one',
     about: 'ZOOKEEPER-1732, 3109: ballots of different rounds are mixed',
-    rows: ['E3', 'E4', 'L1'],
+    rows: ['E3', 'E4'],
     plant: () =>
       replaceMethod(FastLeaderElection.prototype, 'onNotification', onNotification => {
         return function (this: FastLeaderElection, from, heard, now) {
@@ -44,7 +44,7 @@ export const electionMutants: readonly Mutant[] = [
   {
     name: 'a new epoch takes no notice of what voters have accepted',
     about: 'two leaders of one epoch: Zab paper, phase 1',
-    rows: ['Z1', 'Z4', 'L1'],
+    rows: ['Z1', 'Z4'],
     // Several leaders in a row fail before they are established.
     scenario: {
       world: { voters: 5, networkMs: 3, diskMs: 12 },
@@ -77,26 +77,22 @@ export const electionMutants: readonly Mutant[] = [
   {
     name: 'a leader does not notice that its quorum has left',
     about: 'etcd-20418: it believes that it leads',
-    rows: ['Z24', 'C8', 'C14', 'L1', 'L2'],
+    rows: ['Z24', 'C8', 'C14'],
     plant: () => replaceMethod(Liveness.prototype, 'silentMs', () => () => 0),
   },
   {
     name: 'the largest id leads, whatever its log has',
     about: 'Zab paper, phase 1: the leader knows everything that is committed',
-    rows: ['Z13', 'Z20', 'Z12', 'Z24', 'L1'],
+    rows: ['Z13', 'Z20', 'Z12', 'Z24'],
     plant: () => {
       const undoElection = replaceMethod(FastLeaderElection.prototype, 'onNotification', onNotification => {
         return function (this: FastLeaderElection, from, heard, now) {
-          const own = this.notification()
-          const vote =
-            heard.leader === own.leader
-              ? { zxid: own.zxid, epoch: own.epoch }
-              : heard.leader > own.leader
-                ? { zxid: heard.zxid, epoch: 1_000_000 }
-                : { zxid: ZERO, epoch: 0 }
-          return onNotification.call(this, from, { ...heard, ...vote }, now)
+          // Every candidate seems to have this peer's history, so only the id decides.
+          const { zxid, epoch } = this.notification()
+          return onNotification.call(this, from, heard.role === 'looking' ? { ...heard, zxid, epoch } : heard, now)
         }
       })
+      // The second defence: in discovery, a leader steps down if a voter has a newer history.
       const undoDiscovery = replaceMethod(LeaderDiscovery.prototype, 'onAckEpoch', onAckEpoch => {
         return function (this: LeaderDiscovery, learner, message, now) {
           const currentEpoch = Math.min(1, message.currentEpoch)

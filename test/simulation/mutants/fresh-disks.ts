@@ -133,6 +133,7 @@ export const freshDiskMutants: readonly Mutant[] = [
   {
     name: 'a leader counts no voter without a history, not even one that was at the first start',
     rows: ['L1'],
+    liveness: true,
     scenario: firstSecond,
     plant: forgetFounders,
   },

@@ -18,7 +18,7 @@ export const historyMutants: readonly Mutant[] = [
   },
   {
     name: 'a log is cut in memory only',
-    rows: ['Z14', 'Z19', 'L1', 'E6'],
+    rows: ['Z14', 'Z19', 'E6'],
     plant: () => changeEffects(effects => effects.filter(each => each.kind !== 'truncate')),
   },
   {
@@ -45,7 +45,7 @@ export const historyMutants: readonly Mutant[] = [
   },
   {
     name: 'one voter counts as two in an election',
-    rows: ['E4', 'L1'],
+    rows: ['E4'],
     plant: () =>
       replaceMethod(BallotBox.prototype, 'agreeing', agreeing => {
         return function (this: BallotBox, test) {

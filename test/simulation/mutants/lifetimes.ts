@@ -62,6 +62,7 @@ export const lifetimeMutants: readonly Mutant[] = [
   {
     name: 'a leader looks once only for what is out of use',
     rows: ['L2'],
+    liveness: true,
     scenario: lifetimes,
     plant: () => {
       const looked = new WeakSet<Reaper>()

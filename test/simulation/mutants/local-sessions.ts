@@ -43,7 +43,7 @@ export const localSessionMutants: readonly Mutant[] = [
   {
     name: 'a session is upgraded behind its first ephemeral',
     about: 'ZOOKEEPER-1863 and its like: what belongs in front comes behind',
-    rows: ['S10', 'L2'],
+    rows: ['S10'],
     scenario: localSessions,
     plant: () =>
       replaceMethod(ForwardStation.prototype, 'submit', submit => {

@@ -182,6 +182,7 @@ const planted: readonly Mutant[] = [
   {
     name: 'a voter does not stand for election once it has logged its removal',
     rows: ['L1'],
+    liveness: true,
     plant: () =>
       replaceMethod(MemberLists.prototype, 'mayLead', mayLead => {
         return function (this: MemberLists, peer) {
@@ -192,6 +193,7 @@ const planted: readonly Mutant[] = [
   {
     name: 'a new leader does not end the change of its predecessor',
     rows: ['L2', 'Z28'],
+    liveness: true,
     plant: endOwnChangesOnly,
   },
   {

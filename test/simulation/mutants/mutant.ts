@@ -10,6 +10,8 @@ export interface Mutant {
   readonly about?: string
   /** A checker must name one of these rows. */
   readonly rows: readonly string[]
+  /** The mutant only prevents progress. No other mutant may have L1 or L2 among its rows. */
+  readonly liveness?: true
   /** For a bug that ordinary runs rarely meet. */
   readonly scenario?: ScenarioChange
   /** Plants the bug and returns the function that removes it. */

@@ -105,12 +105,12 @@ export const sessionMutants: readonly Mutant[] = [
   {
     name: 'a peer without a leader goes on answering',
     about: 'ZOOKEEPER-3500: clients read very old data',
-    rows: ['C14', 'Z24', 'E6', 'C8', 'R1', 'C1', 'C2', 'L2'],
+    rows: ['C14', 'Z24', 'E6', 'C8', 'R1', 'C1', 'C2'],
     plant: () => replaceMethod(Attachments.prototype, 'alone', () => () => {}),
   },
   {
     name: 'calls of a client that has left stay on the books',
-    rows: ['W9', 'R2', 'L2'],
+    rows: ['W9', 'R2'],
     plant: () =>
       replaceMethod(ClientTable.prototype, 'remove', remove => {
         return function (this: ClientTable, client) {

@@ -24,12 +24,13 @@ export const stateMutants: readonly Mutant[] = [
   {
     name: 'a peer whose state is void comes back for a DIFF',
     rows: ['Z31', 'L1'],
+    liveness: true,
     scenario: falseStates,
     plant: () => replaceMethod(Divergence.prototype, 'canSpare', () => () => false),
   },
   {
     name: 'a leader that differs from the majority goes on',
-    rows: ['Z31', 'S2', 'L1'],
+    rows: ['Z31', 'S2'],
     scenario: falseStates,
     plant: () =>
       replaceMethod(Leader.prototype, 'stepDown', stepDown => {

@@ -52,6 +52,7 @@ export const synchronizationMutants: readonly Mutant[] = [
     name: 'learners serve while their leader still applies its history',
     about: 'it takes no requests yet: what they forward is lost',
     rows: ['L2', 'L3'],
+    liveness: true,
     // Long logs, rare checkpoints, and peers that are never up for long.
     scenario: {
       world: { voters: 3, observers: 1, checkpointEntries: 200 },
@@ -78,7 +79,7 @@ export const synchronizationMutants: readonly Mutant[] = [
   {
     name: 'proposals go only to learners that serve',
     about: 'Zab-spec-1: those made between NEWLEADER and UPTODATE are lost for the learner',
-    rows: ['Z25', 'Z14', 'L1', 'L6'],
+    rows: ['Z25', 'Z14', 'L6'],
     scenario: flapping,
     plant: () =>
       replaceMethod(LearnerProgress.prototype, 'has', has => {
@@ -90,7 +91,7 @@ export const synchronizationMutants: readonly Mutant[] = [
   {
     name: 'a log is cut one entry too late',
     about: 'ZOOKEEPER-1154, 1156: truncation leaves an entry that the leader has not',
-    rows: ['Z14', 'Z19', 'L1'],
+    rows: ['Z14', 'Z19'],
     plant: () =>
       replaceMethod(History.prototype, 'lastAtMost', lastAtMost => {
         return function (this: History, after) {
@@ -156,6 +157,7 @@ export const synchronizationMutants: readonly Mutant[] = [
     name: 'each third commit is not sent',
     about: 'the next one makes up for it; the last one has no next',
     rows: ['L3', 'L2', 'S3'],
+    liveness: true,
     plant: () => {
       let commits = 0
       return changeEffects(effects =>

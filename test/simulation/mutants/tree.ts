@@ -58,7 +58,7 @@ export const treeMutants: readonly Mutant[] = [
   {
     name: 'a checkpoint misses a change',
     about: 'ZOOKEEPER-3127, etcd-14685: data and applied zxid are not of one moment',
-    rows: ['Z27', 'R1', 'D9', 'Z22', 'L1', 'D6'],
+    rows: ['Z27', 'R1', 'D9', 'Z22', 'D6'],
     plant: () =>
       replaceMethod(DataTree.prototype, 'captureDirty', captureDirty => {
         return function (this: DataTree) {
@@ -107,7 +107,7 @@ export const treeMutants: readonly Mutant[] = [
   {
     name: 'requests of one session overtake each other on the way to the leader',
     about: 'ZOOKEEPER-1863',
-    rows: ['C1', 'C2', 'L2'],
+    rows: ['C1', 'C2'],
     plant: () => {
       const held = new WeakMap<ForwardStation, ForwardedRequest>()
       return replaceMethod(ForwardStation.prototype, 'submit', submit => {

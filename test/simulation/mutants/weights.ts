@@ -4,22 +4,25 @@
  */
 import { FastLeaderElection } from '../../../lib/core/election/fast-leader-election.js'
 import { majority } from '../../../lib/core/quorum/majority.js'
+import type { Quorum } from '../../../lib/core/quorum/quorum.js'
 import { Leader } from '../../../lib/core/zab/leader.js'
 import type { PeerId } from '../../../lib/model/ids.js'
 import type { Notification, PeerMessage } from '../../../lib/model/messages/messages.js'
 import { weights } from '../scenario.js'
 import { type Mutant, replaceMethod } from './mutant.js'
 
+function withQuorum(leader: Leader, quorum: Quorum, act: () => void): void {
+  Object.defineProperty(leader, 'quorum', { value: quorum, configurable: true })
+  try {
+    act()
+  } finally {
+    Reflect.deleteProperty(leader, 'quorum')
+  }
+}
+
 /** While a leader handles one of these messages, all of its voters have equal weight. */
 function headsCount(...kinds: readonly PeerMessage['kind'][]): () => void {
-  const counting = <R>(leader: Leader, act: () => R): R => {
-    Object.defineProperty(leader, 'quorum', { value: majority(leader.quorum.voters), configurable: true })
-    try {
-      return act()
-    } finally {
-      Reflect.deleteProperty(leader, 'quorum')
-    }
-  }
+  const counting = (leader: Leader, act: () => void) => withQuorum(leader, majority(leader.quorum.voters), act)
   const undoHeard = replaceMethod(Leader.prototype, 'onMessage', onMessage => {
     return function (this: Leader, peer, message, now) {
       if (kinds.includes(message.kind)) counting(this, () => onMessage.call(this, peer, message, now))
@@ -51,9 +54,30 @@ export const weightMutants: readonly Mutant[] = [
   },
   {
     name: 'a leader takes the answers of most voters for a proof that it leads',
-    rows: ['C8', 'Z24', 'C14', 'L1', 'L2'],
-    scenario: weights,
-    plant: () => headsCount('pong'),
+    rows: ['C8', 'Z24', 'C14'],
+    // Partitions that last long enough for the other side to elect a leader.
+    scenario: {
+      ...weights,
+      faults: ['partition'],
+      faultEveryMs: 1500,
+      diskFaultEveryMs: undefined,
+      durationMs: 20_000,
+    },
+    // The answers of a true quorum count, too. Otherwise a rightful leader would step down, and the ensemble would stall.
+    plant: () =>
+      replaceMethod(Leader.prototype, 'onMessage', onMessage => {
+        return function (this: Leader, peer, message, now) {
+          const handle = () => onMessage.call(this, peer, message, now)
+          if (message.kind !== 'pong' || !this.established) return handle()
+          const { quorum } = this
+          const heads = majority(quorum.voters)
+          const isQuorum = (ids: Iterable<PeerId>) => {
+            const all = [...ids]
+            return quorum.isQuorum(all) || heads.isQuorum(all)
+          }
+          withQuorum(this, { ...heads, isQuorum }, handle)
+        }
+      }),
   },
   {
     name: 'a leader is established when most voters have its history',

@@ -1,9 +1,9 @@
 /**
- * C1, C3 to C11, C15, S1, S4, S10: compares the answers of clients with the committed sequence, the model tree and real
+ * C1 to C11, C15, S1, S4, S10: compares the answers of clients with the committed sequence, the model tree and real
  * time.
  */
 
-import type { SessionId } from '../../../../lib/model/ids.js'
+import type { ClientId, SessionId } from '../../../../lib/model/ids.js'
 import type { MultiStep, Request, WriteRequest } from '../../../../lib/model/messages/request.js'
 import type { Response, StepResponse } from '../../../../lib/model/messages/response.js'
 import type { StepTxn, Txn } from '../../../../lib/model/messages/txn.js'
@@ -36,6 +36,8 @@ export class CallChecker implements WorldObserver, LedgerListener {
   readonly #sessions = new Set<SessionId>()
   readonly #closed = new Map<SessionId, Zxid>()
   readonly #lastReply = new Map<SessionId, Zxid>()
+  /** The last call of each attachment that was committed. */
+  readonly #lastCommitted = new Map<ClientId, Call>()
   readonly #floors = new Map<Call, Zxid>()
   readonly #refused: Call[] = []
   readonly #expired = new Set<SessionId>()
@@ -90,6 +92,7 @@ export class CallChecker implements WorldObserver, LedgerListener {
     const call = candidates.find(each => this.#versionsMatch(each.request)) ?? candidates[0]
     if (call === undefined)
       throw new Violation('C1', `${formatZxid(zxid)} is ${txn.kind} by ${session}/${cxid}, which nobody asked for`)
+    if (candidates.length === 1) this.#checkOrder(call, zxid)
     // If a client restarts its count at 1, several of its calls may match. A failed txn does not tell which one it
     // answers.
     if (candidates.length > 1 && !changes(txn)) return
@@ -120,6 +123,14 @@ export class CallChecker implements WorldObserver, LedgerListener {
         )
       }
     }
+  }
+
+  /** C2: the writes sent over one attachment are committed in the order of their calls. */
+  #checkOrder(call: Call, zxid: Zxid): void {
+    const last = this.#lastCommitted.get(call.attachment)
+    if (last !== undefined && last.number > call.number)
+      throw new Violation('C2', `${call.session}/${call.cxid} commits at ${formatZxid(zxid)}, after call ${last.cxid}`)
+    this.#lastCommitted.set(call.attachment, call)
   }
 
   /**

@@ -5,6 +5,8 @@ export interface HostMutant {
   readonly name: string
   /** A checker must report one of these. */
   readonly rows: readonly string[]
+  /** The mutant only prevents progress. No other mutant may have L1 or L2 among its rows. */
+  readonly liveness?: true
   readonly scenario?: HostScenarioChange
   plant(): () => void
 }

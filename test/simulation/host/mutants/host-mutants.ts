@@ -62,6 +62,7 @@ export const hostMutants: readonly HostMutant[] = [
   {
     name: 'a link loses a forwarded request now and then',
     rows: ['L2', 'L1', 'S3', 'W10', 'R1'],
+    liveness: true,
     plant: () => {
       const now = every(15)
       return replaceMethod(Link.prototype, 'send', send => {
@@ -124,11 +125,12 @@ export const hostMutants: readonly HostMutant[] = [
   {
     name: 'a call without an answer is never given up',
     rows: ['L2'],
+    liveness: true,
     plant: () => replaceMethod(PendingCalls.prototype, 'expire', () => () => Number.POSITIVE_INFINITY),
   },
   {
     name: 'a call that its peer refuses is forgotten',
-    rows: ['C2', 'L2'],
+    rows: ['C2'],
     plant: () => replaceMethod(PendingCalls.prototype, 'failed', () => () => undefined),
   },
   {
@@ -169,7 +171,7 @@ export const hostMutants: readonly HostMutant[] = [
   },
   {
     name: 'inputs overtake each other now and then',
-    rows: ['C2', 'Z9', 'Z7', 'R1', 'L1', 'L2', 'Z8', 'C5', 'C3', 'W1'],
+    rows: ['C2', 'Z9', 'Z7', 'R1', 'Z8', 'C5', 'C3', 'W1'],
     plant: () => {
       const now = every(20)
       return replaceMethod(Inbox.prototype, 'take', take => {
@@ -185,7 +187,7 @@ export const hostMutants: readonly HostMutant[] = [
   },
   {
     name: 'a chunk of a snapshot is lost',
-    rows: ['L1', 'R1', 'L3'],
+    rows: ['R1', 'L3'],
     scenario: snapshots,
     plant: () => replaceMethod(SnapshotReceiver.prototype, 'chunk', () => () => true),
   },
@@ -196,7 +198,7 @@ export const hostMutants: readonly HostMutant[] = [
   },
   {
     name: 'a peer forgets its clients when it fails',
-    rows: ['C14', 'L2', 'R3', 'W10'],
+    rows: ['C14', 'R3', 'W10'],
     plant: () => replaceMethod(LocalChannels.prototype, 'close', () => () => undefined),
   },
   {
@@ -252,7 +254,7 @@ export const hostMutants: readonly HostMutant[] = [
   },
   {
     name: 'nobody touches the sessions of embedded clients',
-    rows: ['S9', 'L2'],
+    rows: ['S9'],
     plant: () => replaceMethod(Touches.prototype, 'touch', () => () => undefined),
   },
   {

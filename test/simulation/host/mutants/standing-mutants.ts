@@ -80,7 +80,7 @@ export const standingMutants: readonly HostMutant[] = [
   },
   {
     name: 'a peer keeps whom it served without a leader',
-    rows: ['W10', 'L2'],
+    rows: ['W10'],
     scenario: leaderless,
     plant: () =>
       replaceMethod(ClientTable.prototype, 'all', all => {

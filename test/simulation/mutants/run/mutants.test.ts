@@ -3,6 +3,7 @@ import { expect } from 'chai'
 import { hostMutants } from '../../host/mutants/host-mutants.js'
 import { recipeMutants } from '../../recipes/recipe-mutants.js'
 import { run } from '../../run.js'
+import type { Mutant } from '../mutant.js'
 import { mutants } from '../mutants.js'
 import { readKills } from './kills.js'
 
@@ -32,6 +33,14 @@ describe('simulation with a planted bug', function () {
   it('knows the seeds of each, and of nothing else', () => {
     const planted = [...mutants, ...hostMutants, ...recipeMutants]
     expect([...kills.keys()].sort()).to.deep.equal(planted.map(each => each.name).sort())
+  })
+
+  it('counts a lack of progress (L1, L2) as a kill only for mutants of liveness', () => {
+    const all: readonly Pick<Mutant, 'name' | 'rows' | 'liveness'>[] = [...mutants, ...hostMutants, ...recipeMutants]
+    const killedByStall = all.filter(({ name, rows }) =>
+      [...rows, kills.get(name)?.row].some(row => row === 'L1' || row === 'L2'),
+    )
+    expect(killedByStall.map(each => each.name)).to.deep.equal(all.filter(each => each.liveness).map(each => each.name))
   })
 
   it('leaves nothing of a planted bug behind', () => {
