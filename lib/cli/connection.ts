@@ -1,7 +1,6 @@
 /** Turns the flags and variables of server-flags.ts into the arguments of `connect`. No message shows a secret. */
-import { readFileSync } from 'node:fs'
 import { type Flag, type FlagValues, refuse } from './command.js'
-import { linesOf, unreadable } from './input.js'
+import { contentOf, linesOf } from './input.js'
 import { checkedValue } from './parse.js'
 import { connectionFlags, DEFAULT_SERVER, DEFAULT_TIMEOUT_MS, variableOf } from './server-flags.js'
 
@@ -72,13 +71,4 @@ function pair(name: 'auth' | 'sasl', text: string): [string, string] {
 
 function filledLines(text: string): string[] {
   return linesOf(text).filter(line => line.trim() !== '')
-}
-
-function contentOf(file: string | undefined): Buffer | undefined {
-  if (file === undefined) return undefined
-  try {
-    return readFileSync(file)
-  } catch (error) {
-    throw unreadable(file, error)
-  }
 }

@@ -1,5 +1,5 @@
 /** Reads a command's input from a file, a pipe or standard input. */
-import { createReadStream } from 'node:fs'
+import { createReadStream, readFileSync } from 'node:fs'
 import { addAbortSignal, type Readable } from 'node:stream'
 import { ZooKeeperError } from '../model/errors.js'
 import type { Call } from './command.js'
@@ -28,6 +28,15 @@ export async function readAll(stream: Readable, name: string): Promise<Buffer> {
   }
   if (length <= INPUT_BYTES_MAX) return Buffer.concat(chunks)
   throw new ZooKeeperError('DATA_TOO_LARGE', `${name} has more than ${INPUT_BYTES_MAX} bytes`)
+}
+
+export function contentOf(file: string | undefined): Buffer | undefined {
+  if (file === undefined) return undefined
+  try {
+    return readFileSync(file)
+  } catch (error) {
+    throw unreadable(file, error)
+  }
 }
 
 export function isTerminal(stream: object): boolean {

@@ -15,7 +15,6 @@ import {
   refuse,
   type Syntax,
 } from './command.js'
-import { nearest } from './nearest.js'
 
 export type Parsed<S = Command> = Pick<Call, 'operands' | 'flags' | 'program'> & { readonly command: S }
 
@@ -68,18 +67,18 @@ export function parse<S extends Syntax>(
   const missing = command.operands[operands.length]
   if (missing !== undefined && !missing.optional) refuse(`${missing.name} is missing`)
   const all = missing === OPTIONAL_PATH ? [...operands, workingPath ?? '/'] : operands
-  const checked = all.map((word, place) => {
+  const checked = all.map((word, index) => {
     const operand =
-      operandAt(command, place) ??
-      refuse(`too many arguments: ${all.length}, and at most ${place} fit. Put a value with spaces in quotes`)
+      operandAt(command, index) ??
+      refuse(`too many arguments: ${all.length}, and at most ${index} fit. Put a value with spaces in quotes`)
     if (operand.kind === 'znode') return znodePath(word, workingPath, 'sequential' in flags)
     return oneOf(operand.name, operand, word)
   })
   return { command, operands: checked, flags, program }
 }
 
-export function operandAt({ operands }: Syntax, place: number): Operand | undefined {
-  return operands[place] ?? operands.find(({ repeats }) => repeats)
+export function operandAt({ operands }: Syntax, index: number): Operand | undefined {
+  return operands[index] ?? operands.find(({ repeats }) => repeats)
 }
 
 export function flagValues(given: readonly GivenFlag[], known: ReadonlyMap<string, Flag>): Call['flags'] {
@@ -126,4 +125,23 @@ function znodePath(word: string, workingPath: string | undefined, sequential: bo
   }
   const wrong = validatePathForCreate(path, sequential)
   return wrong === undefined ? path : refuse(`${JSON.stringify(word)} is not a znode path: ${wrong}`)
+}
+
+/** Suggests a name for a mistyped one. @example nearest('sever', ['server', 'json']) // 'server' */
+export function nearest(typed: string, known: readonly string[]): string | undefined {
+  const editsMax = typed.length > 4 ? 2 : 1
+  for (let edits = 1; edits <= editsMax; edits++) {
+    const found = known.find(word => isWithin(edits, typed.toLowerCase(), word))
+    if (found !== undefined) return found
+  }
+  return typed.length > 2 ? known.find(word => word.startsWith(typed)) : undefined
+}
+
+/** An edit inserts, deletes or replaces a letter, or swaps two adjacent ones. */
+function isWithin(edits: number, a: string, b: string): boolean {
+  if (a === b) return true
+  if (a[0] === b[0]) return isWithin(edits, a.slice(1), b.slice(1))
+  if (edits === 0) return false
+  const without = (ofA: number, ofB: number): boolean => isWithin(edits - 1, a.slice(ofA), b.slice(ofB))
+  return without(1, 0) || without(0, 1) || without(1, 1) || (a[0] === b[1] && a[1] === b[0] && without(2, 2))
 }

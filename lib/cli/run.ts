@@ -4,16 +4,16 @@
  */
 import type { Readable } from 'node:stream'
 import type { Client } from '../client/client.js'
-import { ZooKeeperError } from '../model/errors.js'
+import { type ErrorCode, ZooKeeperError } from '../model/errors.js'
 import { connect } from '../zookeeper/client/connect.js'
-import { adviceFor } from './advice.js'
+import { parseConnectString } from '../zookeeper/client/connect-string.js'
 import { type Call, type Command, type CommandTable, commandsOf, refuse } from './command.js'
 import { connectionOf } from './connection.js'
 import { exitCodeOf, exitCodeOfSignal, USAGE } from './exit-codes.js'
 import { helpOf, usageOf } from './help.js'
-import { nearest } from './nearest.js'
 import { Output, OutputFailed, type OutStream } from './output.js'
-import { commandsNamed, type Parsed, parse, split } from './parse.js'
+import { commandsNamed, nearest, type Parsed, parse, split } from './parse.js'
+import { DEFAULT_SERVER } from './server-flags.js'
 import type { Stop } from './stop-signal.js'
 
 /** The environment in which a command runs. */
@@ -100,13 +100,13 @@ async function perform(
     if (error instanceof OutputFailed && error.readerLeft) return exitCode
     const interrupted = stop?.signal.aborted && command.exitCodeOf === undefined
     if (interrupted && (error as ZooKeeperError).outcome !== 'unknown') return exitCodeOfSignal(stop?.signal.reason)
-    const circumstances = {
+    const errorContext = {
       hints: command.hints,
       connection: tried,
       isShell: !!shell,
       hadSession: !!(shell ?? session),
     }
-    report(error, out, error instanceof ZooKeeperError ? adviceFor(error.code, circumstances) : [])
+    report(error, out, error instanceof ZooKeeperError ? adviceFor(error.code, errorContext) : [])
     return (command.exitCodeOf ?? exitCodeOf)(error)
   } finally {
     await session?.close()
@@ -117,4 +117,49 @@ export function report(error: unknown, out: Output, advice: readonly string[] = 
   const message = error instanceof Error ? error.message : String(error)
   const { code = 'INTERNAL', path, index, outcome } = error instanceof ZooKeeperError ? error : {}
   out.remark({ kind: 'error', code, message, path, index, outcome }, [message, ...advice].join('\n'))
+}
+
+interface ErrorContext {
+  readonly hints: Command['hints']
+  /** Undefined if the command has not tried to connect. */
+  readonly connection: ReturnType<Call['connection']> | undefined
+  readonly isShell: boolean
+  readonly hadSession: boolean
+}
+
+/**
+ * The hints printed below an error. A command's own hint replaces the general one for that code.
+ * No hint shows a secret.
+ */
+export function adviceFor(code: ErrorCode, errorContext: ErrorContext): string[] {
+  const { hints, connection } = errorContext
+  const hint = hints?.[code] ?? generalHint(code, errorContext)
+  const chroot = code === 'NO_NODE' && connection !== undefined ? parseConnectString(connection.server).chroot : '/'
+  return [
+    ...(hint === undefined ? [] : [hint]),
+    ...(chroot === '/' ? [] : [`Paths are below the chroot ${chroot}, which may be missing too`]),
+  ]
+}
+
+function generalHint(code: ErrorCode, { connection, isShell, hadSession }: ErrorContext): string | undefined {
+  if (connection === undefined) return undefined
+  const login = isShell ? 'addauth' : '--auth, --sasl or --tls-cert'
+  switch (code) {
+    case 'NO_AUTH':
+      return `${login} proves an identity, and whoami prints those of the session`
+    case 'INVALID_ACL':
+      return `The server must know each scheme and accept its ID. auth:: needs an identity, by ${login}`
+    case 'BAD_VERSION':
+      return 'stat prints the present versions'
+    case 'AUTH_FAILED':
+      return connection.options.auth?.some(({ scheme }) => scheme !== 'digest')
+        ? '--auth begins with a scheme that the server knows, as in digest:USER:PASSWORD'
+        : undefined
+    case 'CONNECTION_LOSS':
+      return connection.server === DEFAULT_SERVER && !hadSession
+        ? '--server or VIVARIUM_SERVER names other servers. vivarium dev starts an ensemble here'
+        : undefined
+    default:
+      return undefined
+  }
 }

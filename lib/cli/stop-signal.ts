@@ -7,7 +7,7 @@
  */
 import { isatty } from 'node:tty'
 
-const PARENT_LOOK_MS = 200
+const PARENT_POLL_MS = 200
 /** On Ctrl-C the terminal signals this process, and npm does so again. */
 const REPEATED_BY_NPM_MS = 300
 /** A lone `&` (not part of `&&`, `2>&1` or `&>`), or a program that detaches what it starts. */
@@ -22,7 +22,7 @@ export class Stop {
   readonly signal = this.#controller.signal
   #receiver: Receiver | undefined
 
-  tell(signal: NodeJS.Signals): void {
+  deliver(signal: NodeJS.Signals): void {
     if (this.#receiver === undefined) this.#controller.abort(signal)
     else this.#receiver(signal)
   }
@@ -45,23 +45,23 @@ export class Stop {
  */
 export function listenForStop(say: (line: string) => void, what = 'command'): Stop {
   const stop = new Stop()
-  let toldAt = 0
-  const tell: Receiver = signal => {
+  let stoppedAt = 0
+  const deliver: Receiver = signal => {
     if (!stop.signal.aborted) {
-      toldAt = performance.now()
-      stop.tell(signal)
-    } else if (performance.now() - toldAt > REPEATED_BY_NPM_MS) process.exit(1)
+      stoppedAt = performance.now()
+      stop.deliver(signal)
+    } else if (performance.now() - stoppedAt > REPEATED_BY_NPM_MS) process.exit(1)
   }
-  process.on('SIGINT', tell).on('SIGTERM', tell)
+  process.on('SIGINT', deliver).on('SIGTERM', deliver)
 
   const npmEnded = (): void => {
     say(`the npm process that started this ${what} has ended: the ${what} ends too`)
-    tell('SIGTERM')
+    deliver('SIGTERM')
   }
   const watch = startedByNpm(process.env) ? watchParent(npmEnded) : undefined
   const hasTerminal = [0, 1, 2].some(isatty)
   process.on('SIGHUP', () => {
-    if (hasTerminal) return tell('SIGHUP')
+    if (hasTerminal) return deliver('SIGHUP')
     clearInterval(watch) // the same SIGHUP may have killed npm's shell
     say(`SIGHUP ignored, as under nohup, since this process has no terminal; SIGTERM ends the ${what}`)
   })
@@ -80,11 +80,11 @@ export function startedByNpm({ npm_lifecycle_script: script = '' }: NodeJS.Proce
 /** Calls back on the second poll that finds another parent, so that a SIGHUP to both processes is handled first. */
 function watchParent(gone: () => void): NodeJS.Timeout {
   const parent = process.ppid
-  let looks = 0
+  let polls = 0
   const timer = setInterval(() => {
-    if (process.ppid === parent || ++looks < 2) return
+    if (process.ppid === parent || ++polls < 2) return
     clearInterval(timer)
     gone()
-  }, PARENT_LOOK_MS)
+  }, PARENT_POLL_MS)
   return timer.unref()
 }

@@ -70,13 +70,13 @@ export const completion = command({
 
 async function complete(before: readonly string[], word: string, { table, env, signal }: Omit<Call, 'flags'>) {
   const commands = commandsOf(table)
-  const impatient = { [variableOf('timeout')]: `${COMPLETION_TIMEOUT_MS}`, ...env }
+  const shortTimeoutEnv = { [variableOf('timeout')]: `${COMPLETION_TIMEOUT_MS}`, ...env }
   let zk: Client | undefined
   const childrenOf = async (parent: string): Promise<string[]> => {
     if (!word.startsWith('/')) return []
     const known = new Map(Object.entries(connectionFlags))
     const given = split(before, commandsNamed(before, commands)).flags.filter(({ name }) => known.has(name))
-    const { server, options } = connectionOf(flagValues(given, known), impatient)
+    const { server, options } = connectionOf(flagValues(given, known), shortTimeoutEnv)
     zk ??= await connect(server, { ...options, signal })
     return zk.getChildren(parent.slice(0, -1) || '/')
   }

@@ -8,10 +8,10 @@ import { takeBackup } from '../../host/backup/take-backup.js'
 import { ZooKeeperError } from '../../model/errors.js'
 import type { Znode } from '../../model/tree/znode.js'
 import { type Call, refuse } from '../command.js'
-import type { keyFlag } from '../commands/ops/backup.js'
 import { isTerminal, readInput, unreadable } from '../input.js'
 import { hex, type Output } from '../output.js'
 import { saveFile } from './export-output.js'
+import type { keyFlag } from './import-flags.js'
 
 type BackupCall = Call<typeof keyFlag>
 
@@ -56,11 +56,11 @@ async function secretFor(call: BackupCall): Promise<Uint8Array | undefined> {
   if (file === undefined) return key === undefined ? undefined : secretOf(key)
   if (!('key-file' in call.flags) && key !== undefined)
     refuse('VIVARIUM_BACKUP_KEY and VIVARIUM_BACKUP_KEY_FILE are both set. Unset one')
-  if (placeOf(file) === placeOf(call.operands[0]!)) refuse(`${file} cannot be both the key and the backup`)
+  if (fileIdOf(file) === fileIdOf(call.operands[0]!)) refuse(`${file} cannot be both the key and the backup`)
   return secretOf(await readInput(call, file))
 }
 
-function placeOf(file: string): string {
+function fileIdOf(file: string): string {
   const stats = existsSync(file) ? statSync(file, { bigint: true }) : undefined
   return stats?.isFile() ? `${stats.dev}:${stats.ino}` : file
 }

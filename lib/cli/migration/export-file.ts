@@ -29,17 +29,17 @@ export function* exportLines({ zxid, znodes }: TreeCopy): Generator<string> {
  * Rejects with FILE_INVALID, which names the line, or with DATA_TOO_NEW.
  */
 export async function readExport(chunks: AsyncIterable<Buffer>, name: string): Promise<TreeCopy> {
-  const reading = new Reading()
+  const parser = new ExportParser()
   let number = 1
   try {
     for await (const line of linesIn(chunks)) {
       if (!isUtf8(line)) throw new SyntaxError('not UTF-8')
       // Trimming also removes a byte order mark and a carriage return.
       const text = line.toString().trim()
-      if (text !== '') reading.add(text)
+      if (text !== '') parser.add(text)
       number++
     }
-    return reading.result()
+    return parser.result()
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error
     throw new ZooKeeperError('FILE_INVALID', `${name}, line ${number}: ${error.message}`)
@@ -48,7 +48,7 @@ export async function readExport(chunks: AsyncIterable<Buffer>, name: string): P
 
 const NO_HEADER = "not the header of vivarium export. Name an export, a snapshot, or ZooKeeper's dataDir"
 
-class Reading {
+class ExportParser {
   readonly #znodes = new Map<string, Znode>()
   readonly #acls = new AclTable()
   /** Undefined before the header. */
@@ -86,13 +86,13 @@ function readHeader({ format, version, zxid }: Fields): Zxid {
   throw new ZooKeeperError('DATA_TOO_NEW', `the export has version ${version}, and this release reads ${VERSION}`)
 }
 
-function parsed(text: string, complaint: string): Fields {
+function parsed(text: string, message: string): Fields {
   try {
     if (text.startsWith('{')) return JSON.parse(text)
   } catch {
     // The message of JSON.parse quotes the line, which may hold a secret.
   }
-  throw new SyntaxError(complaint)
+  throw new SyntaxError(message)
 }
 
 /** `node:readline` would replace invalid UTF-8, and has no limit for a line. */

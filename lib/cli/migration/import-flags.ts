@@ -1,7 +1,7 @@
-/** The flags of `vivarium import`, grouped by the kind of source or target. */
+/** The flags of `vivarium import`, grouped by the kind of source or target, and those of `backup` and `restore`. */
 import { MAX_PEER_ID } from '../../model/ids.js'
 import { type Call, type Flag, type Flags, refuse } from '../command.js'
-import { connectionFlags, serverFlags } from '../server-flags.js'
+import { connectionFlags, jsonFlag, serverFlags } from '../server-flags.js'
 
 export const DEFAULT_COUNTER_GAP_MAX = 1_000_000
 
@@ -53,6 +53,17 @@ export const importFlags = {
   ...(fromFlags as object),
   ...serverFlags,
 } as const satisfies Flags
+
+export const keyFlag = { 'key-file': { value: 'FILE', kind: 'file', help: 'the key of the backup' } } as const
+
+export const restoreFlags = {
+  'data-dir': { value: 'DIR', kind: 'file', required: true, help: 'the new data directory' },
+  ensemble: { value: 'NAME', required: true, help: 'the name of the new ensemble' },
+  id: directoryFlags.id,
+  after: { value: 'ZXID', help: 'also starts above this zxid or fencing token' },
+  ...keyFlag,
+  ...jsonFlag,
+} as const
 
 export type ImportCall = Call<typeof importFlags>
 

@@ -24,7 +24,7 @@ export interface Source {
 }
 
 /** Sorting and comparing a large tree blocks the event loop for seconds. */
-const PATIENT_SESSION = { sessionTimeoutMs: 40_000, onExpiry: 'renew' } as const
+const LONG_SESSION = { sessionTimeoutMs: 40_000, onExpiry: 'renew' } as const
 const NEEDS_FILES = "needs ZooKeeper's dataDir as SOURCE"
 const LIFETIMES_LOST = 'containers and TTL znodes become persistent: a running ensemble does not show which they are'
 
@@ -40,7 +40,7 @@ export async function withSource<T>(call: ImportCall, use: (source: Source) => P
     return use({ copy: noAcl ? withOpenAcls(copy) : copy, changes: async () => [] })
   }
   refuseFlags(call, { ...logFlags, ...digestFlag }, NEEDS_FILES)
-  const zk = await connect(from, { ...sourceOptions(call), ...PATIENT_SESSION, signal: call.signal })
+  const zk = await connect(from, { ...sourceOptions(call), ...LONG_SESSION, signal: call.signal })
   try {
     const read = () => copyFromEnsemble(zk, path ?? '/', { acls: !noAcl, signal: call.signal })
     const first = await read()

@@ -8,7 +8,7 @@ import { performPlan } from './ensemble-writer.js'
 import { DEFAULT_COUNTER_GAP_MAX, type ImportCall } from './import-flags.js'
 import type { Source } from './import-source.js'
 import { writeNewDirectory } from './new-directory.js'
-import { rehearse } from './preflight-check.js'
+import { preflightCheck } from './preflight-check.js'
 import { listed, type TreeCopy } from './tree-copy.js'
 
 const DIFFERS = 1
@@ -27,7 +27,7 @@ export async function intoEnsemble(call: ImportCall, source: Source): Promise<nu
     const why = `the target has other data or ACLs at ${listed(differing)}. Nothing is written without --overwrite`
     throw new ZooKeeperError('NODE_EXISTS', why, { path: differing[0] })
   }
-  await rehearse(zk, plan, signal)
+  await preflightCheck(zk, plan, signal)
   if (!flags.yes) return finish(call, plan.copy)
   const wrong = await performPlan(zk, plan, options).catch(error => {
     note(call, ['the import is incomplete. The same command with --overwrite continues it'])

@@ -2,16 +2,21 @@
  * `vivarium restore`: creates the first data directory of a new ensemble from a backup.
  * - Nothing is written before the whole backup is verified.
  * - The ensemble gets a new name, so members of the old one are refused.
+ * - Ephemeral znodes are deleted, as if their sessions had ended.
+ * - Its zxid is above all that the old ensemble issued after the backup, so fencing tokens stay monotonic.
  */
 
+import { DataTree } from '../../core/tree/data-tree.js'
+import type { BackupSummary } from '../../host/backup/backup-check.js'
+import { ZooKeeperError } from '../../model/errors.js'
 import type { Znode } from '../../model/tree/znode.js'
-import { formatZxid, type Zxid, zxidFromBigint } from '../../model/zxid.js'
+import { formatZxid, ZERO, type Zxid, zxid, zxidFromBigint } from '../../model/zxid.js'
 import { type Call, refuse } from '../command.js'
-import type { restoreFlags } from '../commands/ops/backup.js'
 import { describe, readNamedBackup } from './backup.js'
 import { checkLimits, directoryTarget, unwritable } from './directory-target.js'
+import type { restoreFlags } from './import-flags.js'
 import { writeNewDirectory } from './new-directory.js'
-import { restoredTree, restoredZxid } from './restored-tree.js'
+import type { TreeCopy, Znodes } from './tree-copy.js'
 
 export async function restore(call: Call<typeof restoreFlags>): Promise<void> {
   const { flags, out, signal } = call
@@ -37,4 +42,33 @@ export async function restore(call: Call<typeof restoreFlags>): Promise<void> {
 function parseToken(text: string): Zxid {
   if (/^(0x[\da-f]{1,16}|\d{1,19})$/i.test(text)) return zxidFromBigint(BigInt(text))
   return refuse(`--after ${JSON.stringify(text)} is not a zxid, like 0x20000000c or 8589934604`)
+}
+
+/** A margin for clock skew and for a burst of elections. */
+const EPOCHS_SKIPPED_MIN = 1000
+/** Five years. A backup taken with a clock at 1970 must not use up the epochs. */
+const AGE_SECONDS_MAX = 5 * 365 * 86_400
+/** ZooKeeper's clients compare zxids as signed numbers. This leaves them a hundred million elections. */
+const EPOCH_MAX = 0x7800_0000
+
+/**
+ * Skips one epoch for each second since the backup. An ensemble holds fewer elections than that, and a later restore
+ * of the same backup starts above an earlier one.
+ * @param now milliseconds since 1970
+ * @param after a zxid that the old ensemble is known to have issued
+ * @throws BAD_ARGUMENTS if no epoch is left
+ */
+export function restoredZxid(backup: Pick<BackupSummary, 'zxid' | 'takenAt'>, now: number, after = ZERO): Zxid {
+  const seconds = Math.min(AGE_SECONDS_MAX, Math.max(0, Math.ceil((now - backup.takenAt) / 1000)))
+  const epoch = Math.max(zxidFromBigint(backup.zxid).epoch + seconds, after.epoch) + EPOCHS_SKIPPED_MIN
+  if (epoch <= EPOCH_MAX) return zxid(epoch, 1)
+  throw new ZooKeeperError('BAD_ARGUMENTS', `the new ensemble would begin in epoch ${epoch}; the last is ${EPOCH_MAX}`)
+}
+
+function restoredTree(znodes: Znodes, at: Zxid): TreeCopy {
+  const tree = new DataTree(znodes)
+  const ephemerals = [...tree.ephemerals.owners()].flatMap(owner => [...tree.ephemerals.of(owner)])
+  for (const path of ephemerals) tree.delete(path, at)
+  const notes = ephemerals.length === 0 ? [] : [`ephemeral znodes that are left out: ${ephemerals.length}`]
+  return { root: '/', znodes: new Map(tree.entries()), zxid: at, epoch: at.epoch, notes }
 }

@@ -10,7 +10,7 @@ import { checkTables, type DamagedFile } from '../../storage/level/leveldb/table
 import { decodeMark } from '../../storage/level/log/durable-watermark.js'
 import type { OfflineDirectory } from '../../storage/level/offline/offline-directory.js'
 import type { StorageIdentity } from '../../storage/storage.js'
-import type { ExaminedLog, ExaminedTree, Examiner, Unreadable } from './examiner.js'
+import { type ExaminedLog, type ExaminedTree, Examiner, type Unreadable } from './examiner.js'
 
 export type FileFault = { readonly fault: string; readonly tooNew?: true }
 export type Mark = NonNullable<ReturnType<typeof decodeMark>>
@@ -52,8 +52,17 @@ export interface Examination {
   readonly damaged: { readonly reason: string | undefined; readonly ready: boolean; readonly data: DataSet } | undefined
 }
 
-/** Rejects with BAD_ARGUMENTS if this is not a data directory. */
-export async function examine(directory: OfflineDirectory, examiner: Examiner): Promise<Examination> {
+/** Starts its own examiner unless one is given. Rejects with BAD_ARGUMENTS if this is not a data directory. */
+export async function examine(directory: OfflineDirectory, shared: Examiner | undefined): Promise<Examination> {
+  const examiner = shared ?? new Examiner()
+  try {
+    return await examineWith(directory, examiner)
+  } finally {
+    if (shared === undefined) await examiner.close()
+  }
+}
+
+async function examineWith(directory: OfflineDirectory, examiner: Examiner): Promise<Examination> {
   const names = await directory.list()
   if (!['identity', 'log', 'tree', 'mark', 'first-start', RECOVERING].some(name => names.includes(name))) {
     throw new ZooKeeperError('BAD_ARGUMENTS', `${directory.location} is not the data directory of a peer`)
@@ -68,8 +77,8 @@ export async function examine(directory: OfflineDirectory, examiner: Examiner): 
   const aside = await directory.list('damaged')
   const ready = aside.includes('ready')
   // Until `ready` exists, a database that has not been moved yet is still at its original path.
-  const placeOf = (name: string) => (ready || aside.includes(name) ? ['damaged', name] : [name])
-  const places = { log: placeOf('log'), tree: placeOf('tree') }
+  const pathOf = (name: string) => (ready || aside.includes(name) ? ['damaged', name] : [name])
+  const places = { log: pathOf('log'), tree: pathOf('tree') }
   const reason = (await directory.read('damaged', 'reason'))?.toString('utf8')
   const set = await examineSet(directory, examiner, places, incarnation)
   return { ...common, damaged: { reason, ready, data: set } }

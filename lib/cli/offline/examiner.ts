@@ -12,7 +12,7 @@ import { type StateDigest, sameDigest } from '../../model/tree/digest.js'
 import { sameZxid, ZERO } from '../../model/zxid.js'
 import { type Database, ForeignDatabase, openDatabase, requireLabel } from '../../storage/level/leveldb/database.js'
 import { levelCause, reasonOf } from '../../storage/level/leveldb/fail-stop.js'
-import { type FaultList, Faults } from '../../storage/level/offline/examination-faults.js'
+import { Faults } from '../../storage/level/offline/examination-faults.js'
 import { examineLog, type LogExamination, type TreeSays } from '../../storage/level/offline/log-examination.js'
 import { examineTree, type TreeExamination } from '../../storage/level/offline/tree-examination.js'
 
@@ -40,20 +40,13 @@ export interface ExaminedLog extends LogExamination {
   readonly label: Label
 }
 
-type Task =
-  | { readonly name: 'tree'; readonly copy: string; readonly incarnation: string | undefined }
-  | {
-      readonly name: 'log'
-      readonly copy: string
-      readonly incarnation: string | undefined
-      readonly tree: TreeSays | undefined
-    }
-type LogTask = Extract<Task, { name: 'log' }>
-type TreeTask = Extract<Task, { name: 'tree' }>
+type TreeTask = { readonly name: 'tree'; readonly copy: string; readonly incarnation: string | undefined }
+type LogTask = Omit<TreeTask, 'name'> & { readonly name: 'log'; readonly tree: TreeSays | undefined }
+type Task = TreeTask | LogTask
 
 export class Examiner {
   #child: ChildProcess | undefined
-  #words = ''
+  #stderr = ''
 
   examine(task: TreeTask): Promise<ExaminedTree | Unreadable>
   examine(task: LogTask): Promise<ExaminedLog | Unreadable>
@@ -63,9 +56,9 @@ export class Examiner {
     const listening = new AbortController()
     const { signal } = listening
     const ended = once(child, 'close', { signal }).then(([code, by]): Unreadable => {
-      const words = /Assertion .*/.exec(this.#words)?.[0] ?? this.#words.trim().split('\n').at(-1) ?? ''
+      const cause = /Assertion .*/.exec(this.#stderr)?.[0] ?? this.#stderr.trim().split('\n').at(-1) ?? ''
       return {
-        unreadable: `LevelDB ended the process that read it (${by ?? `code ${code}`}): ${words.slice(0, 300)}`,
+        unreadable: `LevelDB ended the process that read it (${by ?? `code ${code}`}): ${cause.slice(0, 300)}`,
         aborted: true,
       }
     })
@@ -89,11 +82,11 @@ export class Examiner {
   }
 
   #start(): ChildProcess {
-    this.#words = ''
+    this.#stderr = ''
     const program = fileURLToPath(import.meta.url)
     const child = fork(program, [CHILD], { stdio: ['ignore', 'ignore', 'pipe', 'ipc'] })
     child.stderr!.on('data', (chunk: Buffer) => {
-      this.#words = (this.#words + chunk.toString()).slice(-2000)
+      this.#stderr = (this.#stderr + chunk.toString()).slice(-2000)
     })
     return child
   }
@@ -126,14 +119,8 @@ async function tree({ incarnation }: TreeTask, database: Database): Promise<Exam
   const whole =
     digest !== undefined && (sameZxid(image.zxid, ZERO) ? examination.znodes === 0 : sameDigest(digest, image.digest))
   const all = { count: examination.faults.count + faults.count, named: [...examination.faults.named, ...faults.named] }
-  const told: FaultList = { ...examination.faults, ...all }
-  return {
-    ...examination,
-    faults: told,
-    label,
-    ...(digest === undefined ? {} : { digest }),
-    whole: intact && whole,
-  }
+  const result = { ...examination, faults: { ...examination.faults, ...all }, label, whole: intact && whole }
+  return digest === undefined ? result : { ...result, digest }
 }
 
 async function log({ incarnation, tree }: LogTask, database: Database): Promise<ExaminedLog> {

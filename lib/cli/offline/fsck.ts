@@ -10,7 +10,7 @@ import { isLeftByTool, NOTE_FILES, RECOVERING } from '../../storage/level/direct
 import { OfflineDirectory } from '../../storage/level/offline/offline-directory.js'
 import { BACKUP_PREFIX, RECORDS } from '../../storage/level/offline/replacement.js'
 import { type DataSet, type Examination, examine } from './examination.js'
-import { type ExaminedLog, type ExaminedTree, Examiner } from './examiner.js'
+import type { ExaminedLog, ExaminedTree, Examiner } from './examiner.js'
 
 /** `mendable`: startup or the other members repair it. `damaged`: it needs an operator. */
 export type Verdict = 'sound' | 'mendable' | 'damaged'
@@ -27,11 +27,9 @@ export interface FsckReport {
  */
 export async function fsck(directory: string, examiner?: Examiner): Promise<FsckReport> {
   const taken = await takeOffline(directory, 'vivarium fsck')
-  const used = examiner ?? new Examiner()
   try {
-    return report(await examine(taken, used))
+    return report(await examine(taken, examiner))
   } finally {
-    if (examiner === undefined) await used.close()
     await taken.release()
   }
 }
@@ -47,7 +45,7 @@ export async function takeOffline(directory: string, opener: string, toChange = 
 }
 
 /** The lines of the report, and the faults that decide the verdict. */
-class Judgement {
+class ReportBuilder {
   readonly lines: string[] = []
   readonly #found: Record<Exclude<Verdict, 'sound'>, string[]> = { mendable: [], damaged: [] }
 
@@ -68,57 +66,57 @@ class Judgement {
   }
 }
 
-const OTHERS_REPAIR = 'a member of several is repaired by the others when it starts, one that is alone refuses'
+const REPAIR_HINT = 'a member of several is repaired by the others when it starts, one that is alone refuses'
 
 export function report(examination: Examination): FsckReport {
-  const judgement = new Judgement()
+  const builder = new ReportBuilder()
   const firstStart = examination.names.includes('first-start') && !examination.names.includes('identity')
-  describeFiles(examination, judgement, firstStart)
-  if (firstStart) judgement.find('mendable', 'a first start that was broken off: the next one begins it again')
+  describeFiles(examination, builder, firstStart)
+  if (firstStart) builder.find('mendable', 'a first start that was broken off: the next one begins it again')
   const { data, damaged } = examination
   const place = damaged?.ready === true ? 'mendable' : undefined
-  describeSet(examination, data, firstStart || damaged?.ready === false ? undefined : (place ?? 'judge'), judgement)
+  describeSet(examination, data, firstStart || damaged?.ready === false ? undefined : (place ?? 'judge'), builder)
   if (damaged !== undefined) {
-    judgement.say(
+    builder.say(
       `damaged/: ${damaged.ready ? 'being repaired' : 'setting aside was begun'}: ${damaged.reason ?? 'no reason is written down'}`,
     )
-    describeSet(examination, damaged.data, undefined, judgement)
-    judgement.find('mendable', `it was found damaged; ${OTHERS_REPAIR}`)
+    describeSet(examination, damaged.data, undefined, builder)
+    builder.find('mendable', `it was found damaged; ${REPAIR_HINT}`)
   }
-  return judgement.end()
+  return builder.end()
 }
 
-function describeFiles(examination: Examination, judgement: Judgement, firstStart: boolean): void {
+function describeFiles(examination: Examination, builder: ReportBuilder, firstStart: boolean): void {
   const { names, identity, owner, original, mark } = examination
   if ('fault' in identity) {
-    judgement.say(`identity: ${identity.fault}`)
+    builder.say(`identity: ${identity.fault}`)
     if (names.includes(RECOVERING))
-      judgement.find('damaged', 'a recovery has not come to its end: give its command again')
-    else if (!firstStart) judgement.find('damaged', identity.tooNew ? TOO_NEW : 'the owner of these data is unknown')
+      builder.find('damaged', 'a recovery has not come to its end: give its command again')
+    else if (!firstStart) builder.find('damaged', identity.tooNew ? TOO_NEW : 'the owner of these data is unknown')
   } else {
     const { peer, ensemble, incarnation } = identity
-    judgement.say(`identity: peer ${peer} of the ensemble ${JSON.stringify(ensemble)}, incarnation ${incarnation}`)
+    builder.say(`identity: peer ${peer} of the ensemble ${JSON.stringify(ensemble)}, incarnation ${incarnation}`)
     if ('format' in identity)
-      judgement.say(`format: ${identity.format}, for a logged member list; earlier releases refuse it`)
+      builder.say(`format: ${identity.format}, for a logged member list; earlier releases refuse it`)
   }
-  judgement.say(`owner: ${owner === undefined ? 'none' : `none now; not closed by ${owner}`}`)
+  builder.say(`owner: ${owner === undefined ? 'none' : `none now; not closed by ${owner}`}`)
   if (original !== undefined)
-    judgement.say(`copied while a peer had the original open (${original}): a start refuses it while that may be open`)
+    builder.say(`copied while a peer had the original open (${original}): a start refuses it while that may be open`)
   if ('fault' in mark) {
-    judgement.say(`mark: ${mark.fault}`)
+    builder.say(`mark: ${mark.fault}`)
     if (!firstStart)
-      judgement.find('damaged', mark.tooNew ? TOO_NEW : 'the durable mark is lost, and the epochs are in doubt')
+      builder.find('damaged', mark.tooNew ? TOO_NEW : 'the durable mark is lost, and the epochs are in doubt')
   } else {
     const { generation, zxid, epochs } = mark.mark
     const halves = mark.intact ? '' : '; one of its halves is damaged'
-    judgement.say(
+    builder.say(
       `mark: ${formatZxid(zxid)} of generation ${generation}, epochs accepted ${epochs.accepted}, current ${epochs.current}${halves}`,
     )
-    if (!mark.intact) judgement.find('mendable', 'one half of the durable mark is damaged: the next write replaces it')
+    if (!mark.intact) builder.find('mendable', 'one half of the durable mark is damaged: the next write replaces it')
   }
-  if (names.includes(RECORDS)) judgement.say(`${RECORDS}: it has been made the beginning of another ensemble`)
+  if (names.includes(RECORDS)) builder.say(`${RECORDS}: it has been made the beginning of another ensemble`)
   const others = names.filter(name => !KNOWN.has(name) && !isLeftByTool(name) && !name.startsWith(BACKUP_PREFIX))
-  if (others.length > 0) judgement.say(`besides: ${others.join(', ')}`)
+  if (others.length > 0) builder.say(`besides: ${others.join(', ')}`)
 }
 
 /** Names that the report covers elsewhere, or that mean nothing to an operator. */
@@ -134,17 +132,17 @@ function describeSet(
   examination: Examination,
   set: DataSet,
   weight: 'judge' | 'mendable' | undefined,
-  judgement: Judgement,
+  builder: ReportBuilder,
 ): void {
   const { examinedLog: log, examinedTree: tree, lastIntact } = set
   const { mark } = examination
   const find = (verdict: 'mendable' | 'damaged', what: string): void => {
-    if (weight !== undefined) judgement.find(weight === 'judge' ? verdict : 'mendable', what)
+    if (weight !== undefined) builder.find(weight === 'judge' ? verdict : 'mendable', what)
   }
   /** The log or the tree is lost. The other members can restore it if the epochs are certain. */
   const lost = (what: string): void => {
     if ('fault' in mark || !mark.intact) find('damaged', `${what}, and the epochs are in doubt`)
-    else find('mendable', `${what}; ${OTHERS_REPAIR}`)
+    else find('mendable', `${what}; ${REPAIR_HINT}`)
   }
   const named = (place: readonly string[]) => place.join('/')
 
@@ -153,32 +151,32 @@ function describeSet(
     [set.tree, tree],
   ] as const) {
     if ('unreadable' in part) {
-      judgement.say(`${named(place)}: ${part.unreadable}`)
+      builder.say(`${named(place)}: ${part.unreadable}`)
       lost(`${named(place)} cannot be ${part.aborted ? 'read' : 'opened'}`)
     } else if (part.label === "another directory's") {
-      judgement.say(`${named(place)}: comes from another data directory`)
+      builder.say(`${named(place)}: comes from another data directory`)
       find('damaged', 'directories were mixed up')
     } else if (part.label === 'damaged') lost(`the label of ${named(place)} is damaged`)
   }
   for (const place of set.tornEdits)
     find('mendable', `a power cut has left the MANIFEST of ${place} ahead of its tables: a start takes that back`)
-  for (const { file, why } of set.damagedFiles) judgement.say(`${file}: ${why}`)
+  for (const { file, why } of set.damagedFiles) builder.say(`${file}: ${why}`)
   if (set.damagedFiles.length > 0) lost(`${set.damagedFiles.map(({ file }) => file).join(', ')} damaged`)
-  if (!('unreadable' in log)) describeLog(named(set.log), log, judgement)
-  if (!('unreadable' in tree)) describeTree(named(set.tree), tree, judgement)
+  if (!('unreadable' in log)) describeLog(named(set.log), log, builder)
+  if (!('unreadable' in tree)) describeTree(named(set.tree), tree, builder)
   for (const part of [log, tree]) {
     if (!('unreadable' in part) && part.faults.tooNew !== undefined) find('damaged', TOO_NEW)
   }
   if (!('unreadable' in tree) && !tree.whole) lost('the tree is not whole')
-  if (!('unreadable' in log)) judgeLog(examination, log, 'unreadable' in tree ? undefined : tree, find, lost)
+  if (!('unreadable' in log)) checkLog(examination, log, 'unreadable' in tree ? undefined : tree, find, lost)
   if (!('unreadable' in tree) && tree.journalChunks > 0)
     find('mendable', 'a checkpoint is not carried over yet: a start does it')
   const how = lastIntact?.from === 'empty tree' ? ', from the log alone' : ''
-  judgement.say(`last intact: ${lastIntact === undefined ? 'nothing' : formatZxid(lastIntact.zxid)}${how}`)
+  builder.say(`last intact: ${lastIntact === undefined ? 'nothing' : formatZxid(lastIntact.zxid)}${how}`)
 }
 
 /** Applies the same rules as startup (storage/level/log/log-scan.ts). */
-function judgeLog(
+function checkLog(
   { mark }: Examination,
   log: ExaminedLog,
   tree: ExaminedTree | undefined,
@@ -216,47 +214,47 @@ function judgeLog(
   }
 }
 
-function describeLog(name: string, log: ExaminedLog, judgement: Judgement): void {
+function describeLog(name: string, log: ExaminedLog, builder: ReportBuilder): void {
   const { epochs, base, groups, transactions, bytes, runs, leftovers, faults } = log
   if (epochs !== undefined) {
     const { accepted, current, origin } = epochs
-    judgement.say(
+    builder.say(
       `${name}: epochs accepted ${accepted}, current ${current}${origin ? ', the origin of its ensemble' : ''}`,
     )
   }
   if (base !== undefined) {
-    judgement.say(
+    builder.say(
       `${name}: behind ${formatZxid(base)}, ${transactions} transactions in ${groups} groups, ${bytes} bytes; checksums and chain ` +
         `${faults.count === 0 ? 'hold' : 'are broken'}`,
     )
   }
   for (const run of runs) {
-    if (run !== runs[0]) judgement.say(`${name}: goes on behind ${formatZxid(run.from)}`)
+    if (run !== runs[0]) builder.say(`${name}: goes on behind ${formatZxid(run.from)}`)
     for (const { epoch, first, last } of run.ranges) {
-      judgement.say(`  epoch ${epoch}: ${formatZxid(zxid(epoch, first))} to ${formatZxid(zxid(epoch, last))}`)
+      builder.say(`  epoch ${epoch}: ${formatZxid(zxid(epoch, first))} to ${formatZxid(zxid(epoch, last))}`)
     }
   }
-  describeRest(name, leftovers, faults, judgement)
+  describeRest(name, leftovers, faults, builder)
 }
 
-function describeTree(name: string, tree: ExaminedTree, judgement: Judgement): void {
+function describeTree(name: string, tree: ExaminedTree, builder: ReportBuilder): void {
   const { checkpoint, digest, znodes, sessions, journalChunks, leftovers, faults, whole } = tree
   if (checkpoint !== undefined) {
     const { zxid, generation, number } = checkpoint
     const counts = `${znodes} znodes, ${sessions} sessions`
-    judgement.say(`${name}: checkpoint ${number} at ${formatZxid(zxid)}, generation ${generation}: ${counts}`)
-    if (journalChunks > 0) judgement.say(`${name}: ${journalChunks} journal chunks, to be carried over`)
+    builder.say(`${name}: checkpoint ${number} at ${formatZxid(zxid)}, generation ${generation}: ${counts}`)
+    if (journalChunks > 0) builder.say(`${name}: ${journalChunks} journal chunks, to be carried over`)
     if (znodes > 0) {
       const found = digest === undefined ? 'cannot be computed' : formatDigest(digest)
       const saved = whole ? 'as saved' : `saved as ${formatDigest(checkpoint.digest)}`
-      judgement.say(`${name}: digest ${found}, ${saved}`)
+      builder.say(`${name}: digest ${found}, ${saved}`)
     }
   }
-  describeRest(name, leftovers, faults, judgement)
+  describeRest(name, leftovers, faults, builder)
 }
 
-function describeRest(name: string, leftovers: number, faults: ExaminedLog['faults'], judgement: Judgement): void {
-  if (leftovers > 0) judgement.say(`${name}: ${leftovers} void entries, which will be cleared when there is time`)
-  for (const fault of faults.named) judgement.say(`  ${fault}`)
-  if (faults.count > faults.named.length) judgement.say(`  and ${faults.count - faults.named.length} more`)
+function describeRest(name: string, leftovers: number, faults: ExaminedLog['faults'], builder: ReportBuilder): void {
+  if (leftovers > 0) builder.say(`${name}: ${leftovers} void entries, which will be cleared when there is time`)
+  for (const fault of faults.named) builder.say(`  ${fault}`)
+  if (faults.count > faults.named.length) builder.say(`  and ${faults.count - faults.named.length} more`)
 }

@@ -40,7 +40,7 @@ export async function build(
     let after = ZERO
     if (lastIntact!.from === 'checkpoint') {
       after = checkpoint!.zxid
-      if (!sameZxid(after, ZERO)) await withDatabase(taken, set.tree, tree => carryTree(tree, storage))
+      if (!sameZxid(after, ZERO)) await withDatabase(taken, set.tree, tree => copyTree(tree, storage))
     }
     const generation = checkpoint?.generation ?? ('generation' in examinedLog ? examinedLog.generation : undefined)
     if (generation !== undefined && !sameZxid(after, lastIntact!.zxid)) {
@@ -71,7 +71,7 @@ async function withDatabase<T>(
   }
 }
 
-async function carryTree(database: Database, storage: LevelStorage): Promise<void> {
+async function copyTree(database: Database, storage: LevelStorage): Promise<void> {
   const { header, chunks, close } = (await TreeStore.open(database)).freeze()
   try {
     await installTree(storage, header, chunks)

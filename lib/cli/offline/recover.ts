@@ -9,7 +9,7 @@ import { readdir } from 'node:fs/promises'
 import path from 'node:path'
 import { ZooKeeperError } from '../../model/errors.js'
 import type { Epochs } from '../../model/messages/log-summary.js'
-import { formatZxid, sameZxid, ZERO, type Zxid, zxid } from '../../model/zxid.js'
+import { formatZxid, sameZxid, ZERO, type Zxid, zxidFromBigint } from '../../model/zxid.js'
 import { decodeIdentity } from '../../storage/level/directory/identity.js'
 import { locateData, RECOVERING } from '../../storage/level/directory/own-directory.js'
 import { LevelStorage } from '../../storage/level/level-storage.js'
@@ -18,7 +18,7 @@ import { BACKUP_PREFIX, RECORDS, Replacement, type ReplacementPlan } from '../..
 import type { StorageIdentity } from '../../storage/storage.js'
 import { versionOfPackage } from '../version.js'
 import { type DataSet, type Examination, examine } from './examination.js'
-import { Examiner } from './examiner.js'
+import type { Examiner } from './examiner.js'
 import { report, takeOffline } from './fsck.js'
 import { build, finish } from './rebuild-directory.js'
 
@@ -51,7 +51,7 @@ export async function* recover(
   const taken = await takeOffline(directory, 'vivarium recover', options.yes)
   try {
     const begun = await Replacement.find(taken.location)
-    if (begun?.underWay) return yield* carryOn(taken, begun.plan, options)
+    if (begun?.underWay) return yield* resume(taken, begun.plan, options)
     const identity = await identityOf(taken)
     if (begun?.plan.incarnation === identity.incarnation) {
       // The new data is in place. Only the recovery's working folder is left to remove.
@@ -59,7 +59,7 @@ export async function* recover(
       return yield `this recovery had come to its end: ${describe(begun.plan)}`
     }
     await requireNewName(taken, identity, options.ensemble)
-    const examination = await examineOnce(taken, examiner)
+    const examination = await examine(taken, examiner)
     const set = chooseSet(examination, accepted)
     const from = `${formatZxid(accepted)}, of ${set.lastIntact!.from === 'checkpoint' ? set.tree.join('/') : 'an empty tree'} and ${set.log.join('/')}`
     yield `peer ${identity.peer} of the ensemble ${JSON.stringify(identity.ensemble)}: everything up to ${from}, begins the ensemble ${JSON.stringify(options.ensemble)}`
@@ -71,7 +71,7 @@ export async function* recover(
   }
 }
 
-async function* carryOn(
+async function* resume(
   taken: OfflineDirectory,
   plan: ReplacementPlan,
   { acceptLossAfter, ensemble, yes }: RecoverOptions,
@@ -142,15 +142,6 @@ async function identityOf(taken: OfflineDirectory): Promise<StorageIdentity> {
   throw new ZooKeeperError('DATA_CORRUPT', why)
 }
 
-async function examineOnce(taken: OfflineDirectory, examiner: Examiner | undefined): Promise<Examination> {
-  const used = examiner ?? new Examiner()
-  try {
-    return await examine(taken, used)
-  } finally {
-    if (examiner === undefined) await used.close()
-  }
-}
-
 /** During a repair there are two data sets: the received one and the damaged one. The accepted zxid selects one. */
 function chooseSet({ data, damaged }: Examination, accepted: Zxid): DataSet {
   const sets = damaged === undefined ? [data] : [data, damaged.data]
@@ -219,6 +210,5 @@ function parseZxid(text: string): Zxid {
       `${JSON.stringify(text)} is not a zxid; fsck prints them, like 0x20000000c`,
     )
   }
-  const value = BigInt(text)
-  return zxid(Number(value >> 32n), Number(value & 0xffffffffn))
+  return zxidFromBigint(BigInt(text))
 }

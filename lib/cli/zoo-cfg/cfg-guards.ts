@@ -6,7 +6,7 @@ import { standardSchemes } from '../../platform/auth/authenticator.js'
 import { JAAS_FILE } from './cfg-sasl.js'
 import type { CfgValues } from './cfg-values.js'
 
-export function judgeClientGuards(values: CfgValues): void {
+export function checkClientSecurity(values: CfgValues): void {
   if (values.flag('DigestAuthenticationProvider.enabled') === false)
     values.complaints.push('DigestAuthenticationProvider.enabled: every peer knows digest')
 }
@@ -34,7 +34,7 @@ export function skipsAcl(values: CfgValues): boolean | undefined {
 }
 
 /** Applies only to a peer that listens for other members. */
-export function judgePeerGuards(values: CfgValues, secretFile: string | undefined): void {
+export function checkPeerSecurity(values: CfgValues, secretFile: string | undefined): void {
   if (values.strictFlag('sslQuorum') === true)
     values.complaints.push(
       'sslQuorum: peers that are run from a file speak no TLS, and authenticate by vivarium.secretFile',

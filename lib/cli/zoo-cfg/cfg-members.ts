@@ -1,21 +1,24 @@
 /** Reads the members in zoo.cfg: the peer's listening address, and the option `members`. */
+
+import { type HostAndPort, isWildcard, parseTcpAddress } from '../../../transports/tcp/tcp-address.js'
+import type { JoinOptions } from '../../host/options/join-options.js'
 import type { Member } from '../../model/members/ensemble-config.js'
 import type { MemberOptions } from '../../model/members/member-entries.js'
 import { isHostAndPort, isPort } from '../../model/members/member-rules.js'
 import { readMembers, SERVER_FORM } from '../../model/members/server-lines.js'
 import { type CfgValues, given } from './cfg-values.js'
 
-interface Place {
+interface Address {
   /** Without brackets. */
   readonly host: string
   readonly port: number
 }
 
-export interface CfgServer extends Place {
+export interface CfgServer extends Address {
   readonly id: number
   readonly observer: boolean
-  readonly clientPort: Place | undefined
-  readonly secureClientPort: Place | undefined
+  readonly clientPort: Address | undefined
+  readonly secureClientPort: Address | undefined
   readonly entry: MemberOptions
 }
 
@@ -28,10 +31,10 @@ export function readServers(values: CfgValues): CfgServer[] {
     if (!/^tcp:.*:\d+$/.test(address)) values.complaints.push(`server.${id}=${address} is no ${SERVER_FORM}`)
     return {
       id,
-      ...placeOf(address.replace('tcp://', ''))!,
+      ...parseAddress(address.replace('tcp://', ''))!,
       observer: role === 'observer',
-      clientPort: placeOf(clientAddress),
-      secureClientPort: placeOf(secureClientAddress),
+      clientPort: parseAddress(clientAddress),
+      secureClientPort: parseAddress(secureClientAddress),
       entry: entryOf(member),
     }
   })
@@ -41,7 +44,7 @@ export function membersOf(servers: readonly CfgServer[]): Record<number, MemberO
   return Object.fromEntries(servers.map(({ id, entry }) => [id, entry]))
 }
 
-export function addressOf({ host, port }: Place): string {
+export function addressOf({ host, port }: Address): string {
   return `tcp://${host.includes(':') ? `[${host}]` : host}:${port}`
 }
 
@@ -62,8 +65,34 @@ function entryOf({ id: _, electionPort, clientAddress, secureClientAddress, ...e
   }
 }
 
-function placeOf(text: string | undefined): Place | undefined {
+function parseAddress(text: string | undefined): Address | undefined {
   if (text === undefined) return undefined
   const colon = text.lastIndexOf(':')
   return { host: text.slice(0, colon).replace(/^\[|\]$/g, ''), port: Number(text.slice(colon + 1)) }
+}
+
+interface CfgJoin {
+  readonly options: JoinOptions
+  /** The advertised address. Set only if the ensemble assigns this peer's id. */
+  readonly own: HostAndPort | undefined
+}
+
+/** Reads the keys for joining an ensemble. @param isListed whether the file has `server.N` lines */
+export function readJoin(values: CfgValues, isListed: boolean): CfgJoin {
+  const join = values.text('vivarium.join')?.split(/[\s,]+/)
+  const expected = values.text('vivarium.bootstrap')
+  if (expected !== undefined && !['single', '3', '5', '7'].includes(expected))
+    values.complaints.push(`vivarium.bootstrap=${expected} must be single, 3, 5 or 7`)
+  const bootstrap = expected === undefined || expected === 'single' ? expected : { expect: Number(expected) }
+  const options = given({ join, bootstrap, zone: values.text('vivarium.zone') } as const)
+  const address = values.text('vivarium.address')
+  if (isListed || (join ?? bootstrap) === undefined) {
+    if (address !== undefined)
+      values.complaints.push('vivarium.address needs vivarium.join or vivarium.bootstrap, and no line server.N')
+    return { options, own: undefined }
+  }
+  const own = parseTcpAddress(address ?? '')
+  if (own === undefined || isWildcard(own.host))
+    values.complaints.push('vivarium.address must say where the other peers dial this one, such as tcp://10.0.0.1:2888')
+  return { options, own }
 }

@@ -13,7 +13,7 @@ const STANDARD_PROVIDER = /^org\.apache\.zookeeper\.server\.auth\.(SASL|X509|IP|
 /** Undefined without a JAAS file. @throws BAD_OPTIONS if that cannot be read */
 export function readClientSasl(values: CfgValues, textIn: (file: string) => string): ClientSaslOptions | undefined {
   const file = values.text(JAAS_FILE)
-  judgeProviders(values, file !== undefined)
+  checkProviders(values, file !== undefined)
   if (file === undefined) return undefined
   const section = values.text('sasl.serverconfig') ?? 'Server'
   const text = textIn(file)
@@ -29,7 +29,7 @@ export function readClientSasl(values: CfgValues, textIn: (file: string) => stri
 }
 
 /** Every peer has the standard schemes, so their lines are not needed. */
-function judgeProviders(values: CfgValues, hasUsers: boolean): void {
+function checkProviders(values: CfgValues, hasUsers: boolean): void {
   for (const [key, provider] of numbered(values, 'authProvider')) {
     const scheme = STANDARD_PROVIDER.exec(provider)?.[1]
     if (scheme === undefined) values.warnings.push(`authProvider.${key}: has no meaning here, ignored`)

@@ -28,8 +28,8 @@ export function readClientTls(
   const earlier = values.complaints.length
   const tls = tlsOf(values, own, hasClientPort)
   if (values.complaints.length === earlier) return tls
-  const remarks = hasClientPort ? values.warnings : values.complaints
-  for (const complaint of values.complaints.splice(earlier)) remarks.push(`${NO_TLS}: ${complaint}`)
+  const messages = hasClientPort ? values.warnings : values.complaints
+  for (const error of values.complaints.splice(earlier)) messages.push(`${NO_TLS}: ${error}`)
   return undefined
 }
 
@@ -51,7 +51,7 @@ function tlsOf(values: CfgValues, own: CfgServer | undefined, hasClientPort: boo
       'ssl.trustStore.location is missing; for clients without certificates set ssl.clientAuth=none',
     )
   const crl = fileOf(values.text('vivarium.crlFile'))
-  judgeGuards(values, crl !== undefined)
+  checkUnsupported(values, crl !== undefined)
   return given<ClientTlsOptions>({
     ...address,
     ...{ portUnification, pfx, passphrase, ca, caPassphrase, crl, clientAuth },
@@ -75,13 +75,13 @@ function fileOf(file: string | undefined): TlsSource | undefined {
 }
 
 function clientAuthOf(values: CfgValues): ClientTlsOptions['clientAuth'] {
-  const said = values.text('ssl.clientAuth') ?? 'need'
-  const mode = CLIENT_AUTH_MODES.find(each => each === said.toLowerCase())
-  if (mode === undefined) values.complaints.push(`ssl.clientAuth=${said} is none of ${CLIENT_AUTH_MODES.join(', ')}`)
+  const text = values.text('ssl.clientAuth') ?? 'need'
+  const mode = CLIENT_AUTH_MODES.find(each => each === text.toLowerCase())
+  if (mode === undefined) values.complaints.push(`ssl.clientAuth=${text} is none of ${CLIENT_AUTH_MODES.join(', ')}`)
   return mode
 }
 
-function judgeGuards(values: CfgValues, hasCrl: boolean): void {
+function checkUnsupported(values: CfgValues, hasCrl: boolean): void {
   for (const key of ['ssl.crl', 'ssl.ocsp'] as const)
     if (values.flag(key) === true && !hasCrl)
       values.complaints.push(`${key}: a peer fetches no revocations; give it the lists by vivarium.crlFile`)

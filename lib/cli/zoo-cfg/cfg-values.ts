@@ -5,6 +5,9 @@
  *   Any other empty key keeps its default.
  * - A boolean is parsed exactly as in ZooKeeper. A value that suggests the opposite result gets a warning.
  */
+
+import type { ServerLines } from '../../model/members/server-lines.js'
+import { defined } from '../../platform/option-checks.js'
 import { type CfgKey, cfgKeys, namesOf, whyIgnored } from './cfg-keys.js'
 
 /** What an operator probably means by these words. ZooKeeper may parse them differently. */
@@ -20,7 +23,7 @@ export interface Bounds {
   readonly max: number
 }
 
-export class CfgValues {
+export class CfgValues implements ServerLines {
   readonly complaints: string[] = []
   readonly warnings: string[] = []
   readonly #properties: ReadonlyMap<string, string>
@@ -158,5 +161,5 @@ export class CfgValues {
 
 /** Drops the undefined properties. */
 export function given<T extends object>(values: { [K in keyof T]: T[K] | undefined }): Partial<T> {
-  return Object.fromEntries(Object.entries(values).filter(([, value]) => value !== undefined)) as Partial<T>
+  return defined(values) as Partial<T>
 }

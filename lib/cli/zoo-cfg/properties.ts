@@ -5,7 +5,7 @@
  * - Keys and values are trimmed, as ZooKeeper trims them.
  * - `textOf` also accepts what editors save: a byte order mark, UTF-8, UTF-16 or ISO 8859-1.
  */
-import { hasCode, ZooKeeperError } from '../../model/errors.js'
+import { hasCode, reasonIn, ZooKeeperError } from '../../model/errors.js'
 
 /**
  * @example readProperties('dataDir = /var/donn\\u00e9es') // Map { 'dataDir' → '/var/données' }
@@ -36,8 +36,7 @@ export function inFile<T>(file: string, read: () => T): T {
     return read()
   } catch (error) {
     if (!hasCode(error, 'BAD_OPTIONS')) throw error
-    const complaint = (error as Error).message.replace('BAD_OPTIONS: ', '')
-    throw new ZooKeeperError('BAD_OPTIONS', `${file}: ${complaint}`, { cause: error })
+    throw new ZooKeeperError('BAD_OPTIONS', `${file}: ${reasonIn(error)}`, { cause: error })
   }
 }
 

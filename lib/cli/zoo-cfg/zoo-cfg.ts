@@ -6,16 +6,24 @@
  *   `standaloneEnabled=false`, one line is an ensemble that can grow.
  * ZooKeeper: QuorumPeerConfig.
  */
+
+import { type AutopilotOptions, autopilotNumbers } from '../../host/options/autopilot-options.js'
 import { peerNumbers as bounds, type PeerOptions } from '../../host/options/peer-options.js'
 import { ZooKeeperError } from '../../model/errors.js'
 import { peerOf } from '../../model/members/server-lines.js'
 import { readableByJava } from '../../model/tree/readable-data.js'
-import { readAutopilot } from './cfg-autopilot.js'
 import { readClientPort } from './cfg-client-port.js'
-import { enforcedSchemes, judgeClientGuards, judgePeerGuards, skipsAcl } from './cfg-guards.js'
-import { readJoin } from './cfg-join.js'
+import { checkClientSecurity, checkPeerSecurity, enforcedSchemes, skipsAcl } from './cfg-guards.js'
 import type { CfgKey } from './cfg-keys.js'
-import { addressOf, type CfgServer, listeningHost, MEMBER_KEYS, membersOf, readServers } from './cfg-members.js'
+import {
+  addressOf,
+  type CfgServer,
+  listeningHost,
+  MEMBER_KEYS,
+  membersOf,
+  readJoin,
+  readServers,
+} from './cfg-members.js'
 import { CfgValues, given } from './cfg-values.js'
 import { inFile, readProperties } from './properties.js'
 
@@ -51,13 +59,13 @@ export function readZooCfg(
   myid: (dataDir: string) => string | undefined,
   textIn: (file: string) => string,
 ): ZooCfg {
-  return new Reading(new CfgValues(readProperties(text))).result(myid, textIn)
+  return new CfgReader(new CfgValues(readProperties(text))).result(myid, textIn)
 }
 
-class Reading {
+class CfgReader {
   readonly #values: CfgValues
   /** Whether a peer that no `server.N` line names may run standalone, as in ZooKeeper. */
-  #mayBeAlone = true
+  #mayBeStandalone = true
 
   constructor(values: CfgValues) {
     this.#values = values
@@ -74,26 +82,26 @@ class Reading {
     const own = servers.find(server => server.id === id)
     const reconfigEnabled = this.#values.strictFlag('reconfigEnabled')
     const standaloneEnabled = this.#values.strictFlag('standaloneEnabled') ?? true
-    const alone = servers.length < (reconfigEnabled && !standaloneEnabled ? 1 : 2)
+    const standalone = servers.length < (reconfigEnabled && !standaloneEnabled ? 1 : 2)
     const join = readJoin(this.#values, servers.length > 0)
     const options = {
       ...join.options,
-      ...this.#timing(alone),
+      ...this.#timing(standalone),
       ...(reconfigEnabled && { reconfigEnabled, standaloneEnabled }),
       ...this.#limits(),
       ...readAutopilot(this.#values),
       ...this.#permissions(),
       ...readClientPort(this.#values, own, textIn),
-      ...(alone ? {} : { members: membersOf(servers) }),
+      ...(standalone ? {} : { members: membersOf(servers) }),
     }
-    if (own === undefined && servers.length > 0 && !(alone && this.#mayBeAlone))
+    if (own === undefined && servers.length > 0 && !(standalone && this.#mayBeStandalone))
       this.#values.complaints.push(`there is no server.${id}, which myid says this is`)
-    if (alone && own?.observer === true)
+    if (standalone && own?.observer === true)
       this.#values.complaints.push(`server.${id} is an observer, and there is no participant`)
     const type = this.#values.text('peerType')?.toLowerCase()
     if (type !== undefined && type !== 'observer' && type !== 'participant')
       this.#values.complaints.push(`peerType=${type} is neither participant nor observer`)
-    if (type === 'observer' && own?.observer !== true && !alone) {
+    if (type === 'observer' && own?.observer !== true && !standalone) {
       this.#values.warnings.push(`peerType: server.${id} says participant, and counts`)
     }
     const secretFile = this.#values.text('vivarium.secretFile')
@@ -101,12 +109,12 @@ class Reading {
       this.#values.complaints.push('electionAlg is 3, or not given')
     const insecure = this.#values.strictFlag('vivarium.insecure') ?? false
     const audit = this.#values.flag('audit.enable') ?? false
-    const listening = alone ? join.own : own
+    const listening = standalone ? join.own : own
     const quorum = listening && this.#quorum(listening)
-    if (quorum !== undefined) judgePeerGuards(this.#values, secretFile)
+    if (quorum !== undefined) checkPeerSecurity(this.#values, secretFile)
     this.#values.warnOfUnknown()
-    const complaints = [...new Set(this.#values.complaints)]
-    if (complaints.length > 0) throw new ZooKeeperError('BAD_OPTIONS', complaints.join('; '))
+    const errors = [...new Set(this.#values.complaints)]
+    if (errors.length > 0) throw new ZooKeeperError('BAD_OPTIONS', errors.join('; '))
     const warnings = [...new Set(this.#values.warnings)]
     return { id: join.own ? undefined : id, options, dataDir: dataDir!, quorum, secretFile, insecure, audit, warnings }
   }
@@ -114,7 +122,7 @@ class Reading {
   #servers(textIn: (file: string) => string): readonly CfgServer[] {
     const file = this.#values.text('dynamicConfigFile')
     const isEnsemble = this.#values.strictFlag('standaloneEnabled') === false
-    this.#mayBeAlone = file === undefined && !isEnsemble
+    this.#mayBeStandalone = file === undefined && !isEnsemble
     // A key without a value is refused anyway, so it does not matter where the members are read.
     if (file === undefined) {
       const servers = readServers(this.#values)
@@ -135,7 +143,7 @@ class Reading {
     }
     this.#values.warnings.push(...values.warnings.map(warning => `${file}: ${warning}`))
     this.#values.complaints.push(
-      ...values.complaints.map(complaint => `${file}: ${complaint}`),
+      ...values.complaints.map(error => `${file}: ${error}`),
       ...values.unknown.map(key => `${key} has no meaning in ${file}`),
     )
     return servers
@@ -146,8 +154,8 @@ class Reading {
     return { host: listeningHost(everywhere ? undefined : host), port, advertise: addressOf({ host, port }) }
   }
 
-  #timing(alone: boolean): Partial<PeerOptions> {
-    const [init, sync] = [this.#ticks('initLimit', alone), this.#ticks('syncLimit', alone)]
+  #timing(standalone: boolean): Partial<PeerOptions> {
+    const [init, sync] = [this.#ticks('initLimit', standalone), this.#ticks('syncLimit', standalone)]
     return given({
       tickMs: this.#positive('tickTime', bounds.tickMs) ?? DEFAULT_TICK_MS,
       initLimitTicks: init,
@@ -158,8 +166,9 @@ class Reading {
   }
 
   /** Required in an ensemble, optional for a standalone peer. */
-  #ticks(key: 'initLimit' | 'syncLimit', alone: boolean): number | undefined {
-    if (alone) return (this.#values.number(key) ?? 0) > 0 ? this.#values.within(key, bounds[`${key}Ticks`]) : undefined
+  #ticks(key: 'initLimit' | 'syncLimit', standalone: boolean): number | undefined {
+    if (standalone)
+      return (this.#values.number(key) ?? 0) > 0 ? this.#values.within(key, bounds[`${key}Ticks`]) : undefined
     if (this.#values.raw(key) === undefined) this.#values.complaints.push(`${key} is missing`)
     return this.#positive(key, bounds[`${key}Ticks`])
   }
@@ -196,7 +205,7 @@ class Reading {
   }
 
   #permissions(): Partial<PeerOptions> {
-    judgeClientGuards(this.#values)
+    checkClientSecurity(this.#values)
     return given({
       superDigest: this.#values.text('superDigest') ?? this.#values.text('DigestAuthenticationProvider.superDigest'),
       digestAlgorithm: hashName(this.#values.text('DigestAuthenticationProvider.digestAlg')),
@@ -210,10 +219,10 @@ class Reading {
   }
 
   #id(servers: readonly CfgServer[], myid: string | undefined): number {
-    const said = this.#values.text('vivarium.myid') ?? myid?.trim()
-    if (said !== undefined) {
-      const id = peerOf(said)
-      if (id === undefined) this.#values.complaints.push(`myid must be a number from 0 to 254, not ${said}`)
+    const text = this.#values.text('vivarium.myid') ?? myid?.trim()
+    if (text !== undefined) {
+      const id = peerOf(text)
+      if (id === undefined) this.#values.complaints.push(`myid must be a number from 0 to 254, not ${text}`)
       return id ?? 0
     }
     if (servers.length > 1) this.#values.complaints.push('myid is missing: a file in dataDir, or vivarium.myid')
@@ -224,4 +233,17 @@ class Reading {
 /** Java's SHA-256 is sha256 elsewhere; SHA3-256 keeps its hyphen. */
 function hashName(java: string | undefined): string | undefined {
   return java?.toLowerCase().replace(/^sha-/, 'sha')
+}
+
+/** Reads the `vivarium.autopilot…` keys as the option `autopilot`. Peer.open checks the bounds. */
+function readAutopilot(values: CfgValues): Pick<PeerOptions, 'autopilot'> {
+  const autopilot = given<AutopilotOptions>({
+    ...values.declared(autopilotNumbers),
+    voters: values.number('vivarium.autopilot.voters') as AutopilotOptions['voters'],
+    leaveOnClose: values.strictFlag('vivarium.autopilot.leaveOnClose'),
+  })
+  if (values.strictFlag('vivarium.autopilot')) return { autopilot }
+  for (const name of Object.keys(autopilot))
+    values.warnings.push(`vivarium.autopilot.${name} has no effect without vivarium.autopilot=true`)
+  return {}
 }

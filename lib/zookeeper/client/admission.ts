@@ -7,47 +7,47 @@
  */
 import type { AttachOptions } from '../../client/channel/channel.js'
 import { PASSWORD_BYTES } from '../jute/records.js'
-import { Level, type Partner } from './dialects/server-capabilities.js'
-import { Setback } from './handshake.js'
-import type { Attempt, WireParts } from './server-search.js'
+import { Level, type ServerCapabilities } from './dialects/server-capabilities.js'
+import { ConnectError } from './handshake.js'
+import type { Attempt, ClientState } from './server-search.js'
 import type { Grant } from './session-lease.js'
 import type { WireConnection } from './wire-connection.js'
 import type { Endpoint } from './wire-dependencies.js'
 
-export interface Admitted {
+export interface OpenedSession {
   readonly endpoint: Endpoint
   readonly connection: WireConnection
-  readonly partner: Partner
+  readonly capabilities: ServerCapabilities
   readonly grant: Grant
 }
 
-export class Admission {
-  readonly #parts: WireParts
-  readonly #asked: AttachOptions
+export class SessionOpener {
+  readonly #state: ClientState
+  readonly #requested: AttachOptions
   /** The session that an earlier attempt created. */
   #opened: AttachOptions['resume']
 
-  constructor(parts: WireParts, asked: AttachOptions) {
-    this.#parts = parts
-    this.#asked = parts.lease.isReadOnly ? { ...asked, resume: undefined } : asked
+  constructor(state: ClientState, requested: AttachOptions) {
+    this.#state = state
+    this.#requested = state.lease.isReadOnly ? { ...requested, resume: undefined } : requested
   }
 
   /** @param highest the highest level that the server may still have */
-  async attempt(attempt: Attempt, highest: Level = Level.zookeeper37): Promise<Admitted> {
-    const { options, lease, ports } = this.#parts
+  async attempt(attempt: Attempt, highest: Level = Level.zookeeper37): Promise<OpenedSession> {
+    const { options, lease, deps } = this.#state
     const readOnly = options.readOnly && attempt.round % 2 === 1 && !lease.hasEphemerals
-    const resume = readOnly ? undefined : (this.#asked.resume ?? this.#opened)
-    const askedAt = ports.clock.now()
-    const handshake = attempt.dial({ ...this.#asked, resume, readOnly })
-    const granted = await handshake.granted.catch(setback => explained(setback, options.tls !== undefined))
+    const resume = readOnly ? undefined : (this.#requested.resume ?? this.#opened)
+    const requestedAt = deps.clock.now()
+    const handshake = attempt.dial({ ...this.#requested, resume, readOnly })
+    const granted = await handshake.granted.catch(failure => explained(failure, options.tls !== undefined))
     if (granted.timeOut <= 0) {
       this.#opened = undefined
-      const isOwn = resume !== undefined && resume === this.#asked.resume
-      throw new Setback('the server has refused the session', isOwn ? 'SESSION_EXPIRED' : 'CONNECTION_LOSS')
+      const isOwn = resume !== undefined && resume === this.#requested.resume
+      throw new ConnectError('the server has refused the session', isOwn ? 'SESSION_EXPIRED' : 'CONNECTION_LOSS')
     }
     const { sessionId: session, timeOut: timeoutMs } = granted
     const password = granted.passwd ?? new Uint8Array(PASSWORD_BYTES)
-    const grant = { session, password, timeoutMs, readOnly: granted.readOnly === true, askedAt }
+    const grant = { session, password, timeoutMs, readOnly: granted.readOnly === true, requestedAt }
     if (!grant.readOnly) this.#opened = grant
     // The server has a leader again, so the client can resume its own session.
     if (readOnly && !grant.readOnly) return this.attempt({ ...attempt, round: 0 }, highest)
@@ -55,19 +55,19 @@ export class Admission {
     await handshake.authenticate({ session, level: highest })
     const level = await handshake.level({ session, level: highest })
     if (level === undefined) return this.attempt(attempt, (highest - 1) as Level)
-    const partner = { session, level }
+    const capabilities = { session, level }
     // A deposed leader of Apache ZooKeeper still lets sessions resume.
     if (level !== Level.vivarium && resume !== undefined && lease.hasEphemerals) {
-      const answer = await handshake.ask({ kind: 'sync', path: '/' }, partner)
-      if ('code' in answer) throw new Setback(`the server answers with ${answer.code}`)
+      const answer = await handshake.request({ kind: 'sync', path: '/' }, capabilities)
+      if ('code' in answer) throw new ConnectError(`the server answers with ${answer.code}`)
     }
-    return { endpoint: attempt.endpoint, connection: handshake.connection, partner, grant }
+    return { endpoint: attempt.endpoint, connection: handshake.connection, capabilities, grant }
   }
 }
 
 /** Adds the likely causes, since a server gives no reason when it rejects a connect request. */
-function explained(setback: Setback, isTls: boolean): never {
-  if (!/has closed|ECONNRESET/.test(setback.message)) throw setback
+function explained(failure: ConnectError, isTls: boolean): never {
+  if (!/has closed|ECONNRESET/.test(failure.message)) throw failure
   const last = isTls ? "refuse this client's certificate" : 'expect TLS'
-  throw new Setback(`${setback.message} (it may lack a leader, be behind this client, be full, or ${last})`)
+  throw new ConnectError(`${failure.message} (it may lack a leader, be behind this client, be full, or ${last})`)
 }

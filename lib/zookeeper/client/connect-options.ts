@@ -3,9 +3,10 @@
 import { Chroot } from '../../client/values/chroot.js'
 import { type ClientOptions, type ResolvedOptions, resolveClientOptions } from '../../client/values/client-options.js'
 import type { AuthRequest } from '../../model/messages/request.js'
-import { isInt32, isText } from '../../model/messages/request-check.js'
+import { isText } from '../../model/messages/request-check.js'
 import type { SaslCredentials } from '../../platform/auth/digest-md5-client.js'
 import { guardLogger, type Logger, logLevels, silentLogger } from '../../platform/logger.js'
+import { type Checks, isObject, must, optionErrors, trueOrFalse, wholeNumber } from '../../platform/option-checks.js'
 import { parseConnectString, type Server } from './connect-string.js'
 
 /** Keys and certificates are given as file contents. */
@@ -63,8 +64,6 @@ export interface WireOptions {
 /** The default `jute.maxbuffer`. A server closes the connection on a longer request. */
 const FRAME_BYTES_MAX = 0xfffff
 
-type Check = readonly [fits: (value: unknown) => boolean, must: string]
-
 const isBytes = (value: unknown): boolean => isText(value) || value instanceof Uint8Array
 const isPem = (value: unknown): boolean => isBytes(value) && Buffer.from(value as string).includes('-----BEGIN ')
 const fieldsOf = (value: unknown): Record<string, unknown> => (typeof value === 'object' ? Object(value) : {})
@@ -72,28 +71,29 @@ const fieldOf = (value: unknown, name: string): unknown => fieldsOf(value)[name]
 const isProof = (value: unknown): boolean => isText(fieldOf(value, 'scheme')) && isBytes(fieldOf(value, 'credentials'))
 const isLogin = (value: unknown): boolean => isText(fieldOf(value, 'username')) && isText(fieldOf(value, 'password'))
 const isTrust = (value: unknown): boolean => [value].flat().every(each => isPem(each) || each instanceof Uint8Array)
-const PEM: Check = [isPem, 'the content of a PEM file, as from readFileSync']
+const pem = must(isPem, 'the content of a PEM file, as from readFileSync')
+const aString = must(isText, 'a string')
 
-const checks = new Map<string, Check>([
-  ['connectTimeoutMs', [value => isInt32(value) && value >= 1, 'a whole number from 1 to 2147483647']],
-  ['frameBytesMax', [value => isInt32(value) && value >= 1024, 'a whole number from 1024 to 2147483647']],
-  ['readOnly', [value => typeof value === 'boolean', 'true or false']],
-  ['learnServers', [value => typeof value === 'boolean', 'true or false']],
-  ['tls', [value => typeof value === 'boolean' || fieldsOf(value) === value, 'true, false or { ca, cert, key }']],
-  ['sasl', [isLogin, '{ username, password }']],
-  ['auth', [value => Array.isArray(value) && [...value].every(isProof), 'an array of { scheme, credentials }']],
-  ['logger', [value => logLevels.every(level => typeof fieldsOf(value)[level] === 'function'), 'a Logger']],
-  ['identities', [() => false, 'proved to a server: use auth, sasl or tls']],
-])
-const tlsChecks = new Map<string, Check>([
-  ['ca', [isTrust, 'the content of a file, as from readFileSync']],
-  ['caPassphrase', [isText, 'a string']],
-  ['cert', PEM],
-  ['key', PEM],
-  ['pfx', [value => value instanceof Uint8Array, 'the bytes of a PKCS#12 file, as from readFileSync']],
-  ['passphrase', [isText, 'a string']],
-  ['servername', [value => isText(value) && value !== '', 'the name of a host']],
-])
+const checks: Checks = {
+  connectTimeoutMs: wholeNumber({ min: 1, max: 2 ** 31 - 1 }),
+  frameBytesMax: wholeNumber({ min: 1024, max: 2 ** 31 - 1 }),
+  readOnly: trueOrFalse,
+  learnServers: trueOrFalse,
+  tls: must(value => typeof value === 'boolean' || isObject(value), 'true, false or { ca, cert, key }'),
+  sasl: must(isLogin, '{ username, password }'),
+  auth: must(value => Array.isArray(value) && [...value].every(isProof), 'an array of { scheme, credentials }'),
+  logger: must(value => logLevels.every(level => typeof fieldOf(value, level) === 'function'), 'a Logger'),
+  identities: must(() => false, 'proved to a server: use auth, sasl or tls'),
+}
+const tlsChecks: Checks<ConnectTlsOptions> = {
+  ca: must(isTrust, 'the content of a file, as from readFileSync'),
+  caPassphrase: aString,
+  cert: pem,
+  key: pem,
+  pfx: must(value => value instanceof Uint8Array, 'the bytes of a PKCS#12 file, as from readFileSync'),
+  passphrase: aString,
+  servername: must(value => isText(value) && value !== '', 'the name of a host'),
+}
 
 /** @throws BAD_ARGUMENTS for the connect string, BAD_OPTIONS */
 export function resolveConnectOptions<T>(
@@ -102,10 +102,11 @@ export function resolveConnectOptions<T>(
 ): { readonly client: ResolvedOptions<T>; readonly wire: WireOptions } {
   const { servers, chroot } = parseConnectString(connectString)
   const given = Object.entries(fieldsOf(options))
-  const own = given.filter(([name]) => checks.has(name))
-  const complaints = [...complaintsOf(own, checks), ...tlsComplaints(fieldsOf(options?.tls))]
-  const others = given.length === 0 ? options : Object.fromEntries(given.filter(([name]) => !checks.has(name)))
-  const client = resolveClientOptions<T>(others, complaints)
+  const own = Object.fromEntries(given.filter(([name]) => Object.hasOwn(checks, name)))
+  const errors = [...optionErrors(own, checks), ...tlsErrors(fieldsOf(options?.tls))]
+  const others =
+    given.length === 0 ? options : Object.fromEntries(given.filter(([name]) => !Object.hasOwn(checks, name)))
+  const client = resolveClientOptions<T>(others, errors)
   const { tls = false, sasl, auth = [] } = options
   return {
     client: { ...client, chroot: new Chroot(chroot).toServer(client.chroot) },
@@ -124,17 +125,9 @@ export function resolveConnectOptions<T>(
   }
 }
 
-function tlsComplaints(tls: ConnectTlsOptions): string[] {
-  const complaints = complaintsOf(Object.entries(tls), tlsChecks).map(complaint => `tls.${complaint}`)
-  if ((tls.cert === undefined) !== (tls.key === undefined)) complaints.push('tls: cert and key need each other')
-  if (tls.pfx !== undefined && tls.key !== undefined) complaints.push('tls: pfx and key exclude each other')
-  return complaints
-}
-
-function complaintsOf(given: readonly [string, unknown][], known: ReadonlyMap<string, Check>): string[] {
-  return given.flatMap(([name, value]) => {
-    const check = known.get(name)
-    if (check === undefined) return [`${name}: there is no such option`]
-    return value === undefined || check[0](value) ? [] : [`${name}: must be ${check[1]}`]
-  })
+function tlsErrors(tls: ConnectTlsOptions): string[] {
+  const errors = optionErrors(tls, tlsChecks, { prefix: 'tls.' })
+  if ((tls.cert === undefined) !== (tls.key === undefined)) errors.push('tls: cert and key need each other')
+  if (tls.pfx !== undefined && tls.key !== undefined) errors.push('tls: pfx and key exclude each other')
+  return errors
 }

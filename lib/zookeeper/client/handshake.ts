@@ -14,12 +14,12 @@ import * as records from '../jute/records.js'
 import type { WireCall } from './calls/wire-call.js'
 import type { WireOptions } from './connect-options.js'
 import { withQuorumSync } from './dialects/dialect.js'
-import { Level, type Partner } from './dialects/server-capabilities.js'
+import { Level, type ServerCapabilities } from './dialects/server-capabilities.js'
 import { type Answer, type Answered, WireConnection } from './wire-connection.js'
-import type { Endpoint, WirePorts } from './wire-dependencies.js'
+import type { Endpoint, WireDependencies } from './wire-dependencies.js'
 
 /** Why a connection attempt failed. */
-export class Setback extends Error {
+export class ConnectError extends Error {
   readonly code: ErrorCode
 
   constructor(why: string, code: ErrorCode = 'CONNECTION_LOSS') {
@@ -34,7 +34,7 @@ const probes = new Map<Level, ClientRequest>([
   [Level.zookeeper36, { kind: 'setWatches', since: ZERO, ...NO_WATCHES }],
   [Level.zookeeper35, { kind: 'checkWatches', path: '/', type: 'any' }],
 ])
-const WHO_ARE_YOU: WireCall<{ readonly kind: 'vivarium' | 'zookeeper37' }> = {
+const IDENTIFY_SERVER: WireCall<{ readonly kind: 'vivarium' | 'zookeeper37' }> = {
   opCode: OpCode.whoAmI,
   write: writer => vivariumMark.write(writer, true),
   read(reader) {
@@ -48,25 +48,25 @@ export class Handshake {
   /** The connect response. Its `timeOut` is 0 if the session has expired. */
   readonly granted: Promise<records.ConnectResponse>
   readonly #options: WireOptions
-  readonly #ports: WirePorts
-  #setback: Setback | undefined
-  #reject!: (setback: Setback) => void
+  readonly #deps: WireDependencies
+  #failure: ConnectError | undefined
+  #reject!: (failure: ConnectError) => void
 
-  constructor(ports: WirePorts, options: WireOptions, endpoint: Endpoint, asked: AttachOptions) {
+  constructor(deps: WireDependencies, options: WireOptions, endpoint: Endpoint, requested: AttachOptions) {
     this.#options = options
-    this.#ports = ports
-    const greeting = {
+    this.#deps = deps
+    const connectRequest = {
       protocolVersion: 0,
-      lastZxidSeen: asked.lastZxidSeen,
-      timeOut: asked.timeoutMs,
-      sessionId: asked.resume?.session ?? records.NO_SESSION,
-      passwd: asked.resume?.password ?? new Uint8Array(records.PASSWORD_BYTES),
-      readOnly: asked.readOnly ?? false,
+      lastZxidSeen: requested.lastZxidSeen,
+      timeOut: requested.timeoutMs,
+      sessionId: requested.resume?.session ?? records.NO_SESSION,
+      passwd: requested.resume?.password ?? new Uint8Array(records.PASSWORD_BYTES),
+      readOnly: requested.readOnly ?? false,
     }
-    this.connection = new WireConnection(ports, endpoint, greeting, options.frameBytesMax, {
+    this.connection = new WireConnection(deps, endpoint, connectRequest, options.frameBytesMax, {
       closed: (why, code) => {
-        this.#setback = new Setback(why, code)
-        this.#reject(this.#setback)
+        this.#failure = new ConnectError(why, code)
+        this.#reject(this.#failure)
       },
     })
     this.granted = this.#step(resolve => {
@@ -74,32 +74,32 @@ export class Handshake {
     })
   }
 
-  async authenticate(partner: Partner): Promise<void> {
+  async authenticate(capabilities: ServerCapabilities): Promise<void> {
     const { sasl, auth } = this.#options
     if (sasl !== undefined) await this.#sasl(sasl)
     for (const proof of auth) {
-      const answer = await this.ask(proof, partner)
-      if ('code' in answer) throw new Setback(`an identity was refused with ${answer.code}`, 'AUTH_FAILED')
+      const answer = await this.request(proof, capabilities)
+      if ('code' in answer) throw new ConnectError(`an identity was refused with ${answer.code}`, 'AUTH_FAILED')
     }
   }
 
   /** The server's level. Undefined if it is lower than assumed; the server then closes the connection. */
-  async level(partner: Partner): Promise<Level | undefined> {
-    if (partner.level === Level.zookeeper34) return partner.level
-    const probe = probes.get(partner.level)
-    const answer = await (probe === undefined ? this.#call(WHO_ARE_YOU) : this.ask(probe, partner))
+  async level(capabilities: ServerCapabilities): Promise<Level | undefined> {
+    if (capabilities.level === Level.zookeeper34) return capabilities.level
+    const probe = probes.get(capabilities.level)
+    const answer = await (probe === undefined ? this.#call(IDENTIFY_SERVER) : this.request(probe, capabilities))
     if (answer.kind === 'vivarium') return Level.vivarium
-    if (!('code' in answer) || answer.code === 'NO_WATCHER') return partner.level
+    if (!('code' in answer) || answer.code === 'NO_WATCHER') return capabilities.level
     if (answer.code === 'UNIMPLEMENTED') return undefined
-    throw new Setback(`the server answers with ${answer.code}`)
+    throw new ConnectError(`the server answers with ${answer.code}`)
   }
 
-  ask(request: ClientRequest, partner: Partner): Promise<Answer> {
-    return this.#answer(answered => withQuorumSync(this.connection, partner)(request, answered))
+  request(request: ClientRequest, capabilities: ServerCapabilities): Promise<Answer> {
+    return this.#answer(answered => withQuorumSync(this.connection, capabilities)(request, answered))
   }
 
   async #sasl(credentials: SaslCredentials): Promise<void> {
-    const nonce = Uint32Array.from({ length: 4 }, () => this.#ports.random.uint32())
+    const nonce = Uint32Array.from({ length: 4 }, () => this.#deps.random.uint32())
     const client = new DigestMd5Client(credentials, new Uint8Array(nonce.buffer))
     const exchange = async (token: Uint8Array): Promise<Uint8Array | null> => {
       const { read, write } = records.saslToken
@@ -107,11 +107,11 @@ export class Handshake {
       return 'token' in answer ? answer.token : null
     }
     const response = client.respond(await exchange(new Uint8Array(0)))
-    const proof = await exchange(response).catch((setback: Setback) => {
+    const proof = await exchange(response).catch((failure: ConnectError) => {
       // ZooKeeper 3.4 closes the connection without a response.
-      throw setback.code === 'CONNECTION_LOSS'
-        ? new Setback(`${setback.message}; is the SASL password right?`)
-        : setback
+      throw failure.code === 'CONNECTION_LOSS'
+        ? new ConnectError(`${failure.message}; is the SASL password right?`)
+        : failure
     })
     client.verify(proof)
   }
@@ -123,15 +123,15 @@ export class Handshake {
   async #answer<R>(send: (answered: Answered<R>) => void): Promise<Answer<R>> {
     const answer = await this.#step<Answer<R>>(send)
     // The response itself may have closed the connection.
-    if (this.#setback !== undefined && this.#setback.code !== 'CONNECTION_LOSS') throw this.#setback
+    if (this.#failure !== undefined && this.#failure.code !== 'CONNECTION_LOSS') throw this.#failure
     return answer
   }
 
   #step<R>(begin: (resolve: (result: R) => void) => void): Promise<R> {
     return new Promise((resolve, reject) => {
       this.#reject = reject
-      if (this.#setback === undefined) begin(resolve)
-      else reject(this.#setback)
+      if (this.#failure === undefined) begin(resolve)
+      else reject(this.#failure)
     })
   }
 }

@@ -7,32 +7,32 @@
 
 import type { SyncRequest } from '../../model/messages/request.js'
 import type { ClientClock } from '../../platform/clock.js'
-import type { Admitted } from './admission.js'
-import { plainly, withQuorumSync } from './dialects/dialect.js'
+import type { OpenedSession } from './admission.js'
+import { sendDirect, withQuorumSync } from './dialects/dialect.js'
 import { Level } from './dialects/server-capabilities.js'
 import type { SessionLease } from './session-lease.js'
 import type { Answered } from './wire-connection.js'
 
 const SYNC: SyncRequest = { kind: 'sync', path: '/' }
 /** After the event loop was blocked, timers run before sockets are read. This delay lets a pending response arrive. */
-const LAST_LOOK_MS = 10
+const READ_GRACE_MS = 10
 
 export class Heartbeat {
-  readonly #admitted: Admitted
+  readonly #opened: OpenedSession
   readonly #lease: SessionLease
   readonly #clock: ClientClock
   /** The time from a response to the next heartbeat. */
-  readonly #pauseMs: number
+  readonly #intervalMs: number
   #lastSentAt: number
   #cancel = (): void => undefined
 
-  constructor(admitted: Admitted, lease: SessionLease, clock: ClientClock) {
-    this.#admitted = admitted
+  constructor(opened: OpenedSession, lease: SessionLease, clock: ClientClock) {
+    this.#opened = opened
     this.#lease = lease
     this.#clock = clock
-    this.#pauseMs = admitted.grant.timeoutMs / 4
-    this.#lastSentAt = admitted.grant.askedAt
-    this.#after(this.#pauseMs, () => this.#beat())
+    this.#intervalMs = opened.grant.timeoutMs / 4
+    this.#lastSentAt = opened.grant.requestedAt
+    this.#after(this.#intervalMs, () => this.#beat())
   }
 
   stop(): void {
@@ -48,30 +48,30 @@ export class Heartbeat {
    * Together they prove that the leader saw the previous heartbeat. A session without ephemerals skips the write.
    */
   #beat(): void {
-    const { connection, partner, grant } = this.#admitted
+    const { connection, capabilities, grant } = this.#opened
     const sentAt = this.#clock.now()
-    const isVivarium = partner.level === Level.vivarium
+    const isVivarium = capabilities.level === Level.vivarium
     const ended: Answered = ({ kind }) => {
       if (kind === 'done') this.#lease.proved(isVivarium ? sentAt : this.#lastSentAt)
       this.#lastSentAt = sentAt
-      this.#after(this.#pauseMs, () => this.#beat())
+      this.#after(this.#intervalMs, () => this.#beat())
     }
     // Keep half of the remaining time for a reconnect to another server.
     const leftMs = Math.min(this.#lease.expiresAt - sentAt, grant.timeoutMs)
-    this.#awaitAnswer(sentAt, Math.max(this.#pauseMs, leftMs / 2))
-    plainly(connection, partner)(grant.readOnly ? { kind: 'ping' } : SYNC, (answer, zxid) => {
+    this.#awaitAnswer(sentAt, Math.max(this.#intervalMs, leftMs / 2))
+    sendDirect(connection, capabilities)(grant.readOnly ? { kind: 'ping' } : SYNC, (answer, zxid) => {
       if (answer.kind !== 'done' || isVivarium || !this.#lease.hasEphemerals) ended(answer, zxid)
-      else withQuorumSync(connection, partner)(SYNC, ended)
+      else withQuorumSync(connection, capabilities)(SYNC, ended)
     })
   }
 
   /** A server that still responds to earlier requests is only busy, so its timeout restarts. */
-  #awaitAnswer(since: number, patienceMs: number): void {
-    this.#after(since + patienceMs - this.#clock.now(), () =>
-      this.#after(LAST_LOOK_MS, () => {
+  #awaitAnswer(since: number, timeoutMs: number): void {
+    this.#after(since + timeoutMs - this.#clock.now(), () =>
+      this.#after(READ_GRACE_MS, () => {
         const { heardAt } = this.#lease
-        if (heardAt > since) this.#awaitAnswer(heardAt, patienceMs)
-        else this.#admitted.connection.fail(`no answer to a heartbeat within ${Math.round(patienceMs)} ms`)
+        if (heardAt > since) this.#awaitAnswer(heardAt, timeoutMs)
+        else this.#opened.connection.fail(`no answer to a heartbeat within ${Math.round(timeoutMs)} ms`)
       }),
     )
   }

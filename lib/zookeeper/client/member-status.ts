@@ -5,9 +5,9 @@
 import { isIP } from 'node:net'
 import { clientAddressOf } from '../../model/members/member-lines.js'
 import { readConfigText } from '../../model/members/server-lines.js'
-import { onAbort } from '../../platform/abort-listeners.js'
+import { waitFor } from '../../platform/waits.js'
 import { formatServer, type Server } from './connect-string.js'
-import type { Endpoint, WirePorts } from './wire-dependencies.js'
+import type { Endpoint, WireDependencies } from './wire-dependencies.js'
 
 const ANSWER_LENGTH_MAX = 65_536
 
@@ -26,21 +26,21 @@ export interface MemberStatus {
 }
 
 export interface Asking {
-  readonly ports: WirePorts
+  readonly ports: WireDependencies
   readonly timeoutMs: number
   readonly signal: AbortSignal
 }
 
 /** One status for each address of the server: a host name may resolve to a whole ensemble. */
-export async function askServer(server: Server, asking: Asking): Promise<MemberStatus[]> {
-  if ('path' in server) return [await ask(server, asking)]
+export async function askServer(server: Server, options: Asking): Promise<MemberStatus[]> {
+  if ('path' in server) return [await query(server, options)]
   let addresses: readonly string[]
   try {
-    addresses = [...new Set(await asking.ports.resolve(server.host))].sort()
+    addresses = [...new Set(await options.ports.resolve(server.host))].sort()
   } catch (error) {
     return [{ server: formatServer(server), role: 'unreachable', problem: (error as Error).message }]
   }
-  const all = await Promise.all(addresses.map(address => ask({ ...server, address }, asking)))
+  const all = await Promise.all(addresses.map(address => query({ ...server, address }, options)))
   // A member with IPv4 and IPv6 counts once.
   const family = isIP(addresses.find((_, index) => all[index]!.role !== 'unreachable') ?? addresses[0]!)
   return all.filter((_, index) => isIP(addresses[index]!) === family)
@@ -68,18 +68,16 @@ export function isAt({ server }: MemberStatus, address: string): boolean {
   return [server.split(' ')[0], resolved && formatServer({ host: resolved, port: Number(port) })].includes(address)
 }
 
-function ask(endpoint: Endpoint, { ports, timeoutMs, signal }: Asking): Promise<MemberStatus> {
+function query(endpoint: Endpoint, { ports, timeoutMs, signal }: Asking): Promise<MemberStatus> {
   signal.throwIfAborted()
-  return new Promise(resolve => {
-    let answer = ''
-    const end = (problem: string): void => {
-      cancel()
-      unlisten()
-      socket.close()
-      resolve({ server: formatServer(endpoint), ...(answer ? statusIn(answer) : { role: 'unreachable', problem }) })
-    }
-    const cancel = ports.clock.schedule(timeoutMs, () => end(`no answer within ${timeoutMs} ms`))
-    const unlisten = onAbort(signal, () => end('interrupted'))
+  let answer = ''
+  const statusWith = (problem: string): MemberStatus => ({
+    server: formatServer(endpoint),
+    ...(answer ? statusIn(answer) : { role: 'unreachable', problem }),
+  })
+  const atLimit = (limit: string) => statusWith(limit === 'signal' ? 'interrupted' : `no answer within ${timeoutMs} ms`)
+  return waitFor(ports.clock, { ms: timeoutMs, signal }, atLimit, resolve => {
+    const end = (problem: string): void => resolve(statusWith(problem))
     const socket = ports.dial(endpoint, {
       opened: () => socket.write(Buffer.from('srvr')),
       data: bytes => {
@@ -88,6 +86,7 @@ function ask(endpoint: Endpoint, { ports, timeoutMs, signal }: Asking): Promise<
       },
       closed: end,
     })
+    return () => socket.close()
   })
 }
 

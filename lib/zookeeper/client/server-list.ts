@@ -8,24 +8,24 @@
  */
 import type { ClientRandom } from '../../client/channel/retry.js'
 import { formatServer, type Server } from './connect-string.js'
-import type { Endpoint, WirePorts } from './wire-dependencies.js'
+import type { Endpoint, WireDependencies } from './wire-dependencies.js'
 
 interface Listed {
   readonly server: Server
-  readonly isLearnt?: true
+  readonly isDiscovered?: true
   endpoints: readonly Endpoint[]
 }
 
 export class ServerList {
-  readonly #ports: WirePorts
+  readonly #deps: WireDependencies
   #listed: Listed[]
   /** The last error of each address. */
   readonly #failures = new Map<string, string>()
   #used: Endpoint | undefined
 
-  constructor(servers: readonly Server[], ports: WirePorts) {
-    this.#ports = ports
-    this.#listed = shuffled(servers, ports.random).map(server => ({ server, endpoints: [] }))
+  constructor(servers: readonly Server[], deps: WireDependencies) {
+    this.#deps = deps
+    this.#listed = shuffled(servers, deps.random).map(server => ({ server, endpoints: [] }))
   }
 
   /** The number of addresses, as far as it is known. */
@@ -45,20 +45,20 @@ export class ServerList {
   /** Replaces the discovered servers. New ones are tried first, since they are the most likely to be up. */
   learn(servers: readonly Server[]): void {
     const named = new Map(servers.map(server => [formatServer(server), server]))
-    const staying = this.#listed.filter(({ server, isLearnt }) => !isLearnt || named.has(formatServer(server)))
+    const staying = this.#listed.filter(({ server, isDiscovered }) => !isDiscovered || named.has(formatServer(server)))
     for (const { server } of staying) named.delete(formatServer(server))
-    const added = shuffled([...named.values()], this.#ports.random)
-    this.#listed = [...added.map((server): Listed => ({ server, isLearnt: true, endpoints: [] })), ...staying]
+    const added = shuffled([...named.values()], this.#deps.random)
+    this.#listed = [...added.map((server): Listed => ({ server, isDiscovered: true, endpoints: [] })), ...staying]
   }
 
   /** Yields each address once. @param withTimeout rejects if a DNS lookup takes too long */
-  async *round(inTime: <R>(lookUp: () => Promise<R>) => Promise<R>): AsyncGenerator<Endpoint> {
+  async *round(withTimeout: <R>(lookUp: () => Promise<R>) => Promise<R>): AsyncGenerator<Endpoint> {
     for (const listed of [...this.#listed]) {
       const { server } = listed
       if ('path' in server) listed.endpoints = [server]
       else {
         this.#trying(server, 'the name is not resolved yet')
-        await inTime(() => this.#ports.resolve(server.host)).then(
+        await withTimeout(() => this.#deps.resolve(server.host)).then(
           addresses =>
             this.#resolved(
               listed,
@@ -69,7 +69,7 @@ export class ServerList {
       }
       const used = this.#used && formatServer(this.#used)
       const rank = (endpoint: Endpoint): number => Number(formatServer(endpoint) === used)
-      for (const endpoint of shuffled(listed.endpoints, this.#ports.random).sort((a, b) => rank(a) - rank(b))) {
+      for (const endpoint of shuffled(listed.endpoints, this.#deps.random).sort((a, b) => rank(a) - rank(b))) {
         this.#trying(endpoint, 'no answer yet')
         yield endpoint
       }

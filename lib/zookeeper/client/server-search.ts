@@ -7,17 +7,18 @@
 import type { AttachOptions } from '../../client/channel/channel.js'
 import { backOffMs } from '../../client/channel/retry.js'
 import { isFinal } from '../../client/session/session-end.js'
+import { reasonIn } from '../../model/errors.js'
 import type { WireOptions } from './connect-options.js'
 import { formatServer } from './connect-string.js'
-import { Handshake, Setback } from './handshake.js'
+import { ConnectError, Handshake } from './handshake.js'
 import type { ServerList } from './server-list.js'
 import type { SessionLease } from './session-lease.js'
-import type { Endpoint, WirePorts } from './wire-dependencies.js'
+import type { Endpoint, WireDependencies } from './wire-dependencies.js'
 
 /** What all attachments of one client share. */
-export interface WireParts {
+export interface ClientState {
   readonly options: WireOptions
-  readonly ports: WirePorts
+  readonly deps: WireDependencies
   readonly servers: ServerList
   readonly lease: SessionLease
 }
@@ -27,7 +28,7 @@ export interface Attempt {
   /** Counted from 0. */
   readonly round: number
   /** Closes the attempt's earlier connection, if there is one. */
-  dial(asked: AttachOptions): Handshake
+  dial(requested: AttachOptions): Handshake
 }
 
 /** Servers raise a shorter session timeout, so such a timeout is no bound on their response time. */
@@ -36,15 +37,15 @@ const ROUND_MS_MIN = 2000
 const ROUNDS_UNREPORTED = 7
 
 export class ServerSearch {
-  readonly #parts: WireParts
+  readonly #state: ClientState
   readonly #timeoutMs: number
   #handshake: Handshake | undefined
   #cancelTimer = (): void => undefined
   #isStopped = false
 
   /** @param timeoutMs the session timeout */
-  constructor(parts: WireParts, timeoutMs: number) {
-    this.#parts = parts
+  constructor(state: ClientState, timeoutMs: number) {
+    this.#state = state
     this.#timeoutMs = timeoutMs
   }
 
@@ -53,17 +54,17 @@ export class ServerSearch {
    * Rejects with a final code, such as AUTH_FAILED. After `stop` it may never settle.
    */
   async run<R>(attempt: (attempt: Attempt) => Promise<R>): Promise<R> {
-    const { servers, ports, options } = this.#parts
+    const { servers, deps, options } = this.#state
     for (let round = 0; ; round++) {
-      for await (const endpoint of servers.round(lookUp => this.#inTime(round, lookUp))) {
+      for await (const endpoint of servers.round(lookUp => this.#withTimeout(round, lookUp))) {
         try {
-          return await this.#inTime(round, () =>
-            attempt({ endpoint, round, dial: asked => this.#dial(endpoint, asked) }),
+          return await this.#withTimeout(round, () =>
+            attempt({ endpoint, round, dial: requested => this.#dial(endpoint, requested) }),
           )
         } catch (error) {
-          const { code, message } = error as Setback
+          const { code, message } = error as ConnectError
           this.#handshake?.connection.close()
-          servers.failed(endpoint, message.replace(`${code}: `, ''))
+          servers.failed(endpoint, reasonIn(error))
           options.logger.debug('the client could not connect', { server: formatServer(endpoint), why: message })
           if (isFinal(code)) throw error
         }
@@ -73,9 +74,9 @@ export class ServerSearch {
         options.logger.warn('the client finds no server with a leader, and keeps trying', { why: servers.failures })
       // Cap the back-off, so that several rounds fit into the session timeout.
       const scale = Math.min(1, Math.max(ROUND_MS_MIN, this.#timeoutMs) / 20_000)
-      const pauseMs = Math.min(backOffMs(round, ports.random), scale * backOffMs(Infinity, ports.random))
+      const pauseMs = Math.min(backOffMs(round, deps.random), scale * backOffMs(Infinity, deps.random))
       await new Promise<void>(resolve => {
-        this.#cancelTimer = ports.clock.schedule(pauseMs, resolve)
+        this.#cancelTimer = deps.clock.schedule(pauseMs, resolve)
       })
     }
   }
@@ -86,29 +87,31 @@ export class ServerSearch {
     this.#handshake?.connection.close()
   }
 
-  #dial(endpoint: Endpoint, asked: AttachOptions): Handshake {
+  #dial(endpoint: Endpoint, requested: AttachOptions): Handshake {
     if (this.#isStopped) throw STOPPED
     this.#handshake?.connection.close()
-    this.#handshake = new Handshake(this.#parts.ports, this.#parts.options, endpoint, asked)
+    this.#handshake = new Handshake(this.#state.deps, this.#state.options, endpoint, requested)
     return this.#handshake
   }
 
-  #inTime<R>(round: number, work: () => Promise<R>): Promise<R> {
+  #withTimeout<R>(round: number, work: () => Promise<R>): Promise<R> {
     return new Promise<R>((resolve, reject) => {
       if (this.#isStopped) return
       const ms = Math.ceil(this.#attemptMs(round))
-      this.#cancelTimer = this.#parts.ports.clock.schedule(ms, () => reject(new Setback(`no answer within ${ms} ms`)))
+      this.#cancelTimer = this.#state.deps.clock.schedule(ms, () =>
+        reject(new ConnectError(`no answer within ${ms} ms`)),
+      )
       work().then(resolve, reject)
     }).finally(() => this.#cancelTimer())
   }
 
   /** Later rounds have longer timeouts, for servers that are only slow. */
   #attemptMs(round: number): number {
-    const { servers, options, lease, ports } = this.#parts
-    const leftMs = Math.max(lease.expiresAt - ports.clock.now(), this.#timeoutMs / 2)
+    const { servers, options, lease, deps } = this.#state
+    const leftMs = Math.max(lease.expiresAt - deps.clock.now(), this.#timeoutMs / 2)
     const roundMs = Math.min(Math.max(ROUND_MS_MIN, this.#timeoutMs), options.connectTimeoutMs, leftMs)
     return roundMs * Math.min(1, (round + 1) / servers.size)
   }
 }
 
-const STOPPED = new Setback('the search has ended')
+const STOPPED = new ConnectError('the search has ended')

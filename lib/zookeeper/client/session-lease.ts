@@ -17,7 +17,7 @@ export interface Grant {
   readonly timeoutMs: number
   readonly readOnly: boolean
   /** When the connect request was sent. The leader starts the session timeout later than this. */
-  readonly askedAt: number
+  readonly requestedAt: number
 }
 
 export class SessionLease {
@@ -71,11 +71,11 @@ export class SessionLease {
   granted(grant: Grant): void {
     if (grant.session !== this.#grant?.session) this.#isAlive = true
     this.#grant = grant
-    this.#provedAt = grant.askedAt
+    this.#provedAt = grant.requestedAt
     this.#heardAt = this.#clock.now()
   }
 
-  asksForEphemeral(): void {
+  ephemeralRequested(): void {
     this.#hasEphemerals = !this.isReadOnly
   }
 

@@ -8,15 +8,15 @@ import {
   type SecureContext,
   type SecureContextOptions,
 } from 'node:tls'
-import { ZooKeeperError } from '../../model/errors.js'
+import { reasonIn, ZooKeeperError } from '../../model/errors.js'
 import { readKeyStore, readTrustStore } from '../../platform/auth/key-store.js'
 import { systemClock } from '../../platform/clock.js'
 import { systemRandom } from '../../platform/random.js'
 import type { ConnectTlsOptions } from './connect-options.js'
-import type { Endpoint, SocketHandlers, WirePorts, WireSocket } from './wire-dependencies.js'
+import type { Endpoint, SocketHandlers, WireDependencies, WireSocket } from './wire-dependencies.js'
 
 /** @throws BAD_OPTIONS for keys and certificates that cannot be read */
-export function systemPorts(tls: ConnectTlsOptions | undefined): WirePorts {
+export function systemPorts(tls: ConnectTlsOptions | undefined): WireDependencies {
   const context = tls && contextOf(tls)
   return {
     dial: (endpoint, handlers) =>
@@ -40,12 +40,11 @@ function read<R>(option: string, reading: () => R): R {
   try {
     return reading()
   } catch (cause) {
-    const why = (cause as Error).message.replace(/^BAD_OPTIONS: /, '')
-    throw new ZooKeeperError('BAD_OPTIONS', `${option}: ${why}`, { cause })
+    throw new ZooKeeperError('BAD_OPTIONS', `${option}: ${reasonIn(cause)}`, { cause })
   }
 }
 
-function placeOf(endpoint: Endpoint): { path: string } | { host: string; port: number } {
+function addressOf(endpoint: Endpoint): { path: string } | { host: string; port: number } {
   return 'path' in endpoint ? endpoint : { host: endpoint.address, port: endpoint.port }
 }
 
@@ -62,14 +61,14 @@ function plainSocket(endpoint: Endpoint, handlers: SocketHandlers): Socket {
     handlers.data(buffer.subarray(0, length))
     return true
   }
-  return connect({ ...placeOf(endpoint), onread: { buffer: readBuffer, callback } })
+  return connect({ ...addressOf(endpoint), onread: { buffer: readBuffer, callback } })
 }
 
 /** Verifies the certificate against the configured host name, since a DNS result cannot be trusted. */
 function secureSocket(endpoint: Endpoint, secureContext: SecureContext, servername: string | undefined): Socket {
   const name = servername ?? ('host' in endpoint ? endpoint.host : 'localhost')
   return connectTls({
-    ...placeOf(endpoint),
+    ...addressOf(endpoint),
     secureContext,
     // RFC 6066 forbids an IP address as the server name.
     ...(isIP(name) === 0 ? { servername: name } : {}),

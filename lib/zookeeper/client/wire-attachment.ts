@@ -12,15 +12,15 @@ import type { WatchEvent } from '../../model/messages/watch-event.js'
 import { ZERO } from '../../model/zxid.js'
 import { Deliveries } from '../../platform/deliveries.js'
 import { PASSWORD_BYTES } from '../jute/records.js'
-import { Admission, type Admitted } from './admission.js'
+import { type OpenedSession, SessionOpener } from './admission.js'
 import { formatServer } from './connect-string.js'
-import { type Send, withAuthInTurn, withQuorumSync } from './dialects/dialect.js'
+import { type Send, withOrderedAuth, withQuorumSync } from './dialects/dialect.js'
 import { OldServer } from './dialects/old-server.js'
 import { Level } from './dialects/server-capabilities.js'
 import { WatchModes } from './dialects/watch-modes.js'
-import type { Setback } from './handshake.js'
+import type { ConnectError } from './handshake.js'
 import { Heartbeat } from './heartbeat.js'
-import { ServerSearch, type WireParts } from './server-search.js'
+import { type ClientState, ServerSearch } from './server-search.js'
 
 interface Dialect {
   readonly send: Send
@@ -29,14 +29,14 @@ interface Dialect {
 
 /** An id that no server issues. A server with a leader reports it as expired; any other closes the connection. */
 const NO_SUCH_SESSION = { session: sessionIdFromWords(0, 1), password: new Uint8Array(PASSWORD_BYTES) }
-const LAPSED = 'the ensemble has not confirmed the session within its timeout'
+const LEASE_EXPIRED = 'the ensemble has not confirmed the session within its timeout'
 
 export class WireAttachment implements ChannelAttachment {
-  readonly #parts: WireParts
+  readonly #state: ClientState
   readonly #receiver: ChannelReceiver
   readonly #running: { stop(): void }[] = []
-  readonly #deliveries = new Deliveries<{ readonly kind: 'reply' | 'other'; tell(): void }>(
-    ({ tell }) => tell(),
+  readonly #deliveries = new Deliveries<{ readonly kind: 'reply' | 'other'; emit(): void }>(
+    ({ emit }) => emit(),
     error => this.#end(`the client threw while it handled a response: ${error}`),
   )
   #dialect: Dialect | undefined
@@ -44,31 +44,31 @@ export class WireAttachment implements ChannelAttachment {
   #cancelExpiry = (): void => undefined
   #isOver = false
 
-  constructor(parts: WireParts, asked: AttachOptions, receiver: ChannelReceiver) {
-    this.#parts = parts
+  constructor(state: ClientState, requested: AttachOptions, receiver: ChannelReceiver) {
+    this.#state = state
     this.#receiver = receiver
-    const { lease, options } = parts
-    if (asked.resume === undefined) lease.forget()
+    const { lease, options } = state
+    if (requested.resume === undefined) lease.forget()
     // Closing the expired session needs a leader. A read-only client without ephemerals does not wait for one.
     else if (options.readOnly && !lease.isAlive && !lease.hasEphemerals) {
-      this.#end(LAPSED, 'SESSION_EXPIRED')
+      this.#end(LEASE_EXPIRED, 'SESSION_EXPIRED')
       return
     }
     this.#watchExpiry()
-    const admission = new Admission(parts, asked)
-    this.#search(asked.timeoutMs)
-      .run(attempt => admission.attempt(attempt))
+    const opener = new SessionOpener(state, requested)
+    this.#search(requested.timeoutMs)
+      .run(attempt => opener.attempt(attempt))
       .then(
-        admitted => this.#begin(admitted),
-        ({ message, code }: Setback) => this.#end(message, code),
+        opened => this.#begin(opened),
+        ({ message, code }: ConnectError) => this.#end(message, code),
       )
   }
 
   send(cxid: number, request: ClientRequest): void {
     if (this.#isOver) return
-    const { lease } = this.#parts
+    const { lease } = this.#state
     if (!lease.hasEphemerals && createsEphemeral(request)) {
-      lease.asksForEphemeral()
+      lease.ephemeralRequested()
       this.#watchExpiry()
     }
     this.#dialect!.send(request, (answer, zxid) => {
@@ -78,7 +78,7 @@ export class WireAttachment implements ChannelAttachment {
   }
 
   heldUntil(): number {
-    return this.#parts.lease.heldUntil
+    return this.#state.lease.heldUntil
   }
 
   detach(): void {
@@ -86,17 +86,17 @@ export class WireAttachment implements ChannelAttachment {
     this.#deliveries.end()
   }
 
-  #begin(admitted: Admitted): void {
+  #begin(opened: OpenedSession): void {
     if (this.#isOver) return
-    const { lease, servers, ports, options } = this.#parts
-    const { connection, endpoint, grant } = admitted
-    if (!lease.heard()) return this.#end(LAPSED, 'SESSION_EXPIRED')
+    const { lease, servers, deps, options } = this.#state
+    const { connection, endpoint, grant } = opened
+    if (!lease.heard()) return this.#end(LEASE_EXPIRED, 'SESSION_EXPIRED')
     if (connection.isClosed) return this.#end('the server has closed the connection')
-    const dialect = dialectOf(admitted, event => this.#deliver(() => this.#receiver.event(event)))
+    const dialect = dialectOf(opened, event => this.#deliver(() => this.#receiver.event(event)))
     this.#dialect = dialect
     this.#server = formatServer(endpoint)
     connection.listener = {
-      heard: () => lease.heard() || this.#end(LAPSED, 'SESSION_EXPIRED'),
+      heard: () => lease.heard() || this.#end(LEASE_EXPIRED, 'SESSION_EXPIRED'),
       isDelivering: () => !this.#deliveries.idle && !this.#deliveries.ended,
       event: event => dialect.event(event),
       closed: (why, code) => this.#end(why, code),
@@ -104,7 +104,7 @@ export class WireAttachment implements ChannelAttachment {
     servers.used(endpoint)
     lease.granted(grant)
     this.#watchExpiry()
-    this.#running.push(new Heartbeat(admitted, lease, ports.clock))
+    this.#running.push(new Heartbeat(opened, lease, deps.clock))
     if (grant.readOnly) this.#awaitLeader(grant.timeoutMs)
     this.#deliver(() => this.#receiver.attached(grant))
     const { session, timeoutMs, readOnly } = grant
@@ -120,28 +120,28 @@ export class WireAttachment implements ChannelAttachment {
   }
 
   #search(timeoutMs: number): ServerSearch {
-    const search = new ServerSearch(this.#parts, timeoutMs)
+    const search = new ServerSearch(this.#state, timeoutMs)
     this.#running.push(search)
     return search
   }
 
   #watchExpiry(): void {
-    const { lease, ports } = this.#parts
-    const leftMs = (): number => Math.max(0, lease.expiresAt - ports.clock.now())
+    const { lease, deps } = this.#state
+    const leftMs = (): number => Math.max(0, lease.expiresAt - deps.clock.now())
     this.#cancelExpiry()
     if (!lease.isAlive) return
-    this.#cancelExpiry = ports.clock.schedule(leftMs(), () =>
-      leftMs() > 0 ? this.#watchExpiry() : this.#end(LAPSED, 'SESSION_EXPIRED'),
+    this.#cancelExpiry = deps.clock.schedule(leftMs(), () =>
+      leftMs() > 0 ? this.#watchExpiry() : this.#end(LEASE_EXPIRED, 'SESSION_EXPIRED'),
     )
   }
 
-  #deliver(tell: () => void, kind: 'reply' | 'other' = 'other'): void {
-    if (!this.#isOver) this.#deliveries.push({ kind, tell })
+  #deliver(emit: () => void, kind: 'reply' | 'other' = 'other'): void {
+    if (!this.#isOver) this.#deliveries.push({ kind, emit })
   }
 
   #end(why: string, code: ErrorCode = 'CONNECTION_LOSS'): void {
     if (this.#isOver) return
-    const { lease, options } = this.#parts
+    const { lease, options } = this.#state
     const wasAlive = lease.isAlive
     if (code === 'SESSION_EXPIRED') lease.expired()
     this.#deliver(() => {
@@ -159,11 +159,11 @@ export class WireAttachment implements ChannelAttachment {
   }
 }
 
-function dialectOf({ connection, partner }: Admitted, tell: Dialect['event']): Dialect {
-  const send = withQuorumSync(connection, partner)
-  if (partner.level === Level.vivarium) return { send, event: tell }
-  const ordered = withAuthInTurn(connection, send)
-  return partner.level >= Level.zookeeper36 ? new WatchModes(ordered, tell) : new OldServer(ordered, tell)
+function dialectOf({ connection, capabilities }: OpenedSession, emit: Dialect['event']): Dialect {
+  const send = withQuorumSync(connection, capabilities)
+  if (capabilities.level === Level.vivarium) return { send, event: emit }
+  const ordered = withOrderedAuth(connection, send)
+  return capabilities.level >= Level.zookeeper36 ? new WatchModes(ordered, emit) : new OldServer(ordered, emit)
 }
 
 function createsEphemeral(request: ClientRequest): boolean {

@@ -11,14 +11,14 @@ import { type ErrorResponse, errorResponse, type Response } from '../../model/me
 import type { WatchEvent } from '../../model/messages/watch-event.js'
 import { later, sameZxid, ZERO, type Zxid } from '../../model/zxid.js'
 import { FRAME_HEADER_BYTES, FrameDecoder } from '../../platform/transport/frame.js'
+import { eventOf } from '../jute/model-values.js'
 import { NO_ZXID, OpCode, Xid } from '../jute/op-codes.js'
 import { JuteReader } from '../jute/reader.js'
 import * as records from '../jute/records.js'
-import { eventOf } from '../jute/watch-events.js'
 import { JuteWriter } from '../jute/writer.js'
 import { codeOf } from './calls/wire-answers.js'
 import type { WireCall } from './calls/wire-call.js'
-import type { Endpoint, WirePorts, WireSocket } from './wire-dependencies.js'
+import type { Endpoint, WireDependencies, WireSocket } from './wire-dependencies.js'
 
 /** The upper bound of vivarium's `answerBytesMax`. Memory grows only with the bytes received. */
 const ANSWER_BYTES_MAX = 1024 * 1024 * 1024
@@ -45,12 +45,12 @@ export interface ConnectionListener {
   closed(why: string, code: ErrorCode): void
 }
 
-interface Asked {
+interface PendingRequest {
   readonly xid: number
   readonly read: WireCall<unknown>['read'] | undefined
   readonly answered: Answered<unknown>
   answer: unknown
-  next: Asked | undefined
+  next: PendingRequest | undefined
 }
 
 export class WireConnection {
@@ -59,25 +59,25 @@ export class WireConnection {
   readonly #frameBytesMax: number
   readonly #writer = new JuteWriter()
   readonly #decoder = new FrameDecoder({ frameBytesMax: ANSWER_BYTES_MAX, reusesBuffer: true })
-  #first: Asked | undefined
-  #last: Asked | undefined
+  #first: PendingRequest | undefined
+  #last: PendingRequest | undefined
   #xid = 0
   #zxid = ZERO
-  #stage: 'greeting' | 'granted' | 'closed' = 'greeting'
+  #stage: 'connecting' | 'granted' | 'closed' = 'connecting'
 
   constructor(
-    ports: WirePorts,
+    deps: WireDependencies,
     endpoint: Endpoint,
-    greeting: records.ConnectRequest,
+    connectRequest: records.ConnectRequest,
     frameBytesMax: number,
     listener: ConnectionListener,
   ) {
     this.listener = listener
     this.#frameBytesMax = frameBytesMax
-    this.#socket = ports.dial(endpoint, {
+    this.#socket = deps.dial(endpoint, {
       opened: () => {
         this.#writer.begin()
-        records.connectRequest.write(this.#writer, greeting)
+        records.connectRequest.write(this.#writer, connectRequest)
         this.#writer.end()
         this.#flush()
       },
@@ -106,13 +106,13 @@ export class WireConnection {
       return this.#append(xid, call.read, answered, undefined)
     const earlier = writer.take().subarray(0, before)
     if (before > 0) this.#socket.write(earlier)
-    this.answerHere({ kind: 'refused', code: 'DATA_TOO_LARGE' }, answered)
+    this.completeLocally({ kind: 'refused', code: 'DATA_TOO_LARGE' }, answered)
   }
 
   /** Completes a request locally, in request order. */
-  answerHere<R>(answer: Answer<R>, answered: Answered<R>): void {
+  completeLocally<R>(answer: Answer<R>, answered: Answered<R>): void {
     this.#append(0, undefined, answered, answer)
-    this.#passOn()
+    this.#deliver()
   }
 
   /** Closes the connection and notifies the listener. */
@@ -134,11 +134,11 @@ export class WireConnection {
     return this.#xid
   }
 
-  #append<R>(xid: number, read: Asked['read'], answered: Answered<R>, answer: unknown): void {
-    const asked: Asked = { xid, read, answered: answered as Answered<unknown>, answer, next: undefined }
-    if (this.#last === undefined) this.#first = asked
-    else this.#last.next = asked
-    this.#last = asked
+  #append<R>(xid: number, read: PendingRequest['read'], answered: Answered<R>, answer: unknown): void {
+    const pending: PendingRequest = { xid, read, answered: answered as Answered<unknown>, answer, next: undefined }
+    if (this.#last === undefined) this.#first = pending
+    else this.#last.next = pending
+    this.#last = pending
   }
 
   readonly #flush = (): void => {
@@ -177,32 +177,32 @@ export class WireConnection {
     const zxid = reader.zxid()
     const error = reader.int()
     if (xid === Xid.notification) return this.listener.event?.(eventOf(records.watcherEvent.read(reader), zxid))
-    let asked = this.#first
-    while (asked !== undefined && (asked.xid !== xid || asked.answer !== undefined)) asked = asked.next
-    if (asked === undefined) reader.fail(`an answer to request ${xid}, which was not sent`)
+    let pending = this.#first
+    while (pending !== undefined && (pending.xid !== xid || pending.answer !== undefined)) pending = pending.next
+    if (pending === undefined) reader.fail(`an answer to request ${xid}, which was not sent`)
     // Ignore the zxid of an early response: it is ahead of the responses still outstanding.
-    if (asked === this.#first && !sameZxid(zxid, NO_ZXID)) this.#zxid = later(this.#zxid, zxid)
+    if (pending === this.#first && !sameZxid(zxid, NO_ZXID)) this.#zxid = later(this.#zxid, zxid)
     const code = error === 0 ? undefined : codeOf(error)
-    const why = code && lastWords.get(code)
+    const why = code && fatalCodes.get(code)
     if (why !== undefined) {
-      if (code !== 'SESSION_MOVED') asked.answered({ kind: 'refused', code }, this.#zxid)
+      if (code !== 'SESSION_MOVED') pending.answered({ kind: 'refused', code }, this.#zxid)
       return this.fail(why, code)
     }
-    asked.answer = code === undefined ? asked.read!(reader, zxid) : errorResponse(code)
-    this.#passOn()
+    pending.answer = code === undefined ? pending.read!(reader, zxid) : errorResponse(code)
+    this.#deliver()
   }
 
-  #passOn(): void {
-    for (let asked = this.#first; asked?.answer !== undefined && !this.isClosed; asked = this.#first) {
-      this.#first = asked.next
+  #deliver(): void {
+    for (let pending = this.#first; pending?.answer !== undefined && !this.isClosed; pending = this.#first) {
+      this.#first = pending.next
       if (this.#first === undefined) this.#last = undefined
-      asked.answered(asked.answer, this.#zxid)
+      pending.answered(pending.answer, this.#zxid)
     }
   }
 }
 
 /** The server sends nothing more after these codes. */
-const lastWords = new Map<ErrorCode, string>([
+const fatalCodes = new Map<ErrorCode, string>([
   ['SESSION_EXPIRED', 'the session has expired'],
   ['SESSION_MOVED', 'the session has moved to another server'],
   ['AUTH_FAILED', 'the server has refused the credentials'],

@@ -23,7 +23,7 @@ export interface WireSocket {
   close(): void
 }
 
-export interface WirePorts {
+export interface WireDependencies {
   dial(endpoint: Endpoint, handlers: SocketHandlers): WireSocket
   /** Every address of a host. An address resolves to itself. */
   resolve(host: string): Promise<readonly string[]>

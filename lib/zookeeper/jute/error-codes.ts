@@ -13,23 +13,14 @@ export function numberOfCode(code: ReplyCode): number {
  * nearest code. Undefined if no code fits; the connection must then be closed.
  */
 export function replyCodeOf(code: ErrorCode): ReplyCode | undefined {
-  switch (code) {
-    case 'STORAGE_LOW':
-      return 'QUOTA_EXCEEDED'
-    case 'DATA_TOO_LARGE':
-    case 'IDENTITY_LIMIT':
-    case 'ANSWER_TOO_LARGE':
-      return 'BAD_ARGUMENTS'
-    default:
-      return Object.hasOwn(zookeeperCodes, code) ? (code as ReplyCode) : undefined
-  }
+  return ourLimits.get(code) ?? (Object.hasOwn(zookeeperCodes, code) ? (code as ReplyCode) : undefined)
 }
 
-const ourLimits: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
-  'STORAGE_LOW',
-  'DATA_TOO_LARGE',
-  'ANSWER_TOO_LARGE',
-  'IDENTITY_LIMIT',
+const ourLimits: ReadonlyMap<ErrorCode, ReplyCode> = new Map([
+  ['STORAGE_LOW', 'QUOTA_EXCEEDED'],
+  ['DATA_TOO_LARGE', 'BAD_ARGUMENTS'],
+  ['ANSWER_TOO_LARGE', 'BAD_ARGUMENTS'],
+  ['IDENTITY_LIMIT', 'BAD_ARGUMENTS'],
 ])
 
 /** Whether the code is from a vivarium limit. These fail only the request and leave the session intact. */

@@ -1,10 +1,13 @@
 /** Converts single values between Jute records and `model/`. */
 
+import { ZooKeeperError } from '../../model/errors.js'
 import type { CreateRequest, SetDataRequest } from '../../model/messages/request.js'
+import type { WatchEvent, WatchEventType } from '../../model/messages/watch-event.js'
 import type { Acl, AclEntry } from '../../model/tree/acl.js'
 import { createModeFromFlag, type Lifetime } from '../../model/tree/create-mode.js'
 import type { Stat } from '../../model/tree/stat.js'
-import { ZERO, type Zxid } from '../../model/zxid.js'
+import { sameZxid, ZERO, type Zxid } from '../../model/zxid.js'
+import { NO_ZXID } from './op-codes.js'
 import { type AclRecord, type CreateRecord, NO_SESSION, type SetDataRecord, type StatRecord } from './records.js'
 
 /** An unknown flag is rejected later, in request order. The opcode determines `lifetime`. */
@@ -43,4 +46,20 @@ export function statRecord(stat: Stat): StatRecord {
 /** ZooKeeper's zxids are signed. A negative one is older than all others. */
 export function asSeen(zxid: Zxid): Zxid {
   return zxid.epoch > 0x7fffffff ? ZERO : zxid
+}
+
+/** ZooKeeper's numeric watch event types. The server only ever sends the state SyncConnected. */
+const types: readonly WatchEventType[] = ['created', 'deleted', 'dataChanged', 'childrenChanged']
+
+export const STATE_CONNECTED = 3
+
+export function typeOfEvent(type: WatchEventType): number {
+  return types.indexOf(type) + 1
+}
+
+/** Decodes a watch event from a server. Before ZooKeeper 3.9 it has no zxid. */
+export function eventOf({ type, path }: { readonly type: number; readonly path: string }, zxid: Zxid): WatchEvent {
+  const kind = types[type - 1]
+  if (kind === undefined) throw new ZooKeeperError('PROTOCOL_ERROR', `no such event: ${type}`)
+  return { type: kind, path, zxid: sameZxid(zxid, NO_ZXID) ? undefined : zxid }
 }

@@ -57,11 +57,11 @@ export function translate(opCode: number, reader: JuteReader): Translated {
 }
 
 /** A no-op that keeps a request's position in the order. Its response has the zxid of that moment. */
-const PLACE: Request = { kind: 'ping' }
+const PLACEHOLDER: Request = { kind: 'ping' }
 const nothing = (): void => {}
 /** The translation of an unknown opcode. */
 export const UNKNOWN: Translated = {
-  request: PLACE,
+  request: PLACEHOLDER,
   refusal: 'UNIMPLEMENTED',
   zxid: NO_ZXID,
   last: true,
@@ -70,7 +70,7 @@ export const UNKNOWN: Translated = {
 
 /** A request that has no effect and fails with this code, in request order. */
 export function refused(code: ReplyCode): Translated {
-  return { request: PLACE, refusal: code, answer: nothing }
+  return { request: PLACEHOLDER, refusal: code, answer: nothing }
 }
 
 function invalid(code: ReplyCode): Translated {

@@ -8,19 +8,19 @@ import type { Socket } from 'node:net'
 import type { Identities } from '../../model/tree/acl.js'
 import type { ProvedByConnection } from '../../platform/auth/auth-scheme.js'
 import { ClientConnection } from './client-connection.js'
-import type { ConnectionPorts, Origin } from './connection-dependencies.js'
-import type { Entrance } from './listeners.js'
+import type { ConnectionDependencies, Origin } from './connection-dependencies.js'
+import { TLS_HANDSHAKE } from './incoming-frames.js'
+import type { ListenerKind } from './listeners.js'
 import { placeOf } from './listening.js'
-import { TLS_HANDSHAKE } from './preamble.js'
 import type { TlsHandshakes } from './tls/tls-handshakes.js'
 
-export interface ArrivalPorts extends ConnectionPorts {
+export interface SocketDependencies extends ConnectionDependencies {
   readonly handshakes: TlsHandshakes | undefined
 }
 
 const NOT_TLS = 'a client speaks no TLS at a port that requires it: its connection is closed'
 
-export class Arrival implements Origin {
+export class AcceptedSocket implements Origin {
   readonly address: string
   /** When the socket was accepted, before any TLS handshake. */
   readonly openedAt: number
@@ -28,32 +28,32 @@ export class Arrival implements Origin {
   isTls = false
   connection: ClientConnection | undefined
   readonly #socket: Socket
-  readonly #ports: ArrivalPorts
+  readonly #deps: SocketDependencies
 
-  constructor(socket: Socket, address: string, now: number, ports: ArrivalPorts) {
+  constructor(socket: Socket, address: string, now: number, deps: SocketDependencies) {
     this.#socket = socket
     this.address = address
     this.openedAt = now
-    this.#ports = ports
+    this.#deps = deps
   }
 
   get place(): string {
     return placeOf(this.#socket)
   }
 
-  begin(entrance: Entrance): void {
+  begin(kind: ListenerKind): void {
     const socket = this.#socket
     socket.setNoDelay(true)
-    if (entrance === 'plain' || entrance === 'unix') return this.#connect(socket)
+    if (kind === 'plain' || kind === 'unix') return this.#connect(socket)
     // A client that half-closes at this point cannot complete the handshake.
     socket.allowHalfOpen = false
     socket.once('data', (first: Buffer) => {
       socket.pause().unshift(first)
       this.isTls = first[0] === TLS_HANDSHAKE
-      if (this.isTls) return this.#ports.handshakes?.begin(socket, (secure, x509) => this.#connect(secure, x509))
-      if (entrance === 'unified') return this.#connect(socket.resume())
-      this.#ports.warn(NOT_TLS, { client: this.place })
-      this.giveUp()
+      if (this.isTls) return this.#deps.handshakes?.begin(socket, (secure, x509) => this.#connect(secure, x509))
+      if (kind === 'unified') return this.#connect(socket.resume())
+      this.#deps.warn(NOT_TLS, { client: this.place })
+      this.abort()
     })
   }
 
@@ -62,18 +62,18 @@ export class Arrival implements Origin {
     socket.allowHalfOpen = true
     if (socket !== this.#socket) endOnError(socket)
     if (x509 !== undefined) this.proved.x509 = x509
-    this.connection = new ClientConnection(socket, this, this.#ports)
+    this.connection = new ClientConnection(socket, this, this.#deps)
   }
 
-  giveUp(): void {
+  abort(): void {
     if (this.connection === undefined) this.#socket.destroy()
-    else this.connection.giveUp()
+    else this.connection.abort()
   }
 
   /** Called periodically. Closes the socket if it has exceeded a time limit. */
   sweep(now: number): void {
     if (this.connection !== undefined) this.connection.sweep(now)
-    else if (now - this.openedAt > this.#ports.limits.sessionlessTimeoutMs) this.giveUp()
+    else if (now - this.openedAt > this.#deps.limits.sessionlessTimeoutMs) this.abort()
   }
 }
 

@@ -5,11 +5,11 @@ import type { Response } from '../../model/messages/response.js'
 import type { WatchEvent } from '../../model/messages/watch-event.js'
 import { ZERO, type Zxid } from '../../model/zxid.js'
 import { numberOfCode } from '../jute/error-codes.js'
+import { STATE_CONNECTED, typeOfEvent } from '../jute/model-values.js'
 import { NO_ZXID, OpCode, Xid } from '../jute/op-codes.js'
 import * as records from '../jute/records.js'
-import { STATE_CONNECTED, typeOfEvent } from '../jute/watch-events.js'
 import type { JuteWriter } from '../jute/writer.js'
-import type { Asked } from './outstanding-requests.js'
+import type { OutstandingRequest } from './outstanding-requests.js'
 
 export interface GrantedSession {
   readonly session: SessionId
@@ -25,7 +25,7 @@ const REFUSED: GrantedSession = {
 }
 
 /** @param readOnly undefined for a client without read-only support. Its connect response omits the field. */
-export function writeSession(
+export function writeConnectResponse(
   writer: JuteWriter,
   granted: GrantedSession | undefined,
   readOnly: boolean | undefined,
@@ -36,9 +36,9 @@ export function writeSession(
 }
 
 /** A ping response always has the reserved ping xid, whatever xid the client sent. */
-export function writeAnswer(
+export function writeResponse(
   writer: JuteWriter,
-  { xid, opCode, translated }: Pick<Asked, 'xid' | 'opCode' | 'translated'>,
+  { xid, opCode, translated }: Pick<OutstandingRequest, 'xid' | 'opCode' | 'translated'>,
   zxid: Zxid,
   code: ReplyCode | undefined,
   response: Response | undefined,
@@ -55,7 +55,7 @@ export function writeAnswer(
 /** An error response that is sent out of order. */
 export function writeRefusal(
   writer: JuteWriter,
-  { xid, opCode }: Pick<Asked, 'xid' | 'opCode'>,
+  { xid, opCode }: Pick<OutstandingRequest, 'xid' | 'opCode'>,
   code: ReplyCode,
 ): void {
   records.replyHeader.write(writer, { xid, zxid: ZERO, err: numberOfCode(code) })

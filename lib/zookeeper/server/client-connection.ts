@@ -18,18 +18,23 @@ import { ZERO, type Zxid } from '../../model/zxid.js'
 import { isOurLimit, replyCodeOf } from '../jute/error-codes.js'
 import { OpCode } from '../jute/op-codes.js'
 import type { JuteWriter } from '../jute/writer.js'
-import { writeAnswer, writeChallenge, writeEvent, writeRefusal, writeSession } from './answer-frames.js'
-import type { ConnectionPorts, Origin } from './connection-dependencies.js'
-import { type FrameTaker, IncomingFrames } from './incoming-frames.js'
+import { writeChallenge, writeConnectResponse, writeEvent, writeRefusal, writeResponse } from './answer-frames.js'
+import type { ConnectionDependencies, Origin } from './connection-dependencies.js'
+import { type FrameConsumer, IncomingFrames } from './incoming-frames.js'
 import type { Refusal } from './limits/client-port-limits.js'
-import { AnswerRoom } from './limits/response-backpressure.js'
+import { ResponseBackpressure } from './limits/response-backpressure.js'
 import { OutQueue } from './out-queue.js'
-import { type Asked, AskedRequests, type Asker, SIGN_OF_LIFE } from './outstanding-requests.js'
+import {
+  KEEP_ALIVE_PING,
+  type OutstandingRequest,
+  OutstandingRequests,
+  type RequestOwner,
+} from './outstanding-requests.js'
 import type { SaslExchange } from './tls/sasl-exchange.js'
 import { Traffic } from './traffic.js'
-import { readRequest, readSaslToken, readSessionRequest } from './wire-request.js'
+import { readConnectRequest, readRequest, readSaslToken } from './wire-request.js'
 
-export class ClientConnection implements ChannelReceiver, FrameTaker, Asker {
+export class ClientConnection implements ChannelReceiver, FrameConsumer, RequestOwner {
   readonly traffic = new Traffic()
   readonly origin: Origin
   readonly isSecure: boolean
@@ -37,40 +42,40 @@ export class ClientConnection implements ChannelReceiver, FrameTaker, Asker {
   timeoutMs = 0
   #lastZxid: Zxid = ZERO
   readonly #socket: Socket
-  readonly #ports: ConnectionPorts
+  readonly #deps: ConnectionDependencies
   readonly #frames: IncomingFrames
   readonly #out: OutQueue
-  readonly #room: AnswerRoom
+  readonly #backpressure: ResponseBackpressure
   /** Bytes that `#push` wrote since the out queue was last empty. */
-  #toldBytes = 0
-  #stage: 'greeting' | 'attaching' | 'attached' | 'ending' = 'greeting'
+  #pushedBytes = 0
+  #stage: 'preamble' | 'attaching' | 'attached' | 'ending' = 'preamble'
   #attachment: ChannelAttachment | undefined
   #dataBytesMax = 0
   #sasl: SaslExchange | undefined
   /** The client accepts read-only service, and this peer has no leader. */
   #readOnly = false
   /** The connect request had the `readOnly` field. */
-  #knowsReadOnly = false
-  readonly #asked: AskedRequests
+  #hasReadOnlyField = false
+  readonly #outstanding: OutstandingRequests
   /** A request that closes the connection was received. Later requests are ignored. */
   #lastTaken = false
   /** When the closing connection last sent bytes. */
   #endingSince = 0
 
-  constructor(socket: Socket, origin: Origin, ports: ConnectionPorts) {
+  constructor(socket: Socket, origin: Origin, deps: ConnectionDependencies) {
     this.#socket = socket
-    this.#ports = ports
-    this.#out = new OutQueue(socket, ports.clock, () => this.#sent())
-    this.#room = new AnswerRoom(ports.limits.outQueueBytesMax, ports.shared)
-    this.#asked = new AskedRequests(ports, this)
+    this.#deps = deps
+    this.#out = new OutQueue(socket, deps.clock, () => this.#sent())
+    this.#backpressure = new ResponseBackpressure(deps.limits.outQueueBytesMax, deps.shared)
+    this.#outstanding = new OutstandingRequests(deps, this)
     this.origin = origin
     this.isSecure = 'encrypted' in socket
-    this.#frames = new IncomingFrames(socket, ports, this)
+    this.#frames = new IncomingFrames(socket, deps, this)
     socket.on('close', () => this.#leave())
   }
 
   get outstanding(): number {
-    return this.#asked.count
+    return this.#outstanding.count
   }
 
   get isEnding(): boolean {
@@ -79,8 +84,8 @@ export class ClientConnection implements ChannelReceiver, FrameTaker, Asker {
 
   /** When an idle connection ends: at the expiry of its session, or at the timeout for the connect request. */
   get endsAt(): number {
-    if (this.session === undefined) return this.origin.openedAt + this.#ports.limits.sessionlessTimeoutMs
-    return this.#asked.lastAt + this.timeoutMs
+    if (this.session === undefined) return this.origin.openedAt + this.#deps.limits.sessionlessTimeoutMs
+    return this.#outstanding.lastAt + this.timeoutMs
   }
 
   /** Java's selector interest set: 1 while the socket is being read, plus 4 if bytes are unsent. */
@@ -89,99 +94,99 @@ export class ClientConnection implements ChannelReceiver, FrameTaker, Asker {
   }
 
   /** Closes the connection and drops unsent frames. The session stays alive. */
-  giveUp(passed?: Refusal): void {
-    if (passed !== undefined) this.#ports.refused(passed, this.origin)
+  abort(exceeded?: Refusal): void {
+    if (exceeded !== undefined) this.#deps.refused(exceeded, this.origin)
     this.#leave()
     this.#socket.destroy()
   }
 
   /** Called periodically. Closes the connection if it has exceeded a time limit. */
   sweep(now: number): void {
-    const { sessionlessTimeoutMs, frameTimeoutMs } = this.#ports.limits
-    this.#out.rest()
-    const sessionless = this.#stage === 'greeting' || this.#stage === 'attaching'
-    if (sessionless && now - this.origin.openedAt > sessionlessTimeoutMs) this.giveUp()
-    else if (this.#frames.isLate(now)) this.giveUp()
-    else if (this.isEnding && now - this.#endingSince > frameTimeoutMs) this.giveUp()
+    const { sessionlessTimeoutMs, frameTimeoutMs } = this.#deps.limits
+    this.#out.shrink()
+    const sessionless = this.#stage === 'preamble' || this.#stage === 'attaching'
+    if (sessionless && now - this.origin.openedAt > sessionlessTimeoutMs) this.abort()
+    else if (this.#frames.isLate(now)) this.abort()
+    else if (this.isEnding && now - this.#endingSince > frameTimeoutMs) this.abort()
   }
 
   // --- input from the client
 
   isBlocked(): boolean {
     if (this.#stage === 'attaching' || this.isEnding || this.#lastTaken) return true
-    const { limits, shared } = this.#ports
-    const own = this.#asked.count + this.#room.count
-    if (own >= limits.connectionOutstandingMax || this.#room.bytes > limits.frameBytesMax) return true
-    if (own === 0 || !shared.crowded) return false
+    const { limits, shared } = this.#deps
+    const own = this.#outstanding.count + this.#backpressure.count
+    if (own >= limits.connectionOutstandingMax || this.#backpressure.bytes > limits.frameBytesMax) return true
+    if (own === 0 || !shared.isFull) return false
     shared.wait(this)
     return true
   }
 
   /** Resumes after back-pressure. Closes a half-closed connection after its last response. */
-  goOn(): void {
-    this.#ask()
-    this.#frames.goOn()
-    if (this.#frames.isOver && this.#asked.count === 0 && this.#room.count === 0) this.end()
+  resume(): void {
+    this.#submit()
+    this.#frames.resume()
+    if (this.#frames.isOver && this.#outstanding.count === 0 && this.#backpressure.count === 0) this.end()
   }
 
   take(frame: Uint8Array): void {
-    for (const traffic of [this.traffic, this.#ports.traffic]) traffic.received += 1
-    if (this.#stage === 'greeting') this.#attach(frame)
+    for (const traffic of [this.traffic, this.#deps.traffic]) traffic.received += 1
+    if (this.#stage === 'preamble') this.#attach(frame)
     else this.#request(frame)
   }
 
   #attach(frame: Uint8Array): void {
-    const { readOnly, ...asked } = readSessionRequest(frame)
-    const { tokens, localSessions } = this.#ports
-    if (!this.#ports.serves()) return this.giveUp()
-    const isNew = asked.resume === undefined
-    if (!tokens.take(isNew ? (localSessions ? 'local' : 'global') : 'renew')) return this.giveUp('connectionTokensMax')
+    const { readOnly, ...options } = readConnectRequest(frame)
+    const { tokens, localSessions } = this.#deps
+    if (!this.#deps.serves()) return this.abort()
+    const isNew = options.resume === undefined
+    if (!tokens.take(isNew ? (localSessions ? 'local' : 'global') : 'renew')) return this.abort('connectionTokensMax')
     this.#stage = 'attaching'
-    this.#ports.introduced(this.origin)
-    this.#knowsReadOnly = readOnly !== undefined
+    this.#deps.connectRequested(this.origin)
+    this.#hasReadOnlyField = readOnly !== undefined
     this.#frames.established()
-    this.#readOnly = readOnly === true && this.#ports.readOnly()
+    this.#readOnly = readOnly === true && this.#deps.readOnly()
     const attach = (): void => {
-      const channel = this.#ports.channel(this.origin)
+      const channel = this.#deps.channel(this.origin)
       this.#dataBytesMax = channel.dataBytesMax
-      this.#attachment = channel.attach({ ...asked, readOnly: this.#readOnly }, this)
+      this.#attachment = channel.attach({ ...options, readOnly: this.#readOnly }, this)
     }
-    if (isNew) this.#asked.open(attach)
+    if (isNew) this.#outstanding.open(attach)
     else attach()
   }
 
   #request(frame: Uint8Array): void {
-    if (!this.#ports.shared.admits(frame.length)) return this.giveUp('largeRequestBytesMax')
+    if (!this.#deps.shared.admits(frame.length)) return this.abort('largeRequestBytesMax')
     let request = readRequest(frame, this.#dataBytesMax)
     if (request.opCode === OpCode.sasl) {
-      this.#sasl ??= this.#ports.sasl(this.origin)
+      this.#sasl ??= this.#deps.sasl(this.origin)
       const step = this.#sasl.step(readSaslToken(frame), this.origin.place)
-      if ('challenge' in step) return this.#tell(writer => writeChallenge(writer, request.xid, step.challenge))
+      if ('challenge' in step) return this.#push(writer => writeChallenge(writer, request.xid, step.challenge))
       request = { ...request, translated: step }
     }
     if (request.translated.isMarked) this.#out.recordPerFrame = false
     this.#lastTaken = request.translated.last === true
-    this.#room.add({ request, bytes: frame.length })
-    this.#ask()
-    if (this.#room.count > 0) this.#asked.touch()
+    this.#backpressure.add({ request, bytes: frame.length })
+    this.#submit()
+    if (this.#backpressure.count > 0) this.#outstanding.touch()
   }
 
   /** Submits the waiting requests whose responses fit into the out queue. */
-  #ask(): void {
-    const { shared } = this.#ports
-    while (this.#room.count > 0) {
-      if (this.#asked.count > 0 && shared.crowded) return shared.wait(this)
-      const next = this.#room.next(this.#asked.count, this.#out.bytes)
+  #submit(): void {
+    const { shared } = this.#deps
+    while (this.#backpressure.count > 0) {
+      if (this.#outstanding.count > 0 && shared.isFull) return shared.wait(this)
+      const next = this.#backpressure.next(this.#outstanding.count, this.#out.bytes)
       if (next === undefined) return
-      this.#asked.add(next.request, next.bytes)
+      this.#outstanding.add(next.request, next.bytes)
     }
   }
 
   /** Called when a socket write completes. */
   #sent(): void {
-    if (this.#out.bytes === 0) this.#toldBytes = 0
-    this.#endingSince = this.#ports.clock.now()
-    this.goOn()
+    if (this.#out.bytes === 0) this.#pushedBytes = 0
+    this.#endingSince = this.#deps.clock.now()
+    this.resume()
   }
 
   /** Forwards a request that has passed the throttle. On a closed connection this can only be its closeSession. */
@@ -193,46 +198,46 @@ export class ClientConnection implements ChannelReceiver, FrameTaker, Asker {
   // --- callbacks of the channel
 
   attached(granted: Parameters<ChannelReceiver['attached']>[0]): void {
-    const since = this.#asked.opened()
+    const since = this.#outstanding.opened()
     if (since !== undefined) this.#answered({ opCode: OpCode.createSession, xid: 0, since }, ZERO, 0)
     this.#stage = 'attached'
     this.#readOnly = granted.readOnly === true
     this.session = granted.session
     this.timeoutMs = granted.timeoutMs
-    this.#write(writer => writeSession(writer, granted, this.#readOnlyAsTold))
-    this.goOn()
+    this.#write(writer => writeConnectResponse(writer, granted, this.#readOnlyField))
+    this.resume()
   }
 
   reply(cxid: number, zxid: Zxid, response: Response): void {
     if (this.isEnding) return
-    const asked = this.#asked.take(cxid)
-    const code = asked.translated.refusal ?? (response.kind === 'error' ? response.code : undefined)
-    this.#answer(asked, zxid, code, response)
+    const pending = this.#outstanding.take(cxid)
+    const code = pending.translated.refusal ?? (response.kind === 'error' ? response.code : undefined)
+    this.#answer(pending, zxid, code, response)
   }
 
   failed(cxid: number, code: ErrorCode, outcome: Outcome): void {
-    if (code === 'AUTH_FAILED' || code === 'SESSION_CLOSED_REQUIRE_SASL_AUTH') return this.#turnedAway(cxid, code)
+    if (code === 'AUTH_FAILED' || code === 'SESSION_CLOSED_REQUIRE_SASL_AUTH') return this.#rejectAuth(cxid, code)
     const replyCode = outcome === 'not-applied' && isOurLimit(code) ? replyCodeOf(code) : undefined
     // No ZooKeeper code expresses this failure, so the client sees a connection loss.
-    if (replyCode === undefined || this.#asked.first?.cxid !== cxid) return this.end()
-    this.#answer(this.#asked.take(cxid), this.#lastZxid, replyCode, undefined)
+    if (replyCode === undefined || this.#outstanding.first?.cxid !== cxid) return this.end()
+    this.#answer(this.#outstanding.take(cxid), this.#lastZxid, replyCode, undefined)
   }
 
   /** Sends the error at once, ahead of the responses to earlier requests, and closes the connection. */
-  #turnedAway(cxid: number, code: ReplyCode): void {
-    const asked = this.#asked.find(cxid)
-    if (asked !== undefined) this.#write(writer => writeRefusal(writer, asked, code))
+  #rejectAuth(cxid: number, code: ReplyCode): void {
+    const pending = this.#outstanding.find(cxid)
+    if (pending !== undefined) this.#write(writer => writeRefusal(writer, pending, code))
     this.end()
   }
 
   event(event: WatchEvent): void {
-    this.#tell(writer => writeEvent(writer, event))
+    this.#push(writer => writeEvent(writer, event))
   }
 
   /** Writes a frame that is exempt from back-pressure. Too many unsent bytes of such frames close the connection. */
-  #tell(frame: (writer: JuteWriter) => void): void {
-    this.#toldBytes += this.#write(frame, 'event')
-    if (this.#toldBytes > this.#ports.limits.outQueueBytesMax) this.giveUp()
+  #push(frame: (writer: JuteWriter) => void): void {
+    this.#pushedBytes += this.#write(frame, 'event')
+    if (this.#pushedBytes > this.#deps.limits.outQueueBytesMax) this.abort()
   }
 
   /** Without a quorum, only read-only clients stay connected. After a stall, all wait for the leader to confirm. */
@@ -242,38 +247,42 @@ export class ClientConnection implements ChannelReceiver, FrameTaker, Asker {
 
   detached(code: ErrorCode): void {
     if (this.#stage === 'attaching' && code === 'SESSION_EXPIRED')
-      this.#write(writer => writeSession(writer, undefined, this.#readOnlyAsTold))
+      this.#write(writer => writeConnectResponse(writer, undefined, this.#readOnlyField))
     this.end()
   }
 
   // --- output to the client
 
   /** Undefined for a client without read-only support. */
-  get #readOnlyAsTold(): boolean | undefined {
-    return this.#knowsReadOnly ? this.#readOnly : undefined
+  get #readOnlyField(): boolean | undefined {
+    return this.#hasReadOnlyField ? this.#readOnly : undefined
   }
 
-  #answer(asked: Asked, zxid: Zxid, code: ReplyCode | undefined, response: Response | undefined): void {
+  #answer(pending: OutstandingRequest, zxid: Zxid, code: ReplyCode | undefined, response: Response | undefined): void {
     this.#lastZxid = zxid
-    if (asked.translated !== SIGN_OF_LIFE.translated) {
-      const bytes = this.#write(writer => writeAnswer(writer, asked, zxid, code, response))
-      this.#answered(asked, zxid, bytes)
-      this.#room.answered(asked.opCode, bytes)
+    if (pending.translated !== KEEP_ALIVE_PING.translated) {
+      const bytes = this.#write(writer => writeResponse(writer, pending, zxid, code, response))
+      this.#answered(pending, zxid, bytes)
+      this.#backpressure.answered(pending.opCode, bytes)
     }
-    if (asked.translated.last) this.end()
-    this.#asked.over(asked)
-    this.goOn()
+    if (pending.translated.last) this.end()
+    this.#outstanding.complete(pending)
+    this.resume()
   }
 
-  #answered({ opCode, xid, since }: Pick<Asked, 'opCode' | 'xid' | 'since'>, zxid: Zxid, bytes: number): void {
-    const answer = { opCode, xid, zxid, bytes, since, at: this.#ports.clock.now() }
-    for (const traffic of [this.traffic, this.#ports.traffic]) traffic.answered(answer)
+  #answered(
+    { opCode, xid, since }: Pick<OutstandingRequest, 'opCode' | 'xid' | 'since'>,
+    zxid: Zxid,
+    bytes: number,
+  ): void {
+    const answer = { opCode, xid, zxid, bytes, since, at: this.#deps.clock.now() }
+    for (const traffic of [this.traffic, this.#deps.traffic]) traffic.answered(answer)
   }
 
   #write(frame: (writer: JuteWriter) => void, as: 'frame' | 'event' = 'frame'): number {
     if (this.isEnding) return 0
     const bytes = this.#out[as](frame)
-    for (const traffic of [this.traffic, this.#ports.traffic]) traffic.sent += 1
+    for (const traffic of [this.traffic, this.#deps.traffic]) traffic.sent += 1
     return bytes
   }
 
@@ -289,10 +298,10 @@ export class ClientConnection implements ChannelReceiver, FrameTaker, Asker {
   /** Detaches from the session, which stays alive. */
   #leave(): void {
     if (this.isEnding) return
-    for (const { request, bytes } of this.#room.rest()) this.#asked.add(request, bytes)
+    for (const { request, bytes } of this.#backpressure.drain()) this.#outstanding.add(request, bytes)
     this.#stage = 'ending'
-    this.#endingSince = this.#ports.clock.now()
-    if (!this.#asked.clear()) this.#attachment?.detach()
-    this.#ports.shared.forget(this)
+    this.#endingSince = this.#deps.clock.now()
+    if (!this.#outstanding.clear()) this.#attachment?.detach()
+    this.#deps.shared.forget(this)
   }
 }

@@ -6,28 +6,28 @@
  */
 import type { Socket } from 'node:net'
 import type { Channel } from '../../client/channel/channel.js'
+import { RateLimit } from '../../model/rate-limit.js'
 import type { ProvedByConnection } from '../../platform/auth/auth-scheme.js'
 import type { ResolvedClientSasl } from '../../platform/auth/client-tls.js'
 import type { ClientClock } from '../../platform/clock.js'
 import { answerWord } from '../words/four-letter-words.js'
 import type { ServerFacts, ServerLists } from '../words/server-facts.js'
 import type { ServerView } from '../words/server-view.js'
-import { Arrival, type ArrivalPorts, endOnError } from './accepted-socket.js'
+import { AcceptedSocket, endOnError, type SocketDependencies } from './accepted-socket.js'
 import { Admission } from './limits/admission.js'
-import type { ClientPortLimits } from './limits/client-port-limits.js'
-import { RareWarnings, type Warn } from './limits/rare-warnings.js'
+import { type ClientPortLimits, WARNING_INTERVAL_MS } from './limits/client-port-limits.js'
 import { RequestThrottle } from './limits/request-throttle.js'
 import { SharedLimits } from './limits/shared-limits.js'
 import { ConnectionTokens } from './limits/token-bucket.js'
-import { type Entrance, type EntranceOptions, Entrances } from './listeners.js'
-import { type ListeningAddress, plainAddress, UNIX } from './listening.js'
+import { type ListenerKind, type ListenerOptions, Listeners } from './listeners.js'
+import { type ListeningAddress, plainAddress, UNIX, type Warn } from './listening.js'
 import type { LoopClock } from './out-queue.js'
 import { SaslExchange } from './tls/sasl-exchange.js'
 import { TlsHandshakes } from './tls/tls-handshakes.js'
 import { TlsReloader } from './tls/tls-reloader.js'
 import { Traffic } from './traffic.js'
 
-export interface ClientPortOptions extends ClientPortLimits, EntranceOptions {
+export interface ClientPortOptions extends ClientPortLimits, ListenerOptions {
   readonly sasl: ResolvedClientSasl | undefined
   /** The enabled four-letter words; '*' for all. */
   readonly fourLetterWords: readonly string[]
@@ -59,55 +59,54 @@ const SWEEP_MS = 500
 const TRACE_MASK = 306n
 
 export class ClientPort {
-  readonly #ports: ClientPortPorts
-  readonly #entrances: Entrances
-  readonly #arrivalPorts: ArrivalPorts
+  readonly #deps: ClientPortPorts
+  readonly #listeners: Listeners
+  readonly #socketDeps: SocketDependencies
   readonly #certificates: TlsReloader | undefined
   readonly #shared: SharedLimits
   readonly #throttle: RequestThrottle
   readonly #tokens: ConnectionTokens
   readonly #traffic = new Traffic()
   readonly #trace = { mask: TRACE_MASK }
-  readonly #arrivals = new Set<Arrival>()
-  readonly #warnings: RareWarnings
+  readonly #sockets = new Set<AcceptedSocket>()
+  readonly #warnings = new RateLimit<string>(WARNING_INTERVAL_MS)
   readonly #admission: Admission
   #cancelSweep: (() => void) | undefined
   #closing: Promise<void> | undefined
 
-  constructor(ports: ClientPortPorts) {
-    this.#ports = ports
-    const { options, clock } = ports
+  constructor(deps: ClientPortPorts) {
+    this.#deps = deps
+    const { options, clock } = deps
     this.#shared = new SharedLimits(options)
     this.#throttle = new RequestThrottle(options, clock)
-    this.#tokens = new ConnectionTokens(options, () => clock.now(), ports.chance)
-    this.#warnings = new RareWarnings(() => clock.now(), ports.warn)
-    this.#admission = new Admission(options, clock.now(), this.#warnings, ports.refused)
-    this.#entrances = new Entrances(ports, (socket, entrance) => this.accept(socket, entrance))
-    const handshakes = options.tls && new TlsHandshakes(options.tls, clock, this.#warnRarely)
-    this.#arrivalPorts = this.#portsOfArrivals(handshakes)
+    this.#tokens = new ConnectionTokens(options, () => clock.now(), deps.chance)
+    this.#admission = new Admission(options, () => clock.now(), deps.warn, deps.refused)
+    this.#listeners = new Listeners(deps, (socket, kind) => this.accept(socket, kind))
+    const handshakes = options.tls && new TlsHandshakes(options.tls, clock, this.#warnLimited)
+    this.#socketDeps = this.#socketDependencies(handshakes)
     if (options.tls === undefined || handshakes === undefined) return
-    this.#certificates = new TlsReloader(options.tls, { ...ports, use: settings => handshakes.use(settings) })
+    this.#certificates = new TlsReloader(options.tls, { ...deps, use: settings => handshakes.use(settings) })
   }
 
   /** @throws PORT_IN_USE, TRANSPORT_FAILED, BAD_OPTIONS */
   async open(): Promise<void> {
     await this.#certificates?.load()
-    await this.#entrances.open()
+    await this.#listeners.open()
   }
 
   /** The bound address. Its port is the actual one, even if the option was 0. */
   get address(): ListeningAddress | undefined {
-    return this.#entrances.address
+    return this.#listeners.address
   }
 
   /** The bound address of the TLS port. */
   get secureAddress(): ListeningAddress | undefined {
-    return this.#entrances.secureAddress
+    return this.#listeners.secureAddress
   }
 
   /** Also listens at these ports of the member list. */
   useListed(port: number | undefined, securePort: number | undefined): void {
-    if (this.#closing === undefined) this.#entrances.useListed(port, securePort)
+    if (this.#closing === undefined) this.#listeners.useListed(port, securePort)
   }
 
   /** Undefined without TLS. */
@@ -125,73 +124,78 @@ export class ClientPort {
     this.#cancelSweep?.()
     this.#cancelSweep = undefined
     this.#certificates?.close()
-    const closed = this.#entrances.close()
-    for (const arrival of this.#arrivals) arrival.giveUp()
+    const closed = this.#listeners.close()
+    for (const accepted of this.#sockets) accepted.abort()
     this.#throttle.close()
     return closed
   }
 
   /** Handles a new socket. The simulation calls this in place of a listener. */
-  accept(socket: Socket, entrance: Entrance = 'plain'): void {
-    const address = entrance === 'unix' ? UNIX : plainAddress(socket.remoteAddress)
-    const now = this.#ports.clock.now()
-    this.#cancelSweep ??= this.#ports.clock.schedule(SWEEP_MS, this.#sweep)
+  accept(socket: Socket, kind: ListenerKind = 'plain'): void {
+    const address = kind === 'unix' ? UNIX : plainAddress(socket.remoteAddress)
+    const now = this.#deps.clock.now()
+    this.#cancelSweep ??= this.#deps.clock.schedule(SWEEP_MS, this.#sweep)
     endOnError(socket)
     if (this.#closing !== undefined || address === '' || !this.#admission.admits(address, now))
       return void socket.destroy()
-    const arrival = new Arrival(socket, address, now, this.#arrivalPorts)
-    this.#arrivals.add(arrival)
-    this.#admission.enter(arrival, address, now)
+    const accepted = new AcceptedSocket(socket, address, now, this.#socketDeps)
+    this.#sockets.add(accepted)
+    this.#admission.enter(accepted, address, now)
     socket.on('close', () => {
-      if (this.#arrivals.delete(arrival)) this.#admission.leave(arrival, arrival.address)
+      if (this.#sockets.delete(accepted)) this.#admission.leave(accepted, accepted.address)
     })
-    arrival.begin(entrance)
+    accepted.begin(kind)
   }
 
-  #portsOfArrivals(handshakes: TlsHandshakes | undefined): ArrivalPorts {
+  #socketDependencies(handshakes: TlsHandshakes | undefined): SocketDependencies {
     return {
       handshakes,
-      limits: this.#ports.options,
+      limits: this.#deps.options,
       shared: this.#shared,
       throttle: this.#throttle,
       tokens: this.#tokens,
-      localSessions: this.#ports.localSessions,
-      clock: this.#ports.clock,
+      localSessions: this.#deps.localSessions,
+      clock: this.#deps.clock,
       traffic: this.#traffic,
-      channel: ({ address, proved }) => this.#ports.channel(address, proved),
-      sasl: ({ proved }) => new SaslExchange(this.#ports.options.sasl, proved, this.#warnRarely),
-      serves: () => this.#ports.mode() !== undefined,
-      readOnly: () => this.#ports.mode() === 'read-only',
-      word: said => this.#word(said),
+      channel: ({ address, proved }) => this.#deps.channel(address, proved),
+      sasl: ({ proved }) => new SaslExchange(this.#deps.options.sasl, proved, this.#warnLimited),
+      serves: () => this.#deps.mode() !== undefined,
+      readOnly: () => this.#deps.mode() === 'read-only',
+      word: received => this.#word(received),
       refused: (limit, { address }) => this.#admission.refuse(limit, address),
-      warn: this.#warnRarely,
-      introduced: origin => this.#admission.knows(origin),
+      warn: this.#warnLimited,
+      connectRequested: origin => this.#admission.promote(origin),
     }
   }
 
-  readonly #warnRarely: Warn = (message, fields) =>
-    this.#warnings.tell(message, message, count => ({ ...fields, count }))
+  readonly #warnLimited: Warn = (message, fields) => {
+    const count = this.#warnings.admit(this.#deps.clock.now(), message)
+    if (count > 0) this.#deps.warn(message, { ...fields, count })
+  }
 
   readonly #sweep = (): void => {
     this.#cancelSweep = undefined
-    const now = this.#ports.clock.now()
-    for (const arrival of this.#arrivals) arrival.sweep(now)
-    if (this.#admission.sweep(now)) this.#cancelSweep = this.#ports.clock.schedule(SWEEP_MS, this.#sweep)
+    const now = this.#deps.clock.now()
+    for (const accepted of this.#sockets) accepted.sweep(now)
+    if (this.#admission.sweep(now)) this.#cancelSweep = this.#deps.clock.schedule(SWEEP_MS, this.#sweep)
   }
 
   /** A four-letter word that throws gets an empty response, as in ZooKeeper. */
-  #word(said: Buffer): ReturnType<typeof answerWord> {
-    const answer = answerWord(said, this.#ports.options.fourLetterWords, this)
+  #word(received: Buffer): ReturnType<typeof answerWord> {
+    const answer = answerWord(received, this.#deps.options.fourLetterWords, this)
     if (typeof answer !== 'object') return answer
     return answer.catch((error: unknown) => {
-      this.#ports.warn('a four-letter word has failed', { word: said.toString('latin1', 0, 4), error: String(error) })
+      this.#deps.warn('a four-letter word has failed', {
+        word: received.toString('latin1', 0, 4),
+        error: String(error),
+      })
       return ''
     })
   }
 
   /** The state that four-letter words and the AdminServer report. */
   get view(): ServerView {
-    const { clock, lists, forgetProposalSizes } = this.#ports
+    const { clock, lists, forgetProposalSizes } = this.#deps
     const offset = clock.wall() - clock.now()
     return {
       traffic: this.#traffic,
@@ -200,10 +204,10 @@ export class ClientPort {
       address: this.address,
       secureAddress: this.secureAddress,
       dropChance: this.#tokens.dropChance,
-      report: () => this.#ports.report(),
+      report: () => this.#deps.report(),
       lists,
       forgetProposalSizes,
-      connections: () => [...this.#arrivals].flatMap(({ connection }) => connection ?? []),
+      connections: () => [...this.#sockets].flatMap(({ connection }) => connection ?? []),
       outstanding: this.#shared.outstanding,
       wallOf: monotonic => Math.round(monotonic + offset),
     }

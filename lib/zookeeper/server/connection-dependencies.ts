@@ -3,17 +3,17 @@
 import type { Channel } from '../../client/channel/channel.js'
 import type { ProvedByConnection } from '../../platform/auth/auth-scheme.js'
 import type { ClientClock } from '../../platform/clock.js'
-import type { Stranger } from './limits/admission.js'
+import type { Sessionless } from './limits/admission.js'
 import type { ClientPortLimits, Refusal } from './limits/client-port-limits.js'
-import type { Warn } from './limits/rare-warnings.js'
 import type { ConnectionTokens } from './limits/token-bucket.js'
+import type { Warn } from './listening.js'
 import type { LoopClock } from './out-queue.js'
-import type { AskedPorts } from './outstanding-requests.js'
+import type { RequestDependencies } from './outstanding-requests.js'
 import type { SaslExchange } from './tls/sasl-exchange.js'
 import type { Traffic } from './traffic.js'
 
 /** Where a connection comes from. */
-export interface Origin extends Stranger {
+export interface Origin extends Sessionless {
   /** The client's IP address, or `UNIX`. */
   readonly address: string
   /** The address and port, for logs and reports: `10.0.0.1:4321`. */
@@ -21,7 +21,7 @@ export interface Origin extends Stranger {
   readonly proved: ProvedByConnection
 }
 
-export interface ConnectionPorts extends AskedPorts {
+export interface ConnectionDependencies extends RequestDependencies {
   readonly clock: ClientClock & LoopClock
   readonly limits: ClientPortLimits
   readonly tokens: ConnectionTokens
@@ -35,11 +35,11 @@ export interface ConnectionPorts extends AskedPorts {
   /** Whether the peer has no leader and serves reads only. */
   readOnly(): boolean
   /** The response to a four-letter word. Undefined if the bytes do not begin with one. Never rejects. */
-  word(said: Buffer): Promise<string> | 'unfinished' | undefined
+  word(received: Buffer): Promise<string> | 'unfinished' | undefined
   /** The connection exceeded this limit and is closed. */
   refused(limit: Refusal, origin: Origin): void
   /** Logs each message at most once a minute, with a count. */
   readonly warn: Warn
   /** Called when the connection has sent its connect request. */
-  introduced(origin: Origin): void
+  connectRequested(origin: Origin): void
 }

@@ -9,19 +9,18 @@ import type { Socket } from 'node:net'
 import { hasCode } from '../../model/errors.js'
 import type { SessionId } from '../../model/ids.js'
 import { FrameDecoder } from '../../platform/transport/frame.js'
-import type { ConnectionPorts, Origin } from './connection-dependencies.js'
+import type { ConnectionDependencies, Origin } from './connection-dependencies.js'
 import { FIRST_FRAME_BYTES_MAX, type Refusal } from './limits/client-port-limits.js'
-import type { Waiting } from './limits/shared-limits.js'
-import { Greeting, TLS_HANDSHAKE } from './preamble.js'
+import type { LimitedConnection } from './limits/shared-limits.js'
 
-export interface FrameTaker extends Waiting {
+export interface FrameConsumer extends LimitedConnection {
   readonly isEnding: boolean
   readonly origin: Pick<Origin, 'place'>
   readonly session: SessionId | undefined
   /** True while no frame can be accepted. `resume` is called when that changes. */
   isBlocked(): boolean
   take(frame: Uint8Array): void
-  giveUp(passed?: Refusal): void
+  abort(exceeded?: Refusal): void
   /** Sends this text and closes the connection. */
   end(text: string): void
 }
@@ -33,23 +32,23 @@ const UNREADABLE = 'a request is too long or cannot be read: the connection of i
 
 export class IncomingFrames {
   readonly #socket: Socket
-  readonly #ports: ConnectionPorts
-  readonly #taker: FrameTaker
+  readonly #deps: ConnectionDependencies
+  readonly #consumer: FrameConsumer
   readonly #decoder: FrameDecoder
   /** Defined until the first frame begins. */
-  #greeting: Greeting | undefined
+  #preamble: Preamble | undefined
   /** When the incomplete frame began. */
   #since: number | undefined
   /** The client has half-closed the connection. Earlier frames may still be buffered. */
   #hasEnded = false
   #isOver = false
 
-  constructor(socket: Socket, ports: ConnectionPorts, taker: FrameTaker) {
+  constructor(socket: Socket, deps: ConnectionDependencies, consumer: FrameConsumer) {
     this.#socket = socket
-    this.#ports = ports
-    this.#taker = taker
-    this.#greeting = new Greeting(socket, ports, text => taker.end(text))
-    const { frameBytesMax } = ports.limits
+    this.#deps = deps
+    this.#consumer = consumer
+    this.#preamble = new Preamble(socket, deps, text => consumer.end(text))
+    const { frameBytesMax } = deps.limits
     const option = 'clientPort.frameBytesMax, in zoo.cfg jute.maxbuffer'
     this.#decoder = new FrameDecoder({ firstFrameBytesMax: FIRST_FRAME_BYTES_MAX, frameBytesMax, option })
     socket.on('data', chunk => this.#receive(chunk as Buffer))
@@ -67,63 +66,104 @@ export class IncomingFrames {
   }
 
   isLate(now: number): boolean {
-    return this.#since !== undefined && now - this.#since > this.#ports.limits.frameTimeoutMs
+    return this.#since !== undefined && now - this.#since > this.#deps.limits.frameTimeoutMs
   }
 
-  goOn(): void {
-    if (!this.#taker.isEnding && this.#socket.isPaused()) this.#read()
+  resume(): void {
+    if (!this.#consumer.isEnding && this.#socket.isPaused()) this.#read()
   }
 
   #receive(chunk: Buffer): void {
-    if (this.#taker.isEnding) return
-    const bytes = this.#greeting === undefined ? chunk : this.#greeting.hear(chunk)
+    if (this.#consumer.isEnding) return
+    const bytes = this.#preamble === undefined ? chunk : this.#preamble.push(chunk)
     if (bytes === undefined) return
-    if (this.#greeting !== undefined && bytes[0] === TLS_HANDSHAKE) {
-      this.#ports.warn(TLS_CLIENT, { client: this.#taker.origin.place })
-      return this.#taker.giveUp()
+    if (this.#preamble !== undefined && bytes[0] === TLS_HANDSHAKE) {
+      this.#deps.warn(TLS_CLIENT, { client: this.#consumer.origin.place })
+      return this.#consumer.abort()
     }
-    this.#greeting = undefined
+    this.#preamble = undefined
     this.#decoder.push(bytes)
     this.#read()
   }
 
   #end(): void {
     this.#hasEnded = true
-    if (this.#taker.isEnding || this.#greeting?.isWord) return
-    if (this.#greeting !== undefined) return this.#taker.giveUp()
+    if (this.#consumer.isEnding || this.#preamble?.isWord) return
+    if (this.#preamble !== undefined) return this.#consumer.abort()
     this.#read()
-    this.#taker.goOn()
+    this.#consumer.resume()
   }
 
   #read(): void {
-    const taker = this.#taker
+    const consumer = this.#consumer
     const { completed } = this.#decoder
     try {
-      while (!taker.isBlocked()) {
+      while (!consumer.isBlocked()) {
         const frame = this.#decoder.next()
         if (frame === undefined) break
-        taker.take(frame)
+        consumer.take(frame)
       }
     } catch (error) {
       if (!hasCode(error, 'PROTOCOL_ERROR')) throw error
-      const { origin, session } = taker
-      this.#ports.warn(session === undefined ? NO_CLIENT : UNREADABLE, {
+      const { origin, session } = consumer
+      this.#deps.warn(session === undefined ? NO_CLIENT : UNREADABLE, {
         client: origin.place,
         session,
         reason: (error as Error).message,
       })
-      return taker.giveUp()
+      return consumer.abort()
     }
-    if (taker.isEnding) return
+    if (consumer.isEnding) return
     const { partialBytes, midFrame } = this.#decoder
-    const { shared, clock } = this.#ports
-    if (!shared.admits(partialBytes)) return taker.giveUp('largeRequestBytesMax')
-    shared.partial(taker, partialBytes)
-    const blocked = taker.isBlocked()
+    const { shared, clock } = this.#deps
+    if (!shared.admits(partialBytes)) return consumer.abort('largeRequestBytesMax')
+    shared.partial(consumer, partialBytes)
+    const blocked = consumer.isBlocked()
     this.#isOver = this.#hasEnded && !blocked
     if (blocked) this.#socket.pause()
     else this.#socket.resume()
     if (blocked || !midFrame) this.#since = undefined
     else if (this.#since === undefined || this.#decoder.completed !== completed) this.#since = clock.now()
+  }
+}
+
+/** The first byte of a TLS connection. */
+export const TLS_HANDSHAKE = 0x16
+
+/**
+ * Detects whether a connection begins with a frame or with a four-letter word, which is then its only message.
+ *
+ * - Only the few bytes that may still become a four-letter word are buffered.
+ * - The limits for sessionless connections bound the duration and the number of such connections.
+ */
+class Preamble {
+  readonly #socket: Socket
+  readonly #deps: Pick<ConnectionDependencies, 'word' | 'traffic'>
+  readonly #end: (text: string) => void
+  #received: Buffer = Buffer.alloc(0)
+  /** A four-letter word was received. Its response ends the connection. */
+  isWord = false
+
+  constructor(socket: Socket, deps: Pick<ConnectionDependencies, 'word' | 'traffic'>, end: (text: string) => void) {
+    this.#socket = socket
+    this.#deps = deps
+    this.#end = end
+  }
+
+  /** The bytes that belong to frames. Undefined if the first bytes are a word, or may still become one. */
+  push(chunk: Buffer): Buffer | undefined {
+    this.#received = Buffer.concat([this.#received, chunk])
+    const { word, traffic } = this.#deps
+    const answer = word(this.#received)
+    if (answer === undefined) return this.#received
+    if (answer === 'unfinished') return undefined
+    this.isWord = true
+    // Stop reading: the response may take time, and later bytes must not interfere.
+    this.#socket.pause()
+    void answer.then(text => {
+      this.#end(text)
+      traffic.sent += 1
+    })
+    return undefined
   }
 }

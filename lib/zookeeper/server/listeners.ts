@@ -1,17 +1,16 @@
 /** The listeners of a client port: its TCP port, a second one for TLS, and a Unix socket. They share all limits. */
 import { createServer, type Socket } from 'node:net'
+import { reasonIn } from '../../model/errors.js'
 import type { ResolvedClientTls } from '../../platform/auth/client-tls.js'
 import type { ClientClock } from '../../platform/clock.js'
 import { Listener } from '../../platform/transport/listener.js'
-import type { Warn } from './limits/rare-warnings.js'
-import { ListedPort } from './listed-port.js'
-import { addressOf, type ListeningAddress, type ListeningPorts, listen } from './listening.js'
+import { addressOf, type ListeningAddress, type ListeningPorts, listen, type Warn } from './listening.js'
 import { UnixSocket } from './unix-socket.js'
 
 /** `unified` accepts both plaintext and TLS connections. */
-export type Entrance = 'plain' | 'tls' | 'unified' | 'unix'
+export type ListenerKind = 'plain' | 'tls' | 'unified' | 'unix'
 
-export interface EntranceOptions {
+export interface ListenerOptions {
   readonly host: string
   /** 0 for any free port. */
   readonly port: number | undefined
@@ -22,41 +21,41 @@ export interface EntranceOptions {
   readonly keepAlive: boolean
 }
 
-export interface EntrancePorts {
-  readonly options: EntranceOptions
+export interface ListenerDependencies {
+  readonly options: ListenerOptions
   readonly clock: ClientClock
   readonly warn: Warn
 }
 
-export class Entrances {
-  readonly #ports: EntrancePorts
+export class Listeners {
+  readonly #deps: ListenerDependencies
   readonly #main: Listener
   readonly #secure: Listener
   readonly #unix: UnixSocket
-  readonly #newListener: (entrance: Entrance) => Listener
+  readonly #newListener: (kind: ListenerKind) => Listener
   readonly #listed = new Map<Listener, ListedPort>()
 
-  constructor(ports: EntrancePorts, accept: (socket: Socket, entrance: Entrance) => void) {
-    this.#ports = ports
+  constructor(deps: ListenerDependencies, accept: (socket: Socket, kind: ListenerKind) => void) {
+    this.#deps = deps
     // A client may half-close after its last request and wait for the responses, as FourLetterWordMain does.
-    const sockets = { allowHalfOpen: true, keepAlive: ports.options.keepAlive }
-    const listener = (entrance: Entrance) =>
+    const sockets = { allowHalfOpen: true, keepAlive: deps.options.keepAlive }
+    const listener = (kind: ListenerKind) =>
       new Listener(
-        createServer(sockets, socket => accept(socket, entrance)),
+        createServer(sockets, socket => accept(socket, kind)),
         sockets,
       )
     this.#newListener = listener
-    this.#main = listener(mainEntrance(ports.options))
+    this.#main = listener(mainKind(deps.options))
     this.#secure = listener('tls')
-    this.#unix = new UnixSocket(listener('unix'), ports.clock)
+    this.#unix = new UnixSocket(listener('unix'), deps.clock)
   }
 
   /** @throws PORT_IN_USE, TRANSPORT_FAILED, BAD_OPTIONS */
   async open(): Promise<void> {
-    const { options, warn } = this.#ports
+    const { options, warn } = this.#deps
     const { host, port, tls, path, pathMode, listenBacklog: backlog } = options
     if (port !== undefined)
-      await this.#listen(this.#main, mainEntrance(options), { name: 'clientPort', at: { host, port, backlog }, warn })
+      await this.#listen(this.#main, mainKind(options), { name: 'clientPort', at: { host, port, backlog }, warn })
     if (tls?.port !== undefined) {
       const at = { host: tls.host ?? host, port: tls.port, backlog }
       await this.#listen(this.#secure, 'tls', { name: 'secureClientPort', at, warn })
@@ -74,7 +73,7 @@ export class Entrances {
   }
 
   get secureAddress(): ListeningAddress | undefined {
-    return this.#ports.options.tls && (addressOf(this.#secure) ?? this.address)
+    return this.#deps.options.tls && (addressOf(this.#secure) ?? this.address)
   }
 
   /** Stops listening. Resolves when the last connection has ended. */
@@ -82,13 +81,52 @@ export class Entrances {
     await Promise.all([this.#main, this.#secure, this.#unix, ...this.#listed.values()].map(each => each.close()))
   }
 
-  #listen(listener: Listener, entrance: Entrance, configured: ListeningPorts): Promise<void> {
-    this.#listed.set(listener, new ListedPort(configured, () => this.#newListener(entrance)))
+  #listen(listener: Listener, kind: ListenerKind, configured: ListeningPorts): Promise<void> {
+    this.#listed.set(listener, new ListedPort(configured, () => this.#newListener(kind)))
     return listen(listener, configured)
   }
 }
 
-function mainEntrance({ tls }: EntranceOptions): Entrance {
+function mainKind({ tls }: ListenerOptions): ListenerKind {
   if (tls?.portUnification) return 'unified'
   return tls !== undefined && tls.port === undefined ? 'tls' : 'plain'
+}
+
+/**
+ * A second listening port beside a configured one, while the member list names another port for this peer.
+ * It listens on the configured interface, so a reconfig exposes the peer to no further network.
+ */
+class ListedPort {
+  readonly #configured: ListeningPorts
+  readonly #newListener: () => Listener
+  #port: number
+  #listener: Listener | undefined
+  #closed: Promise<unknown> = Promise.resolve()
+
+  constructor(configured: ListeningPorts, newListener: () => Listener) {
+    this.#configured = configured
+    this.#newListener = newListener
+    this.#port = configured.at.port
+  }
+
+  /** Connections to the previous port stay open. @param port @default only the configured port */
+  use(port = this.#configured.at.port): void {
+    if (port === this.#port) return
+    const { name, at, warn } = this.#configured
+    const listener = port === at.port ? undefined : this.#newListener()
+    this.#closed = Promise.all([this.#closed, this.#listener?.close()]).then(() => undefined)
+    this.#port = port
+    this.#listener = listener
+    if (listener === undefined) return
+    listen(listener, { name, at: { ...at, port }, warn }).catch((error: unknown) => {
+      if (listener !== this.#listener) return
+      warn(`${name} does not listen at the port that the member list names`, { port, why: reasonIn(error) })
+    })
+  }
+
+  /** Resolves when the last connection has ended. */
+  close(): Promise<unknown> {
+    this.use()
+    return this.#closed
+  }
 }

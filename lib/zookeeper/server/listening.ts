@@ -4,7 +4,8 @@ import type { ListenOptions, Socket } from 'node:net'
 import { ZooKeeperError } from '../../model/errors.js'
 import { formatAddress, parseAddress } from '../../model/tree/ip-address.js'
 import type { Listener } from '../../platform/transport/listener.js'
-import type { Warn } from './limits/rare-warnings.js'
+
+export type Warn = (message: string, fields: Readonly<Record<string, unknown>>) => void
 
 /** The pseudo-address of all clients of the Unix socket. */
 export const UNIX = 'unix'
@@ -79,5 +80,5 @@ export function placeOf({
 }: Pick<Socket, 'remoteAddress' | 'remotePort'>): string {
   const bytes = parseAddress(remoteAddress.split('%', 1)[0]!)
   const address = bytes === undefined ? remoteAddress : formatAddress(bytes)
-  return `${address.includes(':') ? `[${address}]` : address}:${remotePort}`
+  return hostAndPort({ host: address, port: remotePort })
 }

@@ -20,16 +20,16 @@ export class OutQueue {
   recordPerFrame: boolean
   readonly #clock: LoopClock
   readonly #socket: Socket
-  readonly #left: () => void
+  readonly #onWritten: () => void
   readonly #writer = new JuteWriter(true)
   #scheduled = false
   #isLate = false
 
   /** @param onWritten called when a socket write completes or fails */
-  constructor(socket: Socket, clock: LoopClock, left: () => void) {
+  constructor(socket: Socket, clock: LoopClock, onWritten: () => void) {
     this.#clock = clock
     this.#socket = socket
-    this.#left = left
+    this.#onWritten = onWritten
     this.recordPerFrame = 'encrypted' in socket
     // With `_writev`, Node joins waiting writes into one record.
     if (this.recordPerFrame) Object.assign(socket, { _writev: null })
@@ -63,7 +63,7 @@ export class OutQueue {
   }
 
   /** Frees the buffer of an idle connection. */
-  rest(): void {
+  shrink(): void {
     this.#writer.rest()
   }
 
@@ -79,7 +79,7 @@ export class OutQueue {
   flush(): void {
     if (this.#writer.length === 0 || this.#socket.destroyed) return
     if (this.recordPerFrame) this.#writeEach(this.#writer.take())
-    else this.#socket.write(this.#writer.take(), this.#left)
+    else this.#socket.write(this.#writer.take(), this.#onWritten)
   }
 
   /**
@@ -90,7 +90,7 @@ export class OutQueue {
     const view = new DataView(frames.buffer, frames.byteOffset, frames.length)
     for (let start = 0; start < frames.length; ) {
       const end = start + FRAME_HEADER_BYTES + view.getUint32(start)
-      this.#socket.write(frames.subarray(start, end), end === frames.length ? this.#left : undefined)
+      this.#socket.write(frames.subarray(start, end), end === frames.length ? this.#onWritten : undefined)
       start = end
     }
   }

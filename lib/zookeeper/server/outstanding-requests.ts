@@ -16,7 +16,7 @@ import type { SharedLimits } from './limits/shared-limits.js'
 import type { Traffic } from './traffic.js'
 import type { WireRequest } from './wire-request.js'
 
-export interface AskedPorts {
+export interface RequestDependencies {
   readonly limits: Pick<ClientPortLimits, 'throttledOpWaitMs'>
   readonly shared: SharedLimits
   readonly throttle: RequestThrottle
@@ -26,13 +26,13 @@ export interface AskedPorts {
 }
 
 /** The connection that the requests belong to. */
-export interface Asker {
+export interface RequestOwner {
   readonly timeoutMs: number
   send(cxid: number, request: ClientRequest): void
-  giveUp(): void
+  abort(): void
 }
 
-export class Asked implements Throttled {
+export class OutstandingRequest implements Throttled {
   /** The request's number on the channel. `xid` is its number on the wire. */
   readonly cxid: number
   readonly xid: number
@@ -41,128 +41,134 @@ export class Asked implements Throttled {
   /** Length of its frame. */
   readonly bytes: number
   readonly since: number
-  readonly #asker: Asker
-  readonly #ports: AskedPorts
+  readonly #owner: RequestOwner
+  readonly #deps: RequestDependencies
 
-  constructor(cxid: number, { xid, opCode, translated }: WireRequest, bytes: number, asker: Asker, ports: AskedPorts) {
+  constructor(
+    cxid: number,
+    { xid, opCode, translated }: WireRequest,
+    bytes: number,
+    owner: RequestOwner,
+    deps: RequestDependencies,
+  ) {
     this.cxid = cxid
     this.xid = xid
     this.opCode = opCode
     this.translated = translated
     this.bytes = bytes
-    this.since = ports.clock.now()
-    this.#asker = asker
-    this.#ports = ports
+    this.since = deps.clock.now()
+    this.#owner = owner
+    this.#deps = deps
   }
 
   get endsSession(): boolean {
     return this.opCode === OpCode.closeSession
   }
   get lateAfterMs(): number {
-    return this.endsSession ? Number.POSITIVE_INFINITY : this.#asker.timeoutMs
+    return this.endsSession ? Number.POSITIVE_INFINITY : this.#owner.timeoutMs
   }
 
   /** Sends the request. One that waited too long fails with THROTTLED_OP, in request order. */
   pass(waitedMs: number): void {
-    const { limits, traffic } = this.#ports
+    const { limits, traffic } = this.#deps
     const max = limits.throttledOpWaitMs
-    if (max > 0 && waitedMs > max && this.#maySayThrottled) {
+    if (max > 0 && waitedMs > max && this.#mayBeThrottled) {
       this.translated = refused('THROTTLED_OP')
       traffic.throttledOps += 1
     }
-    this.#asker.send(this.cxid, this.translated.request)
+    this.#owner.send(this.cxid, this.translated.request)
   }
 
   drop(): void {
-    this.#ports.traffic.dropped += 1
-    this.#asker.giveUp()
+    this.#deps.traffic.dropped += 1
+    this.#owner.abort()
   }
 
-  get #maySayThrottled(): boolean {
+  get #mayBeThrottled(): boolean {
     return this.opCode !== OpCode.ping && this.translated.request.kind !== 'auth' && this.translated.last !== true
   }
 }
 
 /** A ping that keeps the session alive while the client's requests are held back. The client gets no response. */
-export const SIGN_OF_LIFE: WireRequest = {
+export const KEEP_ALIVE_PING: WireRequest = {
   xid: 0,
   opCode: OpCode.ping,
   translated: { request: { kind: 'ping' }, answer: () => {} },
 }
 
-export class AskedRequests {
-  readonly #ports: AskedPorts
-  readonly #asker: Asker
+export class OutstandingRequests {
+  readonly #deps: RequestDependencies
+  readonly #owner: RequestOwner
   /** When the last request arrived. */
   lastAt: number
-  #isTelling = false
+  #isPinging = false
   #lastCxid = 0
-  #asked: Asked[] = []
+  #outstanding: OutstandingRequest[] = []
   /** The pending request for a new session. */
   #opening: Throttled | undefined
 
-  constructor(ports: AskedPorts, asker: Asker) {
-    this.#ports = ports
-    this.#asker = asker
-    this.lastAt = ports.clock.now()
+  constructor(deps: RequestDependencies, owner: RequestOwner) {
+    this.#deps = deps
+    this.#owner = owner
+    this.lastAt = deps.clock.now()
   }
 
   get count(): number {
-    return this.#asked.length
+    return this.#outstanding.length
   }
-  get first(): Asked | undefined {
-    return this.#asked[0]
+  get first(): OutstandingRequest | undefined {
+    return this.#outstanding[0]
   }
 
   /** A new session passes through the throttle like any request. */
   open(begin: () => void): void {
-    const since = this.#ports.clock.now()
-    this.#opening = { since, lateAfterMs: Number.POSITIVE_INFINITY, pass: begin, drop: () => this.#asker.giveUp() }
-    this.#ports.throttle.submit(this.#opening)
+    const since = this.#deps.clock.now()
+    this.#opening = { since, lateAfterMs: Number.POSITIVE_INFINITY, pass: begin, drop: () => this.#owner.abort() }
+    this.#deps.throttle.submit(this.#opening)
   }
 
   /** Call when the session is open. Returns when it was requested, or undefined for a resumed session. */
   opened(): number | undefined {
     const since = this.#opening?.since
-    if (since !== undefined) this.#ports.throttle.over()
+    if (since !== undefined) this.#deps.throttle.release()
     this.#opening = undefined
     return since
   }
 
   add(request: WireRequest, bytes: number): void {
-    const { shared, throttle } = this.#ports
+    const { shared, throttle } = this.#deps
     this.#lastCxid += 1
-    const asked = new Asked(this.#lastCxid, request, bytes, this.#asker, this.#ports)
-    this.#asked.push(asked)
-    this.lastAt = asked.since
-    shared.asked(bytes)
-    throttle.submit(asked)
+    const pending = new OutstandingRequest(this.#lastCxid, request, bytes, this.#owner, this.#deps)
+    this.#outstanding.push(pending)
+    this.lastAt = pending.since
+    shared.submitted(bytes)
+    throttle.submit(pending)
   }
 
   /** Keeps the session alive with a ping when a request arrives and is held back. */
   touch(): void {
-    this.lastAt = this.#ports.clock.now()
-    if (this.#isTelling) return
-    this.#isTelling = true
-    this.add(SIGN_OF_LIFE, 0)
+    this.lastAt = this.#deps.clock.now()
+    if (this.#isPinging) return
+    this.#isPinging = true
+    this.add(KEEP_ALIVE_PING, 0)
   }
 
-  find(cxid: number): Asked | undefined {
-    return this.#asked.find(each => each.cxid === cxid)
+  find(cxid: number): OutstandingRequest | undefined {
+    return this.#outstanding.find(each => each.cxid === cxid)
   }
 
   /** Removes the request whose response has arrived. Call `complete` once the response is written. */
-  take(cxid: number): Asked {
-    const asked = this.#asked.shift()
-    invariant(asked?.cxid === cxid, 'answers come in the order of the requests')
-    return asked
+  take(cxid: number): OutstandingRequest {
+    const pending = this.#outstanding.shift()
+    invariant(pending?.cxid === cxid, 'answers come in the order of the requests')
+    return pending
   }
 
-  over({ bytes, translated }: Asked): void {
-    if (translated === SIGN_OF_LIFE.translated) this.#isTelling = false
-    this.#ports.shared.freed(bytes)
-    this.#ports.throttle.over()
-    this.#ports.shared.answered()
+  complete({ bytes, translated }: OutstandingRequest): void {
+    if (translated === KEEP_ALIVE_PING.translated) this.#isPinging = false
+    this.#deps.shared.free(bytes)
+    this.#deps.throttle.release()
+    this.#deps.shared.answered()
   }
 
   /**
@@ -170,20 +176,20 @@ export class AskedRequests {
    * `send` is then called for it later.
    */
   clear(): boolean {
-    const { shared, throttle } = this.#ports
-    const asked = this.#asked
-    this.#asked = []
-    const waiting = asked.filter(each => throttle.isWaiting(each))
+    const { shared, throttle } = this.#deps
+    const pending = this.#outstanding
+    this.#outstanding = []
+    const waiting = pending.filter(each => throttle.isWaiting(each))
     const [first] = waiting
     const outlives = first?.endsSession === true && throttle.outlive(first)
-    for (const each of asked) shared.freed(each.bytes)
+    for (const each of pending) shared.free(each.bytes)
     // No request follows a closeSession.
     if (!outlives) for (const each of waiting) throttle.forget(each)
     if (this.#opening !== undefined && throttle.isWaiting(this.#opening)) throttle.forget(this.#opening)
     else this.opened()
     this.#opening = undefined
-    if (asked.length > 0) shared.answered(asked.length)
-    throttle.over(asked.length - waiting.length)
+    if (pending.length > 0) shared.answered(pending.length)
+    throttle.release(pending.length - waiting.length)
     return outlives
   }
 }

@@ -7,11 +7,10 @@
  */
 import { chmodSync, lstatSync, renameSync, rmSync } from 'node:fs'
 import { resolve as resolvePath } from 'node:path'
-import { ZooKeeperError } from '../../model/errors.js'
+import { reasonIn, ZooKeeperError } from '../../model/errors.js'
 import type { ClientClock } from '../../platform/clock.js'
 import type { Listener } from '../../platform/transport/listener.js'
 import { removeStale, withLock } from '../../platform/transport/socket-file.js'
-import { reasonIn } from './limits/rare-warnings.js'
 
 export class UnixSocket {
   readonly #listener: Listener

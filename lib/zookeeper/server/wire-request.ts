@@ -20,7 +20,7 @@ export interface WireRequest {
   readonly translated: Translated
 }
 
-export interface SessionRequest {
+export interface ConnectRequest {
   readonly timeoutMs: number
   /** Undefined for a new session. */
   readonly resume: { readonly session: SessionId; readonly password: Uint8Array } | undefined
@@ -30,7 +30,7 @@ export interface SessionRequest {
 }
 
 /** @throws PROTOCOL_ERROR if the frame is not a connect request. */
-export function readSessionRequest(frame: Uint8Array): SessionRequest {
+export function readConnectRequest(frame: Uint8Array): ConnectRequest {
   const { timeOut, lastZxidSeen, sessionId, passwd, readOnly } = records.connectRequest.read(new JuteReader(frame))
   const isNew = sessionId === records.NO_SESSION
   const resume = isNew ? undefined : { session: sessionId, password: passwd ?? new Uint8Array(0) }
@@ -41,7 +41,7 @@ export function readSessionRequest(frame: Uint8Array): SessionRequest {
 export function readRequest(frame: Uint8Array, dataBytesMax: number): WireRequest {
   const reader = new JuteReader(frame)
   const { xid, type: opCode } = records.requestHeader.read(reader)
-  const translated = judged(withTrace(translate(opCode, reader), reader), dataBytesMax)
+  const translated = validated(withTrace(translate(opCode, reader), reader), dataBytesMax)
   // The frame contains a secret. The channel zeroes its own copy.
   if (opCode === OpCode.auth) frame.fill(0)
   return { xid, opCode, translated }
@@ -62,7 +62,7 @@ function withTrace(translated: Translated, reader: JuteReader): Translated {
   return trace === undefined ? translated : { ...translated, request: { ...request, trace } }
 }
 
-function judged(translated: Translated, dataBytesMax: number): Translated {
+function validated(translated: Translated, dataBytesMax: number): Translated {
   const { request } = translated
   if (request.kind === 'auth') return translated
   const refusal = requestRefusal(request, dataBytesMax)

@@ -1,7 +1,7 @@
 /** What the commands advise after an error of the server, and their warning of a digest that is no hash. */
 import { expect } from 'chai'
-import { adviceFor } from '../../../lib/cli/advice.js'
 import { connectionOf } from '../../../lib/cli/connection.js'
+import { adviceFor } from '../../../lib/cli/run.js'
 import { digestOf } from '../../../lib/index.js'
 import { Workplace } from './servers.js'
 

@@ -5,7 +5,7 @@
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { expect } from 'chai'
-import { warningOf } from '../../../lib/cli/commands/znodes/lease-warning.js'
+import { warningOf } from '../../../lib/cli/commands/znodes/leased-program.js'
 import { VirtualClock } from '../../support/virtual-clock.js'
 import { Workplace } from './servers.js'
 

@@ -1,6 +1,5 @@
 /** The HTTP server of `vivarium admin`. It starts even while the ensemble is down, so the page can show why. */
 import { once } from 'node:events'
-import { readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { isIPv6 } from 'node:net'
 import { checkAdminOptions, randomToken } from '../../../monitoring/admin/admin-handler.js'
@@ -11,7 +10,7 @@ import { systemClock } from '../../../platform/clock.js'
 import { Listener } from '../../../platform/transport/listener.js'
 import type { ConnectOptions } from '../../../zookeeper/client/connect-options.js'
 import { refuse } from '../../command.js'
-import { unreadable } from '../../input.js'
+import { contentOf } from '../../input.js'
 
 const CONNECTIONS_MAX = 256
 const REQUEST_TIMEOUT_MS = 30_000
@@ -30,11 +29,12 @@ export interface AdminServing {
 
 /** Calls `ready` with the link to the page. Resolves when the signal aborts. */
 export async function serveAdmin(serving: AdminServing, ready: (url: string) => void): Promise<void> {
-  const { server, options, port, host, insecure, signal } = serving
+  const { server, options, port, host, insecure, tokenFile, env, signal } = serving
   if (!isLoopback(host) && !insecure)
     refuse(`--host ${host} sends the token and the data unencrypted. Use an SSH tunnel, or add --insecure`)
   const name = ['0.0.0.0', '::'].includes(host) ? 'localhost' : isIPv6(host) ? `[${host}]` : host
-  const given = givenToken(serving)
+  const { VIVARIUM_ADMIN_TOKEN } = env
+  const given = contentOf(tokenFile)?.toString().trim() ?? (VIVARIUM_ADMIN_TOKEN || undefined)
   const token = given ?? randomToken()
   const guard = { token, readOnly: options.readOnly, allowRemote: insecure, hosts: [name, ...serving.hosts] }
   checkAdminOptions(guard)
@@ -54,14 +54,5 @@ export async function serveAdmin(serving: AdminServing, ready: (url: string) => 
     await service.close()
     http.closeAllConnections()
     await closed
-  }
-}
-
-function givenToken({ tokenFile, env: { VIVARIUM_ADMIN_TOKEN } }: AdminServing): string | undefined {
-  if (tokenFile === undefined) return VIVARIUM_ADMIN_TOKEN || undefined
-  try {
-    return readFileSync(tokenFile, 'utf8').trim()
-  } catch (error) {
-    throw unreadable(tokenFile, error)
   }
 }

@@ -1,22 +1,11 @@
 /** `vivarium backup`, `verify` and `restore`. */
 import { command } from '../../command.js'
-import { directoryFlags } from '../../migration/import-flags.js'
+import { keyFlag, restoreFlags } from '../../migration/import-flags.js'
 import { jsonFlag, serverFlags } from '../../server-flags.js'
 
 const operands = [{ name: 'FILE', kind: 'file' }] as const
 const KEY = 'The key comes from --key-file, or else from VIVARIUM_BACKUP_KEY_FILE or VIVARIUM_BACKUP_KEY.'
 const exitCodes = { 65: 'the file is truncated, damaged or not a backup', 77: 'the key is wrong or missing' }
-
-export const keyFlag = { 'key-file': { value: 'FILE', kind: 'file', help: 'the key of the backup' } } as const
-
-export const restoreFlags = {
-  'data-dir': { value: 'DIR', kind: 'file', required: true, help: 'the new data directory' },
-  ensemble: { value: 'NAME', required: true, help: 'the name of the new ensemble' },
-  id: directoryFlags.id,
-  after: { value: 'ZXID', help: 'also starts above this zxid or fencing token' },
-  ...keyFlag,
-  ...jsonFlag,
-} as const
 
 export const backup = command({
   name: 'backup',

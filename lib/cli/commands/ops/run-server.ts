@@ -6,13 +6,13 @@
  */
 import { existsSync, mkdirSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
+import { fromEvent, takeUntil } from 'rxjs'
 import { tcp } from '../../../../transports/tcp/index.js'
 import type { AuditListener } from '../../../host/clients/audit.js'
 import { type PeerOptions, resolvePeerOptions } from '../../../host/options/peer-options.js'
-import { hasCode, ZooKeeperError } from '../../../model/errors.js'
+import { hasCode, reasonIn, ZooKeeperError } from '../../../model/errors.js'
 import { Peer } from '../../../peer.js'
 import { consoleLogger, type Logger } from '../../../platform/logger.js'
-import { reasonIn } from '../../../zookeeper/server/limits/rare-warnings.js'
 import { hostAndPort } from '../../../zookeeper/server/listening.js'
 import { contentsOf, settingsOf } from '../../../zookeeper/server/tls/tls-settings.js'
 import { NO_TLS } from '../../zoo-cfg/cfg-tls.js'
@@ -81,7 +81,7 @@ function optionsOf(cfg: ZooCfg): PeerOptions {
     ...options,
     ...transport,
     ...(id !== undefined && { id }),
-    dataDir: dataDir === MEMORY ? MEMORY : placeOf(dataDir),
+    dataDir: dataDir === MEMORY ? MEMORY : dataDirOf(dataDir),
   }
 }
 
@@ -97,7 +97,7 @@ function hexOf(number: bigint | undefined): string | undefined {
   return number === undefined ? undefined : `0x${number.toString(16)}`
 }
 
-function placeOf(dataDir: string): string {
+function dataDirOf(dataDir: string): string {
   mkdirSync(dataDir, { recursive: true })
   return join(resolve(dataDir), 'vivarium')
 }
@@ -105,31 +105,21 @@ function placeOf(dataDir: string): string {
 function described(peer: Peer, { quorum, options }: ZooCfg): string {
   const { clientPort, secureClientPort } = peer
   const path = typeof options.clientPort === 'object' ? options.clientPort.path : undefined
-  const places = [
+  const addresses = [
     clientPort && `clients at ${hostAndPort(clientPort)}`,
     secureClientPort && `TLS clients at ${hostAndPort(secureClientPort)}`,
     path && `local clients at unix:${path}`,
   ]
-  const clients = places.filter(place => place !== undefined).join(', ') || 'no client port'
+  const clients = addresses.filter(address => address !== undefined).join(', ') || 'no client port'
   const others = quorum === undefined ? 'standalone' : `peers at ${hostAndPort(quorum)}`
   return `peer ${peer.id}: ${clients}, ${others}`
 }
 
 /** Resolves when the peer has ended or `signal` aborts. Rejects with the error of a failed peer. */
 async function ended(peer: Peer, signal: AbortSignal): Promise<void> {
-  await new Promise<void>((resolve, reject) => {
-    const stop = () => resolve()
-    if (signal.aborted) return stop()
-    signal.addEventListener('abort', stop, { once: true })
-    peer.status$.subscribe({
-      complete: () => {
-        signal.removeEventListener('abort', stop)
-        const { error } = peer.status
-        if (error === undefined) resolve()
-        else reject(error)
-      },
-    })
-  })
+  if (signal.aborted) return
+  await peer.status$.pipe(takeUntil(fromEvent(signal, 'abort'))).forEach(() => {})
+  if (!signal.aborted && peer.status.error !== undefined) throw peer.status.error
 }
 
 function textIn(file: string): string {

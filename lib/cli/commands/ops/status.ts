@@ -26,7 +26,7 @@ A last line on standard error names the members that may run an older release.`,
   examples: ['vivarium status --server zk1,zk2,zk3', 'vivarium status --json | jq .lag'],
   exitCodes: { 0: 'all of them serve', 1: 'some serve', [UNAVAILABLE]: 'none serves' },
   async run(call) {
-    const members = await survey(call)
+    const members = await queryMembers(call)
     call.signal.throwIfAborted()
     const [leader] = members.filter(leads).sort((a, b) => b.epoch! - a.epoch!)
     const rows = members.map(member => ({ ...member, lag: lagOf(member, leader) }))
@@ -44,15 +44,15 @@ A last line on standard error names the members that may run an older release.`,
   },
 })
 
-async function survey({ connection, out, signal }: Call<typeof serverFlags>): Promise<MemberStatus[]> {
+async function queryMembers({ connection, out, signal }: Call<typeof serverFlags>): Promise<MemberStatus[]> {
   const { server, options } = connection()
   const { systemPorts } = await import('../../../zookeeper/client/system-dependencies.js')
   const { resolveConnectOptions } = await import('../../../zookeeper/client/connect-options.js')
   const { servers, tls, connectTimeoutMs } = resolveConnectOptions(server, options).wire
-  const asking = { ports: systemPorts(tls), timeoutMs: connectTimeoutMs, signal }
-  const ask = (servers: readonly Server[]) => Promise.all(servers.map(server => askServer(server, asking)))
+  const queryOptions = { ports: systemPorts(tls), timeoutMs: connectTimeoutMs, signal }
+  const query = (servers: readonly Server[]) => Promise.all(servers.map(server => askServer(server, queryOptions)))
 
-  const first = await ask(servers)
+  const first = await query(servers)
   const serving = servers.filter((_, index) => first[index]!.some(serves))
   if (serving.length === 0) return first.flat()
 
@@ -63,15 +63,15 @@ async function survey({ connection, out, signal }: Call<typeof serverFlags>): Pr
   const given = first.flat()
   const listed = members.filter(address => address !== undefined)
   const others = listed.filter(address => !given.some(member => isAt(member, address)))
-  const askAt = async (addresses: string[]) =>
-    (await ask(addresses.flatMap(address => parseConnectString(address).servers))).flat()
+  const queryAt = async (addresses: string[]) =>
+    (await query(addresses.flatMap(address => parseConnectString(address).servers))).flat()
   // If no given server is in the list and the counts match, the given servers are the members, reached by tunnels.
   const lacksSome = members.length > given.length || (others.length > 0 && others.length < listed.length)
-  if (lacksSome && listed.length === members.length) return askAt(listed)
+  if (lacksSome && listed.length === members.length) return queryAt(listed)
   if (members.length > given.length + others.length)
     out.warn(`the ensemble has ${members.length} members; name them all in --server to see the others`)
   // Query again: until the first txn of an epoch, the zxid shows an earlier epoch. Our session was such a txn.
-  const [second, found] = await Promise.all([ask(serving), askAt(lacksSome ? others : [])])
+  const [second, found] = await Promise.all([query(serving), queryAt(lacksSome ? others : [])])
   return servers.flatMap((server, index) => second[serving.indexOf(server)] ?? first[index]!).concat(found)
 }
 
@@ -80,11 +80,11 @@ async function showUpgrade(
   { connection, out, signal }: Call<typeof serverFlags>,
   members: readonly MemberStatus[],
 ): Promise<void> {
-  const asked = members.filter(
+  const candidates = members.filter(
     member => serves(member) && member.role !== 'standalone' && member.version?.includes('vivarium'),
   )
   const { openConnection } = await import('../../../zookeeper/client/open-connection.js')
-  for (const { server } of asked) {
+  for (const { server } of candidates) {
     // A name may resolve to several members. The address in parentheses picks one, and TLS still checks the name.
     const [, name = server, address] = /^(\S+) \((\S+)\)$/.exec(server) ?? []
     const ports = address === undefined ? {} : { resolve: async () => [address] }

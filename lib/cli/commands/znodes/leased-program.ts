@@ -9,18 +9,18 @@ import { spawn } from 'node:child_process'
 import { setTimeout as delay } from 'node:timers/promises'
 import { isatty } from 'node:tty'
 import type { Client } from '../../../client/client.js'
-import { portsOf } from '../../../client/session/client-internals.js'
+import { type ClientPorts, portsOf } from '../../../client/session/client-internals.js'
+import { ZooKeeperError } from '../../../model/errors.js'
 import type { Lease } from '../../../recipes/lease/lease.js'
 import type { Call } from '../../command.js'
 import { LEASE_LOST } from '../../exit-codes.js'
 import { report } from '../../run.js'
 import { startProgram } from './child-program.js'
-import { warningOf } from './lease-warning.js'
 
-const LOOK_MS = 20
+const POLL_MS = 20
 const IS_POSIX = process.platform !== 'win32'
 /** Forwarded in addition to the signals of stop-signal.ts. */
-const PASSED_ON = IS_POSIX ? (['SIGQUIT', 'SIGUSR1', 'SIGUSR2', 'SIGWINCH'] as const) : []
+const FORWARDED = IS_POSIX ? (['SIGQUIT', 'SIGUSR1', 'SIGUSR2', 'SIGWINCH'] as const) : []
 const FROM_TERMINAL = ['SIGINT', 'SIGQUIT', 'SIGWINCH']
 
 export const programFlags = {
@@ -86,13 +86,13 @@ export async function runWithLease(call: Call<typeof programFlags>, zk: Client, 
 function onSignals(call: Pick<Call, 'divertSignals'>, pass: (signal: NodeJS.Signals) => void): () => void {
   const undivert = call.divertSignals(pass)
   // Ctrl-Z would stop the heartbeats, so resume the whole job. With --foreground the job includes the program.
-  const goOn = (): boolean => send(0, 'SIGCONT')
-  process.on('SIGTSTP', goOn)
-  for (const signal of PASSED_ON) process.on(signal, pass)
+  const resume = (): boolean => send(0, 'SIGCONT')
+  process.on('SIGTSTP', resume)
+  for (const signal of FORWARDED) process.on(signal, pass)
   return () => {
     undivert()
-    process.off('SIGTSTP', goOn)
-    for (const signal of PASSED_ON) process.off(signal, pass)
+    process.off('SIGTSTP', resume)
+    for (const signal of FORWARDED) process.off(signal, pass)
   }
 }
 
@@ -110,7 +110,7 @@ async function killAfter(graceMs: number, target: number | undefined): Promise<v
   const deadline = performance.now() + graceMs
   while (send(target, 0)) {
     if (performance.now() >= deadline) return void send(target, 'SIGKILL')
-    await delay(Math.max(0, Math.min(LOOK_MS, deadline - performance.now())))
+    await delay(Math.max(0, Math.min(POLL_MS, deadline - performance.now())))
   }
 }
 
@@ -121,4 +121,31 @@ function send(target: number | undefined, signal: NodeJS.Signals | 0): boolean {
   } catch {
     return false
   }
+}
+
+/**
+ * Aborts with LEASE_LOST when the lease is lost, or has only `aheadMs` left. An expiring lease itself aborts only
+ * just before the next holder may start, and a program needs time to stop. The timer ends with the lease.
+ *
+ * @example const ending = warningOf(lease, portsOf(zk), 1000)
+ */
+export function warningOf(
+  { path, signal }: Pick<Lease, 'path' | 'signal'>,
+  { clock, session }: Pick<ClientPorts, 'clock' | 'session'>,
+  aheadMs: number,
+): AbortSignal {
+  if (signal.aborted || session === undefined) return signal
+  const warning = new AbortController()
+  let cancel: (() => void) | undefined
+  const check = (): void => {
+    const leftMs = session.heldUntil - aheadMs - clock.now()
+    if (leftMs > 0) cancel = clock.schedule(leftMs, check)
+    else warning.abort(new ZooKeeperError('LEASE_LOST', `${path}: the ensemble has not answered in time`, { path }))
+  }
+  check()
+  signal.addEventListener('abort', () => {
+    cancel?.()
+    warning.abort(signal.reason)
+  })
+  return warning.signal
 }

@@ -3,16 +3,18 @@
  * All steps are parsed and validated before the session opens.
  */
 import type { ReadChildren, ReadOp, ReadValue } from '../../../client/calls/read-batch.js'
-import type { MultiOp } from '../../../client/calls/transaction.js'
+import { type MultiOp, op } from '../../../client/calls/transaction.js'
 import { ZooKeeperError } from '../../../model/errors.js'
-import { type Call, command, refuse } from '../../command.js'
+import { type Call, command, type FlagValues, PATH, refuse, type Syntax } from '../../command.js'
 import { exitCodeOf } from '../../exit-codes.js'
 import { linesOf, readInput } from '../../input.js'
+import { parse } from '../../parse.js'
 import { report } from '../../run.js'
+import { wordsOf } from '../../shell/words.js'
 import { warnOfPasswords } from './acl-text.js'
-import { type Step, stepOf } from './multi-steps.js'
 import { reader, readFlags } from './read.js'
-import { valueFields, withValue } from './znode-value.js'
+import { kindFlags, kindOf, versionFlag } from './write.js'
+import { givenValue, VALUE, valueFields, valueFlags, withValue } from './znode-value.js'
 
 export const multi = command({
   name: 'multi',
@@ -36,9 +38,9 @@ The exit code is that of the first step that fails. Messages count the steps fro
     const lines = operands.length > 0 ? operands : linesOf(`${await readInput(call, flags.file ?? '-')}`)
     const steps: Step[] = []
     for (const [index, line] of lines.entries()) {
-      const step = await stepOf(line, call).catch(({ code, message }: ZooKeeperError) => {
+      const step = await stepOf(line, call).catch(({ code, reason }: ZooKeeperError) => {
         const place = operands.length > 0 ? `step ${index}` : `line ${index + 1}`
-        throw new ZooKeeperError(code, message.replace(code, place))
+        throw new ZooKeeperError(code, `${place}: ${reason}`)
       })
       if (step !== undefined) steps.push(step)
     }
@@ -77,4 +79,58 @@ async function readAll(call: Call<typeof readFlags>, steps: readonly ReadOp[]): 
   }
   const failed = results.find(result => result instanceof ZooKeeperError)
   return failed === undefined ? 0 : exitCodeOf(failed)
+}
+
+type Step = MultiOp<Uint8Array> | ReadOp
+
+type StepFlags = FlagValues<typeof valueFlags & typeof kindFlags & typeof versionFlag>
+
+interface StepSyntax extends Syntax {
+  make(path: string, flags: StepFlags, value: Uint8Array | undefined): Step
+}
+
+/** Each step has the syntax of the command with the same name. */
+const syntaxes: readonly StepSyntax[] = [
+  {
+    name: 'create',
+    operands: [PATH, VALUE],
+    flags: { ...valueFlags, ...kindFlags },
+    make: (path, flags, value) => op.create(path, value, kindOf(flags)),
+  },
+  {
+    name: 'set',
+    operands: [PATH, VALUE],
+    flags: { ...valueFlags, ...versionFlag },
+    make: (path, { version }, value) => op.set(path, value ?? refuse('VALUE is missing'), { version }),
+  },
+  { name: 'delete', operands: [PATH], flags: versionFlag, make: (path, { version }) => op.delete(path, { version }) },
+  { name: 'check', operands: [PATH], flags: versionFlag, make: (path, { version }) => op.check(path, { version }) },
+  { name: 'get', operands: [PATH], flags: {}, make: op.get },
+  { name: 'ls', operands: [PATH], flags: {}, make: op.getChildren },
+]
+
+/** Undefined for a blank line and for a comment. */
+async function stepOf(line: string, call: Call<typeof valueFlags>): Promise<Step | undefined> {
+  const words = line.trimStart().startsWith('[') ? wordsInJson(line) : wordsOf(line)
+  if (words.length === 0) return undefined
+  const syntax =
+    syntaxes.find(({ name }) => name === words[0]) ??
+    refuse(`a step begins with one of ${syntaxes.map(({ name }) => name).join(', ')}`)
+  const parsed = parse(words, [syntax], call.workingPath)
+  const [path, word] = parsed.operands
+  const flags: StepFlags = parsed.flags
+  if (flags.ephemeral && call.workingPath === undefined)
+    refuse('an ephemeral znode would end with this command; use vivarium create or vivarium shell')
+  if (word === '-' || flags.file === '-') refuse('a step cannot read standard input; use --file or --base64')
+  return syntax.make(path!, flags, await givenValue(call, word, flags))
+}
+
+function wordsInJson(line: string): readonly string[] {
+  let words: unknown[]
+  try {
+    words = JSON.parse(line)
+  } catch {
+    refuse('it begins with [ and is not JSON')
+  }
+  return words.every(word => typeof word === 'string') ? words : refuse('each word in the array must be a string')
 }

@@ -3,7 +3,7 @@
  * ZooKeeper: FileTxnSnapLog.fastForwardFromEdits.
  */
 
-import { hasCode, ZooKeeperError } from '../../../model/errors.js'
+import { hasCode, reasonIn, ZooKeeperError } from '../../../model/errors.js'
 import type { Digest } from '../../../model/tree/digest.js'
 import { formatZxid, isAfter, isAtMost, type Zxid, zxidToBigint } from '../../../model/zxid.js'
 import type { DataFile } from './data-files.js'
@@ -61,7 +61,7 @@ function follows(next: Zxid, last: Zxid): boolean {
 /** Describes a decoding error. Rethrows any other error. */
 export function damageOf(file: string, error: unknown): string {
   if (!hasCode(error, 'PROTOCOL_ERROR')) throw error
-  return `${file} cannot be read: ${(error as Error).message.replace('PROTOCOL_ERROR: ', '')}`
+  return `${file} cannot be read: ${reasonIn(error)}`
 }
 
 export function lossAfter(intact: Zxid, why: string): ZooKeeperError {

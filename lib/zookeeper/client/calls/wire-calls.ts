@@ -9,7 +9,7 @@ import { OpCode } from '../../jute/op-codes.js'
 import type { JuteReader } from '../../jute/reader.js'
 import { recordOf } from '../../jute/reconfig-text.js'
 import * as records from '../../jute/records.js'
-import { Level, type Partner } from '../dialects/server-capabilities.js'
+import { Level, type ServerCapabilities } from '../dialects/server-capabilities.js'
 import * as answers from './wire-answers.js'
 import { bareCall, call, type WireCall } from './wire-call.js'
 import { multiCall, stepCall, writeSteps } from './write-calls.js'
@@ -24,7 +24,7 @@ const watchTypes: Record<RemoveWatchType, number> = {
 }
 
 /** Undefined if the protocol has no such request. */
-export function wireCall(request: ClientRequest, partner: Partner): WireCall | undefined {
+export function wireCall(request: ClientRequest, capabilities: ServerCapabilities): WireCall | undefined {
   switch (request.kind) {
     case 'getData':
       return call(OpCode.getData, records.watchRequest, request, answers.readData)
@@ -35,9 +35,9 @@ export function wireCall(request: ClientRequest, partner: Partner): WireCall | u
     case 'create':
     case 'delete':
     case 'setData':
-      return stepCall(request, partner)
+      return stepCall(request, capabilities)
     case 'multi':
-      return multiCall(request.steps, partner)
+      return multiCall(request.steps, capabilities)
     case 'multiRead':
       return multiReadCall(request.steps)
     case 'setAcl':
@@ -72,7 +72,7 @@ export function wireCall(request: ClientRequest, partner: Partner): WireCall | u
         persistentRecursiveWatches: request.persistentRecursive,
       })
     case 'reconfig':
-      return reconfigCall(request.change ?? {}, partner)
+      return reconfigCall(request.change ?? {}, capabilities)
     case 'auth':
       return call(OpCode.auth, records.authPacket, { type: 0, ...request })
     case 'ping':
@@ -83,7 +83,7 @@ export function wireCall(request: ClientRequest, partner: Partner): WireCall | u
   }
 }
 
-function reconfigCall(change: MemberChange, { level }: Partner): WireCall {
+function reconfigCall(change: MemberChange, { level }: ServerCapabilities): WireCall {
   const plain = call(OpCode.reconfig, records.reconfigRequest, recordOf(change), answers.readData)
   if (level !== Level.vivarium) return plain
   return {

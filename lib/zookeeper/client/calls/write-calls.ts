@@ -11,16 +11,16 @@ import type { JuteReader } from '../../jute/reader.js'
 import * as records from '../../jute/records.js'
 import { text } from '../../jute/schema.js'
 import type { JuteWriter } from '../../jute/writer.js'
-import { Level, type Partner } from '../dialects/server-capabilities.js'
+import { Level, type ServerCapabilities } from '../dialects/server-capabilities.js'
 import { codeOf, readCreated, readStat } from './wire-answers.js'
 import { call, type WireCall } from './wire-call.js'
 
 const CONTAINER_FLAG = 4
 
-export function stepCall(step: MultiStep, partner: Partner): WireCall {
+export function stepCall(step: MultiStep, capabilities: ServerCapabilities): WireCall {
   switch (step.kind) {
     case 'create':
-      return createCall(step, partner)
+      return createCall(step, capabilities)
     case 'delete':
       return call(OpCode.delete, records.versionRequest, step)
     case 'setData':
@@ -31,24 +31,26 @@ export function stepCall(step: MultiStep, partner: Partner): WireCall {
   }
 }
 
-function createCall(step: CreateRequest, partner: Partner): WireCall {
+function createCall(step: CreateRequest, capabilities: ServerCapabilities): WireCall {
   const { path, data, acl, mode, lifetime } = step
   const record = { path, data, acl: acl.map(aclRecord), flags: createModeFlag(mode) }
   if (lifetime?.kind === 'ttl')
     return call(OpCode.createTtl, records.createTtlRequest, { ...record, ttl: lifetime.ttlMs }, readCreated)
   if (lifetime?.kind === 'container')
     return call(OpCode.createContainer, records.createRequest, { ...record, flags: CONTAINER_FLAG }, readCreated)
-  if (partner.level >= Level.zookeeper35) return call(OpCode.create2, records.createRequest, record, readCreated)
-  return call(OpCode.create, records.createRequest, record, (reader, zxid) => readPath(reader, zxid, step, partner))
+  if (capabilities.level >= Level.zookeeper35) return call(OpCode.create2, records.createRequest, record, readCreated)
+  return call(OpCode.create, records.createRequest, record, (reader, zxid) =>
+    readPath(reader, zxid, step, capabilities),
+  )
 }
 
-export function multiCall(steps: readonly MultiStep[], partner: Partner): WireCall {
-  const calls = steps.map(step => stepCall(step, partner))
+export function multiCall(steps: readonly MultiStep[], capabilities: ServerCapabilities): WireCall {
+  const calls = steps.map(step => stepCall(step, capabilities))
   return {
     opCode: OpCode.multi,
     write: writer => writeSteps(writer, calls),
     read(reader, zxid) {
-      const results = withTimes(steps.map(step => readResult(reader, zxid, step, partner)))
+      const results = withTimes(steps.map(step => readResult(reader, zxid, step, capabilities)))
       return { kind: 'multi', failed: results.some(({ kind }) => kind === 'error'), results }
     },
   }
@@ -62,11 +64,11 @@ export function writeSteps(writer: JuteWriter, calls: readonly WireCall[]): void
   records.multiHeader.write(writer, records.MULTI_END)
 }
 
-function readResult(reader: JuteReader, zxid: Zxid, step: MultiStep, partner: Partner): StepResponse {
+function readResult(reader: JuteReader, zxid: Zxid, step: MultiStep, capabilities: ServerCapabilities): StepResponse {
   const { type } = records.multiHeader.read(reader)
   if (type === OpCode.error) return errorResponse(codeOf(reader.int()))
   if (step.kind === 'create')
-    return type === OpCode.create ? readPath(reader, zxid, step, partner) : readCreated(reader)
+    return type === OpCode.create ? readPath(reader, zxid, step, capabilities) : readCreated(reader)
   return step.kind === 'setData' ? readStat(reader) : DONE
 }
 
@@ -82,7 +84,12 @@ function withTimes(results: StepResponse[]): StepResponse[] {
 }
 
 /** Older servers return only the created path. The Stat is derived from the request, except for its times. */
-function readPath(reader: JuteReader, zxid: Zxid, { data, mode }: CreateRequest, partner: Partner): CreatedResponse {
+function readPath(
+  reader: JuteReader,
+  zxid: Zxid,
+  { data, mode }: CreateRequest,
+  capabilities: ServerCapabilities,
+): CreatedResponse {
   const stat = {
     czxid: zxid,
     mzxid: zxid,
@@ -91,7 +98,7 @@ function readPath(reader: JuteReader, zxid: Zxid, { data, mode }: CreateRequest,
     version: 0,
     cversion: 0,
     aversion: 0,
-    ephemeralOwner: mode.ephemeral ? partner.session : undefined,
+    ephemeralOwner: mode.ephemeral ? capabilities.session : undefined,
     dataLength: data?.length ?? 0,
     numChildren: 0,
     pzxid: zxid,

@@ -2,22 +2,23 @@
  * A dialect gives requests the same semantics as at a local peer, on any server version.
  * Dialects are layered. This file has the bottom layers; watch-modes.ts and old-server.ts build on them.
  */
-import { ANY_VERSION, type ClientRequest } from '../../../model/messages/request.js'
+import { ANY_VERSION, type ClientRequest, traceOf } from '../../../model/messages/request.js'
 import { DONE } from '../../../model/messages/response.js'
-import { withTrace } from '../calls/traced-call.js'
+import { traceTrailer } from '../../jute/extensions.js'
+import type { WireCall } from '../calls/wire-call.js'
 import { wireCall } from '../calls/wire-calls.js'
 import type { Answered, WireConnection } from '../wire-connection.js'
-import { Level, levelFor, type Partner } from './server-capabilities.js'
+import { Level, levelFor, type ServerCapabilities } from './server-capabilities.js'
 
 /** Responses arrive in request order. */
 export type Send = (request: ClientRequest, answered: Answered) => void
 
 /** Sends each request unchanged, or rejects it with UNIMPLEMENTED. */
-export function plainly(connection: WireConnection, partner: Partner): Send {
+export function sendDirect(connection: WireConnection, capabilities: ServerCapabilities): Send {
   return (request, answered) => {
-    const call = levelFor(request) <= partner.level ? wireCall(request, partner) : undefined
-    if (call === undefined) connection.answerHere({ kind: 'refused', code: 'UNIMPLEMENTED' }, answered)
-    else connection.send(withTrace(call, request, partner), answered)
+    const call = levelFor(request) <= capabilities.level ? wireCall(request, capabilities) : undefined
+    if (call === undefined) connection.completeLocally({ kind: 'refused', code: 'UNIMPLEMENTED' }, answered)
+    else connection.send(withTrace(call, request, capabilities), answered)
   }
 }
 
@@ -27,9 +28,9 @@ const EMPTY_WRITE: ClientRequest = { kind: 'multi', steps: [{ kind: 'check', pat
  * A quorum confirms each `sync` (C8). Apache ZooKeeper's leader answers a `sync` alone, also when it is deposed
  * (ZOOKEEPER-2136), so a no-op write is sent in its place.
  */
-export function withQuorumSync(connection: WireConnection, partner: Partner): Send {
-  const send = plainly(connection, partner)
-  if (partner.level === Level.vivarium) return send
+export function withQuorumSync(connection: WireConnection, capabilities: ServerCapabilities): Send {
+  const send = sendDirect(connection, capabilities)
+  if (capabilities.level === Level.vivarium) return send
   return (request, answered) => {
     if (request.kind !== 'sync') return send(request, answered)
     send(EMPTY_WRITE, (answer, zxid) => {
@@ -44,18 +45,31 @@ export function withQuorumSync(connection: WireConnection, partner: Partner): Se
  * An `auth` must apply only to later requests. Apache ZooKeeper applies it on arrival, also to requests that it has
  * queued. So an `auth` and all later requests wait for the earlier responses.
  */
-export function withAuthInTurn(connection: WireConnection, send: Send): Send {
+export function withOrderedAuth(connection: WireConnection, send: Send): Send {
   let waiting: Parameters<Send>[] | undefined
-  const inTurn: Send = (request, answered) => {
+  const inOrder: Send = (request, answered) => {
     if (waiting !== undefined) return void waiting.push([request, answered])
     if (request.kind !== 'auth') return send(request, answered)
     const later: Parameters<Send>[] = []
     waiting = later
-    connection.answerHere(DONE, () => {
+    connection.completeLocally(DONE, () => {
       waiting = undefined
       send(request, answered)
-      for (const each of later) inTurn(...each)
+      for (const each of later) inOrder(...each)
     })
   }
-  return inTurn
+  return inOrder
+}
+
+/** Appends the request's trace context to its body. Only vivarium servers receive it. */
+function withTrace(call: WireCall, request: ClientRequest, { level }: ServerCapabilities): WireCall {
+  const trace = traceOf(request)
+  if (trace === undefined || level !== Level.vivarium) return call
+  return {
+    ...call,
+    write(writer) {
+      call.write(writer)
+      traceTrailer.write(writer, trace)
+    },
+  }
 }

@@ -19,37 +19,37 @@ const READINGS_MAX = 100
 
 export class OldServer {
   readonly #send: Send
-  readonly #tell: (event: ChannelEvent) => void
-  readonly #watches = new OneShotWatches(request => this.#ask(request))
+  readonly #emit: (event: ChannelEvent) => void
+  readonly #watches = new OneShotWatches(request => this.#request(request))
   #sending: Promise<unknown> = Promise.resolve()
-  #telling: Promise<unknown> = Promise.resolve()
+  #emitting: Promise<unknown> = Promise.resolve()
   #zxid: Zxid = ZERO
 
-  constructor(send: Send, tell: (event: ChannelEvent) => void) {
+  constructor(send: Send, emit: (event: ChannelEvent) => void) {
     this.#send = send
-    this.#tell = tell
+    this.#emit = emit
   }
 
   send(request: ClientRequest, answered: Answered): void {
-    const inTurn: Answered = (answer, zxid) => void this.#inTurn(() => answered(answer, zxid))
+    const inOrder: Answered = (answer, zxid) => void this.#inOrder(() => answered(answer, zxid))
     this.#sending = this.#sending.then(async () => {
-      const made = this.#make(request)
-      if (made === undefined) this.#send(request, inTurn)
-      else inTurn(await made, this.#zxid)
+      const made = this.#emulate(request)
+      if (made === undefined) this.#send(request, inOrder)
+      else inOrder(await made, this.#zxid)
     })
   }
 
   event(fired: WatchEvent): void {
-    void this.#inTurn(() => this.#watches.fired(fired, event => this.#tell({ ...event, readAt: this.#zxid })))
+    void this.#inOrder(() => this.#watches.fired(fired, event => this.#emit({ ...event, readAt: this.#zxid })))
   }
 
-  #inTurn(work: () => unknown): Promise<unknown> {
-    this.#telling = this.#telling.then(work)
-    return this.#telling
+  #inOrder(work: () => unknown): Promise<unknown> {
+    this.#emitting = this.#emitting.then(work)
+    return this.#emitting
   }
 
   /** Undefined for a request that needs no emulation. */
-  #make(request: ClientRequest): Promise<Answer> | undefined {
+  #emulate(request: ClientRequest): Promise<Answer> | undefined {
     const watches = this.#watches
     switch (request.kind) {
       case 'addWatch':
@@ -72,15 +72,15 @@ export class OldServer {
 
   /** The ping flushes the responses to earlier requests. */
   async #change(work: () => unknown): Promise<Answer> {
-    await this.#ask({ kind: 'ping' })
-    await this.#inTurn(work)
+    await this.#request({ kind: 'ping' })
+    await this.#inOrder(work)
     return DONE
   }
 
   /** If two consecutive reads agree, their result is a consistent snapshot. */
   async #multiRead(steps: readonly ReadStep[]): Promise<Answer> {
-    if (steps.length === 0) await this.#ask({ kind: 'ping' })
-    const read = () => Promise.all(steps.map(step => this.#ask(step) as Promise<ReadStepResponse>))
+    if (steps.length === 0) await this.#request({ kind: 'ping' })
+    const read = () => Promise.all(steps.map(step => this.#request(step) as Promise<ReadStepResponse>))
     for (let readings = 0; readings < READINGS_MAX; readings += 2) {
       const [first, results] = await Promise.all([read(), read()])
       if (results.every((result, at) => sameZxid(changedAt(result), changedAt(first[at]!))))
@@ -90,7 +90,7 @@ export class OldServer {
   }
 
   async #count(path: string): Promise<Answer> {
-    const listed = await this.#ask({ kind: 'getChildren', path, watch: false })
+    const listed = await this.#request({ kind: 'getChildren', path, watch: false })
     if (listed.kind !== 'children') return listed
     let count = 0
     for (const below of await Promise.all(listed.children.map(name => this.#count(joinPath(path, name))))) {
@@ -101,7 +101,7 @@ export class OldServer {
   }
 
   /** Never settles if the connection ends. Only this object awaits it. */
-  #ask(request: ClientRequest): Promise<Answer> {
+  #request(request: ClientRequest): Promise<Answer> {
     return new Promise(resolve =>
       this.#send(request, (answer, zxid) => {
         this.#zxid = zxid

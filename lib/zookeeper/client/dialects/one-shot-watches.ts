@@ -13,7 +13,7 @@ import type { Stat } from '../../../model/tree/stat.js'
 import { compareZxid, isAfter, sameZxid, ZERO } from '../../../model/zxid.js'
 import type { Answer } from '../wire-connection.js'
 
-type Tell = (event: WatchEvent) => void
+type Emit = (event: WatchEvent) => void
 
 interface Reading {
   readonly path: string
@@ -23,12 +23,12 @@ interface Reading {
 }
 
 export class OneShotWatches {
-  readonly #ask: (request: ClientRequest) => Promise<Answer>
+  readonly #request: (request: ClientRequest) => Promise<Answer>
   readonly #wanted: Record<AddWatchMode, Set<string>> = { persistent: new Set(), persistentRecursive: new Set() }
   readonly #readings = new Map<string, Reading>()
 
-  constructor(ask: (request: ClientRequest) => Promise<Answer>) {
-    this.#ask = ask
+  constructor(request: (request: ClientRequest) => Promise<Answer>) {
+    this.#request = request
   }
 
   async add(paths: readonly string[], mode: AddWatchMode): Promise<void> {
@@ -42,9 +42,9 @@ export class OneShotWatches {
       if (!this.#isNamed(each) && !this.#isInSubtree(each)) this.#readings.delete(each)
   }
 
-  async fired({ type, path }: WatchEvent, tell: Tell): Promise<void> {
+  async fired({ type, path }: WatchEvent, emit: Emit): Promise<void> {
     const before = this.#readings.get(path)
-    if (before !== undefined) await this.#compare(before.stat, await this.#read(path), tell, type === 'created')
+    if (before !== undefined) await this.#compare(before.stat, await this.#read(path), emit, type === 'created')
   }
 
   async #begin(path: string): Promise<void> {
@@ -56,31 +56,31 @@ export class OneShotWatches {
   async #compare(
     before: Stat | undefined,
     { path, stat, children }: Reading,
-    tell: Tell,
+    emit: Emit,
     wasThere: boolean,
   ): Promise<void> {
-    const say = (...types: WatchEventType[]): void => {
-      for (const type of types) tell({ type, path, zxid: undefined })
+    const emitAll = (...types: WatchEventType[]): void => {
+      for (const type of types) emit({ type, path, zxid: undefined })
     }
     if (stat === undefined) {
-      if (before?.numChildren) say('childrenChanged')
-      if (before !== undefined) say('deleted')
-      else if (wasThere) say('created', 'deleted')
+      if (before?.numChildren) emitAll('childrenChanged')
+      if (before !== undefined) emitAll('deleted')
+      else if (wasThere) emitAll('created', 'deleted')
       return
     }
-    if (before === undefined) say('created')
-    else if (!sameZxid(before.czxid, stat.czxid)) say('deleted', 'created')
+    if (before === undefined) emitAll('created')
+    else if (!sameZxid(before.czxid, stat.czxid)) emitAll('deleted', 'created')
     const last = before && sameZxid(before.czxid, stat.czxid) ? before : { mzxid: stat.czxid, pzxid: stat.czxid }
     const changes: WatchEventType[] = []
     if (!sameZxid(last.mzxid, stat.mzxid)) changes.push('dataChanged')
     if (!sameZxid(last.pzxid, stat.pzxid)) changes.push('childrenChanged')
-    say(...(isAfter(stat.mzxid, stat.pzxid) ? changes.reverse() : changes))
+    emitAll(...(isAfter(stat.mzxid, stat.pzxid) ? changes.reverse() : changes))
     if (!this.#isInSubtree(path)) return
     const added = children.map(name => joinPath(path, name)).filter(child => !this.#readings.has(child))
     // The server lists children in any order. A queue relies on the order of their creation.
     const readings = await Promise.all(added.sort().map(child => this.#read(child)))
     readings.sort((a, b) => compareZxid(a.stat?.czxid ?? ZERO, b.stat?.czxid ?? ZERO))
-    await Promise.all(readings.map(reading => this.#compare(undefined, reading, tell, true)))
+    await Promise.all(readings.map(reading => this.#compare(undefined, reading, emit, true)))
   }
 
   /**
@@ -90,8 +90,8 @@ export class OneShotWatches {
   async #read(path: string): Promise<Reading> {
     const isNamed = this.#isNamed(path)
     const [own, listed] = await Promise.all([
-      this.#ask({ kind: isNamed ? 'exists' : 'getData', path, watch: true }),
-      this.#ask({ kind: 'getChildren', path, watch: true }),
+      this.#request({ kind: isNamed ? 'exists' : 'getData', path, watch: true }),
+      this.#request({ kind: 'getChildren', path, watch: true }),
     ])
     let reading: Reading = { path, stat: undefined, children: [] }
     if ('stat' in own)

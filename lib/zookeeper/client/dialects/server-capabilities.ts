@@ -10,7 +10,7 @@ import { fitsText } from '../../jute/reconfig-text.js'
 export const Level = { zookeeper34: 0, zookeeper35: 1, zookeeper36: 2, zookeeper37: 3, vivarium: 4 } as const
 export type Level = (typeof Level)[keyof typeof Level]
 
-export interface Partner {
+export interface ServerCapabilities {
   readonly level: Level
   readonly session: SessionId
 }

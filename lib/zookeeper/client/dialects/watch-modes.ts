@@ -14,16 +14,16 @@ import type { Send } from './dialect.js'
 
 export class WatchModes {
   readonly #send: Send
-  readonly #tell: (event: WatchEvent) => void
+  readonly #emit: (event: WatchEvent) => void
   readonly #wanted: Record<AddWatchMode, Set<string>> = { persistent: new Set(), persistentRecursive: new Set() }
   /** The paths for which the server may have only the recursive watch, as of its last response. */
   readonly #recursive = new Set<string>()
   /** The path of the last event, if it was derived. ZooKeeper 3.9 may send the same event next. */
   #derived: string | undefined
 
-  constructor(send: Send, tell: (event: WatchEvent) => void) {
+  constructor(send: Send, emit: (event: WatchEvent) => void) {
     this.#send = send
-    this.#tell = tell
+    this.#emit = emit
   }
 
   send(request: ClientRequest, answered: Answered): void {
@@ -43,12 +43,12 @@ export class WatchModes {
     const { type, path, zxid } = event
     const isRepeated = type === 'childrenChanged' && path === this.#derived
     this.#derived = undefined
-    if (!isRepeated) this.#tell(event)
+    if (!isRepeated) this.#emit(event)
     if ((type !== 'created' && type !== 'deleted') || path === '/') return
     const parent = parentOf(path)
     if (!this.#recursive.has(parent) || !this.#wanted.persistent.has(parent)) return
     this.#derived = parent
-    this.#tell({ type: 'childrenChanged', path: parent, zxid })
+    this.#emit({ type: 'childrenChanged', path: parent, zxid })
   }
 
   /** The client sends its recursive watches last, and the server adds them last. */

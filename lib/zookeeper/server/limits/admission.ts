@@ -8,18 +8,18 @@
  * - An address is forgotten about a second after its last connection.
  */
 import { causeFields } from '../../../model/health-causes.js'
-import { UNIX } from '../listening.js'
-import { type ClientPortLimits, type Refusal, reasonOf } from './client-port-limits.js'
-import type { RareWarnings } from './rare-warnings.js'
+import { RateLimit } from '../../../model/rate-limit.js'
+import { UNIX, type Warn } from '../listening.js'
+import { type ClientPortLimits, type Refusal, reasonOf, WARNING_INTERVAL_MS } from './client-port-limits.js'
 import { TokenBucket } from './token-bucket.js'
 
 /** A connection that has not sent its connect request yet. */
-export interface Stranger {
+export interface Sessionless {
   /** Monotonic milliseconds. */
   readonly openedAt: number
   /** Its TLS handshake has begun. */
   readonly isTls?: boolean
-  giveUp(): void
+  abort(): void
 }
 
 export type AdmissionLimits = Pick<
@@ -31,29 +31,32 @@ type OnRefusal = (limit: Refusal, address: string) => void
 
 interface Address {
   connections: number
-  strangers: number
-  readonly pace: TokenBucket | undefined
+  sessionless: number
+  readonly rate: TokenBucket | undefined
 }
 
 /** The time a connection has for its connect request, however many others arrive. */
-const TIME_TO_ASK_MS = 100
+const CONNECT_GRACE_MS = 100
 
 export class Admission {
   readonly #limits: AdmissionLimits
-  readonly #warnings: Pick<RareWarnings, 'tell'>
+  readonly #now: () => number
+  readonly #warn: Warn
+  readonly #warnings = new RateLimit<string>(WARNING_INTERVAL_MS)
   readonly #onRefusal: OnRefusal | undefined
-  readonly #pace: TokenBucket | undefined
+  readonly #rate: TokenBucket | undefined
   readonly #byAddress = new Map<string, Address>()
   /** Sessionless connections with their addresses, oldest first. */
-  readonly #strangers = new Map<Stranger, string>()
+  readonly #sessionless = new Map<Sessionless, string>()
   #connections = 0
   #refused = 0
 
-  constructor(limits: AdmissionLimits, now: number, warnings: Pick<RareWarnings, 'tell'>, onRefusal?: OnRefusal) {
+  constructor(limits: AdmissionLimits, now: () => number, warn: Warn, onRefusal?: OnRefusal) {
     this.#onRefusal = onRefusal
     this.#limits = limits
-    this.#warnings = warnings
-    this.#pace = TokenBucket.perSecond(limits.connectionsPerSecondMax, now)
+    this.#now = now
+    this.#warn = warn
+    this.#rate = TokenBucket.perSecond(limits.connectionsPerSecondMax, now())
   }
 
   /** The number of tracked addresses. */
@@ -71,73 +74,69 @@ export class Admission {
     this.#refused += 1
     this.#onRefusal?.(limit, address)
     const of = reasonOf(limit)
-    const message = 'the client port closes connections: too many'
-    this.#warnings.tell(of, message, closed => ({
-      of,
-      closed,
-      last: address,
-      limit,
-      ...causeFields('too-many-clients'),
-    }))
+    const closed = this.#warnings.admit(this.#now(), of)
+    if (closed === 0) return
+    const fields = { of, closed, last: address, limit, ...causeFields('too-many-clients') }
+    this.#warn('the client port closes connections: too many', fields)
   }
 
   /** Whether one more connection from this address is allowed. If so, the caller must call `enter`. */
   admits(address: string, now: number): boolean {
-    const limit = this.#passed(address, now)
+    const limit = this.#exceededLimit(address, now)
     if (limit !== undefined) this.refuse(limit, address)
     return limit === undefined
   }
 
-  enter(stranger: Stranger, address: string, now: number): void {
+  enter(connection: Sessionless, address: string, now: number): void {
     const from = this.#of(address, now)
     this.#connections += 1
     from.connections += 1
-    from.strangers += 1
-    this.#strangers.set(stranger, address)
+    from.sessionless += 1
+    this.#sessionless.set(connection, address)
   }
 
   /** Stops counting the connection as sessionless. */
-  knows(stranger: Stranger): void {
-    const address = this.#strangers.get(stranger)
+  promote(connection: Sessionless): void {
+    const address = this.#sessionless.get(connection)
     if (address === undefined) return
-    this.#strangers.delete(stranger)
-    this.#byAddress.get(address)!.strangers -= 1
+    this.#sessionless.delete(connection)
+    this.#byAddress.get(address)!.sessionless -= 1
   }
 
-  leave(stranger: Stranger, address: string): void {
-    this.knows(stranger)
+  leave(connection: Sessionless, address: string): void {
+    this.promote(connection)
     this.#connections -= 1
     this.#byAddress.get(address)!.connections -= 1
   }
 
   /** Called periodically. Forgets the addresses that no limit needs. True while any remain. */
   sweep(now: number): boolean {
-    for (const [address, { connections, pace }] of this.#byAddress)
-      if (connections === 0 && (pace === undefined || pace.full(now))) this.#byAddress.delete(address)
+    for (const [address, { connections, rate }] of this.#byAddress)
+      if (connections === 0 && (rate === undefined || rate.full(now))) this.#byAddress.delete(address)
     return this.#byAddress.size > 0
   }
 
   /** The limit that one more connection would exceed. */
-  #passed(address: string, now: number): Refusal | undefined {
+  #exceededLimit(address: string, now: number): Refusal | undefined {
     const { connectionsMax, connectionsPerAddressMax, sessionlessMax } = this.#limits
     if (reached(connectionsMax, this.#connections)) return 'connectionsMax'
     const from = this.#of(address, now)
     if (address !== UNIX && reached(connectionsPerAddressMax, from.connections)) return 'connectionsPerAddressMax'
-    if (from.pace?.take(now) === false) return 'connectionsPerSecondPerAddressMax'
-    if (this.#pace?.take(now) === false) return 'connectionsPerSecondMax'
-    if (!reached(sessionlessMax, this.#strangers.size)) return undefined
-    return this.#makeRoom(from.strangers, now) ? undefined : 'sessionlessMax'
+    if (from.rate?.take(now) === false) return 'connectionsPerSecondPerAddressMax'
+    if (this.#rate?.take(now) === false) return 'connectionsPerSecondMax'
+    if (!reached(sessionlessMax, this.#sessionless.size)) return undefined
+    return this.#evict(from.sessionless, now) ? undefined : 'sessionlessMax'
   }
 
   /** @param sessionless the number of sessionless connections from the new connection's address */
-  #makeRoom(strangers: number, now: number): boolean {
-    for (const [stranger, address] of this.#strangers) {
+  #evict(sessionless: number, now: number): boolean {
+    for (const [connection, address] of this.#sessionless) {
       // TLS handshakes are slow when many clients reconnect at once. If they evicted each other, few would finish.
-      const hadTime = !stranger.isTls && now - stranger.openedAt >= TIME_TO_ASK_MS
-      if (!hadTime && this.#byAddress.get(address)!.strangers <= strangers + 1) continue
-      this.knows(stranger)
+      const isPastGrace = !connection.isTls && now - connection.openedAt >= CONNECT_GRACE_MS
+      if (!isPastGrace && this.#byAddress.get(address)!.sessionless <= sessionless + 1) continue
+      this.promote(connection)
       this.refuse('sessionlessMax', address)
-      stranger.giveUp()
+      connection.abort()
       return true
     }
     return false
@@ -146,8 +145,8 @@ export class Admission {
   #of(address: string, now: number): Address {
     let from = this.#byAddress.get(address)
     if (from === undefined) {
-      const pace = TokenBucket.perSecond(address === UNIX ? 0 : this.#limits.connectionsPerSecondPerAddressMax, now)
-      from = { connections: 0, strangers: 0, pace }
+      const rate = TokenBucket.perSecond(address === UNIX ? 0 : this.#limits.connectionsPerSecondPerAddressMax, now)
+      from = { connections: 0, sessionless: 0, rate }
       this.#byAddress.set(address, from)
     }
     return from

@@ -11,8 +11,15 @@
  * What happens over a limit. `refuse` closes a connection, counts it as rejected (mntr) and warns. `close` only closes.
  * `stop reading` and `queue` last until the count is below the limit again.
  */
-type Past = 'refuse' | 'refuse the oldest' | 'close' | 'close the oldest' | 'stop reading' | 'queue' | 'THROTTLED_OP'
-type Limited = readonly [counts: string, of: 'port' | 'address' | 'connection' | 'request', past: Past]
+type OverLimit =
+  | 'refuse'
+  | 'refuse the oldest'
+  | 'close'
+  | 'close the oldest'
+  | 'stop reading'
+  | 'queue'
+  | 'THROTTLED_OP'
+type Limited = readonly [counts: string, of: 'port' | 'address' | 'connection' | 'request', overLimit: OverLimit]
 
 export const clientPortLimits = {
   connectionsMax: ['connections', 'port', 'refuse'],
@@ -74,3 +81,5 @@ export interface ClientPortLimits extends Readonly<Record<keyof Limits | Adjusti
 
 /** The size limit of a connection's first frame, the connect request. */
 export const FIRST_FRAME_BYTES_MAX = 8 * 1024
+/** Each warning that clients can trigger at will is logged at most once in this time. */
+export const WARNING_INTERVAL_MS = 60_000

@@ -32,7 +32,7 @@ export class RequestThrottle {
   readonly #orphans = new Set<Throttled>()
   #inProcess = 0
   #advancing = false
-  #cancelLook: (() => void) | undefined
+  #cancelCheck: (() => void) | undefined
 
   constructor(limits: ThrottleLimits, clock: ClientClock) {
     this.#limits = limits
@@ -50,7 +50,7 @@ export class RequestThrottle {
   }
 
   /** Frees the slots of `count` completed requests. */
-  over(count = 1): void {
+  release(count = 1): void {
     if (this.#limits.requestThrottleMax === 0) return
     this.#inProcess -= count
     this.#advance()
@@ -75,8 +75,8 @@ export class RequestThrottle {
   close(): void {
     this.#waiting.clear()
     this.#orphans.clear()
-    this.#cancelLook?.()
-    this.#cancelLook = undefined
+    this.#cancelCheck?.()
+    this.#cancelCheck = undefined
   }
 
   readonly #advance = (): void => {
@@ -88,7 +88,7 @@ export class RequestThrottle {
     } finally {
       this.#advancing = false
     }
-    this.#lookAgain()
+    this.#scheduleCheck()
   }
 
   #passOn(): void {
@@ -108,10 +108,10 @@ export class RequestThrottle {
     }
   }
 
-  #lookAgain(): void {
-    if (!this.#limits.requestThrottleDropLate || this.#waiting.size === 0 || this.#cancelLook !== undefined) return
-    this.#cancelLook = this.#clock.schedule(this.#limits.requestThrottleStallMs, () => {
-      this.#cancelLook = undefined
+  #scheduleCheck(): void {
+    if (!this.#limits.requestThrottleDropLate || this.#waiting.size === 0 || this.#cancelCheck !== undefined) return
+    this.#cancelCheck = this.#clock.schedule(this.#limits.requestThrottleStallMs, () => {
+      this.#cancelCheck = undefined
       this.#advance()
     })
   }

@@ -10,7 +10,7 @@ import { OpCode } from '../../jute/op-codes.js'
 import type { WireRequest } from '../wire-request.js'
 import type { SharedLimits } from './shared-limits.js'
 
-export interface Heard {
+export interface HeldRequest {
   readonly request: WireRequest
   /** Length of its frame. */
   readonly bytes: number
@@ -31,10 +31,10 @@ const largeReads: ReadonlyMap<number, number> = new Map([
   [OpCode.multiRead, 2 ** 40],
 ])
 
-export class AnswerRoom {
+export class ResponseBackpressure {
   readonly #bytesMax: number
-  readonly #shared: Pick<SharedLimits, 'kept' | 'freed'>
-  #waiting: Heard[] = []
+  readonly #shared: Pick<SharedLimits, 'reserve' | 'free'>
+  #waiting: HeldRequest[] = []
   #waitingBytes = 0
   #expected = FIRST_BYTES
   /** Bytes reserved for the large reads in flight. */
@@ -44,7 +44,7 @@ export class AnswerRoom {
    * @param bytesMax the limit for unsent and expected responses
    * @param shared counts the large requests that wait here
    */
-  constructor(bytesMax: number, shared: Pick<SharedLimits, 'kept' | 'freed'>) {
+  constructor(bytesMax: number, shared: Pick<SharedLimits, 'reserve' | 'free'>) {
     this.#bytesMax = bytesMax
     this.#shared = shared
   }
@@ -56,10 +56,10 @@ export class AnswerRoom {
     return this.#waitingBytes
   }
 
-  add(heard: Heard): void {
-    this.#waiting.push(heard)
-    this.#waitingBytes += heard.bytes
-    this.#shared.kept(heard.bytes)
+  add(held: HeldRequest): void {
+    this.#waiting.push(held)
+    this.#waitingBytes += held.bytes
+    this.#shared.reserve(held.bytes)
   }
 
   answered(opCode: number, bytes: number): void {
@@ -68,9 +68,9 @@ export class AnswerRoom {
   }
 
   /** The next request that may proceed, given `inFlight` requests and `unsent` bytes. */
-  next(underWay: number, unsent: number): Heard | undefined {
-    const isFree = underWay === 0 && unsent === 0
-    if (!isFree && (underWay + 1) * this.#expected + unsent > this.#bytesMax) return undefined
+  next(inFlight: number, unsent: number): HeldRequest | undefined {
+    const isFree = inFlight === 0 && unsent === 0
+    if (!isFree && (inFlight + 1) * this.#expected + unsent > this.#bytesMax) return undefined
     const large = largeReads.get(this.#waiting[0]?.request.opCode ?? 0) ?? 0
     if (large > 0 && !isFree && this.#large + large + unsent > this.#bytesMax) return undefined
     this.#large += large
@@ -78,15 +78,15 @@ export class AnswerRoom {
   }
 
   /** Takes all waiting requests, when the connection ends. */
-  *rest(): Generator<Heard> {
+  *drain(): Generator<HeldRequest> {
     for (let next = this.#take(); next !== undefined; next = this.#take()) yield next
   }
 
-  #take(): Heard | undefined {
-    const heard = this.#waiting.shift()
-    if (heard === undefined) return undefined
-    this.#waitingBytes -= heard.bytes
-    this.#shared.freed(heard.bytes)
-    return heard
+  #take(): HeldRequest | undefined {
+    const held = this.#waiting.shift()
+    if (held === undefined) return undefined
+    this.#waitingBytes -= held.bytes
+    this.#shared.free(held.bytes)
+    return held
   }
 }

@@ -7,11 +7,11 @@
  */
 import type { ClientPortLimits } from './client-port-limits.js'
 
-export interface Waiting {
+export interface LimitedConnection {
   /** Called when the port is below `outstandingMax` again. */
-  goOn(): void
+  resume(): void
   /** Called when the connection's incomplete request exceeds a limit. */
-  giveUp(): void
+  abort(): void
 }
 
 type Limits = Pick<
@@ -24,9 +24,9 @@ export class SharedLimits {
   #outstanding = 0
   #largeBytes = 0
   #partialBytes = 0
-  readonly #waiting = new Set<Waiting>()
+  readonly #waiting = new Set<LimitedConnection>()
   /** Announced lengths of incomplete requests, the oldest first. */
-  readonly #partial = new Map<Waiting, number>()
+  readonly #partial = new Map<LimitedConnection, number>()
 
   constructor(limits: Limits) {
     this.#limits = limits
@@ -38,7 +38,7 @@ export class SharedLimits {
   get largeBytes(): number {
     return this.#largeBytes
   }
-  get crowded(): boolean {
+  get isFull(): boolean {
     return this.#outstanding >= this.#limits.outstandingMax
   }
 
@@ -47,36 +47,36 @@ export class SharedLimits {
     return !this.#isLarge(bytes) || this.#largeBytes + bytes <= this.#limits.largeRequestBytesMax
   }
 
-  asked(bytes: number): void {
+  submitted(bytes: number): void {
     this.#outstanding += 1
-    this.kept(bytes)
+    this.reserve(bytes)
   }
 
   /** Counts a request of this length towards `largeRequestBytesMax`, until `free`. */
-  kept(bytes: number): void {
+  reserve(bytes: number): void {
     if (this.#isLarge(bytes)) this.#largeBytes += bytes
   }
 
   /** Undoes `reserve`. The request is either complete (`answered` follows) or submitted (`submitted` follows). */
-  freed(bytes: number): void {
+  free(bytes: number): void {
     if (this.#isLarge(bytes)) this.#largeBytes -= bytes
   }
 
   answered(count = 1): void {
     this.#outstanding -= count
     for (const each of this.#waiting) {
-      if (this.crowded) return
+      if (this.isFull) return
       this.#waiting.delete(each)
-      each.goOn()
+      each.resume()
     }
   }
 
-  wait(connection: Waiting): void {
+  wait(connection: LimitedConnection): void {
     this.#waiting.add(connection)
   }
 
   /** Sets the announced length of this connection's incomplete request. 0 if there is none. */
-  partial(connection: Waiting, bytes: number): void {
+  partial(connection: LimitedConnection, bytes: number): void {
     const before = this.#partial.get(connection) ?? 0
     if (bytes === before) return
     this.#partialBytes += bytes - before
@@ -85,11 +85,11 @@ export class SharedLimits {
     for (const oldest of this.#partial.keys()) {
       if (this.#partialBytes <= this.#limits.partialBytesMax) return
       this.partial(oldest, 0)
-      oldest.giveUp()
+      oldest.abort()
     }
   }
 
-  forget(connection: Waiting): void {
+  forget(connection: LimitedConnection): void {
     this.#waiting.delete(connection)
     this.partial(connection, 0)
   }

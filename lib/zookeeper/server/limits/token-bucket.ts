@@ -68,16 +68,16 @@ export class ConnectionTokens {
   readonly #limits: ConnectionTokenLimits
   readonly #now: () => number
   /** A uniform random number in [0, 1). */
-  readonly #chance: () => number
+  readonly #random: () => number
   readonly #max: number
   readonly #bucket: TokenBucket
   #dropChance = 0
   #adjustedAt: number
 
-  constructor(limits: ConnectionTokenLimits, now: () => number, chance: () => number) {
+  constructor(limits: ConnectionTokenLimits, now: () => number, random: () => number) {
     this.#limits = limits
     this.#now = now
-    this.#chance = chance
+    this.#random = random
     // Both options count sessions of the most expensive kind.
     const unit = limits.connectionTokenWeights?.global ?? 1
     const { connectionTokensMax, connectionTokensFillCount, connectionTokensFillMs: inMs } = limits
@@ -97,11 +97,11 @@ export class ConnectionTokens {
     if (this.#max === 0) return true
     const now = this.#now()
     const tokens = this.#bucket.fill(now)
-    if (this.#limits.connectionTokensFreezeMs >= 0 && this.#isUnlucky(tokens, now)) return false
+    if (this.#limits.connectionTokensFreezeMs >= 0 && this.#shouldDrop(tokens, now)) return false
     return this.#bucket.take(now, this.#limits.connectionTokenWeights?.[kind])
   }
 
-  #isUnlucky(tokens: number, now: number): boolean {
+  #shouldDrop(tokens: number, now: number): boolean {
     const { connectionTokensFreezeMs, connectionDropIncrease, connectionDropDecrease } = this.#limits
     if (now - this.#adjustedAt > connectionTokensFreezeMs) {
       if (tokens === 0) this.#dropChance = Math.min(1, this.#dropChance + connectionDropIncrease)
@@ -109,6 +109,6 @@ export class ConnectionTokens {
         this.#dropChance = Math.max(0, this.#dropChance - connectionDropDecrease)
       this.#adjustedAt = now
     }
-    return this.#chance() < this.#dropChance
+    return this.#random() < this.#dropChance
   }
 }

@@ -7,7 +7,7 @@
  * ZooKeeper: ZooKeeperServer.processSasl.
  */
 import { randomBytes } from 'node:crypto'
-import { hasCode } from '../../../model/errors.js'
+import { hasCode, reasonIn } from '../../../model/errors.js'
 import { ZERO } from '../../../model/zxid.js'
 import { type ProvedByConnection, withSuper } from '../../../platform/auth/auth-scheme.js'
 import type { ResolvedClientSasl } from '../../../platform/auth/client-tls.js'
@@ -15,7 +15,7 @@ import { authFailed } from '../../../platform/auth/digest-md5.js'
 import { DigestMd5Server } from '../../../platform/auth/digest-md5-server.js'
 import * as records from '../../jute/records.js'
 import type { Translated } from '../../jute/translate.js'
-import { reasonIn, type Warn } from '../limits/rare-warnings.js'
+import type { Warn } from '../listening.js'
 
 const NO_SASL =
   'a client asks for SASL, and this peer has no users: set clientPort.sasl, or zookeeper.sasl.client=false at the client'

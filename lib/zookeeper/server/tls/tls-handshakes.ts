@@ -7,14 +7,13 @@
  */
 import type { Socket } from 'node:net'
 import { createServer, type Server, type TLSSocket } from 'node:tls'
+import { reasonIn } from '../../../model/errors.js'
 import type { Identities } from '../../../model/tree/acl.js'
 import { withSuper } from '../../../platform/auth/auth-scheme.js'
 import type { ResolvedClientTls } from '../../../platform/auth/client-tls.js'
 import { subjectOf } from '../../../platform/auth/x509-subject.js'
-import { reasonIn, type Warn } from '../limits/rare-warnings.js'
-import { placeOf } from '../listening.js'
-import { PinnedCertificates } from './pinned-certificates.js'
-import type { TlsSettings } from './tls-settings.js'
+import { placeOf, type Warn } from '../listening.js'
+import { PinnedCertificates, type TlsSettings } from './tls-settings.js'
 
 /** @param x509 undefined without a certificate */
 export type Secured = (socket: TLSSocket, x509: Identities | undefined) => void
@@ -43,8 +42,11 @@ export class TlsHandshakes {
     const { clientAuth } = this.#options
     const pinned = new PinnedCertificates(settings)
     // `#identitiesOf` enforces this anyway. OpenSSL additionally alerts a client that sent no certificate.
-    const asked = { requestCert: clientAuth !== 'none', rejectUnauthorized: clientAuth === 'need' && pinned.isEmpty }
-    this.#server = createServer({ ...settings, ...asked })
+    const clientCert = {
+      requestCert: clientAuth !== 'none',
+      rejectUnauthorized: clientAuth === 'need' && pinned.isEmpty,
+    }
+    this.#server = createServer({ ...settings, ...clientCert })
       .on('secureConnection', socket => this.#secured(socket, pinned))
       .on('tlsClientError', (error, socket) => this.#failed(error, socket))
   }

@@ -7,14 +7,13 @@
  * ZooKeeper: client.certReload.
  */
 import { X509Certificate } from 'node:crypto'
-import { ZooKeeperError } from '../../../model/errors.js'
+import { reasonIn, ZooKeeperError } from '../../../model/errors.js'
 import { CERTIFICATE_OPTIONS, type Certificates, type ResolvedClientTls } from '../../../platform/auth/client-tls.js'
 import type { ClientClock } from '../../../platform/clock.js'
-import { reasonIn, type Warn } from '../limits/rare-warnings.js'
-import { isValidAt } from './pinned-certificates.js'
-import { type Contents, contentsOf, fileOf, settingsOf, type TlsSettings } from './tls-settings.js'
+import type { Warn } from '../listening.js'
+import { type Contents, contentsOf, fileOf, isValidAt, settingsOf, type TlsSettings } from './tls-settings.js'
 
-export interface ReloaderPorts {
+export interface ReloaderDependencies {
   readonly clock: ClientClock & { wall(): number }
   readonly warn: Warn
   readonly info?: Warn
@@ -22,24 +21,24 @@ export interface ReloaderPorts {
 }
 
 export class TlsReloader {
-  readonly #ports: ReloaderPorts
+  readonly #deps: ReloaderDependencies
   #options: ResolvedClientTls
   /** The contents of the last attempt. */
   #contents: Contents = new Map()
   /** The last error that was logged. */
-  #trouble: string | undefined
+  #lastError: string | undefined
   #queue: Promise<unknown> = Promise.resolve()
   #cancelPoll: (() => void) | undefined
   #closed = false
 
-  constructor(options: ResolvedClientTls, ports: ReloaderPorts) {
+  constructor(options: ResolvedClientTls, deps: ReloaderDependencies) {
     this.#options = options
-    this.#ports = ports
+    this.#deps = deps
   }
 
   /** Reads all certificates, with `changes` in place of the earlier ones. @throws BAD_OPTIONS, CLOSED */
   load(changes: Certificates = {}): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#serially(async () => {
       const options = { ...this.#options, ...changes }
       if (options.clientAuth === 'none' && (changes.ca ?? changes.crl) !== undefined)
         throw new ZooKeeperError('BAD_OPTIONS', "ca and crl have no effect, since clientPort.tls.clientAuth is 'none'")
@@ -57,7 +56,7 @@ export class TlsReloader {
   }
 
   /** One load at a time, so that a slow poll cannot undo a later replacement. */
-  #inTurn(load: () => Promise<void>): Promise<void> {
+  #serially(load: () => Promise<void>): Promise<void> {
     const loaded = this.#queue.then(load).finally(() => this.#schedulePoll())
     this.#queue = Promise.allSettled([loaded])
     return loaded
@@ -68,7 +67,7 @@ export class TlsReloader {
     const { reloadMs } = this.#options
     const hasFiles = CERTIFICATE_OPTIONS.some(name => fileOf(this.#options[name]) !== undefined)
     if (this.#closed || reloadMs === 0 || !hasFiles) return
-    this.#cancelPoll = this.#ports.clock.schedule(reloadMs, () => void this.#inTurn(() => this.#poll()))
+    this.#cancelPoll = this.#deps.clock.schedule(reloadMs, () => void this.#serially(() => this.#poll()))
   }
 
   async #poll(): Promise<void> {
@@ -81,16 +80,16 @@ export class TlsReloader {
       if (!isSame && !this.#closed) this.#use(settingsOf(this.#options, this.#contents))
     } catch (error) {
       const reason = reasonIn(error)
-      if (reason === this.#trouble || this.#closed) return
-      this.#trouble = reason
-      this.#ports.warn('the client port keeps its certificates: the changed files cannot be used', { reason })
+      if (reason === this.#lastError || this.#closed) return
+      this.#lastError = reason
+      this.#deps.warn('the client port keeps its certificates: the changed files cannot be used', { reason })
     }
   }
 
   #use(settings: TlsSettings): void {
-    const { use, info, warn, clock } = this.#ports
+    const { use, info, warn, clock } = this.#deps
     use(settings)
-    this.#trouble = undefined
+    this.#lastError = undefined
     const { subject, serialNumber, validFrom, validTo } = new X509Certificate(settings.cert)
     const fields = { subject, serialNumber, validFrom, validTo }
     info?.('the client port has loaded its certificates', fields)

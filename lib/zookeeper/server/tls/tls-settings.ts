@@ -7,7 +7,7 @@
 import { constants, X509Certificate } from 'node:crypto'
 import { readFile, stat } from 'node:fs/promises'
 import { createSecureContext, type SecureContextOptions } from 'node:tls'
-import { ZooKeeperError } from '../../../model/errors.js'
+import { reasonIn, ZooKeeperError } from '../../../model/errors.js'
 import {
   CERTIFICATE_OPTIONS,
   type Certificates,
@@ -15,7 +15,6 @@ import {
   type TlsSource,
 } from '../../../platform/auth/client-tls.js'
 import { keyAndChain, pemBlocks, readKeyStore, readStore, readTrustStore } from '../../../platform/auth/key-store.js'
-import { reasonIn } from '../limits/rare-warnings.js'
 
 type Name = keyof Certificates
 export type Contents = ReadonlyMap<Name, Buffer>
@@ -109,4 +108,39 @@ function refusal(options: Certificates, name: Name, cause: unknown): ZooKeeperEr
   const file = fileOf(options[name])
   const what = `clientPort.tls.${name}${file === undefined ? '' : ` (${file})`}`
   return new ZooKeeperError('BAD_OPTIONS', `${what}: ${reasonIn(cause)}`, { cause })
+}
+
+const CLIENT_AUTH = '1.3.6.1.5.5.7.3.2'
+
+/**
+ * Client (leaf) certificates in a trust store, where ZooKeeper's guide puts them. Java trusts each one directly.
+ * OpenSSL trusts only self-signed ones, and only the first of each subject, so it would reject a renewed one.
+ * The handshake has proved that the client has the key.
+ */
+export class PinnedCertificates {
+  readonly #fingerprints: ReadonlySet<string>
+
+  /** Pins nothing if there are revocation lists, which only OpenSSL checks. */
+  constructor({ ca, crl }: TlsSettings) {
+    const certificates = crl === undefined ? ca.map(pem => new X509Certificate(pem)) : []
+    // Without the extension `keyUsage` is undefined, and every usage is allowed.
+    const ofClients = certificates.filter(each => !each.ca && (each.keyUsage?.includes(CLIENT_AUTH) ?? true))
+    this.#fingerprints = new Set(ofClients.map(each => each.fingerprint256))
+  }
+
+  get isEmpty(): boolean {
+    return this.#fingerprints.size === 0
+  }
+
+  /** @param now milliseconds since 1970 */
+  accepts(certificate: X509Certificate, now: number): boolean {
+    return this.#fingerprints.has(certificate.fingerprint256) && isValidAt(certificate, now)
+  }
+}
+
+export function isValidAt(
+  { validFrom, validTo }: Pick<X509Certificate, 'validFrom' | 'validTo'>,
+  now: number,
+): boolean {
+  return Date.parse(validFrom) <= now && now <= Date.parse(validTo)
 }

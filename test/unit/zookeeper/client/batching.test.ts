@@ -3,13 +3,13 @@ import { firstValueFrom, skip } from 'rxjs'
 import { type Client, op, Peer } from '../../../../lib/index.js'
 import { openConnection } from '../../../../lib/zookeeper/client/open-connection.js'
 import { systemPorts } from '../../../../lib/zookeeper/client/system-dependencies.js'
-import type { WirePorts } from '../../../../lib/zookeeper/client/wire-dependencies.js'
+import type { WireDependencies } from '../../../../lib/zookeeper/client/wire-dependencies.js'
 
 describe('the socket of connect()', () => {
   let peer: Peer
   let zk: Client
   let writes = 0
-  const dial: WirePorts['dial'] = (endpoint, handlers) => {
+  const dial: WireDependencies['dial'] = (endpoint, handlers) => {
     const { write, close } = systemPorts(undefined).dial(endpoint, handlers)
     const counted = (bytes: Uint8Array) => {
       writes++

@@ -1,6 +1,6 @@
 /** Real sockets for `connect` that a test can cut, hold back, and use to make a server seem older. */
 import { systemPorts } from '../../../../lib/zookeeper/client/system-dependencies.js'
-import type { WirePorts } from '../../../../lib/zookeeper/client/wire-dependencies.js'
+import type { WireDependencies } from '../../../../lib/zookeeper/client/wire-dependencies.js'
 
 const UNKNOWN_OP_CODE = 9999
 
@@ -16,7 +16,7 @@ export class TappedWire {
     this.#unknown = unknown
   }
 
-  readonly dial: WirePorts['dial'] = (endpoint, handlers) => {
+  readonly dial: WireDependencies['dial'] = (endpoint, handlers) => {
     const socket = systemPorts(undefined).dial(endpoint, handlers)
     let written: Promise<unknown> | undefined
     this.cut = () => handlers.closed('the test has cut the connection')

@@ -4,7 +4,7 @@ import { OpCode } from '../../../../lib/zookeeper/jute/op-codes.js'
 import { UNKNOWN } from '../../../../lib/zookeeper/jute/translate.js'
 import { RequestThrottle } from '../../../../lib/zookeeper/server/limits/request-throttle.js'
 import { SharedLimits } from '../../../../lib/zookeeper/server/limits/shared-limits.js'
-import { AskedRequests } from '../../../../lib/zookeeper/server/outstanding-requests.js'
+import { OutstandingRequests } from '../../../../lib/zookeeper/server/outstanding-requests.js'
 import { Traffic } from '../../../../lib/zookeeper/server/traffic.js'
 import type { WireRequest } from '../../../../lib/zookeeper/server/wire-request.js'
 import { VirtualClock } from '../../../support/virtual-clock.js'
@@ -24,7 +24,7 @@ const unknown: WireRequest = { xid: 1, opCode: 999, translated: UNKNOWN }
 describe('what a connection has asked', () => {
   let clock: VirtualClock
   let sent: string[]
-  let gaveUp: number
+  let aborted: number
   let shared: SharedLimits
   let throttle: RequestThrottle
   let traffic: Traffic
@@ -33,7 +33,7 @@ describe('what a connection has asked', () => {
     clock = new VirtualClock()
     sent = []
     traffic = new Traffic()
-    gaveUp = 0
+    aborted = 0
     shared = new SharedLimits({
       outstandingMax: 100,
       partialBytesMax: 1,
@@ -46,32 +46,32 @@ describe('what a connection has asked', () => {
     )
   })
 
-  function connection(name: string): AskedRequests {
-    const ports = { limits: { throttledOpWaitMs: 50 }, shared, throttle, clock, traffic }
-    return new AskedRequests(ports, {
+  function connection(name: string): OutstandingRequests {
+    const deps = { limits: { throttledOpWaitMs: 50 }, shared, throttle, clock, traffic }
+    return new OutstandingRequests(deps, {
       timeoutMs: 1000,
       send: (cxid, { kind }) => void sent.push(`${name} ${cxid} ${kind}`),
-      giveUp: () => void gaveUp++,
+      abort: () => void aborted++,
     })
   }
 
   it('takes its turn, and tells once that it is over', () => {
-    const asked = connection('a')
-    asked.add(write, 20)
-    asked.add(read, 5)
-    expect([sent, asked.count, shared.outstanding, shared.largeBytes]).to.deep.equal([['a 1 setData'], 2, 2, 20])
-    asked.over(asked.take(1))
-    expect([sent.at(-1), asked.count, shared.outstanding, shared.largeBytes]).to.deep.equal(['a 2 getData', 1, 1, 0])
-    expect(() => asked.take(1)).to.throw('order')
+    const pending = connection('a')
+    pending.add(write, 20)
+    pending.add(read, 5)
+    expect([sent, pending.count, shared.outstanding, shared.largeBytes]).to.deep.equal([['a 1 setData'], 2, 2, 20])
+    pending.complete(pending.take(1))
+    expect([sent.at(-1), pending.count, shared.outstanding, shared.largeBytes]).to.deep.equal(['a 2 getData', 1, 1, 0])
+    expect(() => pending.take(1)).to.throw('order')
   })
 
   it('that has waited too long keeps its place and has no effect: THROTTLED_OP', async () => {
-    const asked = connection('a')
-    for (const each of [write, write, ping, unknown, close]) asked.add(each, 1)
+    const pending = connection('a')
+    for (const each of [write, write, ping, unknown, close]) pending.add(each, 1)
     await clock.advance(51)
     const refusals = [1, 2, 3, 4, 5].map(cxid => {
-      const { refusal } = asked.first!.translated
-      asked.over(asked.take(cxid))
+      const { refusal } = pending.first!.translated
+      pending.complete(pending.take(cxid))
       return refusal
     })
     expect(refusals).to.deep.equal([undefined, 'THROTTLED_OP', undefined, 'UNIMPLEMENTED', undefined])
@@ -80,11 +80,11 @@ describe('what a connection has asked', () => {
   })
 
   it('costs its connection when it is late', async () => {
-    const asked = connection('a')
-    asked.add(write, 1)
-    asked.add(write, 1)
+    const pending = connection('a')
+    pending.add(write, 1)
+    pending.add(write, 1)
     await clock.advance(1100)
-    expect([gaveUp, traffic.dropped]).to.deep.equal([1, 1])
+    expect([aborted, traffic.dropped]).to.deep.equal([1, 1])
   })
 
   it('is forgotten with its connection, and makes room for others; a new session too', () => {

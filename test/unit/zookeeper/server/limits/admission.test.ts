@@ -1,14 +1,14 @@
 import { expect } from 'chai'
-import { Admission, type Stranger } from '../../../../../lib/zookeeper/server/limits/admission.js'
-import { RareWarnings } from '../../../../../lib/zookeeper/server/limits/rare-warnings.js'
+import { Admission, type Sessionless } from '../../../../../lib/zookeeper/server/limits/admission.js'
+import { type Refusal, reasonOf } from '../../../../../lib/zookeeper/server/limits/client-port-limits.js'
 
-class Connection implements Stranger {
+class Connection implements Sessionless {
   readonly openedAt: number
   closed = false
   constructor(openedAt: number) {
     this.openedAt = openedAt
   }
-  giveUp(): void {
+  abort(): void {
     this.closed = true
   }
 }
@@ -28,11 +28,13 @@ describe('admission', () => {
   const open = (limits: Partial<typeof unlimited>): void => {
     now = 0
     refused = []
-    const tell: RareWarnings['tell'] = (kind, _, fields) => {
-      const { last } = fields(1)
-      refused.push([kind, last])
-    }
-    admission = new Admission({ ...unlimited, ...limits }, now, { tell })
+    const onRefusal = (limit: Refusal, address: string) => void refused.push([reasonOf(limit), address])
+    admission = new Admission(
+      { ...unlimited, ...limits },
+      () => now,
+      () => undefined,
+      onRefusal,
+    )
   }
   const come = (address: string): Connection | undefined => {
     if (!admission.admits(address, now)) return undefined
@@ -42,7 +44,7 @@ describe('admission', () => {
   }
   const known = (address: string): Connection => {
     const connection = come(address)!
-    admission.knows(connection)
+    admission.promote(connection)
     return connection
   }
   const times = <T>(count: number, what: () => T): T[] => Array.from({ length: count }, what)
@@ -83,24 +85,24 @@ describe('admission', () => {
   it('keeps strangers few, whoever has a session not counted (R2)', () => {
     open({ sessionlessMax: 2 })
     times(5, () => known('a'))
-    const strangers = times(2, () => come('a'))
+    const sessionless = times(2, () => come('a'))
     expect(come('a')).to.equal(undefined)
     expect(refused).to.deep.equal([['without a session', 'a']])
-    admission.knows(strangers[0]!)
+    admission.promote(sessionless[0]!)
     expect(come('a')).not.to.equal(undefined)
   })
 
   it('who says nothing loses his place to a newcomer after a while, the oldest first; never who has asked for a session', () => {
     open({ sessionlessMax: 3 })
     const [asking, quiet, second] = ['a', 'b', 'c'].map(address => come(address)!)
-    admission.knows(asking!)
+    admission.promote(asking!)
     come('d')
     now = 99
     expect(come('e')).to.equal(undefined)
     now = 100
     const newcomer = come('e')!
     expect([asking!.closed, quiet!.closed, second!.closed]).to.deep.equal([false, true, false])
-    for (const each of [second!, newcomer]) admission.knows(each)
+    for (const each of [second!, newcomer]) admission.promote(each)
     now = 10_000
     expect(times(3, () => come('f'))).not.to.include(undefined)
     expect([asking!.closed, second!.closed, newcomer.closed]).to.deep.equal([false, false, false])
@@ -145,11 +147,11 @@ describe('admission', () => {
   it('counts all refusals, and reports each limit once a minute, by the name that the log knows', () => {
     let now = 0
     const told: unknown[] = []
-    const warnings = new RareWarnings(
+    const admission = new Admission(
+      unlimited,
       () => now,
       (_, { of, closed, last }) => told.push([of, closed, last]),
     )
-    const admission = new Admission(unlimited, now, warnings)
     for (let n = 0; n < 1000; n++) admission.refuse('connectionsPerSecondMax', `${n}`)
     admission.refuse('connectionsMax', 'a')
     now = 60_000

@@ -22,7 +22,7 @@ describe('the limits of a client port', () => {
   })
 
   it('have the names in the log that operators know', () => {
-    const refusing = Object.entries(clientPortLimits).filter(([, [, , past]]) => past.startsWith('refuse'))
+    const refusing = Object.entries(clientPortLimits).filter(([, [, , overLimit]]) => overLimit.startsWith('refuse'))
     expect(refusing.map(([limit]) => reasonOf(limit as Refusal))).to.deep.equal([
       'connections',
       'connections of the address',

@@ -1,19 +1,19 @@
 import { expect } from 'chai'
 import { OpCode } from '../../../../../lib/zookeeper/jute/op-codes.js'
-import { AnswerRoom } from '../../../../../lib/zookeeper/server/limits/response-backpressure.js'
+import { ResponseBackpressure } from '../../../../../lib/zookeeper/server/limits/response-backpressure.js'
 import type { WireRequest } from '../../../../../lib/zookeeper/server/wire-request.js'
 
 const NOT_COUNTED = { kept: () => {}, freed: () => {} }
 const KIB = 1024
-const heard = (xid: number, bytes = 10, opCode: number = OpCode.exists) => ({
+const held = (xid: number, bytes = 10, opCode: number = OpCode.exists) => ({
   request: { xid, opCode } as WireRequest,
   bytes,
 })
 
 describe('the room for answers', () => {
   /** How many of 1000 requests may be in progress at once. */
-  const admitted = (room: AnswerRoom, unsent = 0, opCode: number = OpCode.exists): number => {
-    for (let n = 0; n < 1000; n++) room.add(heard(n, 10, opCode))
+  const admitted = (room: ResponseBackpressure, unsent = 0, opCode: number = OpCode.exists): number => {
+    for (let n = 0; n < 1000; n++) room.add(held(n, 10, opCode))
     let count = 0
     while (room.next(count, unsent) !== undefined) count++
     for (const _ of room.rest());
@@ -21,7 +21,7 @@ describe('the room for answers', () => {
   }
 
   it('is for few at first, for as many as one likes after small answers, and for few again after a large one', () => {
-    const room = new AnswerRoom(16 * KIB * KIB, NOT_COUNTED)
+    const room = new ResponseBackpressure(16 * KIB * KIB, NOT_COUNTED)
     expect(admitted(room)).to.equal(16)
     for (let n = 0; n < 16; n++) room.answered(OpCode.exists, 100)
     expect(admitted(room)).to.equal(1000)
@@ -36,15 +36,15 @@ describe('the room for answers', () => {
       [OpCode.getChildren, 64],
       [OpCode.multiRead, 1],
     ] as const) {
-      const room = new AnswerRoom(16 * KIB * KIB, NOT_COUNTED)
+      const room = new ResponseBackpressure(16 * KIB * KIB, NOT_COUNTED)
       for (let n = 0; n < 16; n++) room.answered(OpCode.exists, 100)
       expect(admitted(room, 0, opCode)).to.equal(expected)
     }
   })
 
   it('is free again when a large read is answered', () => {
-    const room = new AnswerRoom(16 * KIB * KIB, NOT_COUNTED)
-    for (let n = 0; n < 2; n++) room.add(heard(n, 10, OpCode.multiRead))
+    const room = new ResponseBackpressure(16 * KIB * KIB, NOT_COUNTED)
+    for (let n = 0; n < 2; n++) room.add(held(n, 10, OpCode.multiRead))
     expect(room.next(0, 0)?.request.xid).to.equal(0)
     expect(room.next(1, 0)).to.equal(undefined)
     room.answered(OpCode.multiRead, 100)
@@ -52,13 +52,13 @@ describe('the room for answers', () => {
   })
 
   it('always has a place for one when nothing is left to be sent, however large its answer may be', () => {
-    const room = new AnswerRoom(KIB, NOT_COUNTED)
+    const room = new ResponseBackpressure(KIB, NOT_COUNTED)
     expect([admitted(room), admitted(room, 1)]).to.deep.equal([1, 0])
   })
 
   it('keeps the order, and knows what waits', () => {
-    const room = new AnswerRoom(KIB, NOT_COUNTED)
-    for (const xid of [1, 2, 3]) room.add(heard(xid, 100))
+    const room = new ResponseBackpressure(KIB, NOT_COUNTED)
+    for (const xid of [1, 2, 3]) room.add(held(xid, 100))
     expect(room.next(0, 0)?.request.xid).to.equal(1)
     expect([room.count, room.bytes]).to.deep.equal([2, 200])
     expect([...room.rest()].map(({ request }) => request.xid)).to.deep.equal([2, 3])

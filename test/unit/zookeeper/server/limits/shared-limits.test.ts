@@ -1,19 +1,19 @@
 import { expect } from 'chai'
-import { SharedLimits, type Waiting } from '../../../../../lib/zookeeper/server/limits/shared-limits.js'
+import { type LimitedConnection, SharedLimits } from '../../../../../lib/zookeeper/server/limits/shared-limits.js'
 
 const noneLarge = { largeRequestBytes: 0, largeRequestBytesMax: 1 }
 
-class Connection implements Waiting {
+class Connection implements LimitedConnection {
   readonly told: string[] = []
   readonly onGoOn: () => void
   constructor(onGoOn: () => void = () => {}) {
     this.onGoOn = onGoOn
   }
-  goOn(): void {
+  resume(): void {
     this.told.push('go on')
     this.onGoOn()
   }
-  giveUp(): void {
+  abort(): void {
     this.told.push('give up')
   }
 }
@@ -21,10 +21,10 @@ class Connection implements Waiting {
 describe('what connections share', () => {
   it('lets those that wait go on as soon as there is room, and only as long as there is', () => {
     const shared = new SharedLimits({ ...noneLarge, outstandingMax: 2, partialBytesMax: 1 })
-    shared.asked(1)
-    shared.asked(1)
-    expect(shared.crowded).to.equal(true)
-    const [first, second] = [new Connection(() => shared.asked(1)), new Connection()]
+    shared.submitted(1)
+    shared.submitted(1)
+    expect(shared.isFull).to.equal(true)
+    const [first, second] = [new Connection(() => shared.submitted(1)), new Connection()]
     shared.wait(first)
     shared.wait(second)
     shared.answered()
@@ -50,7 +50,7 @@ describe('what connections share', () => {
   it('forgets a connection that has ended', () => {
     const shared = new SharedLimits({ ...noneLarge, outstandingMax: 1, partialBytesMax: 1000 })
     const gone = new Connection()
-    shared.asked(1)
+    shared.submitted(1)
     shared.wait(gone)
     shared.partial(gone, 1000)
     shared.forget(gone)
@@ -61,18 +61,18 @@ describe('what connections share', () => {
 
   it('counts no request as large by default', () => {
     const shared = new SharedLimits({ ...noneLarge, outstandingMax: 9, partialBytesMax: 1 })
-    shared.asked(1000)
+    shared.submitted(1000)
     expect([shared.admits(1000), shared.largeBytes]).to.deep.equal([true, 0])
   })
 
   it('has one bound for all requests above the threshold', () => {
     const large = { largeRequestBytes: 100, largeRequestBytesMax: 300 }
     const shared = new SharedLimits({ ...large, outstandingMax: 9, partialBytesMax: 1 })
-    for (const bytes of [101, 100, 150]) shared.asked(bytes)
+    for (const bytes of [101, 100, 150]) shared.submitted(bytes)
     expect(shared.largeBytes).to.equal(251)
     expect([shared.admits(101), shared.admits(100)]).to.deep.equal([false, true])
-    shared.freed(100)
-    shared.freed(150)
+    shared.free(100)
+    shared.free(150)
     expect([shared.largeBytes, shared.admits(199), shared.admits(200)]).to.deep.equal([101, true, false])
   })
 })
