@@ -22,7 +22,7 @@ export class Stop {
   readonly signal = this.#controller.signal
   #receiver: Receiver | undefined
 
-  deliver(signal: NodeJS.Signals): void {
+  tell(signal: NodeJS.Signals): void {
     if (this.#receiver === undefined) this.#controller.abort(signal)
     else this.#receiver(signal)
   }
@@ -46,22 +46,22 @@ export class Stop {
 export function listenForStop(say: (line: string) => void, what = 'command'): Stop {
   const stop = new Stop()
   let stoppedAt = 0
-  const deliver: Receiver = signal => {
+  const onSignal: Receiver = signal => {
     if (!stop.signal.aborted) {
       stoppedAt = performance.now()
-      stop.deliver(signal)
+      stop.tell(signal)
     } else if (performance.now() - stoppedAt > REPEATED_BY_NPM_MS) process.exit(1)
   }
-  process.on('SIGINT', deliver).on('SIGTERM', deliver)
+  process.on('SIGINT', onSignal).on('SIGTERM', onSignal)
 
   const npmEnded = (): void => {
     say(`the npm process that started this ${what} has ended: the ${what} ends too`)
-    deliver('SIGTERM')
+    onSignal('SIGTERM')
   }
   const watch = startedByNpm(process.env) ? watchParent(npmEnded) : undefined
   const hasTerminal = [0, 1, 2].some(isatty)
   process.on('SIGHUP', () => {
-    if (hasTerminal) return deliver('SIGHUP')
+    if (hasTerminal) return onSignal('SIGHUP')
     clearInterval(watch) // the same SIGHUP may have killed npm's shell
     say(`SIGHUP ignored, as under nohup, since this process has no terminal; SIGTERM ends the ${what}`)
   })

@@ -11,7 +11,7 @@ import { ClientConnection } from './client-connection.js'
 import type { ConnectionDependencies, Origin } from './connection-dependencies.js'
 import { TLS_HANDSHAKE } from './incoming-frames.js'
 import type { ListenerKind } from './listeners.js'
-import { placeOf } from './listening.js'
+import { remoteOf } from './listening.js'
 import type { TlsHandshakes } from './tls/tls-handshakes.js'
 
 export interface SocketDependencies extends ConnectionDependencies {
@@ -38,7 +38,7 @@ export class AcceptedSocket implements Origin {
   }
 
   get place(): string {
-    return placeOf(this.#socket)
+    return remoteOf(this.#socket)
   }
 
   begin(kind: ListenerKind): void {

@@ -74,7 +74,7 @@ export function plainAddress(address = ''): string {
 }
 
 /** A client's address and port in Java's format: `10.0.0.1:4321`, `[0:0:0:0:0:0:0:1]:4321`. */
-export function placeOf({
+export function remoteOf({
   remoteAddress = UNIX,
   remotePort = 0,
 }: Pick<Socket, 'remoteAddress' | 'remotePort'>): string {

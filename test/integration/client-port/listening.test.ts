@@ -7,8 +7,8 @@ import {
   hostAndPort,
   type ListeningPorts,
   listen,
-  placeOf,
   plainAddress,
+  remoteOf,
 } from '../../../lib/zookeeper/server/listening.js'
 
 describe('a port of a peer', () => {
@@ -73,5 +73,5 @@ describe('where a client connects from', () => {
     ['fe80::1%eth0', '[fe80:0:0:0:0:0:0:1]:4321'],
   ] as const)
     it(`${remoteAddress} is shown as by Java`, () =>
-      expect(placeOf({ remoteAddress, remotePort: 4321 })).to.equal(shown))
+      expect(remoteOf({ remoteAddress, remotePort: 4321 })).to.equal(shown))
 })

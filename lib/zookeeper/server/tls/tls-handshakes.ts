@@ -12,7 +12,7 @@ import type { Identities } from '../../../model/tree/acl.js'
 import { withSuper } from '../../../platform/auth/auth-scheme.js'
 import type { ResolvedClientTls } from '../../../platform/auth/client-tls.js'
 import { subjectOf } from '../../../platform/auth/x509-subject.js'
-import { placeOf, type Warn } from '../listening.js'
+import { remoteOf, type Warn } from '../listening.js'
 import { PinnedCertificates, type TlsSettings } from './tls-settings.js'
 
 /** @param x509 undefined without a certificate */
@@ -67,7 +67,7 @@ export class TlsHandshakes {
     try {
       x509 = this.#identitiesOf(socket, pinned)
     } catch (error) {
-      this.#warn(REFUSED, { client: placeOf(socket), reason: reasonIn(error) })
+      this.#warn(REFUSED, { client: remoteOf(socket), reason: reasonIn(error) })
       return void socket.destroy()
     }
     secured(socket, x509)
@@ -86,7 +86,7 @@ export class TlsHandshakes {
 
   #failed(error: NodeJS.ErrnoException, socket: TLSSocket): void {
     // A closed TLS socket has lost its address. The underlying socket still has it; it is used only for the log.
-    const client = placeOf((socket as { _parent?: Socket })._parent ?? socket)
+    const client = remoteOf((socket as { _parent?: Socket })._parent ?? socket)
     if (socket.authorizationError) this.#warn(REFUSED, { client, reason: String(socket.authorizationError) })
     else if (error.code !== 'ECONNRESET') this.#warn(FAILED, { client, reason: error.code ?? error.message })
     socket.destroy()

@@ -107,7 +107,7 @@ describe('what a connection has asked', () => {
     breaks.add(write, 1)
     breaks.add(close, 1)
     expect([breaks.clear(), ends.clear()]).to.deep.equal([false, true])
-    busy.over(busy.take(1))
+    busy.complete(busy.take(1))
     busy.add(read, 1)
     expect(sent).to.deep.equal(['a 1 getData', 'b 1 closeSession', 'a 2 getData'])
   })

@@ -3,7 +3,7 @@ import { OpCode } from '../../../../../lib/zookeeper/jute/op-codes.js'
 import { ResponseBackpressure } from '../../../../../lib/zookeeper/server/limits/response-backpressure.js'
 import type { WireRequest } from '../../../../../lib/zookeeper/server/wire-request.js'
 
-const NOT_COUNTED = { kept: () => {}, freed: () => {} }
+const NOT_COUNTED = { reserve: () => {}, free: () => {} }
 const KIB = 1024
 const held = (xid: number, bytes = 10, opCode: number = OpCode.exists) => ({
   request: { xid, opCode } as WireRequest,
@@ -16,7 +16,7 @@ describe('the room for answers', () => {
     for (let n = 0; n < 1000; n++) room.add(held(n, 10, opCode))
     let count = 0
     while (room.next(count, unsent) !== undefined) count++
-    for (const _ of room.rest());
+    for (const _ of room.drain());
     return count
   }
 
@@ -61,7 +61,7 @@ describe('the room for answers', () => {
     for (const xid of [1, 2, 3]) room.add(held(xid, 100))
     expect(room.next(0, 0)?.request.xid).to.equal(1)
     expect([room.count, room.bytes]).to.deep.equal([2, 200])
-    expect([...room.rest()].map(({ request }) => request.xid)).to.deep.equal([2, 3])
+    expect([...room.drain()].map(({ request }) => request.xid)).to.deep.equal([2, 3])
     expect([room.count, room.bytes, room.next(0, 0)]).to.deep.equal([0, 0, undefined])
   })
 })
