@@ -1,4 +1,4 @@
-/** What the commands advise after an error of the server, and their warning of a digest that is no hash. */
+/** The hints that commands print after a server error, and the warning about a digest that is not a hash. */
 import { expect } from 'chai'
 import { connectionOf } from '../../../lib/cli/connection.js'
 import { adviceFor } from '../../../lib/cli/run.js'
@@ -23,7 +23,7 @@ describe('the advice of the commands', function () {
     expect(text).to.not.match(/carol|hush/)
   })
 
-  it('says where the present version is', async () => {
+  it('says how to find the current version', async () => {
     await place.run('create /versioned')
     expect(await said('set /versioned x --version 7')).to.match(/^BAD_VERSION: .*\nstat /)
   })

@@ -1,4 +1,4 @@
-/** The table of commands against its help, its refusals and docs/command-line.md. */
+/** Checks the command table against its help, its usage errors and docs/command-line.md. */
 import { readFileSync } from 'node:fs'
 import { expect } from 'chai'
 import fc from 'fast-check'
@@ -67,7 +67,7 @@ describe('the table of commands', () => {
     expect(parseAcl(entries.join()).map(formatAclEntry)).to.deep.equal(entries)
   })
 
-  it('reads back whatever it has quoted', () => {
+  it('parses back every string that it has quoted', () => {
     fc.assert(
       fc.property(fc.string({ minLength: 1 }), fc.constantFrom('', "'", '"'), (text, quote) => {
         expect(wordsOf(quote + typedAs(text, quote || undefined) + quote)).to.deep.equal([text])

@@ -16,7 +16,7 @@ describe('vivarium dev and status', function () {
     return started
   }
 
-  it('keeps its data over a restart, through which a watch goes on', async () => {
+  it('keeps its data across a restart, and a watch survives it', async () => {
     const words = ['1', '--data-dir', place.folder, '--port', `${(await freePorts(1))[0]}`]
     const { connectString: server, stop } = await dev(...words)
     await run(`create /kept 1 -s ${server}`)

@@ -1,4 +1,4 @@
-/** `fsck` reports each kind of damage, judges it as a starting peer would, and changes nothing. */
+/** `fsck` reports each kind of damage, classifies it as a starting peer would, and changes nothing. */
 import { spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
@@ -46,7 +46,7 @@ describe('vivarium fsck', () => {
     return peer !== undefined
   }
 
-  it('finds a closed directory sound, says all that is in it, and changes not one byte', async () => {
+  it('finds a closed directory sound, reports all its contents, and changes no byte', async () => {
     const { verdict, lines } = await look()
     expect(lines.map(line => line.replace(/[0-9a-f]{32}|\d+ bytes|digest \w{16}/, '…'))).to.deep.equal([
       'identity: peer 1 of the ensemble "shop", incarnation …',
@@ -81,7 +81,7 @@ describe('vivarium fsck', () => {
     expect(text).to.match(/the pack of "\/": .*checksum mismatch/)
   })
 
-  it('D9: misses a quota that is not there, by the digest of the system znodes', async () => {
+  it('D9: detects a missing quota by the digest of the system znodes', async () => {
     await rm(data.location, { recursive: true })
     await cp(goldenOf('0.1-system'), data.location, { recursive: true })
     expect((await look()).verdict).to.equal('sound')
@@ -97,7 +97,7 @@ describe('vivarium fsck', () => {
     expect(verdict).to.equal('mendable')
   })
 
-  it('calls an end that was never promised torn: a start mends it', async () => {
+  it('reports an unacknowledged tail as torn, which startup repairs', async () => {
     await data.raw('log', database => database.put(groupKey(1, zxid(2, 13)), Buffer.from('half a group')))
     const { verdict, text } = await look()
     expect(verdict).to.equal('mendable')
@@ -109,7 +109,7 @@ describe('vivarium fsck', () => {
     expect((await look()).verdict).to.equal('sound')
   })
 
-  it('D3: calls what was acknowledged and is unreadable lost, says where, and what is intact behind it', async () => {
+  it('D3: reports unreadable acknowledged txns as lost, with their position and what is intact after them', async () => {
     await data.raw('log', async database => {
       const key = groupKey(1, zxid(2, 5))
       await database.put(key, flipped((await database.get(key))!, 20))
@@ -124,7 +124,7 @@ describe('vivarium fsck', () => {
     expect(await startsAlone()).to.equal(false)
   })
 
-  it('takes what follows the checkpoint for intact when the log is broken before it', async () => {
+  it('counts the log after the checkpoint as intact when it is broken before the checkpoint', async () => {
     await data.raw('log', database => database.del(groupKey(1, zxid(1, 5))))
     const { verdict, text } = await look()
     expect(verdict).to.equal('mendable')
@@ -136,7 +136,7 @@ describe('vivarium fsck', () => {
     expect((await look()).verdict).to.equal('sound')
   })
 
-  it('D9: names a flipped znode, and misses one that is not there, by the digest', async () => {
+  it('D9: names a corrupt znode, and detects a missing one by the digest', async () => {
     await data.raw('tree', async database => {
       const key = nodeKey(1, '/a3')
       await database.put(key, flipped((await database.get(key))!, 30))
@@ -157,8 +157,8 @@ describe('vivarium fsck', () => {
     expect(await startsAlone()).to.equal(false)
   })
 
-  it('D5: identity and mark decide whether others can repair it', async () => {
-    // Damage the older half of the mark. The newer half has the last promise.
+  it('D5: identity and durable watermark decide whether other members can repair it', async () => {
+    // Damage the older half of the watermark. The newer half has the last acknowledged zxid.
     await edit(data.file('mark'), mark => {
       const older = mark.readBigUInt64BE(1) < mark.readBigUInt64BE(513) ? 0 : 512
       return Buffer.from(mark).fill(0, older, older + 512)
@@ -204,7 +204,7 @@ describe('vivarium fsck', () => {
     expect((await look()).text).to.include('log: its file CURRENT is missing')
   })
 
-  it('leaves the tables alone when LevelDB, over a MANIFEST that was cut, would write over them', async () => {
+  it('leaves the tables alone when LevelDB would overwrite them after a truncated MANIFEST', async () => {
     await rm(data.location, { recursive: true })
     await mkdir(data.location)
     const database = new Level<Buffer, Buffer>(data.file('log'), { keyEncoding: 'buffer', valueEncoding: 'buffer' })
@@ -219,7 +219,7 @@ describe('vivarium fsck', () => {
     }
   })
 
-  it('takes back, on its copy, a MANIFEST that a power cut has left ahead of its tables, as a start does', async () => {
+  it('rolls back, on its copy, a MANIFEST that a power cut left ahead of its tables, as startup does', async () => {
     const names = async (end: RegExp) => (await readdir(data.file('log'))).filter(name => end.test(name))
     const place = { dataDir: data.location, ensemble: 'shop', peer: 1 as PeerId }
     const storage = new LevelStorage({ ...place, writeBufferBytes: 64 * 1024 })
@@ -245,7 +245,7 @@ describe('vivarium fsck', () => {
     expect((await look()).verdict).to.equal('sound')
   })
 
-  it('tells of side areas: a checkpoint to be carried over, what is void, a first start, a repair', async () => {
+  it('reports a pending checkpoint journal, leftover entries, an interrupted first start and a repair', async () => {
     await data.raw('tree', database => database.put(nodeKey(2, '/void'), Buffer.from('x')))
     await writeFile(data.file('owner'), '{"pid":1}')
     const { verdict, text } = await look()
@@ -271,7 +271,7 @@ describe('vivarium fsck', () => {
     expect(begun.text).to.include('a first start that was broken off')
   })
 
-  it('reports a table over which LevelDB ends the process, and goes on with the rest', async () => {
+  it('reports a table on which LevelDB aborts, and continues with the rest', async () => {
     await rm(data.location, { recursive: true })
     await cp(golden, data.location, { recursive: true })
     await edit(data.file('log', '000005.ldb'), table => flipped(table, table.length - 61, 0x40))
@@ -282,7 +282,7 @@ describe('vivarium fsck', () => {
     expect(text).to.include('generation 2: 50 znodes').and.to.include('last intact: 0x200000020')
   })
 
-  it('refuses what a peer has open, in this process or another, and does not disturb it', async () => {
+  it('refuses a directory that a peer has open, in this process or another, and does not disturb it', async () => {
     const peer = await Peer.open({ id: 1, ensemble: 'shop', dataDir: data.location })
     const zk = await peer.client()
     const refused = async (): Promise<Error> => {
@@ -299,7 +299,7 @@ describe('vivarium fsck', () => {
     expect((await look()).verdict).to.equal('sound')
   })
 
-  it('is a command with endings of its own, and leaves nothing in the temporary folder', async () => {
+  it('has its own exit codes, and leaves nothing in the temporary folder', async () => {
     const scratch = join(used.root, 'scratch')
     await mkdir(scratch)
     const env = { ...process.env, TMPDIR: scratch }

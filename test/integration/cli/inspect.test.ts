@@ -31,7 +31,7 @@ describe('vivarium inspect', () => {
   })
   afterEach(() => rmSync(folder, { recursive: true, force: true }))
 
-  it('tells whose the directory is, its checkpoint and its log, every kind of transaction included', async () => {
+  it('prints the identity, the checkpoint and the log, with every kind of transaction', async () => {
     const peer = await Peer.open({ id: 7, ensemble: 'shop', dataDir: directory })
     const zk = await peer.client({ codec: json, sessionTimeoutMs: 5000 })
     await zk.create('/a', { size: 1 })
@@ -77,7 +77,7 @@ describe('vivarium inspect', () => {
     await peer.close()
   })
 
-  it('refuses what is no data directory, and makes none', async () => {
+  it('refuses a path that is not a data directory, and creates none', async () => {
     expect(hasCode(await refusalOf(directory), 'BAD_ARGUMENTS')).to.equal(true)
     expect(existsSync(directory)).to.equal(false)
   })

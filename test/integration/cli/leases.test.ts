@@ -64,7 +64,7 @@ describe('vivarium lock and elect', function () {
     expect((await place.run('lock /c --wait 0 -- true')).code).to.equal(0)
   })
 
-  it('takes the program with it when it is killed', async () => {
+  it('kills the program when it is killed itself', async () => {
     const holder = script('lock /d', `trap 'echo passed on' WINCH; ${WAIT}`)
     await holder.line(HOLDS)
     holder.signal('SIGWINCH')
@@ -73,7 +73,7 @@ describe('vivarium lock and elect', function () {
     expect((await holder.ended).signal).to.equal('SIGKILL')
   })
 
-  it('leaves the line at a signal, without running the program', async () => {
+  it('leaves the wait queue on a signal, without running the program', async () => {
     await script('lock /e').line(HOLDS)
     const watch = place.start('watch /e --children')
     await watch.line(/^watching/)
@@ -84,7 +84,7 @@ describe('vivarium lock and elect', function () {
     await watch.line(/^deleted/)
   })
 
-  it('stands again after a loss, with a higher fence, unless it has --once', async () => {
+  it('runs for election again after a loss, with a higher fence, unless it has --once', async () => {
     const candidate = script('elect /f --grace 0')
     const [, path, fence] = await candidate.line(HOLDS)
     await place.run(`delete ${path}`)

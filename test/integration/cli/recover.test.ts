@@ -56,7 +56,7 @@ describe('vivarium recover', () => {
   }
   const all = ['a', 'b'].flatMap(prefix => Array.from({ length: 10 }, (_, n) => `${prefix}${n}`))
 
-  it('makes the directory the beginning of a new ensemble, with everything in it, and keeps what was there', async () => {
+  it('bootstraps a new ensemble with all data of the directory, and keeps the old files', async () => {
     const before = await fingerprint(data.location)
     const said = await run()
     expect(said).to.include('everything up to 0x20000000c').and.to.include('done: the ensemble "shop-2" begins')
@@ -82,7 +82,7 @@ describe('vivarium recover', () => {
     expect(await readdir(data.location)).to.not.include('recovering')
   })
 
-  it('is a directory that peer, inspect and fsck take like any other, under the new name only', async () => {
+  it('yields a directory that peer, inspect and fsck accept, under the new name only', async () => {
     await run()
     const refusal = await Peer.open({ id: 1, ensemble: 'shop', dataDir: data.location }).catch(
       (error: unknown) => error,
@@ -97,7 +97,7 @@ describe('vivarium recover', () => {
     expect(found.join('\n')).to.include('recovered: it has been made the beginning of another ensemble')
   })
 
-  it('does nothing without --yes but say what it would do', async () => {
+  it('is a dry run without --yes', async () => {
     const before = await fingerprint(data.location)
     expect(await run(LAST, 'shop-2', false))
       .to.include('given up')
@@ -105,7 +105,7 @@ describe('vivarium recover', () => {
     expect(await fingerprint(data.location)).to.equal(before)
   })
 
-  it('refuses any zxid but the last that is intact, and says which that is', async () => {
+  it('refuses any zxid but the last intact one, and names that one', async () => {
     for (const other of ['0x20000000b', '0x20000000d', '0x0', '0xffffffffffffffff']) {
       expect(await refused('BAD_ARGUMENTS', other)).to.include(
         'the last transaction that is intact here is 0x20000000c',
@@ -114,7 +114,7 @@ describe('vivarium recover', () => {
     for (const nonsense of ['', '12', '0x', '0x12345678901234567', 'last']) await refused('BAD_ARGUMENTS', nonsense)
   })
 
-  it('is a command that needs both, and ends with 1 when it refuses', async () => {
+  it('requires both flags, and exits with 1 when it refuses', async () => {
     const main = fileURLToPath(new URL('../../../lib/cli/main.ts', import.meta.url))
     const endOf = async (...words: string[]): Promise<unknown> => {
       const child = spawn(process.execPath, ['--import', 'tsx', main, 'recover', data.location, ...words])
@@ -127,7 +127,7 @@ describe('vivarium recover', () => {
     expect({ incomplete, wrong }).to.deep.equal({ incomplete: 64, wrong: 1 })
   })
 
-  it('refuses a name that these data ever had', async () => {
+  it('refuses any earlier ensemble name of this data', async () => {
     await refused('BAD_ARGUMENTS', LAST, 'shop')
     await refused('BAD_ARGUMENTS', LAST, '')
     await refused('BAD_ARGUMENTS', LAST, 'x'.repeat(256))
@@ -141,7 +141,7 @@ describe('vivarium recover', () => {
     expect(await served('shop-3')).to.deep.equal(all)
   })
 
-  it('has the directory to itself also where nobody has locked it before', async () => {
+  it('locks the directory even if it has no lock file yet', async () => {
     for (const name of ['lock', join('log', 'LOCK'), join('tree', 'LOCK')]) {
       await rm(data.file(name), { recursive: true, force: true })
     }
@@ -154,7 +154,7 @@ describe('vivarium recover', () => {
     expect(await served('shop-2')).to.deep.equal(all)
   })
 
-  it('D3: a lone member whose log is damaged is cut at its last intact transaction', async () => {
+  it('D3: truncates the damaged log of a lone member at its last intact transaction', async () => {
     await data.raw('log', async database => {
       const key = groupKey(1, zxid(2, 5))
       await database.put(key, flipped((await database.get(key))!, 20))
@@ -166,7 +166,7 @@ describe('vivarium recover', () => {
     expect(await served('shop-2')).to.deep.equal([...all.slice(0, 10), 'b0', 'b1', 'b2'])
   })
 
-  it('plays the whole log from its first transaction when the tree is damaged, and else refuses', async () => {
+  it('replays the whole log from its first transaction when the tree is damaged, or else refuses', async () => {
     await data.raw('tree', async database => {
       const key = nodeKey(1, '/a3')
       await database.put(key, flipped((await database.get(key))!, 30))
@@ -183,7 +183,7 @@ describe('vivarium recover', () => {
     await rm(copy, { recursive: true })
   })
 
-  it('takes what was set aside as damaged when a repair found nobody to repair it', async () => {
+  it('uses the data in damaged/ when no member was available for the repair', async () => {
     await data.raw('log', database => database.clear({ gte: groupKey(1, zxid(2, 6)) }))
     const storage = new LevelStorage({ dataDir: data.location, ensemble: 'shop', peer: 1 as PeerId })
     await storage.beginRepair(await storage.open().catch((error: unknown) => error))
@@ -194,7 +194,7 @@ describe('vivarium recover', () => {
     expect(await readdir(data.location)).to.not.include('damaged')
   })
 
-  it('refuses an identity that cannot be read, a peer that runs, and what is no data directory', async () => {
+  it('refuses an unreadable identity, a running peer, and a path that is not a data directory', async () => {
     const peer = await Peer.open({ id: 1, ensemble: 'shop', dataDir: data.location })
     await peer.serving({ timeout: 10_000 })
     const locked = await run().catch((error: unknown) => error)
@@ -210,7 +210,7 @@ describe('vivarium recover', () => {
     expect(await readdir(used.root)).to.not.include('lock')
   })
 
-  it('wherever it breaks off, a peer starts from the old contents, or the same command carries on', async function () {
+  it('after an interruption at any point, a peer starts from the old data, or the same command resumes', async function () {
     this.timeout(60_000)
     const cuts: { readonly what: string; readonly copy: string }[] = []
     const inside = (name: unknown) => typeof name === 'string' && name.startsWith(data.location)

@@ -84,7 +84,7 @@ describe('vivarium serve', function () {
     await npmShell.ended // its output closes when the peer has ended, too
   })
 
-  it('goes on after SIGHUP without a terminal, as under nohup, and so when its shell has ended of it', async () => {
+  it('ignores SIGHUP without a terminal, as under nohup, even if the signal kills its shell', async () => {
     const { npmShell, port } = await servedByNpm('vivarium')
     npmShell.signalAll('SIGHUP')
     await npmShell.line(/^SIGHUP ignored/)
@@ -132,7 +132,7 @@ describe('vivarium serve', function () {
     await serving(port!)
   })
 
-  it('serves as one of three, each with its myid; the data are those of the ensemble', async () => {
+  it('serves as one of three members, each with its myid, and they share their data', async () => {
     const ports = await freePorts(6)
     const servers = [1, 2, 3].map(id => `server.${id}=127.0.0.1:${ports[id - 1]}:3888`)
     for (const id of [1, 2, 3]) {
@@ -151,7 +151,7 @@ describe('vivarium serve', function () {
     expect(modes.map(text => /Mode: (\w+)/.exec(text)?.[1]).sort()).to.deep.equal(['follower', 'follower', 'leader'])
   })
 
-  it('ends with 1, and a line that says why, when the file is missing or makes no sense', async () => {
+  it('exits with 1 and prints the reason when the file is missing or invalid', async () => {
     for (const program of [
       serve('bad.cfg', 'tickTime=soon'),
       serve('worse.cfg', 'dataDir=:memory:', 'clientPort=-5'),

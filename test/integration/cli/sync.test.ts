@@ -85,7 +85,7 @@ describe('vivarium sync', function () {
     expect((await command.end()).code).to.equal(0)
   })
 
-  it('shows no values in JSON unless asked', async () => {
+  it('shows no values in JSON without --values', async () => {
     write('.env', 'PASSWORD=secret')
     const { lines } = await syncConfig('--once', '--json')
     const change = { kind: 'created', path: '/config/.env', file: '/config/.env', overwrites: false }

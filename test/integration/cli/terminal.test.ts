@@ -60,7 +60,7 @@ describe('vivarium in pipes and terminals', function () {
     expect(await sh(script)).to.include({ stdout: '', stderr: '0\n0\n' })
   })
 
-  it('ends at SIGTERM while its reader takes nothing', async () => {
+  it('exits on SIGTERM while its output is blocked', async () => {
     await place.run('create /unread -', { stdin: Buffer.alloc(900_000) })
     const child = spawn('vivarium', ['get', '/unread'], surroundings())
     place.atEnd(async () => child.stdout.destroy())

@@ -1,7 +1,4 @@
-/**
- * ZooKeeper's AdminServer as tools use it, by HTTP. test/zookeeper/differential compares the content of each command with
- * ZooKeeper's.
- */
+/** The AdminServer over HTTP. test/zookeeper/differential compares each command's content with ZooKeeper's. */
 import { request } from 'node:http'
 import { connect } from 'node:net'
 import { expect } from 'chai'
@@ -46,13 +43,13 @@ describe('the AdminServer', () => {
     })
   }
 
-  it('listens on loopback, and only where it is asked for', async () => {
+  it('listens on loopback, and only if configured', async () => {
     const { adminServer } = await open()
     expect(adminServer?.host).to.equal('127.0.0.1')
     expect((await open(0, { id: 2, clientPort: 0 })).adminServer).to.equal(undefined)
   })
 
-  it('tells ids of sessions to the last digit', async () => {
+  it('reports session ids without rounding', async () => {
     const peer = await open()
     await peer.serving()
     const client = await WireClient.connect(peer.clientPort!.port)
@@ -69,7 +66,7 @@ describe('the AdminServer', () => {
     }
   })
 
-  it('has nothing elsewhere, and takes nothing but questions', async () => {
+  it('serves no other path, and accepts only queries', async () => {
     const peer = await open()
     for (const path of ['/', '/commandsruok', '//', '/%', '/?commands/ruok'])
       expect([path, (await answer(peer, path)).status]).to.deep.equal([path, 404])
@@ -78,7 +75,7 @@ describe('the AdminServer', () => {
     expect(await answer(peer, '/commands/ruok', 'HEAD')).to.deep.equal({ status: 200, text: '' })
   })
 
-  it('says so while the peer serves nobody, and tells what it knows without that', async () => {
+  it('reports that the peer is not serving, and still answers commands that need no quorum', async () => {
     const transport = memory({ network: memoryNetwork(), name: '1' })
     const peer = await open(0, { members: { 1: 'memory://1', 2: 'memory://2', 3: 'memory://3' }, transport })
     expect(JSON.parse((await answer(peer, '/commands/srvr')).text)).to.deep.equal({
@@ -88,13 +85,13 @@ describe('the AdminServer', () => {
     expect(JSON.parse((await answer(peer, '/commands/gtmk')).text)).to.deep.include({ tracemask: 306, error: null })
   })
 
-  it('closes on whoever says nothing for too long', async () => {
+  it('closes an idle connection', async () => {
     const peer = await open({ port: 0, idleTimeoutMs: 50 })
     const socket = connect(peer.adminServer!.port, '127.0.0.1')
     await new Promise(resolve => socket.once('close', resolve).resume())
   })
 
-  it('closes with its peer, whoever is connected (R3)', async () => {
+  it('closes with its peer, even with open connections (R3)', async () => {
     const peer = await open()
     const socket = connect(peer.adminServer!.port, '127.0.0.1')
     await new Promise(resolve => socket.once('connect', resolve))
@@ -108,7 +105,12 @@ describe('the AdminServer', () => {
     const { port } = (await open()).adminServer!
     const warnings: unknown[][] = []
     const quiet = () => {}
-    const logger = { debug: quiet, info: quiet, warn: (...told: unknown[]) => warnings.push(told), error: quiet }
+    const logger = {
+      debug: quiet,
+      info: quiet,
+      warn: (...reported: unknown[]) => warnings.push(reported),
+      error: quiet,
+    }
     const peer = await open(port, { id: 2, logger })
     await peer.serving()
     const client = await WireClient.connect(peer.clientPort!.port)
@@ -120,7 +122,7 @@ describe('the AdminServer', () => {
       .that.matches(/PORT_IN_USE: adminServer 127\.0\.0\.1:\d+: /)
   })
 
-  it('refuses options that make no sense', async () => {
+  it('refuses invalid options', async () => {
     const code = (adminServer: unknown) =>
       open(adminServer as number, { id: 2 }).then(
         () => 'none',
@@ -154,7 +156,7 @@ describe('the AdminServer', () => {
         ...(authorization && { headers: { authorization } }),
       })
 
-    it('is to be had by whoever holds every permission on the root, one after the other (CVE-2025-58457)', async () => {
+    it('requires every permission on the root, each checked on its own (CVE-2025-58457)', async () => {
       const peer = await guarded()
       const status = async (authorization?: string) => (await ask(peer, authorization)).status
       expect(await status()).to.equal(401)
@@ -165,7 +167,7 @@ describe('the AdminServer', () => {
       expect(await status(ROOT)).to.equal(200)
     })
 
-    it('is told to the audit, whatever comes of it', async () => {
+    it('is audited, whatever the outcome', async () => {
       const peer = await guarded()
       for (const authorization of ['nothing a:b', 'ip', ROOT]) await (await ask(peer, authorization)).arrayBuffer()
       const asked = events.filter(({ operation }) => operation === 'snapshot')
@@ -175,7 +177,7 @@ describe('the AdminServer', () => {
       expect(asked[2]!.identities).to.deep.equal([{ scheme: 'digest', user: 'root' }])
     })
 
-    it('has all that was answered before, as the header says; without the bytes, if they are not wanted', async () => {
+    it('has all acknowledged writes, as the header says, and omits the bytes on request', async () => {
       const peer = await guarded()
       const whole = await ask(peer, ROOT)
       const bytes = Buffer.from(await whole.arrayBuffer())
@@ -187,7 +189,7 @@ describe('the AdminServer', () => {
       expect(await meta.json()).to.deep.equal({ command: 'snapshot', error: null })
     })
 
-    it('is one at a time, and ends with who asked for it', async () => {
+    it('runs one at a time, and ends when its client disconnects', async () => {
       const peer = await guarded()
       await using client = await peer.client()
       await Promise.all(Array.from({ length: 40 }, (_, n) => client.create(`/large-${n}`, new Uint8Array(1_000_000))))
@@ -208,7 +210,7 @@ describe('the AdminServer', () => {
       }
     })
 
-    it('may take longer to begin than a connection may be silent', async () => {
+    it('may take longer to start than the idle timeout', async () => {
       const storage = new MemoryStorage({ ensemble: 'vivarium', peer: 1 as PeerId })
       const peer = await open({ port: 0, snapshots: true, idleTimeoutMs: 50 }, { dataDir: undefined, storage })
       await peer.serving()
@@ -225,7 +227,7 @@ describe('the AdminServer', () => {
       expect((await ask(peer, 'ip')).status).to.equal(200)
     })
 
-    it('is off unless it is asked for, and there is no restore', async () => {
+    it('is off by default, and there is no restore', async () => {
       const peer = await guarded({})
       const refused = await ask(peer, ROOT)
       expect([refused.status, await refused.json()]).to.deep.equal([

@@ -1,8 +1,7 @@
 /**
- * The client port as ZooKeeper's clients use it: a real peer, real sockets, and a client that sends exactly what a test
- * says.
- * - These tests cover the life of a connection and its limits.
- * - test/zookeeper/differential compares the answer to each request with ZooKeeper's.
+ * The client port as ZooKeeper's clients use it: a real peer, real sockets, and a raw client.
+ * - These tests cover the life cycle of a connection and its limits.
+ * - test/zookeeper/differential compares the response to each request with ZooKeeper's.
  */
 
 import { expect } from 'chai'
@@ -44,7 +43,7 @@ describe('the client port', () => {
       expect(newer.response.passwd?.length).to.equal(16)
     })
 
-    it('goes on with a session under the same id and password, and takes the connection that had it before', async () => {
+    it('resumes a session with the same id and password, and closes its previous connection', async () => {
       const first = await WireClient.connect(port)
       const second = await WireClient.connect(port, first.session)
       expect(second.session).to.deep.equal(first.session)
@@ -52,7 +51,7 @@ describe('the client port', () => {
       expect((await second.ping()).err).to.equal(0)
     })
 
-    it('refuses an unknown session, and a wrong password without disturbing whose session it is (S7)', async () => {
+    it("refuses an unknown session, and a wrong password without disturbing the session's owner (S7)", async () => {
       const owner = await WireClient.connect(port)
       const passwd = new Uint8Array(16)
       for (const wrong of [
@@ -69,17 +68,17 @@ describe('the client port', () => {
       expect((await owner.ping()).err).to.equal(0)
     })
 
-    it('closes without an answer on a client that has seen more than this peer (C3)', async () => {
+    it('closes without a response if the client has seen a newer zxid than this peer (C3)', async () => {
       const ahead = await WireClient.connect(port, { lastZxidSeen: zxid(9, 9) })
       expect([ahead.ended, ahead.responseBytes]).to.deep.equal([true, undefined])
     })
 
-    it('takes a negative lastZxidSeen for nothing seen', async () => {
+    it('treats a negative lastZxidSeen as zero', async () => {
       const client = await WireClient.connect(port, { lastZxidSeen: zxid(0xffffffff, 0xffffffff) })
       expect(client.response.timeOut).to.equal(2000)
     })
 
-    it('knows nothing but a ConnectRequest before there is a session', async () => {
+    it('accepts only a connect request before there is a session', async () => {
       const client = await WireClient.open(port)
       client.frame(writer => writer.int(7))
       await client.until(() => client.ended)
@@ -93,7 +92,7 @@ describe('the client port', () => {
       client = await WireClient.connect(port)
     })
 
-    it('is answered in the order of its requests, each under its number, pings in their place (C2)', async () => {
+    it('gets responses in request order, each with its xid, pings included (C2)', async () => {
       client.send(OpCode.create, records.createRequest, create('/a', 2))
       client.send(OpCode.ping, undefined, undefined, Xid.ping)
       client.send(OpCode.exists, records.watchRequest, { path: '/none', watch: false })
@@ -110,7 +109,7 @@ describe('the client port', () => {
       expect(bodyOf(client.frames[4]!, records.pathResponse).path).to.equal('/a0000000001')
     })
 
-    it('hears an event before the answer to the write that caused it, with its zxid (W1)', async () => {
+    it('gets a watch event, with its zxid, before the response to the write that caused it (W1)', async () => {
       await client.ask(OpCode.create, records.createRequest, create('/a'))
       await client.ask(OpCode.getData, records.watchRequest, { path: '/a', watch: true })
       const set = await client.ask(OpCode.setData, records.setDataRequest, { path: '/a', data: null, version: -1 })
@@ -118,7 +117,7 @@ describe('the client port', () => {
       expect(client.events).to.deep.equal([{ type: 3, path: '/a', zxid: set.zxid }])
     })
 
-    it('is told what it missed by setWatches, ahead of the answer and without a zxid', async () => {
+    it('gets missed events on setWatches, before the response and without a zxid', async () => {
       await client.ask(OpCode.create, records.createRequest, create('/a'))
       const lists = { dataWatches: ['/a', '/gone'], existWatches: [], childWatches: [] }
       const xid = client.send(
@@ -147,19 +146,19 @@ describe('the client port', () => {
       }
     })
 
-    it('is answered to a ping under the number of pings, whatever it calls it', async () => {
+    it('gets a ping response with the ping xid, whatever xid it sent', async () => {
       client.send(OpCode.ping, undefined, undefined, 77)
       await client.until(() => client.frames.length > 0)
       expect(client.frames.map(({ xid }) => xid)).to.deep.equal([Xid.ping])
     })
 
-    it('survives what it cannot say: MARSHALLING_ERROR, and the connection goes on', async () => {
+    it('gets MARSHALLING_ERROR for a malformed request, and keeps its connection', async () => {
       expect((await client.ask(OpCode.getData)).err).to.equal(-5)
       expect((await client.ask(OpCode.create)).err).to.equal(-5)
       expect((await client.ping()).err).to.equal(0)
     })
 
-    it('gets the largest data of a znode in an answer that Java clients take', async () => {
+    it('gets the largest znode data in a response that Java clients accept', async () => {
       await using zk = await peer.client()
       await zk.create('/large', new Uint8Array(1_048_486))
       const code = await zk.set('/large', new Uint8Array(1_048_487)).catch(error => error.code)
@@ -169,7 +168,7 @@ describe('the client port', () => {
       expect(16 + answer.body.length).to.equal(1_048_574)
     })
 
-    it('is refused one identity too many, and goes on with its ephemerals', async () => {
+    it('is refused an identity over the limit, and keeps its ephemerals', async () => {
       await client.ask(OpCode.create, records.createRequest, create('/mine', 1))
       const prove = async (name: string): Promise<number> => {
         const before = client.frames.length
@@ -184,7 +183,7 @@ describe('the client port', () => {
       expect((await client.ask(OpCode.exists, records.watchRequest, { path: '/mine', watch: false })).err).to.equal(0)
     })
 
-    it('is left by the server behind the answer to an unknown opcode, and lives on', async () => {
+    it('is disconnected after the response to an unknown opcode, and stays alive', async () => {
       expect((await client.ask(999)).err).to.equal(-6)
       await client.until(() => client.ended)
       const again = await WireClient.connect(port, client.session)
@@ -224,7 +223,7 @@ describe('the client port', () => {
   })
 
   describe('limits', () => {
-    it('closes a newcomer past the connections of its address', async () => {
+    it('closes a new connection over the per-address limit', async () => {
       await open({ connectionsPerAddressMax: 2 })
       const kept = [await WireClient.connect(port), await WireClient.connect(port)]
       const over = await WireClient.connect(port)
@@ -237,7 +236,7 @@ describe('the client port', () => {
       expect((await kept[1]!.ping()).err).to.equal(0)
     })
 
-    it('who comes and says nothing keeps nobody out, however many they are', async () => {
+    it('admits clients however many idle connections there are', async () => {
       await open({
         sessionlessMax: 5,
         sessionlessTimeoutMs: 60_000,
@@ -247,7 +246,7 @@ describe('the client port', () => {
       const kept = await WireClient.connect(port)
       const quiet = await Promise.all(Array.from({ length: 20 }, () => WireClient.open(port)))
       const left = () => quiet.filter(({ ended }) => !ended).length
-      await until('the newcomers are closed', () => left() <= 5)
+      await until('the idle connections are closed', () => left() <= 5)
       await until(
         'a new client gets a session',
         async () => (await WireClient.connect(port)).responseBytes !== undefined,
@@ -257,9 +256,9 @@ describe('the client port', () => {
       expect(Number(rejected)).to.be.at.least(16)
     })
 
-    it('closes newcomers who come too fast, and tells the log once of all of them', async () => {
-      const told: unknown[] = []
-      const warn = (message: string, fields?: object) => told.push({ message, ...fields })
+    it('closes connections over the rate limit, and logs one warning for all of them', async () => {
+      const reported: unknown[] = []
+      const warn = (message: string, fields?: object) => reported.push({ message, ...fields })
       await open({ connectionsPerSecondPerAddressMax: 5 }, { debug() {}, info() {}, error() {}, warn })
       const clients = await Promise.all(Array.from({ length: 20 }, () => WireClient.connect(port)))
       const served = clients.filter(({ responseBytes }) => responseBytes !== undefined)
@@ -269,30 +268,30 @@ describe('the client port', () => {
         'a new client gets a session',
         async () => (await WireClient.connect(port)).responseBytes !== undefined,
       )
-      expect(told).to.have.length(1)
-      expect(told[0]).to.deep.include({ of: 'pace of the address', closed: 1, last: '127.0.0.1' })
+      expect(reported).to.have.length(1)
+      expect(reported[0]).to.deep.include({ of: 'pace of the address', closed: 1, last: '127.0.0.1' })
     })
 
-    it('tells the log of a request that is too long: its length, the limit, and who sent it', async () => {
-      const told: unknown[] = []
-      const warn = (message: string, fields?: object) => told.push({ message, ...fields })
+    it('logs an oversized request with its length, the limit and the client', async () => {
+      const reported: unknown[] = []
+      const warn = (message: string, fields?: object) => reported.push({ message, ...fields })
       await open({ frameBytesMax: 2048 }, { debug() {}, info() {}, error() {}, warn })
       const client = await WireClient.connect(port)
       const { localPort } = client.socket
       client.send(OpCode.create, records.createRequest, create('/long', 0, new Uint8Array(3000)))
       await client.until(() => client.ended)
-      const stranger = await WireClient.open(port)
-      stranger.socket.write('GET / HTTP/1.1\r\n\r\n')
-      await stranger.until(() => stranger.ended)
-      expect(told.length).to.equal(2)
-      expect(told[0]).to.deep.include({ client: `127.0.0.1:${localPort}`, session: client.session.session })
-      expect(told[0])
+      const other = await WireClient.open(port)
+      other.socket.write('GET / HTTP/1.1\r\n\r\n')
+      await other.until(() => other.ended)
+      expect(reported.length).to.equal(2)
+      expect(reported[0]).to.deep.include({ client: `127.0.0.1:${localPort}`, session: client.session.session })
+      expect(reported[0])
         .to.have.property('reason')
         .that.matches(/ 30\d\d bytes; the limit here is 2048 \(.*jute\.maxbuffer\)$/)
-      expect(told[1]).to.have.property('message').that.includes('does not begin like one of a ZooKeeper client')
+      expect(reported[1]).to.have.property('message').that.includes('does not begin like one of a ZooKeeper client')
     })
 
-    it('closes a connection that has no session in time, and one whose request does not end', async () => {
+    it('closes a connection on the timeout for a connect request or for an incomplete frame', async () => {
       await open({ sessionlessTimeoutMs: 300, frameTimeoutMs: 300 })
       const quiet = await WireClient.open(port)
       const slow = await WireClient.connect(port)
@@ -314,7 +313,7 @@ describe('the client port', () => {
       expect((await client.ask(OpCode.create, records.createRequest, create('/a', 0, data))).err).to.equal(0)
     })
 
-    it('reads on when answers make room: a thousand requests at once over a limit of three', async () => {
+    it('resumes reading as responses go out: a thousand requests at once with a limit of three', async () => {
       await open({ outstandingMax: 3, connectionOutstandingMax: 2 })
       const clients = [await WireClient.connect(port), await WireClient.connect(port)]
       for (let n = 0; n < 500; n++)
@@ -326,7 +325,7 @@ describe('the client port', () => {
       }
     })
 
-    it('passes on one request at a time, each client in its order, and closes sessions whose clients are gone', async () => {
+    it('throttles to one request at a time, in order per client, and closes sessions of departed clients', async () => {
       await open({ requestThrottleMax: 1 })
       const clients = [await WireClient.connect(port), await WireClient.connect(port)]
       for (let n = 0; n < 200; n++)
@@ -341,7 +340,7 @@ describe('the client port', () => {
       await until('the ephemerals are gone', () => peer.view.children('/')?.length === 1)
     })
 
-    it('closes a session that may not begin yet, and one that may not go on, without an answer', async () => {
+    it('closes a new or resumed session without a response when the connection throttle refuses it', async () => {
       await open({ connectionTokensMax: 2, connectionTokensFillMs: 3_600_000 })
       const kept = await WireClient.connect(port)
       await (await WireClient.connect(port)).close()
@@ -352,7 +351,7 @@ describe('the client port', () => {
       expect((await kept.ping()).err).to.equal(0)
     })
 
-    it('closes on a large request past the bound of all large ones, as soon as its length is known', async () => {
+    it('closes on a large request over largeRequestBytesMax, as soon as its length is known', async () => {
       await open({ largeRequestBytes: 1000, largeRequestBytesMax: 5000 })
       const [announces, sends, kept] = [
         await WireClient.connect(port),
@@ -371,7 +370,7 @@ describe('the client port', () => {
     it('counts large requests that wait behind others, too', async () => {
       await open({ largeRequestBytes: 1000, largeRequestBytesMax: 5000 })
       const client = await WireClient.connect(port)
-      // All requests are sent at once, so that no answer makes room in between.
+      // All requests are sent at once, so that no response frees capacity in between.
       client.socket.cork()
       for (let n = 0; n < 16; n++) client.send(OpCode.getData, records.watchRequest, { path: '/', watch: false })
       for (let n = 0; n < 10; n++)
@@ -383,7 +382,7 @@ describe('the client port', () => {
       expect(err, 'the last one was taken').to.equal(-101)
     })
 
-    it('gives large answers to many requests at once, however few have room', async () => {
+    it('sends large responses to many pipelined requests, however small the out queue is', async () => {
       await open({ outQueueBytesMax: 100_000 })
       const client = await WireClient.connect(port)
       await client.ask(OpCode.create, records.createRequest, create('/large', 0, new Uint8Array(1_000_000)))
@@ -393,7 +392,7 @@ describe('the client port', () => {
       for (const xid of asked) expect((await client.answer(xid)).body.length).to.be.greaterThan(1_000_000)
     })
 
-    it('hears the pings of who reads slowly, and has done all that he asked when he has left (S2)', async () => {
+    it('counts the pings of a slow reader, and performs all its requests after it disconnects (S2)', async () => {
       await open({ outQueueBytesMax: 100_000 })
       const [slow, silent] = [
         await WireClient.connect(port, { timeOut: 600 }),
@@ -417,7 +416,7 @@ describe('the client port', () => {
       await until('the last create is applied', () => peer.view.get('/last') !== undefined)
     })
 
-    it('does not count against a client the time in which it is not read from', async () => {
+    it('does not run the frame timeout while the connection is paused', async () => {
       await open({ frameTimeoutMs: 300, connectionOutstandingMax: 1, outQueueBytesMax: 1024 })
       const [client, late] = [await WireClient.connect(port, { timeOut: 2000 }), await WireClient.connect(port)]
       await client.ask(OpCode.create, records.createRequest, create('/large', 0, new Uint8Array(1_000_000)))
@@ -431,14 +430,14 @@ describe('the client port', () => {
       expect((await client.answer(99)).err).to.equal(0)
     })
 
-    it('does not read from who does not read his answers, and in the end lets him go', async () => {
+    it('stops reading from a client that does not read its responses, and finally disconnects it', async () => {
       await open({ outQueueBytesMax: 512 * 1024 })
       const client = await WireClient.connect(port)
       await client.ask(OpCode.create, records.createRequest, create('/large', 0, new Uint8Array(100_000)))
       await client.ask(OpCode.addWatch, records.addWatchRequest, { path: '/', mode: 1 })
       client.socket.pause()
       for (let n = 0; n < 300; n++) client.send(OpCode.getData, records.watchRequest, { path: '/large', watch: false })
-      // Answers and unread requests wait, but events keep coming.
+      // Responses and unread requests wait, but events keep coming.
       const inside = await peer.client()
       const path = `/${'x'.repeat(10_000)}`
       await inside.create(path)
@@ -450,7 +449,7 @@ describe('the client port', () => {
       expect(peer.health().ok).to.equal(true)
     })
 
-    it('complains of options that make no sense, all at once', async () => {
+    it('reports all invalid options at once', async () => {
       await open()
       const clientPort = { port: -1, connectionsMax: 0.5, nonsense: 1 } as unknown as ClientPortOptions
       const refused = await Peer.open({ id: 1, dataDir: ':memory:', clientPort }).catch(error => error)
@@ -460,7 +459,7 @@ describe('the client port', () => {
     })
   })
 
-  describe('its life', () => {
+  describe('its life cycle', () => {
     it('says PORT_IN_USE, and leaves nothing of the peer behind', async () => {
       await open()
       const refused = await Peer.open({ id: 1, dataDir: ':memory:', clientPort: port }).catch(error => error)
@@ -478,7 +477,7 @@ describe('the client port', () => {
       await next.close()
     })
 
-    it('serves nobody while its peer has no ensemble, and none at a leader that is to leave them to the others', async () => {
+    it('serves no client without a quorum, or on a leader with leaderServes off', async () => {
       const network = memoryNetwork()
       const members = { 1: 'memory://1', 2: 'memory://2' }
       let leaderServes = true
@@ -533,7 +532,7 @@ describe('the client port', () => {
   })
 
   describe('four-letter words', () => {
-    it('are carried out when they are on the list; srvr is, by default', async () => {
+    it('run if they are in the whitelist, as srvr is by default', async () => {
       await open()
       const answer = await word(port, 'srvr')
       expect(answer).to.match(/^Zookeeper version: 3\.9\.\d+-/)
@@ -542,10 +541,10 @@ describe('the client port', () => {
       expect(await word(port, 'ruok')).to.equal('ruok is not executed because it is not in the whitelist.\n')
     })
 
-    it('are answered by nothing when they fail, and the log says why', async () => {
+    it('get an empty response when they fail, and the reason is logged', async () => {
       const warnings: unknown[][] = []
       const quiet = () => {}
-      const logger: Logger = { debug: quiet, info: quiet, warn: (...told) => warnings.push(told), error: quiet }
+      const logger: Logger = { debug: quiet, info: quiet, warn: (...reported) => warnings.push(reported), error: quiet }
       const storage = new MemoryStorage({ ensemble: 'vivarium', peer: 1 as PeerId })
       Object.assign(storage, { sizes: () => Promise.reject(new Error('EIO')) })
       peer = await Peer.open({ id: 1, storage, clientPort: { port: 0, fourLetterWords: ['*'] }, logger })
@@ -555,7 +554,7 @@ describe('the client port', () => {
       expect(fields).to.deep.include({ word: 'dirs', error: 'Error: EIO' })
     })
 
-    it('may be all allowed, and come in pieces', async () => {
+    it('can all be enabled, and may arrive in pieces', async () => {
       await open({ fourLetterWords: ['*'] })
       const client = await WireClient.connect(port)
       await client.ask(OpCode.create, records.createRequest, create('/mine', 1))
@@ -600,7 +599,7 @@ describe('the client port', () => {
       expect(Buffer.concat(seen).toString()).to.equal('imok')
     })
 
-    it('count themselves, and tell the last number of a request, not of a ping', async () => {
+    it('count themselves, and report the last xid of a request, not of a ping', async () => {
       await open({ fourLetterWords: ['*'] })
       const client = await WireClient.connect(port)
       await client.ask(OpCode.exists, records.watchRequest, { path: '/', watch: false })
@@ -610,7 +609,7 @@ describe('the client port', () => {
       expect(await word(port, 'srvr')).to.include('Received: 1\n')
     })
 
-    it('keep the trace mask that comes behind stmk, as soon as all of it has come', async () => {
+    it('set the trace mask that follows stmk, once all its bytes have arrived', async () => {
       await open({ fourLetterWords: ['*'] })
       expect(await word(port, 'gtmk')).to.equal('306')
       const client = await WireClient.open(port)
@@ -625,7 +624,7 @@ describe('the client port', () => {
       expect(await word(port, 'gtmk')).to.equal('258')
     })
 
-    it('wait for the mask no longer than for a session, and not at all for one that nobody may set', async () => {
+    it('wait for the mask until the sessionless timeout, and not at all if stmk is disabled', async () => {
       await open({ fourLetterWords: ['stmk', 'gtmk'], sessionlessTimeoutMs: 300 })
       expect(await word(port, 'stmk\0\0')).to.equal('')
       expect(await word(port, 'gtmk')).to.equal('306')
@@ -634,7 +633,7 @@ describe('the client port', () => {
       expect(await word(port, 'stmk')).to.equal('stmk is not executed because it is not in the whitelist.\n')
     })
 
-    it('list sessions by when they end, which a ping puts off', async () => {
+    it('list sessions by expiry time, which a ping extends', async () => {
       // The test connects as fast as it can, so the rate limits on new connections are off.
       await open({ fourLetterWords: ['dump'], connectionsPerSecondMax: 0, connectionsPerSecondPerAddressMax: 0 })
       const client = await WireClient.connect(port, { timeOut: 2000 })

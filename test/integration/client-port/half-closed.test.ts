@@ -37,7 +37,7 @@ describe('a client that closes its half of the connection', () => {
   })
   afterEach(() => peer.close())
 
-  it('has the whole answer to its word', async () => {
+  it('gets the whole response to its four-letter word', async () => {
     // Without a transaction, `hash` has an empty answer.
     const client = await WireClient.connect(port)
     await client.ask(OpCode.create, records.createRequest, { path: '/a', data: null, acl, flags: 0 })
@@ -48,12 +48,12 @@ describe('a client that closes its half of the connection', () => {
     }
   })
 
-  it('has the whole answer of the AdminServer', async () => {
+  it('gets the whole response of the AdminServer', async () => {
     const answer = await answerTo(peer.adminServer!.port, 'GET /commands/monitor HTTP/1.0\r\n\r\n')
     expect(answer).to.match(/^HTTP\/1\.1 200 OK\r\n.*"error" : null\n}$/s)
   })
 
-  it('has every answer to its session, then the end; the session lives on', async () => {
+  it('gets every response before the connection ends, and its session stays alive', async () => {
     const client = await WireClient.connect(port)
     const xids = Array.from({ length: 500 }, () =>
       client.send(OpCode.create, records.createRequest, { path: '/a', data: null, acl, flags: 3 }),
@@ -66,7 +66,7 @@ describe('a client that closes its half of the connection', () => {
     await back.close()
   })
 
-  it('has its session closed when it asked for that, however much it asked before', async () => {
+  it('has its closeSession performed, however many requests came before it', async () => {
     const client = await WireClient.connect(port)
     for (let i = 0; i < 500; i++)
       client.send(OpCode.create, records.createRequest, { path: '/a', data: null, acl, flags: 3 })
@@ -77,7 +77,7 @@ describe('a client that closes its half of the connection', () => {
     expect(await word(port, 'mntr')).to.match(/^zk_ephemerals_count\t0$/m)
   })
 
-  it('is gone at once when it has said nothing, or half a word', async () => {
+  it('is closed at once if it sent nothing, or half a four-letter word', async () => {
     for (const text of ['', 'mn', 'stmk\0']) expect(await answerTo(port, text)).to.equal('')
   })
 })

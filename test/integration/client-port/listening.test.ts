@@ -21,7 +21,7 @@ describe('a port of a peer', () => {
   })
   afterEach(() => warnings.splice(0))
 
-  it('has clients at every address of its host', async () => {
+  it('accepts clients at every address of its host', async () => {
     const server = createServer(socket => socket.end(socket.localAddress!))
     const listener = new Listener(server)
     await listen(listener, ports('zoo-1', ['127.0.0.1', '127.0.0.2']))
@@ -46,7 +46,7 @@ describe('a port of a peer', () => {
     expect(await listening).to.include('TRANSPORT_FAILED: clientPort zoo-1:0: getaddrinfo ENOTFOUND zoo-1')
   })
 
-  it('has clients by IPv4 too when it listens at ::, and they are IPv4 clients', async () => {
+  it('accepts IPv4 clients when it listens at ::, and sees their IPv4 addresses', async () => {
     const server = createServer()
     const listener = new Listener(server)
     const arrived = once(server, 'connection') as Promise<[Socket]>
@@ -59,7 +59,7 @@ describe('a port of a peer', () => {
     await listener.close()
   })
 
-  it('is told of as others write it', () => {
+  it('is formatted in the usual notation', () => {
     expect(hostAndPort({ host: '::', port: 2181 })).to.equal('[::]:2181')
     expect(hostAndPort({ host: '10.0.0.1', port: 2181 })).to.equal('10.0.0.1:2181')
   })

@@ -62,7 +62,7 @@ export async function createOwn(peer: Peer, scheme: string, id: string): Promise
   await zk.create('/own', new Uint8Array(500_000), { acl: [{ perms: 31, scheme, id }] })
 }
 
-/** The code of the answer. */
+/** The error code of the response. */
 export async function readOwn(client: WireClient): Promise<number> {
   return (await client.ask(OpCode.getData, records.watchRequest, { path: '/own', watch: false })).err
 }

@@ -99,7 +99,7 @@ describe('a client that asks for SASL', () => {
   })
 
   describe('at a peer without users', () => {
-    it('gets an answer without a token, then AuthFailed, and the log says what to do', async () => {
+    it('gets a response without a token, then AuthFailed, and the log says what to do', async () => {
       const client = await connect(await fixture.open({ port: 0 }))
       expect(await step(client)).to.deep.equal({ zxid: ZERO, err: 0, token: null })
       await fixture.logged('zookeeper.sasl.client=false')
@@ -107,7 +107,7 @@ describe('a client that asks for SASL', () => {
       expect(await step(client)).to.deep.equal(REFUSAL)
     })
 
-    it('gets it also where clients must authenticate before they ask for anything', async () => {
+    it('gets the same where authentication is enforced', async () => {
       const client = await connect(await fixture.open({ port: 0 }, { enforceAuthSchemes: ['digest'] }))
       expect(await step(client)).to.deep.equal({ zxid: ZERO, err: 0, token: null })
     })

@@ -1,4 +1,4 @@
-/** TLS at the client port: who gets in and as whom, the limits of handshakes, and replaced certificates. */
+/** TLS at the client port: client authentication and identities, handshake limits, and certificate reloading. */
 import { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
 import { renameSync, rmSync, writeFileSync } from 'node:fs'
@@ -183,7 +183,7 @@ describe('TLS at the client port', () => {
   describe('R2: limits', () => {
     const patient = { sessionlessTimeoutMs: 3_600_000 }
 
-    /** Sends a ClientHello, waits for the answer, and says no more. */
+    /** Sends a ClientHello, waits for the response, and sends nothing more. */
     async function stalled(peer: Peer): Promise<Socket> {
       const socket = dialPlain(peer.secureClientPort!).on('error', () => {})
       dialTls({ socket: new Duplex({ read() {}, write: (chunk, _, done) => void socket.write(chunk, done) }) })
@@ -286,11 +286,11 @@ describe('TLS at the client port', () => {
     ['tls.minVersion must be one of', { minVersion: 'TLSv1' }],
     ['no cipher match', { ciphers: 'nothing' }],
   ]
-  for (const [complaint, options] of wrongOptions)
-    it(`does not start: ${complaint}`, async () => {
+  for (const [message, options] of wrongOptions)
+    it(`does not start: ${message}`, async () => {
       expect(await messageOf(open(options)))
         .to.match(/^BAD_OPTIONS/)
-        .and.include(complaint)
+        .and.include(message)
         .and.not.include('BEGIN')
     })
 })

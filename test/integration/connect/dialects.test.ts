@@ -1,4 +1,4 @@
-/** What servers of different ages do differently, and a client must not notice. test/integration/channels has all the rest. */
+/** The client hides the differences between server versions. test/integration/channels covers the rest. */
 import { expect } from 'chai'
 import { filter, firstValueFrom, type Observable } from 'rxjs'
 import {
@@ -111,7 +111,7 @@ for (const { name, absence, unknown, start } of agedServers)
         expect(await eventsOf('/c')).to.deep.equal([order[1] ? 'created' : 'childrenChanged'])
       })
 
-    it('tells of new children in the order of their creation', async () => {
+    it('reports new children in the order of their creation', async () => {
       const seen: string[] = []
       const paths = times(20, at => `/${20 - at}`)
       zk.events$('/', { recursive: true }).subscribe(({ path }) => seen.push(path))
@@ -119,7 +119,7 @@ for (const { name, absence, unknown, start } of agedServers)
       expect(seen).to.deep.equal(paths)
     })
 
-    it('sends more watches again than fit into one request', async () => {
+    it('restores more watches than fit into one request', async () => {
       const paths = times(600, at => `/${String(at).padEnd(1000, '€')}`)
       const ends = [paths[0]!, paths.at(-1)!]
       for (const path of paths) zk.events$(path).subscribe()

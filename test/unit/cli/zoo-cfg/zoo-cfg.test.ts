@@ -10,11 +10,11 @@ import { tcp } from '../../../../transports/tcp/index.js'
 
 const noMyid = () => undefined
 const noFile = (file: string): string => {
-  throw new Error(`nobody has asked for ${file}`)
+  throw new Error(`unexpected read of ${file}`)
 }
 const read = (...lines: string[]) => readZooCfg(lines.join('\n'), noMyid, noFile)
 
-function complaintOf(...lines: string[]): string {
+function errorOf(...lines: string[]): string {
   try {
     read(...lines)
   } catch (error) {
@@ -25,7 +25,7 @@ function complaintOf(...lines: string[]): string {
 }
 
 describe("Java's properties", () => {
-  it('are keys and values, however they are parted; comments and empty lines are none', () => {
+  it('are keys and values with any separator; comments and empty lines are skipped', () => {
     const text = '# a\n! b\n\n a = 1 \r\nb:2\nc 3\nd=x=y\ne\n'
     expect([...readProperties(text)]).to.deep.equal([
       ['a', '1'],
@@ -36,7 +36,7 @@ describe("Java's properties", () => {
     ])
   })
 
-  it('go on behind a backslash at the end of a line, and may be escaped', () => {
+  it('continue after a trailing backslash, and may be escaped', () => {
     const text = 'a=1,\\\n   2\nb\\=c=C:\\\\data\nd=end\\\\\ne=f'
     expect([...readProperties(text)]).to.deep.equal([
       ['a', '1,2'],
@@ -46,7 +46,7 @@ describe("Java's properties", () => {
     ])
   })
 
-  it('have escapes as Java reads them, and refuse \\u without four digits, without telling the value', () => {
+  it("have Java's escapes, and refuse \\u without four digits, without showing the value", () => {
     expect([...readProperties('dir=/donn\\u00e9es\n\\u0061=\\ttab\\u0020\n\\\n#c=1')]).to.deep.equal([
       ['dir', '/données'],
       ['a', 'tab'],
@@ -62,13 +62,13 @@ describe("Java's properties", () => {
     for (const bytes of [...encoded, Buffer.from(utf16).swap16()]) expect(textOf(bytes)).to.equal(text)
   })
 
-  it('are those of the last line with the key', () => {
+  it('take the last value of a duplicate key', () => {
     expect([...readProperties('a=1\na=2')]).to.deep.equal([['a', '2']])
   })
 })
 
 describe('zoo.cfg', () => {
-  it('of three lines is a peer that stands alone', () => {
+  it('of three lines is a standalone peer', () => {
     const cfg = read('tickTime=2000', 'dataDir=/var/lib/zookeeper', 'clientPort=2181')
     expect(cfg).to.deep.include({ id: 1, dataDir: '/var/lib/zookeeper', quorum: undefined, audit: false, warnings: [] })
     expect(cfg.options).to.deep.equal({
@@ -78,7 +78,7 @@ describe('zoo.cfg', () => {
     })
   })
 
-  it("has ZooKeeper's defaults where it says nothing: a tick of 3 s, session timeouts of 2 and 20 of them", () => {
+  it("has ZooKeeper's defaults: a tick of 3 s, and session timeouts from 2 to 20 ticks", () => {
     const { options } = read('dataDir=:memory:', 'minSessionTimeout=-1')
     const { protocol } = resolvePeerOptions({ id: 1, dataDir: ':memory:', ...options })
     expect([protocol.tickMs, protocol.sessionTimeoutMinMs, protocol.sessionTimeoutMaxMs]).to.deep.equal([
@@ -87,7 +87,7 @@ describe('zoo.cfg', () => {
     expect(options.clientPort).to.equal(undefined)
   })
 
-  it('takes what has a meaning here, with and without the prefix of properties', () => {
+  it('reads the supported keys, with and without the prefix of system properties', () => {
     const { options, warnings } = read(
       'dataDir=:memory:',
       'clientPort=2181',
@@ -148,7 +148,7 @@ describe('zoo.cfg', () => {
     expect(resolvePeerOptions({ id: 1, dataDir: ':memory:', ...options }).clientPort?.host).to.equal('127.0.0.1')
   })
 
-  it('knows the limits that ZooKeeper does not have by names of our own', () => {
+  it('reads the limits that ZooKeeper lacks from vivarium keys', () => {
     const { options, warnings } = read(
       'dataDir=:memory:',
       'clientPort=2181',
@@ -166,7 +166,7 @@ describe('zoo.cfg', () => {
     })
   })
 
-  it('has an AdminServer where it is asked for, and on loopback unless another address is given', () => {
+  it('has an AdminServer only if configured, on loopback unless another address is given', () => {
     const adminServer = (...lines: string[]) => {
       const { options, warnings } = read('dataDir=:memory:', 'clientPort=2181', ...lines)
       expect(warnings).to.deep.equal([])
@@ -287,32 +287,30 @@ describe('zoo.cfg', () => {
     expect(() => both()).to.throw(/server\.1=a:1.*clientPort has no meaning in zoo\.cfg\.dynamic/)
   })
 
-  it('refuses a dynamic file that was cut off, by its name and with the cause', () => {
+  it('refuses a truncated dynamic file, with its name and the cause', () => {
     const own = ['dataDir=/d', 'initLimit=10', 'syncLimit=5', 'dynamicConfigFile=zoo.dynamic', 'vivarium.myid=2']
-    const complaintOf = (dynamic: string, ...lines: string[]) =>
+    const errorOf = (dynamic: string, ...lines: string[]) =>
       expect(() => readZooCfg([...own, ...lines].join('\n'), noMyid, () => dynamic))
         .to.throw('BAD_OPTIONS: ')
         .property('message')
     for (const more of [[], ['standaloneEnabled=false'], ['standaloneEnabled=true']])
       for (const empty of ['', '\n\n'])
-        complaintOf(empty, ...more).to.match(
-          /zoo\.dynamic: the file is empty, and dynamicConfigFile must name the members/,
-        )
-    complaintOf('# server.1=a:1:2\n').to.include('zoo.dynamic: the file has no valid line server.N')
-    complaintOf('server.1=a:2888:3888\nserver.2=b:28').to.include('zoo.dynamic: server.2=b:28 is no host:port:port')
-    complaintOf('server.1=a:2888:3888\nserv').to.include('serv has no meaning in zoo.dynamic')
-    complaintOf('server.1=a:2888:3888\n').to.include('there is no server.2, which myid says this is')
-    complaintOf('server.2=\\u12').to.include('zoo.dynamic: server.2: \\u must be followed by')
+        errorOf(empty, ...more).to.match(/zoo\.dynamic: the file is empty, and dynamicConfigFile must name the members/)
+    errorOf('# server.1=a:1:2\n').to.include('zoo.dynamic: the file has no valid line server.N')
+    errorOf('server.1=a:2888:3888\nserver.2=b:28').to.include('zoo.dynamic: server.2=b:28 is no host:port:port')
+    errorOf('server.1=a:2888:3888\nserv').to.include('serv has no meaning in zoo.dynamic')
+    errorOf('server.1=a:2888:3888\n').to.include('there is no server.2, which myid says this is')
+    errorOf('server.2=\\u12').to.include('zoo.dynamic: server.2: \\u must be followed by')
   })
 
   it('without a member is refused where standaloneEnabled=false says that there are some', () => {
     const lines = ['dataDir=/d', 'clientPort=2181']
-    expect(complaintOf(...lines, 'standaloneEnabled=false')).to.include('at least one line server.N')
+    expect(errorOf(...lines, 'standaloneEnabled=false')).to.include('at least one line server.N')
     expect(read(...lines, 'standaloneEnabled=true').warnings).to.deep.equal([])
-    expect(complaintOf(...lines, 'server.1=a:2888:3888:observer')).to.include('there is no participant')
+    expect(errorOf(...lines, 'server.1=a:2888:3888:observer')).to.include('there is no participant')
   })
 
-  it('may let it listen at every interface, and have the others dial what its line says', () => {
+  it('can listen on every interface, and advertise the address of its server line', () => {
     const { quorum } = read(...three, 'vivarium.myid=1', 'quorumListenOnAllIPs=true')
     expect(quorum).to.deep.equal({ host: '::', port: 2888, advertise: 'tcp://10.0.0.1:2888' })
   })
@@ -337,10 +335,10 @@ describe('zoo.cfg', () => {
       3: { address: 'tcp://[::1]:2890', role: 'observer', electionPort: 3888 },
       254: { address: 'tcp://10.0.0.9:2888', role: 'participant', electionPort: 3888 },
     })
-    expect(complaintOf(...three, ...zero, 'server.254=10.0.0.8:2888:3888')).to.include('there is a peer 254 already')
+    expect(errorOf(...three, ...zero, 'server.254=10.0.0.8:2888:3888')).to.include('there is a peer 254 already')
   })
 
-  it('with one server line stands alone, under that id', () => {
+  it('with one server line is standalone, under that id', () => {
     const cfg = read('dataDir=:memory:', 'server.5=127.0.0.1:2888:3888')
     expect([cfg.id, cfg.quorum, cfg.options.members]).to.deep.equal([5, undefined, undefined])
   })
@@ -352,7 +350,7 @@ describe('zoo.cfg', () => {
     const { quorum, options } = read(...lines, 'standaloneEnabled=false')
     expect([quorum?.port, options.standaloneEnabled]).to.deep.equal([2888, false])
     expect(options.members).to.have.keys('5')
-    expect(complaintOf(...lines, 'reconfigEnabled=yes')).to.include('neither true nor false')
+    expect(errorOf(...lines, 'reconfigEnabled=yes')).to.include('neither true nor false')
   })
 
   it('takes the port for TLS from the line of the server, and publishes no port 0', () => {
@@ -372,7 +370,7 @@ describe('zoo.cfg', () => {
       'server.6=10.0.0.6:2888:3888:observer',
     ]
 
-    it('says how much each participant counts, and where: 1 by default', () => {
+    it('gives each participant its group and its weight, 1 by default', () => {
       const { options, warnings } = read(...six, 'group.1=1:2', 'group.2=3:4:5', 'weight.2=3', 'weight.5=0')
       expect(warnings).to.deep.equal([])
       const { members } = resolvePeerOptions({
@@ -393,17 +391,17 @@ describe('zoo.cfg', () => {
       for (const line of ['group.1=1:2', 'group.2=3:4:5', 'weight.2=3', 'weight.5=0']) expect(text).to.include(line)
     })
 
-    it('is complained of where a participant has no group, or two, or is none; an observer does not count', () => {
-      expect(complaintOf(...six, 'group.1=1:2:3')).to.include('server 4 is not in a group; server 5 is not in a group')
-      expect(complaintOf(...six, 'weight.1=2')).to.include('server 1 is not in a group')
-      expect(complaintOf(...six, 'group.1=1:2:3', 'group.2=3:4:5')).to.include('server 3 is in multiple groups')
-      expect(complaintOf(...six, 'group.1=1:2:3:4:5:7')).to.include('there is no server.7')
-      expect(complaintOf(...six, 'group.1=1:b')).to.include('group.1=1:b')
-      expect(complaintOf(...six, 'group.1=1:2:3:4:5', 'weight.1=-1')).to.include('weight.1=-1')
+    it('is refused if a participant has no group or two, or a group has an unknown server; observers do not count', () => {
+      expect(errorOf(...six, 'group.1=1:2:3')).to.include('server 4 is not in a group; server 5 is not in a group')
+      expect(errorOf(...six, 'weight.1=2')).to.include('server 1 is not in a group')
+      expect(errorOf(...six, 'group.1=1:2:3', 'group.2=3:4:5')).to.include('server 3 is in multiple groups')
+      expect(errorOf(...six, 'group.1=1:2:3:4:5:7')).to.include('there is no server.7')
+      expect(errorOf(...six, 'group.1=1:b')).to.include('group.1=1:b')
+      expect(errorOf(...six, 'group.1=1:2:3:4:5', 'weight.1=-1')).to.include('weight.1=-1')
       expect(read(...six, 'group.1=1:2:3:4:5:6').warnings[0]).to.include('server 6 is an observer')
     })
 
-    it('is refused where nobody would vote', () => {
+    it('is refused if no member would vote', () => {
       const { options } = read(...six, 'group.1=1:2:3:4:5', ...[1, 2, 3, 4, 5].map(id => `weight.${id}=0`))
       expect(() => resolvePeerOptions({ id: 1, dataDir: '/data', transport: tcp({ port: 0 }), ...options })).to.throw(
         'no participant that votes',
@@ -411,7 +409,7 @@ describe('zoo.cfg', () => {
     })
   })
 
-  it('is warned of by name where it says what has no meaning here', () => {
+  it('warns of each unsupported key by name', () => {
     const { warnings } = read('dataDir=/data', 'dataLogDir=/log', 'autopurge.purgeInterval=1', 'nonsense=x')
     expect(warnings.map(warning => warning.split(':')[0])).to.deep.equal([
       'dataLogDir',
@@ -420,7 +418,7 @@ describe('zoo.cfg', () => {
     ])
   })
 
-  it('has switches on where ZooKeeper has them on, and a warning where one looks otherwise', () => {
+  it('parses booleans as ZooKeeper does, and warns of misleading values', () => {
     const switched = (line: string) => {
       const { options, audit, warnings } = read('dataDir=/d', 'clientPort=1', line)
       const { skipAcl, enforceQuota, clientPort } = options
@@ -441,10 +439,10 @@ describe('zoo.cfg', () => {
       true,
       ["leaderServes=false is on, as in ZooKeeper: only 'no' is off"],
     ])
-    expect(complaintOf('dataDir=/d', 'localSessionsEnabled=yes')).to.include('localSessionsEnabled=yes is neither')
+    expect(errorOf('dataDir=/d', 'localSessionsEnabled=yes')).to.include('localSessionsEnabled=yes is neither')
   })
 
-  it('takes every number that ZooKeeper takes, and says where a peer has another', () => {
+  it('accepts every number that ZooKeeper accepts, and warns where a peer uses another', () => {
     const taken = (...lines: string[]) => {
       const { options, warnings } = read('dataDir=/d', 'clientPort=2181', ...lines)
       const { protocol, clientPort } = resolvePeerOptions({ id: 1, dataDir: '/d', ...options })
@@ -466,7 +464,7 @@ describe('zoo.cfg', () => {
     expect([words.fourLetterWords, words.warnings.length]).to.deep.equal([['ruok', 'srvr'], 2])
   })
 
-  it('takes the nearest number where a peer cannot have the one of the file', () => {
+  it("clamps numbers to a peer's range", () => {
     const taken = (...lines: string[]) => {
       const servers = ['server.1=a:2888:3888', 'server.2=b:2888:3888', 'vivarium.myid=1']
       const { options, warnings } = read('dataDir=/d', 'clientPort=2181', 'syncLimit=5', ...servers, ...lines)
@@ -510,7 +508,7 @@ describe('zoo.cfg', () => {
       expect(() => taken('initLimit=10', line), line).to.throw(line)
   })
 
-  it('has no effect by the prefix of a property where ZooKeeper reads a key from the file only', () => {
+  it('ignores a prefixed key that ZooKeeper reads only from the file', () => {
     const { options, warnings } = read('dataDir=/d', 'zookeeper.clientPort=2181', 'zookeeper.tickTime=1')
     expect([options.clientPort, options.tickMs]).to.deep.equal([undefined, 3000])
     expect(warnings).to.deep.equal([
@@ -531,9 +529,7 @@ describe('zoo.cfg', () => {
     const lines = ['dataDir=/d', 'clientPort=2181']
     const empty = ['clientPort', 'tickTime', 'maxClientCnxns', 'minSessionTimeout', 'localSessionsEnabled', 'peerType']
     for (const key of [...empty, 'dataDir', 'dynamicConfigFile', 'vivarium.secretFile'])
-      expect(complaintOf(...lines, `${key}=`)).to.equal(
-        `BAD_OPTIONS: ${key} has no value; give it one, or remove the line`,
-      )
+      expect(errorOf(...lines, `${key}=`)).to.equal(`BAD_OPTIONS: ${key} has no value; give it one, or remove the line`)
     const { options, warnings } = read(...lines, 'maxCnxns=', 'skipACL=', 'clientPortAddress=')
     expect(options).to.deep.include({ clientPort: { port: 2181, host: '127.0.0.1' } })
     expect([...warnings].sort()).to.deep.equal([
@@ -543,7 +539,7 @@ describe('zoo.cfg', () => {
     ])
   })
 
-  it('takes the default for a key of our own without a value, as templates leave it', () => {
+  it('uses the default for an empty vivarium key, as templates leave it', () => {
     const own = ['vivarium.myid', 'vivarium.insecure', 'vivarium.sessionlessMax', 'vivarium.diskFreeBytesMin']
     for (const key of [...own, 'superDigest', 'requestThrottleLimit', 'throttledOpWaitTime']) {
       const { warnings, ...rest } = read('dataDir=/d', 'clientPort=2181', `${key}=`)
@@ -583,33 +579,33 @@ describe('zoo.cfg', () => {
     })
   })
 
-  it('complains of what keeps somebody out in ZooKeeper and could not here', () => {
+  it('refuses security settings that a peer cannot enforce', () => {
     const client = ['dataDir=/d', 'clientPort=2181']
-    expect(complaintOf(...client, 'sessionRequireClientSASLAuth=true')).to.include('SASL is required, but has no users')
-    expect(complaintOf(...client, 'enforce.auth.enabled=true', 'enforce.auth.schemes=digest,key')).to.include(
+    expect(errorOf(...client, 'sessionRequireClientSASLAuth=true')).to.include('SASL is required, but has no users')
+    expect(errorOf(...client, 'enforce.auth.enabled=true', 'enforce.auth.schemes=digest,key')).to.include(
       'no scheme key',
     )
-    expect(complaintOf('dataDir=/d', 'secureClientPort=2281')).to.include('no TLS for clients')
+    expect(errorOf('dataDir=/d', 'secureClientPort=2281')).to.include('no TLS for clients')
     expect(read(...client, 'secureClientPort=2281').warnings).to.have.length(1)
-    expect(complaintOf(...client, 'admin.serverPort=8080', 'admin.forceHttps=true')).to.include('admin.forceHttps')
+    expect(errorOf(...client, 'admin.serverPort=8080', 'admin.forceHttps=true')).to.include('admin.forceHttps')
     expect(read(...client, 'admin.forceHttps=true').warnings).to.have.length(1)
 
     const peer = [...three, 'vivarium.myid=1']
-    expect(complaintOf(...peer, 'sslQuorum=true')).to.include('sslQuorum: ')
+    expect(errorOf(...peer, 'sslQuorum=true')).to.include('sslQuorum: ')
     const sasl = ['quorum.auth.enableSasl=true', 'quorum.auth.serverRequireSasl=true']
-    expect(complaintOf(...peer, ...sasl)).to.include('quorum.auth.serverRequireSasl: ')
+    expect(errorOf(...peer, ...sasl)).to.include('quorum.auth.serverRequireSasl: ')
     expect(read(...peer, ...sasl, 'vivarium.secretFile=secret').secretFile).to.equal('secret')
   })
 
-  it('complains of all that is wrong in one error', () => {
-    const all = complaintOf('tickTime=soon', 'server.1=a:1:2', 'server.2=b:1', 'server.300=c:1:2', 'server.4=d:1:2')
+  it('reports all validation errors at once', () => {
+    const all = errorOf('tickTime=soon', 'server.1=a:1:2', 'server.2=b:1', 'server.300=c:1:2', 'server.4=d:1:2')
     for (const part of ['dataDir is missing', 'tickTime=soon', 'server.2=b:1', 'server.300', 'initLimit', 'syncLimit'])
       expect(all).to.include(part)
-    expect(complaintOf(...three)).to.include('myid is missing')
-    expect(complaintOf(...three, 'vivarium.myid=9')).to.include('there is no server.9')
-    expect(complaintOf(...three, 'vivarium.myid=255')).to.include('myid must be a number from 0 to 254, not 255')
-    expect(complaintOf('dataDir=/d', 'electionAlg=0')).to.include('electionAlg')
-    expect(complaintOf('dataDir=/d', 'DigestAuthenticationProvider.enabled=false')).to.include('digest')
-    expect(complaintOf('dataDir=/d', 'enforce.auth.enabled=true')).to.include('enforce.auth.schemes')
+    expect(errorOf(...three)).to.include('myid is missing')
+    expect(errorOf(...three, 'vivarium.myid=9')).to.include('there is no server.9')
+    expect(errorOf(...three, 'vivarium.myid=255')).to.include('myid must be a number from 0 to 254, not 255')
+    expect(errorOf('dataDir=/d', 'electionAlg=0')).to.include('electionAlg')
+    expect(errorOf('dataDir=/d', 'DigestAuthenticationProvider.enabled=false')).to.include('digest')
+    expect(errorOf('dataDir=/d', 'enforce.auth.enabled=true')).to.include('enforce.auth.schemes')
   })
 })

@@ -1,4 +1,4 @@
-/** How a client over the wire finds, keeps and leaves its servers, on a manual clock. */
+/** How a remote client finds, keeps and leaves its servers, on a manual clock. */
 import { expect } from 'chai'
 import type { Client } from '../../../../lib/client/client.js'
 import { portsOf } from '../../../../lib/client/session/client-internals.js'
@@ -56,7 +56,7 @@ describe('connect', () => {
         expect(await failed).to.include(part)
     })
 
-    it('backs off between rounds, and resolves the name anew', async () => {
+    it('backs off between rounds, and resolves the name again', async () => {
       servers.moods.set('zk', 'refusing')
       const connected = servers.connect('zk')
       await servers.advance(10_000)

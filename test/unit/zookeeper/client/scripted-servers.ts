@@ -1,4 +1,4 @@
-/** Servers that answer as a test tells them to, behind the ports of `connect`, on a manual clock. They have no tree. */
+/** Scripted servers without a tree, injected as the dependencies of `connect`, on a manual clock. */
 import type { Client } from '../../../../lib/client/client.js'
 import { zookeeperCodes } from '../../../../lib/model/errors.js'
 import { sessionIdFromWords } from '../../../../lib/model/ids.js'

@@ -15,7 +15,7 @@ describe('adler32', () => {
     }
   })
 
-  it('goes on where it was', () => {
+  it('continues from an earlier checksum', () => {
     const bytes = Buffer.from('one behind the other')
     expect(adler32(bytes.subarray(7), adler32(bytes.subarray(0, 7)))).to.equal(byZlib(bytes))
   })

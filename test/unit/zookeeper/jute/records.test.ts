@@ -168,7 +168,7 @@ describe('jute records', () => {
   }
 
   for (const [name, record, values] of juteValues) {
-    it(`come back as they went: ${name} (R5)`, () => {
+    it(`survive a round trip: ${name} (R5)`, () => {
       fc.assert(
         fc.property(values as Arbitrary<never>, value => {
           expect(plain(decode(record, encode(record, value)))).to.deep.equal(plain(value))
@@ -176,7 +176,7 @@ describe('jute records', () => {
       )
     })
 
-    it(`end every cut with a PROTOCOL_ERROR: ${name} (R5)`, () => {
+    it(`throw PROTOCOL_ERROR for every truncation: ${name} (R5)`, () => {
       for (const value of fc.sample(values as Arbitrary<never>, { seed: 1, numRuns: 5 })) {
         const bytes = encode(record, value)
         for (let length = 0; length < Math.min(bytes.length, 200); length++) {
@@ -190,11 +190,11 @@ describe('jute records', () => {
     })
   }
 
-  it('leave what follows the last field alone: that is how later versions add fields', () => {
+  it('ignore bytes after the last field, which later versions may add', () => {
     expect(decode(records.watchRequest, unhex('00000002 2f61 02 99'))).to.deep.equal({ path: '/a', watch: true })
   })
 
-  it('take a list that is not there for an empty one', () => {
+  it('read a null list as an empty one', () => {
     expect(decode(records.childrenResponse, unhex('ffffffff'))).to.deep.equal({ children: [] })
   })
 
@@ -202,7 +202,7 @@ describe('jute records', () => {
     ['a string longer than its frame', '00000003 2f61 00'],
     ['a string of a negative length', 'fffffffe 00'],
     ['a string of 2 GiB', '7fffffff 00'],
-    ['a path that is not there', 'ffffffff 00'],
+    ['a null path', 'ffffffff 00'],
   ] as const) {
     it(`are refused before anything is allocated: ${name}`, () => {
       expect(() => decode(records.watchRequest, unhex(hex))).to.throw('PROTOCOL_ERROR')
@@ -215,7 +215,7 @@ describe('jute records', () => {
     })
   }
 
-  it('copy bytes out of the frame, so that nothing holds what a socket has received', () => {
+  it("copy bytes out of the frame, so that nothing retains the socket's buffer", () => {
     const frame = unhex('00000002 2f61 00000001 01 00000002')
     const { data } = decode(records.setDataRequest, frame)
     frame.fill(0xff)
@@ -229,14 +229,14 @@ describe('jute records', () => {
     expect(read.data!.buffer.byteLength).to.equal(data.length)
   })
 
-  it('decode text as Java does: U+FFFD for what is no UTF-8, and a BOM is a character', () => {
+  it('decode text as Java does: U+FFFD for invalid UTF-8, and a BOM is a character', () => {
     expect(decode(records.syncRequest, unhex('00000002 2fff')).path).to.equal('/\ufffd')
     expect(decode(records.syncRequest, unhex('00000003 efbbbf')).path).to.equal('\ufeff')
   })
 })
 
 describe('jute writer', () => {
-  it('puts frame behind frame, each behind its length', () => {
+  it('writes consecutive frames, each with a length prefix', () => {
     const writer = new JuteWriter()
     for (const text of ['one', '', 'x'.repeat(5000)]) {
       writer.begin()
@@ -251,7 +251,7 @@ describe('jute writer', () => {
     expect(writer.length).to.equal(0)
   })
 
-  it('never writes again what it has handed out', () => {
+  it('never overwrites bytes that were taken', () => {
     const writer = new JuteWriter()
     fc.assert(
       fc.property(fc.array(arbitrary.text, { maxLength: 20 }), texts => {

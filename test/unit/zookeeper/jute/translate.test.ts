@@ -68,7 +68,7 @@ describe('translation of requests', () => {
     expect(long.remaining).to.equal(0)
   })
 
-  it('leaves an unknown flag to be refused in its turn', () => {
+  it('leaves an unknown flag to be rejected in request order', () => {
     const { request } = asked(OpCode.create, records.createRequest, { ...create, flags: 9 })
     expect(request).to.deep.equal({ kind: 'create', path: '/a', data: null, acl, mode: UNKNOWN_MODE })
   })
@@ -86,7 +86,7 @@ describe('translation of requests', () => {
     }
   })
 
-  it('tells no zxid with the answer to auth, which is no part of the order', () => {
+  it('sends no zxid in the response to auth', () => {
     const { request, zxid } = asked(OpCode.auth, records.authPacket, {
       type: 0,
       scheme: 'digest',
@@ -95,7 +95,7 @@ describe('translation of requests', () => {
     expect([request.kind, zxid]).to.deep.equal(['auth', ZERO])
   })
 
-  it('makes a scheme that nobody has of an auth packet without one, and of digest without a proof', () => {
+  it('maps an auth packet without a scheme, or digest without credentials, to an unknown scheme', () => {
     const proof = Buffer.from('a:b')
     const schemeOf = (scheme: string | null, auth: Uint8Array | null) => {
       const { request } = asked(OpCode.auth, records.authPacket, { type: 0, scheme, auth })
@@ -111,14 +111,14 @@ describe('translation of requests', () => {
       .with.property('code', 'PROTOCOL_ERROR')
   })
 
-  it('ends the connection behind an opcode that clients do not send: unknown, check alone, createSession, deleteContainer', () => {
+  it('closes the connection after an opcode that clients do not send: unknown, check alone, createSession, deleteContainer', () => {
     for (const opCode of [0, 10, OpCode.check, OpCode.error, OpCode.createSession, OpCode.deleteContainer, 9999]) {
       const { refusal, last, zxid } = asked(opCode)
       expect([refusal, last, zxid], String(opCode)).to.deep.equal(['UNIMPLEMENTED', true, NO_ZXID])
     }
   })
 
-  it('answers a body that is none by MARSHALLING_ERROR, a multi under a zxid of its own, and goes on', () => {
+  it('answers a malformed body with MARSHALLING_ERROR, a multi under its own zxid, and continues', () => {
     expect(asked(OpCode.multi).request).to.deep.equal({ kind: 'invalid', code: 'MARSHALLING_ERROR' })
     for (const opCode of [OpCode.create, OpCode.getData]) {
       const { request, refusal, last } = asked(opCode)
@@ -148,24 +148,24 @@ describe('translation of requests', () => {
     expect(type.refusal).to.equal('MARSHALLING_ERROR')
   })
 
-  it('watches a path that is not there as one that no znode has', () => {
+  it('watches a null path under a name that no znode has', () => {
     const watched = asked(OpCode.addWatch, records.addWatchRequest, { path: null, mode: 0 })
     const removed = asked(OpCode.removeWatches, records.watchesOfType, { path: null, type: 3 })
     for (const { request } of [watched, removed]) expect(request).to.deep.include({ path: 'null' })
   })
 
-  it('understands no setWatches without one of its lists', () => {
+  it('rejects a setWatches with a null list', () => {
     const reader = new JuteReader(Buffer.from('0000000000000000 00000000 00000000 ffffffff'.replaceAll(' ', ''), 'hex'))
     expect(translate(OpCode.setWatches, reader).refusal).to.equal('MARSHALLING_ERROR')
   })
 
-  it('takes a negative zxid of setWatches for the beginning', () => {
+  it('treats a negative zxid of setWatches as zero', () => {
     const lists = { dataWatches: ['/a'], existWatches: [], childWatches: [] }
     const request = asked(OpCode.setWatches, records.setWatchesRequest, { relativeZxid: zxid(-1 >>> 0, 5), ...lists })
     expect(request.request).to.deep.include({ kind: 'setWatches', since: ZERO, data: ['/a'], persistent: [] })
   })
 
-  it('counts the root among its own descendants when it is asked by its empty name', () => {
+  it('counts the root among its own descendants for the empty path', () => {
     for (const [path, told] of [
       ['/', 5],
       ['', 6],
@@ -176,7 +176,7 @@ describe('translation of requests', () => {
     }
   })
 
-  it('echoes the path of sync, also one that is not there', () => {
+  it('echoes the path of sync, even a null one', () => {
     for (const path of ['/a', 'anything', null]) {
       const translated = asked(OpCode.sync, records.syncRequest, { path })
       expect(records.pathResponse.read(answered(translated, { kind: 'done' })).path).to.equal(path)
@@ -303,7 +303,7 @@ describe('translation of a multi', () => {
     expect(types).to.deep.equal([15, 15, 15, 1, 1])
   })
 
-  it('is no request with a flag that does not exist, a TTL flag and no TTL, a read, another multi or a container of its own in it', () => {
+  it('is malformed with an unknown flag, a TTL flag without a TTL, a read, a nested multi or a deleteContainer', () => {
     for (const wrong of [
       multi([OpCode.create2, step(5)]),
       multi([OpCode.create, step(9)]),

@@ -9,7 +9,7 @@ describe('jute writer', () => {
     return writer.take()
   }
 
-  it('puts small frames into one block, and never writes again what it has handed out', () => {
+  it('puts small frames into one block, and never overwrites bytes that were taken', () => {
     const writer = new JuteWriter()
     const [first, second] = [frame(writer, 10), frame(writer, 20)]
     expect(first.buffer).to.equal(second.buffer)
@@ -28,7 +28,7 @@ describe('jute writer', () => {
     expect(bytes(true, 'aä€😀')).to.equal('0000000c61c3a4e282aceda0bdedb880')
   })
 
-  it('lets go of its block when it rests, but not of what is still to be taken', () => {
+  it('releases its block when idle, but not while it has buffered bytes', () => {
     const writer = new JuteWriter()
     const first = frame(writer, 10)
     writer.rest()
@@ -39,7 +39,7 @@ describe('jute writer', () => {
     expect(second.buffer).not.to.equal(first.buffer)
   })
 
-  it('keeps nothing of a large one', () => {
+  it('does not keep a large block', () => {
     const writer = new JuteWriter()
     const [large, small] = [frame(writer, 1_000_000), frame(writer, 10)]
     expect(large.length).to.equal(1_000_008)

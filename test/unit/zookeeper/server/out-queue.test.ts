@@ -4,7 +4,7 @@ import type { JuteWriter } from '../../../../lib/zookeeper/jute/writer.js'
 import { OutQueue } from '../../../../lib/zookeeper/server/out-queue.js'
 
 describe('the unsent frames of a client', () => {
-  /** What left, in order: the number in each frame, or a name. */
+  /** What was sent, in order: the number in each frame, or a name. */
   let left: (number | string)[]
   let writes: number
   let queue: OutQueue
@@ -28,7 +28,7 @@ describe('the unsent frames of a client', () => {
     )
   })
 
-  it('leave in one write when the turn ends', async () => {
+  it('are sent in one write at the end of the event-loop turn', async () => {
     queue.frame(frame(1))
     queue.frame(frame(2))
     expect(left).to.deep.equal([])
@@ -36,7 +36,7 @@ describe('the unsent frames of a client', () => {
     expect({ left, writes }).to.deep.equal({ left: [1, 2], writes: 1 })
   })
 
-  it('leave behind the messages to other peers if they are events', async () => {
+  it('are sent after the messages to other peers if they are events', async () => {
     // As the links do.
     setImmediate(() => left.push('commit'))
     queue.event(frame(1))
@@ -45,7 +45,7 @@ describe('the unsent frames of a client', () => {
     expect({ left, writes }).to.deep.equal({ left: ['commit', 1, 2], writes: 1 })
   })
 
-  it('keep their order when an answer follows an event', async () => {
+  it('keep their order when a response follows an event', async () => {
     queue.event(frame(1))
     queue.frame(frame(2))
     await loopEnds()

@@ -55,7 +55,7 @@ describe('what a connection has asked', () => {
     })
   }
 
-  it('takes its turn, and tells once that it is over', () => {
+  it('passes through the throttle, and is counted as complete once', () => {
     const pending = connection('a')
     pending.add(write, 20)
     pending.add(read, 5)
@@ -65,7 +65,7 @@ describe('what a connection has asked', () => {
     expect(() => pending.take(1)).to.throw('order')
   })
 
-  it('that has waited too long keeps its place and has no effect: THROTTLED_OP', async () => {
+  it('fails with THROTTLED_OP, in order and without effect, if it waited too long', async () => {
     const pending = connection('a')
     for (const each of [write, write, ping, unknown, close]) pending.add(each, 1)
     await clock.advance(51)
@@ -79,7 +79,7 @@ describe('what a connection has asked', () => {
     expect(sent).to.deep.equal(['a 1 setData', 'a 2 ping', 'a 3 ping', 'a 4 ping', 'a 5 closeSession'])
   })
 
-  it('costs its connection when it is late', async () => {
+  it('closes its connection when it is late', async () => {
     const pending = connection('a')
     pending.add(write, 1)
     pending.add(write, 1)
@@ -87,7 +87,7 @@ describe('what a connection has asked', () => {
     expect([aborted, traffic.dropped]).to.deep.equal([1, 1])
   })
 
-  it('is forgotten with its connection, and makes room for others; a new session too', () => {
+  it('is dropped with its connection and frees its slot, as does a new session', () => {
     const [gone, opening, other] = [connection('a'), connection('b'), connection('c')]
     gone.open(() => void sent.push('a opened'))
     opening.open(() => void sent.push('b opened'))
@@ -100,7 +100,7 @@ describe('what a connection has asked', () => {
     expect([shared.outstanding, shared.largeBytes, throttle.waiting]).to.deep.equal([0, 0, 0])
   })
 
-  it('is, of a connection that has gone, the end of its session, unless something before it was forgotten', () => {
+  it('outlives its connection if it is a closeSession, unless an earlier request was dropped', () => {
     const [busy, ends, breaks] = [connection('a'), connection('b'), connection('c')]
     busy.add(read, 1)
     ends.add(close, 1)

@@ -71,7 +71,7 @@ describe('admission', () => {
     expect(come('c')).not.to.equal(undefined)
   })
 
-  it('an address that comes too fast is refused, and costs the others nothing of their pace', () => {
+  it("refuses an address over its rate limit, without using up the port's rate", () => {
     open({ connectionsPerSecondMax: 10, connectionsPerSecondPerAddressMax: 4 })
     expect(times(1000, () => come('hostile')).filter(each => each !== undefined)).to.have.length(4)
     expect(times(4, () => come('good'))).not.to.include(undefined)
@@ -82,7 +82,7 @@ describe('admission', () => {
     expect(times(3, () => come('third')).filter(each => each !== undefined)).to.have.length(2)
   })
 
-  it('keeps strangers few, whoever has a session not counted (R2)', () => {
+  it('limits sessionless connections, and does not count those with a session (R2)', () => {
     open({ sessionlessMax: 2 })
     times(5, () => known('a'))
     const sessionless = times(2, () => come('a'))
@@ -92,7 +92,7 @@ describe('admission', () => {
     expect(come('a')).not.to.equal(undefined)
   })
 
-  it('who says nothing loses his place to a newcomer after a while, the oldest first; never who has asked for a session', () => {
+  it('evicts idle connections after the grace period, oldest first, but none that sent a connect request', () => {
     open({ sessionlessMax: 3 })
     const [asking, quiet, second] = ['a', 'b', 'c'].map(address => come(address)!)
     admission.promote(asking!)
@@ -108,7 +108,7 @@ describe('admission', () => {
     expect([asking!.closed, second!.closed, newcomer.closed]).to.deep.equal([false, false, false])
   })
 
-  it('an address with many strangers makes room at once for one with fewer, and does not take it back', () => {
+  it('evicts at once from an address with many sessionless connections for one with fewer, but not the reverse', () => {
     open({ sessionlessMax: 4 })
     const hostile = times(4, () => come('hostile')!)
     const good = [come('good')!, come('good')!]
@@ -117,7 +117,7 @@ describe('admission', () => {
     expect(good.map(({ closed }) => closed)).to.deep.equal([false, false])
   })
 
-  it('one that was closed to make room is counted until it has left, but no longer as a stranger', () => {
+  it('counts an evicted connection until it has closed, but no longer as sessionless', () => {
     open({ sessionlessMax: 1, connectionsPerAddressMax: 1 })
     const quiet = come('a')!
     now = 100
@@ -130,7 +130,7 @@ describe('admission', () => {
     expect(newcomer.closed).to.equal(true)
   })
 
-  it('remembers no address that has gone, once its pace is as new, and not before (R2)', () => {
+  it('forgets an address without connections once its token bucket is full, and not before (R2)', () => {
     open({ connectionsPerSecondPerAddressMax: 10 })
     const stays = known('stays')
     for (let n = 0; n < 100; n++) admission.leave(known(`${n}`), `${n}`)
@@ -144,19 +144,19 @@ describe('admission', () => {
     expect(admission.sweep(now)).to.equal(false)
   })
 
-  it('counts all refusals, and reports each limit once a minute, by the name that the log knows', () => {
+  it('counts all refusals, and logs each limit once a minute under its log name', () => {
     let now = 0
-    const told: unknown[] = []
+    const logged: unknown[] = []
     const admission = new Admission(
       unlimited,
       () => now,
-      (_, { of, closed, last }) => told.push([of, closed, last]),
+      (_, { of, closed, last }) => logged.push([of, closed, last]),
     )
     for (let n = 0; n < 1000; n++) admission.refuse('connectionsPerSecondMax', `${n}`)
     admission.refuse('connectionsMax', 'a')
     now = 60_000
     admission.refuse('connectionsPerSecondMax', 'b')
-    expect(told).to.deep.equal([
+    expect(logged).to.deep.equal([
       ['pace', 1, '0'],
       ['connections', 1, 'a'],
       ['pace', 1000, 'b'],

@@ -11,7 +11,7 @@ const held = (xid: number, bytes = 10, opCode: number = OpCode.exists) => ({
 })
 
 describe('the room for answers', () => {
-  /** How many of 1000 requests may be in progress at once. */
+  /** How many of 1000 requests may be in flight at once. */
   const admitted = (room: ResponseBackpressure, unsent = 0, opCode: number = OpCode.exists): number => {
     for (let n = 0; n < 1000; n++) room.add(held(n, 10, opCode))
     let count = 0
@@ -20,7 +20,7 @@ describe('the room for answers', () => {
     return count
   }
 
-  it('is for few at first, for as many as one likes after small answers, and for few again after a large one', () => {
+  it('admits few requests at first, any number after small responses, and few again after a large one', () => {
     const room = new ResponseBackpressure(16 * KIB * KIB, NOT_COUNTED)
     expect(admitted(room)).to.equal(16)
     for (let n = 0; n < 16; n++) room.answered(OpCode.exists, 100)
@@ -30,7 +30,7 @@ describe('the room for answers', () => {
     expect(admitted(room, 5 * KIB * KIB)).to.equal(2)
   })
 
-  it('is for few reads that can have a large answer, and for one multiRead alone, whatever was answered before', () => {
+  it('admits few reads that can have a large response, and a multiRead alone, whatever came before', () => {
     for (const [opCode, expected] of [
       [OpCode.getData, 64],
       [OpCode.getChildren, 64],
@@ -51,12 +51,12 @@ describe('the room for answers', () => {
     expect(room.next(0, 0)?.request.xid).to.equal(1)
   })
 
-  it('always has a place for one when nothing is left to be sent, however large its answer may be', () => {
+  it('always admits one request when nothing is unsent, however large its response may be', () => {
     const room = new ResponseBackpressure(KIB, NOT_COUNTED)
     expect([admitted(room), admitted(room, 1)]).to.deep.equal([1, 0])
   })
 
-  it('keeps the order, and knows what waits', () => {
+  it('keeps the order, and counts the held requests', () => {
     const room = new ResponseBackpressure(KIB, NOT_COUNTED)
     for (const xid of [1, 2, 3]) room.add(held(xid, 100))
     expect(room.next(0, 0)?.request.xid).to.equal(1)

@@ -4,22 +4,22 @@ import { type LimitedConnection, SharedLimits } from '../../../../../lib/zookeep
 const noneLarge = { largeRequestBytes: 0, largeRequestBytesMax: 1 }
 
 class Connection implements LimitedConnection {
-  readonly told: string[] = []
+  readonly events: string[] = []
   readonly onGoOn: () => void
   constructor(onGoOn: () => void = () => {}) {
     this.onGoOn = onGoOn
   }
   resume(): void {
-    this.told.push('go on')
+    this.events.push('go on')
     this.onGoOn()
   }
   abort(): void {
-    this.told.push('give up')
+    this.events.push('give up')
   }
 }
 
 describe('what connections share', () => {
-  it('lets those that wait go on as soon as there is room, and only as long as there is', () => {
+  it('resumes waiting connections only while the port is below its limit', () => {
     const shared = new SharedLimits({ ...noneLarge, outstandingMax: 2, partialBytesMax: 1 })
     shared.submitted(1)
     shared.submitted(1)
@@ -28,23 +28,23 @@ describe('what connections share', () => {
     shared.wait(first)
     shared.wait(second)
     shared.answered()
-    expect([first.told, second.told]).to.deep.equal([['go on'], []])
+    expect([first.events, second.events]).to.deep.equal([['go on'], []])
     shared.answered(2)
-    expect(second.told).to.deep.equal(['go on'])
+    expect(second.events).to.deep.equal(['go on'])
     expect(shared.outstanding).to.equal(0)
   })
 
-  it('gives up the frame that began first when all of them have announced too much', () => {
+  it('aborts the oldest incomplete frame when the announced lengths exceed the limit', () => {
     const shared = new SharedLimits({ ...noneLarge, outstandingMax: 1, partialBytesMax: 1000 })
     const [first, second, third] = [new Connection(), new Connection(), new Connection()]
     shared.partial(first, 400)
     shared.partial(second, 600)
-    expect(first.told).to.deep.equal([])
+    expect(first.events).to.deep.equal([])
     shared.partial(third, 1)
-    expect([first.told, second.told, third.told]).to.deep.equal([['give up'], [], []])
+    expect([first.events, second.events, third.events]).to.deep.equal([['give up'], [], []])
     shared.partial(second, 0)
     shared.partial(third, 1000)
-    expect([second.told, third.told]).to.deep.equal([[], []])
+    expect([second.events, third.events]).to.deep.equal([[], []])
   })
 
   it('forgets a connection that has ended', () => {
@@ -56,7 +56,7 @@ describe('what connections share', () => {
     shared.forget(gone)
     shared.answered()
     shared.partial(new Connection(), 1000)
-    expect(gone.told).to.deep.equal([])
+    expect(gone.events).to.deep.equal([])
   })
 
   it('counts no request as large by default', () => {

@@ -20,7 +20,7 @@ describe('token bucket', () => {
     expect(taken(bucket, 10_000)).to.equal(10)
   })
 
-  it('does not lose the fractions, however often it is asked', () => {
+  it('does not lose fractions of tokens, however often it is polled', () => {
     const bucket = TokenBucket.perSecond(4, 0)!
     taken(bucket, 0)
     let count = 0
@@ -50,14 +50,14 @@ const usual: ConnectionTokenLimits = {
 
 describe('connection tokens', () => {
   let now = 0
-  let chance = 0
+  let random = 0
   const tokens = (limits: Partial<ConnectionTokenLimits> = {}): ConnectionTokens => {
     now = 0
-    chance = 0.99
+    random = 0.99
     return new ConnectionTokens(
       { ...usual, ...limits },
       () => now,
-      () => chance,
+      () => random,
     )
   }
 
@@ -78,7 +78,7 @@ describe('connection tokens', () => {
     expect(taken()).to.deep.equal([true, true, false])
   })
 
-  it('cost by the kind of the session where they are weighted, counted in those of the dearest', () => {
+  it('are weighted by the kind of session if configured, in units of the most expensive kind', () => {
     const weighted = tokens({ connectionTokenWeights: { global: 3, renew: 2, local: 1 } })
     expect((['global', 'renew', 'renew', 'local'] as const).map(kind => weighted.take(kind))).to.deep.equal([
       true,
@@ -90,7 +90,7 @@ describe('connection tokens', () => {
     expect([weighted.take('global'), weighted.take('global')]).to.deep.equal([true, true])
   })
 
-  it('are given by chance when they were wanting: less likely each time, more likely again when all are there', () => {
+  it('are refused at random after they ran out: more often each time, less often once the bucket is full', () => {
     // No token is refilled during this test.
     const wanting = tokens({ connectionTokensFreezeMs: 100, connectionTokensFillMs: 3_600_000 })
     for (let n = 0; n < 2; n++) wanting.take('global')
@@ -102,13 +102,13 @@ describe('connection tokens', () => {
     wanting.take('global')
     expect(wanting.dropChance).to.equal(1)
     now = 8_000_000
-    chance = 0.95
+    random = 0.95
     expect([wanting.take('global'), wanting.dropChance]).to.deep.equal([true, 0.9])
-    chance = 0.85
+    random = 0.85
     expect(wanting.take('global')).to.equal(false)
   })
 
-  it('make it likelier again already when a part of them is missing, where that is asked for', () => {
+  it('lower the drop chance before the bucket is full, if configured', () => {
     const some = tokens({
       connectionTokensFreezeMs: 100,
       connectionTokensFillMs: 1000,
