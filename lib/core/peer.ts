@@ -34,7 +34,7 @@ import type { Access } from './tree/access.js'
 import { TreeReports } from './tree-reports.js'
 import { EpochKeeper } from './zab/epochs.js'
 import type { Leader } from './zab/leader.js'
-import type { ZabEvents } from './zab/zab-dependencies.js'
+import type { ZabEvents } from './zab/zab-events.js'
 import { History } from './zab/zab-log.js'
 
 export interface PeerInitial {

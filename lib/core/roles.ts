@@ -19,7 +19,7 @@ import { type Quorum, quorumOf } from './quorum/quorum.js'
 import { HandoverPause } from './zab/handover-pause.js'
 import { Leader } from './zab/leader.js'
 import { Learner } from './zab/learner.js'
-import type { ZabEvents } from './zab/zab-dependencies.js'
+import type { ZabEvents } from './zab/zab-events.js'
 
 export interface RolesSetup extends CandidacySetup {
   readonly events: ZabEvents

@@ -26,7 +26,7 @@ import { LearnerProgress } from './learner-progress.js'
 import { Liveness } from './liveness.js'
 import { Silence } from './silence.js'
 import type { StateMarks } from './state-marks.js'
-import type { ZabEvents } from './zab-dependencies.js'
+import type { ZabEvents } from './zab-events.js'
 import type { History } from './zab-log.js'
 
 export interface LeaderSetup extends LeadershipSetup {

@@ -5,7 +5,7 @@ import type { Quorum } from '../quorum/quorum.js'
 import type { EpochKeeper } from './epochs.js'
 import type { LearnerProgress } from './learner-progress.js'
 import type { StateMarks } from './state-marks.js'
-import type { ZabEvents } from './zab-dependencies.js'
+import type { ZabEvents } from './zab-events.js'
 import type { History } from './zab-log.js'
 
 export interface LeadershipSetup {

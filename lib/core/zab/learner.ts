@@ -19,7 +19,7 @@ import type { PeerPhase } from '../peer-status.js'
 import type { ProtocolOptions } from '../protocol-options.js'
 import type { EpochKeeper } from './epochs.js'
 import type { StateMarks } from './state-marks.js'
-import type { ZabEvents } from './zab-dependencies.js'
+import type { ZabEvents } from './zab-events.js'
 import type { History } from './zab-log.js'
 
 type Stage =

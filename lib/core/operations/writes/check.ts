@@ -12,7 +12,7 @@ import { Permission } from '../../../model/tree/acl.js'
 import { validatePath } from '../../../model/tree/path.js'
 import { sameZxid } from '../../../model/zxid.js'
 import { type AppliedOperation, errorTxn, type PrepareContext } from '../operation.js'
-import { versionMatches } from './versions.js'
+import { versionMatches } from './write-checks.js'
 
 export const check: AppliedOperation<CheckRequest, CheckTxn> = {
   kind: 'write',

@@ -22,7 +22,7 @@ import {
   type PreparationLimits,
   type PrepareContext,
 } from '../operation.js'
-import { exceedsQuota, growsTooMuch } from './versions.js'
+import { exceedsQuota, growsTooMuch } from './write-checks.js'
 
 const BELOW_MEMBERS = `${MEMBERS_PATH}/`
 

@@ -10,7 +10,7 @@ import { Permission } from '../../../model/tree/acl.js'
 import { parentOf } from '../../../model/tree/path.js'
 import { isSystemPath } from '../../tree/system-znodes.js'
 import { type AppliedOperation, type ApplyContext, errorTxn, NO_NODE, type PrepareContext } from '../operation.js'
-import { versionMatches } from './versions.js'
+import { versionMatches } from './write-checks.js'
 
 export const deleteOperation: AppliedOperation<DeleteRequest, DeleteTxn> = {
   kind: 'write',

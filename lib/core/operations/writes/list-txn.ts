@@ -17,7 +17,7 @@ import type { TreeOverlay } from '../../tree/tree-overlay.js'
 import type { ApplyContext, LeaderMembers } from '../operation.js'
 import { applyCreate } from './create.js'
 import { applySetData } from './set-data.js'
-import { nextVersion } from './versions.js'
+import { nextVersion } from './write-checks.js'
 
 const READ_ONLY = { acl: READ_ACL_UNSAFE, owner: undefined }
 /** The version of `/zookeeper/config`, as in ZooKeeper. */

@@ -11,7 +11,7 @@ import type { ErrorTxn, SetAclTxn } from '../../../model/messages/txn.js'
 import { Permission } from '../../../model/tree/acl.js'
 import { validatePath } from '../../../model/tree/path.js'
 import { type AppliedOperation, type ApplyContext, errorTxn, NO_NODE, type PrepareContext } from '../operation.js'
-import { growsTooMuch, nextVersion, versionMatches } from './versions.js'
+import { growsTooMuch, nextVersion, versionMatches } from './write-checks.js'
 
 export const setAcl: AppliedOperation<SetAclRequest, SetAclTxn> = {
   kind: 'write',

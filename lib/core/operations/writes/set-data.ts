@@ -10,7 +10,7 @@ import type { ErrorTxn, SetDataTxn } from '../../../model/messages/txn.js'
 import { Permission } from '../../../model/tree/acl.js'
 import { validatePath } from '../../../model/tree/path.js'
 import { type AppliedOperation, type ApplyContext, errorTxn, NO_NODE, type PrepareContext } from '../operation.js'
-import { exceedsQuota, nextVersion, versionMatches } from './versions.js'
+import { exceedsQuota, nextVersion, versionMatches } from './write-checks.js'
 
 export const setData: AppliedOperation<SetDataRequest, SetDataTxn> = {
   kind: 'write',
