@@ -26,10 +26,10 @@ import { freshnessOf, type ReadOptions, readFreshly } from './calls/freshness.js
 import {
   type HistoryOptions,
   type PastData,
-  PastReader,
   type RestoreOptions,
   type ZnodeChange,
   type ZnodeDiff,
+  ZnodeHistoryReader,
 } from './calls/history.js'
 import { observeList, readList } from './calls/member-reads.js'
 import { multi, multiRead } from './calls/multi.js'
@@ -44,7 +44,7 @@ import { SharedMirrors } from './channel/shared-mirrors.js'
 import { ClientClass, clientMembers } from './client-base.js'
 import type { Mirror } from './mirror/mirror.js'
 import { type MirrorOptions, openMirror } from './mirror/open-mirror.js'
-import { type ClientPorts, offerPorts } from './session/client-internals.js'
+import { attachInternals, type ClientPorts } from './session/client-internals.js'
 import { Session } from './session/session.js'
 import type { CallScope, ClientState, SessionInfo } from './session/session-types.js'
 import { traced, tracedSteps } from './session/traced-calls.js'
@@ -104,7 +104,7 @@ interface Shared {
   readonly session: Session
   readonly streams: Streams
   readonly updates: Updates
-  readonly ports: ClientPorts
+  readonly internals: ClientPorts
   readonly mirrors: SharedMirrors
 }
 
@@ -143,7 +143,7 @@ export class Client<T = Uint8Array>
     this.#codec = codec
     this.#chroot = chroot
     this.#requests = new Requests(shared.session, chroot)
-    offerPorts(this, shared.ports)
+    attachInternals(this, shared.internals)
   }
 
   get(path: string, options: ReadOptions = {}): Promise<Data<T>> {
@@ -260,30 +260,32 @@ export class Client<T = Uint8Array>
 
   changes$(path: string, options: ChangesOptions = {}): Observable<ChangeRecord<T>> {
     checkCallOptions(options, changesNames)
-    const place = { path: this.#requests.path(path), codec: this.#codec, chroot: this.#chroot }
-    positionOf(options, place.path)
-    return this.#shared.streams.changes(place, { ...options })
+    const target = { path: this.#requests.path(path), codec: this.#codec, chroot: this.#chroot }
+    positionOf(options, target.path)
+    return this.#shared.streams.changes(target, { ...options })
   }
 
   history(path: string, options: HistoryOptions = {}): Promise<ZnodeChange<T>[]> {
     return this.#call('history', path, options, historyNames, scope =>
-      this.#past(path, scope, past => past.changes(path, options)),
+      this.#withHistory(path, scope, reader => reader.changes(path, options)),
     )
   }
 
   getAt(path: string, zxid: bigint, options: CallOptions = {}): Promise<PastData<T> | undefined> {
-    return this.#call('getAt', path, options, callNames, scope => this.#past(path, scope, past => past.at(path, zxid)))
+    return this.#call('getAt', path, options, callNames, scope =>
+      this.#withHistory(path, scope, reader => reader.at(path, zxid)),
+    )
   }
 
   diff(from: bigint, to: bigint, path: string, options: CallOptions = {}): Promise<ZnodeDiff<T>[]> {
     return this.#call('diff', path, options, callNames, scope =>
-      this.#past(path, scope, past => past.diff(from, to, path)),
+      this.#withHistory(path, scope, reader => reader.diff(from, to, path)),
     )
   }
 
   restoreAt(path: string, zxid: bigint, options: RestoreOptions = {}): Promise<string[]> {
     return this.#call('restoreAt', path, options, restoreNames, scope =>
-      this.#past(path, scope, past => past.restore(path, zxid, options.recursive === true, scope)),
+      this.#withHistory(path, scope, reader => reader.restore(path, zxid, options.recursive === true, scope)),
     )
   }
 
@@ -419,10 +421,10 @@ export class Client<T = Uint8Array>
       yield { path: found, ...this.#decoded(found, bytes) }
   }
 
-  #past<R>(path: string, scope: CallScope, ask: (past: PastReader<T>) => Promise<R>): Promise<R> {
+  #withHistory<R>(path: string, scope: CallScope, read: (reader: ZnodeHistoryReader<T>) => Promise<R>): Promise<R> {
     const { session } = this.#shared
-    const past = new PastReader(session.history, this.#requests, this.#codec, this.#chroot)
-    return session.within(ask(past), path, scope)
+    const reader = new ZnodeHistoryReader(session.history, this.#requests, this.#codec, this.#chroot)
+    return session.within(read(reader), path, scope)
   }
 
   #decoded(path: string, { data, stat, zxid }: Bytes): Data<T> {
@@ -461,7 +463,7 @@ export async function openResolved<T>(
   const streams = new Streams(session, watches)
   const updates = new Updates(session, channel, random)
   const mirrors = channel.mirrors ?? new SharedMirrors()
-  const ports: ClientPorts = {
+  const internals: ClientPorts = {
     clock: channel.clock,
     random,
     warn: (message, fields) => channel.warn?.(message, fields),
@@ -470,5 +472,5 @@ export async function openResolved<T>(
     },
     nextSession: scope => session.held.next(scope),
   }
-  return new Client({ session, streams, updates, ports, mirrors }, resolved.codec, new Chroot(resolved.chroot))
+  return new Client({ session, streams, updates, internals, mirrors }, resolved.codec, new Chroot(resolved.chroot))
 }

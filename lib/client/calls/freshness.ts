@@ -50,7 +50,7 @@ export function readFreshly<R>(
   scope: CallScope,
   read: (scope: CallScope) => Promise<R>,
 ): Promise<R> {
-  if (atLeast !== undefined && isAfter(atLeast, session.lastZxidSeen)) session.glance(scope)
+  if (atLeast !== undefined && isAfter(atLeast, session.lastZxidSeen)) session.refreshZxid(scope)
   if (atLeast !== undefined && isAfter(atLeast, session.lastZxidSeen)) return readReached(session, atLeast, scope, read)
   return fresh ? readSynced(session, ZERO, scope, read) : read(scope)
 }

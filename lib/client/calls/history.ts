@@ -63,7 +63,7 @@ const LIMIT = 100
 const LIMIT_MAX = 10_000
 const ZXID_MAX = 2n ** 64n - 1n
 
-export class PastReader<T> {
+export class ZnodeHistoryReader<T> {
   readonly #history: ChannelHistory
   readonly #requests: Requests
   readonly #codec: Codec<T>

@@ -34,19 +34,19 @@ export function readChange(options: ReconfigureOptions): MemberChange {
   if (!isPlainObject(options)) throw badArguments('reconfigure takes an object, such as { leave: [3] }')
   const { join, leave, members, version, ...call } = options
   checkCallOptions(call, callNames)
-  const complaints: string[] = []
+  const errors: string[] = []
   const entries = (given: MemberEntries | undefined, name: string) => {
-    if (isPlainObject(given)) return { [name]: readEntries(given!, name, complaints) }
-    if (given !== undefined) complaints.push(`${name} must be an object by id, such as { 4: 'tcp://10.0.0.4:2888' }`)
+    if (isPlainObject(given)) return { [name]: readEntries(given!, name, errors) }
+    if (given !== undefined) errors.push(`${name} must be an object by id, such as { 4: 'tcp://10.0.0.4:2888' }`)
     return {}
   }
   const listed = { ...entries(join, 'join'), ...entries(members, 'members') }
   if (leave !== undefined && !(Array.isArray(leave) && [...leave].every(isPeerId)))
-    complaints.push(`leave must be an array of ids from 1 to ${MAX_PEER_ID}`)
-  if (members !== undefined && (join ?? leave) !== undefined) complaints.push('members excludes join and leave')
+    errors.push(`leave must be an array of ids from 1 to ${MAX_PEER_ID}`)
+  if (members !== undefined && (join ?? leave) !== undefined) errors.push('members excludes join and leave')
   if (version !== undefined && !(typeof version === 'bigint' && BigInt.asUintN(63, version) === version))
-    complaints.push('version must be the version of a member list, a bigint')
-  if (complaints.length > 0) throw badArguments(`reconfigure: ${complaints.join('; ')}`)
+    errors.push('version must be the version of a member list, a bigint')
+  if (errors.length > 0) throw badArguments(`reconfigure: ${errors.join('; ')}`)
   return {
     ...listed,
     ...(leave !== undefined && { leave: [...new Set(leave as PeerId[])] }),
@@ -96,11 +96,11 @@ function isPlainObject(value: unknown): boolean {
 const advice: { readonly [Code in ErrorCode]?: string } = {
   RECONFIG_DISABLED: 'the leader does not allow changes of members; set reconfigEnabled on every member',
   RECONFIG_IN_PROGRESS: 'another change of members is not complete; try again',
-  BAD_VERSION: 'read the member list again, and decide by that',
+  BAD_VERSION: 'read the member list again before you retry',
   BAD_ARGUMENTS:
     "each address must be one of the ensemble's transport, and with standaloneEnabled two participants must stay. " +
     'Apache ZooKeeper also needs a clientAddress in join, and the whole list if there are groups',
-  NEW_CONFIG_NO_QUORUM: 'no quorum of the new voters is in step with the leader; start them, and let them catch up',
+  NEW_CONFIG_NO_QUORUM: 'no quorum of the new voters has caught up with the leader; start them, and let them catch up',
   NO_AUTH: 'it needs the permission to write /zookeeper/config, which by default only the super user has',
   UNIMPLEMENTED:
     'the first change needs every member that stays, running and on this release (see status.upgrade). ' +
@@ -116,7 +116,7 @@ function explainRefusal(code: ErrorCode, change: MemberChange, list: EnsembleCon
 function byList(code: ErrorCode, change: MemberChange, list: EnsembleConfig): string | undefined {
   if (list.members.length === 0) return undefined
   if (code === 'BAD_ARGUMENTS') return changeComplaints(list.members, change).join('; ')
-  if (code === 'BAD_VERSION') return `the present version is ${formatZxid(list.version)}; ${advice[code]}`
+  if (code === 'BAD_VERSION') return `the current version is ${formatZxid(list.version)}; ${advice[code]}`
   if (code !== 'NEW_CONFIG_NO_QUORUM') return undefined
   const voters = votersOf({ members: changedMembers(list.members, change) })
   return `${[...voters].join(', ')} would vote, but ${advice[code]}`

@@ -37,51 +37,59 @@ export function transact<T, R>(
   if (!Number.isInteger(attemptsMax) || attemptsMax < 1)
     throw badArguments('transact: attemptsMax must be a whole number from 1')
   let attempts = 0
-  return updates.compete(undefined, undefined, scope, async patiently => {
+  return updates.retryConflicts(undefined, undefined, scope, async awaitChange => {
     attempts += 1
-    const done = new ReadsAndWrites(requests, scope)
-    const attempt = await run(done, () => patiently(Promise.resolve(decide(new TransactionView(done, codec)))), scope)
-    if ('lostAt' in attempt && attempts >= attemptsMax) {
-      const why = `transact: ${attempts} attempts, each outdated by other writes, at last to ${attempt.path}`
+    const recorded = new ReadsAndWrites(requests, scope)
+    const attempt = await run(
+      recorded,
+      () => awaitChange(Promise.resolve(decide(new TransactionView(recorded, codec)))),
+      scope,
+    )
+    if ('conflictAt' in attempt && attempts >= attemptsMax) {
+      const why = `transact: ${attempts} attempts, each in conflict with another write, the last on ${attempt.path}`
       throw new ZooKeeperError('BAD_VERSION', why, { path: attempt.path })
     }
     return attempt
   })
 }
 
-/** The znode that another client has changed. `path` is the client's path, `lostAt` the server's. */
-interface Lost {
-  readonly lostAt: string
+/** The znode that another client has changed. `path` is the client's path, `conflictAt` the server's. */
+interface Conflict {
+  readonly conflictAt: string
   readonly path: string
 }
 
 async function run<R>(
-  done: ReadsAndWrites,
+  recorded: ReadsAndWrites,
   decide: () => Promise<R>,
   scope: CallScope,
-): Promise<{ readonly result: R } | Lost> {
+): Promise<{ readonly result: R } | Conflict> {
   let result: R
   try {
     result = await decide()
   } catch (error) {
-    done.over = true
+    recorded.isClosed = true
     if (error instanceof ZooKeeperError && isTransient(error.code)) throw error
-    const lost = await commit(done, [], scope).catch(() => undefined)
-    if (lost === undefined) throw error
-    return lost
+    const conflict = await commit(recorded, [], scope).catch(() => undefined)
+    if (conflict === undefined) throw error
+    return conflict
   }
-  done.over = true
-  return (await commit(done, done.writes, scope)) ?? { result }
+  recorded.isClosed = true
+  return (await commit(recorded, recorded.writes, scope)) ?? { result }
 }
 
 /** Returns the conflict, or undefined if the writes were committed. */
-async function commit(done: ReadsAndWrites, writes: readonly Step[], scope: CallScope): Promise<Lost | undefined> {
-  const { requests, checks } = done
+async function commit(
+  recorded: ReadsAndWrites,
+  writes: readonly Step[],
+  scope: CallScope,
+): Promise<Conflict | undefined> {
+  const { requests, checks } = recorded
   try {
     return await send(requests, checks, writes, scope)
   } catch (error) {
     if (!requests.mayLackZxidChecks || !hasCode(error, 'UNIMPLEMENTED')) throw error
-    return commitByVersions(done, writes, scope)
+    return commitByVersions(recorded, writes, scope)
   }
 }
 
@@ -89,7 +97,7 @@ async function commitByVersions(
   { requests, checks }: ReadsAndWrites,
   writes: readonly Step[],
   scope: CallScope,
-): Promise<Lost | undefined> {
+): Promise<Conflict | undefined> {
   const readOf = ({ step }: Step) => (step as CheckRequest).read?.of
   // An absence check creates a child, so it must come after the checks of child lists.
   const sorted = [...checks].sort((a, b) => Number(readOf(a) === 'absence') - Number(readOf(b) === 'absence'))
@@ -98,19 +106,19 @@ async function commitByVersions(
     writes.map(({ step }) => step),
   )
   const outdated = sorted[made.indexOf(undefined)]
-  if (outdated !== undefined) return lostAt(requests, outdated.path)
-  const standIns = sorted.flatMap(({ path }, at) => made[at]!.map(step => ({ path, step })))
-  return send(requests, standIns, writes, scope).catch((error: ZooKeeperError) => {
+  if (outdated !== undefined) return conflictAt(requests, outdated.path)
+  const substitutes = sorted.flatMap(({ path }, at) => made[at]!.map(step => ({ path, step })))
+  return send(requests, substitutes, writes, scope).catch((error: ZooKeeperError) => {
     // For a znode that was read as missing, the transaction's own create serves as the check.
     const wasMissing = checks.some(check => check.path === error.path && readOf(check) === 'absence')
     const creates = writes.filter(({ path, step }) => path === error.path && step.kind === 'create')
     if (error.code !== 'NODE_EXISTS' || !wasMissing || creates.length > 1) throw error
-    return lostAt(requests, error.path!)
+    return conflictAt(requests, error.path!)
   })
 }
 
-function lostAt(requests: Requests, path: string): Lost {
-  return { lostAt: requests.serverPath(path), path }
+function conflictAt(requests: Requests, path: string): Conflict {
+  return { conflictAt: requests.serverPath(path), path }
 }
 
 async function send(
@@ -118,7 +126,7 @@ async function send(
   checks: readonly Step[],
   writes: readonly Step[],
   scope: CallScope,
-): Promise<Lost | undefined> {
+): Promise<Conflict | undefined> {
   const steps = [...checks, ...writes]
   if (steps.length === 0) return undefined
   const paths = steps.map(({ path }) => path)
@@ -134,7 +142,7 @@ async function send(
     const { code, index, outcome, path } = error
     if (index === undefined) throw error
     if (index < checks.length && (code === 'BAD_VERSION' || code === 'NO_NODE' || code === 'NODE_EXISTS'))
-      return lostAt(requests, paths[index]!)
+      return conflictAt(requests, paths[index]!)
     // Omit the index: it refers to steps that the application never sees.
     throw new ZooKeeperError(code, `transact: ${steps[index]!.step.kind} ${path}`, { path, outcome, cause: error })
   }

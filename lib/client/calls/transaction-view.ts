@@ -33,7 +33,7 @@ export class ReadsAndWrites {
   readonly checks: Step[] = []
   readonly writes: Step[] = []
   /** The function has returned. Later reads and writes would have no effect. */
-  over = false
+  isClosed = false
   readonly #scope: CallScope
   readonly #data = new Map<string, Promise<Data>>()
   readonly #present = new Map<string, Promise<boolean>>()
@@ -86,7 +86,7 @@ export class ReadsAndWrites {
   }
 
   #check(path: string, step: MultiStep): void {
-    if (!this.over) this.checks.push({ path, step })
+    if (!this.isClosed) this.checks.push({ path, step })
   }
 }
 
@@ -95,12 +95,12 @@ export class ReadsAndWrites {
  * changed.
  */
 export class TransactionView<T> {
-  readonly #done: ReadsAndWrites
+  readonly #recorded: ReadsAndWrites
   readonly #codec: Codec<T>
 
   /** Internal: `transact` makes it. */
-  constructor(done: ReadsAndWrites, codec: Codec<T>) {
-    this.#done = done
+  constructor(recorded: ReadsAndWrites, codec: Codec<T>) {
+    this.#recorded = recorded
     this.#codec = codec
   }
 
@@ -128,29 +128,30 @@ export class TransactionView<T> {
   create(path: string, value?: T, options: CreateInTransaction = {}): void {
     checkCallOptions(options, createNames)
     const bytes = encodeFor(this.#codec, path, value)
-    this.#open().write(path, this.#done.requests.createStep(path, bytes, options), { bytes })
+    this.#open().write(path, this.#recorded.requests.createStep(path, bytes, options), { bytes })
   }
 
   /** Sets a value at commit. `transact` rejects with NO_NODE if there is no znode. @example view.set('/stock', 3) */
   set(path: string, value: T | undefined): void {
     const bytes = encodeFor(this.#codec, path, value)
-    this.#open().write(path, this.#done.requests.setStep(path, bytes), { bytes })
+    this.#open().write(path, this.#recorded.requests.setStep(path, bytes), { bytes })
   }
 
   /** Deletes a znode at commit. `transact` rejects with NO_NODE or NOT_EMPTY. @example view.delete('/jobs/one') */
   delete(path: string): void {
-    this.#open().write(path, this.#done.requests.deleteStep(path), undefined)
+    this.#open().write(path, this.#recorded.requests.deleteStep(path), undefined)
   }
 
   /** The same transaction with another codec. @example view.withCodec(withSchema(json, Limits)).set('/limits', limits) */
   withCodec<U>(codec: Codec<U>): TransactionView<U> {
     checkCodec('withCodec', codec)
-    return new TransactionView(this.#done, codec)
+    return new TransactionView(this.#recorded, codec)
   }
 
   #open(): ReadsAndWrites {
-    if (this.#done.over) throw badArguments('transact: the function has ended; an await may be missing in it')
-    return this.#done
+    if (this.#recorded.isClosed)
+      throw badArguments('transact: the view was used after its function returned; is an await missing?')
+    return this.#recorded
   }
 }
 

@@ -9,9 +9,10 @@
 
 import { ZooKeeperError } from '../../model/errors.js'
 import type { ClientClock } from '../../platform/clock.js'
+import { backOff, jitter } from '../../platform/waits.js'
 import type { Channel } from '../channel/channel.js'
 import type { ClientRandom } from '../channel/retry.js'
-import { type UpdateTurn, UpdateTurns } from '../channel/update-locks.js'
+import { type UpdateLock, UpdateTurns } from '../channel/update-locks.js'
 import { except } from '../session/reply-error.js'
 import type { Session } from '../session/session.js'
 import type { CallScope } from '../session/session-types.js'
@@ -21,30 +22,30 @@ import type { Stat } from '../values/stat.js'
 import { encodeFor, type Requests } from './requests.js'
 
 /** How long an asynchronous change may hold the lock. It doubles after each conflict, so a slow change succeeds too. */
-const PATIENCE_MS = 100
+const LOCK_HOLD_MS = 100
 /**
  * The back-off after a conflict is at most the duration of the attempt times a factor. The factor doubles with each
  * conflict, up to this one.
  */
-const ROUNDS_MAX = 16
+const BACK_OFF_FACTOR_MAX = 16
 
-/** `lostAt`: the server path of the znode on which the attempt had a conflict. */
-export type Attempt<R> = { readonly result: R } | { readonly lostAt: string }
+/** `conflictAt`: the server path of the znode on which the attempt had a conflict. */
+export type Attempt<R> = { readonly result: R } | { readonly conflictAt: string }
 
-const NO_TURN: UpdateTurn = { begins: undefined, pass: () => undefined }
+const NO_LOCK: UpdateLock = { acquired: undefined, release: () => undefined }
 
 type Change<T> = (value: T | undefined, stat: Stat) => T | undefined | Promise<T | undefined>
 
 export class Updates {
   readonly #session: Session
   readonly #clock: ClientClock
-  readonly #turns: UpdateTurns
+  readonly #locks: UpdateTurns
   readonly #random: ClientRandom
 
   constructor(session: Session, { clock, updateTurns }: Channel, random: ClientRandom) {
     this.#session = session
     this.#clock = clock
-    this.#turns = updateTurns ?? new UpdateTurns()
+    this.#locks = updateTurns ?? new UpdateTurns()
     this.#random = random
   }
 
@@ -65,17 +66,17 @@ export class Updates {
       value = made
       return encodeFor(codec, path, made)
     }
-    const line = requests.path(path)
-    const stat = await this.compete(line, path, scope, async patiently => {
+    const lockPath = requests.path(path)
+    const stat = await this.retryConflicts(lockPath, path, scope, async awaitChange => {
       const current = await requests.get(path, scope, bytes => bytes)
       const { version } = current.stat
       // −1 means "any" in a request: a set would overwrite whatever is there.
       if (version === -1) throw new ZooKeeperError('BAD_VERSION', `${path} cannot be updated by version`, { path })
       const changed = change(decodeValue(codec, current.data, path), current.stat)
       const made = isThenable(changed) ? changed.then(encoded) : encoded(changed)
-      const data = isThenable(made) ? await patiently(made) : made
+      const data = isThenable(made) ? await awaitChange(made) : made
       const result = await except('BAD_VERSION', requests.set(path, data, version, scope))
-      return result === undefined ? { lostAt: line } : { result }
+      return result === undefined ? { conflictAt: lockPath } : { result }
     })
     return { value, stat }
   }
@@ -84,39 +85,39 @@ export class Updates {
    * Repeats `attempt` until it has a result. The first attempt locks `lockPath`, if given. Each retry locks the znode
    * on which the previous attempt had a conflict.
    */
-  async compete<R>(
-    line: string | undefined,
+  async retryConflicts<R>(
+    lockPath: string | undefined,
     path: string | undefined,
     scope: CallScope,
-    attempt: (patiently: <V>(made: PromiseLike<V>) => Promise<V>) => Promise<Attempt<R>>,
+    attempt: (awaitChange: <V>(made: PromiseLike<V>) => Promise<V>) => Promise<Attempt<R>>,
   ): Promise<R> {
-    let next = line
-    for (let defeats = 0; ; defeats++) {
+    let next = lockPath
+    for (let conflicts = 0; ; conflicts++) {
       const { end } = this.#session
       if (end !== undefined) throw end
-      const turn = next === undefined ? NO_TURN : this.#turns.take(next)
+      const lock = next === undefined ? NO_LOCK : this.#locks.request(next)
       try {
-        if (turn.begins !== undefined) await this.#session.within(turn.begins, path, scope)
+        if (lock.acquired !== undefined) await this.#session.within(lock.acquired, path, scope)
         const began = this.#clock.now()
-        const ended = await attempt(made => this.#patiently(made, turn, defeats, path, scope))
+        const ended = await attempt(made => this.#awaitChange(made, lock, conflicts, path, scope))
         if ('result' in ended) return ended.result
-        next = ended.lostAt
-        await this.#backOff(this.#clock.now() - began, defeats, path, scope)
+        next = ended.conflictAt
+        await this.#backOff(this.#clock.now() - began, conflicts, path, scope)
       } finally {
-        turn.pass()
+        lock.release()
       }
     }
   }
 
   /** Awaits the application's promise, and releases the lock if that takes too long. */
-  async #patiently<R>(
+  async #awaitChange<R>(
     made: PromiseLike<R>,
-    turn: UpdateTurn,
-    defeats: number,
+    lock: UpdateLock,
+    conflicts: number,
     path: string | undefined,
     scope: CallScope,
   ): Promise<R> {
-    const cancel = this.#clock.schedule(PATIENCE_MS * 2 ** Math.min(defeats, 10), turn.pass)
+    const cancel = this.#clock.schedule(backOff(conflicts, LOCK_HOLD_MS, 1024 * LOCK_HOLD_MS), lock.release)
     try {
       return await this.#session.within(made, path, scope)
     } finally {
@@ -124,9 +125,8 @@ export class Updates {
     }
   }
 
-  async #backOff(attemptMs: number, defeats: number, path: string | undefined, scope: CallScope): Promise<void> {
-    const longest = attemptMs * Math.min(2 ** defeats, ROUNDS_MAX)
-    const ms = (longest * this.#random.uint32()) / 2 ** 32
+  async #backOff(attemptMs: number, conflicts: number, path: string | undefined, scope: CallScope): Promise<void> {
+    const ms = jitter(attemptMs * backOff(conflicts, 1, BACK_OFF_FACTOR_MAX), this.#random)
     if (ms < 1) return
     let cancel = (): void => undefined
     const over = new Promise<void>(resolve => {

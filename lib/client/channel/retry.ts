@@ -6,7 +6,9 @@
  * - Only operations that had no effect or are idempotent are retried: attaching, setting watches, and the reads of a
  *   stream. A call of the application is never retried.
  */
+
 import type { ErrorCode } from '../../model/errors.js'
+import { backOff, jitter } from '../../platform/waits.js'
 
 /** A source of uniformly distributed uint32. The Random of the host and of the simulation fit. */
 export interface ClientRandom {
@@ -18,8 +20,8 @@ const LONGEST_MS = 2000
 
 /** The back-off before attempt `attempt` (0, 1, …). It doubles from 20 ms up to 2 s. Its upper half is random. */
 export function backOffMs(attempt: number, random: ClientRandom): number {
-  const bound = Math.min(LONGEST_MS, FIRST_MS * 2 ** Math.min(attempt, 10))
-  return bound / 2 + (bound / 2) * (random.uint32() / 2 ** 32)
+  const half = backOff(attempt, FIRST_MS, LONGEST_MS) / 2
+  return half + jitter(half, random)
 }
 
 const transient: ReadonlySet<ErrorCode> = new Set<ErrorCode>([

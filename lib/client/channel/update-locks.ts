@@ -6,34 +6,34 @@
  * - A lock without holder or waiters is removed.
  */
 
-export interface UpdateTurn {
+export interface UpdateLock {
   /** Resolves when all earlier updates have released the lock. Undefined if there are none. */
-  readonly begins: Promise<void> | undefined
+  readonly acquired: Promise<void> | undefined
   /** Releases the lock, or leaves its wait queue. Idempotent. */
-  readonly pass: () => void
+  readonly release: () => void
 }
 
 export class UpdateTurns {
   /** For each path, resolves when the last update in the wait queue has released the lock. */
-  readonly #lines = new Map<string, Promise<void>>()
+  readonly #tails = new Map<string, Promise<void>>()
 
   /** The number of locked znodes. */
   get size(): number {
-    return this.#lines.size
+    return this.#tails.size
   }
 
   /** @example const { acquired, release } = locks.request('/a'); try { await acquired; … } finally { release() } */
-  take(path: string): UpdateTurn {
-    const begins = this.#lines.get(path)
-    let pass = (): void => undefined
-    const passed = new Promise<void>(resolve => {
-      pass = resolve
+  request(path: string): UpdateLock {
+    const acquired = this.#tails.get(path)
+    let release = (): void => undefined
+    const released = new Promise<void>(resolve => {
+      release = resolve
     })
-    const end = begins === undefined ? passed : begins.then(() => passed)
-    this.#lines.set(path, end)
+    const end = acquired === undefined ? released : acquired.then(() => released)
+    this.#tails.set(path, end)
     void end.then(() => {
-      if (this.#lines.get(path) === end) this.#lines.delete(path)
+      if (this.#tails.get(path) === end) this.#tails.delete(path)
     })
-    return { begins, pass }
+    return { acquired, release }
   }
 }

@@ -6,7 +6,7 @@
  * - What those programs silently skip or truncate is an error here: a line without `=`, an open quote, text after a
  *   closing quote, and a `#` within an unquoted value.
  */
-import { FileFault, placeOf } from './file-fault.js'
+import { FileFault, positionOf } from './file-fault.js'
 
 const BLANK = /[ \t]*(?:#[^\n]*)?(?:\n|$)/y
 const NAME = /[ \t]*(?:export[ \t]+)?([\w.-]+)[ \t]*=[ \t]*/y
@@ -28,7 +28,7 @@ export function parseEnv(text: string): Record<string, string> {
     return found
   }
   const fail = (cause: string): never => {
-    const { line, column } = placeOf(text, at)
+    const { line, column } = positionOf(text, at)
     throw new FileFault(cause, line, column)
   }
   while (at < text.length) {
@@ -60,8 +60,8 @@ export function formatEnv(value: unknown): string {
     throw new FileFault('an .env file holds names and values, so the znode must hold an object')
   return Object.entries(value)
     .map(([name, item]) => {
-      if (!/^[\w.-]+$/.test(name)) throw new FileFault(`${JSON.stringify(name)} is no name in an .env file`)
-      if (typeof item === 'object') throw new FileFault(`${name} is no single value, and an .env file holds only those`)
+      if (!/^[\w.-]+$/.test(name)) throw new FileFault(`${JSON.stringify(name)} is not a valid name in an .env file`)
+      if (typeof item === 'object') throw new FileFault(`${name} is not a scalar, and an .env file holds only scalars`)
       return `${name}=${quote(name, String(item))}\n`
     })
     .join('')
@@ -72,6 +72,7 @@ function quote(name: string, text: string): string {
   if (text === '') return ''
   const sign = ["'", '`'].find(sign => !text.includes(sign))
   if (sign !== undefined) return `${sign}${text}${sign}`
-  if (text.includes('"') || text.includes('\\n')) throw new FileFault(`${name} has every kind of quote`)
+  if (text.includes('"') || text.includes('\\n'))
+    throw new FileFault(`${name} cannot be quoted: it has every kind of quote`)
   return `"${text}"`
 }

@@ -8,8 +8,8 @@ export class FileFault extends Error {
 
   /** @example new FileFault('expected a value', 2, 9).message // 'line 2, column 9: expected a value' */
   constructor(cause: string, line?: number, column?: number) {
-    const place = line === undefined ? '' : `line ${line}${column === undefined ? '' : `, column ${column}`}: `
-    super(`${place}${cause}`)
+    const position = line === undefined ? '' : `line ${line}${column === undefined ? '' : `, column ${column}`}: `
+    super(`${position}${cause}`)
     this.line = line
     this.column = column
     this.#cause = cause
@@ -24,7 +24,7 @@ export class FileFault extends Error {
 }
 
 /** The line and column of a character, counted from 1. Line ends are LF, CRLF or CR. */
-export function placeOf(text: string, offset: number): { readonly line: number; readonly column: number } {
+export function positionOf(text: string, offset: number): { readonly line: number; readonly column: number } {
   const lines = text.slice(0, offset).split(/\r\n?|\n/)
   return { line: lines.length, column: lines.at(-1)!.length + 1 }
 }

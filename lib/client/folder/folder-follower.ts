@@ -4,40 +4,45 @@
  * - File watchers give low latency. Polling finds the changes that they miss, as on network volumes.
  * - A failed pass is reported once and retried after a second. Only the end of the client ends the sync with an error.
  */
+
+import type { ClientClock } from '../../platform/clock.js'
+import { waitFor } from '../../platform/waits.js'
 import type { Client } from '../client.js'
 import { type FolderPass, problemOf } from './folder-pass.js'
 import type { FolderSide } from './folder-side.js'
 import type { FolderSync } from './folder-sync.js'
 import { FolderWatchers } from './folder-watchers.js'
-import type { Pauses } from './pauses.js'
 
 /** The folder is listed this often, even if no watcher reports a change. */
-const LOOK_MS = 1000
+const POLL_MS = 1000
 /** A slow listing lengthens the interval, so that polling takes at most 5 % of the time. */
 const PAUSE_PER_LISTING = 20
+const noop = (): void => undefined
 const NOTHING: FolderPass = { changes: [], problems: [], kept: [] }
 
 export class FolderFollower {
   readonly #sync: FolderSync
   readonly #files: FolderSide
-  readonly #pauses: Pauses
+  readonly #clock: ClientClock
   readonly #report: (pass: FolderPass) => void
   #isTreeChanged = false
-  #told = ''
+  #isWoken = false
+  #endPause = noop
+  #lastWarnings = ''
 
-  constructor(sync: FolderSync, files: FolderSide, pauses: Pauses, report: (pass: FolderPass) => void) {
+  constructor(sync: FolderSync, files: FolderSide, clock: ClientClock, report: (pass: FolderPass) => void) {
     this.#sync = sync
     this.#files = files
-    this.#pauses = pauses
+    this.#clock = clock
     this.#report = report
   }
 
   /** Resolves with the last pass when `signal` aborts. Rejects with the error that ends the client. */
   async run(client: Client<unknown>, watchedPath: string | undefined, signal: AbortSignal | undefined) {
-    const watchers = new FolderWatchers(this.#files.root, () => this.#pauses.wake())
+    const watchers = new FolderWatchers(this.#files.root, () => this.#wake())
     const treeChanged = (): void => {
       this.#isTreeChanged = true
-      this.#pauses.wake()
+      this.#wake()
     }
     const events = watchedPath === undefined ? undefined : client.events$(watchedPath, { recursive: true })
     // After an error, the next pass rejects for the same reason.
@@ -49,7 +54,7 @@ export class FolderFollower {
         const pass = await this.#passOrProblem(client, signal)
         if (pass === undefined) break
         last = pass
-        this.#tell(pass)
+        this.#reportIfNew(pass)
         await this.#nextChange(watchers, signal)
       }
       return last
@@ -71,20 +76,32 @@ export class FolderFollower {
     }
   }
 
-  #tell(pass: FolderPass): void {
-    const remarks = JSON.stringify([pass.problems, pass.kept])
-    if (pass.changes.length > 0 || remarks !== this.#told) this.#report(pass)
-    this.#told = remarks
+  /** Ends the current pause, or skips the next one. */
+  #wake(): void {
+    this.#isWoken = true
+    this.#endPause()
+  }
+
+  #reportIfNew(pass: FolderPass): void {
+    const warnings = JSON.stringify([pass.problems, pass.kept])
+    if (pass.changes.length > 0 || warnings !== this.#lastWarnings) this.#report(pass)
+    this.#lastWarnings = warnings
   }
 
   async #nextChange(watchers: FolderWatchers, signal: AbortSignal | undefined): Promise<void> {
     const { state } = this.#sync
     while (signal?.aborted !== true && !this.#isTreeChanged) {
-      const began = this.#pauses.now()
+      const began = this.#clock.now()
       const listing = await this.#files.list().catch(() => undefined)
       if (listing !== undefined) watchers.follow(listing.folders)
       if (state !== undefined && listing?.state !== state) return
-      await this.#pauses.takeUntilWoken(Math.max(LOOK_MS, PAUSE_PER_LISTING * (this.#pauses.now() - began)))
+      const ms = Math.max(POLL_MS, PAUSE_PER_LISTING * (this.#clock.now() - began))
+      if (!this.#isWoken)
+        await waitFor<void>(this.#clock, { ms, signal }, noop, resolve => {
+          this.#endPause = resolve
+          return undefined
+        })
+      this.#isWoken = false
       if (state === undefined) return
     }
   }

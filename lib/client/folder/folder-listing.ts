@@ -38,18 +38,18 @@ export async function listFolder(root: string): Promise<Listing> {
   const unreadable = new Map<string, string>()
 
   const enter = async (path: string, stats: BigIntStats, above: readonly string[]): Promise<void> => {
-    const place = `${stats.dev}:${stats.ino}`
-    if (above.includes(place)) return // a link to one of its own ancestors
+    const inode = `${stats.dev}:${stats.ino}`
+    if (above.includes(inode)) return // a link to one of its own ancestors
     const names = (await readdir(join(root, path))).sort()
-    folders.set(path, place)
-    const found = await Promise.all(names.map(name => look(join(root, path, name), name)))
+    folders.set(path, inode)
+    const found = await Promise.all(names.map(name => inspect(join(root, path, name), name)))
     for (const [index, entry] of found.entries()) {
       if (entry === undefined) continue
       if (folders.size + files.size >= ENTRIES_MAX) throw new FileFault(`more than ${ENTRIES_MAX} files and folders`)
       const inner = path === '' ? names[index]! : `${path}/${names[index]}`
       if (typeof entry === 'string') unreadable.set(inner, entry)
-      else if (!entry.isDirectory()) files.set(inner, markOf(entry))
-      else await enter(inner, entry, [...above, place]).catch(error => failed(inner, error))
+      else if (!entry.isDirectory()) files.set(inner, fingerprintOf(entry))
+      else await enter(inner, entry, [...above, inode]).catch(error => failed(inner, error))
     }
   }
   const failed = (path: string, error: unknown): void => {
@@ -63,7 +63,7 @@ export async function listFolder(root: string): Promise<Listing> {
 }
 
 /** Returns undefined if the entry is not configuration, and the reason if it cannot be used. */
-async function look(location: string, name: string): Promise<BigIntStats | string | undefined> {
+async function inspect(location: string, name: string): Promise<BigIntStats | string | undefined> {
   if (formatOf(name) === undefined && !isConfigurationFolder(name)) return undefined
   try {
     const found = await stat(location, { bigint: true })
@@ -76,7 +76,7 @@ async function look(location: string, name: string): Promise<BigIntStats | strin
   }
 }
 
-export function markOf(stats: BigIntStats): string {
+export function fingerprintOf(stats: BigIntStats): string {
   return `${stats.dev}:${stats.ino} ${stats.size} ${stats.mtimeNs} ${stats.ctimeNs}`
 }
 

@@ -11,7 +11,7 @@ import { dirname, join } from 'node:path'
 import { FileFault } from './file-fault.js'
 import { fileText, jsonOf } from './file-formats.js'
 import { formatOf } from './file-names.js'
-import { isMissing, type Listing, listFolder, markOf } from './folder-listing.js'
+import { fingerprintOf, isMissing, type Listing, listFolder } from './folder-listing.js'
 import type { Contents, PlannedChange } from './sync-plan.js'
 
 /** A larger file would not fit into a znode. */
@@ -30,7 +30,7 @@ export interface FolderContent {
 
 interface ReadFile {
   /** The file's fingerprint when it was read, as in `Listing.files`. */
-  readonly mark: string
+  readonly fingerprint: string
   readonly content: string | Error
   readonly endsWithinLine?: boolean
 }
@@ -76,12 +76,12 @@ export class FolderSide {
     const read = new Map<string, ReadFile>()
     const names = [...listing.files]
     for (let at = 0; at < names.length; at += READ_AT_ONCE) {
-      const some = names.slice(at, at + READ_AT_ONCE).map(async ([name, mark]) => {
+      const some = names.slice(at, at + READ_AT_ONCE).map(async ([name, fingerprint]) => {
         const known = this.#read.get(name)
-        if (known?.mark === mark) return known
-        const isWritten = before.files.get(name) !== mark
-        const changing = new FileFault('the file keeps changing; it is read when it holds still')
-        return isWritten ? { mark, content: changing } : this.#readFile(name, mark)
+        if (known?.fingerprint === fingerprint) return known
+        const isWritten = before.files.get(name) !== fingerprint
+        const changing = new FileFault('the file keeps changing; it is read once it is stable')
+        return isWritten ? { fingerprint, content: changing } : this.#readFile(name, fingerprint)
       })
       for (const [index, found] of (await Promise.all(some)).entries()) read.set(names[at + index]![0], found)
     }
@@ -101,17 +101,17 @@ export class FolderSide {
     return { listing, contents, faults }
   }
 
-  async #readFile(name: string, mark: string): Promise<ReadFile> {
-    const size = Number(mark.split(' ')[1])
+  async #readFile(name: string, fingerprint: string): Promise<ReadFile> {
+    const size = Number(fingerprint.split(' ')[1])
     if (size > FILE_BYTES_MAX)
-      return { mark, content: new FileFault(`${size} bytes; at most ${FILE_BYTES_MAX} are read`) }
+      return { fingerprint, content: new FileFault(`${size} bytes; at most ${FILE_BYTES_MAX} are read`) }
     try {
       const [bytes, format] = [await readFile(join(this.root, name)), formatOf(name)!]
       // In UTF-16, a zero byte may follow the line end.
       const endsWithinLine = format !== 'json' && !/[\r\n]\0?$/.test(bytes.subarray(-2).toString('latin1'))
-      return { mark, content: await jsonOf(bytes, format), endsWithinLine }
+      return { fingerprint, content: await jsonOf(bytes, format), endsWithinLine }
     } catch (error) {
-      return { mark, content: error as Error }
+      return { fingerprint, content: error as Error }
     }
   }
 
@@ -122,17 +122,17 @@ export class FolderSide {
   async write({ name, json }: PlannedChange, listing: Listing): Promise<void> {
     const text = json === undefined ? undefined : await fileText(json, formatOf(name)!)
     const location = join(this.root, name)
-    const mark = await stat(location, { bigint: true }).then(markOf, error => {
+    const fingerprint = await stat(location, { bigint: true }).then(fingerprintOf, error => {
       if (isMissing(error)) return undefined
       throw error
     })
-    if (mark !== listing.files.get(name)) throw new TargetChanged(name)
+    if (fingerprint !== listing.files.get(name)) throw new TargetChanged(name)
     if (text === undefined) return this.#delete(name)
     await mkdir(dirname(location), { recursive: true })
     // Renaming onto a link would replace the link.
-    const target = mark === undefined ? location : await realpath(location)
+    const target = fingerprint === undefined ? location : await realpath(location)
     const unfinished = `${target}.tmp`
-    const mode = mark === undefined ? 0o600 : (await stat(target)).mode
+    const mode = fingerprint === undefined ? 0o600 : (await stat(target)).mode
     await writeFile(unfinished, text, { mode, flush: true })
     await rename(unfinished, target)
   }

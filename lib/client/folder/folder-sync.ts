@@ -53,7 +53,7 @@ export class FolderSync {
       const folder = await this.#readFolder()
       const tree = await this.#tree.read(this.#options.signal)
       try {
-        const done = await this.#bringOver(folder, tree)
+        const done = await this.#sync(folder, tree)
         this.state = folder.listing.state
         return done
       } catch (error) {
@@ -74,7 +74,7 @@ export class FolderSync {
     }
   }
 
-  async #bringOver(folder: FolderContent, tree: TreeContent): Promise<FolderPass> {
+  async #sync(folder: FolderContent, tree: TreeContent): Promise<FolderPass> {
     const isToTree = this.#options.direction === 'toTree'
     const [from, to] = isToTree ? [folder, tree] : [tree, folder]
     this.#refuseEmpty(from.contents, to.contents)
@@ -86,7 +86,7 @@ export class FolderSync {
     }
     const plan = isToTree ? await this.#writeTree(source, tree, refuse) : await this.#writeFiles(source, folder, refuse)
     return {
-      changes: this.#changesOf(plan).map(change => this.#told(change)),
+      changes: this.#changesOf(plan).map(change => this.#reported(change)),
       problems: [...problems.values()],
       kept: plan.kept.map(name => (isToTree ? this.#tree.pathOf(name) : join(this.#files.root, name))),
     }
@@ -96,7 +96,7 @@ export class FolderSync {
     if (this.#options.allowEmpty || source.size > 0 || target.size === 0) return
     const { root: folder } = this.#files
     const [empty, full] = this.#options.direction === 'toTree' ? [folder, this.#tree.root] : [this.#tree.root, folder]
-    const why = `${empty} has no configuration, and ${full} has ${target.size} files of it`
+    const why = `${empty} has no configuration, and ${full} has ${target.size} configuration files`
     throw new ZooKeeperError('SOURCE_EMPTY', `${why}; allowEmpty (--allow-empty) would delete them`)
   }
 
@@ -165,9 +165,9 @@ export class FolderSync {
     return problemOf(error, file, isOfTree ? this.#tree.pathOf(name) : file)
   }
 
-  #told({ kind, name, json, before, overwrites }: PlannedChange) {
+  #reported({ kind, name, json, before, overwrites }: PlannedChange) {
     const parsed = (json: string | undefined): unknown => (json === undefined ? undefined : JSON.parse(json))
-    const place = { path: this.#tree.pathOf(name), file: join(this.#files.root, name) }
-    return { kind, ...place, before: parsed(before), after: parsed(json), overwrites }
+    const location = { path: this.#tree.pathOf(name), file: join(this.#files.root, name) }
+    return { kind, ...location, before: parsed(before), after: parsed(json), overwrites }
   }
 }

@@ -19,7 +19,7 @@ export class FolderWatchers {
 
   /** Watches exactly these folders: path below the root → identity. A folder that was replaced has another identity. */
   follow(folders: ReadonlyMap<string, string>): void {
-    const wanted = new Map([...folders].map(([path, place]) => [`${path} ${place}`, path]))
+    const wanted = new Map([...folders].map(([path, inode]) => [`${path} ${inode}`, path]))
     for (const [key, watcher] of this.#watchers) {
       if (wanted.has(key)) continue
       watcher.close()

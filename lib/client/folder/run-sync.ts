@@ -4,13 +4,23 @@ import { ZooKeeperError } from '../../model/errors.js'
 import { isAcl } from '../../model/messages/request-check.js'
 import type { Acl } from '../../model/tree/acl.js'
 import { validatePath } from '../../model/tree/path.js'
+import {
+  abortSignal,
+  aFunction,
+  type Checks,
+  checkOptions,
+  must,
+  oneOf,
+  trueOrFalse,
+  wholeNumber,
+} from '../../platform/option-checks.js'
+import { waitFor } from '../../platform/waits.js'
 import type { Client } from '../client.js'
 import { portsOf } from '../session/client-internals.js'
 import { FolderFollower } from './folder-follower.js'
 import type { FolderPass } from './folder-pass.js'
 import { FolderSide } from './folder-side.js'
 import { FolderSync } from './folder-sync.js'
-import { Pauses } from './pauses.js'
 import { TreeSide } from './tree-side.js'
 
 export interface SyncFolderOptions {
@@ -32,20 +42,15 @@ export interface SyncFolderOptions {
   readonly report?: ((pass: FolderPass) => void) | undefined
 }
 
-const SETTLE_MS_MAX = 60_000
-const isFlag = (value: unknown): boolean => typeof value === 'boolean'
-const rules: { readonly [K in keyof SyncFolderOptions]-?: readonly [(value: unknown) => boolean, string] } = {
-  direction: [value => value === 'toTree' || value === 'toFolder', "must be 'toTree' or 'toFolder'"],
-  once: [isFlag, 'must be true or false'],
-  dryRun: [isFlag, 'must be true or false'],
-  allowEmpty: [isFlag, 'must be true or false'],
-  settleMs: [
-    value => Number.isInteger(value) && (value as number) >= 1 && (value as number) <= SETTLE_MS_MAX,
-    `must be a whole number from 1 to ${SETTLE_MS_MAX}`,
-  ],
-  acl: [value => isAcl(value) && value.length > 0, 'must be a list of { perms, scheme, id }, not empty'],
-  signal: [value => value instanceof AbortSignal, 'must be an AbortSignal'],
-  report: [value => typeof value === 'function', 'must be a function'],
+const checks: Checks<SyncFolderOptions> = {
+  direction: oneOf(['toTree', 'toFolder']),
+  once: trueOrFalse,
+  dryRun: trueOrFalse,
+  allowEmpty: trueOrFalse,
+  settleMs: wholeNumber({ min: 1, max: 60_000 }),
+  acl: must(value => isAcl(value) && value.length > 0, 'a list of { perms, scheme, id }, not empty'),
+  signal: abortSignal,
+  report: aFunction(),
 }
 
 export async function runSync(
@@ -57,12 +62,12 @@ export async function runSync(
   checkArguments(folder, path, options)
   const { direction = 'toTree', dryRun = false, allowEmpty = false, settleMs = 50, acl, signal } = options
   const report = options.report ?? (() => undefined)
-  const pauses = new Pauses(portsOf(client).clock, signal)
-  const files = new FolderSide(folder, (ms = settleMs) => pauses.take(ms))
+  const { clock } = portsOf(client)
+  const files = new FolderSide(folder, (ms = settleMs) => waitFor<void>(clock, { ms, signal }, () => undefined))
   const sync = new FolderSync(files, new TreeSide(client, path, acl), { direction, dryRun, allowEmpty, signal })
   if (options.once !== true && !dryRun) {
     const watched = direction === 'toFolder' ? path : undefined
-    return new FolderFollower(sync, files, pauses, report).run(client, watched, signal)
+    return new FolderFollower(sync, files, clock, report).run(client, watched, signal)
   }
   const pass = await sync.pass()
   report(pass)
@@ -75,14 +80,8 @@ function checkArguments(folder: string, path: string, options: SyncFolderOptions
   }
   if (typeof folder !== 'string' || folder === '') refuse('the folder must be a path in the file system')
   const wrong = typeof path === 'string' ? validatePath(path) : 'a path must be a string'
-  if (wrong !== undefined) refuse(`${JSON.stringify(path)} is no path of a znode: ${wrong}`)
+  if (wrong !== undefined) refuse(`${JSON.stringify(path)} is not a znode path: ${wrong}`)
   if (path === '/' || path === '/zookeeper' || path.startsWith('/zookeeper/'))
     refuse(`${path} cannot follow a folder; take a znode for the configuration, such as /config`)
-  if (typeof options !== 'object' || options === null) refuse('options must be an object')
-  for (const [name, value] of Object.entries(options)) {
-    const rule = Object.hasOwn(rules, name)
-      ? rules[name as keyof SyncFolderOptions]
-      : refuse(`there is no option ${name}`)
-    if (value !== undefined && !rule[0](value)) refuse(`${name} ${rule[1]}`)
-  }
+  checkOptions('syncFolder', options, checks, 'BAD_ARGUMENTS')
 }

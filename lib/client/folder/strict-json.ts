@@ -3,7 +3,7 @@
  * - An error names the line and the cause, the same in every version of Node.js.
  * - A number that JavaScript would change is an error, because the change would go unnoticed.
  */
-import { FileFault, placeOf } from './file-fault.js'
+import { FileFault, positionOf } from './file-fault.js'
 
 const NUMBER = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y
 const WORD = /true|false|null/y
@@ -104,7 +104,7 @@ class Checker {
   }
 
   #refuse(cause: string): never {
-    const { line, column } = placeOf(this.#text, this.#at)
+    const { line, column } = positionOf(this.#text, this.#at)
     throw new FileFault(cause, line, column)
   }
 }

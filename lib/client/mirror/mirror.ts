@@ -15,7 +15,7 @@ import { AwaitableStream } from '../streams/awaitable-stream.js'
 import { badArguments } from '../values/client-options.js'
 import type { MirrorCopy, MirroredZnode } from './mirror-copy.js'
 import { MirrorSnapshot } from './mirror-snapshot.js'
-import { Audience } from './subscribers.js'
+import { Subscribers } from './subscribers.js'
 
 /**
  * `loading`: the subtree is not loaded yet, and every name is missing. `live`: the mirror follows the tree. `stale`:
@@ -42,12 +42,12 @@ export class Mirror<T> implements AsyncDisposable {
   readonly ready: Promise<void>
   readonly #copy: MirrorCopy<T>
   readonly #znodes: ReadonlyMap<string, MirroredZnode<T>>
-  readonly #ports: Pick<ClientPorts, 'clock' | 'warn'>
+  readonly #internals: Pick<ClientPorts, 'clock' | 'warn'>
   readonly #stop: () => void
-  readonly #values = new Map<string, Audience<T | undefined>>()
-  readonly #states: Audience<MirrorState>
-  readonly #snapshots: Audience<MirrorSnapshot<T>>
-  readonly #invalids: Audience<ReadonlyMap<string, ZooKeeperError>>
+  readonly #values = new Map<string, Subscribers<T | undefined>>()
+  readonly #states: Subscribers<MirrorState>
+  readonly #snapshots: Subscribers<MirrorSnapshot<T>>
+  readonly #invalids: Subscribers<ReadonlyMap<string, ZooKeeperError>>
   #snapshot: MirrorSnapshot<T> | undefined
   #isLoaded = false
   #isStale = false
@@ -59,16 +59,16 @@ export class Mirror<T> implements AsyncDisposable {
   constructor(
     path: string,
     copy: MirrorCopy<T>,
-    ports: Pick<ClientPorts, 'clock' | 'warn'>,
+    internals: Pick<ClientPorts, 'clock' | 'warn'>,
     follow: (receiver: SubtreeFeedReceiver) => () => void,
   ) {
     this.path = path
     this.#copy = copy
     this.#znodes = copy.znodes.present
-    this.#ports = ports
+    this.#internals = internals
     const loaded = <V>(read: () => V) =>
-      new Audience(ports.clock, () => (this.#isLoaded ? { value: read() } : undefined))
-    this.#states = new Audience(ports.clock, () => ({ value: this.state }))
+      new Subscribers(internals.clock, () => (this.#isLoaded ? { value: read() } : undefined))
+    this.#states = new Subscribers(internals.clock, () => ({ value: this.state }))
     this.#snapshots = loaded(() => this.snapshot())
     this.#invalids = loaded(() => copy.invalid)
     this.ready = new Promise((resolve, reject) => {
@@ -147,15 +147,15 @@ export class Mirror<T> implements AsyncDisposable {
    */
   value$(name = ''): Observable<T | undefined> {
     checkName(name)
-    const audience = (): Audience<T | undefined> => {
+    const subscribers = (): Subscribers<T | undefined> => {
       let known = this.#values.get(name)
       if (known === undefined) {
-        known = new Audience(this.#ports.clock, () => (this.#isLoaded ? { value: this.get(name) } : undefined))
+        known = new Subscribers(this.#internals.clock, () => (this.#isLoaded ? { value: this.get(name) } : undefined))
         this.#values.set(name, known)
       }
       return known
     }
-    return this.#stream(audience, left => {
+    return this.#stream(subscribers, left => {
       if (this.#values.get(name) === left) this.#values.delete(name)
     })
   }
@@ -190,7 +190,7 @@ export class Mirror<T> implements AsyncDisposable {
     for (const name of names) {
       const error = invalid.get(name)
       if (error !== undefined)
-        this.#ports.warn('a mirror keeps the last valid value of a znode', { error: error.message })
+        this.#internals.warn('a mirror keeps the last valid value of a znode', { error: error.message })
     }
     for (const name of names) this.#values.get(name)?.changed()
     this.#invalids.changed()
@@ -206,17 +206,17 @@ export class Mirror<T> implements AsyncDisposable {
     this.#copy.leave()
     this.#failed(this.#end)
     this.#states.changed()
-    for (const audience of [...this.#values.values(), this.#states, this.#snapshots, this.#invalids])
-      audience.end(error)
+    for (const subscribers of [...this.#values.values(), this.#states, this.#snapshots, this.#invalids])
+      subscribers.end(error)
   }
 
-  #stream<V>(audience: () => Audience<V>, emptied?: (audience: Audience<V>) => void): Observable<V> {
+  #stream<V>(subscribers: () => Subscribers<V>, emptied?: (subscribers: Subscribers<V>) => void): Observable<V> {
     const source = new Observable<V>(subscriber => {
       if (this.#end !== undefined) {
         subscriber.error(this.#end)
         return undefined
       }
-      const joined = audience()
+      const joined = subscribers()
       const leave = joined.join(subscriber)
       return () => {
         leave()
@@ -234,5 +234,5 @@ export class Mirror<T> implements AsyncDisposable {
 
 function checkName(name: string): void {
   if (typeof name !== 'string' || name.startsWith('/') || name.endsWith('/'))
-    throw badArguments(`a mirror has relative names, such as 'gateway' or 'gateway/retries', and not ${String(name)}`)
+    throw badArguments(`a mirror takes relative names, such as 'gateway' or 'gateway/retries', not ${String(name)}`)
 }

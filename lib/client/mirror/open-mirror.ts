@@ -23,16 +23,16 @@ export interface MirrorOptions<T> extends CallOptions {
   readonly wait?: boolean | undefined
 }
 
-export interface MirrorParts {
+export interface MirrorDependencies {
   readonly session: Session
   readonly streams: Streams
-  readonly ports: ClientPorts
+  readonly internals: ClientPorts
   readonly mirrors: SharedMirrors
 }
 
 /** `at.server` is the server path of the root znode. */
 export async function openMirror<T>(
-  { session, streams, ports, mirrors }: MirrorParts,
+  { session, streams, internals, mirrors }: MirrorDependencies,
   at: { readonly path: string; readonly server: string; readonly chroot: Chroot },
   codec: Codec<T>,
   wait: boolean | undefined,
@@ -50,7 +50,7 @@ export async function openMirror<T>(
       stop()
     }
   }
-  const mirror = new Mirror(at.path, new MirrorCopy(at.server, codec, at.chroot, mirrors), ports, follow)
+  const mirror = new Mirror(at.path, new MirrorCopy(at.server, codec, at.chroot, mirrors), internals, follow)
   if (wait === false) return mirror
   try {
     await session.within(mirror.ready, at.path, scope)

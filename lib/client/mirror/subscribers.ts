@@ -11,17 +11,17 @@ import type { ClientClock } from '../../platform/clock.js'
 
 const SLICE_MS = 5
 /** How many subscribers are notified between two clock reads. */
-const TOLD_PER_LOOK = 16
+const EMITS_PER_CLOCK_READ = 16
 
 interface Present<V> {
   readonly value: V
 }
 
-export class Audience<V> {
+export class Subscribers<V> {
   readonly #clock: ClientClock
   readonly #read: () => Present<V> | undefined
   /** Each subscriber, with the number of the last state that it got. */
-  readonly #told = new Map<Subscriber<V>, number>()
+  readonly #subscribers = new Map<Subscriber<V>, number>()
   #present: Present<V> | undefined
   #number = 0
   /** The rest of a round, and the number of the state with which it began. */
@@ -35,15 +35,15 @@ export class Audience<V> {
   }
 
   get size(): number {
-    return this.#told.size
+    return this.#subscribers.size
   }
 
   join(subscriber: Subscriber<V>): () => void {
     this.changed()
-    this.#told.set(subscriber, this.#number)
+    this.#subscribers.set(subscriber, this.#number)
     if (this.#present !== undefined) subscriber.next(this.#present.value)
     return () => {
-      this.#told.delete(subscriber)
+      this.#subscribers.delete(subscriber)
     }
   }
 
@@ -54,33 +54,33 @@ export class Audience<V> {
     this.#present = now
     this.#number++
     // A round in progress emits this state to its remaining subscribers. The next round covers the earlier ones.
-    if (this.#round === undefined) this.#tellSlice()
+    if (this.#round === undefined) this.#emitSlice()
   }
 
   end(error: ZooKeeperError | undefined): void {
     this.#cancel()
-    const subscribers = [...this.#told.keys()]
-    this.#told.clear()
+    const subscribers = [...this.#subscribers.keys()]
+    this.#subscribers.clear()
     for (const subscriber of subscribers) {
       if (error === undefined) subscriber.complete()
       else subscriber.error(error)
     }
   }
 
-  #tellSlice(): void {
+  #emitSlice(): void {
     let until: number | undefined
     let count = 0
     for (;;) {
-      this.#round ??= { rest: this.#told.entries(), began: this.#number }
+      this.#round ??= { rest: this.#subscribers.entries(), began: this.#number }
       const { rest, began } = this.#round
       for (let next = rest.next(); next.done !== true; next = rest.next()) {
-        const [subscriber, told] = next.value
-        if (told === this.#number) continue
-        this.#told.set(subscriber, this.#number)
+        const [subscriber, seen] = next.value
+        if (seen === this.#number) continue
+        this.#subscribers.set(subscriber, this.#number)
         until ??= this.#clock.now() + SLICE_MS
         subscriber.next(this.#present!.value)
-        if (++count % TOLD_PER_LOOK !== 0 || this.#clock.now() < until) continue
-        this.#cancel = this.#clock.schedule(0, () => this.#tellSlice())
+        if (++count % EMITS_PER_CLOCK_READ !== 0 || this.#clock.now() < until) continue
+        this.#cancel = this.#clock.schedule(0, () => this.#emitSlice())
         return
       }
       this.#round = undefined

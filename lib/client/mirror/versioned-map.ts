@@ -8,14 +8,14 @@
  */
 
 /** Links a past state to the next one. The record of the current state has neither field. */
-interface Note<V> {
+interface UndoRecord<V> {
   /** What the next change has replaced. Undefined for keys that it has added. */
   replaced?: ReadonlyMap<string, V | undefined>
-  next?: Note<V>
+  next?: UndoRecord<V>
 }
 
 /** The maximum number of undo records that one look-up in a snapshot reads. */
-const NOTES_READ_MAX = 16
+const RECORDS_READ_MAX = 16
 /** Even a snapshot of a small map uses undo records for this many changed keys before it makes a copy. */
 const KEYS_MIN = 64
 
@@ -25,7 +25,7 @@ export class VersionedMap<V> {
   readonly #present = new Map<string, V>()
   /** The snapshots that read undo records, oldest first, each with the value of `#changed` when it was taken. */
   readonly #readers: { readonly snapshot: WeakRef<MapSnapshot<V>>; readonly since: number }[] = []
-  #note: Note<V> = {}
+  #undo: UndoRecord<V> = {}
   /** The number of keys changed so far. */
   #changed = 0
 
@@ -36,27 +36,27 @@ export class VersionedMap<V> {
   /** Applies changes atomically. Undefined deletes a key. */
   change(changes: ReadonlyMap<string, V | undefined>): void {
     this.#changed += changes.size
-    this.#dismissReaders()
+    this.#detachOldSnapshots()
     if (this.#readers.length > 0) {
-      const next: Note<V> = {}
-      this.#note.replaced = new Map([...changes.keys()].map(key => [key, this.#present.get(key)]))
-      this.#note.next = next
-      this.#note = next
+      const next: UndoRecord<V> = {}
+      this.#undo.replaced = new Map([...changes.keys()].map(key => [key, this.#present.get(key)]))
+      this.#undo.next = next
+      this.#undo = next
     }
     apply(this.#present, changes)
   }
 
   snapshot(): MapSnapshot<V> {
-    const snapshot = new MapSnapshot(this.#present, this.#note)
+    const snapshot = new MapSnapshot(this.#present, this.#undo)
     this.#readers.push({ snapshot: new WeakRef(snapshot), since: this.#changed })
     return snapshot
   }
 
-  #dismissReaders(): void {
-    const patience = Math.max(KEYS_MIN, this.#present.size)
+  #detachOldSnapshots(): void {
+    const changesMax = Math.max(KEYS_MIN, this.#present.size)
     for (let oldest = this.#readers[0]; oldest !== undefined; oldest = this.#readers[0]) {
       const snapshot = oldest.snapshot.deref()
-      if (snapshot !== undefined && this.#changed - oldest.since <= patience) return
+      if (snapshot !== undefined && this.#changed - oldest.since <= changesMax) return
       snapshot?.copy()
       this.#readers.shift()
     }
@@ -66,19 +66,19 @@ export class VersionedMap<V> {
 export class MapSnapshot<V> {
   #map: ReadonlyMap<string, V>
   /** Undefined once `#map` is the snapshot's own. */
-  #note: Note<V> | undefined
+  #undo: UndoRecord<V> | undefined
   #sorted: readonly (readonly [string, V])[] | undefined
 
-  constructor(present: ReadonlyMap<string, V>, note: Note<V>) {
+  constructor(present: ReadonlyMap<string, V>, undo: UndoRecord<V>) {
     this.#map = present
-    this.#note = note
+    this.#undo = undo
   }
 
   get(key: string): V | undefined {
     let read = 0
-    for (let note = this.#note; note?.replaced !== undefined; note = note.next) {
-      if (note.replaced.has(key)) return note.replaced.get(key)
-      if (++read < NOTES_READ_MAX) continue
+    for (let undo = this.#undo; undo?.replaced !== undefined; undo = undo.next) {
+      if (undo.replaced.has(key)) return undo.replaced.get(key)
+      if (++read < RECORDS_READ_MAX) continue
       this.copy()
       break
     }
@@ -94,14 +94,14 @@ export class MapSnapshot<V> {
 
   /** Makes the snapshot independent of later changes. */
   copy(): void {
-    if (this.#note === undefined) return
-    const notes: ReadonlyMap<string, V | undefined>[] = []
-    for (let note: Note<V> | undefined = this.#note; note?.replaced !== undefined; note = note.next)
-      notes.push(note.replaced)
+    if (this.#undo === undefined) return
+    const records: ReadonlyMap<string, V | undefined>[] = []
+    for (let undo: UndoRecord<V> | undefined = this.#undo; undo?.replaced !== undefined; undo = undo.next)
+      records.push(undo.replaced)
     const own = new Map(this.#map)
-    for (const replaced of notes.reverse()) apply(own, replaced)
+    for (const replaced of records.reverse()) apply(own, replaced)
     this.#map = own
-    this.#note = undefined
+    this.#undo = undefined
   }
 }
 

@@ -51,11 +51,11 @@ export interface ClientPorts {
 }
 
 /** A registered symbol, because the recipes and the client may come from two copies of this package. */
-const PORTS = Symbol.for('vivarium.Client.ports')
+const INTERNALS = Symbol.for('vivarium.Client.ports')
 
 /** Called for every client and every view of one. */
-export function offerPorts(client: object, ports: ClientPorts): void {
-  Object.defineProperty(client, PORTS, { value: ports })
+export function attachInternals(client: object, internals: ClientPorts): void {
+  Object.defineProperty(client, INTERNALS, { value: internals })
 }
 
 /**
@@ -64,11 +64,11 @@ export function offerPorts(client: object, ports: ClientPorts): void {
  * @example const { session, clock } = portsOf(zk)
  */
 export function portsOf(client: object): ClientPorts {
-  const ports = (client as { readonly [PORTS]?: ClientPorts } | null | undefined)?.[PORTS]
-  if (ports === undefined)
+  const internals = (client as { readonly [INTERNALS]?: ClientPorts } | null | undefined)?.[INTERNALS]
+  if (internals === undefined)
     throw new ZooKeeperError(
       'BAD_ARGUMENTS',
       'a recipe needs a client, as does settings(): take one from peer.client() or connect()',
     )
-  return ports
+  return internals
 }

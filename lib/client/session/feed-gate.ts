@@ -22,7 +22,7 @@ export interface GatedFeed {
 export type EarlyAnswer = (answer: ResponseAt | ErrorCode) => void
 
 interface Held {
-  readonly tell: () => void
+  readonly deliver: () => void
   marks: readonly (() => boolean)[]
 }
 
@@ -67,7 +67,7 @@ export class FeedGate {
       serving: serving => this.#pass(() => receiver.serving(serving)),
       closing: () => this.#pass(() => receiver.closing?.()),
       detached: (code, taken) => {
-        this.#giveUp()
+        this.#releaseAll()
         this.#pass(() => receiver.detached(code, taken))
       },
     })
@@ -79,7 +79,7 @@ export class FeedGate {
       heldUntil: attachment.heldUntil?.bind(attachment),
       lookUp: request => (this.#isOpen ? attachment.lookUp?.(request) : undefined),
       detach: () => {
-        this.#giveUp()
+        this.#releaseAll()
         attachment.detach()
       },
     }
@@ -103,15 +103,15 @@ export class FeedGate {
     this.#isOpening = false
     if (this.#held[0]?.marks.every(isReached => isReached()) !== true) return
     this.#releaseSoon()
-    this.#held.shift()!.tell()
+    this.#held.shift()!.deliver()
   }
 
-  #pass(tell: () => void, marks = NO_MARKS): void {
-    if (this.#isOpen && marks.every(isReached => isReached())) tell()
-    else this.#held.push({ tell, marks })
+  #pass(deliver: () => void, marks = NO_MARKS): void {
+    if (this.#isOpen && marks.every(isReached => isReached())) deliver()
+    else this.#held.push({ deliver, marks })
   }
 
-  #giveUp(): void {
+  #releaseAll(): void {
     if (this.#held.length === 0) return
     for (const feed of this.feeds) feed.suspended(true)
     for (const held of this.#held) held.marks = NO_MARKS

@@ -35,7 +35,7 @@ export function closeFormer(
   }
   const attachment = new LiveAttachment(channel, options, {
     attached: () => {
-      for (const [index, proof] of identities.entries()) attachment.send(index + 1, proof)
+      for (const [index, credentials] of identities.entries()) attachment.send(index + 1, credentials)
       attachment.send(last, { kind: 'closeSession' })
     },
     reply: cxid => answered(cxid),

@@ -4,10 +4,11 @@
  * - Listeners are notified of the end before any call or stream of the application.
  * - A session that has ended never becomes current again.
  */
+
 import { BehaviorSubject, filter, type Observable } from 'rxjs'
-import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
-import { onAbort } from '../../platform/abort-listeners.js'
+import { ZooKeeperError } from '../../model/errors.js'
 import type { ClientClock } from '../../platform/clock.js'
+import { waitFor } from '../../platform/waits.js'
 import type { HeldSession, SessionWait } from './client-internals.js'
 import { endedBy } from './session-end.js'
 import type { SessionInfo } from './session-types.js'
@@ -65,7 +66,7 @@ class Held implements HeldSession {
 export class HeldSessions {
   readonly #clock: ClientClock
   readonly #waiting = new Set<() => void>()
-  readonly #news = new BehaviorSubject<SessionInfo | undefined>(undefined)
+  readonly #sessions = new BehaviorSubject<SessionInfo | undefined>(undefined)
   #present: Held | undefined
   #end: ZooKeeperError | undefined
 
@@ -75,7 +76,7 @@ export class HeldSessions {
 
   /** The current session, then each new one. Completes when the client has ended. */
   get session$(): Observable<SessionInfo> {
-    return this.#news.pipe(filter(session => session !== undefined))
+    return this.#sessions.pipe(filter(session => session !== undefined))
   }
 
   get present(): HeldSession | undefined {
@@ -92,63 +93,49 @@ export class HeldSessions {
     // A read-only server and its ensemble do not share sessions.
     if (this.#present !== undefined) this.ended(endedBy('SESSION_EXPIRED'))
     this.#present = new Held(session, until, this.#clock)
-    this.#look()
-    this.#news.next(session)
+    this.#settleWaiting()
+    this.#sessions.next(session)
   }
 
   /** The current session has ended. */
   ended(error: ZooKeeperError): void {
     const ended = this.#present
     this.#present = undefined
-    if (ended !== undefined) this.#news.next(undefined)
+    if (ended !== undefined) this.#sessions.next(undefined)
     ended?.ended(error)
   }
 
   /** The client has ended, and with it its session. Only the first call counts. */
-  over(error: ZooKeeperError): void {
+  clientEnded(error: ZooKeeperError): void {
     if (this.#end !== undefined) return
     this.#end = error
     this.ended(error)
-    this.#look()
-    this.#news.complete()
+    this.#settleWaiting()
+    this.#sessions.complete()
   }
 
   /** Resolves with the current session, or with the next one. */
-  next({ signal, deadline }: SessionWait): Promise<HeldSession> {
-    return new Promise((resolve, reject) => {
-      const giveUp = (code: ErrorCode, message: string, cause?: unknown): void => {
-        settle()
-        reject(new ZooKeeperError(code, `waiting for a session: ${message}`, { cause }))
-      }
-      const look = (): void => {
-        if (this.#end === undefined && this.#present === undefined) return
-        settle()
-        if (this.#present !== undefined) resolve(this.#present)
-        else reject(this.#end)
-      }
-      const settle = (): void => {
-        this.#waiting.delete(look)
-        cancel?.()
-        unlisten?.()
-        over?.()
-      }
-      let cancel: (() => void) | undefined
-      let unlisten: (() => void) | undefined
-      let over: (() => void) | undefined
-      const aborted = (): void => giveUp('ABORTED', 'aborted by its signal', signal?.reason)
-      const late = (): void => giveUp('CONNECTION_LOSS', 'there is none at the deadline')
-      if (signal?.aborted === true) return aborted()
-      if (this.#end !== undefined || this.#present !== undefined) return look()
-      const leftMs = deadline === undefined ? undefined : deadline - this.#clock.now()
-      if (leftMs !== undefined && leftMs <= 0) return late()
-      this.#waiting.add(look)
-      over = this.#clock.waiting?.()
-      unlisten = signal && onAbort(signal, aborted)
-      if (leftMs !== undefined && leftMs !== Number.POSITIVE_INFINITY) cancel = this.#clock.schedule(leftMs, late)
+  next({ signal, deadline = Number.POSITIVE_INFINITY }: SessionWait): Promise<HeldSession> {
+    const failure = (limit: 'timeout' | 'signal'): ZooKeeperError =>
+      limit === 'signal'
+        ? new ZooKeeperError('ABORTED', 'waiting for a session: aborted by its signal', { cause: signal?.reason })
+        : new ZooKeeperError('CONNECTION_LOSS', 'waiting for a session: the deadline has passed')
+    if (signal?.aborted === true) return Promise.reject(failure('signal'))
+    if (this.#present !== undefined) return Promise.resolve(this.#present)
+    if (this.#end !== undefined) return Promise.reject(this.#end)
+    const ms = deadline === Number.POSITIVE_INFINITY ? undefined : deadline - this.#clock.now()
+    if (ms !== undefined && ms <= 0) return Promise.reject(failure('timeout'))
+    const atLimit = (limit: 'timeout' | 'signal'): never => {
+      throw failure(limit)
+    }
+    return waitFor<HeldSession>(this.#clock, { ms, signal, isAwaited: true }, atLimit, (resolve, reject) => {
+      const settle = (): void => (this.#present === undefined ? reject(this.#end) : resolve(this.#present))
+      this.#waiting.add(settle)
+      return () => this.#waiting.delete(settle)
     })
   }
 
-  #look(): void {
-    for (const look of [...this.#waiting]) look()
+  #settleWaiting(): void {
+    for (const settle of [...this.#waiting]) settle()
   }
 }

@@ -68,7 +68,7 @@ export class LiveAttachment {
 class AnsweredRequests {
   readonly #clock: ClientClock
   /** The one request in flight that is timed. At first it is the attach request. */
-  #followed: { readonly cxid: number; readonly sentAt: number } | undefined
+  #timed: { readonly cxid: number; readonly sentAt: number } | undefined
   /** The send time of the last timed request that got a reply. */
   lastSentAt = Number.NEGATIVE_INFINITY
 
@@ -78,12 +78,12 @@ class AnsweredRequests {
   }
 
   sent(cxid: number): void {
-    this.#followed ??= { cxid, sentAt: this.#clock.now() }
+    this.#timed ??= { cxid, sentAt: this.#clock.now() }
   }
 
   answered(cxid: number): void {
-    if (this.#followed === undefined || cxid < this.#followed.cxid) return
-    this.lastSentAt = this.#followed.sentAt
-    this.#followed = undefined
+    if (this.#timed === undefined || cxid < this.#timed.cxid) return
+    this.lastSentAt = this.#timed.sentAt
+    this.#timed = undefined
   }
 }

@@ -48,14 +48,14 @@ interface Entry extends Linked<Entry> {
 const whyRefused: ReadonlyMap<ErrorCode, string> = new Map<ErrorCode, string>([
   ['CONNECTION_LOSS', 'the connection was lost before it was answered'],
   ['SESSION_EXPIRED', whyEnded('SESSION_EXPIRED')],
-  ['UNIMPLEMENTED', 'the version of the server does not have this request'],
-  ['DATA_TOO_LARGE', 'with its paths and ACLs, the request is longer than the server takes'],
+  ['UNIMPLEMENTED', 'this version of the server does not support the request'],
+  ['DATA_TOO_LARGE', 'with its paths and ACLs, the request is longer than the server accepts'],
   ['STORAGE_LOW', "this peer's disk, or the leader's, is low"],
-  ['OVERLOADED', 'the peer has as many calls without an answer as it takes (`outstandingMax`)'],
-  ['ANSWER_TOO_LARGE', 'its answer would be longer than the `answerBytesMax` of the peer; ask for less at once'],
+  ['OVERLOADED', 'the peer has reached its limit of unanswered calls (`outstandingMax`)'],
+  ['ANSWER_TOO_LARGE', 'its answer would be longer than the `answerBytesMax` of the peer; request less at once'],
   [
     'IDENTITY_LIMIT',
-    `a client has at most ${IDENTITIES_MAX} identities, with ${IDENTITY_BYTES_MAX} bytes of names; it keeps those it has`,
+    `a client has at most ${IDENTITIES_MAX} identities, with ${IDENTITY_BYTES_MAX} bytes of names; this one was not added`,
   ],
 ])
 

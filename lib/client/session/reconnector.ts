@@ -55,7 +55,7 @@ export class Reconnector {
   lastLoss: ErrorCode | undefined
   readonly #channel: Channel
   readonly #options: SessionOptions
-  readonly #owner: ReconnectorDependencies
+  readonly #session: ReconnectorDependencies
   /** The credentials from `addAuth`. Every attachment gets them first, also that of a renewed session. */
   #credentials: readonly AuthRequest[] = []
   #attachment: LiveAttachment | undefined
@@ -69,12 +69,12 @@ export class Reconnector {
   #hasFormer = false
   #isOver = false
   #cancelBackOff: (() => void) | undefined
-  #cancelLapse: (() => void) | undefined
+  #cancelExpiry: (() => void) | undefined
 
-  constructor(channel: Channel, options: SessionOptions, owner: ReconnectorDependencies) {
+  constructor(channel: Channel, options: SessionOptions, session: ReconnectorDependencies) {
     this.#channel = channel
     this.#options = options
-    this.#owner = owner
+    this.#session = session
     this.gate = new FeedGate(channel)
     this.pending = new PendingCalls({
       calls: options.pendingCallsMax,
@@ -102,7 +102,7 @@ export class Reconnector {
   }
 
   /** Sends a call ahead of the queued ones. Only while attached. */
-  ask(call: PendingCall): void {
+  sendInternal(call: PendingCall): void {
     this.pending.sendFirst(call, this.#send)
   }
 
@@ -122,7 +122,7 @@ export class Reconnector {
 
   end(): void {
     this.#isOver = true
-    this.#cancelLapse?.()
+    this.#cancelExpiry?.()
     this.#cancelBackOff?.()
     this.#attachment?.leave()
     this.#attachment = undefined
@@ -158,9 +158,9 @@ export class Reconnector {
           this.pending.failed(cxid, code, outcome)
           this.flush()
         },
-        event: event => this.#owner.listener()?.event(event),
+        event: event => this.#session.listener()?.event(event),
         serving: serving => this.#onServing(serving),
-        closing: () => this.#owner.close(),
+        closing: () => this.#session.close(),
         detached: (code, taken) => this.#onDetached(code, taken),
       },
     )
@@ -168,7 +168,7 @@ export class Reconnector {
 
   /** If the replica stops, attach at once. Its refusal then ends the client, so no timer outlives the peer (R3). */
   #attachLater(): void {
-    const cancelTimer = this.#owner.retryLater(this.#attempt++, () => this.attach())
+    const cancelTimer = this.#session.retryLater(this.#attempt++, () => this.attach())
     const cancelWait = this.#channel.onStopped?.(() => this.attach())
     this.#cancelBackOff = () => {
       this.#cancelBackOff = undefined
@@ -180,7 +180,7 @@ export class Reconnector {
   #onAttached(identity: Identity): void {
     const attachment = this.#attachment!
     const isNew = !this.#exists
-    this.#cancelLapse?.()
+    this.#cancelExpiry?.()
     this.#identity = identity
     this.#exists = true
     this.attached = true
@@ -188,15 +188,15 @@ export class Reconnector {
     // After a renewal, the back-off resets only once the new session has lasted a whole timeout.
     if (!isNew || this.renewals === 0) this.#attempt = 0
     this.pending.restart()
-    for (const proof of this.#credentials) this.#greet(proof)
+    for (const credentials of this.#credentials) this.#restore(credentials)
     if (!this.closing) {
-      for (const request of this.#owner.listener()?.greeting(this.lastZxidSeen) ?? []) this.#greet(request)
+      for (const request of this.#session.listener()?.greeting(this.lastZxidSeen) ?? []) this.#restore(request)
     }
     this.flush()
     if (this.#isOver) return
-    this.#owner.held(() => attachment.heldUntil(identity.timeoutMs))
-    this.#owner.changed(this.serving ? 'connected' : 'suspended')
-    if (!this.closing) this.#owner.listener()?.resumed()
+    this.#session.held(() => attachment.heldUntil(identity.timeoutMs))
+    this.#session.changed(this.serving ? 'connected' : 'suspended')
+    if (!this.closing) this.#session.listener()?.resumed()
   }
 
   /**
@@ -204,7 +204,7 @@ export class Reconnector {
    * A final code such as AUTH_FAILED would recur on every attachment. The channel then ends this attachment, and the
    * session with it.
    */
-  #greet(request: ClientRequest): void {
+  #restore(request: ClientRequest): void {
     const refused = ({ code }: { readonly code: ErrorCode }): void => {
       if (!this.attached || this.#isOver || isFinal(code)) return
       this.#attachment?.leave()
@@ -213,43 +213,43 @@ export class Reconnector {
     const answered = ({ response }: ResponseAt): void => {
       if (response.kind === 'error') refused(response)
     }
-    this.ask({ request, answered, failed: refused, internal: true })
+    this.sendInternal({ request, answered, failed: refused, internal: true })
   }
 
   #onServing(serving: boolean): void {
     if (this.serving === serving) return
     this.serving = serving
     if (!this.attached) return
-    this.#owner.changed(serving ? 'connected' : 'suspended')
+    this.#session.changed(serving ? 'connected' : 'suspended')
     if (this.closing) return
-    if (serving) this.#owner.listener()?.resumed()
-    else this.#owner.listener()?.suspended()
+    if (serving) this.#session.listener()?.resumed()
+    else this.#session.listener()?.suspended()
   }
 
   #onDetached(code: ErrorCode, taken?: number): void {
     this.pending.takenUpTo(taken)
-    if (this.attached && code === 'CONNECTION_LOSS') this.#lapseAt(this.#attachment!.heldUntil(this.info.timeoutMs))
+    if (this.attached && code === 'CONNECTION_LOSS') this.#expireAt(this.#attachment!.heldUntil(this.info.timeoutMs))
     this.#attachment = undefined
     this.attached = false
     const isRenewed = code === 'SESSION_EXPIRED' && this.#renews
     if (!isRenewed && (isFinal(code) || code === 'CLOSED')) {
-      this.#owner.ended(code)
+      this.#session.ended(code)
       return
     }
     this.lastLoss = code
     if (isRenewed) this.#onExpired()
-    this.#owner.changed('connecting')
+    this.#session.changed('connecting')
     if (isRenewed) this.pending.lost(code, whyEnded(code))
     else this.pending.lost('CONNECTION_LOSS', 'the connection was lost before it was answered')
-    if (!this.closing) this.#owner.listener()?.suspended()
+    if (!this.closing) this.#session.listener()?.suspended()
     if (!this.#isOver) this.#attachLater()
   }
 
   /** Without a leader, the next attach request gets no reply. The session must still expire on time (C16). */
-  #lapseAt(heldUntil: number): void {
+  #expireAt(heldUntil: number): void {
     const { expiresWithLease, clock } = this.#channel
     if (expiresWithLease !== true || heldUntil === Number.NEGATIVE_INFINITY) return
-    this.#cancelLapse = clock.schedule(Math.max(0, heldUntil - clock.now()), () => {
+    this.#cancelExpiry = clock.schedule(Math.max(0, heldUntil - clock.now()), () => {
       this.#cancelBackOff?.()
       this.#attachment?.leave()
       this.#onDetached('SESSION_EXPIRED')
@@ -264,7 +264,7 @@ export class Reconnector {
       return
     }
     // The former session may still be alive, and a new one would be refused for the same reason.
-    if (code !== undefined && code !== 'SESSION_EXPIRED' && isFinal(code)) return this.#owner.ended(code)
+    if (code !== undefined && code !== 'SESSION_EXPIRED' && isFinal(code)) return this.#session.ended(code)
     this.#hasFormer = false
     this.attach()
   }
@@ -275,13 +275,13 @@ export class Reconnector {
    */
   #onExpired(): void {
     this.attached = false
-    this.#cancelLapse?.()
+    this.#cancelExpiry?.()
     if (!this.#exists || !this.#renews) return
     this.#exists = false
     this.#hasFormer = true
     this.renewals++
     if (this.#channel.clock.now() - this.#beganAt >= this.info.timeoutMs) this.#attempt = 0
-    this.#owner.expired()
+    this.#session.expired()
   }
 
   get #renews(): boolean {

@@ -8,7 +8,7 @@ import { type AuthRequest, type ClientRequest, isLookUp } from '../../model/mess
 import type { ResponseAt } from '../../model/messages/response.js'
 import { onAbort } from '../../platform/abort-listeners.js'
 import type { ClientClock } from '../../platform/clock.js'
-import { AwaitedWork } from './awaited-work.js'
+import { waitFor } from '../../platform/waits.js'
 import type { PendingCalls } from './pending-calls.js'
 import type { Reconnector } from './reconnector.js'
 import { endedBy, whyEnded } from './session-end.js'
@@ -20,7 +20,8 @@ export class SessionCalls {
   readonly #pending: PendingCalls
   readonly #clock: ClientClock
   readonly #deadlines: DeadlineTimer
-  readonly #awaited: AwaitedWork
+  /** For each pending `within`, the function that fails it. */
+  readonly #waits = new Set<(code: ErrorCode) => void>()
   readonly #end: () => ZooKeeperError | undefined
 
   /** @param end returns the error that has ended the client, if any. */
@@ -34,7 +35,6 @@ export class SessionCalls {
     this.#pending = reconnector.pending
     this.#clock = clock
     this.#deadlines = new DeadlineTimer(timers, clock, now => this.#pending.expire(now))
-    this.#awaited = new AwaitedWork(timers, clock)
     this.#end = end
   }
 
@@ -116,23 +116,37 @@ export class SessionCalls {
   /** Awaits `work` in the middle of a call. The call's deadline, signal and session still apply. */
   within<R>(work: PromiseLike<R>, path: string | undefined, scope: CallScope): Promise<R> {
     const end = this.#endOf(scope)
-    if (end === undefined) return this.#awaited.within(work, path, scope)
-    // The work may fail for the same reason.
-    work.then(undefined, () => undefined)
-    return Promise.reject(end)
+    if (end !== undefined) {
+      // The work may fail for the same reason.
+      work.then(undefined, () => undefined)
+      return Promise.reject(end)
+    }
+    const { signal, deadline } = scope
+    const failure = (code: ErrorCode, message: string, cause?: unknown): ZooKeeperError =>
+      new ZooKeeperError(code, `${path ?? 'transact'}: ${message}`, { path, outcome: 'not-applied', cause })
+    const atLimit = (limit: 'timeout' | 'signal'): never => {
+      if (limit === 'signal') throw failure('ABORTED', 'aborted by its signal', signal?.reason)
+      throw failure('CONNECTION_LOSS', 'the function did not end within the timeout of the call')
+    }
+    const limits = { ms: deadline - this.#clock.now(), signal, isAwaited: true }
+    return waitFor<R>(this.#clock, limits, atLimit, (resolve, reject) => {
+      const fail = (code: ErrorCode): void => reject(failure(code, whyEnded(code)))
+      this.#waits.add(fail)
+      work.then(resolve, reject)
+      return () => this.#waits.delete(fail)
+    })
   }
 
   /** The session has expired and will be renewed. */
   expired(): void {
-    const why = whyEnded('SESSION_EXPIRED')
-    this.#awaited.end('SESSION_EXPIRED', why)
-    this.#pending.endWaiting('SESSION_EXPIRED', why)
+    for (const fail of [...this.#waits]) fail('SESSION_EXPIRED')
+    this.#pending.endWaiting('SESSION_EXPIRED', whyEnded('SESSION_EXPIRED'))
   }
 
   /** The client has ended. */
   end(code: ErrorCode): void {
     this.#deadlines.end()
-    this.#awaited.end(code, whyEnded(code))
+    for (const fail of [...this.#waits]) fail(code)
     this.#pending.end(code, whyEnded(code))
   }
 

@@ -5,7 +5,7 @@ import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
 const ends = {
   SESSION_EXPIRED: 'the session has expired',
   AUTH_FAILED: 'the ensemble refused an identity of the client',
-  SESSION_CLOSED_REQUIRE_SASL_AUTH: 'the client must authenticate before it asks for anything',
+  SESSION_CLOSED_REQUIRE_SASL_AUTH: 'the client must authenticate before it sends a request',
 } as const
 export type FinalCode = keyof typeof ends
 

@@ -33,7 +33,7 @@ export class SessionTimers {
 }
 
 /** The shortest interval between two checks of the deadlines. */
-const LOOK_EVERY_MS = 5
+const CHECK_INTERVAL_MS = 5
 
 /** One timer for the deadlines of all calls. It is set to the earliest. */
 export class DeadlineTimer {
@@ -59,7 +59,7 @@ export class DeadlineTimer {
       this.#at = Number.POSITIVE_INFINITY
       const now = this.#clock.now()
       const next = this.#expire(now)
-      if (next !== Number.POSITIVE_INFINITY) this.watch(Math.max(next, now + LOOK_EVERY_MS))
+      if (next !== Number.POSITIVE_INFINITY) this.watch(Math.max(next, now + CHECK_INTERVAL_MS))
     })
   }
 

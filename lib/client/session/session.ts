@@ -160,7 +160,7 @@ export class Session {
   }
 
   /** Updates `lastZxidSeen`, if the replica can answer synchronously. */
-  glance(scope: CallScope): void {
+  refreshZxid(scope: CallScope): void {
     this.#calls.lookUp({ kind: 'exists', path: '/', watch: false }, scope)
   }
 
@@ -173,8 +173,12 @@ export class Session {
    * Sends a request of the client itself, ahead of the queued calls. Only while attached.
    * It has no timeout: it gets a reply, or fails when the attachment ends.
    */
-  ask(request: Request, answered: (answer: ResponseAt) => void, failed: (error: ZooKeeperError) => void): void {
-    this.#reconnector.ask({ request, answered, failed, internal: true })
+  sendInternal(
+    request: Request,
+    answered: (answer: ResponseAt) => void,
+    failed: (error: ZooKeeperError) => void,
+  ): void {
+    this.#reconnector.sendInternal({ request, answered, failed, internal: true })
   }
 
   /** Calls back after this attempt's back-off, unless the session ends first. Returns a function that cancels it. */
@@ -194,7 +198,7 @@ export class Session {
         resolve()
         return
       }
-      this.#held.over(endedBy('CLOSED'))
+      this.#held.clientEnded(endedBy('CLOSED'))
       this.#listener?.ended(undefined)
       const over = this.channel.clock.waiting?.()
       const finish = (): void => {
@@ -229,7 +233,7 @@ export class Session {
     this.#end ??= end
     this.#reconnector.end()
     this.#timers.cancelAll()
-    this.#held.over(endedBy(this.#end.code))
+    this.#held.clientEnded(endedBy(this.#end.code))
     this.#calls.end(this.#end.code)
     const orderly = this.#reconnector.closing || end.code === 'CLOSED'
     this.#listener?.ended(orderly ? undefined : this.#end)

@@ -7,17 +7,17 @@
  * - A value is text. If the schema rejects the text, it is tried as JSON and as a boolean.
  */
 import { badArguments } from '../values/client-options.js'
-import type { Given } from './given.js'
+import type { MergedSources } from './given.js'
 
 export type Variables = Readonly<Record<string, string | undefined>>
 
-const TRUTH_VALUES = new Map([
+const BOOLEANS = new Map([
   ...['true', '1', 'yes', 'on'].map(word => [word, true] as const),
   ...['false', '0', 'no', 'off'].map(word => [word, false] as const),
 ])
 
 export function putEnvironment(
-  given: Given,
+  given: MergedSources,
   env: string | Readonly<Record<string, string>>,
   variables: Variables,
 ): void {
@@ -28,7 +28,7 @@ export function putEnvironment(
       : Object.entries(env).map(([setting, name]) => [setting.split('.'), name] as const)
   for (const [path, name] of named) {
     const text = values.get(name)
-    if (text !== undefined && text !== '') given.put(path, text, { from: 'environment', at: name }, otherwise(text))
+    if (text !== undefined && text !== '') given.put(path, text, { from: 'environment', at: name }, alternatives(text))
   }
 }
 
@@ -53,11 +53,11 @@ function camelCase(words: string): string {
 }
 
 /** The alternative readings of a text. The first is repeated last, so that the error refers to it if none fits. */
-function otherwise(text: string): unknown[] {
+function alternatives(text: string): unknown[] {
   const json = asJson(text)
-  const truth = TRUTH_VALUES.get(text.toLowerCase())
-  const ways = json === undefined ? [] : [json]
-  return truth === undefined ? ways : [...ways, truth, json ?? text]
+  const flag = BOOLEANS.get(text.toLowerCase())
+  const readings = json === undefined ? [] : [json]
+  return flag === undefined ? readings : [...readings, flag, json ?? text]
 }
 
 /** Parses a text as a JSON number, boolean, array or object. */

@@ -1,5 +1,5 @@
 /** Reports the source of each setting's value. */
-import type { Given, Origin } from './given.js'
+import type { MergedSources, Origin } from './given.js'
 import { isPlainObject } from './plain-object.js'
 import { HIDDEN, type Secrets } from './secrets.js'
 
@@ -19,7 +19,7 @@ export interface Explanation {
 }
 
 /** One row for each value, and one for each setting that the schema has dropped, sorted by name. */
-export function explain(value: unknown, given: Given, secrets: Secrets): Explanation[] {
+export function explain(value: unknown, given: MergedSources, secrets: Secrets): Explanation[] {
   const values = valuesOf(value, [])
   const parts = given.parts()
   const row = (path: readonly string[], value: unknown, origin: Origin | undefined): Explanation => ({
@@ -29,9 +29,9 @@ export function explain(value: unknown, given: Given, secrets: Secrets): Explana
     ...(origin?.at === undefined ? {} : { at: origin.at }),
     ...(origin?.sinceMs === undefined ? {} : { since: new Date(origin.sinceMs) }),
   })
-  const used = values.map(([path, value]) => row(path, value, parts.find(([of]) => isOneLine(of, path))?.[1].origin))
+  const used = values.map(([path, value]) => row(path, value, parts.find(([of]) => sharePrefix(of, path))?.[1].origin))
   const unused = parts
-    .filter(([of]) => !values.some(([path]) => isOneLine(of, path)))
+    .filter(([of]) => !values.some(([path]) => sharePrefix(of, path)))
     // It may be a secret under a misspelt name.
     .map(
       ([path, { value, origin }]): Explanation => ({
@@ -50,7 +50,7 @@ function valuesOf(value: unknown, path: readonly string[]): (readonly [readonly 
 }
 
 /** Whether one path is a prefix of the other. */
-function isOneLine(a: readonly string[], b: readonly string[]): boolean {
+function sharePrefix(a: readonly string[], b: readonly string[]): boolean {
   const length = Math.min(a.length, b.length)
   return a.slice(0, length).every((name, index) => name === b[index])
 }

@@ -8,15 +8,15 @@
 
 import type { SchemaIssue } from '../../model/errors.js'
 import { type StandardSchema, validate } from '../values/schema.js'
-import type { Given } from './given.js'
+import type { MergedSources } from './given.js'
 import { isPlainObject } from './plain-object.js'
 
-export function fitTogether<T>(given: Given, schema: StandardSchema<T>): ReturnType<typeof validate<T>> {
+export function validateMerged<T>(given: MergedSources, schema: StandardSchema<T>): ReturnType<typeof validate<T>> {
   for (;;) {
     const result = validate(schema, given.object())
     const refused = new Set(result.issues?.map(({ path }) => given.part(path.map(String))))
     let isOther = false
-    for (const part of refused) if (part?.readOtherwise() === true) isOther = true
+    for (const part of refused) if (part?.nextReading() === true) isOther = true
     if (!isOther) return result
   }
 }

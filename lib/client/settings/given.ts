@@ -15,23 +15,23 @@ export interface Origin {
 }
 
 /** A value that is not a plain object, or an empty object. */
-export class Part {
+export class Leaf {
   value: unknown
   readonly origin: Origin
-  #otherwise: readonly unknown[]
+  #alternatives: readonly unknown[]
 
-  /** @param otherwise other readings of the source text, in the order to try: `"3"` for 3 */
-  constructor(value: unknown, origin: Origin, otherwise: readonly unknown[]) {
+  /** @param alternatives other readings of the source text, in the order to try: `"3"` for 3 */
+  constructor(value: unknown, origin: Origin, alternatives: readonly unknown[]) {
     this.value = value
     this.origin = origin
-    this.#otherwise = otherwise
+    this.#alternatives = alternatives
   }
 
   /** Switches to the next reading. Returns false if none is left. */
-  readOtherwise(): boolean {
-    if (this.#otherwise.length === 0) return false
-    this.value = this.#otherwise[0]
-    this.#otherwise = this.#otherwise.slice(1)
+  nextReading(): boolean {
+    if (this.#alternatives.length === 0) return false
+    this.value = this.#alternatives[0]
+    this.#alternatives = this.#alternatives.slice(1)
     return true
   }
 }
@@ -39,13 +39,13 @@ export class Part {
 /** A deeper object is treated as one leaf. */
 const DEPTH_MAX = 32
 
-type Fields = Map<string, Fields | Part>
+type Fields = Map<string, Fields | Leaf>
 
-export class Given {
+export class MergedSources {
   readonly #fields: Fields = new Map()
 
-  /** @param otherwise see `Part`; ignored for objects with fields. */
-  put(path: readonly string[], value: unknown, origin: Origin, otherwise: readonly unknown[] = []): void {
+  /** @param alternatives see `Leaf`; ignored for objects with fields. */
+  put(path: readonly string[], value: unknown, origin: Origin, alternatives: readonly unknown[] = []): void {
     if (value === undefined) return
     const names = isPlainObject(value) && path.length < DEPTH_MAX ? Object.keys(value) : []
     if (names.length > 0) {
@@ -56,18 +56,18 @@ export class Given {
     const last = path.at(-1)!
     const parent = this.#parentOf(path)
     const isNothingNew = isPlainObject(value) && parent.get(last) instanceof Map
-    if (!isNothingNew) parent.set(last, new Part(value, origin, otherwise))
+    if (!isNothingNew) parent.set(last, new Leaf(value, origin, alternatives))
   }
 
-  part(path: readonly string[]): Part | undefined {
-    let found: Fields | Part | undefined = this.#fields
+  part(path: readonly string[]): Leaf | undefined {
+    let found: Fields | Leaf | undefined = this.#fields
     for (const name of path) found = found instanceof Map ? found.get(name) : undefined
     return found instanceof Map ? undefined : found
   }
 
   /** Each leaf with its path. */
-  parts(): (readonly [readonly string[], Part])[] {
-    const listed = (fields: Fields, path: readonly string[]): (readonly [readonly string[], Part])[] =>
+  parts(): (readonly [readonly string[], Leaf])[] {
+    const listed = (fields: Fields, path: readonly string[]): (readonly [readonly string[], Leaf])[] =>
       [...fields].flatMap(([name, field]) =>
         field instanceof Map ? listed(field, [...path, name]) : [[[...path, name], field] as const],
       )

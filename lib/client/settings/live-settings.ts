@@ -8,7 +8,7 @@
 import { distinctUntilChanged, map, Observable } from 'rxjs'
 import { ZooKeeperError } from '../../model/errors.js'
 import type { Mirror, MirrorState } from '../mirror/mirror.js'
-import { Audience } from '../mirror/subscribers.js'
+import { Subscribers } from '../mirror/subscribers.js'
 import type { ClientPorts } from '../session/client-internals.js'
 import { AwaitableStream } from '../streams/awaitable-stream.js'
 import { badArguments } from '../values/client-options.js'
@@ -16,20 +16,20 @@ import { invalidData } from '../values/codec.js'
 import { deepFreeze } from '../values/frozen.js'
 import type { StandardSchema } from '../values/schema.js'
 import { type Explanation, explain } from './explanation.js'
-import { fitTogether } from './fitting.js'
-import { Given } from './given.js'
+import { validateMerged } from './fitting.js'
+import { MergedSources } from './given.js'
 import { withSameParts } from './plain-object.js'
 import type { Secrets } from './secrets.js'
 import { type Content, putTree } from './tree-source.js'
 
-export interface SettingsParts<T> {
+export interface SettingsDependencies<T> {
   readonly path: string
   readonly schema: StandardSchema<T>
   readonly secrets: Secrets
   readonly mirror: Mirror<Content>
-  readonly ports: Pick<ClientPorts, 'clock' | 'warn'>
-  readonly putDefaults: (given: Given) => void
-  readonly putEnvironment: (given: Given) => void
+  readonly internals: Pick<ClientPorts, 'clock' | 'warn'>
+  readonly putDefaults: (given: MergedSources) => void
+  readonly putEnvironment: (given: MergedSources) => void
 }
 
 /**
@@ -41,23 +41,23 @@ export interface SettingsParts<T> {
  * gateway.select(({ timeoutMs }) => timeoutMs).subscribe(timeoutMs => client.setTimeout(timeoutMs))
  */
 export class Settings<T> implements AsyncDisposable {
-  readonly #parts: SettingsParts<T>
-  readonly #values: Audience<T>
-  readonly #problems: Audience<ZooKeeperError | undefined>
-  #valid: { readonly value: T; readonly given: Given }
+  readonly #dependencies: SettingsDependencies<T>
+  readonly #values: Subscribers<T>
+  readonly #problems: Subscribers<ZooKeeperError | undefined>
+  #valid: { readonly value: T; readonly given: MergedSources }
   #invalid: ZooKeeperError | undefined
   #end: { readonly error: ZooKeeperError | undefined } | undefined
 
   /** Internal: call `settings(…)`. Throws INVALID_DATA if the initial sources do not fit the schema. */
-  constructor(parts: SettingsParts<T>) {
-    const { mirror, ports } = parts
-    this.#parts = parts
+  constructor(dependencies: SettingsDependencies<T>) {
+    const { mirror, internals } = dependencies
+    this.#dependencies = dependencies
     this.#valid = this.#made()
-    const unknown = parts.secrets.unmatched(this.#valid.given.parts().map(([path]) => path))
+    const unknown = dependencies.secrets.unmatched(this.#valid.given.parts().map(([path]) => path))
     if (unknown.length > 0)
-      ports.warn('secrets names settings that have no value; a misspelt name hides nothing', { secrets: unknown })
-    this.#values = new Audience(ports.clock, () => ({ value: this.value }))
-    this.#problems = new Audience(ports.clock, () => ({ value: this.#invalid }))
+      internals.warn('secrets names settings that have no value; a misspelt name hides nothing', { secrets: unknown })
+    this.#values = new Subscribers(internals.clock, () => ({ value: this.value }))
+    this.#problems = new Subscribers(internals.clock, () => ({ value: this.#invalid }))
     mirror.snapshot$.subscribe({
       next: () => this.#changed(),
       error: error => this.#finish(error),
@@ -91,7 +91,7 @@ export class Settings<T> implements AsyncDisposable {
    * @example console.table(gateway.explain())
    */
   explain(): Explanation[] {
-    return explain(this.#valid.value, this.#valid.given, this.#parts.secrets)
+    return explain(this.#valid.value, this.#valid.given, this.#dependencies.secrets)
   }
 
   /**
@@ -106,12 +106,12 @@ export class Settings<T> implements AsyncDisposable {
 
   /** As `Mirror.state$`. @example gateway.state$.subscribe(console.log) */
   get state$(): Observable<MirrorState> {
-    return this.#parts.mirror.state$
+    return this.#dependencies.mirror.state$
   }
 
   /** Stops following the tree. Streams complete, and the last settings stay. @example await gateway.close() */
   close(): Promise<void> {
-    return this.#parts.mirror.close()
+    return this.#dependencies.mirror.close()
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -126,23 +126,23 @@ export class Settings<T> implements AsyncDisposable {
     } catch (error) {
       this.#invalid = error as ZooKeeperError
       const { message } = this.#invalid
-      this.#parts.ports.warn('settings are not valid, and the last valid ones stay', { error: message })
+      this.#dependencies.internals.warn('settings are not valid, and the last valid ones stay', { error: message })
     }
     this.#values.changed()
     this.#problems.changed()
   }
 
   /** Throws INVALID_DATA, and CODEC_ERROR if the schema itself fails. */
-  #made(): { readonly value: T; readonly given: Given } {
-    const { path, schema, secrets, mirror, putDefaults, putEnvironment } = this.#parts
-    const given = new Given()
+  #made(): { readonly value: T; readonly given: MergedSources } {
+    const { path, schema, secrets, mirror, putDefaults, putEnvironment } = this.#dependencies
+    const given = new MergedSources()
     putDefaults(given)
     const wrong = putTree(given, mirror.snapshot(), path)
     putEnvironment(given)
     if (wrong.length > 0) throw invalidData(wrong, path)
-    let result: ReturnType<typeof fitTogether<T>>
+    let result: ReturnType<typeof validateMerged<T>>
     try {
-      result = fitTogether(given, schema)
+      result = validateMerged(given, schema)
     } catch (error) {
       // The error may quote a secret.
       const cause = secrets.any ? undefined : error
@@ -162,10 +162,10 @@ export class Settings<T> implements AsyncDisposable {
     this.#problems.end(error)
   }
 
-  #stream<V>(audience: Audience<V>): Observable<V> {
+  #stream<V>(subscribers: Subscribers<V>): Observable<V> {
     const closed = (): ZooKeeperError => this.#end?.error ?? new ZooKeeperError('CLOSED', 'the settings are closed')
     const source = new Observable<V>(subscriber => {
-      if (this.#end === undefined) return audience.join(subscriber)
+      if (this.#end === undefined) return subscribers.join(subscriber)
       subscriber.error(closed())
       return undefined
     })

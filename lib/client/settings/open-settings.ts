@@ -47,7 +47,7 @@ export async function openSettings<T>(
   path: string,
   options: SettingsOptions & { readonly schema?: StandardSchema<T> | undefined; readonly defaults?: unknown },
 ): Promise<Settings<T>> {
-  const ports = portsOf(zk)
+  const internals = portsOf(zk)
   checkCallOptions(options, names)
   const { schema, defaults, env, variables = process.env, secrets = [], codec, signal, timeout, wait } = options
   if (schema === undefined && defaults === undefined) throw badArguments('settings: needs a schema, defaults, or both')
@@ -71,7 +71,7 @@ export async function openSettings<T>(
       schema: schema ?? (schemaLike(own) as StandardSchema<T>),
       secrets: new Secrets(secrets),
       mirror,
-      ports,
+      internals,
       putDefaults: given => given.put([], own, { from: 'default' }),
       putEnvironment: given => {
         if (env !== undefined) putEnvironment(given, env, read)

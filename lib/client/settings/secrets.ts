@@ -5,11 +5,11 @@
  * - Some schema libraries quote the value in a message. A message that contains a prefix of a secret is replaced.
  */
 import type { SchemaIssue } from '../../model/errors.js'
-import type { Given } from './given.js'
+import type { MergedSources } from './given.js'
 
 export const HIDDEN = '[secret]'
 /** Only a prefix is compared, because a message may truncate the value. */
-const BEGINNING = 4
+const PREFIX_LENGTH = 4
 
 export class Secrets {
   readonly #names: readonly string[]
@@ -32,20 +32,23 @@ export class Secrets {
   }
 
   /** Returns the issues with all secrets redacted. */
-  hide(issues: readonly SchemaIssue[], given: Given): SchemaIssue[] {
+  hide(issues: readonly SchemaIssue[], given: MergedSources): SchemaIssue[] {
     if (!this.any) return [...issues]
     const secrets = given.parts().flatMap(([path, { value }]) => (this.has(path) ? textsOf(value) : []))
-    const beginnings = secrets.flatMap(text => [text.slice(0, BEGINNING), JSON.stringify(text).slice(1, BEGINNING + 1)])
-    const isTold = ({ path, message }: SchemaIssue): boolean =>
-      this.has(path) || beginnings.some(beginning => beginning !== '' && message.includes(beginning))
-    return issues.map(issue => (isTold(issue) ? { path: issue.path, message: `does not fit ${HIDDEN}` } : issue))
+    const prefixes = secrets.flatMap(text => [
+      text.slice(0, PREFIX_LENGTH),
+      JSON.stringify(text).slice(1, PREFIX_LENGTH + 1),
+    ])
+    const leaks = ({ path, message }: SchemaIssue): boolean =>
+      this.has(path) || prefixes.some(prefix => prefix !== '' && message.includes(prefix))
+    return issues.map(issue => (leaks(issue) ? { path: issue.path, message: `does not fit ${HIDDEN}` } : issue))
   }
 }
 
 /** Whether the secret's name equals the path, or is its ancestor or descendant. */
-function overlaps(mark: string, path: readonly PropertyKey[]): boolean {
+function overlaps(secret: string, path: readonly PropertyKey[]): boolean {
   const name = `${path.map(String).join('.')}.`
-  return name.startsWith(`${mark}.`) || mark.startsWith(name)
+  return name.startsWith(`${secret}.`) || secret.startsWith(name)
 }
 
 /** All keys and primitives in a value, as strings. */

@@ -10,12 +10,12 @@ import type { SchemaIssue } from '../../model/errors.js'
 import { joinPath } from '../../model/tree/path.js'
 import type { MirrorSnapshot } from '../mirror/mirror-snapshot.js'
 import type { Codec } from '../values/codec.js'
-import type { Given, Origin } from './given.js'
+import type { MergedSources, Origin } from './given.js'
 import { isPlainObject } from './plain-object.js'
 
 /** The decoded content of a znode with its alternative readings, or a validation error. */
 export type Content =
-  | { readonly value: unknown; readonly otherwise?: readonly unknown[]; readonly wrong?: undefined }
+  | { readonly value: unknown; readonly alternatives?: readonly unknown[]; readonly wrong?: undefined }
   | { readonly wrong: string }
 
 export const jsonOrText: Codec<Content> = contentOf('JSON or text', bytes => {
@@ -23,7 +23,7 @@ export const jsonOrText: Codec<Content> = contentOf('JSON or text', bytes => {
   if (text === '') return { value: undefined }
   try {
     const value: unknown = JSON.parse(text)
-    return typeof value === 'string' ? { value } : { value, otherwise: [text] }
+    return typeof value === 'string' ? { value } : { value, alternatives: [text] }
   } catch {
     return { value: text }
   }
@@ -49,7 +49,7 @@ function contentOf(name: string, read: (bytes: Uint8Array) => Content): Codec<Co
 }
 
 /** Merges all settings of the tree into `given`. Returns the validation errors of the znodes. */
-export function putTree(given: Given, tree: MirrorSnapshot<Content>, path: string): SchemaIssue[] {
+export function putTree(given: MergedSources, tree: MirrorSnapshot<Content>, path: string): SchemaIssue[] {
   const issues: SchemaIssue[] = []
   for (const name of ['', ...tree.keys()]) {
     const znode = tree.znode(name)
@@ -60,7 +60,7 @@ export function putTree(given: Given, tree: MirrorSnapshot<Content>, path: strin
     const origin: Origin = { from: 'znode', at, sinceMs: znode.stat.mtime }
     const wrong = content.wrong ?? (name === '' && !isObject(content.value) ? 'has no object' : undefined)
     if (wrong !== undefined) issues.push({ path: names, message: `the znode ${at} ${wrong}` })
-    else if (content.wrong === undefined) given.put(names, content.value, origin, content.otherwise)
+    else if (content.wrong === undefined) given.put(names, content.value, origin, content.alternatives)
   }
   return issues
 }

@@ -76,7 +76,7 @@ export interface FeedChange<T> {
 /** What `changes$` emits. */
 export type ChangeRecord<T> = SnapshotRecord<T> | TransactionRecord<T> | ResynchronisedRecord<T>
 
-export interface FeedPlace<T> {
+export interface FeedTarget<T> {
   /** The server path. */
   readonly path: string
   readonly codec: Codec<T>
@@ -94,7 +94,7 @@ export function positionOf({ since, recursive = true }: ChangesOptions, path: st
 export function followChanges<T>(
   session: Session,
   followSubtree: NonNullable<Channel['followSubtree']>,
-  { path, codec, chroot }: FeedPlace<T>,
+  { path, codec, chroot }: FeedTarget<T>,
   options: ChangesOptions,
   sink: StreamSink<ChangeRecord<T>>,
 ): () => void {
@@ -141,13 +141,13 @@ export function followChanges<T>(
   }
 }
 
-const FUTURE = 'the ensemble has not come that far. It is of another one, or of one that was restored from a backup'
+const FUTURE = 'it is ahead of the ensemble. It comes from another ensemble, or this one was restored from a backup'
 
 /** Refuses a token that is ahead of the ensemble. A replica may only be lagging, so it compares after a `sync`. */
 function refuseFuture(session: Session, since: Zxid, refused: () => void): () => void {
   let isOver = false
   let cancel = (): void => undefined
-  const ask = (attempt: number): void => {
+  const check = (attempt: number): void => {
     if (isOver || !isAfter(since, session.lastZxidSeen)) return
     const answered = (zxid: Zxid): void => {
       if (!isOver && isAfter(since, zxid)) refused()
@@ -156,10 +156,10 @@ function refuseFuture(session: Session, since: Zxid, refused: () => void): () =>
     session
       .request({ kind: 'sync', path: '/' }, undefined, scope, ({ zxid }) => zxid)
       .then(answered, () => {
-        if (!isOver && session.end === undefined) cancel = session.retryLater(attempt, () => ask(attempt + 1))
+        if (!isOver && session.end === undefined) cancel = session.retryLater(attempt, () => check(attempt + 1))
       })
   }
-  ask(0)
+  check(0)
   return () => {
     isOver = true
     cancel()

@@ -27,7 +27,7 @@ export interface Observed<S> {
 }
 
 /** One observable part of a znode. */
-export interface Aspect<S> {
+export interface Projection<S> {
   readonly name: string
   request(path: string): Request
   /** The state in a reply, or undefined if it has none. NO_NODE is passed here too. */
@@ -84,7 +84,7 @@ export class ConflatedRead {
     this.#retry.cancel()
     this.#reading = true
     this.#again = false
-    this.#session.ask(
+    this.#session.sendInternal(
       this.#request,
       ({ response, zxid }) => {
         this.#reading = false
@@ -112,7 +112,7 @@ export class ConflatedRead {
 
 export class ZnodeStream<S> implements WatchObserver, StateSource<Observed<S>> {
   readonly #session: Session
-  readonly #aspect: Aspect<S>
+  readonly #projection: Projection<S>
   readonly #path: string
   readonly #sink: StateSink<Observed<S>>
   readonly #read: ConflatedRead
@@ -120,21 +120,21 @@ export class ZnodeStream<S> implements WatchObserver, StateSource<Observed<S>> {
   /** False while the peer refuses the watch, so changes are not reported. */
   #watched = true
 
-  constructor(session: Session, path: string, aspect: Aspect<S>, sink: StateSink<Observed<S>>) {
+  constructor(session: Session, path: string, projection: Projection<S>, sink: StateSink<Observed<S>>) {
     this.#session = session
     this.#path = path
-    this.#aspect = aspect
+    this.#projection = projection
     this.#sink = sink
     this.#read = new ConflatedRead(
       session,
-      aspect.request(path),
+      projection.request(path),
       (response, zxid) => this.#answered(response, zxid),
       error => sink.error(error),
     )
   }
 
   event(event: { readonly type: 'created' | 'deleted' | 'dataChanged' | 'childrenChanged' }): void {
-    if (this.#aspect.concerns(event.type)) this.#read.read()
+    if (this.#projection.concerns(event.type)) this.#read.read()
   }
 
   resumed(): void {
@@ -175,23 +175,23 @@ export class ZnodeStream<S> implements WatchObserver, StateSource<Observed<S>> {
   }
 
   #answered(response: Response, zxid: Zxid): void {
-    const state = this.#aspect.read(response)
+    const state = this.#projection.read(response)
     if (state === undefined) {
       this.#read.stop()
       this.#sink.error(
         response.kind === 'error'
-          ? replyError(response, this.#aspect.name, this.#path)
-          : new ZooKeeperError('PROTOCOL_ERROR', `${this.#aspect.name} was answered with ${response.kind}`),
+          ? replyError(response, this.#projection.name, this.#path)
+          : new ZooKeeperError('PROTOCOL_ERROR', `${this.#projection.name} was answered with ${response.kind}`),
       )
       return
     }
     const stale = !this.#session.current
     const last = this.#last
-    const order = last === undefined ? 'newer' : this.#aspect.compare(last.state, state)
+    const order = last === undefined ? 'newer' : this.#projection.compare(last.state, state)
     if (order !== 'older') this.#last = { state, zxid, stale }
     // A reply is at least as new as anything the session saw before it (C3), so it covers all subscribers so far.
-    const { newcomers } = this.#sink
-    if (order === 'newer' || (order === 'same' && last?.stale !== stale)) this.#sink.next(this.#last!, newcomers)
-    else this.#sink.confirm(this.#last!, newcomers)
+    const { subscriptions } = this.#sink
+    if (order === 'newer' || (order === 'same' && last?.stale !== stale)) this.#sink.next(this.#last!, subscriptions)
+    else this.#sink.confirm(this.#last!, subscriptions)
   }
 }

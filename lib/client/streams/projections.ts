@@ -8,7 +8,7 @@
 import type { Response } from '../../model/messages/response.js'
 import type { Stat } from '../../model/tree/stat.js'
 import { compareZxid, type Zxid } from '../../model/zxid.js'
-import type { Aspect } from './observe.js'
+import type { Projection } from './observe.js'
 
 export interface Missing {
   readonly exists: false
@@ -30,7 +30,7 @@ export interface ChildrenPresent {
   readonly stat: Stat
 }
 
-export const dataAspect: Aspect<DataPresent | Missing> = {
+export const dataProjection: Projection<DataPresent | Missing> = {
   name: 'data$',
   request: path => ({ kind: 'getData', path, watch: false }),
   read(response) {
@@ -41,7 +41,7 @@ export const dataAspect: Aspect<DataPresent | Missing> = {
   concerns: event => event !== 'childrenChanged',
 }
 
-export const existsAspect: Aspect<StatPresent | Missing> = {
+export const existsProjection: Projection<StatPresent | Missing> = {
   name: 'exists$',
   request: path => ({ kind: 'exists', path, watch: false }),
   read(response) {
@@ -52,7 +52,7 @@ export const existsAspect: Aspect<StatPresent | Missing> = {
   concerns: event => event !== 'childrenChanged',
 }
 
-export const childrenAspect: Aspect<ChildrenPresent | Missing> = {
+export const childrenProjection: Projection<ChildrenPresent | Missing> = {
   name: 'children$',
   request: path => ({ kind: 'getChildren', path, watch: false }),
   read(response) {

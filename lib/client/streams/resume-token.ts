@@ -63,14 +63,14 @@ export class ResumeTokens {
     const token = given.trim()
     const [, epoch, counter, time, scope, sum] = LAYOUT.exec(token) ?? []
     if (sum === undefined || checksum(token.slice(0, token.lastIndexOf('-'))) !== sum)
-      throw invalidToken('it is damaged, or no token', this.#path)
+      throw invalidToken('it is damaged, or is not a token', this.#path)
     if (scope !== this.#scope) throw invalidToken('it was made for another path, or another `recursive`', this.#path)
     return { zxid: zxid(Number.parseInt(epoch!, 16), Number.parseInt(counter!, 16)), time: Number.parseInt(time!, 36) }
   }
 }
 
 export function invalidToken(why: string, path: string): ZooKeeperError {
-  return new ZooKeeperError('INVALID_TOKEN', `changes$ cannot go on from this token: ${why}`, { path })
+  return new ZooKeeperError('INVALID_TOKEN', `changes$ cannot resume from this token: ${why}`, { path })
 }
 
 /** FNV-1a, 32 bits. It detects accidental damage, not forgery. */

@@ -11,7 +11,7 @@ import type { ZooKeeperError } from '../../model/errors.js'
 /** Receives the states that a source reads. A subscriber is "waiting" until it has its first state. */
 export interface StateSink<V> {
   /** Counts all subscriptions so far. A read that covers `n` is new enough for the first `n` of them. */
-  readonly newcomers: number
+  readonly subscriptions: number
   /** Emits a new state to all subscribers, except waiting ones that it does not cover. */
   next(state: V, covered: number): void
   /** The last state was read again. Emits it only to the waiting subscribers that it covers. */
@@ -39,12 +39,12 @@ class SharedState<V> implements StateSink<V> {
   readonly #start: (sink: StateSink<V>) => StateSource<V>
   readonly #ended: () => void
   /** Subscribers that have the last state. */
-  readonly #told = new Set<Subscriber<V>>()
+  readonly #active = new Set<Subscriber<V>>()
   /** Waiting subscribers, by subscription number. */
   readonly #waiting = new Map<number, Subscriber<V>>()
   #source: StateSource<V> | undefined
   #over = false
-  newcomers = 0
+  subscriptions = 0
 
   constructor(start: (sink: StateSink<V>) => StateSource<V>, ended: () => void) {
     this.#start = start
@@ -52,16 +52,16 @@ class SharedState<V> implements StateSink<V> {
   }
 
   join(subscriber: Subscriber<V>): () => void {
-    const number = ++this.newcomers
+    const number = ++this.subscriptions
     const state = this.#source?.current()
-    if (state !== undefined) this.#welcome(subscriber, state)
+    if (state !== undefined) this.#emitFirst(subscriber, state)
     else this.#waiting.set(number, subscriber)
     this.#source ??= this.#start(this)
     if (this.#over) this.#source.stop()
     return () => {
       this.#waiting.delete(number)
-      this.#told.delete(subscriber)
-      if (this.#told.size === 0 && this.#waiting.size === 0) this.#end()
+      this.#active.delete(subscriber)
+      if (this.#active.size === 0 && this.#waiting.size === 0) this.#end()
     }
   }
 
@@ -74,27 +74,27 @@ class SharedState<V> implements StateSink<V> {
     for (const [number, subscriber] of this.#waiting) {
       if (number > covered) return
       this.#waiting.delete(number)
-      this.#welcome(subscriber, state)
+      this.#emitFirst(subscriber, state)
     }
   }
 
   mark(state: V): void {
-    for (const subscriber of [...this.#told]) subscriber.next(state)
+    for (const subscriber of [...this.#active]) subscriber.next(state)
   }
 
   error(error: ZooKeeperError): void {
     this.#end()
-    for (const subscriber of [...this.#told, ...this.#waiting.values()]) subscriber.error(error)
+    for (const subscriber of [...this.#active, ...this.#waiting.values()]) subscriber.error(error)
   }
 
   complete(): void {
     this.#end()
-    for (const subscriber of [...this.#told, ...this.#waiting.values()]) subscriber.complete()
+    for (const subscriber of [...this.#active, ...this.#waiting.values()]) subscriber.complete()
   }
 
-  #welcome(subscriber: Subscriber<V>, state: V): void {
+  #emitFirst(subscriber: Subscriber<V>, state: V): void {
     // Before `next`, which may close the client.
-    this.#told.add(subscriber)
+    this.#active.add(subscriber)
     subscriber.next(state)
   }
 

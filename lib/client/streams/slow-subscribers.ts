@@ -63,7 +63,7 @@ export function iterate<T>(source: Source<T>, options?: IterateOptions<'latest' 
 export function iterate<T>(source: Source<T>, options: IterateOptions = {}): AsyncIterableIterator<T | Overflow> {
   const { signal, slow, ...others } = options
   const [unknown] = Object.keys(others)
-  if (unknown !== undefined) throw refused(`there is no option ${unknown}; write { slow: { buffer: 100 }, signal }`)
+  if (unknown !== undefined) throw refused(`${unknown} is not an option; write { slow: { buffer: 100 }, signal }`)
   const size = typeof slow === 'object' ? slow?.buffer : 1
   const isKnown = slow === undefined || slow === 'latest' || slow === 'pause' || typeof slow === 'object'
   if (!isKnown || !Number.isSafeInteger(size) || size! < 1)

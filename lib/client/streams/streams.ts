@@ -15,9 +15,9 @@ import type { Chroot } from '../values/chroot.js'
 import { type Codec, decodeState } from '../values/codec.js'
 import { type Stat, toStat } from '../values/stat.js'
 import { AwaitableStream } from './awaitable-stream.js'
-import { type ChangeRecord, type ChangesOptions, type FeedPlace, followChanges } from './changes.js'
-import { type Aspect, type Observed, type StreamSink, ZnodeStream } from './observe.js'
-import { childrenAspect, dataAspect, existsAspect } from './projections.js'
+import { type ChangeRecord, type ChangesOptions, type FeedTarget, followChanges } from './changes.js'
+import { type Observed, type Projection, type StreamSink, ZnodeStream } from './observe.js'
+import { childrenProjection, dataProjection, existsProjection } from './projections.js'
 import { Resubscriptions } from './resubscriptions.js'
 import { type StateSink, type StateSource, sharedState } from './shared-state.js'
 import { type SubtreeEntries, SubtreeStream } from './subtree.js'
@@ -86,7 +86,7 @@ export class Streams {
   }
 
   data<T>(path: string, codec: Codec<T>, shownPath: string): Observable<DataState<T>> {
-    const states = this.#observe(path, dataAspect).pipe(
+    const states = this.#observe(path, dataProjection).pipe(
       map(({ state, zxid, stale }): DataState<T> => {
         if (!state.exists) return { exists: false, value: undefined, stat: undefined, ...origin(zxid, stale) }
         return {
@@ -101,7 +101,7 @@ export class Streams {
   }
 
   exists(path: string): Observable<ExistsState> {
-    const states = this.#observe(path, existsAspect).pipe(
+    const states = this.#observe(path, existsProjection).pipe(
       map(({ state, zxid, stale }): ExistsState => {
         if (!state.exists) return { exists: false, stat: undefined, ...origin(zxid, stale) }
         return { exists: true, stat: toStat(state.stat), ...origin(zxid, stale) }
@@ -111,7 +111,7 @@ export class Streams {
   }
 
   children(path: string): Observable<ChildrenState> {
-    const states = this.#observe(path, childrenAspect).pipe(
+    const states = this.#observe(path, childrenProjection).pipe(
       map(({ state, zxid, stale }): ChildrenState => {
         if (!state.exists) return { exists: false, children: [], stat: undefined, ...origin(zxid, stale) }
         return { exists: true, children: [...state.children], stat: toStat(state.stat), ...origin(zxid, stale) }
@@ -160,16 +160,16 @@ export class Streams {
   events(path: string, recursive: boolean, chroot: Chroot): Observable<ZnodeEvent> {
     const mode = recursive ? 'persistentRecursive' : 'persistent'
     const events = this.#started<ZnodeEvent>(sink => {
-      let cut = false
+      let hasGap = false
       return this.#watches.observe(path, mode, {
         event: ({ type, path, zxid }) =>
           sink.next({ type, path: chroot.toClient(path), zxid: zxid && zxidToBigint(zxid) }),
         resumed: () => {
-          if (cut) sink.next({ type: 'gap', path: chroot.toClient(path), zxid: undefined })
-          cut = false
+          if (hasGap) sink.next({ type: 'gap', path: chroot.toClient(path), zxid: undefined })
+          hasGap = false
         },
         suspended: lost => {
-          cut ||= lost
+          hasGap ||= lost
         },
         ended: error => (error === undefined ? sink.complete() : sink.error(error)),
       })
@@ -177,15 +177,20 @@ export class Streams {
     return this.#shown(`events$ ${mode} ${path}`, events)
   }
 
-  changes<T>(place: FeedPlace<T>, options: ChangesOptions): Observable<ChangeRecord<T>> {
+  changes<T>(target: FeedTarget<T>, options: ChangesOptions): Observable<ChangeRecord<T>> {
     const records = this.#started<ChangeRecord<T>>(sink =>
-      followChanges(this.#session, this.follow.bind(this), place, options, sink),
+      followChanges(this.#session, this.follow.bind(this), target, options, sink),
     )
-    return this.#shown(`changes$ ${place.path}`, records)
+    return this.#shown(`changes$ ${target.path}`, records)
   }
 
-  #observe<S>(path: string, aspect: Aspect<S>): Observable<Observed<S>> {
-    return this.#shared(aspect.name, path, 'persistent', sink => new ZnodeStream(this.#session, path, aspect, sink))
+  #observe<S>(path: string, projection: Projection<S>): Observable<Observed<S>> {
+    return this.#shared(
+      projection.name,
+      path,
+      'persistent',
+      sink => new ZnodeStream(this.#session, path, projection, sink),
+    )
   }
 
   /** One stream and one watch for all subscribers to this name and path. It runs while it has subscribers. */

@@ -15,7 +15,7 @@ import { isAfter, later, ZERO, type Zxid } from '../../model/zxid.js'
 import type { ChannelEvent } from '../channel/channel.js'
 import type { FollowedZnode } from '../channel/subtree-feed.js'
 
-const UNDER_WAY_MAX = 256
+const IN_FLIGHT_MAX = 256
 const TOGETHER_MAX = 1000
 /** After this many rounds without a consistent state, znodes are read in one multiRead. */
 const ROUNDS_APART = 2
@@ -28,7 +28,7 @@ export interface Cut {
   readonly events: number
 }
 
-export interface CutPorts {
+export interface CutDependencies {
   /** A missing or unreadable znode gets an error reply. So does a `multiRead` that is too large. */
   read(request: Request, answered: (response: Response, zxid: Zxid) => void): void
   /**
@@ -40,7 +40,7 @@ export interface CutPorts {
 
 export class SubtreeCuts {
   events = 0
-  readonly #ports: CutPorts
+  readonly #dependencies: CutDependencies
   /** The dirty znodes, each with the first zxid at which a reply reflects its change. */
   readonly #dirty = new Map<string, Zxid>()
   #znodes = new Map<string, FollowedZnode | undefined>()
@@ -48,7 +48,7 @@ export class SubtreeCuts {
   /** The steps of the multiRead that ends this round. */
   #together: ReadStep[] = []
   #endsTogether = false
-  #underWay = 0
+  #inFlight = 0
   #isReading = false
   /** The cut that ended the previous round, if this round followed it directly. */
   #cut: Cut | undefined
@@ -58,8 +58,8 @@ export class SubtreeCuts {
   /** The zxid of the last single read. */
   #zxid = ZERO
 
-  constructor(ports: CutPorts) {
-    this.#ports = ports
+  constructor(dependencies: CutDependencies) {
+    this.#dependencies = dependencies
   }
 
   /** Reads the whole subtree. Its watch must be registered. */
@@ -90,14 +90,14 @@ export class SubtreeCuts {
   }
 
   #readOn(): void {
-    while (this.#underWay < UNDER_WAY_MAX && this.#todo.length > 0) {
+    while (this.#inFlight < IN_FLIGHT_MAX && this.#todo.length > 0) {
       const step = this.#todo.pop()!
-      this.#underWay++
-      this.#ports.read(step, (response, zxid) => this.#answered(step, response, zxid))
+      this.#inFlight++
+      this.#dependencies.read(step, (response, zxid) => this.#answered(step, response, zxid))
     }
     if (this.#todo.length > 0 || this.#together.length === 0) return
     const steps = this.#together.splice(0)
-    this.#ports.read({ kind: 'multiRead', steps }, (response, zxid) => {
+    this.#dependencies.read({ kind: 'multiRead', steps }, (response, zxid) => {
       if (response.kind === 'multiRead')
         for (const [at, result] of response.results.entries()) this.#take(steps[at]!.path, result, zxid)
       this.#endRound(later(zxid, this.#zxid))
@@ -105,13 +105,13 @@ export class SubtreeCuts {
   }
 
   #answered({ kind, path }: ReadStep, response: Response, zxid: Zxid): void {
-    this.#underWay--
+    this.#inFlight--
     this.#zxid = zxid
     if (kind === 'getData') this.#take(path, response, zxid)
     else if (response.kind === 'children')
       for (const name of response.children) this.#todo.push(...dataAndChildrenOf(joinPath(path, name)))
     this.#readOn()
-    if (this.#underWay > 0) return
+    if (this.#inFlight > 0) return
     this.#rounds++
     if (this.#dirty.size > 0 && this.#cut !== undefined && (!this.#isPastCut || this.#rounds >= ROUNDS_MAX))
       this.#found(this.#cut, !this.#isPastCut)
@@ -136,7 +136,7 @@ export class SubtreeCuts {
     const znodes = this.#znodes
     this.#znodes = new Map()
     this.#rounds = 0
-    this.#ports.found(cut, znodes, isExact)
+    this.#dependencies.found(cut, znodes, isExact)
   }
 }
 

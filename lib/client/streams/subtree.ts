@@ -36,7 +36,7 @@ interface Round {
   readonly whole: boolean
   /** The number of subscriptions when the round began. */
   readonly covered: number
-  underWay: number
+  inFlight: number
   changed: boolean
   zxid: Zxid
 }
@@ -121,8 +121,8 @@ export class SubtreeStream implements WatchObserver, StateSource<Observed<Subtre
     this.#start({ ...this.#begun(), todo, entries, whole: false, changed: false })
   }
 
-  #begun(): Pick<Round, 'covered' | 'underWay' | 'zxid'> {
-    return { covered: this.#sink.newcomers, underWay: 0, zxid: this.#last?.zxid ?? ZERO }
+  #begun(): Pick<Round, 'covered' | 'inFlight' | 'zxid'> {
+    return { covered: this.#sink.subscriptions, inFlight: 0, zxid: this.#last?.zxid ?? ZERO }
   }
 
   #start(round: Round): void {
@@ -131,15 +131,15 @@ export class SubtreeStream implements WatchObserver, StateSource<Observed<Subtre
   }
 
   #readOn(round: Round): void {
-    while (round === this.#round && round.underWay < READS_MAX) {
+    while (round === this.#round && round.inFlight < READS_MAX) {
       const request = round.todo.pop()
       if (request === undefined) break
-      round.underWay += 1
-      this.#session.ask(
+      round.inFlight += 1
+      this.#session.sendInternal(
         request,
         ({ response, zxid }) => {
           if (round !== this.#round) return
-          round.underWay -= 1
+          round.inFlight -= 1
           round.zxid = later(round.zxid, zxid)
           this.#answered(round, request, response)
           this.#readOn(round)
@@ -149,7 +149,7 @@ export class SubtreeStream implements WatchObserver, StateSource<Observed<Subtre
         },
       )
     }
-    if (round === this.#round && round.underWay === 0) this.#finish(round)
+    if (round === this.#round && round.inFlight === 0) this.#finish(round)
   }
 
   #answered(round: Round, { kind, path }: ReadStep, response: Response): void {
@@ -176,7 +176,7 @@ export class SubtreeStream implements WatchObserver, StateSource<Observed<Subtre
     const changed = round.whole ? !sameEntries(this.#last?.state, round.entries) : round.changed
     const isNews = changed || this.#last?.stale !== stale
     this.#incomplete &&= !round.whole
-    const covered = this.#behind ? round.covered : this.#sink.newcomers
+    const covered = this.#behind ? round.covered : this.#sink.subscriptions
     this.#last = { state: changed ? round.entries : this.#last!.state, zxid: round.zxid, stale }
     if (isNews) this.#sink.next(this.#last, covered)
     else this.#sink.confirm(this.#last, covered)

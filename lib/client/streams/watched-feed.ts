@@ -23,7 +23,7 @@ import type { Watches, WatchObserver } from './watches.js'
 
 type Read = ReadonlyMap<string, FollowedZnode | undefined>
 
-const NOTHING_TOLD = -1
+const NOTHING_DELIVERED = -1
 const ignore = (): void => undefined
 
 export class WatchedFeed implements WatchObserver, GatedFeed {
@@ -38,7 +38,7 @@ export class WatchedFeed implements WatchObserver, GatedFeed {
   /** Undefined while there is no watch. Each new instance begins by reading the whole subtree. */
   #cuts: SubtreeCuts | undefined
   /** How many events of `#cuts` the receiver's state reflects. */
-  #told = NOTHING_TOLD
+  #delivered = NOTHING_DELIVERED
   #isStale = false
 
   constructor(session: Session, watches: Watches, root: string, options: FollowOptions, receiver: SubtreeFeedReceiver) {
@@ -70,7 +70,7 @@ export class WatchedFeed implements WatchObserver, GatedFeed {
     const cuts = this.#cuts
     if (cuts === undefined) return () => true
     const { events } = cuts
-    return () => this.#cuts !== cuts || this.#told >= events
+    return () => this.#cuts !== cuts || this.#delivered >= events
   }
 
   /** A no-op: the gate has already passed the event to `noticed`. */
@@ -83,7 +83,7 @@ export class WatchedFeed implements WatchObserver, GatedFeed {
       found: (cut, znodes, isExact) => this.#found(cut, znodes, isExact),
     })
     this.#cuts = cuts
-    this.#told = NOTHING_TOLD
+    this.#delivered = NOTHING_DELIVERED
     const { since = ZERO, recursive = true } = this.#options
     if (isAfter(since, this.#session.lastZxidSeen)) this.#read(cuts, { kind: 'sync', path: '/' }, ignore)
     cuts.begin(this.#root, recursive)
@@ -117,7 +117,7 @@ export class WatchedFeed implements WatchObserver, GatedFeed {
       if (isFailure && !isOptional) this.#failed(response.code)
       else answered(response, zxid)
     })
-    this.#session.ask(request, ignore, ignore)
+    this.#session.sendInternal(request, ignore, ignore)
   }
 
   /** After a final code the session ends the feed, or resumes it with the next session. */
@@ -137,8 +137,8 @@ export class WatchedFeed implements WatchObserver, GatedFeed {
     if (since !== undefined && isAfter(since, zxid)) return this.#pause()
     const isFirst = this.#znodes === undefined
     this.#znodes ??= new Map()
-    const changes = apply(this.#znodes, read, this.#told === NOTHING_TOLD)
-    this.#told = events
+    const changes = apply(this.#znodes, read, this.#delivered === NOTHING_DELIVERED)
+    this.#delivered = events
     this.#retry.succeeded()
     const isStale = !isExact || !this.#session.current
     if (isStale) this.#stale(true)

@@ -147,7 +147,7 @@ export class Watches implements SessionListener {
   /** Registers a watch. A no-op while detached: the next attachment restores all watches. */
   #register(watch: Watch): void {
     if (!this.#session.attached) return
-    this.#session.ask(
+    this.#session.sendInternal(
       { kind: 'addWatch', path: watch.path, mode: watch.mode },
       ({ response }) => {
         watch.retry.succeeded()
@@ -177,7 +177,7 @@ export class Watches implements SessionListener {
         this.#session.retryLater(attempt, () => this.#deregister(path, mode, attempt + 1)),
       )
     }
-    this.#session.ask(
+    this.#session.sendInternal(
       { kind: 'removeWatches', path, type: mode },
       ({ response }) => {
         if (response.kind === 'error') refused(response)

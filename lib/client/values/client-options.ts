@@ -7,6 +7,16 @@ import { ZooKeeperError } from '../../model/errors.js'
 import { isIdentities, isInt32 } from '../../model/messages/request-check.js'
 import type { Identities } from '../../model/tree/acl.js'
 import { validatePath } from '../../model/tree/path.js'
+import {
+  abortSignal,
+  type Checks,
+  isObject,
+  must,
+  oneOf,
+  optionErrors,
+  throwIfAny,
+  wholeNumber,
+} from '../../platform/option-checks.js'
 import { type Codec, raw } from './codec.js'
 
 /** Options of `peer.client`. */
@@ -66,53 +76,41 @@ export interface ResolvedOptions<T> {
 }
 
 const TIMER_MS_MAX = 2 ** 31 - 1
-const known = new Set([
-  'codec',
-  'sessionTimeoutMs',
-  'onExpiry',
-  'timeout',
-  'chroot',
-  'pendingCallsMax',
-  'pendingBytesMax',
-  'inFlightMax',
-  'identities',
-  'signal',
-])
+const positive = wholeNumber({ min: 1, max: TIMER_MS_MAX })
+const checks: Checks<ClientOptions> = {
+  codec: must(isCodec, 'a codec with a name, encode and decode'),
+  sessionTimeoutMs: positive,
+  onExpiry: oneOf(['end', 'renew']),
+  timeout: positive,
+  chroot: value => {
+    const wrong = typeof value === 'string' ? validatePath(value) : 'not a string'
+    return wrong && `must be a path: ${wrong}`
+  },
+  pendingCallsMax: positive,
+  pendingBytesMax: positive,
+  inFlightMax: positive,
+  identities: must(isIdentities, 'an array of { scheme, id }'),
+  signal: abortSignal,
+}
 
-/** @param complaints validation errors that the caller has found in its own options. */
-export function resolveClientOptions<T>(options: ClientOptions<T>, complaints: string[] = []): ResolvedOptions<T> {
-  if (typeof options !== 'object' || options === null)
-    throw new ZooKeeperError('BAD_OPTIONS', 'options must be an object')
-  const given = options as { readonly [name: string]: unknown }
-  for (const name of Object.keys(options)) if (!known.has(name)) complaints.push(`${name}: there is no such option`)
-  const whole = (name: string, byDefault: number): number => {
-    const value = given[name] ?? byDefault
-    if (typeof value === 'number' && Number.isInteger(value) && value >= 1 && value <= TIMER_MS_MAX) return value
-    complaints.push(`${name}: must be a whole number from 1 to ${TIMER_MS_MAX}`)
-    return byDefault
-  }
-  const resolved: ResolvedOptions<T> = {
+/** @param errors validation errors that the caller has found in its own options. */
+export function resolveClientOptions<T>(options: ClientOptions<T>, errors: readonly string[] = []): ResolvedOptions<T> {
+  if (!isObject(options)) throw new ZooKeeperError('BAD_OPTIONS', 'options must be an object')
+  const values = {
     codec: options.codec ?? (raw as unknown as Codec<T>),
-    sessionTimeoutMs: whole('sessionTimeoutMs', 10_000),
+    sessionTimeoutMs: options.sessionTimeoutMs ?? 10_000,
     onExpiry: options.onExpiry ?? 'end',
-    timeoutMs: whole('timeout', 30_000),
+    timeout: options.timeout ?? 30_000,
     chroot: options.chroot ?? '/',
-    pendingCallsMax: whole('pendingCallsMax', 65_536),
-    pendingBytesMax: whole('pendingBytesMax', 64 * 1024 * 1024),
-    inFlightMax: whole('inFlightMax', 1000),
+    pendingCallsMax: options.pendingCallsMax ?? 65_536,
+    pendingBytesMax: options.pendingBytesMax ?? 64 * 1024 * 1024,
+    inFlightMax: options.inFlightMax ?? 1000,
     identities: options.identities,
     signal: options.signal,
   }
-  if (!isCodec(resolved.codec)) complaints.push('codec: must have a name, encode and decode')
-  if (resolved.onExpiry !== 'end' && resolved.onExpiry !== 'renew')
-    complaints.push("onExpiry: must be 'end' or 'renew'")
-  const wrongPath = typeof resolved.chroot === 'string' ? validatePath(resolved.chroot) : 'not a string'
-  if (wrongPath !== undefined) complaints.push(`chroot: ${wrongPath}`)
-  if (options.identities !== undefined && !isIdentities(options.identities))
-    complaints.push('identities: must be an array of { scheme, id }')
-  if (!isSignal(resolved.signal)) complaints.push('signal: must be an AbortSignal')
-  if (complaints.length > 0) throw new ZooKeeperError('BAD_OPTIONS', complaints.join('; '))
-  return resolved
+  throwIfAny('', [...errors, ...optionErrors({ ...options, ...values }, checks)])
+  const { timeout: timeoutMs, ...others } = values
+  return { ...others, timeoutMs }
 }
 
 /** Names of the options of every call. */
@@ -122,12 +120,12 @@ export const readNames: ReadonlySet<string> = new Set([...callNames, 'atLeast', 
 /** Options that are true or false. */
 const flags = new Set(['fresh', 'ephemeral', 'sequential', 'parents', 'ifMissing', 'upsert', 'recursive', 'ifExists'])
 
-/** Refuses unknown options of a call, and wrong values of those that all calls have. */
+/** Validates the options of a call. It runs on every call, so it avoids the table-driven checker. */
 export function checkCallOptions(options: object, names: ReadonlySet<string>): void {
   if (typeof options !== 'object' || options === null) throw badArguments('options must be an object')
   for (const name of Object.keys(options)) {
     const value = (options as Record<string, unknown>)[name]
-    if (!names.has(name)) throw badArguments(`there is no option ${name}`)
+    if (!names.has(name)) throw badArguments(`${name} is not an option`)
     if (flags.has(name) && value !== undefined && typeof value !== 'boolean')
       throw badArguments(`${name} must be true or false`)
   }
@@ -135,7 +133,7 @@ export function checkCallOptions(options: object, names: ReadonlySet<string>): v
   if (timeout !== undefined && !(typeof timeout === 'number' && timeout > 0 && timeout <= TIMER_MS_MAX))
     throw badArguments(`timeout must be from 1 to ${TIMER_MS_MAX} ms`)
   if (version !== undefined && !isInt32(version)) throw badArguments('version must be a signed 32-bit number')
-  if (!isSignal(signal)) throw badArguments('signal must be an AbortSignal')
+  if (signal !== undefined && !(signal instanceof AbortSignal)) throw badArguments('signal must be an AbortSignal')
 }
 
 /** `path` may be any value. The error includes it only if it is a string. */
@@ -147,11 +145,7 @@ export function checkCodec(call: string, codec: unknown, path?: string): void {
   if (!isCodec(codec)) throw badArguments(`${call}: a codec must have a name, encode and decode`, path)
 }
 
-export function isCodec(value: unknown): value is Codec<unknown> {
+function isCodec(value: unknown): value is Codec<unknown> {
   const codec = value as Partial<Codec<unknown>> | null | undefined
   return typeof codec?.encode === 'function' && typeof codec.decode === 'function' && typeof codec.name === 'string'
-}
-
-function isSignal(value: unknown): boolean {
-  return value === undefined || value instanceof AbortSignal
 }

@@ -103,7 +103,7 @@ export function decodeValue<T>(codec: Codec<T>, data: Uint8Array | null, path: s
     return codec.decode(data)
   } catch (cause) {
     if (isInvalid(cause)) throw invalidData(cause.issues, path)
-    throw new ZooKeeperError('CODEC_ERROR', `the data of ${path} is not what the ${codec.name} codec can decode`, {
+    throw new ZooKeeperError('CODEC_ERROR', `the data of ${path} cannot be decoded by the ${codec.name} codec`, {
       path,
       cause,
     })

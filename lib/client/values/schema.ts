@@ -80,7 +80,7 @@ export function validate<T>(
   const result = standard.validate(value)
   if (isThenable(result)) {
     result.then(undefined, () => undefined)
-    throw new TypeError(`the ${standard.vendor} schema answers with a promise: a check is asynchronous, or throws`)
+    throw new TypeError(`the ${standard.vendor} schema returned a promise: a check is asynchronous, or throws`)
   }
   return result.issues === undefined ? result : { issues: result.issues.map(plainIssue) }
 }

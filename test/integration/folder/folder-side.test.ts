@@ -34,6 +34,6 @@ describe('a folder that is being written', () => {
       ['log.json', undefined],
       ['still.json', '1'],
     ])
-    expect(faults.get('log.json')?.message).to.equal('the file keeps changing; it is read when it holds still')
+    expect(faults.get('log.json')?.message).to.equal('the file keeps changing; it is read once it is stable')
   })
 })

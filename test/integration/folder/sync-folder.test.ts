@@ -362,8 +362,8 @@ describe('syncFolder', () => {
 
   const refused: readonly (readonly [string, () => Promise<unknown>, RegExp])[] = [
     ['the root of the tree', () => syncFolder(zk, folder, '/'), /take a znode/],
-    ['a path that is none', () => syncFolder(zk, folder, 'config'), /"config" is no path of a znode: a path starts/],
-    ['an unknown option', () => once({ dryrun: true } as object), /there is no option dryrun/],
+    ['a path that is none', () => syncFolder(zk, folder, 'config'), /"config" is not a znode path: a path starts/],
+    ['an unknown option', () => once({ dryrun: true } as object), /dryrun is not an option/],
     ['a wrong option', () => once({ direction: 'up' as 'toTree' }), /direction must be 'toTree' or 'toFolder'/],
   ]
   for (const [what, call, why] of refused)

@@ -555,7 +555,7 @@ describe('opening a client', () => {
   it('tells all that is wrong with the options in one error', async () => {
     const wrong = { sessionTimeoutMs: 0, timeout: '1', chroot: 'x', codec: {}, colour: 'red', signal: 1 }
     const error = await refused(openClient(channel, wrong as never, steady), 'BAD_OPTIONS')
-    for (const name of Object.keys(wrong)) expect(error.message).to.include(`${name}: `)
+    for (const name of Object.keys(wrong)) expect(error.message).to.match(new RegExp(`${name} (must|is not)`))
     await refused(openClient(channel, null as never, steady), 'BAD_OPTIONS')
     expect(channel.attaches).to.deep.equal([])
   })

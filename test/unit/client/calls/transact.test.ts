@@ -180,7 +180,7 @@ describe('transact', () => {
     )
     const error = await refused(call, 'BAD_VERSION', 'not-applied')
     expect([runs, error.path]).to.deep.equal([3, '/bob'])
-    expect(error.message).to.match(/3 attempts, each outdated by other writes, at last to \/bob$/)
+    expect(error.message).to.match(/3 attempts, each in conflict with another write, the last on \/bob$/)
   })
 
   it('does not repeat a multi whose answer is lost, and tells its outcome', async () => {

@@ -1,15 +1,15 @@
 import { expect } from 'chai'
 import { Observable, type Subscription } from 'rxjs'
-import { Audience } from '../../../../lib/client/mirror/subscribers.js'
+import { Subscribers } from '../../../../lib/client/mirror/subscribers.js'
 import { ZooKeeperError } from '../../../../lib/model/errors.js'
 
-describe('Audience', () => {
+describe('Subscribers', () => {
   const many = 10_000
   let now: number
   let timers: (() => void)[]
   let state: number
-  let audience: Audience<number>
-  const stream = new Observable<number>(subscriber => audience.join(subscriber))
+  let shared: Subscribers<number>
+  const stream = new Observable<number>(subscriber => shared.join(subscriber))
   beforeEach(() => {
     now = 0
     timers = []
@@ -20,11 +20,11 @@ describe('Audience', () => {
         timers = timers.filter(each => each !== callback)
       }
     }
-    audience = new Audience({ now: () => now, schedule }, () => ({ value: state }))
+    shared = new Subscribers({ now: () => now, schedule }, () => ({ value: state }))
   })
   const become = (value: number): void => {
     state = value
-    audience.changed()
+    shared.changed()
   }
 
   it('lets the process go on after 5 ms, tells everybody in the end, and nobody an older state', () => {
@@ -90,7 +90,7 @@ describe('Audience', () => {
     for (let n = 0; n < many; n++) stream.subscribe({ next: () => (now += 1), error: ({ code }) => ends.push(code) })
     become(1)
     expect(timers.length).to.equal(1)
-    audience.end(new ZooKeeperError('SESSION_EXPIRED', 'over'))
-    expect([ends.length, timers.length, audience.size]).to.deep.equal([many, 0, 0])
+    shared.end(new ZooKeeperError('SESSION_EXPIRED', 'over'))
+    expect([ends.length, timers.length, shared.size]).to.deep.equal([many, 0, 0])
   })
 })
