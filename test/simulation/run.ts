@@ -34,7 +34,7 @@ export interface RunResult extends Outcome {
 
 export interface RunOptions {
   readonly trace?: (line: string) => void
-  /** Plants a bug into this world. It returns the function that removes the bug. */
+  /** The mutant of this run. Its `plant` returns the function that removes it. */
   readonly mutant?: Pick<Mutant, 'plant' | 'scenario'> | undefined
   readonly scenario?: ScenarioChange | undefined
   /** The run is given up after this many events. */
@@ -97,8 +97,8 @@ export function run(seed: number, options: RunOptions = {}): RunResult {
 }
 
 /**
- * Whether a list has no quorum of whole disks. No fault takes a quorum from a proposed list. But a leader may propose a
- * list before it can know that a disk is lost. The ensemble must then stand still.
+ * Whether a list has no quorum of intact disks. No fault takes a quorum from a proposed list. But a leader may propose
+ * a list before it can know that a disk is lost. The ensemble must then stall.
  */
 function lacksDisks(world: World): boolean {
   const whole = world.voterIds().filter(id => isWhole(world, world.peer(id)))
@@ -151,7 +151,7 @@ function play(world: World, scenario: Scenario, faults: Faults, workload: Worklo
     calm(2)
     // Messages under way still arrive.
     world.run(world.now + 20)
-    // The next leadership follows the successor's crash. There is one more if only the slow peer knows everything: it
+    // The next leadership follows the successor's crash. There is one more if only the slow peer has the whole log: it
     // leads and hands over again.
     const slow = world.livePeers.find(peer => peer.diskSlowness !== 1)!.core!.status
     const others = world.livePeers.filter(peer => peer.diskSlowness === 1).map(peer => peer.core!.status)
@@ -166,7 +166,7 @@ function play(world: World, scenario: Scenario, faults: Faults, workload: Worklo
   const listsBefore = world.lists.committed.length
   faults.healQuorum()
   const serving = () => world.livePeers.length > 0 && world.livePeers.every(peer => peer.core!.status.serving)
-  // With two live peers, neither can tell whose state is false. One of them waits for the third.
+  // With two live peers, neither can decide whose state is corrupted. One of them waits for the third.
   const working = () =>
     serving() ||
     (world.livePeers.some(peer => peer.core!.status.serving) &&

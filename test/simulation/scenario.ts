@@ -96,7 +96,7 @@ export interface Scenario {
   readonly quotas?: boolean
   /** The maximum number of calls that a client keeps outstanding. */
   readonly pipelining: number
-  /** Mean time between two turns of a client. @default 25 */
+  /** Mean time between two actions of a client. @default 25 */
   readonly turnMs?: number | undefined
   /** Clients have identities, and ACLs restrict them (acl-workload.ts). Otherwise every client may do everything. */
   readonly acl: boolean
@@ -207,7 +207,7 @@ export function changeScenario(scenario: Scenario, change: ScenarioChange = {}):
   return { ...scenario, ...unless, ...change, world: { ...scenario.world, ...change.world } }
 }
 
-/** The states of peers are falsified without any other fault: a follower's or the leader's. */
+/** The only fault corrupts the state of a follower or of the leader. */
 export const falseStates: ScenarioChange = {
   world: { voters: 3, observers: 1 },
   faults: ['falseState'],
@@ -298,7 +298,7 @@ export const flapping: ScenarioChange = {
   durationMs: 9000,
 }
 
-/** Processes stand still for less time than the others need to notice it. Meanwhile links end and others lead. */
+/** Processes stall for less time than the others need to notice it. Meanwhile links close and leaders change. */
 export const stalls: ScenarioChange = {
   world: { voters: 3, observers: 1, networkMs: 1, diskMs: 1, protocol: { syncLimitTicks: 25 } },
   clients: 6,
@@ -323,7 +323,7 @@ export const lagging: ScenarioChange = {
 
 /** Many clients with identities, which set ACLs while others write. */
 export const acls: ScenarioChange = { acl: true, clients: 6, pipelining: 8 }
-/** Containers and TTL znodes, while clocks are set and leaders change. */
+/** Containers and TTL znodes, while clocks step and leaders change. */
 export const lifetimes: ScenarioChange = {
   world: { voters: 3, observers: 1, checkpointEntries: 12, entriesKept: 3 },
   faults: ['wallClockStep', 'crash', 'isolateLeader', 'slowDisk'],

@@ -51,13 +51,13 @@ export function requiredCells(): string[] {
   return [...cells, ...crashPoints.filter(point => !(point in UNREACHED))]
 }
 
-/** Why this cell cannot occur. Undefined when it is required. */
+/** Why this cell cannot occur. Undefined if it is required. */
 export function impossible(fault: CoveredFault, phase: PeerPhase, role: Role): string | undefined {
   const isElection = phase === 'election'
   if (role === 'down')
-    return isElection ? IMPOSSIBLE[fault]?.down : 'who is down is in no phase; it is counted under election'
-  if (role === 'looking' && !isElection) return 'who looks is in the election'
-  if (role !== 'looking' && isElection) return 'who has a role is past the election'
+    return isElection ? IMPOSSIBLE[fault]?.down : 'a peer that is down has no phase; it is counted under election'
+  if (role === 'looking' && !isElection) return 'a looking peer is in the election phase'
+  if (role !== 'looking' && isElection) return 'a peer with a role is past the election'
   const reasons = IMPOSSIBLE[fault] ?? {}
   return reasons[`${role} ${phase}` as keyof Reasons] ?? reasons[role]
 }
@@ -65,7 +65,7 @@ export function impossible(fault: CoveredFault, phase: PeerPhase, role: Role): s
 /** By role, or by role and phase. */
 type Reasons = Readonly<Partial<Record<Role | `${Role} ${PeerPhase}`, string>>>
 
-const NOT_DOWN: Reasons = { down: 'only who is up can be hit' }
+const NOT_DOWN: Reasons = { down: 'hits only running peers' }
 const LEADERS: Reasons = {
   looking: 'strikes leaders only',
   following: 'strikes leaders only',
@@ -75,11 +75,10 @@ const LEADERS: Reasons = {
 const AT_REST = 'found at a start: it strikes disks at rest, whose peers are down'
 const RESTING: Reasons = { looking: AT_REST, following: AT_REST, leading: AT_REST, observing: AT_REST }
 const SNAPSHOT = 'a snapshot goes from a leader to a learner that synchronises'
-const WRITES: Reasons = { down: 'who is down writes nothing' }
+const WRITES: Reasons = { down: 'a peer that is down writes nothing' }
 const APPENDS = 'entries are appended by learners that synchronise, and in the broadcast'
 const INSTALLS = 'only a learner that synchronises installs a snapshot'
-const READS =
-  'while it runs a peer reads its log and its tree for others only: as a leader with learners to synchronise'
+const READS = 'a running peer reads its log and its tree only as a leader, to synchronise learners'
 
 const IMPOSSIBLE: Readonly<Partial<Record<CoveredFault, Reasons>>> = {
   crash: NOT_DOWN,
@@ -143,7 +142,7 @@ const IMPOSSIBLE: Readonly<Partial<Record<CoveredFault, Reasons>>> = {
   tornWrite: {
     ...WRITES,
     'leading synchronization':
-      'its promise, on disk before it synchronises, was behind all appends and wrote the mark; it appends again in the broadcast',
+      'saving its epoch flushed all appends and the watermark before it synchronises; it appends again in the broadcast',
   },
 }
 

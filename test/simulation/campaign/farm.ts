@@ -10,9 +10,9 @@ import { availableParallelism } from 'node:os'
 import { fileURLToPath } from 'node:url'
 import type { Job, JobResult } from './job.js'
 
-/** Objects of an event are garbage soon after it. A large nursery avoids copying them. */
+/** The objects of an event die young. A large nursery avoids copying them. */
 const NURSERY_MB = 32
-/** Runs create many refusals, and their stacks are not read here. A seed that runs by itself has the stacks. */
+/** Runs create many errors whose stacks are never read here. A seed that runs by itself keeps the stacks. */
 const STACK_LINES = 0
 
 export class Farm {
@@ -24,7 +24,7 @@ export class Farm {
   }
 
   /**
-   * @param jobs is asked for the next job whenever a worker is free.
+   * @param jobs yields the next job whenever a worker is free.
    * @param done receives results in order of completion. If it returns true, no more jobs begin. Running jobs still
    * complete.
    */

@@ -26,7 +26,7 @@ export interface Regression {
   readonly faults?: Readonly<Record<string, string>>
 }
 
-/** Stands in the file until a developer has explained the violation. */
+/** The placeholder for `found`, until a developer has explained the violation. */
 export const UNEXPLAINED = 'not explained yet'
 
 const directory = fileURLToPath(new URL('../regressions/', import.meta.url))

@@ -47,14 +47,14 @@ describe('shrinking', function () {
     expect(shrunk!.before.caused.size).to.equal(40)
   })
 
-  it('does not take another violation for the same', async () => {
+  it('does not mistake another violation for the original one', async () => {
     const violated = (kept: readonly string[]) => (kept.length > 20 ? 'Z8' : 'L1')
     const shrunk = await shrink({ seed: 1 }, imagined(violated), 60_000)
     expect(shrunk!.after.violation!.row).to.equal('Z8')
     expect(shrunk!.after.caused.size).to.equal(21)
   })
 
-  it('has nothing to do where nothing is violated', async () => {
+  it('does nothing for a run without a violation', async () => {
     expect(
       await shrink(
         { seed: 1 },
@@ -94,9 +94,9 @@ describe('shrinking', function () {
     { mutant: 'observers are not told that the ensemble is gone', depth: 'host' },
   ]
   for (const { mutant, depth } of planted) {
-    it(`finds with less, and again from a file, that ${mutant}`, async () => {
+    it(`kills the mutant with a smaller run, and again from a file: ${mutant}`, async () => {
       let shrunk: Shrunk | undefined
-      // The recorded seeds come first. A change of the core may have moved the find to another seed.
+      // The recorded seeds come first. After a change of the core, another seed may kill the mutant.
       for (const seed of [...readKills().get(mutant!)!.seeds, ...Array.from({ length: 30 }, (_, index) => index + 1)]) {
         shrunk = await shrink({ seed, mutant, depth }, here, 60_000)
         if (shrunk !== undefined && shrunk.before.caused.size > (depth === 'host' ? 0 : 5)) break

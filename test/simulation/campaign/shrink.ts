@@ -53,7 +53,7 @@ class Shrinker {
     // left out.
     const scenario = scenarioOfJob(this.#best.job)
     const same = await this.#try([this.#with(scenario, this.#faults), this.#with(scenario, undefined)])
-    if (!same) throw new Error(`seed ${this.#best.job.seed} runs otherwise when it is told what it is`)
+    if (!same) throw new Error(`seed ${this.#best.job.seed} runs differently with its scenario written out`)
     for (const luck of [0, LUCK]) {
       let size: string
       do {
@@ -148,7 +148,7 @@ class Shrinker {
   }
 }
 
-/** What is violated. R1 covers every thrown error, so two of those are the same only if their messages are. */
+/** Identifies a violation. R1 covers every thrown error, so two of those are the same only if their messages are. */
 function gist({ violation }: JobResult): string | undefined {
   return violation?.row === 'R1' ? violation.message.split('\n', 1)[0] : violation?.row
 }

@@ -19,7 +19,7 @@ import type { VirtualProcess } from '../../../lib/testing/virtual/virtual-proces
 /** Mean time of a message between two threads. */
 const CROSSING_MS = 0.2
 
-// What a feed costs depends on buffers that all runs of a process share. So it pauses never, or after every batch (R4).
+// A feed's cost depends on buffers that all runs of a process share. So it pauses never, or after every batch (R4).
 const LIMITS = { ...backlogLimits, feedBytes: Number.POSITIVE_INFINITY }
 const TIGHT_LIMITS = { ...backlogLimits, eventBytes: 8000, feedBytes: 1 }
 

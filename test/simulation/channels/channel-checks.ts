@@ -39,7 +39,7 @@ export function noticesSilence(
 
 /** The late timers and wrong clocks of a run can use up a shorter session timeout. */
 const ROBUST_MS = 1000
-/** A half-open link, or bytes that are held back, outlast the healing by up to this time. */
+/** A half-open link, or delayed bytes, outlast the healing by up to this time. */
 export const AFTERMATH_MS = 3000
 
 /** S9: a client gives its session up only after a fault. @param wellSince undefined while there are faults */
@@ -52,5 +52,5 @@ export function mayGiveUp(
   if (wellSince === undefined || process === undefined || session.timeoutMs < ROBUST_MS) return
   const wellMs = now - Math.max(wellSince + AFTERMATH_MS, process.resumedAt)
   if (wellMs > 2 * session.timeoutMs)
-    throw new Violation('S9', `${session.name} gives its session up while all are well`)
+    throw new Violation('S9', `${session.name} gives its session up although the ensemble is healthy`)
 }

@@ -1,4 +1,4 @@
-/** Bugs planted into the network client and the thread channel for one run. */
+/** Mutants of the network client and the thread channel. */
 import { EmbeddedSessions } from '../../../lib/core/pipeline/embedded-sessions.js'
 import { PeerMailbox } from '../../../lib/host/thread/mailbox.js'
 import { ServedFeed } from '../../../lib/host/thread/served-feed.js'
@@ -21,7 +21,7 @@ const small = { voters: 3, observers: 0, clients: 3, drift: 0, faultEveryMs: 300
 const wire = { ...small, channel: 'wire' } satisfies HostScenarioChange
 const thread = { ...small, channel: 'thread' } satisfies HostScenarioChange
 
-/** By how much a planted bug overrates a lease. */
+/** By how much a mutant overestimates a lease. */
 const LATE_MS = 1500
 
 /** `WireConnection` without its type parameter, which `replaceMethod` cannot keep. */

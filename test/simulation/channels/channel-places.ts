@@ -1,4 +1,4 @@
-/** What a run with `channel` changes: the places of its applications, and the options of its peers. */
+/** What a run with `channel` changes: where its applications run, and the options of its peers. */
 import type { PeerOptions } from '../../../lib/host/options/peer-options.js'
 import { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import type { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.js'

@@ -11,7 +11,7 @@ const threadFaultKinds = ['stallClient', 'stallClient', 'isolateItsPeer'] as con
 
 export class ClientFaults {
   readonly #ensemble: VirtualEnsemble
-  /** Each ends a fault that is under way. */
+  /** Each ends an active fault. */
   readonly #ends = new Set<() => void>()
 
   constructor(ensemble: VirtualEnsemble) {
@@ -40,7 +40,7 @@ export class ClientFaults {
     this.#ends.clear()
   }
 
-  /** The peer is not heard by the others. It notices late, and answers its clients meanwhile. */
+  /** The other peers stop receiving from this peer. It notices late, and answers its clients meanwhile. */
   #isolate(id: PeerId, random: SeededRandom): void {
     const { network, peers } = this.#ensemble
     for (const other of peers.keys()) network.block(id, other)

@@ -12,11 +12,11 @@ import type { VirtualProcess } from '../../../lib/testing/virtual/virtual-proces
 /** One direction of a connection. */
 export interface Route {
   readonly timeline: Timeline
-  /** Drawn anew for each write. */
+  /** Drawn again for each write. */
   delayMs(): number
   /** How many of these bytes arrive first. */
   cut(bytes: number): number
-  /** Nothing passes. What is sent waits. */
+  /** Nothing passes. Sent bytes wait. */
   isBlocked(): boolean
   /** The sender's machine has failed. What it has sent is lost. */
   isDead(): boolean
@@ -28,9 +28,9 @@ interface Segment {
   dueAt: number
 }
 
-/** What the operating system buffers for a sender. */
+/** The size of the operating system's send buffer. */
 const BUFFER_BYTES = 64 * 1024
-/** How often the operating system sends again while a route is blocked. */
+/** The retransmission interval while a route is blocked. */
 export const RETRANSMIT_MS = 100
 
 export class VirtualSocket extends Duplex {
@@ -138,7 +138,7 @@ export class VirtualSocket extends Duplex {
     if (content === 'reset') other.fail('ECONNRESET')
     else if (content === 'end') {
       other.push(null)
-      // As in `net.Socket`, a paused end without unread bytes hears of it too.
+      // As in `net.Socket`, a paused end without unread bytes is notified too.
       other.read(0)
     } else other.#isFull = !other.push(content) && !other.destroyed
   }

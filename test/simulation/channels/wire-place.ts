@@ -20,7 +20,7 @@ export class WirePlace implements Place {
   readonly ready = true
   readonly process: VirtualProcess
   readonly machine: ClientMachine
-  /** Each tells whether a fault cuts this route. */
+  /** Each returns whether a fault cuts this route. */
   readonly cuts = new Set<(way: Way, peer: PeerId) => boolean>()
   readonly #servers: string
   readonly #hasSasl: boolean

@@ -14,7 +14,7 @@ import { Violation } from './violation.js'
 interface Newcomer {
   readonly id: PeerId
   readonly leader: PeerId
-  /** The last ping before it came, and the peers that have answered a later one. */
+  /** The last ping before the peer connected, and the peers that have answered a later one. */
   readonly ping: number
   readonly answered: PeerId[]
 }
@@ -23,7 +23,7 @@ export class AdmissionChecker implements WorldObserver {
   readonly #ledger: Ledger
   readonly #remotes = new Map<LinkId, PeerId>()
   readonly #pings = new Map<PeerId, number>()
-  /** Peers without a proof, by the leader's link to them. */
+  /** Empty peers that no quorum has confirmed yet, by the leader's link to them. */
   readonly #waiting = new Map<LinkId, Newcomer>()
 
   constructor(ledger: Ledger) {
@@ -54,7 +54,7 @@ export class AdmissionChecker implements WorldObserver {
     }
   }
 
-  /** A founder has accepted no epoch either, but its disk has the mark of the first start. */
+  /** An initial voter has accepted no epoch either, but its disk has the bootstrap marker. */
   #isNew(id: PeerId, { acceptedEpoch }: { readonly acceptedEpoch: number }): boolean {
     const { disk } = this.#ledger.world.peer(id)
     return acceptedEpoch === 0 && disk.epochs.electorates === undefined && disk.wiped !== undefined
@@ -65,6 +65,9 @@ export class AdmissionChecker implements WorldObserver {
     if (effect.kind !== 'sendSnapshot' && !(effect.kind === 'send' && effect.message.kind === 'diff')) return
     const waiting = this.#waiting.get(effect.link)
     if (waiting !== undefined)
-      throw new Violation('Z29', `peer ${id} takes in the wiped peer ${waiting.id} on the word of ${waiting.answered}`)
+      throw new Violation(
+        'Z29',
+        `peer ${id} admits the wiped peer ${waiting.id}, confirmed only by ${waiting.answered}`,
+      )
   }
 }

@@ -76,7 +76,7 @@ export class AttachmentChecker implements WorldObserver {
       const attached = this.#attached.get(input.client)
       attached?.waiting.push({ cxid: input.cxid, request: input.request })
       if (attached !== undefined && input.request.kind === 'authenticated') {
-        // Judge what was applied so far by the old identities.
+        // The old identities apply to what was applied so far.
         this.#expectUpTo(attached, this.#ledger.record(peer.id).former.applied)
         attached.identities = [...attached.identities, ...input.request.identities]
       }
@@ -133,12 +133,12 @@ export class AttachmentChecker implements WorldObserver {
       const event = `${missed.type} ${missed.path} of ${formatZxid(missed.zxid)}`
       throw new Violation(
         'W1',
-        `client ${attached.client} is answered at ${formatZxid(zxid)} before it is told ${event}`,
+        `client ${attached.client} is answered at ${formatZxid(zxid)} before it receives ${event}`,
       )
     }
     if (request.kind === 'setWatches') return this.#restored(attached, request, zxid)
     if (attached.made.length > 0)
-      throw new Violation('W5', `client ${attached.client} is told ${attached.made[0]!.type} without a change`)
+      throw new Violation('W5', `client ${attached.client} receives ${attached.made[0]!.type} without a change`)
     if (!('watch' in request) || !request.watch) return
     const missing = request.kind === 'exists' && response.kind === 'error' && response.code === 'NO_NODE'
     if (response.kind === 'error' && !missing) return
@@ -159,13 +159,13 @@ export class AttachmentChecker implements WorldObserver {
     if (index === -1) {
       throw new Violation(
         this.#mayHear(attached, event) ? 'W3' : 'W7',
-        `client ${attached.client} is told ${event.type} ${event.path} of ${formatZxid(event.zxid)}, for which it has no watch`,
+        `client ${attached.client} receives ${event.type} ${event.path} of ${formatZxid(event.zxid)}, for which it has no watch`,
       )
     }
     if (!sameZxid(next!.zxid, event.zxid))
       throw new Violation(
         'W2',
-        `client ${attached.client} is told ${formatZxid(event.zxid)} before ${formatZxid(next!.zxid)}`,
+        `client ${attached.client} receives ${formatZxid(event.zxid)} before ${formatZxid(next!.zxid)}`,
       )
     attached.expected.splice(index, 1)
   }
@@ -217,7 +217,7 @@ export class AttachmentChecker implements WorldObserver {
 
   /**
    * W4: a restored watch fires at once if its znode has changed since, otherwise it is registered again. W7: the client
-   * hears only of znodes that it may read.
+   * receives events only for znodes that it may read.
    */
   #restored(attached: Attached, request: SetWatchesRequest, zxid: Zxid): void {
     const key = zxidKey(zxid)
@@ -248,7 +248,7 @@ export class AttachmentChecker implements WorldObserver {
     if (told.sort().join() !== expected.sort().join()) {
       throw new Violation(
         'W4',
-        `client ${attached.client} restores its watches at ${formatZxid(zxid)} and is told [${told}], not [${expected}]`,
+        `client ${attached.client} restores its watches at ${formatZxid(zxid)} and receives [${told}], not [${expected}]`,
       )
     }
   }

@@ -1,7 +1,4 @@
-/**
- * Z5 to Z7, Z10 to Z13, Z15, Z21, Z24: what leaders propose and commit, and what peers deliver. ledger.ts checks Z8 and
- * Z9.
- */
+/** Z5 to Z7, Z12, Z13, Z15, Z21, Z24: what leaders propose and commit, and what peers deliver. */
 import type { Effect } from '../../../lib/core/effect.js'
 import type { Input, Now } from '../../../lib/core/input.js'
 import type { PeerId } from '../../../lib/model/ids.js'

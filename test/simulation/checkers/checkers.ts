@@ -23,7 +23,7 @@ export interface Check {
   atEnd?(): void
 }
 
-/** One of this many seeds also has its first calls judged by search, which is slow. */
+/** One in this many seeds also runs the linearizability search, which is slow. */
 const SEARCHED_EVERY = 4
 
 export function makeCheckers(world: World): { readonly all: readonly Check[]; readonly ledger: Ledger } {

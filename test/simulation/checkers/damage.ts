@@ -1,7 +1,7 @@
 /**
  * D3, E7: what a damaged peer may do.
  * - It has no vote, acknowledges nothing and serves no client.
- * - It counts as whole only when it has all entries again that it had acknowledged and that were committed when its
+ * - It counts as repaired only when it has all entries again that it had acknowledged and that were committed when its
  *   repair began.
  * - Entries committed during the repair had a quorum without it.
  */
@@ -19,7 +19,7 @@ export class DamageChecker implements WorldObserver {
   /** Links on which a peer has introduced itself as an observer. Its promises there do not count. */
   readonly #asObserver = new Set<LinkId>()
 
-  /** The length of the committed sequence when a damaged peer last asked for its repair. */
+  /** The length of the committed sequence when a damaged peer last requested its repair. */
   readonly #committedBefore = new Map<PeerId, number>()
 
   constructor(ledger: Ledger) {
@@ -41,7 +41,7 @@ export class DamageChecker implements WorldObserver {
       (message.kind === 'notification' && message.role !== 'repairing' && message.role !== 'observing') ||
       (message.kind === 'learnerInfo' && message.role === 'participant') ||
       (message.kind === 'ackEpoch' && message.counted && !this.#asObserver.has(effect.link))
-    if (votes) throw new Violation('E7', `peer ${peer.id} is damaged and has a say: ${JSON.stringify(message)}`)
+    if (votes) throw new Violation('E7', `peer ${peer.id} is damaged and votes: ${JSON.stringify(message)}`)
     if (message.kind === 'ackNewLeader' || message.kind === 'ack')
       throw new Violation('E7', `peer ${peer.id} is damaged and acknowledges: ${JSON.stringify(message)}`)
   }
@@ -53,7 +53,7 @@ export class DamageChecker implements WorldObserver {
       const { zxid } = proposal
       if (!lostTo(change.lost, zxid) || (isAtMost(zxid, peer.disk.last) && peer.disk.covers(zxid))) continue
       if (index >= before && this.#ledger.isDurableAtQuorum(zxid, peer.id)) continue
-      throw new Violation('D3', `peer ${peer.id} counts as whole without ${formatZxid(zxid)}, which it had`)
+      throw new Violation('D3', `peer ${peer.id} counts as repaired without ${formatZxid(zxid)}, which it had`)
     }
   }
 }

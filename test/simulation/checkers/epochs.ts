@@ -1,7 +1,4 @@
-/**
- * Z1 to Z4, E2, E4, E6: which peer leads which epoch, and which promises were durable before they were sent. ledger.ts
- * checks the first half of Z1.
- */
+/** Z2 to Z4, E2, E4, E6: which peer leads which epoch, and which promises were durable before they were sent. */
 import type { Effect } from '../../../lib/core/effect.js'
 import type { Input, Now } from '../../../lib/core/input.js'
 import type { PeerId } from '../../../lib/model/ids.js'
@@ -16,7 +13,7 @@ import { Violation } from './violation.js'
 export class EpochChecker implements WorldObserver, LedgerListener {
   readonly #ledger: Ledger
   readonly #counted = new Set<string>()
-  /** For each peer, the accepted epochs that others have told it in this life. */
+  /** For each peer, the accepted epochs that others have reported to it since its start. */
   readonly #told = new Map<PeerId, Map<PeerId, number>>()
   readonly #invited = new Set<string>()
   readonly #rounds = new Map<PeerId, number>()
@@ -24,13 +21,13 @@ export class EpochChecker implements WorldObserver, LedgerListener {
   /** The epoch that a leader has offered over a link. */
   readonly #offered = new Map<number, number>()
   /**
-   * For each peer, the last vote that it heard from each other peer in each round, by `peer round`. A vote stands for
-   * its whole round.
+   * For each peer, the last vote that it received from each other peer in each round, by `peer round`. A vote is valid
+   * for its whole round.
    */
   readonly #heard = new Map<PeerId, Map<string, PeerId>>()
   /**
-   * Peers that stood aside at some time since their election began. A vote stands for its round, even if the peer no
-   * longer stands aside.
+   * Peers that were ineligible at some time since their election began. A vote is valid for its round, even if the
+   * peer has become eligible since.
    */
   readonly #aside = new Set<PeerId>()
 
@@ -75,8 +72,8 @@ export class EpochChecker implements WorldObserver, LedgerListener {
 
   stepped(peer: SimulatedPeer, input: Input, _now: Now, effects: readonly Effect[]): void {
     const { former, status } = this.#ledger.record(peer.id)
-    // A peer stands aside if its state has diverged (Z31) or its log was too slow to lead. Both statuses count, because
-    // an election may begin and end within one step.
+    // A peer is ineligible if its state has diverged (Z31) or its log was too slow to lead. Both statuses count,
+    // because an election may begin and end within one step.
     if (former.diverged || status.diverged || former.standsAside || status.standsAside) this.#aside.add(peer.id)
     else if (former.role !== 'looking' && status.role !== 'looking') this.#aside.delete(peer.id)
     if (input.kind === 'linked') this.#links.set(input.link, input.peer)
@@ -127,7 +124,7 @@ export class EpochChecker implements WorldObserver, LedgerListener {
       const logged = this.#ledger.listOf(peer.id)
       const isVoter = votersIn(sameZxid(logged.version, ZERO) ? peer.options.config : logged).includes(peer.id)
       if (!isVoter || message.leader !== peer.id || message.round === 0) return
-      // A peer that stands aside votes with the lowest possible history.
+      // An ineligible peer votes with the lowest possible history.
       if (this.#aside.has(peer.id) && sameZxid(message.zxid, ZERO) && message.epoch === 0) return
       if (!sameZxid(message.zxid, last) || message.epoch !== epochs.current) {
         const own = `${formatZxid(message.zxid)} of epoch ${message.epoch}`

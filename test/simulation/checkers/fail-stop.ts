@@ -1,7 +1,7 @@
 /**
  * D2, D4, D7, D9: how a peer behaves when its disk fails.
  * - D2: after a failed read or write, the peer sends and writes nothing more.
- * - D4: no client is told that a failed write has no effect.
+ * - D4: a failed write is never reported to a client as not applied.
  * - D7: nothing is stored while the disk is full.
  * - D9: a snapshot is sent exactly as it was written.
  */
@@ -44,7 +44,7 @@ export class FailStopChecker implements WorldObserver {
     if (input.kind !== 'storageFailed') return
     const given = effects.find(each => each.kind === 'fail' && each.outcome === 'not-applied')
     if (given !== undefined)
-      throw new Violation('D4', `peer ${peer.id} says of a write that may be on its disk that it is not`)
+      throw new Violation('D4', `peer ${peer.id} reports a write as not applied that may be on its disk`)
     const promise = effects.find(each => promises.includes(each.kind))
     if (promise !== undefined) throw new Violation('D2', `peer ${peer.id} answers ${input.reason} with ${promise.kind}`)
     if (!effects.some(each => each.kind === 'stop'))

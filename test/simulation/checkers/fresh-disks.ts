@@ -1,9 +1,9 @@
 /**
- * Z29: a voter whose disk is new or was wiped counts for nothing until an established leader has given it the history.
- * - A leader gives out its history only on the promises of a quorum that all held at one moment.
- * - Each promise is on a disk with a history, or with the mark of the first start.
- * - Only an established leader gives a fresh disk its first history.
- * - A disk that replaces one lost after the first commit never gets the mark.
+ * Z29: a voter whose disk is new or was wiped does not count until an established leader has synchronised it.
+ * - A leader sends its history only on the promises of a quorum that all held at one moment.
+ * - Each promise is on a disk with a history, or with the bootstrap marker.
+ * - Only an established leader gives an empty disk its first history.
+ * - A disk that replaces one lost after the first commit never gets the bootstrap marker.
  */
 import type { Effect } from '../../../lib/core/effect.js'
 import type { Input, Now } from '../../../lib/core/input.js'
@@ -56,7 +56,7 @@ export class FreshDiskChecker implements WorldObserver {
     const leadership = this.#ledger.leaderships.get(epochs.current)
     // This includes a disk under repair, whose repair ends with the next write.
     if (leadership?.establishedAt === undefined)
-      throw new Violation('Z29', `peer ${id} has taken the history of epoch ${epochs.current}, which nobody stands for`)
+      throw new Violation('Z29', `peer ${id} took the history of epoch ${epochs.current} before it was established`)
   }
 
   wiped({ id }: SimulatedPeer): void {
@@ -87,7 +87,7 @@ export class FreshDiskChecker implements WorldObserver {
     if (!vouching.has(peer.id) || !isQuorum(vouching))
       throw new Violation(
         'Z29',
-        `peer ${peer.id} leads epoch ${status.epoch} on the word of ${[...vouching]}: a fresh disk counts`,
+        `peer ${peer.id} leads epoch ${status.epoch} with promises only from ${[...vouching]}: an empty disk counts`,
       )
   }
 

@@ -29,7 +29,7 @@ export interface Committed extends Applied {
   readonly digest: StateDigest
 }
 
-/** A peer as its effects describe it. `log` is what it has asked its disk to hold after `base`. */
+/** A peer as its effects describe it. `log` holds the entries after `base` that it has sent to its disk. */
 export interface PeerRecord {
   readonly id: PeerId
   life: number
@@ -74,13 +74,13 @@ export class Ledger implements WorldObserver {
   readonly emptyDigest = this.ref.digest
   readonly leaderships = new Map<number, Leadership>()
   /**
-   * Peers whose state a fault has made false, in memory and perhaps on the disk. A peer leaves the set when its state
-   * is right again.
+   * Peers whose state a fault has corrupted, in memory and perhaps on the disk. A peer leaves the set when its state is
+   * correct again.
    */
   readonly falseStates = new Set<PeerId>()
   /**
-   * Peers whose last checkpoint has a false state. They are false again after the next start, even if their memory is
-   * right.
+   * Peers whose last checkpoint has a corrupted state. It returns with the next start, even if the state in memory is
+   * correct.
    */
   readonly falseDisks = new Set<PeerId>()
   readonly proposals = new Map<number, Proposal>()
@@ -249,7 +249,7 @@ export class Ledger implements WorldObserver {
     if (known !== undefined) return known
     const { last } = this
     if (!sameZxid(proposal.previous, last)) {
-      const where = `behind ${formatZxid(proposal.previous)}, but everybody else's history ends at ${formatZxid(last)}`
+      const where = `after ${formatZxid(proposal.previous)}, but the committed sequence ends at ${formatZxid(last)}`
       throw new Violation('Z8', `peer ${record.id} delivers ${formatZxid(proposal.zxid)} ${where}`)
     }
     const applied = applyTxn(this.ref, proposal)
@@ -292,7 +292,7 @@ export function lostTo(lost: LostHistory | undefined, zxid: Zxid): boolean {
   return lost !== undefined && (isAtMost(zxid, lost.upTo) || lost.entries.some(each => sameZxid(each.zxid, zxid)))
 }
 
-/** An established leader, also while it asks after a stall whether it still leads. */
+/** An established leader, also while it confirms its leadership after a stall. */
 export function leads({ role, serving, confirming }: PeerStatus): boolean {
   return role === 'leading' && (serving || confirming)
 }

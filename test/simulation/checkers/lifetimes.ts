@@ -17,7 +17,7 @@ import { Violation } from './violation.js'
 /** The session of txns that a leader makes on its own. */
 export const NO_SESSION = '0000000000000000' as SessionId
 
-/** Times within one life of a peer, by its own clock. */
+/** Times since one start of a peer, by its own clock. */
 interface Known {
   readonly startedAt: number
   readonly since: Map<string, number>
@@ -66,7 +66,7 @@ export class LifetimeChecker implements WorldObserver, LedgerListener {
     // The znode was used again in the meantime.
     if (txn.kind === 'error') return
     const at = formatZxid(zxid)
-    if (txn.kind !== 'delete') throw new Violation('C1', `${at} is ${txn.kind}, which nobody asked for`)
+    if (txn.kind !== 'delete') throw new Violation('C1', `${at} is ${txn.kind}, which no client requested`)
     const znode = this.#model.get(txn.path)
     if (znode === undefined) throw new Violation('C10', `${at} reaps ${txn.path}, which is not there`)
     if (!isMortal(znode)) throw new Violation('C10', `${at} reaps ${txn.path}, an ordinary znode`)
@@ -78,7 +78,7 @@ export class LifetimeChecker implements WorldObserver, LedgerListener {
     for (const path of this.#model.paths()) {
       const znode = this.#model.get(path)!
       if (isMortal(znode) && znode.children.length === 0)
-        throw new Violation('L2', `${path} is out of use and still there in the end`)
+        throw new Violation('L2', `${path} has expired and still exists at the end`)
     }
   }
 

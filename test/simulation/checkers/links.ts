@@ -14,7 +14,7 @@ import type { WorldObserver } from '../world/world.js'
 import type { Ledger } from './ledger.js'
 import { Violation } from './violation.js'
 
-/** What this peer has said over its end of a link. */
+/** What this peer has sent over its end of a link. */
 interface Said {
   /** The end of the history that the other side has received. */
   history: Zxid | undefined
@@ -49,12 +49,12 @@ export class LinkChecker implements WorldObserver {
     if (effect.kind === 'send') this.#send(peer, effect.link, effect.message, input)
     else if (effect.kind === 'sendSnapshot') this.#of(effect.link).history = peer.disk.checkpointZxid
     else if (effect.kind === 'disconnect' && effect.reason.startsWith('unexpected')) {
-      throw new Violation('Z23', `peer ${peer.id} gives up an honest peer: ${effect.reason}`)
+      throw new Violation('Z23', `peer ${peer.id} disconnects a correct peer: ${effect.reason}`)
     } else if (effect.kind === 'truncate' && input.kind === 'message' && input.message.kind === 'truncate') {
       const { after } = input.message
       if (isAfter(effect.after, after)) {
         const kept = formatZxid(effect.after)
-        throw new Violation('Z19', `peer ${peer.id} keeps ${kept}, told to cut its log behind ${formatZxid(after)}`)
+        throw new Violation('Z19', `peer ${peer.id} keeps ${kept} after a TRUNC to ${formatZxid(after)}`)
       }
     } else if (effect.kind === 'stop' && effect.error !== undefined) {
       const { code, message } = effect.error
@@ -96,7 +96,7 @@ export class LinkChecker implements WorldObserver {
         if (isAfter(committed, message.committed)) {
           throw new Violation(
             'Z25',
-            `peer ${peer.id} says up to date at ${formatZxid(message.committed)}, behind its commits`,
+            `peer ${peer.id} sends UPTODATE at ${formatZxid(message.committed)}, behind its commits`,
           )
         }
         said.committed = message.committed
@@ -151,7 +151,7 @@ export class LinkChecker implements WorldObserver {
     const { newLeader } = this.#ledger.record(peer.id)
     const { disk } = peer
     if (newLeader?.link !== link || newLeader.epoch !== epoch)
-      throw new Violation('Z18', `peer ${peer.id} acknowledges an epoch nobody offered`)
+      throw new Violation('Z18', `peer ${peer.id} acknowledges an epoch that no leader offered`)
     if (disk.epochs.current !== epoch)
       throw new Violation('Z18', `peer ${peer.id} acknowledges epoch ${epoch} with ${disk.epochs.current} on its disk`)
     if (!disk.covers(newLeader.zxid))

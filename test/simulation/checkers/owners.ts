@@ -1,4 +1,4 @@
-/** S6, C16: which peer may speak for a session, and until when that peer may treat the session as alive. */
+/** S6, C16: which peer owns a session, and until when that peer may treat the session as alive. */
 
 import type { Effect } from '../../../lib/core/effect.js'
 import type { Input, Now } from '../../../lib/core/input.js'
@@ -35,10 +35,10 @@ interface Late {
 export class OwnerChecker implements WorldObserver, LedgerListener {
   readonly #ledger: Ledger
   readonly #links = new Map<LinkId, PeerId>()
-  /** For each leader, the peer at which it last let each session continue. A new leadership starts without owners. */
+  /** For each leader, the peer at which it last revalidated each session. A new leadership starts without owners. */
   readonly #owners = new Map<PeerId, Map<SessionId, PeerId>>()
   readonly #counting = new Map<PeerId, Counting>()
-  /** By zxid, from when the proposer of an expiry had counted. A later leadership may commit it. */
+  /** By zxid, the time from which the proposer of an expiry measured the silence. A later leader may commit it. */
   readonly #expiries = new Map<string, Clocks>()
   #late: Late[] = []
 
@@ -84,7 +84,7 @@ export class OwnerChecker implements WorldObserver, LedgerListener {
       effect => effect.kind === 'append' && effect.proposals.some(each => each.session === session),
     )
     if (taken)
-      throw new Violation('S6', `peer ${peer.id} takes a write of session ${session} by ${from}, which ${owner} has`)
+      throw new Violation('S6', `peer ${peer.id} takes a write of session ${session} via ${from}, but ${owner} owns it`)
   }
 
   #counts(leader: PeerId, input: Input, effects: readonly Effect[]): void {
@@ -137,7 +137,7 @@ export class OwnerChecker implements WorldObserver, LedgerListener {
       }
       throw new Violation(
         'C16',
-        `${client.name} on peer ${client.peer.id} believes in session ${session}, which has expired`,
+        `${client.name} on peer ${client.peer.id} treats the expired session ${session} as alive`,
       )
     }
   }
@@ -159,7 +159,7 @@ export class OwnerChecker implements WorldObserver, LedgerListener {
       else if (late.steppedAt < now)
         throw new Violation(
           'C16',
-          `${client.name} on peer ${peer.id} goes on to believe in session ${session}, which has expired`,
+          `${client.name} on peer ${peer.id} still treats the expired session ${session} as alive`,
         )
     }
     this.#late = this.#late.filter(

@@ -1,9 +1,9 @@
 /**
- * Z28: which lists a leader may propose, and which list each peer goes by. ledger.ts checks the quorums of each commit.
- * - One change at a time: the change before is durable on its quorums.
- * - Voters change only by a joint list, which the same members without `former` follow.
- * - A list is what a request has asked for, and its voters have a quorum that has followed this leader.
- * - A peer goes by the last list in its log. A leader commits nothing after its own removal.
+ * Z28: which lists a leader may propose, and which list each peer uses. ledger.ts checks the quorums of each commit.
+ * - One change at a time: the previous change is durable on its quorums.
+ * - Voters change only through a joint configuration, followed by the same members without `former`.
+ * - A list matches a request, and a quorum of its voters has followed this leader.
+ * - A peer uses the last list in its log. A leader commits nothing after its own removal.
  */
 
 import type { Replica } from '../../../lib/core/replica.js'
@@ -68,7 +68,7 @@ export class ReconfigurationChecker implements WorldObserver, LedgerListener {
       )
     if (txn.kind !== 'reconfig') return
     this.#shown.set(this.#ledger.world.lists.present, shownBy(this.#ledger.ref))
-    // A leader changes no member unless it is asked to.
+    // A leader changes no member without a request.
     const change = this.#asked.get(`${session}/${cxid}`) ?? {}
     this.#asked.delete(`${session}/${cxid}`)
     if (sameZxid(change.version ?? before.version, before.version) && same(txn.list.members, changed(before, change)))
@@ -92,7 +92,7 @@ export class ReconfigurationChecker implements WorldObserver, LedgerListener {
     const list = this.#ledger.listOf(id)
     if (sameZxid(status.list.version, list.version) && !status.list.former === !list.former) return
     const logged = `the last one in its log is ${describeList(list)}`
-    throw new Violation('Z28', `peer ${id} goes by ${describeList(status.list)}, but ${logged}`)
+    throw new Violation('Z28', `peer ${id} uses ${describeList(status.list)}, but ${logged}`)
   }
 }
 

@@ -1,9 +1,9 @@
 /**
  * D1, D3, D5, D6, D8, D9, at every start of a peer:
- * - The peer begins with everything that it was given to keep and that was reported durable.
- * - Otherwise it reports damage or refuses to begin.
- * The checker compares with what was written to the disk and with the planned flaws. It does not rely on the store's
- * judgement.
+ * - The peer starts with everything that was reported durable.
+ * - Otherwise it reports damage or refuses to start.
+ * The checker compares with what was written to the disk and with the injected flaws. It does not rely on the store's
+ * own validation.
  */
 import type { Effect } from '../../../lib/core/effect.js'
 import type { Input, Now } from '../../../lib/core/input.js'
@@ -27,7 +27,7 @@ interface Told {
   last: Zxid
   epochs: Epochs
   readonly saving: Map<OperationNumber, Epochs>
-  /** The disk fault that ended the previous life, if one did. */
+  /** The disk fault that stopped the peer last time, if one did. */
   failure: DiskFault | undefined
 }
 
@@ -38,7 +38,7 @@ interface Before {
   readonly checkpoint: Checkpoint
   /** A copy of a finished tree that was put back. It is the newer one if the peer had begun with an older copy. */
   readonly restored: Checkpoint | undefined
-  /** The durable mark. Entries up to here are known to have been acknowledged. */
+  /** The durable watermark. Entries up to here are known to have been acknowledged. */
   readonly marked: Zxid
   readonly isDamaged: boolean
   readonly isFlawed: boolean
@@ -64,8 +64,8 @@ export class RecoveryChecker implements WorldObserver {
     const { entries, last, checkpoint } = content
     const mark = content.mark.read()
     const marked = mark !== undefined && mark.generation === checkpoint.generation ? mark.zxid : ZERO
-    // If one slot of the mark is broken, the older slot is read. It may be from before the log was cut, and the store
-    // then refuses to begin.
+    // If one slot of the watermark is broken, the older slot is read. It may be from before the log was truncated, and
+    // the store then refuses to start.
     if (content.mark.intact && isAfter(marked, last)) {
       const why = `ahead of its log, which ends at ${formatZxid(last)}`
       throw new Violation('D1', `peer ${peer.id} has a durable mark at ${formatZxid(marked)}, ${why}`)
@@ -85,7 +85,7 @@ export class RecoveryChecker implements WorldObserver {
     })
   }
 
-  /** The new disk has nothing of what the peer was told to be durable. */
+  /** The new disk has nothing of what was reported durable. */
   wiped(peer: SimulatedPeer): void {
     this.#told.delete(peer.id)
   }
@@ -94,7 +94,7 @@ export class RecoveryChecker implements WorldObserver {
     const { mayRefuse, cannotBeRead, isFlawed } = this.#before.get(peer.id)!
     const alone = this.#ledger.world.voterIds().length === 1 && isFlawed
     if (error.code === 'STORAGE_FAILED' ? cannotBeRead : mayRefuse || alone) return
-    throw new Violation(rowOf(error.message), `peer ${peer.id} refuses to begin: ${error.code} ${error.message}`)
+    throw new Violation(rowOf(error.message), `peer ${peer.id} refuses to start: ${error.code} ${error.message}`)
   }
 
   opened(peer: SimulatedPeer, recovered: Recovered): void {
@@ -102,7 +102,7 @@ export class RecoveryChecker implements WorldObserver {
     const told = this.#of(peer.id)
     const { damage } = recovered
     if (damage !== undefined && !before.isDamaged && !before.isFlawed) {
-      throw new Violation(rowOf(damage.reason), `peer ${peer.id} takes a sound disk for damaged: ${damage.reason}`)
+      throw new Violation(rowOf(damage.reason), `peer ${peer.id} reports an intact disk as damaged: ${damage.reason}`)
     }
     this.#compareEpochs(peer, recovered.epochs, told)
     // A damaged peer is compared after its repair (checkers/damage.ts).
@@ -144,12 +144,12 @@ export class RecoveryChecker implements WorldObserver {
       last = entry.zxid
     }
     if (!isAfter(told.last, last)) return
-    // Damage above the mark looks like a torn tail. Planned faults cause it only where a quorum has the entries.
+    // Damage above the watermark looks like a torn tail. Faults cause it only where a quorum has the entries.
     if (before.isLogFlawed && !isAfter(before.marked, last)) {
       told.last = last
       return
     }
-    const why = `begins at ${formatZxid(last)} as if it were whole, but was told that ${formatZxid(told.last)} is kept`
+    const why = `starts at ${formatZxid(last)} without damage, but ${formatZxid(told.last)} was reported durable`
     throw new Violation(rowOfLoss(told.failure), `peer ${id} ${why}`)
   }
 
@@ -176,7 +176,7 @@ export class RecoveryChecker implements WorldObserver {
     const { base, checkpoint } = peer.disk.store.content
     if (isAfter(base, checkpoint.zxid)) {
       const why = `but its tree is only at ${formatZxid(checkpoint.zxid)}`
-      throw new Violation('D6', `peer ${peer.id} has let go of its log up to ${formatZxid(base)}, ${why}`)
+      throw new Violation('D6', `peer ${peer.id} has purged its log up to ${formatZxid(base)}, ${why}`)
     }
   }
 

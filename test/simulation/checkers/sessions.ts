@@ -1,4 +1,4 @@
-/** S2: a leader expires no session early, by its own clock. run.ts checks L6: without faults there is one leader. */
+/** S2: a leader expires no session early, by its own clock. */
 import type { Effect } from '../../../lib/core/effect.js'
 import type { Input, Now } from '../../../lib/core/input.js'
 import type { PeerId, SessionId } from '../../../lib/model/ids.js'

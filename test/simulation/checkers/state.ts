@@ -42,7 +42,7 @@ export class StateChecker implements WorldObserver, LedgerListener {
     if (change.kind === 'truncate' && !sameZxid(peer.disk.last, change.after)) {
       throw new Violation(
         'Z19',
-        `peer ${peer.id} cuts its log behind ${formatZxid(change.after)} and ends at ${formatZxid(peer.disk.last)}`,
+        `peer ${peer.id} truncates its log after ${formatZxid(change.after)} and ends at ${formatZxid(peer.disk.last)}`,
       )
     }
     if (change.kind === 'checkpoint') this.#isFalseOnDisk(peer.id, this.#captured.get(peer.id) ?? false)
@@ -134,7 +134,7 @@ export class StateChecker implements WorldObserver, LedgerListener {
       falseStates.delete(record.id)
       return
     }
-    // A leader with an undetected false state passes it on by snapshots. A checkpoint of a false state brings it back.
+    // An undetected corrupted state spreads by the leader's snapshots, and returns from a checkpoint.
     if (row === 'Z27' && falseStates.size + falseDisks.size > 0) falseStates.add(record.id)
     if (falseStates.has(record.id)) return
     throw new Violation(

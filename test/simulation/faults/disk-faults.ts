@@ -171,7 +171,7 @@ export class DiskFaults {
   }
 }
 
-/** The disk holds everything that it was given. A voter also needs a history, or the mark of the first start (Z29). */
+/** The disk holds everything that it was given. A voter also needs a history, or the bootstrap marker (Z29). */
 export function isWhole(world: World, { id, disk }: SimulatedPeer): boolean {
   return (
     !disk.damaged &&

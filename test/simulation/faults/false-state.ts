@@ -1,6 +1,6 @@
 /**
  * Makes the state in a peer's memory differ from its log, in a way that no client sees.
- * It alternates from one life of the peer to the next, because the two parts have separate digests (Z31):
+ * It alternates between these two from one start of the peer to the next, because they have separate digests (Z31):
  * - a session that no client has opened
  * - a system znode with other data
  */

@@ -115,9 +115,8 @@ export class Faults {
     network.heal()
     this.#world.slowness = 1
     const voters = this.#world.voterIds()
-    // Some voters need a quorum of the others: damaged ones, those with a fresh disk (Z29), and those with a false
-    // state (Z31). The log of such a voter may be the only one with everything committed. The first start of an
-    // ensemble needs every voter.
+    // Some voters need a quorum of the others: damaged ones, those with an empty disk (Z29), and those with a corrupted
+    // state (Z31). The log of such a voter may be the only one with everything committed. Bootstrap needs every voter.
     this.#disks.heal()
     const lacking = voters
       .map(id => this.#world.peer(id))
@@ -153,7 +152,7 @@ export class Faults {
     this.#restarting = false
   }
 
-  /** Causes the fault and says what it did. Undefined if it did nothing. */
+  /** Causes the fault and returns a description of its effect. Undefined if it did nothing. */
   #cause(kind: FaultKind, random: SeededRandom, aimed?: SimulatedPeer): string | undefined {
     const world = this.#world
     const hit = (...peers: readonly SimulatedPeer[]): void => this.#strikes.hit(kind, ...peers)

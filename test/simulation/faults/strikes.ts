@@ -70,7 +70,7 @@ export class Strikes {
     )
   }
 
-  /** Says what the fault waits for. Undefined if it happens now. */
+  /** Describes what the fault waits for. Undefined if it happens now. */
   wait(random: SeededRandom, kind: string, strike: (peer: SimulatedPeer) => string | undefined): string | undefined {
     const moment = this.#momentFor(random, kind)
     if (moment === undefined) return undefined

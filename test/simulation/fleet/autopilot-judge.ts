@@ -1,7 +1,7 @@
 /**
- * Judges each change of autopilot by what really holds of the machines.
+ * Checks each change of autopilot against the true state of the machines.
  * - No change lowers the number of failures survived (P3).
- * - A member is removed only after its goodbye, or after `replaceAfterMs` (P4).
+ * - A member is removed only after its graceful leave, or after `replaceAfterMs` (P4).
  * The leader learns of a fault late. So a member whose state has changed lately counts as whatever suits the change.
  */
 
@@ -11,14 +11,14 @@ import type { LoggedList } from '../../../lib/model/members/member-list.js'
 import type { Fleet } from './fleet.js'
 import { REPLACE_AFTER_MS, TICK_MS } from './fleet-scenario.js'
 
-/** A leader without a quorum steps down within 5 ticks. A decision may wait that long for its turn. */
+/** A leader without a quorum steps down within 5 ticks. A decision may be queued for that long. */
 const LATELY_MS = 8 * TICK_MS
 const NEVER = Number.NEGATIVE_INFINITY
 
 export class AutopilotJudge {
   readonly #fleet: Fleet
   readonly #ranAt = new Map<PeerId, number>()
-  /** When each member had last been well for LATELY_MS. */
+  /** When each member had last been healthy for LATELY_MS. */
   readonly #steadyAt = new Map<PeerId, number>()
   #wellSince = new Map<PeerId, number>()
   #lookedAt = 0

@@ -1,4 +1,4 @@
-/** Autopilot and goodbyes step by step, on virtual time and with the default times. */
+/** Autopilot and graceful leaves, scripted on virtual time with the default timeouts. */
 import { expect } from 'chai'
 import type { PeerOptions } from '../../../lib/host/options/peer-options.js'
 import { votersOf } from '../../../lib/model/members/ensemble-config.js'
@@ -44,7 +44,7 @@ class Piloted extends Machines {
 describe('a fleet with autopilot', function () {
   this.timeout(60_000)
 
-  it('replaces a voter after replaceAfterMs without an election, says why, and takes it back', async () => {
+  it('replaces a voter after replaceAfterMs without an election, reports why, and readmits it', async () => {
     const fleet = await Piloted.of(4)
     const [dead, leader] = [fleet.followers[0]!, fleet.leader.opened!]
     const [{ id }, { epoch }] = [fleet.machine(dead).opened!, leader.status]
@@ -61,7 +61,7 @@ describe('a fleet with autopilot', function () {
     expect(leader.memberList.members[id]).to.include({ standby: true })
   })
 
-  it('does not give away the id of a removed member after an earlier one has returned', async () => {
+  it('does not reuse the id of a removed member after an earlier one has returned', async () => {
     const fleet = await Piloted.of(3)
     for (const number of [4, 5]) await fleet.join(number)
     await fleet.leave(4, 5)
@@ -69,7 +69,7 @@ describe('a fleet with autopilot', function () {
     expect(fleet.machine(6).opened!.id).to.equal(6)
   })
 
-  it('counts the time anew under a new leader', async () => {
+  it('restarts the timer under a new leader', async () => {
     const fleet = await Piloted.of(7, { autopilot: { voters: 5 } })
     const dead = fleet.followers[0]!
     fleet.crash(dead)
@@ -81,7 +81,7 @@ describe('a fleet with autopilot', function () {
     expect(fleet.voters).to.have.members(fleet.world.running.map(({ id }) => id))
   })
 
-  it('takes the vote from a member that answers, but whose disk hangs', async () => {
+  it('demotes a member that answers, but whose disk hangs', async () => {
     const fleet = await Piloted.of(4)
     const slow = fleet.followers[0]!
     fleet.machine(slow).disk.stall(100_000)
@@ -141,7 +141,7 @@ describe('a fleet with autopilot', function () {
     expect(fleet.followers).to.have.members([4, 5])
   })
 
-  it('closes a peer whose goodbye is not answered, and says so', async () => {
+  it('closes a peer whose request to leave is not answered, and reports that', async () => {
     const fleet = await Piloted.of(3)
     const peer = fleet.machine(1).opened!
     fleet.isolate(1)
@@ -149,7 +149,7 @@ describe('a fleet with autopilot', function () {
     expect(peer.status.state).to.equal('closed')
   })
 
-  it('changes nothing unless asked for: a member that leaves removes only itself', async () => {
+  it('changes nothing unless enabled: a member that leaves removes only itself', async () => {
     const fleet = await Piloted.of(5, { autopilot: false })
     await fleet.leave(1)
     await fleet.pass(10_000)

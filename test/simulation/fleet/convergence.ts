@@ -1,15 +1,15 @@
-/** What a fleet must come to when the faults have ended (P6). */
+/** The state that a fleet must converge to when the faults have ended (P6). */
 import { votersOf } from '../../../lib/model/members/ensemble-config.js'
 import type { LoggedList } from '../../../lib/model/members/member-list.js'
 import { sameZxid } from '../../../lib/model/zxid.js'
 import { addressOf } from '../../../lib/testing/virtual/virtual-transport.js'
 import type { Fleet } from './fleet.js'
 
-/** The first thing that is not as it should be. */
+/** Describes the first condition that does not hold yet. */
 export function unsettled(fleet: Fleet): string | undefined {
   const { machines, history, scenario } = fleet
   const list = history.committed
-  if (list === undefined) return 'no ensemble is founded'
+  if (list === undefined) return 'no ensemble is bootstrapped'
   for (const { id, host, opened, place } of machines) {
     if (host === undefined) return `machine ${id} does not open`
     const { serving, peer, appliedList } = host.core.status

@@ -1,5 +1,5 @@
 /**
- * What happens to a fleet: crashes, partitions, lost disks and machines, new addresses, and the deeds of operator.ts.
+ * The faults of a fleet: crashes, partitions, lost disks and machines, new addresses, and the actions of operator.ts.
  * Data are destroyed only while every list that may be in force keeps a quorum. All else happens at any time.
  */
 import { quorumOf } from '../../../lib/core/quorum/quorum-of.js'
@@ -9,7 +9,7 @@ import type { Fleet } from './fleet.js'
 import { REPLACE_AFTER_MS, TICK_MS } from './fleet-scenario.js'
 import { Operator } from './operator.js'
 
-/** For this long a leader may take a destroyed member for alive, and build a list on it. */
+/** For this long a leader may consider a destroyed member alive, and propose a list that relies on it. */
 const UNNOTICED_MS = 8 * TICK_MS
 
 export class FleetFaults {
@@ -24,7 +24,7 @@ export class FleetFaults {
   readonly #faults: Record<string, (machine: VirtualPeer) => boolean> = {
     crash: machine => this.#crash(machine),
     restart: machine => this.#fleet.scenario.kind !== 'memory' && this.operator.restart(machine),
-    // A new directory has only `members` to tell it its address.
+    // A new directory learns its address only from `members`.
     wipe: machine => (this.#fleet.scenario.kind !== 'listed' || machine.place === machine.id) && this.#destroy(machine),
     replace: machine => this.#replace(machine),
     pause: machine => this.#pause(machine),

@@ -1,4 +1,4 @@
-/** Bugs planted into a fleet for one run, each with the row that it breaks and a seed that shows it. */
+/** Mutants of a fleet, each with the row that it breaks and a seed that kills it. */
 import { Client } from '../../../lib/client/client.js'
 import { Alarm } from '../../../lib/host/alarm.js'
 import { SeatSearch } from '../../../lib/host/join/find-membership.js'

@@ -95,7 +95,7 @@ class FleetRun {
     await this.#until('R3', () => ensemble.network.liveEnds > 0 && 'connections are left')
   }
 
-  /** Lets time pass until there is no complaint, or a violation. */
+  /** Runs until the check passes, or a violation occurs. */
   async #until(row: string, complaint: () => string | false | undefined): Promise<void> {
     const { time, verdict } = this.#fleet
     const limit = time.now() + PATIENCE_MS

@@ -10,7 +10,7 @@ export interface FleetScenario {
   readonly kind: 'disks' | 'memory' | 'listed'
   /** The machines at the first start. */
   readonly size: number
-  /** The first machine founds the ensemble alone. */
+  /** The first machine bootstraps the ensemble alone. */
   readonly single: boolean
   readonly voters: 3 | 5 | 7
   readonly zones: number

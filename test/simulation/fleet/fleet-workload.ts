@@ -66,7 +66,7 @@ export class FleetWorkload {
   async #hold(zk: Client, process: VirtualProcess): Promise<void> {
     const { time, verdict } = this.#fleet
     const lease = await new Lock(zk, '/lock', { name: 'application' }).acquire({ timeout: 1500 })
-    // A process that stands still cannot be told of its loss.
+    // A paused process cannot be notified of its loss.
     const holds = () => !lease.signal.aborted && process.alive && !process.paused && time.now() > process.resumedAt + 5
     for (const [other, stillHolds] of this.#held)
       if (holds() && stillHolds()) verdict.report('P2', `${other.path} and ${lease.path} both hold the lock`)

@@ -1,4 +1,4 @@
-/** The machines of a fleet and their supervisor, which starts processes again and tells them each other's addresses. */
+/** The machines of a fleet and their supervisor, which restarts processes and gives them each other's addresses. */
 
 import type { PeerOptions } from '../../../lib/host/options/peer-options.js'
 import { hasCode } from '../../../lib/model/errors.js'

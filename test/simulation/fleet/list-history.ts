@@ -1,6 +1,6 @@
 /**
- * Watches every step of every core. It keeps the member lists, and checks that there is one ensemble: one founding, one
- * leader in an epoch, and one state at a zxid (P1).
+ * Watches every step of every core. It keeps the member lists, and checks that there is one ensemble: one bootstrap,
+ * one leader in an epoch, and one state at a zxid (P1).
  */
 import type { Effect } from '../../../lib/core/effect.js'
 import type { CoreInitial } from '../../../lib/host/open-peer.js'

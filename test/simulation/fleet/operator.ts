@@ -1,5 +1,5 @@
 /**
- * What the owner of a fleet does on purpose, by the public API: restarts, scaling, goodbyes and `reconfigure()`.
+ * What the operator of a fleet does through the public API: restarts, scaling, graceful leaves and `reconfigure()`.
  * Each method returns whether it has begun anything.
  */
 
@@ -11,7 +11,7 @@ import { addressOf } from '../../../lib/testing/virtual/virtual-transport.js'
 import type { Fleet } from './fleet.js'
 
 const SIZE = { min: 3, max: 9 }
-/** Longer than a run, so no member takes a vote with it that the ensemble still needs. */
+/** Longer than a run, so no voter leaves while the ensemble still needs its vote. */
 const GOODBYE_MS = 600_000
 
 const isRunning = ({ host, process }: VirtualPeer) => host?.lifecycle.state === 'running' && !process?.paused

@@ -1,7 +1,4 @@
-/**
- * A call of an application as the checkers know it, the knowledge that all applications share, and the standing of a
- * session.
- */
+/** What the checkers know of an application's call, of all applications together, and of a session. */
 import type { ReadChildren, ReadOp, ReadValue } from '../../../lib/client/calls/read-batch.js'
 import type { ZooKeeperError } from '../../../lib/model/errors.js'
 import type { Need } from './checkers/access-history.js'
@@ -43,13 +40,13 @@ export interface HostCall {
   readonly floor: bigint
   /** What its own session had seen when it was made. */
   readonly seen: bigint
-  /** The call takes several requests, or its answer may come out of turn. */
+  /** The call takes several requests, or its answer may come out of order. */
   readonly composite: boolean
   /** The permissions that the call needs. Undefined if it takes several requests, each with its own needs. */
   readonly needs: readonly Need[] | undefined
-  /** Its ACL names the caller, whoever that is (scheme `auth`). */
+  /** Its ACL names the caller's own identities (scheme `auth`). */
   readonly ownAcl: boolean
-  /** The proof of an addAuth. Undefined if the proof is false. */
+  /** The identity that an addAuth proves. Undefined if the credentials are wrong. */
   readonly proof: Proof | undefined
   /** The read has to see every write that had returned. */
   readonly fresh: boolean
@@ -106,7 +103,7 @@ export const READS: ReadonlySet<HostCall['kind']> = new Set([
 /** What the peers that serve a session know of it. */
 export interface Standing {
   readonly proved: Proved
-  /** The application has given a false proof, so its client must end. */
+  /** The application has sent wrong credentials, so its client must end. */
   lied: boolean
   /** A peer without a leader serves the session. */
   readOnly: boolean

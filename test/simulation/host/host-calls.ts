@@ -4,7 +4,7 @@
  * - Calls go through the client, a view with another root, or a handle.
  * - Some calls are aborted, and some have a short timeout.
  * - A callback of the application may throw or never settle.
- * session-history.ts hears of each call and its outcome.
+ * Each call and its outcome are reported to checkers/session-history.ts.
  */
 
 import { type MultiOp, op } from '../../../lib/client/calls/transaction.js'

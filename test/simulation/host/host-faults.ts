@@ -1,5 +1,5 @@
 /**
- * Breaks a world of real peers, one fault after another, until it is told to stop. Then it heals the world. Each fault
+ * Injects faults into a world of real peers, one after another, until it is stopped. Then it heals the world. Each fault
  * draws from its own random stream (../faults/schedule.ts).
  */
 import type { PeerId } from '../../../lib/model/ids.js'
@@ -19,7 +19,7 @@ const CLIENT_FAULT_EVERY_MS = 600
 
 export class HostFaults {
   readonly counts = new Map<HostFaultKind, number>()
-  /** Faults of applications mostly hit these places, if there are any. */
+  /** Faults of applications mostly hit these locations, if there are any. */
   aimsAt: (place: Place) => boolean = () => false
   readonly #ofClients: ClientFaults
   readonly #ensemble: VirtualEnsemble

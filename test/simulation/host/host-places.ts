@@ -1,6 +1,6 @@
 /**
- * The places of the applications of a run:
- * - in the process of a peer, whose life they share
+ * Where the applications of a run live:
+ * - in the process of a peer, with which they crash and restart
  * - in a process of their own, from which they roam from peer to peer
  */
 import { type Client, openClient } from '../../../lib/client/client.js'

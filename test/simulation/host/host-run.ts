@@ -64,7 +64,7 @@ export interface HostRunOptions {
 /** How late a timer of a healthy process may be, including the interval at which deadlines are checked. */
 const LATE_MS = 200
 const LOOK_MS = 25
-/** The metrics are read at every so many looks. */
+/** The metrics are read at one in this many periodic checks. */
 const METRICS_EVERY = 20
 /** How long a peer may take after a sleep to check its clock and run its late timers. */
 const WAKES_MS = 500
@@ -299,7 +299,7 @@ class HostRun {
       () => `sessions do not close: ${this.#states()}`,
     )
     if (this.#scenario.channel !== undefined) {
-      // The timers of the workload run out first, and the peers hear of all closed sockets.
+      // The timers of the workload run out first, and the peers notice all closed sockets.
       await this.#pass(LATE_MS + Math.max(0, healedAt + AFTERMATH_MS - this.#time.now()))
       for (const place of this.#places) leftAt(place)
     }
@@ -309,7 +309,7 @@ class HostRun {
       patienceMs,
       () => this.#reaped.left === undefined,
       'L2',
-      () => `${this.#reaped.left} is out of use, and there`,
+      () => `${this.#reaped.left} has expired and still exists`,
     )
     await this.#until(
       patienceMs,
@@ -322,7 +322,7 @@ class HostRun {
     await this.#close()
   }
 
-  /** S3: an application that stands still loses its session, though its peer runs and its socket is open. */
+  /** S3: a stalled application loses its session, though its peer runs and its socket is open. */
   async #standStill(): Promise<void> {
     const attached = this.#workload.actors.flatMap(({ place, session }) => (session ? { place, session } : []))
     const [first] = attached.sort((a, b) => a.session.timeoutMs - b.session.timeoutMs)
@@ -334,7 +334,7 @@ class HostRun {
       2 * session.timeoutMs + 10 * this.#scenario.tickMs,
       () => session.standing.local !== undefined || this.#chain.closedSessions.has(session.id),
       'S3',
-      () => `${session.name} stands still, and its session lives`,
+      () => `${session.name} is stalled, and its session stays alive`,
     )
     place.process!.resume('block')
     await this.#pass(2 * WAKES_MS)
@@ -348,7 +348,7 @@ class HostRun {
         throw new Violation('R3', `peer ${id} still has ${host!.parts.channels.size} clients`)
   }
 
-  /** O4, O5: no client is left. The cores may still have to hear of the last ones, and to commit their requests. */
+  /** O4, O5: no client is left. The cores may still have to detach the last ones, and to commit their requests. */
   async #instrumentsAtRest(patienceMs: number): Promise<void> {
     const unsettled = () => this.#ensemble.running.flatMap(({ id, host }) => this.#counted.unsettled(id, host!) ?? [])
     await this.#until(
@@ -401,7 +401,7 @@ class HostRun {
     if (pending > 0 || liveEnds > 0) throw new Violation('R3', `${pending} events, ${liveEnds} ends of links are left`)
   }
 
-  // --- what is asked all the time
+  // --- periodic checks
 
   /** L2: no call outlives its time limit. C14: no stream claims to be current while its peer is not serving. */
   #look(): void {
@@ -417,14 +417,14 @@ class HostRun {
           if (now - call.invokedAt > CALL_MS * (1.05 + 1.5 * this.#scenario.drift) + LATE_MS && !call.composite)
             throw new Violation('L2', `${call.kind} ${call.path} has no answer after ${now - call.invokedAt} ms`)
         if (session !== undefined) noticesSilence(place, session, streams, now)
-        // A roaming application hears of it late.
+        // A roaming application notices late.
         if (home?.opened === undefined) continue
         if (session !== undefined)
           mayBelieve(session, now - WAKES_MS, this.#chain, this.#scenario.drift, 'still counts on it')
         const serves = home.opened.status.serving
         for (const stream of streams)
           if (!serves && stream.end === undefined && stream.stale === false && this.#cutOffFor(home.id) > LOOK_MS)
-            throw new Violation('C14', `${stream} claims to be current at peer ${home.id}, which serves nobody`)
+            throw new Violation('C14', `${stream} claims to be current at peer ${home.id}, which is not serving`)
       }
       if (!this.#faults.quiet || !this.#serving) this.#wellSince = undefined
       else this.#wellSince ??= now
@@ -439,12 +439,12 @@ class HostRun {
   }
   readonly #servedAt = new Map<PeerId, number>()
   readonly #cores = new Map<PeerId, PeerCore>()
-  /** Since when no fault is under way and all peers serve. */
+  /** The time since which no fault is active and all peers serve. */
   #wellSince: number | undefined
   #closed = false
   #looks = 0
 
-  /** The channel of roaming-channel.ts does not tell how long its session is held. */
+  /** The channel of roaming-channel.ts does not report the lease of its session. */
   #knowsLease({ home }: Place): boolean {
     return home !== undefined || this.#scenario.channel !== undefined
   }
@@ -468,13 +468,13 @@ class HostRun {
       for (const stream of actor.streams)
         if (stream.end === undefined && stream.behind !== undefined) return `${stream}: ${stream.behind}`
     for (const { feed } of this.#workload.actors)
-      if (feed?.missing !== undefined) return `${feed}: it was not told of ${feed.missing}`
+      if (feed?.missing !== undefined) return `${feed}: it has not received ${feed.missing}`
     for (const { mirrors } of this.#workload.actors)
       for (const mirror of mirrors) if (mirror.behind !== undefined) return `${mirror}: ${mirror.behind}`
     for (const { name, session } of this.#workload.actors)
       if (session?.standing.readOnly) return `${name} is served as if there were no leader`
     for (const { events } of this.#workload.actors)
-      for (const each of events) if (each.missing !== undefined) return `${each}: it was not told of ${each.missing}`
+      for (const each of events) if (each.missing !== undefined) return `${each}: it has not received ${each.missing}`
     return undefined
   }
 
@@ -491,7 +491,7 @@ class HostRun {
     return sum
   }
 
-  /** S9: the application has run, and all has been well for more than two session timeouts. */
+  /** S9: the application has run, and the ensemble has been healthy for more than two session timeouts. */
   #mayNotExpire(id: bigint): boolean {
     const since = this.#wellSince
     const found = this.#workload.actors.find(({ place, session }) => this.#knowsLease(place) && session?.id === id)
@@ -530,7 +530,7 @@ class HostRun {
       : 'all differ from the chain'
   }
 
-  // --- the pieces
+  // --- setup
 
   async #pass(ms: number): Promise<void> {
     if (ms >= 60_000) this.#closed = true

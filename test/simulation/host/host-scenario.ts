@@ -97,13 +97,13 @@ export interface HostScenario {
   readonly feeds: boolean
   /** Applications make reads that are `fresh`, or reflect `atLeast` what another one has seen. */
   readonly freshReads: boolean
-  /** Peers keep so many changes of znodes, and are asked for past states (past-states.ts). Undefined: they keep none. */
+  /** Peers keep this many changes of znodes, and are queried for past states (past-states.ts). Undefined: none. */
   readonly historyChanges: number | undefined
   /** Applications in the processes of peers have mirrors (mirror-history.ts). */
   readonly mirrors: boolean
   /** Both tracing channels have a subscriber, and each call sends a trace context (span-history.ts). */
   readonly traced: boolean
-  /** Machines sleep now and then, in addition to all other faults. Their monotonic clocks stand still meanwhile. */
+  /** Machines sleep now and then, in addition to all other faults. Their monotonic clocks pause meanwhile. */
   readonly sleeps: boolean
   /** Mean time between two faults. Undefined: no faults. */
   readonly faultEveryMs: number | undefined
@@ -178,7 +178,7 @@ function localSessionsOf(seed: number): HostScenario['localSessions'] {
   return random.chance(0.2) ? random.pick(['upgraded', 'upgraded', 'never upgraded'] as const) : undefined
 }
 
-/** Logs are short and links break: members return by snapshot, and their clients attach anew. */
+/** Logs are short and links break: members return by snapshot, and their clients attach again. */
 export const snapshots: HostScenarioChange = {
   voters: 3,
   observers: 1,

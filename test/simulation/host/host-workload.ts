@@ -57,7 +57,7 @@ export interface WorkloadPorts {
   /** Undefined unless the run is traced. */
   readonly spans: SpanHistory | undefined
   readonly now: () => number
-  /** The client was told that this session has expired. */
+  /** The client has reported that this session has expired. */
   readonly expired: (place: Place, session: SessionHistory) => void
 }
 
@@ -88,7 +88,7 @@ export class HostActor {
   readonly sessions: SessionHistory[] = []
   streams: StreamHistory[] = []
   readonly events: EventHistory[] = []
-  /** Goes on with each client. */
+  /** Resumes with each new client. */
   readonly feed: FeedHistory | undefined
   mirrors: MirrorHistory[] = []
   /** Subscribers that throw, with the path that they observe. */
@@ -105,7 +105,7 @@ export class HostActor {
   /** For late subscribers. */
   readonly #late: SeededRandom
   #process: VirtualProcess | undefined
-  /** The number of sessions from earlier lives of the process. */
+  /** The number of sessions from before the last restart of the process. */
   #sessionsBefore = 0
   #client: Client<string> | undefined
   #session: SessionHistory | undefined
@@ -123,7 +123,7 @@ export class HostActor {
     this.#other = new SeededRandom(scenario.seed, `host actor ${name} otherwise`)
     this.#occasional = new OccasionalCalls(this.#other, scenario)
     this.#late = new SeededRandom(scenario.seed, `host late subscriber ${name}`)
-    // Only a feed that may read everything is told everything.
+    // Only a feed that may read everything receives every change.
     if (scenario.feeds && place.home !== undefined && !scenario.access)
       this.feed = new FeedHistory(name, this.#other.pick(['/a', '/b', '/a/x']), ports.chain, ports.verdict)
     this.#lookForWork()
@@ -163,7 +163,7 @@ export class HostActor {
     if (this.#client === undefined && !this.#opening) this.stopped = true
   }
 
-  /** Restarts with each life of the process. */
+  /** Called at each start of the process. */
   #lookForWork(): void {
     const { timeline } = this.#ports.ensemble
     timeline.after(this.#random.between(5, 60), () => {
@@ -235,7 +235,7 @@ export class HostActor {
     )
   }
 
-  /** The standing of an application that starts anew. */
+  /** The session facts of an application that has just started. */
   #standing(): Standing {
     const { access, localSessions } = this.#scenario
     const wanted = access ? this.#other.pick(somebody) : undefined
@@ -445,13 +445,13 @@ export class HostActor {
     work.then(
       result =>
         verdict.guard(() => {
-          // A client that is being closed opens a last session for the calls that wait for one, and tells of none.
+          // A closing client opens a last session for the calls that wait for one, and does not report it.
           if (session.isBetween && !session.renews) session.renewed(client.session, now())
           session.answered(call, result)
           checkSpan?.({ result })
           for (const mirror of this.mirrors) mirror.answered()
           if (this.place.home !== undefined)
-            mayBelieve(session, call.invokedAt, chain, this.#scenario.drift, `is answered a ${call.kind} that it asked`)
+            mayBelieve(session, call.invokedAt, chain, this.#scenario.drift, `gets an answer to a ${call.kind} sent`)
           this.#subscribeLate(session)
         }),
       error =>

@@ -34,11 +34,11 @@ describe('simulation of hosts and clients', function () {
     expect(await violationsOf(1, 2, snapshots)).to.deep.equal([])
   })
 
-  it('C1, C5, W7: holds for seeds 1 and 2 with applications that are somebody', async () => {
+  it('C1, C5, W7: holds for seeds 1 and 2 with authenticated applications', async () => {
     expect(await violationsOf(1, 2, somebodies)).to.deep.equal([])
   })
 
-  it('C15: holds for seeds 1 and 2 with local sessions, and applications that are content with reads', async () => {
+  it('C15: holds for seeds 1 and 2 with local sessions and read-only applications', async () => {
     expect(await violationsOf(1, 2, leaderless)).to.deep.equal([])
   })
 

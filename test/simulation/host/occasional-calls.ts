@@ -112,7 +112,7 @@ export class OccasionalCalls {
     const { client, ask } = ports
     const name = this.#random.pick(PEOPLE)
     const proof = ports.proves({ scheme: 'digest', id: digestOf(name) })
-    // If the attachment is lost, the client repeats the proof on the next one. The answer then comes out of turn.
+    // If the attachment is lost, the client authenticates again on the next one. The answer then comes out of order.
     ask({ kind: 'addAuth', path: '/', composite: true, needs: [], proof }, client.addAuth('digest', name))
   }
 
@@ -149,7 +149,7 @@ export class OccasionalCalls {
     const needs = [{ path, wanted: Permission.READ }]
     const atLeast = returned()
     if (this.#random.chance(0.6)) ask({ kind: 'get', path, fresh: true, needs }, client.get(path, { fresh: true }))
-    // Its answer may come out of turn.
+    // Its answer may come out of order.
     else ask({ kind: 'get', path, atLeast, composite: true }, client.get(path, { atLeast }))
   }
 

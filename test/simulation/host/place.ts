@@ -20,9 +20,9 @@ export interface Place {
   readonly home: VirtualPeer | undefined
   /** A client can be opened. */
   readonly ready: boolean
-  /** The identities of a client that asks for these. @default the same */
+  /** The identities that a client gets for these credentials. @default the same */
   identities?(wanted: Identities): Identities
   open<T>(options: ClientOptions<T>, service?: Service): Promise<Client<T>>
-  /** Leaves the peer, which hears of it after `peerHearsMs`. False if the application has no attachment. */
+  /** Leaves the peer, which notices after `peerHearsMs`. False if the application has no attachment. */
   move?(peerHearsMs: number): boolean
 }

@@ -3,7 +3,7 @@
  * - If a peer is lost or does not answer, the application moves its session to another one.
  * - What it had sent before may still arrive at the old peer (S6).
  * - Messages of one attachment keep their order in each direction.
- * - An attachment that has ended tells the application nothing more. In the end its peer learns of it, too.
+ * - An attachment that has ended delivers nothing more to the application. Its peer eventually notices the end, too.
  */
 import type { AttachOptions, Channel, ChannelAttachment, ChannelReceiver } from '../../../lib/client/channel/channel.js'
 import type { ClientRequest } from '../../../lib/model/messages/request.js'
@@ -18,7 +18,7 @@ export interface RoamingPorts {
   /** The process of the application. */
   readonly process: VirtualProcess
   readonly pick: () => VirtualPeer
-  /** The delay of one way, drawn anew for each message. */
+  /** The one-way delay, drawn again for each message. */
   readonly delayMs: () => number
   /** How long a peer may be without service before the application tries another. */
   readonly patienceMs: number
@@ -29,7 +29,7 @@ export interface RoamingPorts {
   /** Attachments of this application are counted from 1. */
   readonly sent: (attachment: number, request: ClientRequest) => void
   readonly attached: (attachment: number, peer: VirtualPeer, readOnly: boolean) => void
-  /** An attachment has ended, or will bring nothing more. */
+  /** An attachment has ended, or will deliver nothing more. */
   readonly lost: () => void
 }
 
@@ -58,8 +58,8 @@ export class RoamingChannel implements Channel {
   }
 
   /**
-   * Leaves the peer. The peer hears of it after `peerHearsMs`, and gets the messages under way no sooner. False without
-   * a live attachment.
+   * Leaves the peer. The peer notices after `peerHearsMs`, and gets the messages in flight no sooner. False without a
+   * live attachment.
    */
   move(peerHearsMs: number): boolean {
     return this.#road?.break(peerHearsMs) ?? false
@@ -72,11 +72,11 @@ class Road implements ChannelAttachment {
   readonly #ports: RoamingPorts
   readonly #receiver: ChannelReceiver
   readonly #peer: VirtualPeer
-  /** The peer's process. A later life of the peer knows nothing of this attachment. */
+  /** The peer's process. After a restart the peer knows nothing of this attachment. */
   readonly #process: VirtualProcess | undefined
   #attachment: ChannelAttachment | undefined
   #live = true
-  /** The peer has heard of the end. */
+  /** The peer has noticed the end. */
   #left = false
   /** Messages to the peer are held until this time after the application has left it. */
   #heldUntil = 0

@@ -1,8 +1,8 @@
 /**
  * S6: once a session is attached at another peer, requests from its earlier attachments are not proposed any more. The
  * check uses the written values, each of which is written once:
- * - by which attachment the value was sent
- * - what had been proposed when the application heard of a later attachment
+ * - which attachment carried the value
+ * - what had been proposed when a later attachment was reported to the application
  */
 import type { ClientRequest } from '../../../lib/model/messages/request.js'
 import { Violation } from '../checkers/violation.js'

@@ -4,7 +4,7 @@ import { simulateFirstStart } from './first-start.js'
 import { planted } from './mutants.js'
 
 const { JOIN_SEEDS = '16' } = process.env
-/** A change of the host moves a bug to other seeds. The search goes on for so many. */
+/** After a change of the host, another seed may kill a mutant. This many are tried. */
 const SEARCHED = 300
 
 describe('the first start without a list, simulated', function () {
@@ -18,7 +18,7 @@ describe('the first start without a list, simulated', function () {
   })
 
   for (const { name, rows, seed: first, plant } of planted) {
-    it(`finds a planted bug: ${name}`, async () => {
+    it(`kills the mutant: ${name}`, async () => {
       const remove = plant()
       try {
         for (let seed = first; seed < first + SEARCHED; seed++) {

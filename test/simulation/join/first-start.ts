@@ -2,7 +2,7 @@
  * One seed of the first start: up to eight machines start at any time, amid crashes, pauses and partitions.
  * Discovery is late, partial, empty or fails. It keeps only the assumption of docs/joining.md: machine 1 is in every
  * answer that has an address.
- * - J1: all cores begin with one list of founders, and each founder has `bootstrap`.
+ * - J1: all cores start with the same initial voters, and each of those has `bootstrap`.
  * - J2: when the faults end, all machines become members. Each directory has one entry, with the id of its peer.
  */
 import { SeededRandom } from '../../../lib/testing/seeded-random.js'
@@ -71,7 +71,7 @@ class FirstStart {
     return at(1, ...this.#all.filter(other => isNear(other) && random.chance(0.5)))
   }
 
-  /** The even island is lost amid its ballot, and machine 1 restarts. Only its disk can tell the odd island. */
+  /** The even island is lost during its ballot, and machine 1 restarts. Only its disk can inform the odd island. */
   #oneIslandAfterTheOther(): void {
     const machines = this.#machines
     const even = this.#all.filter(machine => machine % 2 === 0)
@@ -122,7 +122,7 @@ class FirstStart {
 
   #checkFounding(): void {
     const { size } = this.#machines.foundings
-    if (size > 1) throw new Error(`J1: ${size} ensembles were founded`)
+    if (size > 1) throw new Error(`J1: ${size} ensembles were bootstrapped`)
   }
 
   #checkMembers(): void {
@@ -133,6 +133,6 @@ class FirstStart {
     const running = this.#all.map(machine => `${at(machine)}=${machines.machine(machine).opened!.id}`)
     if (`${listed}` !== `${running}`) throw new Error(`J2: the list has ${listed}, and the peers are ${running}`)
     const votes = members.some(({ address, role }) => address === at(1)[0] && role === 'participant')
-    if (votes && !this.#firstFounds) throw new Error('J1: a peer without bootstrap is a founder')
+    if (votes && !this.#firstFounds) throw new Error('J1: a peer without bootstrap is an initial voter')
   }
 }

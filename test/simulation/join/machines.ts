@@ -16,7 +16,7 @@ export class Machines {
   readonly world: VirtualEnsemble
   /** The incarnations of each first list with which a core has started. */
   readonly foundings = new Set<string>()
-  /** What each machine has last said that it waits for. */
+  /** The last reason for waiting that each machine has logged. */
   readonly waits = new Map<number, string>()
   /** Why starts have failed, crashes aside. */
   readonly errors = new Map<number, unknown>()
@@ -72,7 +72,7 @@ export class Machines {
     }
   }
 
-  /** It serves, and a logged list has it. */
+  /** The machine serves, and the dynamic configuration lists it. */
   isMember(number: number): boolean {
     const { host, opened } = this.machine(number)
     if (!host?.core.status.serving) return false

@@ -1,4 +1,4 @@
-/** Bugs of joining and founding, most with a seed of first-start.ts that finds it. */
+/** Mutants of joining and bootstrap, most with a seed of first-start.ts that kills them. */
 import { FoundingBallot } from '../../../lib/host/join/ballot.js'
 import { JoinNote } from '../../../lib/host/join/join-state.js'
 import { Survey, type View } from '../../../lib/host/join/probe.js'

@@ -1,4 +1,4 @@
-/** Joining, founding and returning, case by case, on virtual time (J1, J2, J3). */
+/** Bootstrap, joining and rejoining, case by case, on virtual time (J1, J2, J3). */
 import { expect } from 'chai'
 import type { PeerOptions } from '../../../lib/host/options/peer-options.js'
 import type { PeerId } from '../../../lib/model/ids.js'
@@ -10,7 +10,7 @@ const idOf = (machines: Machines, number: number) => machines.machine(number).op
 const listOf = (machines: Machines) => machines.machine(1).host!.core.status.appliedList.members
 const change = (machines: Machines, what: object) => machines.settled(machines.machine(1).opened!.reconfigure(what))
 
-/** Three founders and an observer. Machine 5 has not started. */
+/** Three initial voters and an observer. Machine 5 has not started. */
 async function four(options: Partial<PeerOptions> = {}): Promise<Machines> {
   const machines = new Machines(5, number => ({ ...FOUNDING, zone: `zone ${number}`, ...options }))
   await machines.join(1, 2, 3)
@@ -35,7 +35,7 @@ describe('the first start without a list', function () {
     "'10.0.0.1' is no address": () => ({ bootstrap: 'single', join: () => ['10.0.0.1'] }),
   }
   for (const [why, own] of Object.entries(waits)) {
-    it(`founds nothing, and says: ${why}`, async () => {
+    it(`does not bootstrap, and reports: ${why}`, async () => {
       const machines = new Machines(3, number => ({ ...own(number), joinTimeoutMs: 11_000 + 1000 * number }))
       machines.start(1, 2, 3)
       await machines.until('the timeout', () => machines.errors.has(1))
@@ -83,17 +83,17 @@ describe('the first start without a list', function () {
     expect(machines.foundings.size).to.equal(1)
   }
 
-  it('J1: never founds after it has met a member without a quorum, also after a restart', meetsMemberWithoutQuorum)
+  it('J1: never bootstraps after it has met a member without a quorum, even if restarted', meetsMemberWithoutQuorum)
 
   for (const { name, plant } of scriptedBugs) {
-    it(`finds a planted bug: ${name}`, async () => {
+    it(`kills the mutant: ${name}`, async () => {
       const remove = plant()
       expect(await meetsMemberWithoutQuorum().catch(String).finally(remove)).to.match(/^AssertionError/)
     })
   }
 
   for (const lost of [[1], [2], [3], [1, 2]]) {
-    it(`goes on if founders without a disk restart before the first election: ${lost}`, async () => {
+    it(`continues if initial voters without a disk restart before the first election: ${lost}`, async () => {
       const machines = new Machines(3, () => ({ ...FOUNDING, dataDir: ':memory:' }))
       machines.start(1, 2, 3)
       await machines.until('the first seat', () => machines.foundings.size > 0)
@@ -103,7 +103,7 @@ describe('the first start without a list', function () {
     })
   }
 
-  it('goes on if all founders move before the first election', async () => {
+  it('continues if all initial voters move before the first election', async () => {
     let seeds = at(1, 2, 3)
     const machines = new Machines(3, () => ({ ...FOUNDING, join: () => seeds }))
     machines.start(1, 2, 3)
@@ -118,7 +118,7 @@ describe('the first start without a list', function () {
 describe('a peer that joins', function () {
   this.timeout(60_000)
 
-  it('becomes a standby with its zone, and says when it is ready', async () => {
+  it('becomes a standby with its zone, and reports when it is ready', async () => {
     const machines = await four()
     expect(listOf(machines)[3]).to.include({ id: 4, role: 'observer', standby: true, zone: 'zone 4' })
     expect(machines.log.filter(line => line.includes('machine 4: ready'))).to.have.length(1)
@@ -183,7 +183,7 @@ describe('a peer that joins', function () {
     })
   }
 
-  it('comes back after a goodbye', async () => {
+  it('rejoins after a graceful leave', async () => {
     const machines = await four({ autopilot: true })
     await machines.settled(machines.machine(2).opened!.leave())
     await machines.pass(5000)

@@ -1,7 +1,7 @@
 /**
- * Which peers may link while members change, and what their cores are told.
+ * Which peers may link while members change, and which inputs their cores get.
  * - Peers with different lists link only if one of them knows that a logged list is committed.
- * - The other one knows it from then on. Its core is told before it hears of the link.
+ * - The other one knows it from then on. Its core is notified of that before it is notified of the link.
  * - That knowledge is on the disk of the peer, and is lost with it.
  * Mirrors host/links/links.ts and host/links/known-members.ts.
  */
@@ -15,7 +15,7 @@ import type { World, WorldObserver } from '../world/world.js'
 export class LinkRule implements WorldObserver {
   /** Peers that know of a committed list. */
   readonly knowing = new Set<PeerId>()
-  /** Peers whose cores know of it in this life. */
+  /** Peers whose cores were notified of it since their start. */
   readonly #told = new Set<PeerId>()
 
   constructor(world: World) {
@@ -41,7 +41,7 @@ export class LinkRule implements WorldObserver {
     this.#told.add(id)
   }
 
-  /** Peers with equal lists tell each other nothing, which is the least that the core may expect. */
+  /** Peers with equal lists exchange nothing, which is the least that the core may expect. */
   #shakeHands(a: SimulatedPeer, b: SimulatedPeer): boolean {
     if (describeList(a.options.config) === describeList(b.options.config)) return true
     if (!this.knowing.has(a.id) && !this.knowing.has(b.id)) return false

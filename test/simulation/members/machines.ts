@@ -3,7 +3,7 @@
  * - A machine is switched on before it joins, or after a list has named it.
  * - A removed machine is switched off as soon as the change is complete, or later, or never.
  * - A machine that returns has its old disk or an empty one.
- * - A peer starts with the first list, any later one, or that of a joiner.
+ * - A peer starts with the first list, any later one, or that of a joining peer.
  */
 
 import type { PeerId } from '../../../lib/model/ids.js'
@@ -105,7 +105,7 @@ export class Machines implements WorldObserver {
     return isTold ? { version: present.version, members } : written
   }
 
-  /** If all voters of a list are empty at once, nothing tells them from the voters of a new ensemble. */
+  /** If all voters of a list are empty at once, they are indistinguishable from the voters of a new ensemble. */
   #wouldFound(list: EnsembleConfig): boolean {
     return votersIn(list).every(id => isEmpty(this.#world.peer(id)))
   }

@@ -34,7 +34,7 @@ export class MemberFaults implements WorldObserver {
   #change: Change | undefined
   #moments = 0
 
-  /** @param chance of a fault at each of the four moments of a change. */
+  /** @param chance the probability of a fault at each of the four moments of a change. */
   constructor(strikes: Strikes, schedule: Schedule, chance: number) {
     this.#strikes = strikes
     this.#schedule = schedule

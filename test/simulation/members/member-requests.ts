@@ -1,6 +1,6 @@
 /**
- * The changes that operators ask for. They do not wait for each other, so requests overlap and rest on old lists.
- * Some changes are impossible and must be refused. When the faults have ended, operators ask for an empty change.
+ * The changes that operators request. They do not wait for each other, so requests overlap and are based on old lists.
+ * Some changes are impossible and must be refused. When the faults have ended, operators request an empty change.
  */
 import type { Member } from '../../../lib/model/members/ensemble-config.js'
 import type { MemberChange } from '../../../lib/model/members/member-list.js'

@@ -13,9 +13,9 @@ export interface MemberPlan {
   readonly changes: readonly ChangeKind[]
   /** The ensemble runs with fixed members until then. Each peer is then restarted with `reconfigEnabled`. */
   readonly enabledAtMs: number
-  /** The chance that a machine outside the list is switched off after a change. */
+  /** The probability that a machine outside the list is switched off after a change. */
   readonly switchedOff: number
-  /** The chance of a fault at each moment of a change. */
+  /** The probability of a fault at each moment of a change. */
   readonly aimed: number
 }
 

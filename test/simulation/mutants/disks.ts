@@ -1,7 +1,7 @@
 /**
  * Mutants of stores, at least one for each of the rows D1 to D9, Z20, Z21, Z27 and Z30. Each must be caught by its
  * own row.
- * They change the core, the judgement of logs that all stores share (storage/log-validator.ts), or the simulated store,
+ * They change the core, the log validation that all stores share (storage/log-validator.ts), or the simulated store,
  * which mirrors level-storage.ts.
  */
 import { Checkpoints } from '../../../lib/core/checkpoints.js'

@@ -18,7 +18,7 @@ const countPromises = (): (() => void) =>
     }
   })
 
-/** A learner that has left keeps its place until a leader is established. */
+/** A learner that has disconnected keeps counting until a leader is established. */
 export const forgetNothing = (): (() => void) =>
   replaceMethod(Leader.prototype, 'onUnlinked', onUnlinked => {
     return function (this: Leader, peer) {
@@ -26,7 +26,7 @@ export const forgetNothing = (): (() => void) =>
     }
   })
 
-/** Promises made at different times form a quorum. The leader does not ask whether all of them still hold. */
+/** Promises made at different times form a quorum. The leader does not confirm that all of them still hold. */
 export const askNobody = (): (() => void) => {
   let promising = false
   const undoPing = replaceMethod(Liveness.prototype, 'ping', ping => {
@@ -50,7 +50,7 @@ export const askNobody = (): (() => void) => {
   }
 }
 
-/** Each disk without a history gets the mark of the first start, whatever the other voters say. */
+/** Each disk without a history gets the bootstrap marker, whatever the other voters report. */
 const foundAnyTime = (): (() => void) =>
   replaceMethod(Founding.prototype, 'lasts', lasts => {
     return function (this: Founding, standings, epoch, now) {

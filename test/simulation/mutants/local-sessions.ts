@@ -42,7 +42,7 @@ export const localSessionMutants: readonly Mutant[] = [
   },
   {
     name: 'a session is upgraded behind its first ephemeral',
-    about: 'ZOOKEEPER-1863 and its like: what belongs in front comes behind',
+    about: 'ZOOKEEPER-1863 and similar: requests of one session are reordered',
     rows: ['S10'],
     scenario: localSessions,
     plant: () =>

@@ -23,7 +23,7 @@ const both =
     first()
   }
 
-/** The leader judges requests by these facts. */
+/** Overrides the facts against which the leader validates a reconfiguration. */
 const believe = (facts: Partial<LeaderMembers>): Undo =>
   replaceMethod(reconfig, 'prepare', prepare => (request, context) => {
     const { limits } = context

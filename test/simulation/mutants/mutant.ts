@@ -1,4 +1,4 @@
-/** A bug planted into the code while a run lasts, and the rows of the invariants that it breaks. */
+/** A deliberate bug, patched into the code while a run lasts, and the rows of the invariants that it breaks. */
 import type { Effect } from '../../../lib/core/effect.js'
 import type { Input } from '../../../lib/core/input.js'
 import { PeerCore } from '../../../lib/core/peer.js'
@@ -14,7 +14,7 @@ export interface Mutant {
   readonly liveness?: true
   /** For a bug that ordinary runs rarely meet. */
   readonly scenario?: ScenarioChange
-  /** Plants the bug and returns the function that removes it. */
+  /** Applies the mutant and returns the function that removes it. */
   plant(): () => void
 }
 

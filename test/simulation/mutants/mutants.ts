@@ -1,4 +1,4 @@
-/** Every planted bug. kills.json has the seeds that kill each one, written by `npm run test:mutants -- --discover`. */
+/** Every mutant of the core. run/kills.json has the seeds that kill each one. */
 import { accessMutants } from './access.js'
 import { diskMutants } from './disks.js'
 import { durabilityMutants } from './durability.js'

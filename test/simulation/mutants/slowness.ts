@@ -1,4 +1,4 @@
-/** Mutants of peers that are slow or stand still. */
+/** Mutants of how slow or stalled peers behave. */
 import { RequestPipeline } from '../../../lib/core/pipeline/request-pipeline.js'
 import { Handover } from '../../../lib/core/zab/handover.js'
 import { HandoverPause } from '../../../lib/core/zab/handover-pause.js'

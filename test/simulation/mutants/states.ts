@@ -1,6 +1,4 @@
-/**
- * Mutants of how a peer treats a state that differs from the ensemble's (Z31). Only runs with false states find them.
- */
+/** Mutants of how a peer treats a diverged state (Z31). Only runs with corrupted states kill them. */
 import { Roles } from '../../../lib/core/roles.js'
 import { Divergence } from '../../../lib/core/zab/divergence.js'
 import { Leader } from '../../../lib/core/zab/leader.js'

@@ -1,7 +1,4 @@
-/**
- * Mutants of synchronisation: how a learner gets the leader's history, and what the leader believes that it has. Used
- * by mutants.ts.
- */
+/** Mutants of synchronisation: how a learner gets the leader's history, and what the leader assumes that it has. */
 
 import { Leader } from '../../../lib/core/zab/leader.js'
 import { LeaderBroadcast } from '../../../lib/core/zab/leader-broadcast.js'

@@ -149,7 +149,7 @@ export const treeMutants: readonly Mutant[] = [
   },
   {
     name: 'a znode is gone again as soon as it is made',
-    about: 'every replica does the same: only a second tree can tell',
+    about: 'every replica does the same: only the model tree shows it',
     rows: ['C13'],
     plant: () =>
       replaceMethod(DataTree.prototype, 'create', create => {

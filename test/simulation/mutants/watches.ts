@@ -1,4 +1,4 @@
-/** Mutants of watches: which clients hear of a change, and how often. */
+/** Mutants of watches: which clients are notified of a change, and how often. */
 import { ClientWatches } from '../../../lib/core/watch/client-watches.js'
 import { WatchRegistry } from '../../../lib/core/watch/watch-registry.js'
 import { WatchTable } from '../../../lib/core/watch/watch-table.js'

@@ -63,7 +63,7 @@ export const weightMutants: readonly Mutant[] = [
       diskFaultEveryMs: undefined,
       durationMs: 20_000,
     },
-    // The answers of a true quorum count, too. Otherwise a rightful leader would step down, and the ensemble would stall.
+    // A weighted quorum counts, too. Otherwise a legitimate leader would step down, and the ensemble would stall.
     plant: () =>
       replaceMethod(Leader.prototype, 'onMessage', onMessage => {
         return function (this: Leader, peer, message, now) {

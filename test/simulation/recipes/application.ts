@@ -1,6 +1,6 @@
 /**
  * An application with several callers of each recipe.
- * - When its client has ended, it opens another one. When its process has ended, it begins anew in the next one.
+ * - When its client has ended, it opens another one. When its process has ended, it restarts in the next one.
  */
 import type { ClientOptions } from '../../../lib/client/values/client-options.js'
 import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
@@ -67,7 +67,7 @@ export class Application {
     await this.life?.zk.close()
   }
 
-  /** Begins in each new process of its place, as soon as it can open a client. */
+  /** Starts in each new process, as soon as it can open a client. */
   #look(): void {
     const { place, timeline } = this.#ports
     timeline.after(LOOK_MS, () => {

@@ -1,9 +1,9 @@
 /**
- * Every lease that an application got, compared with the truth of the ensemble.
- * - K2: the signal has aborted when the ensemble gives the grant away. Whoever asks it later gets the truth, also right
- *   after a stall or a sleep.
+ * Every lease that an application got, compared with the committed sequence.
+ * - K2: the signal has aborted when the ensemble gives the grant away. A later check of the signal shows that, also
+ *   right after a stall or a sleep.
  * - K3: no more leases are valid at a time than the recipe allows.
- * - K4: nobody overtakes an earlier waiter.
+ * - K4: no contender overtakes an earlier one.
  */
 
 import type { Lease } from '../../../lib/recipes/index.js'
@@ -21,7 +21,7 @@ export interface Held {
 
 export interface GrantsPorts {
   readonly chain: Chain
-  /** Whether the process may not have run its late timers yet: it has stood still until a moment ago. */
+  /** Whether the process may not have run its late timers yet: it was stalled until a moment ago. */
   readonly wakes: (life: Life) => boolean
   readonly note: (text: string) => void
 }
@@ -30,7 +30,7 @@ export class Grants {
   readonly #ports: GrantsPorts
   /** The leases whose znode exists, by its path. */
   readonly #held = new Map<string, Held & { aborted: boolean }>()
-  /** Znodes that somebody else than their holder deletes. No signal can know of that in time. */
+  /** Znodes that an operator deletes. Their holders' signals cannot abort in time. */
   readonly #seized = new Set<string>()
   /** The number of leases so far. */
   count = 0
@@ -65,7 +65,7 @@ export class Grants {
     this.#held.set(lease.path, entry)
   }
 
-  /** K4: nobody who came earlier is still there. @param counts by the name of a contender's znode. @default all count */
+  /** K4: no earlier contender is still queued. @param counts by the name of a contender's znode. @default all count */
   inOrder({ what, lease, life }: Held, parent: string, counts: (name: string) => boolean = () => true): void {
     const mine = this.#ports.chain.now(lease.path)
     if (mine === undefined) return
@@ -78,15 +78,15 @@ export class Grants {
     return [...this.#held.values()].some(({ life, aborted }) => life.process === process && !aborted)
   }
 
-  /** The holder asks whether it may go on. Returns what the signal says. */
+  /** The holder checks its signal. Returns whether it may continue. */
   asked(held: Held): boolean {
     const { what, lease, life } = held
     if (lease.signal.aborted) return false
     if (this.isValid(held) || this.#seized.has(lease.path)) return true
-    throw new Violation('K2', `${life.name} believes in ${what}, which the ensemble has taken from it`)
+    throw new Violation('K2', `${life.name} still relies on ${what}, which the ensemble has taken from it`)
   }
 
-  /** The ensemble still knows the grant, so nobody else can have it. */
+  /** The ensemble still has the grant, so no other contender can hold it. */
   isValid({ lease }: Pick<Held, 'lease'>): boolean {
     return this.#ports.chain.now(lease.path) !== undefined
   }
@@ -109,7 +109,7 @@ export class Grants {
       const { life, what, lease } = held
       const couldTell = life.process.alive && !life.process.paused && !this.#ports.wakes(life)
       if (!held.aborted && couldTell && !this.#seized.has(path))
-        throw new Violation('K2', `${life.name} is not told that it has lost ${what} with fence ${lease.fence}`)
+        throw new Violation('K2', `${life.name} is not notified that it has lost ${what} with fence ${lease.fence}`)
     }
   }
 

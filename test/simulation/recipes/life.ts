@@ -104,7 +104,7 @@ export class Life {
     return result
   }
 
-  /** A signal that aborts when there was enough, and now and then before. */
+  /** A signal that aborts when `enough` is true, and sometimes earlier. */
   givingUp(enough: () => boolean): Giving {
     const { random, now } = this.#ports
     const giving = new AbortController()

@@ -33,7 +33,7 @@ export class LossyPlace extends PeerPlace {
     return this.#loseAnswers?.() ?? false
   }
 
-  /** A channel that can lose its attachment, as a connection does. Its peer hears of that by the next one. */
+  /** A channel that can lose its attachment, as a connection does. Its peer notices when the next one arrives. */
   #lossy(channel: Channel): Channel {
     return {
       ...channel,

@@ -1,7 +1,7 @@
 /**
  * K7: the items of a queue, as its callers know them, compared with the one committed sequence.
  * - Each value is put once, and is in the queue at most once.
- * - It leaves only after a taker has said that it is done.
+ * - It leaves only after a taker has marked it done.
  */
 import { parentOf } from '../../../lib/model/tree/path.js'
 import type { QueueItem } from '../../../lib/recipes/index.js'
@@ -13,7 +13,7 @@ import type { Unsettled } from './trials/trial.js'
 interface Item {
   /** Its znode, also after its end. Undefined until it is in the queue. */
   path: string | undefined
-  /** The takers that have said that it is done, but for those that were refused. */
+  /** The takers that have marked it done, except those that were refused. */
   readonly ends: Set<QueueItem<string>>
   /** It must never be in the queue. */
   refused: boolean
@@ -33,7 +33,7 @@ export class QueueItems {
     this.#store = store
   }
 
-  /** The number of items that somebody can take, now or after their delay. */
+  /** The number of items that can be taken, now or after their delay. */
   get left(): number {
     const dead = this.#chain.now(`${this.#root}/dead`)?.children.length ?? 0
     return (this.#chain.now(this.#entries)?.children.length ?? 0) - dead
@@ -72,7 +72,7 @@ export class QueueItems {
     if (outcome === 'done' && isThere) throw new Violation('K7', `${value} is done and still there`)
     if (outcome === 'done' || outcome === 'unknown') return
     item.ends.delete(taken)
-    // A taker that has lost its lease may come after the next one, who has done the item.
+    // A taker that has lost its lease may finish after the next taker has completed the item.
     if (!isThere && item.ends.size === 0) throw new Violation('K7', `${value} could not be done, and is gone`)
   }
 
@@ -89,7 +89,7 @@ export class QueueItems {
     const names = (folder: string): readonly string[] => this.#chain.now(`${this.#root}/${folder}`)?.children ?? []
     const parked = [...names('dead'), ...names('delayed')]
     const stuck = names('taken').find(id => !parked.some(name => name.endsWith(id)))
-    return stuck === undefined ? undefined : { row: 'K7', what: `nobody can ever take ${stuck}` }
+    return stuck === undefined ? undefined : { row: 'K7', what: `${stuck} can never be taken` }
   }
 
   get #entries(): string {
@@ -99,7 +99,7 @@ export class QueueItems {
   #created(path: string): void {
     const value = this.#chain.now(path)?.value ?? ''
     const item = this.#items.get(value)
-    if (item === undefined) throw new Violation('K7', `${path} has the value '${value}', which nobody has put`)
+    if (item === undefined) throw new Violation('K7', `${path} has the value '${value}', which was never put`)
     if (item.path !== undefined || item.refused)
       throw new Violation('K7', `${value} is in the queue ${item.refused ? 'although its put failed' : 'twice'}`)
     item.path = path

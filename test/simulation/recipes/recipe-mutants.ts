@@ -1,6 +1,6 @@
 /**
- * Bugs planted into clients and recipes for one run, and the rows that they break.
- * Recipes are functions, which cannot be replaced. So most bugs are in what a recipe gets from its client.
+ * Mutants of clients and recipes, and the rows that they break.
+ * Recipes are functions, which cannot be replaced. So most mutants change what a recipe gets from its client.
  */
 import { map } from 'rxjs'
 import type { MultiOp } from '../../../lib/client/calls/transaction.js'
@@ -27,7 +27,7 @@ export interface RecipeMutant {
 
 const lock: RecipeScenarioChange = { recipes: ['lock'] }
 
-/** How much longer than in truth a peer counts on the sessions of its clients. */
+/** By how much a mutant overestimates the lease of a session. */
 const TRUSTING_MS = 1500
 
 /** Changes the steps of every `multi`, or leaves them out. */

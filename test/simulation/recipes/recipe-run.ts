@@ -1,7 +1,7 @@
 /**
  * One run of a seed with leases and recipes: real peers, clients and recipes on virtual time.
  * - Faults happen while applications use every recipe.
- * - Everything is healed. Every call must end (K5), and what each recipe promises of a quiet ensemble must come about.
+ * - Everything is healed. Every call must end (K5), and each recipe must do what it promises for a healthy ensemble.
  * - Everything closes, and nothing may be left (K6, R3).
  */
 import type { PeerCore } from '../../../lib/core/peer.js'
@@ -267,7 +267,7 @@ class RecipeRun {
     return recipeEnsemble(this.#scenario, this.#time, observer, trace)
   }
 
-  /** A process that has stood still runs its late timers at once, or after a sleep as soon as it looks at its clock. */
+  /** A stalled process runs its late timers when it resumes, or after a sleep as soon as it reads its clock. */
   #wakes({ process }: Life): boolean {
     const { sleeps, channel } = this.#scenario
     return this.#time.now() - process.resumedAt <= (sleeps || channel === 'wire' ? WAKES_MS : 0)

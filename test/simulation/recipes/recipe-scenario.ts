@@ -32,7 +32,7 @@ export interface RecipeScenario
 
 export type RecipeScenarioChange = Partial<RecipeScenario>
 
-/** Faults that end sessions, cut holders off, let them stand still or lose answers. Other runs damage disks. */
+/** Faults that end sessions, cut holders off, pause them or lose answers. Other runs damage disks. */
 export const recipeFaultKinds: readonly HostFaultKind[] = [
   'crash',
   'crashSilently',

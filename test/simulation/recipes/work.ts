@@ -7,7 +7,7 @@ import type { TrialWorld, Unsettled } from './trials/trial.js'
 /** The writes of a holder that works for some seconds. Faults often end its session meanwhile. */
 const LONG = 50
 
-/** Asks the signal now and then, before each write. Ends when the holder has done enough, or by a loss. */
+/** Checks the signal before each write. Ends when the holder has done enough, or has lost the lease. */
 export async function hold({ grants, random }: TrialWorld, held: Held, store?: Store): Promise<void> {
   const { life } = held
   for (let writes = random.chance(0.1) ? LONG : random.below(6); writes > 0; writes--) {

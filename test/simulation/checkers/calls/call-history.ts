@@ -1,5 +1,5 @@
 /**
- * C1, second opinion: linearizability.ts judges the first calls of a run by search.
+ * C1, checked a second way: linearizability.ts searches for an order of the first calls of a run.
  * - The history has only what clients know.
  * - It ends with the first call that the small tree does not support, or when it is long enough.
  * - Calls that are outstanding then count as lost: their outcome is unknown.

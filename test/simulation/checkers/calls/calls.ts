@@ -64,7 +64,7 @@ export class CallChecker implements WorldObserver, LedgerListener {
       this.model.local.delete(txn.session)
       return
     }
-    // reconfiguration.ts judges the list.
+    // reconfiguration.ts checks the list.
     if (txn.kind === 'reconfig') return this.model.logList(zxidKey(zxid))
     if (session === NO_SESSION) {
       this.lifetimes.reaped(entry)
@@ -91,9 +91,9 @@ export class CallChecker implements WorldObserver, LedgerListener {
     const candidates = (this.#calls.get(session)?.get(cxid) ?? []).filter(call => fits(call.request, txn))
     const call = candidates.find(each => this.#versionsMatch(each.request)) ?? candidates[0]
     if (call === undefined)
-      throw new Violation('C1', `${formatZxid(zxid)} is ${txn.kind} by ${session}/${cxid}, which nobody asked for`)
+      throw new Violation('C1', `${formatZxid(zxid)} is ${txn.kind} by ${session}/${cxid}, which no client requested`)
     if (candidates.length === 1) this.#checkOrder(call, zxid)
-    // If a client restarts its count at 1, several of its calls may match. A failed txn does not tell which one it
+    // If a client restarts its count at 1, several of its calls may match. A failed txn does not show which one it
     // answers.
     if (candidates.length > 1 && !changes(txn)) return
     if (call.request.kind === 'reconfig') return
@@ -214,14 +214,14 @@ export class CallChecker implements WorldObserver, LedgerListener {
       case 'attached':
         if (this.#expired.has(event.session))
           throw new Violation('C16', `session ${event.session} is attached after it expired`)
-        // Only the peer of this session knows it, so it is a local one.
+        // Only one peer knows this session, so it is a local one.
         if (!this.#sessions.has(event.session)) this.model.local.add(event.session)
         return
       case 'detached':
         if (event.code !== 'SESSION_EXPIRED' || event.session === undefined) return
         this.#expired.add(event.session)
         if (!event.client.embedded && !this.#closed.has(event.session) && !this.model.local.has(event.session)) {
-          throw new Violation('S2', `session ${event.session} is told to have expired, but it lives`)
+          throw new Violation('S2', `session ${event.session} is reported as expired, but it is alive`)
         }
         return
       default:
@@ -264,18 +264,18 @@ export class CallChecker implements WorldObserver, LedgerListener {
       const refused = response.kind === 'error' && response.code === 'NOT_READ_ONLY'
       const refusable = request.kind === 'sync' || (isWrite(request) && request.kind !== 'closeSession')
       if (refused !== refusable)
-        throw new Violation('C15', `${request.kind} is answered ${response.kind} by a peer that gives reads only`)
+        throw new Violation('C15', `${request.kind} is answered ${response.kind} by a read-only peer`)
       if (refused) this.#refused.push(call)
       if (refused || request.kind === 'closeSession') return
     }
-    // The peer of a local session ends it alone.
+    // The peer of a local session ends it without a txn.
     if (request.kind === 'closeSession' && this.model.local.has(session)) return
     if (isWrite(request)) this.#wrote(call, zxid, response, floor)
     else if (request.kind === 'sync') {
       if (isAfter(floor, zxid))
         throw new Violation(
           'C8',
-          `sync is answered at ${formatZxid(zxid)}, ${formatZxid(floor)} had returned before it was asked`,
+          `sync is answered at ${formatZxid(zxid)}, but ${formatZxid(floor)} had returned before it was sent`,
         )
     } else this.#read(call, zxid, response)
   }
@@ -303,7 +303,7 @@ export class CallChecker implements WorldObserver, LedgerListener {
     if (!isAfter(zxid, floor)) {
       throw new Violation(
         'C1',
-        `${call.session}/${call.cxid} takes place ${formatZxid(zxid)}, but ${formatZxid(floor)} had returned before it was asked`,
+        `${call.session}/${call.cxid} takes effect at ${formatZxid(zxid)}, but ${formatZxid(floor)} had returned before it was sent`,
       )
     }
     if (response.kind === 'error' && changes(txn))
@@ -326,7 +326,7 @@ export class CallChecker implements WorldObserver, LedgerListener {
     const needed = request.kind === 'getAcl' ? Permission.READ | Permission.ADMIN : Permission.READ
     const denied = expected !== undefined && !mayDo(expected.acl, identities, needed)
     if (denied !== (response.kind === 'error' && response.code === 'NO_AUTH'))
-      wrong(`answered ${response.kind}, but ${denied ? 'he may not' : 'he may'}`)
+      wrong(`answered ${response.kind}, but the client ${denied ? 'lacks' : 'has'} permission`)
     if (denied) return
     if (response.kind === 'error') {
       if (response.code !== 'NO_NODE' || expected !== undefined) wrong(`answered ${response.code}, the model has it`)

@@ -1,4 +1,4 @@
-/** The second check of C1, with histories made by hand, and with planted bugs while all other checkers are off. */
+/** The second check of C1, with hand-written histories, and with mutants while all other checkers are off. */
 import { expect } from 'chai'
 import type { ErrorResponse, Response } from '../../../../lib/model/messages/response.js'
 import { OPEN_ACL_UNSAFE } from '../../../../lib/model/tree/acl.js'
@@ -72,7 +72,7 @@ describe('search for an order of calls', () => {
       call('b', 11, 12, get('/x', '1', 0)),
       call('b', 13, 14, set('/x', '3', 0, 1)),
     ],
-    'a read of the past by who has not seen more': inTurn(
+    'a stale read by a session that has seen nothing newer': inTurn(
       ['a', create('/x', '1')],
       ['a', set('/x', '2', -1, 1)],
       ['b', get('/x', '1', 0)],
@@ -117,7 +117,7 @@ describe('search for an order of calls', () => {
       call('a', 10, undefined, set('/x', '2', -1, done)),
       call('b', 11, 12, set('/x', '3', -1, 3)),
     ],
-    'a write that failed was made': inTurn(
+    'a write that failed takes effect': inTurn(
       ['a', create('/x', '1')],
       ['a', set('/x', '2', 7, failed('BAD_VERSION'))],
       ['b', get('/x', '2', 1)],
@@ -164,7 +164,7 @@ describe('search for an order of calls', () => {
     })
   }
 
-  it('says so when it does not know', () => {
+  it('reports when the search is undecided', () => {
     const lost = Array.from({ length: 12 }, (_, index) =>
       call('a', index + 10, undefined, set('/x', `${index}`, -1, 0)),
     )
@@ -172,7 +172,7 @@ describe('search for an order of calls', () => {
     expect(judge(history, 200)).to.equal('undecided')
   })
 
-  describe('in a run, with nobody else to look', function () {
+  describe('in a run, as the only checker', function () {
     this.timeout(60_000)
 
     const judged = (seed: number, mutant?: Mutant): string | undefined => {

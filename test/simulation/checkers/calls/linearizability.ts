@@ -14,7 +14,7 @@ import { answerTo, type ReadCall, SmallTree, type WriteCall } from './small-tree
 export interface HistoryCall {
   readonly session: string
   readonly request: WriteCall | ReadCall | SyncRequest
-  /** Moments are numbered, and each has one event. */
+  /** Logical time: each number belongs to one event. */
   readonly invoked: number
   /** Undefined when the outcome is unknown. */
   readonly returned: number | undefined

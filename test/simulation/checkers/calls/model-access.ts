@@ -1,6 +1,6 @@
 /**
- * Access checks written from the documentation: a second opinion on core/tree/access.ts and the schemes of auth/.
- * It has only the schemes that acl-workload.ts uses. Addresses are compared as texts of bits.
+ * Access checks written from the documentation, independent of core/tree/access.ts and the schemes of auth/.
+ * It has only the schemes that acl-workload.ts uses. Addresses are compared as bit strings.
  */
 import { type Acl, type Identities, type Identity, OPEN_ACL_UNSAFE } from '../../../../lib/model/tree/acl.js'
 

@@ -1,7 +1,7 @@
 /**
- * Checks access by the ACLs of the committed sequence, at a moment at which the call can have been judged (C1, C5).
- * - What a session was refused, it may not do.
- * - What a session was granted, it may do.
+ * Checks access against the ACLs of the committed sequence, at any zxid at which the call can have run (C1, C5).
+ * - A refused call lacked a permission.
+ * - A successful call had all its permissions.
  */
 import type { Acl } from '../../../../lib/model/tree/acl.js'
 import { shown } from '../../checkers/calls/model-access.js'
@@ -31,17 +31,17 @@ export class AccessHistory {
   refused(what: string, row: string, needs: readonly Need[] | undefined, since: bigint): void {
     const lacking = (at: bigint): boolean => needs!.some(need => this.#may(need, at) !== true)
     const explained = needs === undefined ? !this.#proved.trusted : this.#chain.someSince(since, lacking)
-    if (!explained) throw new Violation(row, `${what} is refused: NO_AUTH, but it may since ${since}`)
+    if (!explained) throw new Violation(row, `${what} is refused: NO_AUTH, but it has had permission since ${since}`)
   }
 
-  /** @param at the zxid of the state by which the call was judged */
+  /** @param at the zxid of the state in which the call ran */
   given(what: string, row: string, needs: readonly Need[], at: bigint): void {
     const lacking = needs.find(need => this.#may(need, at) === false)
     if (lacking !== undefined)
-      throw new Violation(row, `${what} succeeds, but ${lacking.path} at ${at} does not let it (${lacking.wanted})`)
+      throw new Violation(row, `${what} succeeds, but ${lacking.path} at ${at} denies ${lacking.wanted}`)
   }
 
-  /** Whether the session may have been given what it read. */
+  /** Whether the session had permission for what it read. */
   isGiven(state: ZnodeState | undefined, wanted: number): boolean {
     return state === undefined || this.#proved.may(state.acl, wanted) !== false
   }

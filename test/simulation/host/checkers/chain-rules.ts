@@ -1,5 +1,5 @@
 /**
- * Rules that the committed sequence must keep, whatever the clients asked for:
+ * Rules that the committed sequence must keep, whatever the clients requested:
  * - C11: the numbers of sequential znodes rise.
  * - C16: a session that has ended changes nothing.
  * - S4: every ephemeral has a live session.
@@ -29,7 +29,7 @@ export class ChainRules {
   /** Whether the client of this session has been attached to a healthy ensemble for much longer than its timeout. */
   mayNotExpire: (session: bigint) => boolean = () => false
   readonly #closed = new Map<bigint, bigint>()
-  /** The last number under each parent. A parent that is created again starts anew. */
+  /** The last number under each parent. The numbers restart if the parent is created again. */
   readonly #numbers = new Map<string, number>()
 
   /** @param ref the replica after this txn */
@@ -40,7 +40,7 @@ export class ChainRules {
     for (const { type, path } of changes) if (type === 'created') this.#created(path, zxid, ref)
     if (closed === undefined) return
     if (cxid === 0 && this.mayNotExpire(closed))
-      throw new Violation('S9', `session ${closed} expires at ${zxid}, while its client is attached and all are well`)
+      throw new Violation('S9', `session ${closed} expires at ${zxid}, while attached to a healthy ensemble`)
     this.#closed.set(closed, zxid)
     for (const [path, { owner }] of ref.tree.entries()) {
       const of = sessionOf(owner)
@@ -53,7 +53,7 @@ export class ChainRules {
     const znode = tree.get(path)
     const owner = znode && sessionOf(znode.owner)
     if (owner !== undefined && !sessions.has(owner))
-      throw new Violation('S4', `${path} is created at ${zxid} for session ${owner}, which there is none of`)
+      throw new Violation('S4', `${path} is created at ${zxid} for session ${owner}, which does not exist`)
     const number = Number(SEQUENTIAL.exec(path)?.[1] ?? -1)
     const parent = tree.get(parentOf(path))
     if (number < 0 || parent === undefined) return

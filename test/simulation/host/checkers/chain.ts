@@ -1,7 +1,7 @@
 /**
  * The one sequence of committed txns, as the cores of a world of real peers deliver it.
  * - A reference replica applies the sequence alone. The chain keeps the state of every path at each zxid.
- * - The other checkers ask the chain what clients should have seen.
+ * - The other checkers look up in the chain what clients should have seen.
  * - It reads only the inputs and effects of the cores.
  * - It checks Z6, Z7, Z8, Z9, Z17 (against the disk) and C1 (a write takes effect once).
  */
@@ -54,7 +54,7 @@ export interface ChainPorts {
   readonly wrote?: (value: string, zxid: bigint) => void
   readonly committed?: (entry: Committed) => void
   readonly now?: () => number
-  /** Clients write equal values, so a value does not tell whether a write takes effect twice. */
+  /** Clients write equal values, so a value does not show whether a write takes effect twice. */
   readonly valuesRepeat?: boolean
 }
 
@@ -109,13 +109,13 @@ export class Chain implements PeerObserver {
     return undefined
   }
 
-  /** Whether the path was ever like that, from right after the zxid until now. */
+  /** Whether the path had a matching state at any time from right after the zxid until now. */
   wasSince(path: string, zxid: bigint, like: (state: ZnodeState | undefined) => boolean): boolean {
     const past = this.#past.get(path) ?? []
     return like(this.before(path, zxid)) || past.some(({ at, state }) => at > zxid && like(state))
   }
 
-  /** Every path below one, which is not included, right after a zxid. */
+  /** All descendants of a path, right after a zxid. */
   below(path: string, zxid: bigint): string[] {
     const names = this.before(path, zxid)?.children ?? []
     return names.flatMap(name => [joinPath(path, name), ...this.below(joinPath(path, name), zxid)])
@@ -187,7 +187,7 @@ export class Chain implements PeerObserver {
       return
     }
     if (!sameZxid(proposal.previous, this.last)) {
-      const where = `everybody else's history ends at ${formatZxid(this.last)}`
+      const where = `the committed sequence ends at ${formatZxid(this.last)}`
       throw new Violation('Z8', `peer ${peer} delivers ${formatZxid(proposal.zxid)}, but ${where}`)
     }
     for (const token of this.#ports.valuesRepeat ? [] : tokensOf(proposal.txn)) {

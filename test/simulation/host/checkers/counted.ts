@@ -1,6 +1,6 @@
 /**
- * O4: compares the metrics of each peer with what its core was given and has done.
- * - Within one life of a peer no counter falls, and no histogram loses a sample.
+ * O4: compares the metrics of each peer with the inputs and effects of its core.
+ * - While a peer runs, no counter falls, and no histogram loses a sample.
  * - Counters of requests, errors, watch events, sessions and elections agree with the steps of the core.
  * - At rest the gauges of clients are zero, and those of the tree are the chain's.
  * Reading metrics takes no virtual time and draws no random number, so it does not change a run.
@@ -34,7 +34,7 @@ class Life {
   events = 0
   opened = 0
   ended = 0
-  /** The counters at the last look. */
+  /** The counters at the last check. */
   before: Series = new Map()
 }
 
@@ -68,7 +68,7 @@ export class Counted {
     }
   }
 
-  /** For a peer that runs, between two of its turns. Returns its counters. */
+  /** For a running peer, between two of its batches. Returns its counters. */
   look(peer: PeerId, host: PeerHost): Series {
     const life = this.#lives.get(peer)!
     const now = countersOf(host.parts.meters!.read())
@@ -95,7 +95,7 @@ export class Counted {
     return now
   }
 
-  /** What still shows a client at this peer. Undefined when its core has heard of the last request and departure. */
+  /** Describes remaining client activity. Undefined once the core has seen the last request and the last detach. */
   unsettled(peer: PeerId, host: PeerHost): string | undefined {
     const { clients } = host.core.counts
     if (clients > 0) return `peer ${peer} counts ${clients} clients`

@@ -3,8 +3,8 @@
  * - Each event is a change of the right kind (W5) that the session may read (W7). Events keep the order of changes
  *   (W2).
  * - From the first event until a `gap`, each change is reported once (W6).
- * - A busy peer may refuse a watch, which is then lost. The observer is told of the gap when the client retries.
- * - Until then the observer may hear events of the client's other watches. An event that seems missing counts only if
+ * - A busy peer may refuse a watch, which is then lost. The observer gets a `gap` when the client retries.
+ * - Until then the observer may get events of the client's other watches. An event that seems missing counts only if
  *   no gap follows.
  */
 import type { Subscription } from 'rxjs'
@@ -17,7 +17,7 @@ import type { Chain, Committed } from './chain.js'
 import type { SessionHistory } from './session-history.js'
 import type { Verdict } from './verdict.js'
 
-/** What is observed: one znode, or also all below it, through a client with this root. */
+/** The observed znode or subtree, through a client with this root. */
 export interface Observed {
   readonly path: string
   readonly recursive: boolean
@@ -26,7 +26,7 @@ export interface Observed {
   readonly refusable: boolean
 }
 
-/** An event that an observer is told. It is uncertain if it depends on a proof that is in doubt. */
+/** An event that an observer should get. It is uncertain if it depends on an authentication with unknown outcome. */
 interface Told {
   readonly what: string
   readonly certain: boolean
@@ -101,7 +101,7 @@ export class EventHistory {
       this.#expected = entry === undefined ? [] : this.#told(entry)
       this.#last = zxid
     }
-    // Before the observer's own watch is set, it may hear events of a recursive watch above. Only its own watch reports
+    // Before the observer's own watch is set, it may get events of a recursive watch above. Only its own watch reports
     // changed children.
     this.#whole ||= recursive || type === 'childrenChanged'
     const at = this.#expected.findIndex(each => each.what === what)
@@ -109,8 +109,8 @@ export class EventHistory {
       const entry = this.#chain.at(zxid)
       const isHidden =
         entry !== undefined && this.#happened(entry).some(each => each.what === what && each.may === false)
-      if (isHidden) throw new Violation('W7', `${this}: ${what} at ${zxid} is told, which it may not read`)
-      throw new Violation('W5', `${this}: ${what} at ${zxid} is no change, or was told before`)
+      if (isHidden) throw new Violation('W7', `${this}: ${what} at ${zxid} is reported without read permission`)
+      throw new Violation('W5', `${this}: ${what} at ${zxid} is no change, or was reported before`)
     }
     const before = this.#expected.slice(0, at).find(each => each.certain)
     if (before !== undefined && !this.observed.refusable)

@@ -1,7 +1,7 @@
 /**
- * One consumer of `changes$`, over all lives of its application: it goes on from the token of its last record.
- * - It is told every txn of its subtree, once and in order (W11), as a whole (W12), with the values before it or none.
- * - A snapshot is the subtree at its zxid. Only a snapshot may pass over txns (W13).
+ * One consumer of `changes$`, over all restarts of its application. It resumes from the token of its last record.
+ * - It receives every txn of its subtree, once and in order (W11), as a whole (W12), with the previous values or none.
+ * - A snapshot is the subtree at its zxid. Only a snapshot may skip txns (W13).
  */
 import { Subscription } from 'rxjs'
 import type { Client } from '../../../../lib/client/client.js'
@@ -30,7 +30,7 @@ export class FeedHistory {
     this.#verdict = verdict
   }
 
-  /** Goes on by another client, maybe at another peer. */
+  /** Resumes with another client, maybe at another peer. */
   goOn(client: Client<string>): void {
     this.stop()
     const subscription = new Subscription()
@@ -56,7 +56,7 @@ export class FeedHistory {
     this.#subscription.unsubscribe()
   }
 
-  /** The first txn that it was not told of. */
+  /** The first txn that it has not received. */
   get missing(): bigint | undefined {
     return this.#live ? this.#chain.behind(this.#at).find(entry => this.#expected(entry).length > 0)?.zxid : undefined
   }
@@ -106,7 +106,7 @@ export class FeedHistory {
     }
   }
 
-  /** What a txn changes in the subtree, by its own words. */
+  /** The changes in the subtree, derived from the txn alone. */
   #expected({ zxid, proposal: { txn }, changes }: Committed): Expected[] {
     const values = new Map<string, string | undefined>()
     const before = (path: string): string | undefined =>

@@ -1,5 +1,5 @@
 /**
- * Checks what a mirror says (W14).
+ * Checks the states of a mirror (W14).
  * - Each of its states is the whole subtree at its zxid, and none is older than the one before.
  * - It has everything that its session has been answered.
  * - In the end it is live, and current.
@@ -17,7 +17,7 @@ import type { Chain } from './chain.js'
 import type { SessionHistory } from './session-history.js'
 import type { Verdict } from './verdict.js'
 
-/** Every so many states are compared as a whole, because that takes long. What is wrong in a mirror stays wrong. */
+/** One in this many states is compared in full, which is slow. An error in a mirror persists, so it is still found. */
 const COMPARED = 5
 
 export class MirrorHistory {
@@ -30,7 +30,7 @@ export class MirrorHistory {
   readonly #subscription = new Subscription()
   #mirror: Mirror<string> | undefined
   #last: MirrorSnapshot<string> | undefined
-  /** The last state that equalled the tree when all was quiet. */
+  /** The last state that equalled the tree while the ensemble was idle. */
   #compared: MirrorSnapshot<string> | undefined
   /** No transaction up to here is missing. */
   #completeAt = 0n

@@ -1,7 +1,7 @@
 /**
- * C23: asks the peers that keep history for past states, and compares them with those of the chain.
- * - A peer that refuses a moment must have begun its history later.
- * - Questions go on during checkpoints, snapshots and restarts.
+ * C23: queries the peers that keep znode history, and compares their past states with those of the chain.
+ * - A peer that refuses a zxid must have started its history after it.
+ * - Queries continue during checkpoints, snapshots and restarts.
  */
 import type { PastZnode } from '../../../../lib/client/channel/znode-history.js'
 import type { PeerHost } from '../../../../lib/host/peer-host.js'
@@ -21,7 +21,7 @@ export class PastStates {
   readonly #random: SeededRandom
   /** Every path that any txn has changed. */
   readonly #paths: string[] = []
-  /** The unanswered questions of each peer. More of them would queue up at a slow disk without a bound. */
+  /** The unanswered queries of each peer. Without a limit they would pile up at a slow disk. */
   readonly #open = new WeakMap<PeerHost['parts'], number>()
   #seen = 0
   /** Answers that had a state to compare. */
@@ -33,7 +33,7 @@ export class PastStates {
     this.#random = random
   }
 
-  /** Now and then, asks this peer for one znode and for one difference. */
+  /** Periodically queries this peer for one znode and for one difference. */
   ask({ parts, core }: PeerHost): void {
     if (!this.#random.chance(0.2) || this.#open.get(parts)) return
     const { past } = parts

@@ -1,6 +1,6 @@
 /**
  * The identities of one session's application: those it started with, and those it has proved since.
- * - A proof that is under way, or whose answer was lost, may count or not.
+ * - An authentication that is in flight, or whose answer was lost, may count or not.
  * - calls/model-access.ts decides what these identities may do.
  */
 import type { Acl, Identities, Identity } from '../../../../lib/model/tree/acl.js'
@@ -8,7 +8,7 @@ import { mayDo } from '../../checkers/calls/model-access.js'
 
 export interface Proof {
   readonly identity: Identity
-  /** The last committed zxid when the acceptance arrived. Every peer judges all later txns with this proof. */
+  /** The last committed zxid when the answer arrived. Every peer checks all later txns with this identity. */
   acceptedAt: bigint | undefined
 }
 
@@ -47,7 +47,7 @@ export class Proved {
     return [...this.#began, ...this.#proofs.map(({ identity }) => identity)]
   }
 
-  /** Undefined if it depends on a proof that is in doubt. */
+  /** Undefined if it depends on an authentication with unknown outcome. */
   may(acl: Acl, wanted: number, zxid?: bigint): boolean | undefined {
     if (mayDo(acl, this.certain(zxid), wanted)) return true
     return mayDo(acl, this.possible, wanted) ? undefined : false

@@ -1,7 +1,7 @@
 /**
- * Checks what one session of a real client asked and was told against the chain. If the client renews its session, the
- * history goes on with the next one.
- * - The rows are C1–C12, C15, C16, L2 and W1, as an application meets them.
+ * Checks the calls and answers of one session of a real client against the chain. If the client renews its session, the
+ * history continues with the next one.
+ * - The rows are C1–C12, C15, C16, L2 and W1, as an application sees them.
  * - It knows only promises and observables, and whether a peer without a leader serves the session. It knows no cxids,
  *   attachments or peers.
  */
@@ -33,7 +33,7 @@ export class SessionHistory {
   /** The client renews its session, so that neither it nor its streams end with one. False once it is being closed. */
   renews: boolean
   readonly calls: HostCall[] = []
-  /** The client was told SESSION_EXPIRED or CLOSED. */
+  /** The client has reported SESSION_EXPIRED or CLOSED. */
   expired = false
   readonly standing: Standing
   readonly #chain: Chain
@@ -46,7 +46,7 @@ export class SessionHistory {
   /** The number of sessions that have ended before the present one, or before the next. */
   #former = 0
   #isBetween = false
-  /** The session whose end was told since the last tick. */
+  /** The session whose end was reported since the last tick. */
   #justEnded: number | undefined
 
   constructor(
@@ -74,7 +74,7 @@ export class SessionHistory {
     return this.#isBetween
   }
 
-  /** The session has ended. What the client asks from now on belongs to the next one. */
+  /** The session has ended. Later calls belong to the next one. */
   ended(): void {
     this.#tellEnd()
     this.#former += 1
@@ -164,7 +164,7 @@ export class SessionHistory {
     this.#knowledge.answered += 1
     // An identity belongs to the client, so its call goes on with the next session.
     const isOfEnded = this.expired || (call.session !== this.#former && call.kind !== 'addAuth')
-    // A call of several steps settles some microtasks after its last answer. The end may be told in between.
+    // A call of several steps settles some microtasks after its last answer. The expiry may be reported in between.
     if (isOfEnded && !(call.composite && call.session === this.#justEnded))
       throw new Violation('C16', `${this.#what(call)} succeeds after the session has expired`)
     if (this.standing.readOnly && !READS.has(call.kind))
@@ -179,7 +179,7 @@ export class SessionHistory {
       case 'createMissing': {
         if (this.#chain.tokens.has(call.tokens[0]!)) return this.#wrote(call, this.#took(call), `${result}`)
         if (!this.#chain.wasSince(call.path, this.#since(call), state => state !== undefined))
-          throw new Violation('C5', `${this.#what(call)}: it was never there since ${this.#lastSeen}`)
+          throw new Violation('C5', `${this.#what(call)}: it has not existed since ${this.#lastSeen}`)
         return
       }
       case 'deleteTree':
@@ -191,7 +191,7 @@ export class SessionHistory {
         const stat = (call.kind === 'update' ? (result as { stat: Stat }).stat : result) as Stat
         const zxid = call.kind === 'update' ? stat.mzxid : this.#took(call)
         if (stat.mzxid !== zxid)
-          throw new Violation('C6', `${this.#what(call)} is told mzxid ${stat.mzxid}, not ${zxid}`)
+          throw new Violation('C6', `${this.#what(call)} returns mzxid ${stat.mzxid}, not ${zxid}`)
         if (call.version !== undefined && stat.version !== call.version + 1)
           throw new Violation('C10', `${this.#what(call)} with version ${call.version} makes version ${stat.version}`)
         return this.#wrote(call, zxid, undefined)
@@ -231,17 +231,17 @@ export class SessionHistory {
       case 'getAcl': {
         const { acl, stat } = result as { acl: Acl; stat: Stat }
         if (!this.#access.isShown(call.path, acl, stat.aversion, this.#lastSeen))
-          throw new Violation('C5', `${this.#what(call)}: never so since ${this.#lastSeen}: ${JSON.stringify(acl)}`)
+          throw new Violation('C5', `${this.#what(call)}: no such ACL since ${this.#lastSeen}: ${JSON.stringify(acl)}`)
         return
       }
       case 'multiRead':
         if (!this.#chain.someSince(this.#lastSeen, at => this.#isMoment(call, result as ReadResults, at)))
-          throw new Violation('C5', `${this.#what(call)}: no one moment since ${this.#lastSeen} was like that`)
+          throw new Violation('C5', `${this.#what(call)}: no single state since ${this.#lastSeen} has these results`)
         return
       case 'walk': {
         let last = 0n
         for (const { path, value, stat, zxid } of result as readonly WalkedZnode<string>[]) {
-          if (zxid < last) throw new Violation('C3', `${this.#what(call)} comes to ${zxid} behind ${last}`)
+          if (zxid < last) throw new Violation('C3', `${this.#what(call)} returns ${zxid}, older than ${last}`)
           last = zxid
           this.#matches(call, this.#chain.before(path, zxid), value, stat, zxid)
         }
@@ -269,7 +269,7 @@ export class SessionHistory {
             ? state === undefined
             : state !== undefined && differing(state.stat, stat) === undefined && this.#mayRead(state)
         if (!this.#chain.wasSince(call.path, this.#lastSeen, like))
-          throw new Violation('C5', `${this.#what(call)}: never so since ${this.#lastSeen}: ${stat?.version}`)
+          throw new Violation('C5', `${this.#what(call)}: no such version since ${this.#lastSeen}: ${stat?.version}`)
         return
       }
       case 'getChildren': {
@@ -277,7 +277,7 @@ export class SessionHistory {
         const like = (state: ZnodeState | undefined): boolean =>
           state?.children.join() === children && this.#mayRead(state)
         if (!this.#chain.wasSince(call.path, this.#lastSeen, like))
-          throw new Violation('C5', `${this.#what(call)}: never so since ${this.#lastSeen}: ${children}`)
+          throw new Violation('C5', `${this.#what(call)}: no such children since ${this.#lastSeen}: ${children}`)
         return
       }
     }
@@ -328,13 +328,13 @@ export class SessionHistory {
     if (entry.session !== this.id)
       throw new Violation('C1', `${this.#what(call)} of ${this.id} is the write of ${entry.session} at ${zxid}`)
     if (created !== undefined && !entry.changes.some(({ type, path }) => type === 'created' && path === created))
-      throw new Violation('C11', `${this.#what(call)} is told ${created}, which is not what ${zxid} creates`)
+      throw new Violation('C11', `${this.#what(call)} returns ${created}, which is not what ${zxid} creates`)
     if (call.needs?.length === 1) this.#access.given(this.#what(call), 'C1', call.needs, zxid - 1n)
     if (zxid <= call.floor)
-      throw new Violation('C1', `${this.#what(call)} takes place ${zxid}, but ${call.floor} had returned before`)
+      throw new Violation('C1', `${this.#what(call)} commits at ${zxid}, but ${call.floor} had returned before`)
     if (!call.composite) {
       if (zxid <= this.#lastWrite)
-        throw new Violation('C2', `${this.#what(call)} takes place ${zxid}, behind ${this.#lastWrite}`)
+        throw new Violation('C2', `${this.#what(call)} commits at ${zxid}, before ${this.#lastWrite}`)
       this.#lastWrite = zxid
     }
     this.#claimed.add(zxid)
@@ -342,7 +342,7 @@ export class SessionHistory {
     this.#lastSeen = max(this.#lastSeen, zxid)
   }
 
-  /** Assigns the call to the first delete in the chain that it can be. A session's deletes take effect in order. */
+  /** Assigns the call to the first matching delete in the chain. A session's deletes take effect in order. */
   #deleted(call: HostCall): void {
     for (const { zxid, session, changes } of this.#chain.behind(max(call.floor, this.#lastWrite))) {
       if (session !== this.id || this.#claimed.has(zxid)) continue
@@ -352,7 +352,7 @@ export class SessionHistory {
     throw new Violation('C6', `${this.#what(call)} succeeds, but the chain has none since ${call.floor}`)
   }
 
-  /** Assigns the call to the first txn that it can be, as for a delete, because no value identifies it. */
+  /** Assigns the call to the first matching txn, as for a delete, because no value identifies it. */
   #changedAcl(call: HostCall, { aversion }: Stat): void {
     for (const { zxid, session, proposal } of this.#chain.behind(max(call.floor, this.#lastWrite))) {
       const { txn } = proposal

@@ -48,7 +48,7 @@ export class SpanHistory {
     }
   }
 
-  /** A leader's span that has not ended, in words. */
+  /** Describes a leader's span that has not ended. */
   get open(): string | undefined {
     const [span] = this.#openAtLeaders
     return span && `the span of ${span.operation} ${span.path} at leader ${span.leader}`

@@ -35,7 +35,7 @@ export class StreamHistory {
   /** The text of the last state's znodes. It is built on demand, because a whole subtree takes long. */
   #lastSaid: string | undefined
   readonly #beganAt: bigint
-  /** What the session had seen when the first of these subscribers came, with whom this one shares its source. */
+  /** What the session had seen when the first subscriber of the shared source arrived. */
   readonly #sharedSince: bigint
   /** How the stream ended. */
   end: string | undefined
@@ -93,14 +93,14 @@ export class StreamHistory {
 
   /** How the last state differs from the present one. Undefined if it does not. */
   get behind(): string | undefined {
-    if (this.#last === undefined) return 'it has said nothing'
-    if (this.#last.stale) return `it says stale since ${this.#last.zxid}`
+    if (this.#last === undefined) return 'it has emitted nothing'
+    if (this.#last.stale) return `it is stale since ${this.#last.zxid}`
     // A state of a subtree may contain znodes from any moment since the first subscription.
     if (this.#mayHaveMissed(this.kind === 'subtree$' ? this.#sharedSince : this.#last.zxid)) return undefined
     this.#lastSaid ??= this.#saidBy(this.#last)
     const said = this.#lastSaid
     const now = this.#inChain(path => this.#chain.now(path))
-    return said === now ? undefined : `it says ${said}, where there is ${now}`
+    return said === now ? undefined : `it shows ${said}, but the tree has ${now}`
   }
 
   #next(state: State): void {
@@ -116,9 +116,9 @@ export class StreamHistory {
     else {
       const said = this.#saidBy(state)
       const was = this.#inChain(path => this.#chain.before(path, zxid))
-      if (said !== was) throw new Violation('C5', `${where()} says ${said}, where there was ${was}`)
+      if (said !== was) throw new Violation('C5', `${where()} shows ${said}, but the tree had ${was}`)
       if (state.exists && !this.#mayRead(this.#chain.before(this.path, zxid)!.acl))
-        throw new Violation('C5', `${where()} is told what it may not read`)
+        throw new Violation('C5', `${where()} emits a znode without read permission`)
       if ('value' in state && state.exists) {
         const wrong = differs(this.#chain.before(this.path, zxid), state.value ?? '', state.stat)
         if (wrong !== undefined) throw new Violation('C5', `${where()}: ${wrong}`)
@@ -126,7 +126,7 @@ export class StreamHistory {
     }
     const last = this.#last
     if (last?.stale === stale && last.zxid === zxid && this.#saidBy(last) === this.#saidBy(state))
-      throw new Violation('W10', `${where()} says the same twice`)
+      throw new Violation('W10', `${where()} emits the same state twice`)
     this.#last = state
     this.#lastSaid = undefined
   }
@@ -163,7 +163,7 @@ export class StreamHistory {
     }
   }
 
-  /** True also if it is in doubt. */
+  /** Also true if the permission is uncertain. */
   #mayRead(acl: Acl): boolean {
     return this.#session.standing.proved.may(acl, Permission.READ) !== false
   }
@@ -224,7 +224,7 @@ export class StreamHistory {
     const wrong = differsAtAll(this.#chain.before(path, stat.mzxid), value ?? '', stat)
     if (wrong !== undefined) throw new Violation('C5', `${this}: ${path}: ${wrong}`)
     if (!this.#chain.wasSince(path, stat.mzxid, state => state !== undefined && this.#mayRead(state.acl)))
-      throw new Violation('C5', `${this}: ${path} is told, which it may not read`)
+      throw new Violation('C5', `${this}: ${path} is emitted without read permission`)
     const said = `${path}@${stat.mzxid}`
     this.#known.set(znode, said)
     return said

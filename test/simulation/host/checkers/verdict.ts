@@ -11,7 +11,7 @@ export class Verdict {
     this.violation ??= { row, message }
   }
 
-  /** Any other error than a violation is a bug of its own. */
+  /** An error that is not a Violation is reported as R1. */
   guard(check: () => void): void {
     try {
       check()

@@ -1,4 +1,4 @@
-/** Bugs planted into the client for one run, in how it handles answers, events and lost connections. */
+/** Mutants of how the client handles answers, events and lost connections. */
 
 import { type Bytes, Requests } from '../../../../lib/client/calls/requests.js'
 import { MirrorCopy } from '../../../../lib/client/mirror/mirror-copy.js'

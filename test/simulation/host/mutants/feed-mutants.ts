@@ -1,4 +1,4 @@
-/** Bugs planted for one run into change feeds, and into reads that ask how new their answer has to be. */
+/** Mutants of change feeds, and of reads with `fresh` or `atLeast`. */
 import { Session } from '../../../../lib/client/session/session.js'
 import { LoggedValues } from '../../../../lib/host/feeds/logged-values.js'
 import { RecentTxns } from '../../../../lib/host/feeds/recent-txns.js'

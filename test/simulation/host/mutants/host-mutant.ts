@@ -1,4 +1,4 @@
-/** A bug planted into host or client for one run, and the rows of the invariants that it breaks. */
+/** A deliberate bug in host or client for one run, and the rows of the invariants that it breaks. */
 import type { HostScenarioChange } from '../host-scenario.js'
 
 export interface HostMutant {

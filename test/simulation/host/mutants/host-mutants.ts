@@ -1,4 +1,4 @@
-/** Bugs planted into host and client for one run, and the rows of the invariants that they break. */
+/** Mutants of host and client. */
 
 import { Requests } from '../../../../lib/client/calls/requests.js'
 import { PendingCalls } from '../../../../lib/client/session/pending-calls.js'
@@ -29,7 +29,7 @@ import { renewalMutants } from './renewal-mutants.js'
 import { standingMutants } from './standing-mutants.js'
 import { pastMutants } from './znode-history-mutants.js'
 
-/** All bugs at this depth, with those of the other files. */
+/** All mutants at this depth, with those of the other files. */
 export const hostMutants: readonly HostMutant[] = [
   ...channelMutants,
   ...clientMutants,

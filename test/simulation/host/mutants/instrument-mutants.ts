@@ -1,4 +1,4 @@
-/** Bugs planted for one run into metrics and tracing. */
+/** Mutants of metrics and tracing. */
 import { ClientTable } from '../../../../lib/core/pipeline/clients.js'
 import { TracedRequests } from '../../../../lib/core/pipeline/leader/traced-requests.js'
 import { RequestMeter } from '../../../../lib/host/metrics/request-meter.js'

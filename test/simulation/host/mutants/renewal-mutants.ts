@@ -1,4 +1,4 @@
-/** Bugs planted for one run into how sessions are held, given up and renewed. */
+/** Mutants of how sessions are held, given up and renewed. */
 import { LiveAttachment } from '../../../../lib/client/session/live-attachment.js'
 import { PendingCalls } from '../../../../lib/client/session/pending-calls.js'
 import { LocalLeases } from '../../../../lib/core/session/local-leases.js'

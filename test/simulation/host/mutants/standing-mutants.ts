@@ -1,7 +1,4 @@
-/**
- * Bugs planted for one run in how peers treat a client: its identities, the events it may hear, and its service without
- * a leader.
- */
+/** Mutants of a client's identities, of the events that it may receive, and of read-only service. */
 
 import { Requests } from '../../../../lib/client/calls/requests.js'
 import { PendingCalls } from '../../../../lib/client/session/pending-calls.js'

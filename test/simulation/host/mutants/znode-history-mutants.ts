@@ -1,4 +1,4 @@
-/** Bugs planted for one run into the history of znodes. */
+/** Mutants of the znode history. */
 import { ZnodePast } from '../../../../lib/host/feeds/znode-history.js'
 import { MemoryZnodeHistory } from '../../../../lib/storage/memory/memory-znode-history.js'
 import { replaceMethod } from '../../mutants/mutant.js'

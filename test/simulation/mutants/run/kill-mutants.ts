@@ -1,10 +1,10 @@
 /**
- * Plants every bug, at both depths, and looks for the seeds that show it.
- *   npm run test:mutants                          each bug with its recorded seeds; fails if one survives
+ * Runs every mutant, at every depth, and looks for the seeds that kill it.
+ *   npm run test:mutants                          each mutant with its recorded seeds; fails if one survives
  *   npm run test:mutants -- --discover            searches seeds 1 to 200 and writes run/kills.json
  *   npm run test:mutants -- --discover --only sync --seeds 500 --jobs 1
- *   npm run test:mutants -- --discover --new      only the bugs that have no seeds yet
- *   npm run test:mutants -- --depth host          only the bugs of hosts and clients (or core, or recipes)
+ *   npm run test:mutants -- --discover --new      only the mutants that have no seeds yet
+ *   npm run test:mutants -- --depth host          only the mutants of hosts and clients (or core, or recipes)
  */
 import { parseArgs } from 'node:util'
 import { Farm } from '../../campaign/farm.js'
@@ -28,7 +28,7 @@ const { values } = parseArgs({
   },
 })
 
-/** Runs of hosts take longer, and their bugs show sooner. */
+/** Runs of hosts take longer, and their mutants are killed sooner. */
 const SLOW_SEEDS_MAX = 60
 
 interface Planted {

@@ -13,7 +13,7 @@ export interface Kill {
   readonly row: string
   /** The first seeds that killed it, at most three. */
   readonly seeds: readonly number[]
-  /** The number of events until the bug was caught, in the first of these runs. */
+  /** The number of events until the kill, in the first of these runs. */
   readonly events: number
   /** Every row that the search has seen violated, with the first seed that violated it. */
   readonly rows: Readonly<Record<string, number>>

@@ -15,7 +15,7 @@ describe('simulation with a planted bug', function () {
 
   for (const mutant of mutants) {
     it(`${mutant.rows.join(' or ')}: notices that ${mutant.name}`, () => {
-      // The recorded seeds come first. A change of the core may have moved the find to another seed.
+      // The recorded seeds come first. After a change of the core, another seed may kill the mutant.
       const seeds = [
         ...(kills.get(mutant.name)?.seeds ?? []),
         ...Array.from({ length: SEEDS_MAX }, (_, index) => index + 1),
@@ -30,7 +30,7 @@ describe('simulation with a planted bug', function () {
     })
   }
 
-  it('knows the seeds of each, and of nothing else', () => {
+  it('has recorded seeds for every mutant, and for nothing else', () => {
     const planted = [...mutants, ...hostMutants, ...recipeMutants]
     expect([...kills.keys()].sort()).to.deep.equal(planted.map(each => each.name).sort())
   })

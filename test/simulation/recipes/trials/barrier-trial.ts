@@ -1,4 +1,4 @@
-/** Callers that set a barrier, remove it, and wait for it. K9: each call resolves only after what it asks for. */
+/** Callers that set a barrier, remove it, and wait for it. K9: each call resolves only after its condition has held. */
 import { Barrier } from '../../../../lib/recipes/index.js'
 import { Violation } from '../../checkers/violation.js'
 import type { MakeTrial } from './trial.js'

@@ -12,7 +12,7 @@ const IDS = '/recipes/ids'
 
 export const counterTrial: MakeTrial = ({ chain, random }) => {
   const ids = new Set<number>()
-  /** What has counted for sure, and what may have. All amounts are positive. */
+  /** The sum that has certainly been added, and the sum that may have been. All amounts are positive. */
   const sum = { sure: 0, possible: 0 }
   const value = (): number => Number(chain.now(PATH)?.value || 0)
 

@@ -1,6 +1,6 @@
 /**
  * Callers that meet at a double barrier, work, and end together.
- * K9: they begin when enough are there, and nobody is done before those who have begun together.
+ * K9: they enter when enough have arrived, and none leaves before all that entered together have finished.
  */
 import { DoubleBarrier } from '../../../../lib/recipes/index.js'
 import { Violation } from '../../checkers/violation.js'
@@ -28,7 +28,7 @@ export const doubleBarrierTrial: MakeTrial = world => {
         )
         if (lease === undefined) continue
         const mine = lease.path.slice(PATH.length + 1)
-        // Those who were there when it was first enough. Who enters later may belong to the next round.
+        // The members present when the count was first reached. A later member may belong to the next round.
         let round: readonly string[] = []
         const together = chain.someSince(BigInt(lease.fence), at => {
           round = membersAt(at)
@@ -50,7 +50,7 @@ export const doubleBarrierTrial: MakeTrial = world => {
     },
     unsettled: () => {
       const left = leftIn(chain, PATH)
-      // It is left when members have died, until the next round.
+      // The znode stays until the next round if members have died.
       return chain.now(PATH)?.children.length === 1 && chain.now(`${PATH}/${READY}`) ? undefined : left
     },
   }

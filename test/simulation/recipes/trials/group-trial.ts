@@ -1,5 +1,5 @@
 /**
- * Callers that join a group, change what they tell of themselves, leave, and join again.
+ * Callers that join a group, change their member data, leave, and join again.
  * K8: when all faults are over, the members are those that have joined and not left, and every client sees them so.
  */
 import { Group, type Membership } from '../../../../lib/recipes/index.js'
@@ -18,7 +18,7 @@ export const groupTrial: MakeTrial = world => {
   const { chain, random } = world
   const members = new Map<string, Member>()
   const callers = new Map<Life, number>()
-  /** What each client has seen last, and how it stops looking. */
+  /** What each client has seen last, and how it unsubscribes. */
   const seen = new Map<Life, { list: string; readonly stop: () => void }>()
 
   /** The first caller of a client watches the group. */

@@ -1,6 +1,6 @@
 /**
  * Callers that do the parts of latch after latch, or wait for all of them.
- * K9: a latch is open if all its parts are done, and only then. Whoever has waited finds it open.
+ * K9: a latch is open if and only if all its parts are done. It is open when a wait for it resolves.
  */
 import { Latch } from '../../../../lib/recipes/index.js'
 import { Violation } from '../../checkers/violation.js'

@@ -1,5 +1,5 @@
 /**
- * Members of a partition, who come and go. Each works on its shares.
+ * Members of a partition that come and go. Each works on its shares.
  * - A share has one holder at a time (K3).
  * - When all faults are over, the members stay until every share has a holder. None may be left without one (K5).
  */

@@ -1,6 +1,6 @@
 /**
  * Callers that put items into a queue, take them, and end their deliveries in every way that there is.
- * - K7: an item is in the queue once, from its `put` until a taker says that it is done.
+ * - K7: an item is in the queue once, from its `put` until a taker marks it done.
  * - When all faults are over, the callers empty the queue. None of them may wait while there is an item (K5).
  */
 import { text } from '../../../../lib/client/values/codec.js'
@@ -11,7 +11,7 @@ import { hold, leftIn } from '../work.js'
 import type { MakeTrial } from './trial.js'
 
 const PATH = '/recipes/queue'
-/** Takers have less to do than they can. */
+/** The load stays below the capacity of the takers. */
 const ITEMS_MAX = 20
 
 export const queueTrial: MakeTrial = world => {

@@ -1,7 +1,7 @@
 /**
- * Callers of a semaphore, who want one permit or two.
+ * Callers of a semaphore that request one permit or two.
  * - K3: there are never more permits in the tree than the semaphore has.
- * - K4: whoever gets permits was first in line.
+ * - K4: permits go to the first contender of the wait queue.
  */
 import { parentOf } from '../../../../lib/model/tree/path.js'
 import { Semaphore } from '../../../../lib/recipes/index.js'

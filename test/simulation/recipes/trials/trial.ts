@@ -6,7 +6,7 @@ import type { Life } from '../life.js'
 import type { Store } from '../store.js'
 
 export interface TrialWorld {
-  /** The truth of the ensemble: which znode existed when, and when each session ended. */
+  /** The committed sequence: which znode existed when, and when each session ended. */
   readonly chain: Chain
   readonly grants: Grants
   readonly random: SeededRandom
@@ -30,7 +30,7 @@ export interface Trial {
    */
   work(life: Life): Promise<void>
   committed?(entry: Committed): void
-  /** All faults are over, no caller works, and the clients are still there. Returns what is not as it should be yet. */
+  /** All faults are over, the callers are idle, and the clients are open. Returns a condition that does not hold yet. */
   unsettled?(): Unsettled | undefined
   /** Gives up what callers have kept. Afterwards nothing may be left. */
   end?(): Promise<unknown>
