@@ -19,7 +19,7 @@ export interface BackupCaller {
   readonly address: string | undefined
 }
 
-export interface BackupPorts {
+export interface BackupDependencies {
   readonly ensemble: string
   readonly clock: Clock
   readonly logger: Logger
@@ -49,10 +49,10 @@ const INTERRUPTED = failure(
 )
 
 export class BackupService {
-  readonly #dependencies: BackupPorts
+  readonly #dependencies: BackupDependencies
   readonly #transfers = new Map<object, Transfer>()
 
-  constructor(dependencies: BackupPorts) {
+  constructor(dependencies: BackupDependencies) {
     this.#dependencies = dependencies
   }
 

@@ -15,7 +15,7 @@ import { entryBefore, LoggedValues, reachesBack, type Wanted } from './logged-va
 import { type Follower, transactionOf } from './subscription.js'
 import { loggedChanges } from './txn-changes.js'
 
-export interface LogReplayPorts {
+export interface LogReplayDependencies {
   readonly storage: Pick<Storage, 'readHistory'>
   readonly log: () => HistorySummary
   /** The last txn that this replica has applied. */
@@ -30,13 +30,13 @@ export interface LogReplayPorts {
 export type ReplayEnd = 'joined' | 'gone' | 'foreign'
 
 export class LogReplay {
-  readonly #dependencies: LogReplayPorts
+  readonly #dependencies: LogReplayDependencies
   readonly #subscription: Follower
   readonly #joins: () => boolean
   readonly #values: LoggedValues
 
   /** @param joins called after each batch. Returns true if the subscription has gone live. */
-  constructor(dependencies: LogReplayPorts, subscription: Follower, since: Zxid, joins: () => boolean) {
+  constructor(dependencies: LogReplayDependencies, subscription: Follower, since: Zxid, joins: () => boolean) {
     this.#dependencies = dependencies
     this.#subscription = subscription
     this.#joins = joins

@@ -16,12 +16,12 @@ import { parentOf } from '../../model/tree/path.js'
 import { isAfter, sameZxid, type Zxid } from '../../model/zxid.js'
 import type { Logger } from '../../platform/logger.js'
 import { storageFailed } from '../log/storage-failure.js'
-import { LogReplay, type LogReplayPorts } from './log-replay.js'
+import { LogReplay, type LogReplayDependencies } from './log-replay.js'
 import { type AppliedTxn, RecentTxns } from './recent-txns.js'
 import { Follower } from './subscription.js'
 import { appliedChanges, seenBy } from './txn-changes.js'
 
-export interface SubtreeFeedsPorts extends Omit<LogReplayPorts, 'applied'> {
+export interface SubtreeFeedsDependencies extends Omit<LogReplayDependencies, 'applied'> {
   readonly replica: () => Replica
   readonly push: (input: Input) => void
   readonly access: Access
@@ -29,7 +29,7 @@ export interface SubtreeFeedsPorts extends Omit<LogReplayPorts, 'applied'> {
 }
 
 export class SubtreeFeeds {
-  readonly #dependencies: SubtreeFeedsPorts
+  readonly #dependencies: SubtreeFeedsDependencies
   readonly #subscriptions = new Set<Follower>()
   readonly #waiting = new Set<Follower>()
   /** The subscriptions with queued changes. */
@@ -47,7 +47,7 @@ export class SubtreeFeeds {
   #stale = false
   #closed = false
 
-  constructor(dependencies: SubtreeFeedsPorts) {
+  constructor(dependencies: SubtreeFeedsDependencies) {
     this.#dependencies = dependencies
   }
 

@@ -18,7 +18,7 @@ import { formatZxid, isAfter, sameZxid, type Zxid } from '../../model/zxid.js'
 import type { ReplacedQuery, ZnodeHistory } from '../../storage/znode-history.js'
 import { NO_SESSION } from './subscription.js'
 
-export interface ZnodePastPorts {
+export interface ZnodeHistoryServiceDependencies {
   readonly store: () => ZnodeHistory
   readonly replica: () => Replica
   readonly access: Pick<Access, 'permits'>
@@ -27,7 +27,7 @@ export interface ZnodePastPorts {
 type MayRead = (znode: ReplacedState | undefined) => boolean
 
 export class ZnodePast {
-  readonly #dependencies: ZnodePastPorts
+  readonly #dependencies: ZnodeHistoryServiceDependencies
   /** The states since the last checkpoint that the core has requested. */
   #latest = new PieceWriter()
   /** The states that are being written, one list for each checkpoint. */
@@ -35,7 +35,7 @@ export class ZnodePast {
   /** Incremented whenever states move to the disk or are dropped. */
   #generation = 0
 
-  constructor(dependencies: ZnodePastPorts) {
+  constructor(dependencies: ZnodeHistoryServiceDependencies) {
     this.#dependencies = dependencies
   }
 

@@ -34,7 +34,7 @@ export class Admission {
 
   open(): void {
     const respond = (request: JoinRequest) => this.#answer(request)
-    this.#host.links.answerInquiries(connection => answerOn(connection, this.#options, respond))
+    this.#host.links.answerJoinRequests(connection => answerOn(connection, this.#options, respond))
   }
 
   /** Never rejects. */

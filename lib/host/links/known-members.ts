@@ -25,7 +25,7 @@ export interface RecoveredMembers {
   /** The last list in the log, committed or not. */
   readonly logged?: LoggedList | undefined
   readonly committed?: LoggedList | undefined
-  readonly note?: MemberMetadata | undefined
+  readonly metadata?: MemberMetadata | undefined
 }
 
 export interface KnownMembersDependencies {
@@ -52,9 +52,9 @@ export class KnownMembers {
 
   constructor(dependencies: KnownMembersDependencies) {
     this.#dependencies = dependencies
-    const { committed, note, logged = dependencies.options.config } = dependencies.members
-    this.#writer = new MemberMetadataWriter(dependencies.storage, dependencies.logger, note)
-    this.#seen = new Map(note?.seen.map(each => [each.peer, each]))
+    const { committed, metadata, logged = dependencies.options.config } = dependencies.members
+    this.#writer = new MemberMetadataWriter(dependencies.storage, dependencies.logger, metadata)
+    this.#seen = new Map(metadata?.seen.map(each => [each.peer, each]))
     this.#committed = committed
     this.#status = { list: logged, appliedList: logged, serving: false, epoch: 0, role: 'looking' }
     this.#index()
@@ -76,7 +76,7 @@ export class KnownMembers {
 
   /** Valid once the transport listens. */
   get own(): OwnAddress {
-    this.#own ??= new OwnAddress(this.#dependencies.options, this.#dependencies.members.note?.own)
+    this.#own ??= new OwnAddress(this.#dependencies.options, this.#dependencies.members.metadata?.own)
     return this.#own
   }
 

@@ -10,6 +10,7 @@ import type { PeerId } from '../../model/ids.js'
 import { votersOf } from '../../model/members/ensemble-config.js'
 import { PROTOCOL_HIGHEST, PROTOCOL_LOWEST } from '../../model/messages/peer-protocol.js'
 import {
+  checkHello,
   decodeHello,
   encodeHello,
   encodeRefusal,
@@ -17,14 +18,13 @@ import {
   handshakeKindOf,
   handshakeKinds,
   isRefusal,
-  judgeHello,
   membersHash,
 } from '../../platform/transport/handshake.js'
 import { differenceOf, linesIn, memberLines } from '../../platform/transport/member-lines.js'
 import {
   decodeRoster,
   encodeRoster,
-  type Roster,
+  type MembershipView,
   VIEWS_FOLLOW,
   VIEWS_SINCE,
 } from '../../platform/transport/membership-view.js'
@@ -48,9 +48,9 @@ export interface HandshakeResult {
   readonly hello: Hello
   /** The version that both sides speak. */
   readonly protocol: number
-  readonly view?: Roster
+  readonly view?: MembershipView
   /** The membership view that this side has sent. */
-  readonly sent?: Roster | undefined
+  readonly sent?: MembershipView | undefined
 }
 
 export interface Dialled {
@@ -135,7 +135,7 @@ export class LinkHandshake {
     const isFirst =
       this.#dependencies.dialled === undefined && this.#result === undefined && this.#differing === undefined
     if (isFirst && handshakeKindOf(bytes) === handshakeKinds.joinRequest) return this.#onJoinRequest(bytes)
-    let theirs: Hello | Roster
+    let theirs: Hello | MembershipView
     try {
       theirs = this.#result === undefined || isRefusal(bytes) ? decodeHello(bytes) : decodeRoster(bytes)
     } catch (error) {
@@ -166,7 +166,7 @@ export class LinkHandshake {
     const withViews = hello.membersHash === VIEWS_FOLLOW || (dialled ? this.#requestedViews : views.required)
     const own = this.#helloTo(peer, withViews)
     if (withViews && own.peer === peer && own.incarnation === hello.incarnation) return this.#refuse(peer, REDUNDANT)
-    const check = judgeHello(own, hello, withViews ? undefined : dialled?.expected, { sameMembers: !withViews })
+    const check = checkHello(own, hello, withViews ? undefined : dialled?.expected, { sameMembers: !withViews })
     if (!check.accepted) return this.#disagree(peer, { code: check.code, message: check.reason })
     const result = { hello, protocol: check.protocol }
     if (!withViews) {
@@ -181,7 +181,7 @@ export class LinkHandshake {
     this.#connection.send([sent ? encodeRoster(sent) : encodeHello(own)])
   }
 
-  #onView(result: HandshakeResult, view: Roster): void {
+  #onView(result: HandshakeResult, view: MembershipView): void {
     const { dialled, views } = this.#dependencies
     const { peer } = result.hello
     const failure = views.take(peer, view, this.#connection)

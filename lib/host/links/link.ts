@@ -9,7 +9,7 @@
 import { encodeMessage } from '../../model/codec/message-codec.js'
 import type { LinkId, PeerId } from '../../model/ids.js'
 import type { Notification, PeerMessage } from '../../model/messages/messages.js'
-import type { Roster } from '../../platform/transport/membership-view.js'
+import type { MembershipView } from '../../platform/transport/membership-view.js'
 import type { Connection } from '../../platform/transport/transport.js'
 import { provesHost } from './link-errors.js'
 
@@ -33,7 +33,7 @@ export class Link {
   readonly openedAt: number
   readonly protocolHighest: number
   /** The last membership view of the other side. Undefined between peers with a fixed list. */
-  view: Roster | undefined
+  view: MembershipView | undefined
   /** Identifies the last membership view that this side has sent (see links.ts). */
   sentViewKey: string | undefined
   /** When this side last resent its election notification (peer-probe.ts). */

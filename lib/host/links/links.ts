@@ -10,7 +10,12 @@ import { type HealthCode, silenceReasons } from '../../model/health-causes.js'
 import type { LinkId, PeerId } from '../../model/ids.js'
 import type { PeerMessage } from '../../model/messages/messages.js'
 import { isRefusal, refusalIn } from '../../platform/transport/handshake.js'
-import { decodeRoster, encodeRoster, isMembershipView, type Roster } from '../../platform/transport/membership-view.js'
+import {
+  decodeRoster,
+  encodeRoster,
+  isMembershipView,
+  type MembershipView,
+} from '../../platform/transport/membership-view.js'
 import type { Connection, ConnectionHandlers } from '../../platform/transport/transport.js'
 import { healthCodeOf } from '../../platform/transport/transport-errors.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
@@ -109,7 +114,7 @@ export class Links {
   }
 
   /** `answer` gets each incoming connection that begins with a join request. */
-  answerInquiries(answer: JoinRequestHandler): void {
+  answerJoinRequests(answer: JoinRequestHandler): void {
     this.#maker.joinRequests = answer
   }
 
@@ -218,7 +223,7 @@ export class Links {
   #frame(link: Link, bytes: Uint8Array): void {
     if (!link.open) return
     link.heard()
-    let message: PeerMessage | Roster
+    let message: PeerMessage | MembershipView
     try {
       message = isMembershipView(bytes) ? decodeRoster(bytes) : decodeMessage(bytes)
     } catch (error) {
@@ -244,7 +249,7 @@ export class Links {
     this.#dependencies.message(link.id, message)
   }
 
-  #onView(link: Link, view: Roster): void {
+  #onView(link: Link, view: MembershipView): void {
     link.view = view
     this.#refuse(link, this.#views.take(link.peer, view, link))
     this.#review()
@@ -278,6 +283,6 @@ export class Links {
 }
 
 /** A key that is equal for two membership views of this peer with the same content. */
-function viewKey({ list, left, moved }: Pick<Roster, 'list' | 'left' | 'moved'>): string {
+function viewKey({ list, left, moved }: Pick<MembershipView, 'list' | 'left' | 'moved'>): string {
   return JSON.stringify([list?.version, list?.former === undefined, left, moved])
 }

@@ -8,7 +8,7 @@
 import type { PeerId } from '../../model/ids.js'
 import type { LoggedList } from '../../model/members/member-list.js'
 import { membersHash } from '../../platform/transport/handshake.js'
-import { type PeerAddress, type Roster, VIEWS_SINCE } from '../../platform/transport/membership-view.js'
+import { type MembershipView, type PeerAddress, VIEWS_SINCE } from '../../platform/transport/membership-view.js'
 import type { Connection } from '../../platform/transport/transport.js'
 import { entriesIn, type KnownMembers, type KnownMembersDependencies } from './known-members.js'
 import type { Link } from './link.js'
@@ -70,20 +70,20 @@ export class MembershipViews {
   }
 
   /** The part of this peer's membership view that can change. */
-  get current(): Pick<Roster, 'list' | 'left' | 'moved'> {
+  get current(): Pick<MembershipView, 'list' | 'left' | 'moved'> {
     const { committed, own } = this.#known
     const moved = this.addresses.filter(({ peer, address }) => (this.#known.listedAddress(peer) ?? address) !== address)
     return { list: committed, left: own.left, moved }
   }
 
-  to(peer: PeerId): Roster {
+  to(peer: PeerId): MembershipView {
     const { incarnation } = this.#dependencies.members
     const { address } = this.#known.own
     return { incarnation, membersHash: this.#hash(peer), address, yours: this.#givenAddress(peer), ...this.current }
   }
 
   /** Adopts the list in the view if it is newer. Returns the reason to refuse the sender, if there is one. */
-  take(peer: PeerId, view: Roster, connection: Identified): LinkError | undefined {
+  take(peer: PeerId, view: MembershipView, connection: Identified): LinkError | undefined {
     const { id, protocol } = this.#dependencies.options
     const { address, list, incarnation } = view
     const mayBeNew = protocol.reconfigEnabled && address !== undefined && provesHost(connection, address)
@@ -144,7 +144,7 @@ export class MembershipViews {
     return isListedInOptions(options) ? sharing('address') > 1 : sharing('incarnation') > 0
   }
 
-  #wrongDirectory(peer: PeerId, { incarnation, address }: Roster): LinkError | undefined {
+  #wrongDirectory(peer: PeerId, { incarnation, address }: MembershipView): LinkError | undefined {
     if (this.#known.displaced) return displaced(this.#dependencies.options.id)
     if (!this.#known.allows(peer, incarnation)) return displaced(peer)
     // A replaced directory lacks the txns that its successor has acknowledged, so it must not vote under that id.

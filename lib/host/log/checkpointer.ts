@@ -23,7 +23,7 @@ const QUIET_MS = 1000
 /** The share of `logBytes` after which a quiet peer takes a checkpoint. */
 const QUIET_DUE = 1 / 16
 
-export interface CheckpointerPorts {
+export interface CheckpointerDependencies {
   readonly clock: Pick<Clock, 'schedule'>
   readonly storage: Pick<Storage, 'checkpoint' | 'logBytesSinceCheckpoint'>
   readonly input: (input: Input) => void
@@ -40,7 +40,7 @@ interface Waiting {
 }
 
 export class Checkpointer {
-  readonly #dependencies: CheckpointerPorts
+  readonly #dependencies: CheckpointerDependencies
   #queue: {
     readonly effect: CheckpointEffect
     readonly replaced: readonly HistoryPiece[] | undefined
@@ -54,7 +54,7 @@ export class Checkpointer {
   #requestedAt: number | undefined
   #cancelWatch: (() => void) | undefined
 
-  constructor(dependencies: CheckpointerPorts) {
+  constructor(dependencies: CheckpointerDependencies) {
     this.#dependencies = dependencies
   }
 

@@ -11,13 +11,13 @@ import { causeFields } from '../../model/health-causes.js'
 import type { Clock } from '../../platform/clock.js'
 import type { Logger } from '../../platform/logger.js'
 
-export const DISK_LOOK_MS = 1000
+export const DISK_POLL_MS = 1000
 const RECOVERY_FACTOR = 1.1
 /** The default watermark: this, or FREE_SHARE_MIN of a small volume. */
 const FREE_BYTES_MIN = 256 * 1024 * 1024
 const FREE_SHARE_MIN = 0.1
 
-export interface DiskSpacePorts {
+export interface DiskSpaceDependencies {
   /** Undefined for a store that has no disk. */
   readonly freeBytes: (() => Promise<number>) | undefined
   /** Undefined for a store that does not know its volume's size. The volume is then assumed to be large. */
@@ -31,7 +31,7 @@ export interface DiskSpacePorts {
 }
 
 export class DiskSpace {
-  readonly #dependencies: DiskSpacePorts
+  readonly #dependencies: DiskSpaceDependencies
   #low = false
   #freeBytes: number | undefined
   #freeBytesMin: number
@@ -40,7 +40,7 @@ export class DiskSpace {
   #cancelTimer: (() => void) | undefined
   #polling: Promise<void> = Promise.resolve()
 
-  constructor(dependencies: DiskSpacePorts) {
+  constructor(dependencies: DiskSpaceDependencies) {
     this.#dependencies = dependencies
     this.#freeBytesMin = dependencies.freeBytesMin ?? FREE_BYTES_MIN
   }
@@ -74,7 +74,7 @@ export class DiskSpace {
   #poll(): Promise<void> {
     this.#polling = this.#measure().then(() => {
       if (this.#stopped) return
-      this.#cancelTimer = this.#dependencies.clock.schedule(DISK_LOOK_MS, () => void this.#poll())
+      this.#cancelTimer = this.#dependencies.clock.schedule(DISK_POLL_MS, () => void this.#poll())
     })
     return this.#polling
   }

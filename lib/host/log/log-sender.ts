@@ -17,7 +17,7 @@ import { storageFailed } from './storage-failure.js'
 type HistoryEffect = Extract<Effect, { readonly kind: 'sendHistory' }>
 type SnapshotEffect = Extract<Effect, { readonly kind: 'sendSnapshot' }>
 
-export interface HistorySenderPorts {
+export interface LogSenderDependencies {
   readonly storage: Pick<Storage, 'readHistory' | 'readSnapshot'>
   /** False when the caller should wait for `drained`. */
   readonly send: (link: LinkId, message: PeerMessage) => boolean
@@ -30,11 +30,11 @@ export interface HistorySenderPorts {
 }
 
 export class HistorySender {
-  readonly #dependencies: HistorySenderPorts
+  readonly #dependencies: LogSenderDependencies
   readonly #streaming = new Set<LinkId>()
   readonly #running = new Set<Promise<void>>()
 
-  constructor(dependencies: HistorySenderPorts) {
+  constructor(dependencies: LogSenderDependencies) {
     this.#dependencies = dependencies
   }
 

@@ -16,7 +16,7 @@ import { storageFailed } from './storage-failure.js'
 type Kind<K extends Effect['kind']> = Extract<Effect, { readonly kind: K }>
 export type LogOperation = Kind<'append'> | Kind<'truncate'> | Kind<'saveEpochs'> | Kind<'installSnapshot'>
 
-export interface LogWriterPorts {
+export interface LogWriterDependencies {
   readonly storage: Pick<Storage, 'append' | 'truncate' | 'saveEpochs' | 'endRepair'>
   /** Performs an installSnapshot. Resolves with its completion, which is either installed or aborted. */
   readonly installSnapshot: (effect: Kind<'installSnapshot'>) => Promise<Input>
@@ -32,7 +32,7 @@ const GROUP_BYTES_MAX = 8 * 1024 * 1024
 const CONGESTED_BYTES = 64 * 1024 * 1024
 
 export class LogWriter {
-  readonly #dependencies: LogWriterPorts
+  readonly #dependencies: LogWriterDependencies
   #queue: LogOperation[] = []
   /** The size of each queued append at `submit`. It is stored because encoding the records changes the estimate. */
   #appendBytes: number[] = []
@@ -42,7 +42,7 @@ export class LogWriter {
   #lastOp = -1
   #awaitsGrowth: (() => void)[] = []
 
-  constructor(dependencies: LogWriterPorts) {
+  constructor(dependencies: LogWriterDependencies) {
     this.#dependencies = dependencies
   }
 

@@ -22,7 +22,7 @@ interface Stream {
   wake: (() => void) | undefined
 }
 
-export interface SnapshotReceiverPorts {
+export interface SnapshotReceiverDependencies {
   readonly storage: Pick<Storage, 'installSnapshot'>
   /** Resolves when no checkpoint is in progress. A checkpoint and an installation never overlap. */
   readonly checkpointSettled: () => Promise<void>
@@ -31,10 +31,10 @@ export interface SnapshotReceiverPorts {
 }
 
 export class SnapshotReceiver {
-  readonly #dependencies: SnapshotReceiverPorts
+  readonly #dependencies: SnapshotReceiverDependencies
   readonly #streams = new Map<LinkId, Stream>()
 
-  constructor(dependencies: SnapshotReceiverPorts) {
+  constructor(dependencies: SnapshotReceiverDependencies) {
     this.#dependencies = dependencies
   }
 

@@ -9,14 +9,17 @@ import type { Logger } from '../../platform/logger.js'
 import type { LostHistory, Recovered, Storage } from '../../storage/storage.js'
 import type { Symptoms } from '../status/recent-events.js'
 
-export interface LostHistoryPorts {
+export interface LostHistoryDependencies {
   readonly storage: Pick<Storage, 'onHistoryLost'>
   readonly logger: Logger
   readonly symptoms?: Pick<Symptoms, 'historyLost'>
   readonly input: (input: Input) => void
 }
 
-export function watchHistory({ lostHistory }: Pick<Recovered, 'lostHistory'>, dependencies: LostHistoryPorts): void {
+export function watchHistory(
+  { lostHistory }: Pick<Recovered, 'lostHistory'>,
+  dependencies: LostHistoryDependencies,
+): void {
   const report = ({ base, reason }: LostHistory): void => {
     dependencies.symptoms?.historyLost(reason)
     dependencies.logger.warn(

@@ -9,7 +9,7 @@ export interface MemberHost {
   readonly core: { readonly status: PeerStatus; readonly leadership: LeadershipStatus | undefined }
   readonly lifecycle: Pick<Lifecycle, 'ended' | 'refusal'>
   readonly logger: Logger
-  readonly links: Pick<Links, 'known' | 'moves' | 'answerInquiries'>
+  readonly links: Pick<Links, 'known' | 'moves' | 'answerJoinRequests'>
   channel(): Channel
   endSessions(limitMs: number): Promise<unknown>
   isServing(): boolean

@@ -68,10 +68,10 @@ export interface HelloCheckOptions {
  *
  * @param expected the peer that was dialled. Undefined on the accepting side.
  * @example
- * const judgement = judgeHello(own, decodeHello(firstFrame), expected)
+ * const judgement = checkHello(own, decodeHello(firstFrame), expected)
  * if (!judgement.accepted) connection.send([encodeRefusal(judgement)])
  */
-export function judgeHello(own: Hello, theirs: Hello, expected?: PeerId, options: HelloCheckOptions = {}): HelloCheck {
+export function checkHello(own: Hello, theirs: Hello, expected?: PeerId, options: HelloCheckOptions = {}): HelloCheck {
   const protocol = Math.min(own.protocolHighest, theirs.protocolHighest)
   if (protocol < Math.max(own.protocolLowest, theirs.protocolLowest)) {
     return refuse('PROTOCOL_ERROR', `no common protocol version: ${versionsOf(own)} here, ${versionsOf(theirs)} there`)

@@ -21,7 +21,7 @@ import { sameZxid, ZERO } from '../../model/zxid.js'
 import { HANDSHAKE_HEAD_BYTES, handshakeKindOf, handshakeKinds, writeHandshakeHead } from './handshake.js'
 import { transportError } from './transport-errors.js'
 
-export interface Roster {
+export interface MembershipView {
   /** The data directory's incarnation, as in `Member`. The one in the hello differs in each copy of the directory. */
   readonly incarnation: string
   /** The hash of the list in the sender's options. It is compared while neither side knows a committed list. */
@@ -57,14 +57,14 @@ export function isMembershipView(frame: Uint8Array): boolean {
   return frame[4] === handshakeKinds.view && handshakeKindOf(frame) !== undefined
 }
 
-export function encodeRoster(view: Roster): Uint8Array {
+export function encodeRoster(view: MembershipView): Uint8Array {
   const frame = new TextEncoder().encode(' '.repeat(HANDSHAKE_HEAD_BYTES) + JSON.stringify(view))
   writeHandshakeHead(frame, handshakeKinds.view)
   return frame
 }
 
 /** Throws PROTOCOL_ERROR. */
-export function decodeRoster(frame: Uint8Array): Roster {
+export function decodeRoster(frame: Uint8Array): MembershipView {
   const text = isMembershipView(frame) ? new TextDecoder().decode(frame.subarray(HANDSHAKE_HEAD_BYTES)) : ''
   const view = parseAs(hasViewShape, text)
   if (view === undefined) throw transportError('PROTOCOL_ERROR', 'malformed membership view')
@@ -72,7 +72,7 @@ export function decodeRoster(frame: Uint8Array): Roster {
   return { incarnation, membersHash, list, address, yours, left, moved }
 }
 
-function hasViewShape(value: unknown): value is Roster {
+function hasViewShape(value: unknown): value is MembershipView {
   const moved = listOf(each => hasShape(each, { peer: isPeerId, incarnation: isShort, address: isShort }, {}))
   const required = { incarnation: isShort, membersHash: isShort, left: listOf(isShort), moved }
   return hasShape(value, required, { list: isCommittedList, address: isShort, yours: isShort })

@@ -1,4 +1,4 @@
-/** What reading makes of a backup that is cut, changed, forged, or opened with another key. */
+/** Reading a backup that is truncated, changed, forged, or opened with another key. */
 import { readFile } from 'node:fs/promises'
 import { Readable } from 'node:stream'
 import { expect } from 'chai'
@@ -62,7 +62,7 @@ describe('a backup file', () => {
     expect(await znodesIn(encrypted, KEY)).to.deep.equal(await znodesIn(plain))
   })
 
-  it('B2: tells a wrong key from damage and from truncation', async () => {
+  it('B2: distinguishes a wrong key from damage and from truncation', async () => {
     const parts = partsOf(encrypted)
     const cases: [string, Buffer, string | undefined][] = [
       ['BACKUP_KEY_WRONG', encrypted, `${KEY}!`],

@@ -37,7 +37,7 @@ describe('from an ensemble with a logged list to a new one', function () {
     return output
   }
 
-  /** Three members. The directory of the first is called as the ensemble, unless `first` names it. */
+  /** Three members. The first one's directory has the name of the ensemble, unless `first` names it. */
   async function start(ensemble: string, options: Partial<PeerOptions> = {}, first = ensemble): Promise<Peer[]> {
     const network = memoryNetwork()
     const members = Object.fromEntries([1, 2, 3].map(id => [id, `memory://${ensemble}-${id}`]))
@@ -157,7 +157,7 @@ describe('from an ensemble with a logged list to a new one', function () {
     expect(peers[2]!.status.epoch).to.be.above(old[0]!.status.epoch + 900)
   })
 
-  it('a restored directory founds a fleet without a list', async () => {
+  it('a restored directory bootstraps a fleet without a list', async () => {
     await ends(0, 'restore @saved --key-file @key --data-dir @fleet --ensemble fleet --id 7', /peer 7 begins/)
     const peers = await start('fleet', { bootstrap: { expect: 3 } })
     await expectNew(peers)

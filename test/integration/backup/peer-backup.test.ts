@@ -49,7 +49,7 @@ describe('peer.backup', () => {
     expect(left).to.deep.equal({ readers: 0, clients: 0 })
   })
 
-  it('reads one chunk ahead of a slow stream, and keeps to its moment while writes go on', async () => {
+  it('reads one chunk ahead of a slow stream, and stays consistent while writes continue', async () => {
     await using zk = await peer.client({ codec: text })
     const stream = sink(async count => {
       await zk.create(`/z${count}`)
@@ -91,7 +91,7 @@ describe('peer.backup', () => {
     expect(await codeOf(peer.backup(sink(), { signal: AbortSignal.abort() }))).to.equal('ABORTED')
   })
 
-  it('runs twice at a time, and no more often', async () => {
+  it('runs at most twice at a time', async () => {
     const codes = await Promise.all([1, 2, 3].map(() => codeOf(backupOf(peer))))
     expect(codes).to.have.members(['OK', 'OK', 'OVERLOADED'])
   })
@@ -130,7 +130,7 @@ describe('peer.backup', () => {
     expect(threaded.status.upgrade.confirmed).to.equal(true)
   })
 
-  it('gives up a stream that takes nothing for five minutes, and needs a quorum', async () => {
+  it('abandons a stream that accepts nothing for five minutes, and needs a quorum', async () => {
     await using ensemble = await openEnsemble(3, { seed: 1 })
     const stuck = sink(count => count === 2 && ensemble.advance(300_001))
     expect(await codeOf(ensemble.peers.get(1)!.backup(stuck))).to.equal('CONNECTION_LOSS')

@@ -95,7 +95,7 @@ describe('backups under faults', function () {
     ['of an earlier checkpoint', Checkpointer.prototype, 'take'],
   ]
   for (const [bug, prototype, method] of planted)
-    it(`catch a planted bug: a backup ${bug}`, async () => {
+    it(`catch a mutant: a backup ${bug}`, async () => {
       const original = Reflect.get(prototype, method)
       Reflect.set(prototype, method, async () => {})
       const found = await campaign().catch(String)

@@ -55,7 +55,7 @@ describe('bad neighbours', () => {
       await Promise.all(peers.map(peer => peer.close()))
     })
 
-    /** The stranger is refused, both sides report the reason, the stranger does not count, and nothing has changed. */
+    /** The intruder is refused and does not count, both sides report the reason, and nothing has changed. */
     const keptOut = async (code: string, stranger: Peer, as = 3): Promise<void> => {
       const [one] = peers as [Peer]
       const before = contents(one)
@@ -121,7 +121,7 @@ describe('bad neighbours', () => {
     })
 
     it('with the id of the very peer that they dial: DUPLICATE_PEER', async () => {
-      // The stranger has id 2, and its list gives peer 1 the address of the real peer 2. So it dials a peer with its
+      // The intruder has id 2, and its list gives peer 1 the address of the real peer 2. So it dials a peer with its
       // own id.
       const second = await open(2, { members: { 1: 'memory://2', 2: 'memory://second', 3: 'memory://3' } }, 'second')
       await until('DUPLICATE_PEER at the second', () => trouble(second, 1).includes('DUPLICATE_PEER'))
@@ -158,7 +158,7 @@ describe('bad neighbours', () => {
           }),
         ),
       )
-      // The first start needs every voter. Then the stranger takes the place of the third.
+      // The first start needs every voter. Then the raw socket takes the place of the third.
       await Promise.all(peers.map(peer => peer.serving({ timeout: 8000 })))
       await peers.pop()!.close()
       await peers[0]!.serving({ timeout: 8000 })
@@ -222,7 +222,7 @@ describe('bad neighbours', () => {
       ],
       ['a refusal of nothing', () => frame(encodeRefusal({ code: 'CLOSED', reason: 'none \u0007' }))],
     ]
-    it('are cut off for whatever is no hello, and the peer goes on', async () => {
+    it('are disconnected for anything but a hello, and the peer keeps running', async () => {
       for (const [what, bytes] of first) {
         const socket = await dial()
         const closed = once(socket, 'close')
@@ -233,7 +233,7 @@ describe('bad neighbours', () => {
       await goesOn()
     })
 
-    it('are cut off for whatever is no message behind a sound hello, and the peer goes on', async () => {
+    it('are disconnected for an invalid message after a valid hello, and the peer keeps running', async () => {
       for (const [what, bytes] of [
         ['noise', frame(noise(100))],
         ['nothing', frame(new Uint8Array(0))],
@@ -320,7 +320,7 @@ describe('bad neighbours', () => {
       expect(one.status.state).to.equal('closed')
     })
 
-    it('every call ends at its timeout or signal and tells the outcome', async () => {
+    it('every call ends at its timeout or signal and reports the outcome', async () => {
       const [one, two] = [await open(1), await open(2)]
       await firstStart(await open(3), one)
       const zk = await one.client({ codec: text, sessionTimeoutMs: 2000 })

@@ -73,7 +73,7 @@ describe('the causes of health()', () => {
     expect([one, two].map(({ peer }) => peer.health().ok)).to.deep.equal([true, true])
   })
 
-  it('never call a follower cut off that has lost only the way to its leader', async () => {
+  it('never call a follower cut off that has lost only the link to its leader', async () => {
     await world.pass(30_000)
     world.network.block(leader.id, one.id)
     for (let count = 0; count < 300; count++) {
@@ -101,7 +101,7 @@ describe('the causes of health()', () => {
     ['leader', 5500],
     ['follower', 7500],
   ] as const)
-    it(`tell a ${who} within ${withinMs} ms that it is cut off, once for as long as it lasts`, async () => {
+    it(`report to a ${who} within ${withinMs} ms that it is cut off, and only once`, async () => {
       const victim = who === 'leader' ? leader : one
       cutOff(victim)
       await world.pass(withinMs)

@@ -1,4 +1,4 @@
-/** Autopilot as its users meet it: options, zoo.cfg, `leave()` and `vivarium status`, with real peers. */
+/** Autopilot's public interface: options, zoo.cfg, `leave()` and `vivarium status`, with real peers. */
 import { join } from 'node:path'
 import { expect } from 'chai'
 import { filter, firstValueFrom } from 'rxjs'
@@ -24,7 +24,7 @@ describe('the option autopilot', () => {
     })
   })
 
-  it('names all that is wrong', () => {
+  it('names every invalid value', () => {
     expect(() => resolved({ autopilot: { voters: 4, replaceAfterMs: 0, zone: 'a', leaveOnClose: 1 } }))
       .to.throw(/voters must be 3, 5 or 7.*replaceAfterMs must.*zone is not an option.*leaveOnClose must/)
       .with.property('code', 'BAD_OPTIONS')

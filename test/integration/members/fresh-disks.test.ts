@@ -59,7 +59,7 @@ describe('three peers whose memory is all they have', function () {
     }
   })
 
-  it('Z29: do not pass for the ensemble when two come back empty, with the third or without it', async () => {
+  it('Z29: do not form the ensemble when two come back empty, with the third or without it', async () => {
     await ensemble.open(1)
     await ensemble.open(2, empty)
     await ensemble.open(3, empty)

@@ -82,7 +82,7 @@ describe('joining', function () {
     expect(await failureOf(open(1, { ...options, ...abortAt('no registry') }))).to.match(/ABORTED.*no registry/)
   })
 
-  it('neither joins nor founds with another secret', async () => {
+  it('neither joins nor bootstraps with another secret', async () => {
     const transport = tcp({ port: 0, secret })
     const first = await open(1, { transport, bootstrap: 'single' })
     const other = { transport: tcp({ port: 0, secret: `${secret}!` }), join: transport.address }
@@ -109,7 +109,7 @@ describe('joining', function () {
     expect(await waiting).to.include('ABORTED')
   })
 
-  it('keeps its id with a damaged note, and refuses another name of the ensemble', async () => {
+  it('keeps its id with a damaged metadata file, and refuses another name of the ensemble', async () => {
     await write(await open(1, { bootstrap: 'single' }))
     await (await open(2, { join })).close()
     writeFileSync(path.join(dirOf(2), 'join.note'), 'damaged')
@@ -163,7 +163,7 @@ describe('joining', function () {
     expect(await failureOf(open(3, { join }))).to.include('ENSEMBLE_MISMATCH')
   })
 
-  it('founds with a recovered directory and two empty ones', async () => {
+  it('bootstraps with a recovered directory and two empty ones', async () => {
     await write(await open(4, { bootstrap: 'single' }))
     const survivor = await open(2, { join: 'memory://4' })
     await closeAll()

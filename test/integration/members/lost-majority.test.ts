@@ -70,7 +70,7 @@ describe('a lost majority', function () {
     await rm(root, { recursive: true, force: true })
   })
 
-  it('is left by recover: the survivor and two blank members are the new ensemble, with all the data', async () => {
+  it('is resolved by recover: the survivor and two empty members are the new ensemble, with all the data', async () => {
     await cp(place(2), place('old 2'), { recursive: true })
     for (const id of [2, 3]) await rm(place(id), { recursive: true })
 
@@ -109,7 +109,7 @@ describe('a lost majority', function () {
     expect(Buffer.from(again.view.get('/n0')!.data!).toString()).to.equal('new')
   })
 
-  it('is not left twice: two directories recovered under one name do not begin together', async () => {
+  it('is not resolved twice: two directories recovered under one name do not start together', async () => {
     for (const id of [1, 2]) await recovered(id, 'shop-2')
     await rm(place(3), { recursive: true })
     const peers = await Promise.all(ids.map(id => start(id, 'shop-2')))

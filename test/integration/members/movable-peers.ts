@@ -18,7 +18,7 @@ import { VirtualNetwork } from '../../../lib/testing/virtual/virtual-network.js'
 import { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.js'
 
 export const at = (place: number): string => `memory://${place}`
-/** Members 1, 2, … at these places. */
+/** Members 1, 2, … at these addresses. */
 export const listOf = (...places: number[]): Record<number, string> =>
   Object.fromEntries(places.map((place, index) => [index + 1, at(place)]))
 
@@ -39,7 +39,7 @@ export class World {
     this.network = new VirtualNetwork({ timeline: this.time, random, delayMs, splitChance: 0.1, arrived() {} })
   }
 
-  /** Members 1 to 3 at the places after `base`, when they serve. */
+  /** Members 1 to 3 at the addresses after `base`. Resolves when they serve. */
   async three(base = 0, more: Start = {}): Promise<[Machine, Machine, Machine]> {
     const all = [1, 2, 3].map(id => new Machine(this, id)) as [Machine, Machine, Machine]
     const members = listOf(base + 1, base + 2, base + 3)
@@ -79,7 +79,7 @@ export class Machine {
   peer!: OpenedPeer
   options!: ResolvedPeerOptions
   process!: VirtualProcess
-  /** These three are of the last start. */
+  /** These three fields belong to the last start. */
   warnings: string[] = []
   infos: string[] = []
   dialled: string[] = []

@@ -56,7 +56,7 @@ describe('members at new addresses', () => {
     expect(world.time.now() - began).to.be.below(3000)
   })
 
-  it('E13: all at once, find each other by seeds that fail and hang at first, and then ask no more', async () => {
+  it('E13: all at once, find each other by seeds that fail and hang at first, and then stop polling', async () => {
     crashAll()
     let asked = 0
     const seeds = async () => {
@@ -72,7 +72,7 @@ describe('members at new addresses', () => {
     expect(all[0].warnings.filter(each => each.includes('gave no addresses'))).to.have.length(1)
   })
 
-  it('hear from each other where the rest are, and remember it, without a quorum', async () => {
+  it("learn the others' addresses from each other, and remember them, without a quorum", async () => {
     crashAll()
     for (const each of all.slice(1)) each.disk.corrupt()
     await all[0].start()
@@ -111,7 +111,7 @@ describe('members at new addresses', () => {
     expect(old.warnings.join()).to.include('another data directory has taken the place of this peer 1')
   })
 
-  it('take no peer of a fixed ensemble that dials their new address for the successor of a member', async () => {
+  it("do not mistake a fixed ensemble's peer that dials their new address for a member's successor", async () => {
     const [gone] = await world.three(10, { reconfigEnabled: false })
     for (const each of [gone, all[0], all[1]]) each.crash()
     await all[0].start({ place: 11 })
@@ -129,7 +129,7 @@ describe('members at new addresses', () => {
     expect(all[0].process.timers).to.equal(0)
   })
 
-  it('E13: end up listed rightly after moves and crashes at random moments', async () => {
+  it('E13: end up listed correctly after moves and crashes at random moments', async () => {
     for (let seed = 1; seed <= 3; seed++) {
       world = new World(seed, 5)
       all = await world.three()

@@ -28,7 +28,7 @@ describe('links while the members change', () => {
     expect(two.listed).to.equal('1 2 3')
   })
 
-  it('tell a peer of its removal, and dial it no more', async () => {
+  it('notify a peer of its removal, and stop dialling it', async () => {
     const [one, two, three] = await world.three()
     await world.of(two.peer.reconfigure({ leave: [1] }))
     await world.until('it knows', () => one.listed === '2 3')
@@ -41,7 +41,7 @@ describe('links while the members change', () => {
     expect(three.host.parts.links.state.map(({ peer }) => peer)).to.deep.equal([2])
   })
 
-  it('tell a peer that was removed while it was down', async () => {
+  it('notify a peer that was removed while it was down', async () => {
     const [one, two] = await world.three()
     one.crash()
     await world.of(two.peer.reconfigure({ leave: [1] }))
@@ -65,7 +65,7 @@ describe('links while the members change', () => {
     })
   }
 
-  it('E10: repair a founder whose options name it alone, and do not let it begin again', async () => {
+  it('E10: repair an initial voter whose options name it alone, and do not let it bootstrap again', async () => {
     const one = await new Machine(world, 1).start({ members: listOf(1) })
     const others = [await add(one, 2), await add(one, 3)]
     await world.pass(100)
@@ -88,7 +88,7 @@ describe('links while the members change', () => {
     expect(await codeOf(one.start())).to.equal('DATA_CORRUPT')
   })
 
-  it('find each other by the log when all have lost their notes', async () => {
+  it('find each other by the log when all have lost their metadata files', async () => {
     const one = await new Machine(world, 1).start({ members: listOf(1) })
     const all = [one, await add(one, 2), await add(one, 3)]
     for (const each of all) each.crash()
@@ -132,7 +132,7 @@ describe('links while the members change', () => {
   }
 
   for (const when of ['runs', 'is down']) {
-    it(`E12: refuse a peer whose id goes to another data directory while it ${when}, and tell it`, async () => {
+    it(`E12: refuse a peer whose id goes to another data directory while it ${when}, and notify it`, async () => {
       const [one, two] = await world.three()
       await world.of(two.peer.reconfigure({ leave: [1] }))
       if (when === 'is down') one.crash()
@@ -145,7 +145,7 @@ describe('links while the members change', () => {
     })
   }
 
-  it('R2: accept 32 peers that are no members, and a member beside them', async () => {
+  it('R2: accept 32 non-members, and a member in addition', async () => {
     const one = await new Machine(world, 1).start({ members: listOf(1) })
     const start = (id: number) => new Machine(world, id).start({ members: { 1: at(1), [id]: at(id) } })
     for (let id = 2; id <= 33; id++) await start(id)

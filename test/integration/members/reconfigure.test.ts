@@ -89,7 +89,7 @@ describe('reconfigure', function () {
     await Promise.all([zk.reconfigure({ leave: [2] }), refused(zk.reconfigure({ leave: [1] }), 'RECONFIG_IN_PROGRESS')])
   })
 
-  it('does not call a committed change not applied', async () => {
+  it('does not report a committed change as not applied', async () => {
     const abort = new AbortController()
     peer(1).memberList$.subscribe(({ members }) => 2 in members || ensemble.clock.schedule(0.01, () => abort.abort()))
     const error = await refused(peer(1).reconfigure({ leave: [2], signal: abort.signal }), 'ABORTED')

@@ -114,7 +114,7 @@ describe('stream link', () => {
     end.connection.destroy()
   })
 
-  it('does not tell of room while a later write still fills it', async () => {
+  it('does not call drained while a later write still fills the buffer', async () => {
     const { wire, end } = wired()
     end.send('hello')
     await until('the first frame is written', () => wire.writes.length === 1)
@@ -132,7 +132,7 @@ describe('stream link', () => {
     end.connection.destroy()
   })
 
-  it('still owes the frames behind a pause when the stream has closed already', async () => {
+  it('still delivers the frames behind a pause when the stream has already closed', async () => {
     for (const ending of ['resume', 'close', 'destroy'] as const) {
       const { wire, end } = wired()
       end.onFrame = () => end.connection.pause()
@@ -160,7 +160,7 @@ describe('stream link', () => {
     expect(hasCode(end.closings[0], 'PROTOCOL_ERROR')).to.equal(true)
   })
 
-  it('does not take a run of frames cut in the middle, nor its own pause, for a slow one', async () => {
+  it('mistakes neither a run of split frames nor its own pause for a slow frame', async () => {
     const { wire, end } = wired(250)
     const bytes = Buffer.concat([frameHeader(4), Buffer.from('full')])
     let rounds = 0

@@ -152,7 +152,7 @@ describe('tcp transport with a secret', () => {
       expect(await onlyRefused(side, 'HANDSHAKE_REFUSED')).to.match(/another shared secret/)
     })
 
-    it('a dialler without a secret: it is told why', async () => {
+    it('a dialler without a secret: it gets the reason', async () => {
       const side = await listening()
       const near = new Recorder(await dial(side.transport.address, {}))
       near.connection.send([hello()])
@@ -434,7 +434,7 @@ describe('tcp transport with a secret', () => {
     expect(dialler.equals(other.sessionKeys(nonces).dialler)).to.equal(false)
   })
 
-  it('refusals in place of the exchange are read, not believed further', async () => {
+  it('refusals in place of the exchange are reported, but not trusted', async () => {
     const address = await serve(socket =>
       socket.write(framed(handshake(handshakeKinds.refusal, Buffer.of(0, 0, 2, 104, 105)))),
     )

@@ -19,7 +19,7 @@ describe('the code of a cause', () => {
   ] as const)
     it(`is ${code} for ${trouble}`, () => expect(healthCodeOf(trouble)).to.equal(code))
 
-  it('of a failed peer tells a full disk from a broken one and from damage', () => {
+  it('of a failed peer distinguishes a full disk from a broken one and from damage', () => {
     const codes = [
       failure({ code: 'STORAGE_FAILED', message: 'IO error: 000003.log: No space left on device' }),
       failure({ code: 'STORAGE_FAILED', message: 'EIO: i/o error, fdatasync' }),

@@ -42,7 +42,7 @@ describe('memory transport', () => {
     await Promise.all([one.close(), elsewhere.close()])
   })
 
-  it('complains about all options at once', () => {
+  it('reports all invalid options at once', () => {
     try {
       memory({ name: '', nmae: 'x' } as never)
       expect.fail('accepted')

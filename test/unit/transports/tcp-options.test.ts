@@ -28,7 +28,7 @@ describe('tcp options', () => {
     expect(complaint({ port: 2888, host: '0.0.0.0', advertise: 'tcp://10.0.0.1:2888' })).to.match(/is not loopback/)
   })
 
-  it('are complained about all at once, unknown names too', () => {
+  it('are all validated at once, unknown names too', () => {
     const message = complaint({
       port: 70_000,
       host: 'a b',

@@ -1,4 +1,4 @@
-/** The choice of founders (J1). */
+/** The choice of the initial voters (J1). */
 import { expect } from 'chai'
 import fc from 'fast-check'
 import { FoundingBallot } from '../../../../lib/host/join/ballot.js'
@@ -26,7 +26,7 @@ function acceptors(): SendRequest {
 describe('a ballot on the founders', function () {
   this.timeout(60_000)
 
-  it('J1: decides one plan among views that overlap in one peer, in any order of the messages', async () => {
+  it('J1: chooses one proposal among quorums that overlap in one peer, in any order of the messages', async () => {
     const property = fc.asyncProperty(fc.scheduler(), async scheduler => {
       const answer = acceptors()
       const sendRequest: SendRequest = (...body) => scheduler.schedule(Promise.resolve()).then(() => answer(...body))

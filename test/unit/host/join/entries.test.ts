@@ -1,4 +1,4 @@
-/** The entry of an applicant (J2). */
+/** The entry of a joining peer (J2). */
 import { expect } from 'chai'
 import { entryFor, isCurrent } from '../../../../lib/host/join/entries.js'
 import type { PeerId } from '../../../../lib/model/ids.js'
@@ -21,7 +21,7 @@ describe('the entry of an applicant', () => {
     expect(entryFor(list(Array.from({ length: 254 }, (_, index) => index + 1)), self)).to.equal('full')
   })
 
-  it('keeps role and weight, and drops an earlier goodbye', () => {
+  it('keeps role and weight, and drops the leaving flag', () => {
     const entry = { ...member(2), weight: 3 }
     const members = [{ ...entry, leaving: true }]
     expect(isCurrent(members[0], newcomer(2).self)).to.equal(false)

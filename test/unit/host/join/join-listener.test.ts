@@ -28,7 +28,7 @@ async function answerTo(...frames: readonly Uint8Array[]): Promise<string> {
 }
 
 describe('the reception', () => {
-  it('answers an inquiry', async () => {
+  it('answers a join request', async () => {
     expect(await answerTo(HEAD, survey('b'))).to.include('"kind":"newcomer"')
   })
 

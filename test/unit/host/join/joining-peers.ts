@@ -1,4 +1,4 @@
-/** Standings of newcomers for tests. */
+/** States of joining peers for tests. */
 import type { JoiningPeerState, PeerDescription } from '../../../../lib/host/join/messages.js'
 import type { Found } from '../../../../lib/host/join/probe.js'
 

@@ -114,7 +114,7 @@ describe('links', () => {
     clock.advance(0)
   }
 
-  it('E9: are dialled by the larger id of each pair, and by nobody else', async () => {
+  it('E9: are dialled only by the larger id of each pair', async () => {
     const [one, two, three] = [side(1), side(2), side(3)]
     await started(one, two, three)
     await until('all linked', () => [one, two, three].every(({ told }) => told.length === 2))
@@ -138,7 +138,7 @@ describe('links', () => {
     expect(one.chunks).to.deep.equal([-1, 7, -2])
   })
 
-  it('Z31: tell a peer of an earlier release nothing of a digest that it does not know', async () => {
+  it('Z31: send a peer of an earlier release no digest that it does not know', async () => {
     const one = side(1)
     await started(one)
     const older = await stranger(2, 7, 'memory://1', 2)
@@ -152,7 +152,7 @@ describe('links', () => {
     expect(decodeMessage(newer.frames[1]!)).to.deep.include({ mark })
   })
 
-  it('are dialled again at once, then after growing pauses, until the other side is there', async () => {
+  it('are redialled at once, then with a growing back-off, until the other side is there', async () => {
     const two = side(2)
     await started(two)
     const pauses: number[] = []
@@ -175,7 +175,7 @@ describe('links', () => {
     })
   })
 
-  it('tell unlinked on both sides when one disconnects, with nothing behind it, and link again', async () => {
+  it('report unlinked on both sides when one disconnects, with no message after it, and link again', async () => {
     const [one, two] = [side(1), side(2)]
     await started(one, two)
     await until('linked', () => one.told.length === 1 && two.told.length === 1)
@@ -208,7 +208,7 @@ describe('links', () => {
     expect(second.closed).to.equal(false)
   })
 
-  it('D10: tell of two processes that take the link of one peer from each other, once', async () => {
+  it('D10: warn once of two processes that keep replacing the link of one peer', async () => {
     const one = side(1)
     await one.links.start()
     const replace = async (times: number) => {
@@ -374,7 +374,7 @@ describe('links', () => {
     }
   })
 
-  it('give a stranger that says nothing five seconds', async () => {
+  it('close an unidentified, silent connection after five seconds', async () => {
     const one = side(1)
     await one.links.start()
     let closed = false
@@ -390,7 +390,7 @@ describe('links', () => {
     await silent.close()
   })
 
-  it('end when the other side says what is no message', async () => {
+  it('end when the other side sends an invalid message', async () => {
     const one = side(1)
     await one.links.start()
     const other = await stranger(2, 2)

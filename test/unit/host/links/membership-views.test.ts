@@ -6,7 +6,7 @@ import { resolvePeerOptions } from '../../../../lib/host/options/peer-options.js
 import type { PeerId } from '../../../../lib/model/ids.js'
 import { ZERO, zxid } from '../../../../lib/model/zxid.js'
 import { silentLogger } from '../../../../lib/platform/logger.js'
-import { decodeRoster, encodeRoster, type Roster } from '../../../../lib/platform/transport/membership-view.js'
+import { decodeRoster, encodeRoster, type MembershipView } from '../../../../lib/platform/transport/membership-view.js'
 import { tcp } from '../../../../transports/tcp/index.js'
 
 const members = { 1: 'tcp://one.test:1', 2: 'tcp://two.test:1', 3: 'tcp://three.test:1' }
@@ -14,7 +14,14 @@ const [TWO, FOUR] = [2, 4] as [PeerId, PeerId]
 const optionsOf = (reconfigEnabled: boolean) =>
   resolvePeerOptions({ id: 1, dataDir: ':memory:', members, transport: tcp({ port: 0 }), reconfigEnabled })
 const list = { ...optionsOf(true).config, version: zxid(1, 1), founding: 'f' }
-const view: Roster = { incarnation: 'b', membersHash: '0', list, address: 'tcp://new.test:1', left: [], moved: [] }
+const view: MembershipView = {
+  incarnation: 'b',
+  membersHash: '0',
+  list,
+  address: 'tcp://new.test:1',
+  left: [],
+  moved: [],
+}
 
 /** Peer 1, which neither listens nor dials. */
 function first(reconfigEnabled = true) {
@@ -28,13 +35,13 @@ function first(reconfigEnabled = true) {
   }
   const known = new KnownMembers(dependencies)
   const views = new MembershipViews(dependencies, known, new Map())
-  const take = (peer: PeerId, name: string, more: Partial<Roster> = {}) =>
+  const take = (peer: PeerId, name: string, more: Partial<MembershipView> = {}) =>
     views.take(peer, { ...view, ...more }, { identity: [name] })?.code
   return { known, told, take }
 }
 
 describe('rosters', () => {
-  it('E10: tell the core once of a committed list, and never go back to an older one', () => {
+  it('E10: report a committed list to the core once, and never go back to an older one', () => {
     const { known, told, take } = first()
     const later = { ...list, version: zxid(1, 5) }
     const joint = { ...later, former: list.members }
@@ -64,7 +71,7 @@ describe('rosters', () => {
   })
 
   it('are read with fields of a later release', () => {
-    expect(decodeRoster(encodeRoster({ ...view, later: 1 } as Roster))).to.deep.include(view)
+    expect(decodeRoster(encodeRoster({ ...view, later: 1 } as MembershipView))).to.deep.include(view)
   })
 
   for (const [what, wrong] of Object.entries({
@@ -77,7 +84,7 @@ describe('rosters', () => {
     'null for a peer': { moved: [null] },
   })) {
     it(`E8: are malformed with ${what}`, () => {
-      expect(() => decodeRoster(encodeRoster({ ...view, ...wrong } as Roster))).to.throw(/^PROTOCOL_ERROR/)
+      expect(() => decodeRoster(encodeRoster({ ...view, ...wrong } as MembershipView))).to.throw(/^PROTOCOL_ERROR/)
     })
   }
 })

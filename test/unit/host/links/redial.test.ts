@@ -5,13 +5,13 @@ describe('redial', () => {
   /** The jitter takes half of each pause. */
   const shortest = () => new Redial({ uint32: () => 0 })
 
-  it('doubles its pauses up to a second, unless it is told another growth', () => {
+  it('doubles its back-off up to a second, unless another growth is given', () => {
     const [usual, slow] = [shortest(), shortest()]
     expect(Array.from({ length: 8 }, () => 2 * usual.next())).to.deep.equal([0, 50, 100, 200, 400, 800, 1000, 1000])
     expect(Array.from({ length: 4 }, () => 2 * slow.next(1.5))).to.deep.equal([0, 50, 75, 112.5])
   })
 
-  it('begins anew only after a link that has lived for a second', () => {
+  it('resets only after a link that has lived for a second', () => {
     const redial = shortest()
     redial.next()
     redial.ended(999)

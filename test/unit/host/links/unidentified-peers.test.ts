@@ -26,7 +26,7 @@ describe('refused strangers', () => {
     return told.join()
   }
 
-  it('are the trouble of the member that they name, with one warning a minute', () => {
+  it('become the last error of the member that they name, with one warning a minute', () => {
     expect(refused(['two', 'elsewhere'], 'one')).to.equal('warn 2: HANDSHAKE_REFUSED: one')
     expect(refused(['two'], 'another')).to.equal('debug 2: HANDSHAKE_REFUSED: another')
     expect(refused(['three'], 'one')).to.equal('warn 3: HANDSHAKE_REFUSED: one')

@@ -38,7 +38,7 @@ describe('checkpointer', () => {
     })
   })
 
-  it('asks once when the log has grown enough, and again when the core could not', () => {
+  it('requests one when the log has grown enough, and again when the core could not take it', () => {
     for (bytes = 0; bytes < 200; bytes += 10) checkpointer.review()
     expect(inputs).to.deep.equal([{ kind: 'checkpointDue' }])
     bytes = 200
@@ -46,7 +46,7 @@ describe('checkpointer', () => {
     expect(inputs).to.have.length(2)
   })
 
-  it('asks after a sixteenth of that, once the log has been quiet for a second', () => {
+  it('requests one after a sixteenth of that, once the log has been quiet for a second', () => {
     bytes = 6
     checkpointer.review()
     expect(clock.timers, 'too little').to.equal(0)
@@ -68,7 +68,7 @@ describe('checkpointer', () => {
     expect(clock.timers).to.equal(0)
   })
 
-  it('runs one at a time, tells each, and does not ask meanwhile', async () => {
+  it('runs one at a time, reports each, and requests none meanwhile', async () => {
     checkpointer.submit(effect(1))
     checkpointer.submit(effect(2))
     bytes = 1000
@@ -83,7 +83,7 @@ describe('checkpointer', () => {
     expect(inputs, 'and asks for the log that came meanwhile').to.deep.equal([...told, { kind: 'checkpointDue' }])
   })
 
-  it('D2: makes of a failure a failure of the store', async () => {
+  it('D2: reports a failure as a storage failure', async () => {
     checkpointer.submit(effect(1))
     running[0]!.reject(new Error('EIO'))
     await settle()
@@ -92,7 +92,7 @@ describe('checkpointer', () => {
     expect(running).to.have.length(1)
   })
 
-  it('waits for what is under way when it stops, and says nothing of it', async () => {
+  it('waits for the checkpoint in flight when it stops, and does not report it', async () => {
     checkpointer.submit(effect(1))
     const stopped = checkpointer.stop()
     running[0]!.resolve()
@@ -101,7 +101,7 @@ describe('checkpointer', () => {
   })
 
   describe('when one is wanted at once', () => {
-    it('asks for it, and resolves when one is on the disk that was begun afterwards', async () => {
+    it('requests it, and resolves when a checkpoint that began afterwards is durable', async () => {
       checkpointer.submit(effect(1))
       let taken = false
       const waits = checkpointer.take().then(() => {

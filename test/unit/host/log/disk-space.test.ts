@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import type { Input } from '../../../../lib/core/input.js'
-import { DISK_LOOK_MS, DiskSpace } from '../../../../lib/host/log/disk-space.js'
+import { DISK_POLL_MS, DiskSpace } from '../../../../lib/host/log/disk-space.js'
 import { ManualClock } from '../manual-clock.js'
 import { settle } from '../settle.js'
 
@@ -34,7 +34,7 @@ describe('disk space', () => {
       freeBytesMin,
     })
   const look = async () => {
-    clock.advance(DISK_LOOK_MS)
+    clock.advance(DISK_POLL_MS)
     await settle()
   }
   beforeEach(() => {
@@ -51,7 +51,7 @@ describe('disk space', () => {
     expect(clock.timers, 'timers left').to.equal(0)
   })
 
-  it('D7: tells the core once when there is less than should be, already at the start', async () => {
+  it('D7: notifies the core once when space is low, even at the start', async () => {
     free = 99
     await space.start()
     await look()
@@ -60,7 +60,7 @@ describe('disk space', () => {
     expect(said).to.deep.equal(['error the disk is low: writes are refused (STORAGE_LOW) until there is room again'])
   })
 
-  it('says nothing while there is enough, and that is exactly the watermark', async () => {
+  it('reports nothing at or above the watermark', async () => {
     free = 100
     await space.start()
     await look()
@@ -80,7 +80,7 @@ describe('disk space', () => {
     expect(space.low, 'between the two nothing changes').to.equal(false)
   })
 
-  it('changes nothing while it cannot measure, says so once, and goes on looking', async () => {
+  it('changes nothing while it cannot measure, logs that once, and keeps polling', async () => {
     free = 50
     await space.start()
     free = new Error('no such device')
@@ -118,7 +118,7 @@ describe('disk space', () => {
     }
   })
 
-  it('never looks when the option is 0, or the store has no disk', async () => {
+  it('never measures when the option is 0, or the store has no disk', async () => {
     free = 0
     for (const never of [make(0), make(100, false)]) {
       await never.start()
@@ -128,10 +128,10 @@ describe('disk space', () => {
     }
   })
 
-  it('R3: tells nothing after it was stopped, also of a look under way', async () => {
+  it('R3: reports nothing after it was stopped, not even a measurement in flight', async () => {
     await space.start()
     free = 1
-    clock.advance(DISK_LOOK_MS)
+    clock.advance(DISK_POLL_MS)
     await space.stop()
     expect([inputs, space.low]).to.deep.equal([[], false])
   })

@@ -69,7 +69,7 @@ describe('history sender', () => {
     })
   })
 
-  it('streams what is behind `after` and tells the last zxid sent', async () => {
+  it('streams the entries that follow `after` and reports the last zxid sent', async () => {
     grow(5)
     sender.sendHistory({ kind: 'sendHistory', link, after: at(2), upTo: at(4), as: 'proposal' })
     await until('ended', () => inputs.length === 1)
@@ -97,7 +97,7 @@ describe('history sender', () => {
     expect(sentZxids()).to.deep.equal([1, 2, 3])
   })
 
-  it('L1: misses no growth of the log that comes while it reads, even if it is the last for long', async () => {
+  it('L1: misses no append that completes while it reads, even if no other follows', async () => {
     grow(2)
     afterReading = () => {
       afterReading = undefined
@@ -122,7 +122,7 @@ describe('history sender', () => {
     await until('ended', () => inputs.length === 1)
   })
 
-  it('ends with its link, without a word', async () => {
+  it('ends silently with its link', async () => {
     grow(3)
     room = false
     sender.sendHistory({ kind: 'sendHistory', link, after: ZERO, upTo: at(3), as: 'proposal' })
@@ -134,14 +134,14 @@ describe('history sender', () => {
     expect(inputs).to.deep.equal([])
   })
 
-  it('says nothing of the end of a stream whose link closed while it read', async () => {
+  it('does not report the end of a stream whose link closed while it read', async () => {
     sender.sendHistory({ kind: 'sendHistory', link, after: at(1), upTo: at(1), as: 'proposal' })
     sender.linkClosed(link)
     await sender.close()
     expect(inputs).to.deep.equal([])
   })
 
-  it('sends a snapshot, then the log behind it', async () => {
+  it('sends a snapshot, then the log that follows it', async () => {
     grow(4)
     let closed = 0
     snapshot = {
@@ -164,7 +164,7 @@ describe('history sender', () => {
     expect(inputs).to.deep.equal([{ kind: 'syncStreamEnded', link, zxid: at(4) }])
   })
 
-  it('gives the link up when the history is gone, and the peer when it cannot be read (D2)', async () => {
+  it('closes the link when the entries are gone, and fails the peer when they cannot be read (D2)', async () => {
     readError = new ZooKeeperError('HISTORY_PURGED', 'gone')
     sender.sendHistory({ kind: 'sendHistory', link, after: ZERO, upTo: at(1), as: 'proposal' })
     await until('disconnected', () => disconnected.length === 1)

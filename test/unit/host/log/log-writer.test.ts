@@ -75,7 +75,7 @@ describe('log writer', () => {
     writer.flush()
   }
 
-  it('tells when a group is about to be written, and when it is durable', async () => {
+  it('reports when a group is about to be written, and when it is durable', async () => {
     submit(append(1, 1))
     expect([storage.calls, writing]).to.deep.equal([['append 1'], ['begun']])
     await storage.finish()
@@ -85,7 +85,7 @@ describe('log writer', () => {
     expect(writing.length, 'of the log only').to.equal(2)
   })
 
-  it('Z17: tells nothing before the storage promise resolves', async () => {
+  it('Z17: reports nothing before the storage promise resolves', async () => {
     submit(append(1, 1))
     await settle()
     expect(storage.calls).to.deep.equal(['append 1'])
@@ -94,7 +94,7 @@ describe('log writer', () => {
     expect(completed).to.deep.equal([{ kind: 'logged', op: 1, zxid: zxid(1, 1) }])
   })
 
-  it('makes one group of a turn, and one of all that gathers while it is written', async () => {
+  it('writes a batch as one group, and everything that gathers meanwhile as the next', async () => {
     submit(append(1, 1), append(2, 2, 3))
     submit(append(3, 4))
     submit(append(4, 5))
@@ -132,7 +132,7 @@ describe('log writer', () => {
     ])
   })
 
-  it('D2: after the first failure tells it once, writes nothing more and completes nothing more', async () => {
+  it('D2: reports the first failure once, and then writes and completes nothing', async () => {
     submit(append(1, 1), saveEpochs(2), append(3, 2))
     await storage.finish(new ZooKeeperError('STORAGE_LOW', 'the disk is full'))
     submit(append(4, 3))
@@ -143,7 +143,7 @@ describe('log writer', () => {
     ])
   })
 
-  it('after stop tells nothing, not even of what was under way', async () => {
+  it('reports nothing after stop, not even the operation in flight', async () => {
     submit(append(1, 1), append(2, 2))
     const stopped = writer.stop()
     await storage.finish()

@@ -89,14 +89,14 @@ describe('snapshot receiver', () => {
     expect(calls.at(-1)).to.equal('abort')
   })
 
-  it('does not even begin when the link has closed before its turn came', async () => {
+  it('does not begin when the link has closed while the installation was queued', async () => {
     receiver.begin(link)
     receiver.linkClosed(link)
     expect(await install()).to.deep.equal({ kind: 'snapshotAborted', op })
     expect(calls).to.deep.equal([])
   })
 
-  it('refuses chunks and an end out of place', () => {
+  it('refuses an unexpected chunk or end', () => {
     expect(receiver.chunk(link, Uint8Array.of(1))).to.equal(false)
     expect(receiver.end(link)).to.equal(false)
     receiver.begin(link)
@@ -104,7 +104,7 @@ describe('snapshot receiver', () => {
     expect(receiver.chunk(link, Uint8Array.of(1))).to.equal(false)
   })
 
-  it('Z14: installs a whole snapshot whose link closed before its turn came, since the proposals behind it wait in the same queue', async () => {
+  it('Z14: installs a complete snapshot whose link closed while it was queued, because proposals follow it', async () => {
     receiver.begin(link)
     receiver.chunk(link, Uint8Array.of(1))
     receiver.end(link)
@@ -113,7 +113,7 @@ describe('snapshot receiver', () => {
     expect(await install(), 'only once').to.deep.equal({ kind: 'snapshotAborted', op })
   })
 
-  it('keeps a whole snapshot that nobody asks for no longer than until the next one begins', async () => {
+  it('drops a complete snapshot that was never requested when the next one begins', async () => {
     receiver.begin(link)
     receiver.end(link)
     receiver.linkClosed(link)

@@ -41,7 +41,7 @@ describe('the decision of autopilot', () => {
     expect(says(3, ...up(3), voter('gone'), voter('gone'))).to.match(/^removes members 4, 5:/)
   })
 
-  it('does not wait for promoteAfterMs after a goodbye', () => {
+  it('does not wait for promoteAfterMs when a voter leaves', () => {
     expect(says(3, ...up(2), leaver, standby('arrived'))).to.match(/^promotes member 4 and removes member 3:/)
   })
 
@@ -50,14 +50,14 @@ describe('the decision of autopilot', () => {
     expect(says(3, ...up(2), leaver, standby('down'))).to.match(/^removes member 3:/)
   })
 
-  it('shrinks after a goodbye without a successor, down to the last voter', () => {
+  it('shrinks when a voter leaves without a successor, down to the last voter', () => {
     expect(says(5, ...up(4), leaver)).to.equal('demotes member 4 and removes member 5: voter 5 asked to leave')
     expect(says(3, ...up(2), leaver)).to.match(/^removes member 3:/)
     expect(says(3, leaver, leaver, leaver)).to.match(/^removes members 2, 3:/)
     expect(says(3, leaver)).to.match(/^waits: .* no other member can take over/)
   })
 
-  it('keeps a quorum when one of three is down and another says goodbye', () => {
+  it('keeps a quorum when one of three is down and another leaves', () => {
     expect(says(3, voter(), voter('missed'), leaver)).to.match(/^waits: .* too few of the other voters/)
     expect(says(3, voter(), voter('down'), leaver)).to.match(/^demotes member 2 and removes member 3:/)
   })

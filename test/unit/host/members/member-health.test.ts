@@ -4,7 +4,7 @@ import { Sightings } from '../../../../lib/host/members/member-health.js'
 import type { PeerId } from '../../../../lib/model/ids.js'
 import { ZERO, zxidFromBigint } from '../../../../lib/model/zxid.js'
 
-describe("a leader's health of a member", () => {
+describe("a leader's sightings of a member", () => {
   const [id, committed] = [2 as PeerId, zxidFromBigint(0x100000005n)]
   let health: Sightings
   beforeEach(() => {
@@ -25,12 +25,12 @@ describe("a leader's health of a member", () => {
     expect(look(900_000)).to.include({ forMs: 1500, awayMs: 1500 })
   })
 
-  it('begin anew for another directory with the same id', () => {
+  it('restart for another directory with the same id', () => {
     look(0)
     expect(look(500, undefined, 'second')).to.include({ forMs: 0, awayMs: 0 })
   })
 
-  it('find it out of step after a tick of silence, and away when its link has ended', () => {
+  it('find it lagging after a tick of silence, and away when its link has ended', () => {
     expect(look(1000, { heardAt: 0 })).to.include({ inStep: true })
     expect(look(1001, { heardAt: 0 })).to.include({ inStep: false, awayMs: undefined })
     expect(look(1002)).to.include({ inStep: false, awayMs: 0 })

@@ -32,7 +32,7 @@ function situations({ among = ANY, goodbyes = true, shares = true } = {}): fc.Ar
 
 type Check = (before: Situation, next: Situation, step: Step) => void
 
-/** Takes steps until autopilot rests. */
+/** Takes steps until autopilot has none left. */
 function settle(situation: Situation, check?: Check, stepsLeft = 12): Situation {
   const { step } = decide(situation)
   if (step === undefined) return situation
@@ -69,7 +69,7 @@ describe('autopilot, in any situation', function () {
       expect(decide(before).failuresSurvived).to.equal(Math.max(0, survived(before)))
     }))
 
-  it('changes the number of voters only to an odd one, or to two after a goodbye', () =>
+  it('changes the number of voters only to an odd one, or to two after a graceful leave', () =>
     forEachStep(
       (before, next, { reason }) => {
         const allowed = [votersIn(before).length, 3, 5, 7, ...(reason.endsWith('goodbye') ? [1, 2] : [])]
@@ -78,7 +78,7 @@ describe('autopilot, in any situation', function () {
       situations({ shares: false }),
     ))
 
-  it('promotes only standbys in step, and removes only members that left or are gone', () =>
+  it('promotes only caught-up standbys, and removes only members that left or are gone', () =>
     forEachStep(({ list, health, leader }, _, { change }) => {
       for (const { id, role, standby, leaving } of list.members) {
         const entry = change.join.find(member => member.id === id)
@@ -96,19 +96,19 @@ describe('autopilot, in any situation', function () {
     forEachStep((before, next) => expect(shares(next)).to.have.members(shares(before)), situations({ goodbyes: false }))
   })
 
-  it('does nothing under a leader that has just begun to look', () =>
+  it('does nothing under a new leader', () =>
     forAll(situations({ among: ['arrived', 'missed'], goodbyes: false }), situation =>
       expect(decide(situation).step).to.equal(undefined),
     ))
 
-  it('answers every goodbye but that of the last voter', () =>
+  it('releases every leaving member but the last voter', () =>
     forAll(situations({ among: ['up', 'arrived'] }), situation => {
       const { members } = settle(situation).list
       const able = members.filter(({ role, standby }) => role === 'participant' || standby)
       if (able.length > 1) expect(members.filter(({ leaving }) => leaving)).to.deep.equal([])
     }))
 
-  it('comes to rest with the wanted voters, spread as evenly as the standbys allow', () =>
+  it('converges on the wanted voters, spread as evenly as the standbys allow', () =>
     forAll(situations({ among: ['up'], shares: false }), situation => {
       const end = settle(situation)
       const [voters, standbys] = [votersIn(end), end.list.members.filter(member => member.standby)]

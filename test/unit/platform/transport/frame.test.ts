@@ -57,7 +57,7 @@ describe('frame decoder', () => {
     expect([...bytes].flatMap(byte => take(decoder, Uint8Array.of(byte)))).to.deep.equal(frames)
   })
 
-  it('puts a long frame together from pieces, setting aside what comes and not what was announced', () => {
+  it('reassembles a long frame, and allocates by the bytes received, not by the announced length', () => {
     const frame = Buffer.from(Array.from({ length: 300_000 }, (_, at) => at % 251))
     const decoder = new FrameDecoder({ firstFrameBytesMax: 1_000_000 })
     const stream = framed(frame, Buffer.from('next'))
@@ -151,7 +151,7 @@ describe('frame decoder', () => {
     })
   }
 
-  it('has limits of its own where it is told so', () => {
+  it('uses the limits that it is given', () => {
     const decoder = new FrameDecoder({ firstFrameBytesMax: 2, frameBytesMax: 3 })
     expect(take(decoder, framed(Buffer.from('ab')))).to.have.length(1)
     decoder.established()

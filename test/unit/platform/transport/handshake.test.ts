@@ -5,6 +5,7 @@ import type { PeerId } from '../../../../lib/model/ids.js'
 import type { EnsembleConfig, Member } from '../../../../lib/model/members/ensemble-config.js'
 import { ZERO } from '../../../../lib/model/zxid.js'
 import {
+  checkHello,
   decodeHello,
   decodeRefusal,
   encodeHello,
@@ -12,7 +13,6 @@ import {
   fnv1a64,
   type Hello,
   isRefusal,
-  judgeHello,
   membersHash,
   refusalCodes,
 } from '../../../../lib/platform/transport/handshake.js'
@@ -95,11 +95,11 @@ describe('hello', () => {
 
 describe('judgement of a hello', () => {
   it('accepts a peer of the same ensemble, at the highest version both speak, alike on both sides', () => {
-    expect(judgeHello(one, two)).to.deep.equal({ accepted: true, protocol: 3 })
-    expect(judgeHello(one, two, two.peer)).to.deep.equal({ accepted: true, protocol: 3 })
+    expect(checkHello(one, two)).to.deep.equal({ accepted: true, protocol: 3 })
+    expect(checkHello(one, two, two.peer)).to.deep.equal({ accepted: true, protocol: 3 })
     const older = { ...two, protocolHighest: 2 }
-    expect(judgeHello(one, older)).to.deep.equal({ accepted: true, protocol: 2 })
-    expect(judgeHello(older, one)).to.deep.equal({ accepted: true, protocol: 2 })
+    expect(checkHello(one, older)).to.deep.equal({ accepted: true, protocol: 2 })
+    expect(checkHello(older, one)).to.deep.equal({ accepted: true, protocol: 2 })
   })
 
   const refusals: readonly [string, Hello, PeerId | undefined, string][] = [
@@ -111,22 +111,22 @@ describe('judgement of a hello', () => {
   ]
   for (const [what, theirs, expected, code] of refusals) {
     it(`refuses ${what} with ${code}`, () => {
-      const judgement = judgeHello(one, theirs, expected)
+      const judgement = checkHello(one, theirs, expected)
       expect(judgement).to.deep.include({ accepted: false, code })
-      if (expected === undefined) expect(judgeHello(theirs, one)).to.deep.include({ accepted: false, code })
+      if (expected === undefined) expect(checkHello(theirs, one)).to.deep.include({ accepted: false, code })
     })
   }
 
-  it('overlooks another list of members where it is told so', () => {
+  it('accepts another list of members if sameMembers is false', () => {
     const reconfigured = { ...two, membersHash: 'ffffffffffffffff' }
-    expect(judgeHello(one, reconfigured, undefined, { sameMembers: false })).to.deep.include({ accepted: true })
+    expect(checkHello(one, reconfigured, undefined, { sameMembers: false })).to.deep.include({ accepted: true })
   })
 
   it('is the same from both sides', () => {
     fc.assert(
       fc.property(hellos, hellos, (mine, theirs) => {
-        const here = judgeHello(mine, theirs)
-        const there = judgeHello(theirs, mine)
+        const here = checkHello(mine, theirs)
+        const there = checkHello(theirs, mine)
         expect(here.accepted).to.equal(there.accepted)
         if (here.accepted && there.accepted) expect(here.protocol).to.equal(there.protocol)
         if (!here.accepted && !there.accepted) expect(here.code).to.equal(there.code)
@@ -136,7 +136,7 @@ describe('judgement of a hello', () => {
 })
 
 describe('hash of the members', () => {
-  it('tells shares apart, and is what it was where all count alike', () => {
+  it('distinguishes weights and groups, and is unchanged without them', () => {
     const config = (more: Partial<Member>) => ({
       version: ZERO,
       members: [{ id: 1 as PeerId, address: 'm://1', role: 'participant' as const, ...more }],
@@ -162,7 +162,7 @@ describe('refusal', () => {
     expect(decodeRefusal(long).reason).to.equal('\u{10348}'.repeat(250))
   })
 
-  it('in the place of a hello is thrown as the error it tells', () => {
+  it('in the place of a hello is thrown as the error that it carries', () => {
     const bytes = encodeRefusal({ code: 'MEMBERS_MISMATCH', reason: 'lists differ' })
     expect(() => decodeHello(bytes)).to.throw(ZooKeeperError, /^MEMBERS_MISMATCH: .*lists differ/)
     expect(isRefusal(encodeHello(one))).to.equal(false)
