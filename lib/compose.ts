@@ -11,7 +11,7 @@ import { PeerFacts } from './host/status/server-facts.js'
 import type { Home } from './storage/home.js'
 import type { Storage } from './storage/storage.js'
 import type { ClientPort, ClientPortPorts } from './zookeeper/server/client-port.js'
-import type { AdminServer } from './zookeeper/words/admin-server.js'
+import type { AdminServerDependencies } from './zookeeper/words/admin-server.js'
 
 /** Implements `Peer.open`, which is documented in peer.ts. */
 export async function openPeer(options: PeerOptions, opener: string): Promise<OpenedPeer> {
@@ -35,29 +35,24 @@ export async function openLocalPeer(resolved: ResolvedPeerOptions, opener: strin
 
 async function openMember(resolved: ResolvedPeerOptions, opener: string): Promise<LocalPeer> {
   const storage = await storageOf(resolved, opener)
-  const openClientPort = await clientPortOf(resolved)
-  const openAdminServer = await adminServerOf(resolved)
-  const fleet = resolved.autopilot && (await import('./host/members/autopilot.js'))
+  const adminOptions = resolved.clientPort?.adminServer
+  const server = resolved.clientPort && (await import('./zookeeper/server/client-port.js'))
+  const admin = adminOptions && (await import('./zookeeper/words/admin-server.js'))
+  const autopilot = resolved.autopilot && (await import('./host/members/autopilot.js'))
   const host = await openHost(resolved, storage, (initial, now) => new PeerCore(initial, now))
   await host.openEndpoint(healthLog(host, resolved))
-  await fleet?.startAutopilot(host, resolved)
-  if (openClientPort === undefined) return new LocalPeer(host, resolved)
-  const clientPort = openClientPort(host)
+  await autopilot?.startAutopilot(host, resolved)
+  if (server === undefined) return new LocalPeer(host, resolved)
+  const clientPort = new server.ClientPort(clientPortPorts(host, resolved))
   await host.openEndpoint(clientPort)
   followListedPorts(host, resolved, clientPort)
-  const adminServer = openAdminServer?.(host, clientPort)
+  const adminServer = admin && new admin.AdminServer(adminServerDependencies(host, clientPort, adminOptions))
   if (adminServer !== undefined) await host.openEndpoint(adminServer)
   return new LocalPeer(host, resolved, { clientPort, adminServer })
 }
 
 /** The version in `srvr` and other answers: the ZooKeeper release whose protocol this is, then the product. */
 const VERSION = '3.9.6-vivarium'
-
-async function clientPortOf(resolved: ResolvedPeerOptions): Promise<((host: PeerHost) => ClientPort) | undefined> {
-  if (resolved.clientPort === undefined) return undefined
-  const { ClientPort } = await import('./zookeeper/server/client-port.js')
-  return host => new ClientPort(clientPortPorts(host, resolved))
-}
 
 /** The dependencies of the client port, for a peer with the option `clientPort`. The simulation uses them too. */
 export function clientPortPorts(host: PeerHost, resolved: ResolvedPeerOptions): ClientPortPorts {
@@ -79,21 +74,19 @@ export function clientPortPorts(host: PeerHost, resolved: ResolvedPeerOptions): 
   }
 }
 
-type OpenAdminServer = (host: PeerHost, port: ClientPort) => AdminServer
-
-async function adminServerOf({ clientPort }: ResolvedPeerOptions): Promise<OpenAdminServer | undefined> {
-  const options = clientPort?.adminServer
-  if (options === undefined) return undefined
-  const { AdminServer } = await import('./zookeeper/words/admin-server.js')
-  return (host, port) =>
-    new AdminServer({
-      options,
-      view: () => port.view,
-      snapshots: options.snapshots
-        ? { refusal: proof => host.parts.rootAccess.refusal('snapshot', proof), wholeState: () => host.wholeState() }
-        : undefined,
-      warn: (message, fields) => host.logger.warn(message, fields),
-    })
+function adminServerDependencies(
+  host: PeerHost,
+  port: ClientPort,
+  options: AdminServerDependencies['options'] & { readonly snapshots: boolean },
+): AdminServerDependencies {
+  return {
+    options,
+    view: () => port.view,
+    snapshots: options.snapshots
+      ? { refusal: proof => host.parts.rootAccess.refusal('snapshot', proof), wholeState: () => host.wholeState() }
+      : undefined,
+    warn: (message, fields) => host.logger.warn(message, fields),
+  }
 }
 
 async function storageOf(resolved: ResolvedPeerOptions, opener: string): Promise<Storage> {

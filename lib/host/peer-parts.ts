@@ -82,7 +82,6 @@ export class PeerParts implements EffectTargets {
   readonly meters: Meters | undefined
   readonly alarm: Alarm
   readonly stop: EffectTargets['stop']
-  readonly ports: Pick<EffectTargets, 'stop'> = this
   readonly #leaderLog: LeaderLog
   readonly #onStatusChanged: () => void
 

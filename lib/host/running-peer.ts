@@ -54,7 +54,7 @@ export interface RunningPeer {
   close(): Promise<void>
 }
 
-export interface Endpoints {
+interface Endpoints {
   readonly clientPort?: {
     readonly address: PortAddress | undefined
     readonly secureAddress: PortAddress | undefined

@@ -41,13 +41,16 @@ export interface AuditEvent {
 
 export type AuditListener = (event: AuditEvent) => void
 
-export interface AuditDependencies {
+interface AuditDependencies {
   readonly peer: PeerId
   readonly access: Pick<Access, 'userName'>
   readonly listener: AuditListener | undefined
   readonly wall: () => number
   readonly logger: Logger
 }
+
+type Decision = Pick<AuditEvent, 'operation' | 'result'> &
+  Partial<Pick<Audited, 'identities' | 'path' | 'zxid'>> & { readonly session?: SessionId | undefined }
 
 export class Audit {
   readonly #dependencies: AuditDependencies
@@ -58,18 +61,18 @@ export class Audit {
   }
 
   started(): void {
-    this.#emit('serverStart', 'OK', undefined, [], undefined, undefined, undefined)
+    this.#emit({ operation: 'serverStart', result: 'OK' })
   }
 
   /** Reports the first call only: a peer can fail while it closes. */
   stopped(result: ErrorCode): void {
     if (this.#stopped) return
     this.#stopped = true
-    this.#emit('serverStop', result, undefined, [], undefined, undefined, undefined)
+    this.#emit({ operation: 'serverStop', result })
   }
 
-  decided({ operation, result, session, identities, path, zxid }: Audited): void {
-    this.#emit(operation, result, session, identities, addressIn(identities), path, zxid && zxidToBigint(zxid))
+  decided(event: Audited): void {
+    this.#emit(event, addressIn(event.identities))
   }
 
   /** @param identities the client's identities after the request. A refused request adds none. */
@@ -79,23 +82,15 @@ export class Audit {
     identities: Identities,
     address?: string,
   ): void {
-    this.#emit('addAuth', result, session, identities, address, undefined, undefined)
+    this.#emit({ operation: 'addAuth', result, session, identities }, address)
   }
 
   /** A client without a session has requested an operation on the whole peer. */
   administered(operation: string, result: ErrorCode, identities: Identities, address: string | undefined): void {
-    this.#emit(operation, result, undefined, identities, address, '/', undefined)
+    this.#emit({ operation, result, identities, path: '/' }, address)
   }
 
-  #emit(
-    operation: string,
-    result: ErrorCode,
-    session: SessionId | undefined,
-    identities: Identities,
-    address: string | undefined,
-    path: string | undefined,
-    zxid: bigint | undefined,
-  ): void {
+  #emit({ operation, result, session, identities = [], path, zxid }: Decision, address?: string): void {
     const { peer, access, listener, wall, logger } = this.#dependencies
     if (listener === undefined) return
     const event: AuditEvent = {
@@ -108,7 +103,7 @@ export class Audit {
       identities: identities.map(identity => ({ scheme: identity.scheme, user: access.userName(identity) })),
       address,
       path,
-      zxid,
+      zxid: zxid && zxidToBigint(zxid),
     }
     queueMicrotask(() => {
       try {

@@ -8,7 +8,7 @@ import { type Acl, type Identities, Permission } from '../../model/tree/acl.js'
 import type { Authenticator } from '../../platform/auth/authenticator.js'
 import type { Audit } from './audit.js'
 
-export interface RootAccessDependencies {
+interface RootAccessDependencies {
   readonly authenticator: Pick<Authenticator, 'authenticate'>
   readonly access: Pick<Access, 'permits'>
   readonly audit: Pick<Audit, 'administered'>
@@ -38,7 +38,11 @@ export class RootAccess {
 
   /** @returns the error code, or undefined if the client is authorized */
   refusal(operation: string, { scheme, auth, address }: Credentials): 'AUTH_FAILED' | 'NO_AUTH' | undefined {
-    return this.refusalOf(operation, this.#dependencies.authenticator.authenticate(scheme, auth, { address }) ?? [], address)
+    return this.refusalOf(
+      operation,
+      this.#dependencies.authenticator.authenticate(scheme, auth, { address }) ?? [],
+      address,
+    )
   }
 
   /** The same for a client that is already authenticated. */

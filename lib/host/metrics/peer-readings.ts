@@ -22,7 +22,7 @@ export interface PortCounts {
   readonly traffic: { readonly throttledOps: number; readonly dropped: number }
 }
 
-export interface PeerReadingsDependencies {
+interface PeerReadingsDependencies {
   readonly host: StatusSource & { readonly logger: Logger }
   readonly clock: Pick<Clock, 'now' | 'schedule'>
   /** Undefined without a client port. */

@@ -27,7 +27,7 @@ interface Measured extends CommitTimes {
 }
 type Cause = 'pool' | 'loop' | 'disk'
 
-export interface CommitWatchDependencies {
+interface CommitWatchDependencies {
   readonly clock: Pick<Clock, 'now'>
   readonly probe: PoolProbe
   readonly logger: Logger
@@ -146,8 +146,9 @@ export class CommitWatch {
     switch (cause) {
       case 'pool':
         return (
-          `they wait for one of the ${this.#dependencies.probe.threads} threads of libuv's pool, which other calls of this process keep busy (crypto, ` +
-          'dns.lookup, files, zlib). Start it with UV_THREADPOOL_SIZE above the number of such concurrent calls'
+          `they wait for one of the ${this.#dependencies.probe.threads} threads of libuv's pool, which other calls ` +
+          'of this process keep busy (crypto, dns.lookup, files, zlib). ' +
+          'Start it with UV_THREADPOOL_SIZE above the number of such concurrent calls'
         )
       case 'loop':
         return 'the event loop is busy with other work of this process. Move that to a worker thread or another process'

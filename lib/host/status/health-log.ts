@@ -78,7 +78,8 @@ class HealthLog {
       const key = cause.member ?? cause.code
       const before = this.#tracked.get(key)
       const since = before?.cause.code === cause.code ? before.since : now
-      const loggedAs = before?.loggedAs === cause.code || this.#log(cause, now - since, check) ? cause.code : before?.loggedAs
+      const loggedAs =
+        before?.loggedAs === cause.code || this.#log(cause, now - since, check) ? cause.code : before?.loggedAs
       this.#tracked.set(key, { cause, since, seenAt: now, loggedAs })
     }
     for (const [key, { cause, seenAt, loggedAs }] of this.#tracked) {

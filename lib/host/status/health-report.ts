@@ -96,7 +96,8 @@ function linkWarnings({ role, phase, leader, members }: StatusReport, host: Stat
       return links.silenceOf(member)?.hasAnswered ? Math.max(pingTimeoutMs, 2 * notificationMaxMs) : pingTimeoutMs
     }
     // A learner that receives a snapshot may be silent for a long time.
-    const sendsPings = role === 'leading' ? learners.find(({ peer }) => peer === member)?.inStep !== false : member === leader
+    const sendsPings =
+      role === 'leading' ? learners.find(({ peer }) => peer === member)?.inStep !== false : member === leader
     return sendsPings && phase === 'broadcast' ? pingTimeoutMs : Number.POSITIVE_INFINITY
   }
   return linkCauses({ members, patienceMs, silentMs, causeOf: member => links.causeOf(member) })
@@ -122,10 +123,7 @@ function* peerWarnings({ state }: StatusReport, host: StatusSource): Generator<H
     }
   }
   if (host.core.status.standsAside)
-    yield remark(
-      'slow-leader',
-      'this peer stepped down because its disk was slow; it avoids leading for a while',
-    )
+    yield remark('slow-leader', 'this peer stepped down because its disk was slow; it avoids leading for a while')
   if (host.loggerFailure !== undefined) yield remark('logger-failed', `the logger threw: ${String(host.loggerFailure)}`)
 }
 

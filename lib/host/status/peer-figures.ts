@@ -2,7 +2,7 @@
 import { votersOf } from '../../model/members/ensemble-config.js'
 import type { StatusSource } from './status-source.js'
 
-export type PeerFigures = ReturnType<typeof peerFigures>
+type PeerFigures = ReturnType<typeof peerFigures>
 export type LeaderFigures = ReturnType<typeof leaderFigures>
 
 /** Reads counters only, so its cost does not grow with the data. */

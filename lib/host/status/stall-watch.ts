@@ -22,7 +22,7 @@ export interface StallTimes {
   readonly last: { readonly ms: number; readonly at: number } | undefined
 }
 
-export interface StallWatchDependencies {
+interface StallWatchDependencies {
   readonly clock: Pick<Clock, 'now' | 'wall' | 'takeStall'>
   readonly logger: Logger
   /** Without it, each stall counts as a blocked event loop. */

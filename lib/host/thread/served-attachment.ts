@@ -13,7 +13,7 @@ import type { PeerMailbox } from './mailbox.js'
 import type { Of } from './messages.js'
 import { SharedDeadline } from './shared-deadline.js'
 
-export interface ServedAttachmentDependencies {
+interface ServedAttachmentDependencies {
   readonly mailbox: PeerMailbox
   readonly channel: Channel
   readonly events: Backlog
@@ -65,7 +65,7 @@ export class ServedAttachment {
   #event(event: WatchEvent): void {
     const { mailbox, channel, events } = this.#dependencies
     if (events.full) {
-      channel.warn?.("the application's thread is not reading its events; one of its clients is detached and must attach again", {})
+      channel.warn?.("the application's thread is not reading its events; a client is detached and must reattach", {})
       this.#detached('CONNECTION_LOSS')
       return
     }

@@ -36,7 +36,7 @@ export interface PeerThread {
   readonly ended: Promise<ThreadEnd>
 }
 
-export interface ThreadedPeerOptions extends ThreadChannelOptions {
+interface ThreadedPeerOptions extends ThreadChannelOptions {
   /** The error that the application's logger threw. */
   readonly loggerFailure: () => unknown
 }

@@ -13,7 +13,15 @@ import { leader, observers, votingView, zabState } from './ensemble-answers.js'
 import type { JsonObject } from './json-text.js'
 import { monitored } from './mntr.js'
 import { resetConnectionStats, resetServerStats, type ServerView } from './server-view.js'
-import { fullConnection, briefConnection, connections, dump, watches, watchesByPath, watchSummary } from './session-answers.js'
+import {
+  briefConnection,
+  connections,
+  dump,
+  fullConnection,
+  watches,
+  watchesByPath,
+  watchSummary,
+} from './session-answers.js'
 import { Fraction, longOfDigest, longOfZxid } from './word-text.js'
 
 export interface Command {

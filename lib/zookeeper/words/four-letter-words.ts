@@ -62,7 +62,10 @@ type Answer = (view: ServerView, report: ServerFacts, argument: Buffer) => strin
 const words: ReadonlyMap<string, Answer> = new Map<string, Answer>([
   ['ruok', () => 'imok'],
   ['srvr', (view, report) => version(report) + statistics(view, report)],
-  ['stat', (view, report) => `${version(report)}Clients:\n${clients(view, briefConnection)}\n${statistics(view, report)}`],
+  [
+    'stat',
+    (view, report) => `${version(report)}Clients:\n${clients(view, briefConnection)}\n${statistics(view, report)}`,
+  ],
   ['cons', view => `${clients(view, fullConnection)}\n`],
   ['conf', configured],
   ['mntr', async (view, report) => lines((await monitored(view, report)).map(([key, value]) => `zk_${key}\t${value}`))],

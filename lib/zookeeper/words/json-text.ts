@@ -6,13 +6,13 @@
 import type { ServerResponse } from 'node:http'
 import { Fraction } from './word-text.js'
 
-export type Json = null | boolean | number | bigint | string | Fraction | readonly Json[] | JsonObject
+type Json = null | boolean | number | bigint | string | Fraction | readonly Json[] | JsonObject
 export interface JsonObject {
   readonly [name: string]: Json
 }
 
 /** @example jsonText({ a: 1, b: [] }) // '{\n  "a" : 1,\n  "b" : [ ]\n}' */
-export function jsonText(value: Json, indent = ''): string {
+function jsonText(value: Json, indent = ''): string {
   if (typeof value === 'string') return JSON.stringify(value)
   if (value === null || typeof value !== 'object' || value instanceof Fraction) return String(value)
   if (isList(value)) return value.length === 0 ? '[ ]' : `[ ${value.map(each => jsonText(each, indent)).join(', ')} ]`

@@ -52,13 +52,7 @@ export function watchersByPath(lists: ServerLists): Map<string, SessionId[]> {
   return watchers
 }
 
-export interface WatchCounts {
-  readonly connections: number
-  readonly paths: number
-  readonly watches: number
-}
-
-export function watchCounts(lists: ServerLists): WatchCounts {
+export function watchCounts(lists: ServerLists) {
   const all = new Set<string>()
   let [connections, watches] = [0, 0]
   for (const [, paths] of lists.watched()) {

@@ -1,30 +1,11 @@
 /** The facts about a connection and its session, in the order of `cons` and of the AdminServer's `connections`. */
-import type { SessionId } from '../../model/ids.js'
-import { isAfter, ZERO, type Zxid } from '../../model/zxid.js'
+import { isAfter, ZERO } from '../../model/zxid.js'
 import { shortNameOf } from '../jute/op-codes.js'
 import type { ClientConnection } from '../server/client-connection.js'
 import type { ServerView } from './server-view.js'
 
-export interface SessionFacts {
-  readonly session: SessionId | undefined
-  /** ZooKeeper's short name of the last request. Undefined before the first answer. */
-  readonly lastOperation: string | undefined
-  /** Milliseconds since 1970. */
-  readonly establishedAt: number
-  readonly timeoutMs: number
-  /** Undefined before the first answer with an xid of the client. */
-  readonly lastXid: number | undefined
-  /** Undefined if the last answer had no zxid. */
-  readonly lastZxid: Zxid | undefined
-  /** 0 before the first answer. */
-  readonly lastAnswerAt: number
-  readonly lastLatencyMs: number
-  readonly minLatencyMs: number
-  readonly averageLatencyMs: number
-  readonly maxLatencyMs: number
-}
-
-export function sessionFacts(connection: ClientConnection, wallOf: ServerView['wallOf']): SessionFacts {
+/** Times are in ms since 1970. Before the first reply, the `last…` fields are undefined or 0. */
+export function sessionFacts(connection: ClientConnection, wallOf: ServerView['wallOf']) {
   const { session, traffic, origin, timeoutMs } = connection
   const { last, lastXid, latency } = traffic
   return {

@@ -7,6 +7,7 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { pipeline } from 'node:stream/promises'
+import type { Credentials } from '../../host/clients/root-access.js'
 import { formatZxid } from '../../model/zxid.js'
 import { plainAddress } from '../server/listening.js'
 import { answerJson } from './json-text.js'
@@ -14,11 +15,7 @@ import { SnapshotFile, type SnapshotSource } from './snapshot-file.js'
 
 export interface SnapshotDependencies {
   /** The error code for these credentials. Undefined if they allow a snapshot. */
-  refusal(credentials: {
-    readonly scheme: string
-    readonly auth: Uint8Array
-    readonly address: string
-  }): 'AUTH_FAILED' | 'NO_AUTH' | undefined
+  refusal(credentials: Credentials): 'AUTH_FAILED' | 'NO_AUTH' | undefined
   /** The whole state, as of this call or a little later. */
   wholeState(): Promise<SnapshotSource & { close(): Promise<void> }>
 }
