@@ -1,4 +1,4 @@
-/** `adminHandler` over HTTP: where it can be mounted, whom it answers, and what a change needs. */
+/** `adminHandler` over HTTP: where it can be mounted, which requests it answers, and what a change needs. */
 import { createServer, type IncomingMessage } from 'node:http'
 import { createRequire } from 'node:module'
 import { expect } from 'chai'
@@ -99,7 +99,7 @@ describe('adminHandler', function () {
     check(from('192.0.2.7'), true)
   })
 
-  it('refuses a change of what the operator has not seen', async () => {
+  it('refuses a change of a version that the operator has not seen', async () => {
     await zk.create('/raced', 'first')
     const replaced = await seen(site, '/raced')
     await zk.delete('/raced')
@@ -124,7 +124,7 @@ describe('adminHandler', function () {
     expect(await zk.exists('/a')).to.equal(undefined)
   })
 
-  it('keeps to the ACLs with identities, and shows no password hash', async () => {
+  it('enforces ACLs with identities, and shows no password hash', async () => {
     const alice = { scheme: 'digest', id: digestOf('alice:secret') }
     await zk.create('/secret', 'hidden', { acl: [{ ...alice, perms: 31 }] })
     await zk.create('/secret/child', '', { ephemeral: true })

@@ -19,7 +19,7 @@ export function later(cleanup: Cleanup): void {
   cleanups.push(cleanup)
 }
 
-/** For `after` or `afterEach`. Ends all that was opened, the newest first. */
+/** For `after` or `afterEach`. Closes everything that was opened, newest first. */
 export async function cleanUp(): Promise<void> {
   for (const cleanup of cleanups.splice(0).reverse()) await cleanup()
 }
@@ -104,7 +104,7 @@ export class Site {
     return JSON.parse(text)
   }
 
-  /** Resolves with the first view that fits. */
+  /** Resolves with the first view that matches. */
   async viewWhere<Name extends keyof Answers>(name: Name, fits: (view: Answers[Name]) => boolean, parameters = {}) {
     for (const deadline = performance.now() + WAIT_MS; ; await setTimeout(50)) {
       const view = await this.view(name, parameters).catch((error: Error) => error)

@@ -85,7 +85,7 @@ describe('what a peer keeps for the admin page', () => {
     }
   })
 
-  it('is the last 200 changes of leader, and a stall is none', () => {
+  it('is the last 200 leader changes, which exclude stalls', () => {
     const history = new RoleHistory({ wall: () => 0 })
     for (let epoch = 1; epoch <= 300; epoch++)
       for (const serving of [true, false, true])

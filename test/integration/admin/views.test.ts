@@ -1,4 +1,4 @@
-/** What the admin page says of an ensemble: in the process, with a peer in a thread, and by `vivarium admin`. */
+/** The admin page's views of an ensemble: in the process, with a peer in a thread, and by `vivarium admin`. */
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
 import { type AuditEvent, connect, digestOf, type Peer, READ_ACL_UNSAFE } from '../../../lib/index.js'
@@ -58,7 +58,7 @@ describe('the views of the admin page', function () {
     expect((await site.view('tree', { path: '/lock' })).lock?.holders.rows[0]?.session).to.equal(idOf(zk))
   })
 
-  it('come from a peer in a thread, and say so when it has closed', async () => {
+  it('come from a peer in a thread, and report when it has closed', async () => {
     const [peer] = await openPeers(1, { thread: true })
     const [site, zk] = [await serve(peer!), await peer!.client(long)]
     await zk.create('/mine', undefined, { ephemeral: true })
@@ -83,7 +83,7 @@ describe('the views of the admin page', function () {
     expect(told).to.deep.equal(['leader 0', 'follower 7', 'follower 9', 'looking undefined'])
   })
 
-  it('of vivarium admin join what all members know, also of the time before it began', async () => {
+  it('of vivarium admin merge the reports of all members, including the time before it started', async () => {
     const peers = await openPeers(3, { clientPort })
     const leader = peers.find(({ status }) => status.role === 'leading')!
     const [follower] = peers.filter(peer => peer !== leader) as [Peer]
@@ -108,7 +108,7 @@ describe('the views of the admin page', function () {
 
     const servers = peers.map(({ clientPort }) => ({ clientPort }) as Peer)
     await leader.close()
-    // The second has never heard that member's id.
+    // The second has never learnt that member's id.
     for (const each of [site, await command(servers)]) {
       const { members } = await each.viewWhere('ensemble', view => rolesOf(view) === 'follower,leader,unreachable')
       expect(members.find(({ id }) => id === leader.id)!.problems.map(({ code }) => code)).to.include('member-down')
@@ -137,7 +137,7 @@ describe('the views of the admin page', function () {
     const stranger = await command(peers, '--read-only')
     await stranger.viewWhere('ensemble', ({ members }) => /NO_AUTH/.test(`${members[0]?.problems[0]?.message}`))
     let sessions = await stranger.ask('-/api/sessions')
-    // On a busy machine the member may miss a round of questions.
+    // On a busy machine the member may miss a round of queries.
     while (sessions.status > 500) sessions = await stranger.ask('-/api/sessions')
     expect(outcomeOf(sessions)).to.equal('403 NO_AUTH')
     expect(outcomeOf(await stranger.change('create', { path: '/a' }))).to.equal('403 READ_ONLY')

@@ -167,7 +167,7 @@ describe('bad input', () => {
       }
     })
 
-    it('refuses a version that is no signed number of 32 bits', async () => {
+    it('refuses a version that is not a signed 32-bit integer', async () => {
       for (const version of [
         2 ** 31,
         -(2 ** 31) - 1,
@@ -193,7 +193,7 @@ describe('bad input', () => {
       }
     })
 
-    it('says NO_NODE for what is not there, or has no parent', async () => {
+    it('rejects with NO_NODE for a missing znode or parent', async () => {
       const acl = [{ perms: 1, scheme: 'world', id: 'anyone' }]
       for (const call of [
         zk.get('/none'),
@@ -249,7 +249,7 @@ describe('bad input', () => {
         await refused(zk.create('/c', 'x', { acl: [{ perms: 31, ...wrong }] }), 'INVALID_ACL')
     })
 
-    it('refuses options that a call does not have, and values that they cannot have', async () => {
+    it('refuses unknown options of a call, and invalid values', async () => {
       const wrong = (options: unknown) => options as object
       for (const options of [
         null,
@@ -293,7 +293,7 @@ describe('bad input', () => {
       await refusedAtOnce(zk.update('/a', 'x' as never), 'BAD_ARGUMENTS')
     })
 
-    it('refuses steps of a multi that are none', async () => {
+    it('refuses malformed steps of a multi', async () => {
       const holes = [op.set('/a', 'x')]
       holes.length = 3
       for (const steps of [
@@ -346,7 +346,7 @@ describe('bad input', () => {
       expect(cause).to.be.instanceOf(SyntaxError)
     })
 
-    it('copies what it is given and what it gives, so that nobody can change the past', async () => {
+    it('copies arguments and results, so that mutating them changes no stored data', async () => {
       await using bytes = await peer.client()
       const data = Uint8Array.of(1, 2, 3)
       const acl = [{ perms: 31, scheme: 'world', id: 'anyone' }]
@@ -391,7 +391,7 @@ describe('bad input', () => {
         controller.abort()
         await Promise.all([...answered, ...aborted])
         const clients = Array.from({ length: 15 }, () => peer.client({ codec: text, signal }))
-        expect(getEventListeners(signal, 'abort'), 'of all clients and of what they are asked').to.have.length(1)
+        expect(getEventListeners(signal, 'abort'), 'of all clients and their calls').to.have.length(1)
         await Promise.all(
           (await Promise.all(clients)).map(client => client.exists('/a', { signal }).then(() => client.close())),
         )
@@ -470,7 +470,7 @@ describe('bad input', () => {
         expect(error.message).to.include(name)
     })
 
-    it('of a peer: a transport that another peer has, who does not notice', async () => {
+    it('of a peer: a transport of another peer, which is unaffected', async () => {
       const network = memoryNetwork()
       const transport = memory({ network, name: '1' })
       const options = { id: 1, dataDir: ':memory:', transport, members: { 1: 'memory://1' } }

@@ -74,7 +74,7 @@ describe('bad input: values', () => {
   leavesNothing()
 
   describe('of any kind', () => {
-    it('end in a result or a ZooKeeperError, and never in the peer', async () => {
+    it('end in a result or a ZooKeeperError, and never fail the peer', async () => {
       const dataDir = await mkdtemp(join(tmpdir(), 'vivarium-bad-input-'))
       try {
         let written: ReturnType<typeof contents>
@@ -112,7 +112,7 @@ describe('bad input: values', () => {
       }
     })
 
-    it('R3: leave a process that ends by itself, whatever was refused in it', async () => {
+    it('R3: let the process exit by itself, whatever was refused', async () => {
       const program = `
         import { createServer } from 'node:net'
         import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'

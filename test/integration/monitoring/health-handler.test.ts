@@ -34,7 +34,7 @@ describe('healthHandler', function () {
     ['has a low disk', having(remark('disk-full', 'the disk is low')), 200, 200, 200],
     ['opens', () => undefined, 200, 503, 503],
     ['has no quorum', lonely, 200, 503, 200],
-    ['leads and hears no member', having(remark('cut-off', 'cut off')), 200, 503, 200],
+    ['leads but is partitioned from all members', having(remark('cut-off', 'cut off')), 200, 503, 200],
     ['waits for its repair', having(obstacle('disk-damaged', 'damaged')), 200, 503, 200],
     ['has failed of damage', having(failure({ code: 'DATA_CORRUPT', message: 'a checksum' })), 503, 503, 503],
     ['has a silent thread', having(obstacle('thread-silent', 'not serving')), 503, 503, 503],
@@ -61,7 +61,7 @@ describe('healthHandler', function () {
     expect(await (await ask('/livez')).json()).to.deep.equal({ ok: true })
   })
 
-  it('asks the application whether it is ready', async () => {
+  it('includes the readiness of the application', async () => {
     let isWarm = false
     const { statuses } = await listening(healthHandler(having(), { ready: () => isWarm }))
     expect(await statuses()).to.deep.equal([200, 503, 200])

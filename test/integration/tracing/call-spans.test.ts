@@ -25,7 +25,7 @@ describe('the span of a call', () => {
     await ensemble.close()
   })
 
-  it('is one for each method that asks the ensemble, however many requests it takes', async () => {
+  it('is one for each method that sends requests, however many requests it takes', async () => {
     const calls: Record<CallOperation, () => Promise<unknown>> = {
       create: () => zk.create('/b/c/d', '', { parents: true }),
       get: () => zk.get('/a', { fresh: true }),

@@ -1,4 +1,4 @@
-/** The way of a trace context to the leader, and the tracing channel `vivarium:leader`, on virtual time. */
+/** The propagation of a trace context to the leader, and the tracing channel `vivarium:leader`, on virtual time. */
 import { expect } from 'chai'
 import { type Client, op, text } from '../../../lib/index.js'
 import { readableByJava } from '../../../lib/model/tree/readable-data.js'

@@ -69,7 +69,7 @@ describe('bridgeTracing', () => {
     expect(ms(atLeader!.duration)).to.be.within(0, ms(call!.duration))
   })
 
-  it('marks a failure with its code, and leaves out paths if it is told to', async () => {
+  it('marks a failure with its code, and leaves out paths with paths: false', async () => {
     start({ paths: false })
     await zk.create('/a').catch(() => undefined)
     expect(names()).to.have.length(2)
@@ -93,7 +93,7 @@ describe('bridgeTracing', () => {
     expect([count, names()]).to.deep.equal([1, ['vivarium leader sync', 'vivarium sync']])
   })
 
-  it('ends the spans under way after it is stopped, and then leaves no subscriber', async () => {
+  it('ends the spans in flight after it is stopped, and then leaves no subscriber', async () => {
     start()
     const call = zk.sync()
     stop()
@@ -106,7 +106,7 @@ describe('bridgeTracing', () => {
     await zk.sync()
     stop()
     expect(() => bridgeTracing({ paths: 1, tracer: 1, tracerProvider: null } as never)).to.throw(
-      /^BAD_OPTIONS: .*tracer: .*tracerProvider: .*paths: /,
+      /^BAD_OPTIONS: .*paths must .*tracer is not an option.*tracerProvider must /,
     )
     expect([names(), hasSubscribers()]).to.deep.equal([[], false])
   })

@@ -1,4 +1,4 @@
-/** Subscribes to both tracing channels, as an application does, and keeps what they say. */
+/** Subscribes to both tracing channels, as an application does, and records their messages. */
 import { tracingChannel } from 'node:diagnostics_channel'
 import { EventEmitter, once } from 'node:events'
 import type { CallSpan, LeaderSpan } from '../../../lib/index.js'

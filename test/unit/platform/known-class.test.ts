@@ -5,7 +5,7 @@ import { fillKnownClass, knownClass } from '../../../lib/platform/known-class.js
 import { ForeignDatabase } from '../../../lib/storage/level/leveldb/database.js'
 
 describe('instanceof', () => {
-  it('knows an object of another copy of its class', () => {
+  it('recognises an object of another copy of its class', () => {
     class Ours extends knownClass('Thing') {}
     const [here, there, other] = [knownClass('Thing'), knownClass('Thing'), knownClass('Other')]
     expect([new Ours() instanceof here, new Ours() instanceof there, new Ours() instanceof other]).to.deep.equal([
@@ -16,7 +16,7 @@ describe('instanceof', () => {
     expect((undefined as unknown) instanceof here).to.equal(false)
   })
 
-  it('knows a ZooKeeperError of another copy of the package, and tells its subclasses apart', async () => {
+  it('recognises a ZooKeeperError of another copy of the package, and distinguishes its subclasses', async () => {
     const copy = (await import(`${'../../../lib/model/errors.js'}?copy`)) as { ZooKeeperError: typeof ZooKeeperError }
     expect(copy.ZooKeeperError).not.to.equal(ZooKeeperError)
     const error = new copy.ZooKeeperError('NO_NODE', 'none')
@@ -51,7 +51,7 @@ describe('a class whose code is loaded later', () => {
     return { Known, load }
   }
 
-  it('has its name and its members before, for who makes stubs of them', () => {
+  it('has its name and its members before loading, so that they can be stubbed', () => {
     const { Known } = make()
     expect(Known.name).to.equal('Counter')
     expect(Object.getOwnPropertyNames(Known.prototype)).to.have.members(['constructor', 'add', 'count'])
@@ -66,7 +66,7 @@ describe('a class whose code is loaded later', () => {
   })
 
   for (const when of ['before', 'after'])
-    it(`lets a method be wrapped ${when} it is loaded, and given back`, () => {
+    it(`lets a method be wrapped ${when} it is loaded, and restored`, () => {
       const { Known, load } = make()
       const loaded = when === 'after' ? load() : undefined
       const { add } = Known.prototype

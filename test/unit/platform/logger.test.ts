@@ -6,7 +6,7 @@ describe('loggers', () => {
     expect(() => consoleLogger({ level: 'loud' as LogLevel })).to.throw(/BAD_OPTIONS.*debug, info, warn, error/)
   })
 
-  it('pinoLogger refuses what has not the four methods', () => {
+  it('pinoLogger refuses an object without the four methods', () => {
     for (const wrong of [undefined, {}, { info() {} }]) {
       expect(() => pinoLogger(wrong as unknown as PinoLike)).to.throw(/BAD_OPTIONS/)
     }
@@ -24,7 +24,7 @@ describe('loggers', () => {
     ])
   })
 
-  it('R1: a guarded logger never throws, and the failure is told', () => {
+  it('R1: a guarded logger never throws, and the failure is reported', () => {
     const failures: unknown[] = []
     const broken = () => {
       throw new Error('disk full')

@@ -8,7 +8,7 @@ class Machine {
   readonly awake = new VirtualClock()
   sleptMs = 0
   wallStepMs = 0
-  /** How often the time since the machine's start was read. */
+  /** How often the uptime was read. */
   looks = 0
   readonly clock = new WakefulClock({
     monotonic: () => this.awake.now(),
@@ -48,11 +48,11 @@ describe('the clock of a machine that sleeps', () => {
     machine.wallStepMs -= 3_600_000
     expect(machine.clock.now()).to.equal(10_000)
   })
-  it('asks for the time since the start only after a step', async () => {
+  it('reads the uptime only after a step', async () => {
     for (let count = 0; count < 1000; count++) machine.clock.now()
     expect(machine.looks).to.equal(1)
   })
-  it('does not take a process that stands still between two readings for a sleep', () => {
+  it('does not mistake a pause between two readings for a sleep', () => {
     let passed = 0
     let wallStepMs = 0
     const pauses = [5000, 0, 3000, 700]
@@ -70,7 +70,7 @@ describe('the clock of a machine that sleeps', () => {
     expect(pauses).to.deep.equal([])
     expect(clock.now()).to.equal(passed)
   })
-  it('never goes back, however coarse the time since the start is', async () => {
+  it('never goes back, however coarse the uptime is', async () => {
     let last = 0
     for (let count = 0; count < 200; count++) {
       await machine.awake.advance(count % 7)
@@ -82,7 +82,7 @@ describe('the clock of a machine that sleeps', () => {
     }
     expect(last).to.be.within(machine.awake.now() + machine.sleptMs - 100, machine.awake.now() + machine.sleptMs)
   })
-  it('lets timers ring that came due during the sleep, soon after it, and the others at their time', async () => {
+  it('fires timers that came due during the sleep, soon after it, and the others at their time', async () => {
     timer('due', 60_000)
     timer('later', 3_660_000)
     const cancel = timer('cancelled', 60_000)
@@ -97,7 +97,7 @@ describe('the clock of a machine that sleeps', () => {
       ['later', 60_000],
     ])
   })
-  it('R3: rings a timer once, also one that notices the sleep itself', async () => {
+  it('R3: fires a timer once, even one that detects the sleep itself', async () => {
     timer('first', 100)
     timer('second', 100)
     machine.sleptMs += 10_000
@@ -105,7 +105,7 @@ describe('the clock of a machine that sleeps', () => {
     expect(rung.map(([name]) => name).sort()).to.deep.equal(['first', 'second'])
     expect(machine.awake.pending).to.equal(0)
   })
-  it('R3: leaves no timer behind when the last one has rung or was cancelled', async () => {
+  it('R3: leaves no timer behind when the last one has fired or was cancelled', async () => {
     const cancel = timer('one', 5000)
     timer('two', 10)
     await machine.awake.advance(100)
@@ -118,17 +118,17 @@ describe('the clock of a machine that sleeps', () => {
     expect(machine.awake.pending).to.equal(0)
   })
 
-  it('notices that the event loop stood still, before any timer rings', async () => {
+  it('detects a stall of the event loop before any timer fires', async () => {
     timer('regular', 10_000)
     await machine.awake.advance(1000)
     expect(machine.clock.takeStall()).to.equal(undefined)
     machine.awake.stall(3000)
     machine.clock.now()
-    // It may have begun at the look before.
+    // It may have begun at the previous poll.
     expect(machine.clock.takeStall()).to.deep.equal({ since: 1200, ms: 2800 })
     expect(machine.clock.takeStall()).to.equal(undefined)
   })
-  it('tells its listeners once, when anybody reads the clock or at the next look', async () => {
+  it('notifies its listeners once, at the next reading or poll', async () => {
     timer('regular', 60_000)
     let told = 0
     const stop = machine.clock.onStall(() => {
@@ -155,7 +155,7 @@ describe('the clock of a machine that sleeps', () => {
     await machine.awake.advance(1000)
     expect(told).to.equal(before + 1)
   })
-  it('keeps the longest stall until it is taken, although the last timer has rung', async () => {
+  it('keeps the longest stall until it is taken, although the last timer has fired', async () => {
     timer('first', 500)
     machine.awake.stall(3000)
     await machine.awake.advance(200)

@@ -1,4 +1,4 @@
-/** Calls that are given up while they clean up, and clients that close while a call waits to be repeated. */
+/** Calls that are aborted during their clean-up, and clients that close during the back-off of a call. */
 import { expect } from 'chai'
 import { portsOf } from '../../../lib/client/session/client-internals.js'
 import { type Client, json } from '../../../lib/index.js'
@@ -41,7 +41,7 @@ describe('a call of a recipe', () => {
     await ensemble.advance(2000)
   }
 
-  /** Returns a function that tells whether the caller has asked for a deletion since. */
+  /** Returns a function that reports whether the caller has since requested a deletion. */
   function deletes(): () => boolean {
     let asked = false
     const remove = zk.delete.bind(zk)
@@ -62,14 +62,14 @@ describe('a call of a recipe', () => {
     },
   ]
   for (const { name, line, holders, at } of lines) {
-    it(`K5: ${name}.tryAcquire ends at its abort while it leaves the line`, async () => {
+    it(`K5: ${name}.tryAcquire ends at its abort while it leaves the wait queue`, async () => {
       const first = at(zk).tryAcquire()
       await abortWhen(deletes(), at(zk).tryAcquire({ signal }))
       await first
       expect(await contentOf(other, line)).to.have.length(holders)
     })
 
-    it(`K5: ${name}.acquire ends at its abort after an operator has deleted its place`, async () => {
+    it(`K5: ${name}.acquire ends at its abort after an operator has deleted its znode`, async () => {
       const held = await at(other).acquire()
       const call = at(zk).acquire({ signal })
       await ensemble.advance(200)

@@ -12,7 +12,7 @@ describe('a queue whose client renews its session', () => {
     const put = new Queue(zk, '/queue').put(Uint8Array.of(1)).catch(error => error)
     await ensemble.until(() => entries() === 1)
     ensemble.partition([[1, 2, 3].filter(id => id !== follower)])
-    // The call times out, and the process stands still in the pause before its repetition.
+    // The call times out, and the process stalls in the back-off before the retry.
     await ensemble.advance(500)
     ensemble.pause(follower)
     await ensemble.advance(5000)

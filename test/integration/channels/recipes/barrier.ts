@@ -1,4 +1,4 @@
-/** The barrier: which waits it holds up, and what a crash changes. */
+/** The barrier: which waits it blocks, and what a crash changes. */
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
 import { Barrier } from '../../../../lib/recipes/groups/barrier.js'
@@ -8,7 +8,7 @@ import { suite } from '../suite.js'
 export const barrierSuite = suite('Barrier', ({ bench, it }) => {
   const barrierAt = async (id: number) => new Barrier(await bench.client(id), '/barriers/a')
 
-  it('holds up those who come while it is set', async () => {
+  it('blocks waiters while it is set', async () => {
     const [one, two, three] = [await barrierAt(1), await barrierAt(2), await barrierAt(3)]
     await one.wait()
     await one.set()
@@ -23,13 +23,13 @@ export const barrierSuite = suite('Barrier', ({ bench, it }) => {
     expect(over.map(each => each())).to.deep.equal([true, true])
   })
 
-  it('lets go those who waited, although it is set again at once', { faults: [2] }, async () => {
+  it('releases its waiters, although it is set again at once', { faults: [2] }, async () => {
     const one = await barrierAt(1)
     const two = new Barrier(await bench.client(2, { sessionTimeoutMs: 40_000 }), '/barriers/a')
     await one.set()
     const over = watched(two.wait())
     await bench.settle()
-    // Process 2 hears of both changes only after the second one.
+    // Process 2 learns of both changes only after the second one.
     bench.cut(2)
     await one.remove()
     await one.set()

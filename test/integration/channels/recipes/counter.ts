@@ -27,7 +27,7 @@ export const counterSuite = suite('Counter', ({ bench, it, simulated }) => {
     return zk.getChildren(PATH)
   }
 
-  it('writes once what a process adds at once, and tells each addition its own value', async () => {
+  it('batches concurrent additions into one write, and resolves each with its own value', async () => {
     const zk = await bench.client(1)
     const additions = upTo(1000).map(() => new Counter(zk, PATH).add())
     expect(await bench.run(Promise.all(additions))).to.deep.equal(upTo(1000))
@@ -148,7 +148,7 @@ export const counterSuite = suite('Counter', ({ bench, it, simulated }) => {
     }
   })
 
-  simulated('disappears after its ttl, and begins anew', async () => {
+  simulated('disappears after its ttl, and restarts at 0', async () => {
     const zk = await bench.client(1)
     const counter = new Counter(zk, PATH, { ttl: 10_000 })
     expect(await counter.add(7)).to.equal(7)
@@ -158,7 +158,7 @@ export const counterSuite = suite('Counter', ({ bench, it, simulated }) => {
     expect(await counter.add()).to.equal(1)
   })
 
-  it('goes on when somebody deletes it with its receipts', async () => {
+  it('keeps working after it is deleted with its receipts', async () => {
     const counter = await counterAt(1)
     const other = await bench.client(2)
     const values: number[] = []
@@ -177,7 +177,7 @@ export const counterSuite = suite('Counter', ({ bench, it, simulated }) => {
     expect(await counter.get()).to.equal(values.at(-1))
   })
 
-  it('refuses one addition that would leave the safe integers, and counts the others', async () => {
+  it('refuses one addition that would exceed the safe integer range, and counts the others', async () => {
     const counter = await counterAt(1)
     await counter.add(Number.MAX_SAFE_INTEGER - 1)
     const answers = await bench.run(Promise.all([2, 1, -1].map(amount => failureOf(counter.add(amount)))))
@@ -185,7 +185,7 @@ export const counterSuite = suite('Counter', ({ bench, it, simulated }) => {
     expect(await counter.get()).to.equal(Number.MAX_SAFE_INTEGER - 1)
   })
 
-  it('tells whether an addition that was given up may count', { faults: [1] }, async () => {
+  it('reports the outcome of an aborted addition', { faults: [1] }, async () => {
     const counter = await counterAt(1)
     await counter.add()
     bench.cut(1)
@@ -256,7 +256,7 @@ export const idAllocatorSuite = suite('IdAllocator', ({ bench, it }) => {
     expect(await (await allocatorAt(1)).next()).to.equal(21)
   })
 
-  it('gives the id of a caller that has given up to the next one', { faults: [1] }, async () => {
+  it('gives the id of an aborted call to the next one', { faults: [1] }, async () => {
     const allocator = await allocatorAt(1)
     bench.cut(1)
     expect((await failureOf(allocator.next({ timeout: 100 })))[0]).to.equal('OPERATION_TIMEOUT')
@@ -264,7 +264,7 @@ export const idAllocatorSuite = suite('IdAllocator', ({ bench, it }) => {
     expect(await bench.run(allocator.next())).to.equal(1)
   })
 
-  it('passes on why there are no ids, and tries anew', async () => {
+  it('rejects with the error of a reservation, and retries at the next call', async () => {
     const zk = await bench.client(1, { codec: text })
     await zk.create('/ids/a', 'x', { parents: true })
     const allocator = new IdAllocator(zk, '/ids/a')

@@ -33,7 +33,7 @@ export const doubleBarrierSuite = suite('DoubleBarrier', ({ bench, it }) => {
     }
   })
 
-  it('counts a member that died as gone, and the next round begins anew', { faults: [3] }, async () => {
+  it('counts a member that died as gone, and starts the next round afresh', { faults: [3] }, async () => {
     const members = [await memberAt(1), await memberAt(2), await memberAt(3)]
     await bench.run(Promise.all(members.map(each => each.enter())))
     bench.kill(3)
@@ -67,7 +67,7 @@ export const doubleBarrierSuite = suite('DoubleBarrier', ({ bench, it }) => {
     expect(late()).to.equal(true)
   })
 
-  it('takes back a member that gives up', async () => {
+  it('removes a member whose enter() is aborted', async () => {
     const member = await memberAt(1)
     expect(await codeOf(member.enter({ timeout: 1_000 }))).to.equal('OPERATION_TIMEOUT')
     await bench.settle()
@@ -75,7 +75,7 @@ export const doubleBarrierSuite = suite('DoubleBarrier', ({ bench, it }) => {
     expect(await codeOf(member.leave())).to.equal('BAD_ARGUMENTS')
   })
 
-  it('tells a member that was cut off that the others have left without it', { faults: [1] }, async () => {
+  it('notifies a disconnected member that the others have left without it', { faults: [1] }, async () => {
     const members = [await memberAt(1), await memberAt(2), await memberAt(3)]
     const leases: Lease[] = await bench.run(Promise.all(members.map(each => each.enter())))
     expect(await codeOf(members[0]!.enter())).to.equal('BAD_ARGUMENTS')

@@ -1,4 +1,4 @@
-/** Groups: who is a member, what others see, and what expiry and other clients do to it. */
+/** Groups: membership, profiles, and the effects of expiry and of other clients. */
 import { expect } from 'chai'
 import type { Client } from '../../../../lib/client/client.js'
 import { raw, text } from '../../../../lib/client/values/codec.js'

@@ -1,4 +1,4 @@
-/** The latch: each part counts once, also if its answer is lost. */
+/** The latch: each part counts once, even if its answer is lost. */
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
 import { Latch } from '../../../../lib/recipes/groups/latch.js'
@@ -21,7 +21,7 @@ export const latchSuite = suite('Latch', ({ bench, it }) => {
     expect(await bench.run(firstValueFrom(one.remaining$))).to.equal(0)
   })
 
-  it('counts a named part once, whoever reports it', async () => {
+  it('counts a named part once, whichever process reports it', async () => {
     const [one, two] = [await latchAt(1), await latchAt(2)]
     expect(await one.countDown({ part: 'a' })).to.equal(2)
     expect(await two.countDown({ part: 'a' })).to.equal(2)

@@ -8,7 +8,7 @@ import { codeOf, contentOf } from '../observations.js'
 import { suite } from '../suite.js'
 
 export const leadSuite = suite('lead', ({ bench, it, simulated, beforeEach }) => {
-  /** Who leads, as its function sees it. Begins with `+` and ends with `-`. */
+  /** The leaders, as their functions see them: `+` at the start of a term and `-` at its end. */
   let terms: string[]
   beforeEach(async () => {
     terms = []
@@ -44,7 +44,7 @@ export const leadSuite = suite('lead', ({ bench, it, simulated, beforeEach }) =>
     expect(terms).to.deep.equal(['+2'])
   })
 
-  it('has one leader, which everybody can see', async () => {
+  it('has one leader, which every client can see', async () => {
     const stop = new AbortController()
     const seen: (string | undefined)[] = []
     leader$(await bench.client(3), '/leader').subscribe(leader => seen.push(leader?.name))
@@ -118,7 +118,7 @@ export const leadSuite = suite('lead', ({ bench, it, simulated, beforeEach }) =>
     expect(await Promise.race([first.ended, bench.settle()])).to.equal(closes ? 'CLOSED' : undefined)
   })
 
-  it('ends the function of a leader that is cut off before the next one begins, and stands again', {
+  it('ends the function of a leader that is cut off before the next one begins, and contends again', {
     faults: [1, 2],
   }, async () => {
     await candidate(1)

@@ -11,7 +11,7 @@ import { suite } from '../suite.js'
 export const lockSuite = suite('Lock', ({ bench, it, simulated }) => {
   const lockAt = async (id: number, name = `${id}`) => new Lock(await bench.client(id), '/locks/a', { name })
 
-  it('is given to one after the other, in the order in which they asked', async () => {
+  it('is granted to one contender at a time, in FIFO order', async () => {
     const locks = [await lockAt(1), await lockAt(2), await lockAt(3)]
     const first = await locks[0]!.acquire()
     const order: string[] = []
@@ -35,7 +35,7 @@ export const lockSuite = suite('Lock', ({ bench, it, simulated }) => {
     expect(new Set(fences).size).to.equal(4)
   })
 
-  it('shows who holds it and who waits', async () => {
+  it('shows its holder and waiters', async () => {
     const [one, two] = [await lockAt(1, 'one'), await lockAt(2, 'two')]
     await using lease = await one.acquire()
     const giving = new AbortController()
@@ -52,7 +52,7 @@ export const lockSuite = suite('Lock', ({ bench, it, simulated }) => {
     expect(await bench.run(firstValueFrom(one.waiters$))).to.deep.equal([])
   })
 
-  it('tells of holders only when they change', async () => {
+  it('emits holders only when they change', async () => {
     const [one, two] = [await lockAt(1, 'one'), await lockAt(2, 'two')]
     const lease = await one.acquire()
     const seen: string[] = []
@@ -67,7 +67,7 @@ export const lockSuite = suite('Lock', ({ bench, it, simulated }) => {
     expect(seen).to.deep.equal(['one', 'two', ''])
   })
 
-  simulated('goes on to show its holders when a read has got no answer', async () => {
+  simulated('keeps showing its holders after an unanswered read', async () => {
     const zk = await bench.client(1, { onExpiry: 'renew', timeout: 1_000 })
     const two = await lockAt(2, 'two')
     // A read waits behind the session's own write, and the write for a majority.
@@ -114,7 +114,7 @@ export const lockSuite = suite('Lock', ({ bench, it, simulated }) => {
     await bench.run(Promise.all(tries))
   })
 
-  it('is given up by a signal, with nothing left of the waiter', async () => {
+  it('leaves no znode behind when a signal aborts the wait', async () => {
     const [one, two] = [await lockAt(1), await lockAt(2)]
     await using lease = await one.acquire()
     const giving = new AbortController()
@@ -127,7 +127,7 @@ export const lockSuite = suite('Lock', ({ bench, it, simulated }) => {
     expect((await zk.getChildren('/locks/a')).map(name => `/locks/a/${name}`)).to.deep.equal([lease.path])
   })
 
-  simulated('leaves nothing behind when a place is taken after the connection was lost', async () => {
+  simulated('leaves nothing behind when its contender znode is created after the connection was lost', async () => {
     const lock = await lockAt(1)
     await (await lock.acquire()).release()
     const { create, sync } = Client.prototype
@@ -154,7 +154,7 @@ export const lockSuite = suite('Lock', ({ bench, it, simulated }) => {
     }
   })
 
-  it('is lost by a holder that is cut off, before anybody else gets it', { faults: [1] }, async () => {
+  it('is lost by a holder that is cut off, before another contender gets it', { faults: [1] }, async () => {
     const [one, two] = [await lockAt(1), await lockAt(2)]
     const lease = await one.acquire()
     let lostAt = 0
@@ -176,7 +176,7 @@ export const lockSuite = suite('Lock', ({ bench, it, simulated }) => {
     expect(() => lease.signal.throwIfAborted()).to.throw('LEASE_LOST')
   })
 
-  it('is lost when its znode is deleted by somebody else', async () => {
+  it('is lost when its znode is deleted by another client', async () => {
     const lease = await (await lockAt(1)).acquire()
     const zk = await bench.client(2)
     await zk.delete(lease.path)
@@ -184,7 +184,7 @@ export const lockSuite = suite('Lock', ({ bench, it, simulated }) => {
     expect(reason?.message).to.match(/its znode was deleted/)
   })
 
-  simulated('tells the first line of code after a pause that the lease is over', async ensemble => {
+  simulated('shows the lease as lost to the first code that runs after a pause', async ensemble => {
     const lease = await (await lockAt(1)).acquire()
     const seen: boolean[] = []
     // Due during the pause, before the deadline. So it runs before every timer of the lease.
@@ -197,7 +197,7 @@ export const lockSuite = suite('Lock', ({ bench, it, simulated }) => {
     expect(seen).to.deep.equal([true])
   })
 
-  it('is released without an error when an answer is the first news of the expiry', async () => {
+  it('is released without an error when an answer is the first to report the expiry', async () => {
     const zk = await bench.client(1)
     const lease = await new Lock(zk, '/locks/a').acquire()
     zk.delete = () => Promise.reject(new ZooKeeperError('SESSION_EXPIRED', 'the leader has ended the session'))

@@ -1,4 +1,4 @@
-/** Loses answers of a client: the call takes effect, and its caller hears CONNECTION_LOSS. */
+/** Loses answers of a client: the call takes effect, and its caller gets CONNECTION_LOSS. */
 import type { Client } from '../../../../lib/client/client.js'
 import { ZooKeeperError } from '../../../../lib/model/errors.js'
 

@@ -8,7 +8,7 @@ import { Partition, type Shares } from '../../../../lib/recipes/groups/partition
 import type { Lease } from '../../../../lib/recipes/lease/lease.js'
 import { suite } from '../suite.js'
 
-/** A member that holds what it is given, and notes it. */
+/** A member that records the shares that it holds. */
 interface Member {
   readonly zk: Client
   readonly held: Map<string, Lease>
@@ -31,7 +31,7 @@ export const partitionSuite = suite('Partition', ({ bench, it, simulated, before
     expect(violations).to.deep.equal([])
   })
 
-  /** @param windDownMs how long a function goes on after its signal */
+  /** @param windDownMs how long a function keeps running after its signal */
   const join = async (id: number, shares: Shares, windDownMs = 0, client?: Client): Promise<Member> => {
     const zk = client ?? (await bench.client(id, { onExpiry: 'renew' }))
     const clock = bench.clockOf(id)
@@ -90,7 +90,7 @@ export const partitionSuite = suite('Partition', ({ bench, it, simulated, before
     await balanced([one, two], [1, 1])
   })
 
-  it('tells a member that it has no share', async () => {
+  it('notifies a member that it has no share', async () => {
     const one = await join(1, ['a'])
     await balanced([one], [1])
     const two = await join(2, ['a'])
@@ -127,7 +127,7 @@ export const partitionSuite = suite('Partition', ({ bench, it, simulated, before
     await balanced([again, two, three], [3, 3, 3])
   })
 
-  it('takes members of one client for different ones', async () => {
+  it('distinguishes members that share a client', async () => {
     const one = await join(1, 6)
     await balanced([one], [6])
     const two = await join(1, 6, 0, one.zk)
@@ -139,7 +139,7 @@ export const partitionSuite = suite('Partition', ({ bench, it, simulated, before
     ])
   })
 
-  it('joins again when its place is deleted by hand', async () => {
+  it('joins again when its member znode is deleted by hand', async () => {
     const members = [await join(1, 6, 1_000), await join(2, 6)]
     await balanced(members, [3, 3])
     const { zk } = members[0]!

@@ -1,4 +1,4 @@
-/** A persistent node: put back, changed, deleted, and what it says about itself. */
+/** A persistent node: recreation, changes, deletion, and its reported presence. */
 import { expect } from 'chai'
 import type { Client } from '../../../../lib/client/client.js'
 import { json } from '../../../../lib/client/values/codec.js'
@@ -42,7 +42,7 @@ export const persistentNodeSuite = suite('PersistentNode', ({ bench, it, simulat
     expect(await valueSeen('/online/a')).to.equal(2)
   })
 
-  it('says that it is gone after a deletion during a change', async () => {
+  it('reports that it is gone after a deletion during a change', async () => {
     const zk = await clientOf(1)
     const node = new PersistentNode(zk, '/online/a', 1)
     await node.present()
@@ -53,7 +53,7 @@ export const persistentNodeSuite = suite('PersistentNode', ({ bench, it, simulat
     expect(seen).to.deep.equal([true, false, true])
   })
 
-  simulated('says that it may be gone while the client is cut off during a change', async () => {
+  simulated('reports that it may be gone while the client is cut off during a change', async () => {
     const node = new PersistentNode(await clientOf(1), '/online/a', 1)
     await node.present()
     const seen: boolean[] = []
@@ -64,7 +64,7 @@ export const persistentNodeSuite = suite('PersistentNode', ({ bench, it, simulat
     expect(seen).to.deep.equal([true, false])
   })
 
-  it('leaves the znode of another session alone, and follows it', async () => {
+  it('leaves the znode of another session alone, and takes over after its deletion', async () => {
     await other.create('/online/a', 'theirs', { ephemeral: true, parents: true })
     const node = new PersistentNode(await clientOf(1), '/online/a', 'mine')
     expect(await codeOf(node.present({ timeout: 1_000 }))).to.equal('OPERATION_TIMEOUT')
@@ -107,7 +107,7 @@ export const persistentNodeSuite = suite('PersistentNode', ({ bench, it, simulat
     }
   })
 
-  it('says that it may be gone while the client is cut off, and fails when the client has ended', {
+  it('reports that it may be gone while the client is cut off, and fails when the client has ended', {
     faults: [1],
   }, async () => {
     const node = new PersistentNode(await clientOf(1), '/online/a', 1)

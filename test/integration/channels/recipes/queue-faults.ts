@@ -42,7 +42,7 @@ export const queueFaultsSuite = suite('Queue under faults', ({ bench, it, simula
     expect(await three.size()).to.equal(0)
   })
 
-  it('does not take a refused step of the caller for an item that is done already', async () => {
+  it('does not mistake a failed step of the caller for an item that is already done', async () => {
     const zk = await bench.client(1, { codec: json })
     const queue = new Queue(zk, '/queues/a')
     await queue.put(1)
@@ -143,7 +143,7 @@ export const queueFaultsSuite = suite('Queue under faults', ({ bench, it, simula
     expect(await zk.getChildren('/queues/a/taken')).to.deep.equal([])
   })
 
-  it('goes on with the next session of its client', { faults: [1] }, async () => {
+  it('continues with the next session of its client', { faults: [1] }, async () => {
     const zk = await bench.client(1, { codec: json, onExpiry: 'renew' })
     const [one, two] = [new Queue(zk, '/queues/a', { name: 'one' }), await queueAt(2)]
     await two.put('a')
@@ -179,7 +179,7 @@ export const queueFaultsSuite = suite('Queue under faults', ({ bench, it, simula
     expect(await bench.run(late)).to.equal('SESSION_EXPIRED')
   })
 
-  simulated('tells that a put may have taken effect', async () => {
+  simulated('reports that a put may have taken effect', async () => {
     const queue = await queueAt(1)
     await queue.put('first')
     const putting = queue.put('second', { timeout: 2_000 }).catch((error: ZooKeeperError) => error)

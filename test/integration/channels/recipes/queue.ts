@@ -31,7 +31,7 @@ export const queueSuite = suite('Queue', ({ bench, it, simulated }) => {
       expect(await zk.getChildren(`/queues/a/${folder}`), folder).to.deep.equal([])
   })
 
-  it('gives an item to one taker, and the next one to the next in line', async () => {
+  it('gives an item to one taker, and the next one to the next waiter', async () => {
     const [one, two, three] = [await queueAt(1), await queueAt(2), await queueAt(3)]
     const order: string[] = []
     const takers: Promise<void>[] = []
@@ -44,7 +44,7 @@ export const queueSuite = suite('Queue', ({ bench, it, simulated }) => {
       await bench.settle()
     }
     await two.putAll(['a', 'b'])
-    // This one finds free items, and others in line for them.
+    // This one finds free items, and waiters for them.
     takers.push(two.take().then(item => void order.push(`4 has ${item.value}`)))
     await bench.settle()
     expect(order).to.deep.equal(['0 has a', '1 has b'])
@@ -53,7 +53,7 @@ export const queueSuite = suite('Queue', ({ bench, it, simulated }) => {
     expect(order.slice(2)).to.deep.equal(['2 has c', '3 has d', '4 has e'])
   })
 
-  it('shows who holds what', async () => {
+  it('shows the taken items and their takers', async () => {
     const queue = await queueAt(1)
     await queue.put('a', { priority: 5 })
     await using item = await queue.take()
@@ -157,7 +157,7 @@ export const queueSuite = suite('Queue', ({ bench, it, simulated }) => {
     expect(await two.size()).to.equal(0)
   })
 
-  simulated('has takers that do not get in the way of each other, and keep to the priorities', async () => {
+  simulated('has takers that rarely collide, and respect the priorities', async () => {
     const queues = await Promise.all(Array.from({ length: 12 }, (_, index) => queueAt(1 + (index % 3))))
     const values = Array.from({ length: 240 }, (_, index) => index)
     await queues[0]!.putAll(values.slice(0, 120), { priority: 1 })
@@ -203,7 +203,7 @@ export const queueSuite = suite('Queue', ({ bench, it, simulated }) => {
     expect(await queue.size()).to.equal(0)
   })
 
-  it('refuses what is past its limits, and names them', async () => {
+  it('refuses requests beyond its limits, and names them', async () => {
     const queue = await queueAt(1, { sizeMax: 3 })
     await queue.putAll([1, 2])
     const full = await queue.putAll([3, 4]).catch((error: ZooKeeperError) => error.message)

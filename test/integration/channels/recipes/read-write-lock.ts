@@ -1,4 +1,4 @@
-/** The read-write lock: who may hold it together, the order, and the znodes of Curator and kazoo. */
+/** The read-write lock: shared and exclusive holders, the order, and the znodes of Curator and kazoo. */
 import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
 import type { Lease } from '../../../../lib/recipes/lease/lease.js'
@@ -8,7 +8,7 @@ import { suite } from '../suite.js'
 export const readWriteLockSuite = suite('ReadWriteLock', ({ bench, it }) => {
   const lockAt = async (id: number) => new ReadWriteLock(await bench.client(id), '/locks/rw', { name: `${id}` })
 
-  /** Asks for each side in this order. Returns what each contender got so far. */
+  /** Acquires each side in this order. Returns what each contender got so far. */
   async function queue(...sides: readonly ('read' | 'write')[]): Promise<(Lease | undefined)[]> {
     const granted: (Lease | undefined)[] = sides.map(() => undefined)
     for (const [index, side] of sides.entries()) {

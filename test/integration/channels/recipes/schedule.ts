@@ -11,7 +11,7 @@ const HALF_MINUTES = '0,30 * * * * *'
 const SECONDS = '* * * * * *'
 
 export const scheduleSuite = suite('Schedule', ({ bench, it, simulated, beforeEach }) => {
-  /** Each beginning of a run: process, time that was due, attempt. */
+  /** Each start of a run: process, time that was due, attempt. */
   let runs: string[]
   let states: ScheduleState[]
   beforeEach(async () => {
@@ -57,7 +57,7 @@ export const scheduleSuite = suite('Schedule', ({ bench, it, simulated, beforeEa
   })
 
   for (const fault of ['cut', 'kill'] as const)
-    it(`stops a run before another process goes on, after a ${fault}`, { faults: [1] }, async () => {
+    it(`stops a run before another process takes over, after a ${fault}`, { faults: [1] }, async () => {
       const signals: AbortSignal[] = []
       const overlaps: boolean[] = []
       const job: ScheduledJob = run => {
@@ -74,7 +74,7 @@ export const scheduleSuite = suite('Schedule', ({ bench, it, simulated, beforeEa
       expect(last()).to.include({ outcome: 'interrupted', by: '1' })
     })
 
-  simulated('runs once in the fleet, on time, and keeps the outcome', async () => {
+  simulated('runs in one process, on time, and keeps the outcome', async () => {
     await observe(3)
     const job: ScheduledJob = ({ due }) => {
       if (timeOf(due) === '22:14:00') throw new Error('disk full')

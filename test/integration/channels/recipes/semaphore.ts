@@ -15,7 +15,7 @@ export const semaphoreSuite = suite('Semaphore', ({ bench, it, simulated }) => {
   const semaphoreAt = async (id: number, permits = 3) =>
     new Semaphore(await bench.client(id), '/sem', { permits, name: `${id}` })
 
-  /** Asks for so many permits each, in this order. Returns what each contender got so far. */
+  /** Acquires this many permits each, in this order. Returns what each contender got so far. */
   async function queue(...wanted: readonly number[]): Promise<(Lease | undefined)[]> {
     const granted: (Lease | undefined)[] = wanted.map(() => undefined)
     for (const [index, permits] of wanted.entries()) {
@@ -44,7 +44,7 @@ export const semaphoreSuite = suite('Semaphore', ({ bench, it, simulated }) => {
     expect(held(granted)).to.deep.equal([2, 3, 4])
   })
 
-  it('gives several permits at once, and nobody overtakes a contender that wants more', async () => {
+  it('gives several permits at once, and lets no contender overtake one that wants more', async () => {
     const granted = await queue(2, 2, 1)
     expect(held(granted)).to.deep.equal([0])
     await granted[0]!.release()
@@ -74,14 +74,14 @@ export const semaphoreSuite = suite('Semaphore', ({ bench, it, simulated }) => {
     expect(await contentOf(zk, '/sem/locks')).to.deep.equal([])
   })
 
-  it('is got by each of three that try at once, if there are three permits', async () => {
+  it('is granted to three concurrent tries, if there are three permits', async () => {
     const semaphores = [await semaphoreAt(1), await semaphoreAt(2), await semaphoreAt(3)]
     await (await semaphores[0]!.acquire()).release()
     const granted = await bench.run(Promise.all(semaphores.map(each => each.tryAcquire())))
     expect(held(granted)).to.deep.equal([0, 1, 2])
   })
 
-  it('shows who holds how many permits and who waits for how many', async () => {
+  it('shows the permits of each holder and waiter', async () => {
     await queue(2, 2, 1)
     const semaphore = await semaphoreAt(1)
     const holders = await bench.run(firstValueFrom(semaphore.holders$))
@@ -93,7 +93,7 @@ export const semaphoreSuite = suite('Semaphore', ({ bench, it, simulated }) => {
     ])
   })
 
-  it('refuses a client that says another number of permits', async () => {
+  it('refuses a client with another number of permits', async () => {
     await using lease = await (await semaphoreAt(1)).acquire()
     const other = await semaphoreAt(2, 4)
     const error = await other.acquire().catch((error: ZooKeeperError) => error)
@@ -125,7 +125,7 @@ export const semaphoreSuite = suite('Semaphore', ({ bench, it, simulated }) => {
     expect(lostAt).to.be.above(0).and.below(bench.clock.now())
   })
 
-  it('goes on when the contender that is first dies', { faults: [2] }, async () => {
+  it('keeps working when the first contender dies', { faults: [2] }, async () => {
     const granted = await queue(1, 3, 1)
     expect(held(granted)).to.deep.equal([0])
     bench.kill(2)
@@ -157,7 +157,7 @@ export const semaphoreSuite = suite('Semaphore', ({ bench, it, simulated }) => {
     await bench.run(Promise.all(tries))
   })
 
-  simulated('loses all permits of a lease when somebody deletes one', async () => {
+  simulated('loses all permits of a lease when one is deleted', async () => {
     const lease = await (await semaphoreAt(1)).acquire({ permits: 3 })
     const zk = await bench.client(2)
     const told: boolean[] = []

@@ -23,7 +23,7 @@ const members = (count: number) =>
   Object.fromEntries(Array.from({ length: count }, (_, n) => [n + 1, `memory://${n + 1}`]))
 
 describe('peer options', () => {
-  it('need only an id and a place for the data', () => {
+  it('need only an id and a data directory', () => {
     const resolved = resolvePeerOptions({ id: 1, dataDir: ':memory:' })
     expect(resolved.config.members).to.deep.equal([{ id: 1, address: 'memory://alone', role: 'participant' }])
     expect(resolved.ensemble).to.equal('vivarium')
@@ -53,8 +53,8 @@ describe('peer options', () => {
     ['no options at all', undefined, /options must be an object/],
     ['a missing id', { dataDir: 'x' }, /id is missing/],
     ['an id out of range', { id: 255, dataDir: 'x' }, /id must be a whole number from 1 to 254/],
-    ['no place for the data', { id: 1 }, /one of dataDir .* and storage must be given/],
-    ['a name that is no option', { id: 1, dataDir: 'x', clientsPort: 1 }, /clientsPort is not an option/],
+    ['neither dataDir nor storage', { id: 1 }, /one of dataDir .* and storage must be given/],
+    ['an unknown name', { id: 1, dataDir: 'x', clientsPort: 1 }, /clientsPort is not an option/],
     ['a name of Object.prototype', { id: 1, dataDir: 'x', constructor: 1 }, /constructor is not an option/],
     [
       "a member at another transport's address",
@@ -86,14 +86,14 @@ describe('peer options', () => {
       /members.02: the id/,
     ],
     [
-      'a share that is none',
+      'an invalid weight or group',
       { id: 1, dataDir: 'x', members: { 1: { address: 'm://1', weight: -1, group: 0.5 } } },
       /members.1: weight must be a whole number/,
       /members.1: group must be a whole number/,
       /no participant that votes/,
     ],
     [
-      'an observer with a share',
+      'an observer with a weight or group',
       {
         id: 1,
         dataDir: 'x',
@@ -113,7 +113,7 @@ describe('peer options', () => {
       /members 2, 3 have no group, but others have/,
     ],
     [
-      'nobody with a weight',
+      'no member with a weight',
       { id: 1, dataDir: 'x', members: { 1: { address: 'm://1', weight: 0 } } },
       /no participant that votes/,
     ],

@@ -42,7 +42,7 @@ describe('bridgeMetrics', () => {
     expect(all?.value).to.equal(1)
   })
 
-  it('keeps two peers apart by their labels, and stops asking one', async () => {
+  it('keeps two peers apart by their labels, and stops collecting from one', async () => {
     let reads = 0
     const metrics = (options: object) => peer.metrics(options).finally(() => reads++)
     const stop = bridgeMetrics({ metrics } as never, { meterProvider, labels: { peer: 'a' } })

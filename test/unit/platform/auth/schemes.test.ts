@@ -22,13 +22,13 @@ describe('digest', () => {
     expect(digestOf('a:b:c')).to.not.equal(digestOf('a:b'))
   })
 
-  it('refuses nobody: another password is another identity', () => {
+  it('refuses no client: another password is another identity', () => {
     const scheme = digestScheme()
     for (const auth of ['alice:secret', 'alice:wrong', 'nocolon', '', ':', 'ü:ß'])
       expect(scheme.authenticate(bytes(auth), nowhere)).to.deep.equal([{ scheme: 'digest', id: digestOf(auth) }])
   })
 
-  it('makes super of the one whose digest is the configured one, beside the digest itself', () => {
+  it('adds the identity super for the configured superDigest', () => {
     const scheme = digestScheme(digestOf('root:r'))
     expect(scheme.authenticate(bytes('root:r'), nowhere)).to.deep.equal([
       { scheme: 'digest', id: digestOf('root:r') },
@@ -38,7 +38,7 @@ describe('digest', () => {
       expect(scheme.authenticate(bytes(auth), nowhere), auth).to.have.lengthOf(1)
   })
 
-  it('may be of another hash, for which superDigest is one, too', () => {
+  it('supports another hash, which also applies to superDigest', () => {
     const id = 'super:wtZw1Um4mq1rRKbXqxHs8ueodBP35/JhtBP/nwJ62WY='
     expect(digestOf('super:admin', 'sha256')).to.equal(id)
     const scheme = digestScheme(id, 'sha256')
@@ -126,7 +126,7 @@ describe('ip', () => {
       expect(ipScheme.acceptsId(id), id).to.equal(false)
   })
 
-  it('knows a connection by the address of its socket, whatever the client says (CVE-2024-51504)', () => {
+  it('identifies a connection by its socket address, whatever the client claims (CVE-2024-51504)', () => {
     expect(ipScheme.authenticate(bytes('6.6.6.6'), somewhere)).to.deep.equal([{ scheme: 'ip', id: '10.1.2.3' }])
     expect(ipScheme.authenticate(bytes('6.6.6.6'), nowhere)).to.equal(undefined)
     expect(ipIdentities('::1')).to.deep.equal([{ scheme: 'ip', id: '0:0:0:0:0:0:0:1' }])
@@ -135,7 +135,7 @@ describe('ip', () => {
     expect(ipScheme.authenticates).to.equal(false)
   })
 
-  it('takes a long hostile text in its stride', () => {
+  it('handles a long hostile text', () => {
     for (const text of ['1.'.repeat(1e6), ':'.repeat(1e6), '1:'.repeat(1e6), `1.1.1.1/${'1'.repeat(1e6)}`])
       expect(ipScheme.acceptsId(text)).to.equal(false)
   }).timeout(2000)
@@ -151,7 +151,7 @@ describe('authenticator', () => {
   }
   const authenticator = new Authenticator([...standardSchemes(), throwing])
 
-  it('refuses what it does not know, and what throws', () => {
+  it('refuses an unknown scheme, and one that throws', () => {
     for (const scheme of ['', 'world', 'auth', 'super', 'sasl', 'x509', 'odd', 'Digest', '__proto__', 'toString'])
       expect(authenticator.authenticate(scheme, bytes('super:admin'), nowhere), scheme).to.equal(undefined)
   })

@@ -4,7 +4,7 @@ import fc from 'fast-check'
 import { quotaOf } from '../../../../lib/recipes/groups/partition-view.js'
 
 describe('a partition', () => {
-  it('has quotas that add up, and that no other member loses by a departure', () => {
+  it('has quotas that add up, and that never shrink when a member leaves', () => {
     const count = fc.integer({ min: 1, max: 50 })
     fc.assert(
       fc.property(count, count, fc.nat(49), (shares, members, leaving) => {

@@ -17,7 +17,7 @@ describe('cron times', () => {
     expect(iso(next(at('2026-10-25T00:30Z')))).to.equal('2026-10-26T01:30')
   })
 
-  it('include the present moment, and exclude what is settled', async () => {
+  it('include the present moment, and exclude the times up to `since`', async () => {
     const { latest, next } = await cronTimes('0 2 * * *', 'UTC')
     const due = at('2026-01-05T02:00Z')
     expect(latest(due - 9 * 24 * HOUR, due)).to.equal(due)
