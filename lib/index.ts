@@ -1,5 +1,7 @@
 /** The public API of `vivarium`. Each name is documented where it is declared. */
 
+export type { Data, WalkedZnode } from './client/api/reads.js'
+export type { CreateOptions, DeleteOptions, SetOptions, VersionOptions } from './client/api/writes.js'
 export type { ReadOptions } from './client/calls/freshness.js'
 export type {
   HistoryOptions,
@@ -9,19 +11,11 @@ export type {
   ZnodeChange,
   ZnodeDiff,
 } from './client/calls/history.js'
-export type { MultiReadResults, ReadChildren, ReadOp, ReadValue } from './client/calls/read-batch.js'
 export type { ReconfigureOptions } from './client/calls/reconfigure.js'
 export type { Transaction, TransactOptions } from './client/calls/transact.js'
+export type { MultiReadResults, ReadChildren, ReadOp, ReadValue } from './client/calls/transaction.js'
 export { type MultiOp, type MultiResults, op } from './client/calls/transaction.js'
 export type { CreateInTransaction, TransactionView } from './client/calls/transaction-view.js'
-export type {
-  CreateOptions,
-  Data,
-  DeleteOptions,
-  SetOptions,
-  VersionOptions,
-  WalkedZnode,
-} from './client/client.js'
 export { Client } from './client/client-class.js'
 export type { FolderChange, FolderPass, FolderProblem } from './client/folder/folder-pass.js'
 export { type SyncFolderOptions, syncFolder } from './client/folder/sync-folder.js'
@@ -29,7 +23,7 @@ export type { Mirror, MirrorState } from './client/mirror/mirror.js'
 export type { MirroredZnode } from './client/mirror/mirror-copy.js'
 export type { MirrorSnapshot } from './client/mirror/mirror-snapshot.js'
 export type { MirrorOptions } from './client/mirror/open-mirror.js'
-export type { ClientState, SessionInfo } from './client/session/session.js'
+export type { ClientState, SessionInfo } from './client/session/session-types.js'
 export type { Explanation } from './client/settings/explanation.js'
 export type { Settings } from './client/settings/live-settings.js'
 export { type Defaults, type SettingsOptions, settings } from './client/settings/settings.js'
@@ -75,7 +69,6 @@ export type { AdminServerOptions } from './host/options/admin-server-options.js'
 export type { AutopilotOptions } from './host/options/autopilot-options.js'
 export type { ClientPortOptions } from './host/options/client-port-options.js'
 export type { FindSeeds, JoinOptions } from './host/options/join-options.js'
-export type { MemberOptions } from './host/options/member-options.js'
 export type { PeerOptions } from './host/options/peer-options.js'
 export type { AutopilotReport } from './host/status/autopilot-report.js'
 export type { MemberReport, StatusReport } from './host/status/status-report.js'
@@ -89,7 +82,7 @@ export {
   zookeeperCodes,
 } from './model/errors.js'
 export type { Health, HealthCause, HealthCode } from './model/health-causes.js'
-export type { MemberEntries, MemberList } from './model/members/member-entries.js'
+export type { MemberEntries, MemberList, MemberOptions } from './model/members/member-entries.js'
 export type { ClientIdentity } from './model/messages/response.js'
 export type { SpanOutcome } from './model/messages/span-events.js'
 export {

@@ -6,7 +6,7 @@
  * - No event contains a secret or a hash of one.
  * - A listener that throws does not affect the peer.
  */
-import type { Audited } from '../../core/audited.js'
+import type { Audited } from '../../core/effect.js'
 import type { Access } from '../../core/tree/access.js'
 import type { ErrorCode } from '../../model/errors.js'
 import { type PeerId, type SessionId, sessionIdToBigint } from '../../model/ids.js'

@@ -3,7 +3,7 @@
  *
  * A leaving member counts as failed, because its process is about to exit.
  */
-import { quorumAmong } from '../../core/quorum/quorum-of.js'
+import { quorumAmong } from '../../core/quorum/quorum.js'
 import type { PeerId } from '../../model/ids.js'
 import { type Member, votersOf } from '../../model/members/ensemble-config.js'
 import type { LoggedList } from '../../model/members/member-list.js'

@@ -7,7 +7,7 @@
  */
 import { describeWait } from '../../core/election/first-start.js'
 import { describeListChange } from '../../core/quorum/list-change.js'
-import { quorumOf } from '../../core/quorum/quorum-of.js'
+import { quorumOf } from '../../core/quorum/quorum.js'
 import { failure, type Health, type HealthCause, healthOf, obstacle, remark } from '../../model/health-causes.js'
 import type { PeerId } from '../../model/ids.js'
 import { votersOf } from '../../model/members/ensemble-config.js'

@@ -6,12 +6,12 @@
  */
 import type { Socket } from 'node:net'
 import type { Channel } from '../../client/channel/channel.js'
+import type { ServerFacts, ServerLists } from '../../host/status/server-facts.js'
 import { RateLimit } from '../../model/rate-limit.js'
 import type { ProvedByConnection } from '../../platform/auth/auth-scheme.js'
 import type { ResolvedClientSasl } from '../../platform/auth/client-tls.js'
 import type { ClientClock } from '../../platform/clock.js'
 import { answerWord } from '../words/four-letter-words.js'
-import type { ServerFacts, ServerLists } from '../words/server-facts.js'
 import type { ServerView } from '../words/server-view.js'
 import { AcceptedSocket, endOnError, type SocketDependencies } from './accepted-socket.js'
 import { Admission } from './limits/admission.js'

@@ -9,8 +9,7 @@
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import { Listener } from '../../platform/transport/listener.js'
-import type { Warn } from '../server/limits/rare-warnings.js'
-import { addressOf, type ListeningAddress, listen } from '../server/listening.js'
+import { addressOf, type ListeningAddress, listen, type Warn } from '../server/listening.js'
 import { type Command, commands } from './commands.js'
 import type { JsonObject } from './json-text.js'
 import { answer, answerJson } from './json-text.js'

@@ -22,8 +22,7 @@ export async function verifyImage(dataDir: string, worlds: readonly World[]): Pr
   try {
     const recovered = await storage.open().catch((error: unknown) => {
       // The cut came while damaged data was being set aside. The store reports this and continues the repair.
-      const half =
-        worlds.some(({ repairing }) => repairing) && /nothing has been put in their place/.test(String(error))
+      const half = worlds.some(({ repairing }) => repairing) && /have not been replaced yet/.test(String(error))
       if (!half) throw error
       return storage.beginRepair(error)
     })

@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises'
 import { Readable } from 'node:stream'
 import { expect } from 'chai'
-import { restoredZxid } from '../../../lib/cli/migration/restored-tree.js'
+import { restoredZxid } from '../../../lib/cli/migration/restore.js'
 import { HEADER_BYTES, newHeader } from '../../../lib/host/backup/backup-header.js'
 import { secretOf } from '../../../lib/host/backup/backup-key.js'
 import { readBackup } from '../../../lib/host/backup/read-backup.js'

@@ -283,7 +283,7 @@ describe('TLS at the client port', () => {
     ['tls.ca is missing', { ca: undefined, clientAuth: 'need' }],
     ['tls.crl: it holds no revocation list', { crl: alice.cert }],
     ['tls.rejectUnauthorized is not an option', { rejectUnauthorized: false }],
-    ['tls.minVersion must be one of', { minVersion: 'TLSv1' }],
+    ["tls.minVersion must be 'TLSv1.2' or 'TLSv1.3'", { minVersion: 'TLSv1' }],
     ['no cipher match', { ciphers: 'nothing' }],
   ]
   for (const [message, options] of wrongOptions)

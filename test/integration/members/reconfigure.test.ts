@@ -45,7 +45,7 @@ describe('reconfigure', function () {
     expect(third.members[4]).to.deep.equal(entry)
     for (const seen of [atPeer, atClient]) expect(seen).to.deep.equal([first, second, third])
     expect(sizes.at(-1)).to.equal(5)
-    expect(peer(6).health().reasons).to.include('this peer is no member: it follows without a vote')
+    expect(peer(6).health().reasons).to.include('this peer is not a member: it follows without a vote')
     const results = (name: string) => audited.filter(({ operation }) => operation === name).map(({ result }) => result)
     expect([results('reconfig'), results('closeSession')]).to.deep.equal([['OK', 'OK'], ['OK']])
   })

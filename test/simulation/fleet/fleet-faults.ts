@@ -2,7 +2,7 @@
  * The faults of a fleet: crashes, partitions, lost disks and machines, new addresses, and the actions of operator.ts.
  * Data are destroyed only while every list that may be in force keeps a quorum. All else happens at any time.
  */
-import { quorumOf } from '../../../lib/core/quorum/quorum-of.js'
+import { quorumOf } from '../../../lib/core/quorum/quorum.js'
 import { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
 import type { Fleet } from './fleet.js'

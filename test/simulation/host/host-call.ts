@@ -1,5 +1,5 @@
 /** What the checkers know of an application's call, of all applications together, and of a session. */
-import type { ReadChildren, ReadOp, ReadValue } from '../../../lib/client/calls/read-batch.js'
+import type { ReadChildren, ReadOp, ReadValue } from '../../../lib/client/calls/transaction.js'
 import type { ZooKeeperError } from '../../../lib/model/errors.js'
 import type { Need } from './checkers/access-history.js'
 import { type Proof, Proved } from './checkers/proved.js'

@@ -4,7 +4,7 @@ import { reconfig } from '../../../lib/core/operations/writes/reconfig.js'
 import { PrepareStation } from '../../../lib/core/pipeline/leader/prepare.js'
 import { MemberLists } from '../../../lib/core/quorum/member-lists.js'
 import type { Quorum } from '../../../lib/core/quorum/quorum.js'
-import { quorumOf } from '../../../lib/core/quorum/quorum-of.js'
+import { quorumOf } from '../../../lib/core/quorum/quorum.js'
 import { Roles } from '../../../lib/core/roles.js'
 import { Leader } from '../../../lib/core/zab/leader.js'
 import { History } from '../../../lib/core/zab/zab-log.js'
@@ -35,7 +35,7 @@ const countOnly = (half: (list: LoggedList) => readonly Member[]): Undo =>
   replaceGetter(Leader.prototype, 'quorum', quorum => {
     return function (this: Leader): Quorum {
       const right = quorum.call(this) as Quorum
-      const list = this.history.lists.at(-1)
+      const list = this.log.lists.at(-1)
       if (!this.established || list?.former === undefined) return right
       return { voters: right.voters, isQuorum: ids => quorumOf({ members: half(list) }).isQuorum(ids) }
     }

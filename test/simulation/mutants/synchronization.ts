@@ -68,7 +68,7 @@ export const synchronizationMutants: readonly Mutant[] = [
           for (const learner of this.learners.values()) {
             if (learner.stage !== 'synced') continue
             learner.stage = 'active'
-            this.port.send(learner.link, { kind: 'upToDate', committed: this.history.committed })
+            this.outbox.send(learner.link, { kind: 'upToDate', committed: this.log.committed })
           }
         }
       }),

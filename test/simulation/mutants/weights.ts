@@ -3,8 +3,8 @@
  * too small.
  */
 import { FastLeaderElection } from '../../../lib/core/election/fast-leader-election.js'
-import { majority } from '../../../lib/core/quorum/majority.js'
 import type { Quorum } from '../../../lib/core/quorum/quorum.js'
+import { majority } from '../../../lib/core/quorum/quorum.js'
 import { Leader } from '../../../lib/core/zab/leader.js'
 import type { PeerId } from '../../../lib/model/ids.js'
 import type { Notification, PeerMessage } from '../../../lib/model/messages/messages.js'

@@ -2,7 +2,7 @@
  * The commands that list znodes: ls and tree. A listing is not a snapshot: a znode deleted meanwhile is omitted.
  * A znode without read permission is reported, and the listing continues.
  */
-import type { Data } from '../../../client/client.js'
+import type { Data } from '../../../client/api/reads.js'
 import { hasCode } from '../../../model/errors.js'
 import { joinPath, nameOf } from '../../../model/tree/path.js'
 import { type Call, command, OPTIONAL_PATH } from '../../command.js'

@@ -2,7 +2,7 @@
  * `vivarium multi`: several writes as one transaction, or several reads of one snapshot.
  * All steps are parsed and validated before the session opens.
  */
-import type { ReadChildren, ReadOp, ReadValue } from '../../../client/calls/read-batch.js'
+import type { ReadChildren, ReadOp, ReadValue } from '../../../client/calls/transaction.js'
 import { type MultiOp, op } from '../../../client/calls/transaction.js'
 import { ZooKeeperError } from '../../../model/errors.js'
 import { type Call, command, type FlagValues, PATH, refuse, type Syntax } from '../../command.js'

@@ -5,8 +5,8 @@
  * - It knows only promises and observables, and whether a peer without a leader serves the session. It knows no cxids,
  *   attachments or peers.
  */
-import type { WalkedZnode } from '../../../../lib/client/client.js'
-import type { SessionInfo } from '../../../../lib/client/session/session.js'
+import type { WalkedZnode } from '../../../../lib/client/api/reads.js'
+import type { SessionInfo } from '../../../../lib/client/session/session-types.js'
 import type { Stat } from '../../../../lib/client/values/stat.js'
 import { hasCode } from '../../../../lib/model/errors.js'
 import type { ClientIdentity } from '../../../../lib/model/messages/response.js'

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import fc from 'fast-check'
-import { quorumOf } from '../../../../lib/core/quorum/quorum-of.js'
+import { quorumOf } from '../../../../lib/core/quorum/quorum.js'
 import { decide, type Step } from '../../../../lib/host/members/decide.js'
 import type { Situation } from '../../../../lib/host/members/voter-safety.js'
 import type { PeerId } from '../../../../lib/model/ids.js'
