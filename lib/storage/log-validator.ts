@@ -6,10 +6,10 @@
  * - A torn tail after `required` is truncated.
  */
 
-import type { EpochRange, HistorySummary } from '../model/messages/log-summary.js'
-import { type Zxid, formatZxid, isAfter, sameZxid } from '../model/zxid.js'
 import { invariant } from '../model/invariant.js'
+import type { EpochRange, HistorySummary } from '../model/messages/log-summary.js'
 import type { Proposal, ProposalHeader } from '../model/messages/proposal.js'
+import { formatZxid, isAfter, sameZxid, type Zxid } from '../model/zxid.js'
 import type { LostHistory } from './storage.js'
 
 export interface LogBounds {
@@ -78,7 +78,7 @@ export class LogJudge {
    * - 'begins': the chain restarts with this record, and earlier records are dropped.
    */
   take(first: Zxid | undefined, group: readonly (Proposal | ProposalHeader)[] | string): 'kept' | 'cut' | 'begins' {
-    const wrong = this.#wrongWith(first, group)
+    const wrong = this.#recordError(first, group)
     if (wrong !== undefined || typeof group === 'string') {
       this.#broken ??= wrong
       return 'cut'
@@ -115,16 +115,16 @@ export class LogJudge {
   }
 
   /** Why the record is invalid on its own, whatever came before it. */
-  #wrongWith(first: Zxid | undefined, group: readonly ProposalHeader[] | string): string | undefined {
+  #recordError(first: Zxid | undefined, group: readonly ProposalHeader[] | string): string | undefined {
     if (typeof group === 'string') return group
     if (first === undefined) return 'a malformed key'
-    const wrong = wrongIn(group, first, group[0]?.previous ?? first)
+    const wrong = chainError(group, first, group[0]?.previous ?? first)
     return wrong === undefined ? undefined : `at ${formatZxid(first)}: ${wrong}`
   }
 }
 
 /** Why a group, stored under the key of `first`, does not follow `last`. Undefined if it continues the chain. */
-export function wrongIn(group: readonly ProposalHeader[], first: Zxid, last: Zxid): string | undefined {
+export function chainError(group: readonly ProposalHeader[], first: Zxid, last: Zxid): string | undefined {
   if (group.length === 0) return 'an empty group'
   if (!sameZxid(group[0]!.zxid, first)) return `the group of ${formatZxid(group[0]!.zxid)}`
   let before = last

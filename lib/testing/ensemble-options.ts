@@ -2,7 +2,21 @@
 
 import type { PeerOptions } from '../host/options/peer-options.js'
 import { ZooKeeperError } from '../model/errors.js'
+import { VOTERS_MAX } from '../model/members/ensemble-config.js'
 import type { Logger } from '../platform/logger.js'
+import {
+  aFunction,
+  anyValue,
+  type Checks,
+  checksFor,
+  isObject,
+  must,
+  numberIn,
+  oneOf,
+  optionErrors,
+  throwIfAny,
+  wholeNumber,
+} from '../platform/option-checks.js'
 
 /** Options of `openEnsemble`. */
 export interface EnsembleOptions {
@@ -28,58 +42,39 @@ export interface EnsembleOptions {
   readonly logger?: (peer: number) => Logger
 }
 
-export interface ResolvedEnsembleOptions {
+export interface ResolvedEnsembleOptions extends Required<Omit<EnsembleOptions, 'logger'>> {
   readonly size: number
-  readonly seed: number
-  readonly clock: 'virtual' | 'real'
-  readonly observers: number
-  readonly networkMs: number
-  readonly diskMs: number
-  readonly peer: NonNullable<EnsembleOptions['peer']>
   readonly logger: EnsembleOptions['logger']
 }
 
-const VOTERS_MAX = 7
-const OBSERVERS_MAX = 20
-const DELAY_MS_MAX = 10_000
-const names = new Set(['seed', 'clock', 'observers', 'networkMs', 'diskMs', 'peer', 'logger'])
+const delay = numberIn({ min: 0, max: 10_000 })
+const checks: Checks<EnsembleOptions> = {
+  seed: wholeNumber({ min: 0, max: 2 ** 32 - 1 }),
+  observers: wholeNumber({ min: 0, max: 20 }),
+  clock: oneOf(['virtual', 'real']),
+  networkMs: delay,
+  diskMs: delay,
+  peer: must(isObject, 'an object, such as { tickMs: 500 }'),
+  logger: aFunction('a peer id'),
+}
+const sizeCheck = { 'the size': wholeNumber({ min: 1, max: VOTERS_MAX }) }
 const ownOfPeer = ['id', 'dataDir', 'storage', 'transport', 'members', 'clock', 'random', 'logger', 'ensemble']
 
 export function resolveEnsembleOptions(size: number, options: EnsembleOptions): ResolvedEnsembleOptions {
-  if (typeof options !== 'object' || options === null)
-    throw new ZooKeeperError('BAD_OPTIONS', 'openEnsemble: options must be an object')
-  const complaints: string[] = []
-  for (const name of Object.keys(options)) if (!names.has(name)) complaints.push(`${name} is not an option`)
+  if (!isObject(options)) throw new ZooKeeperError('BAD_OPTIONS', 'openEnsemble: options must be an object')
   const { seed = 1, clock = 'virtual', observers = 0, peer = {}, logger } = options
-  const whole = (name: string, value: unknown, low: number, high: number): void => {
-    if (Number.isInteger(value) && (value as number) >= low && (value as number) <= high) return
-    complaints.push(`${name} must be a whole number from ${low} to ${high}`)
-  }
-  whole('the size', size, 1, VOTERS_MAX)
-  whole('seed', seed, 0, 2 ** 32 - 1)
-  whole('observers', observers, 0, OBSERVERS_MAX)
-  if (clock !== 'virtual' && clock !== 'real') complaints.push("clock must be 'virtual' or 'real'")
-  const natural = clock === 'real' ? 0 : 1
-  const { networkMs = natural, diskMs = natural } = options
-  for (const [name, value] of Object.entries({ networkMs, diskMs })) {
-    if (typeof value === 'number' && value >= 0 && value <= DELAY_MS_MAX) continue
-    complaints.push(`${name} must be a number from 0 to ${DELAY_MS_MAX}`)
-  }
-  if (typeof peer !== 'object' || peer === null) complaints.push('peer must be an object, such as { tickMs: 500 }')
-  else
-    for (const name of ownOfPeer)
-      if (name in peer) complaints.push(`peer.${name} is not an option: the ensemble has its own`)
-  if ('clientPort' in peer) complaints.push('peer.clientPort is not an option: clients are those of ensemble.client()')
-  if (logger !== undefined && typeof logger !== 'function') complaints.push('logger must be a function of a peer id')
-  if (complaints.length > 0) throw new ZooKeeperError('BAD_OPTIONS', `openEnsemble: ${complaints.join('; ')}`)
-  return {
-    size,
-    seed,
-    clock,
-    observers,
-    networkMs,
-    diskMs,
-    peer: { ...(clock === 'real' ? { tickMs: 100 } : {}), ...peer },
-    logger,
-  }
+  const defaultMs = clock === 'real' ? 0 : 1
+  const { networkMs = defaultMs, diskMs = defaultMs } = options
+  const given = { seed, observers, clock, networkMs, diskMs, peer, logger }
+  throwIfAny('openEnsemble', [
+    ...optionErrors(
+      options,
+      checksFor(checks, () => anyValue),
+    ),
+    ...optionErrors({ 'the size': size }, sizeCheck, { required: ['the size'] }),
+    ...optionErrors(given, checks),
+    ...ownOfPeer.filter(name => name in peer).map(name => `peer.${name} is not an option: the ensemble has its own`),
+    ...('clientPort' in peer ? ['peer.clientPort is not an option: clients are those of ensemble.client()'] : []),
+  ])
+  return { ...given, size, peer: { ...(clock === 'real' ? { tickMs: 100 } : {}), ...peer } }
 }

@@ -184,7 +184,7 @@ export function readPeerId(reader: CborReader): PeerId {
 /**
  * An array of voter sets. Each is an array with three items per voter: id, weight, and the group plus one (0 for none).
  */
-export function writeElectorates(writer: CborWriter, voterSets: readonly Electorate[]): void {
+export function writeVoterSets(writer: CborWriter, voterSets: readonly Electorate[]): void {
   writer.array(voterSets.length)
   for (const voters of voterSets) {
     writer.array(3 * voters.length)
@@ -196,7 +196,7 @@ export function writeElectorates(writer: CborWriter, voterSets: readonly Elector
   }
 }
 
-export function readElectorates(reader: CborReader): Electorate[] {
+export function readVoterSets(reader: CborReader): Electorate[] {
   return Array.from({ length: reader.array() }, () => readGroups(reader, 3, readVoter))
 }
 

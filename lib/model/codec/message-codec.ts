@@ -1,5 +1,5 @@
 /**
- * Encodes peer messages as frames: one array `[type, ...items]` each. docs/format.md "Wire" has the table.
+ * Encodes peer messages as frames: one array `[type, ...items]` each. docs/format.md "Messages" has the table.
  *
  * - A proposal's record and a snapshot's chunk are the last item. They are sent as a separate part, without a copy.
  * - A decoded message contains only copies, so the frame may be reused at once.
@@ -17,21 +17,21 @@ import { asBuffer, CborReader } from './cbor-reader.js'
 import { CborWriter } from './cbor-writer.js'
 import {
   readChoice,
-  readElectorates,
   readIdentities,
   readPeerId,
   readRefusalCode,
   readSession,
   readSessions,
   readStateDigest,
+  readVoterSets,
   readZxid,
   writeChoice,
-  writeElectorates,
   writeIdentities,
   writeRefusalCode,
   writeSession,
   writeSessions,
   writeStateDigest,
+  writeVoterSets,
   writeZxid,
 } from './field-codec.js'
 import { decodeRecordIn, recordOf } from './record.js'
@@ -84,10 +84,10 @@ const messages = new UnionCodec<PeerMessage>({
       writer.uint(message.round)
       if (addedToVote(message) > 0) writer.uint(voterStateFlags(message))
       if (message.promised !== undefined) writer.uint(message.promised)
-      if (message.electorates) return writeElectorates(writer, message.electorates)
+      if (message.electorates) return writeVoterSets(writer, message.electorates)
       if (message.lists === undefined) return
       writer.uint(message.lists.epoch)
-      writeElectorates(writer, message.lists.electorates)
+      writeVoterSets(writer, message.lists.electorates)
     },
     read(reader, added) {
       const role = readChoice(reader, roles)
@@ -105,8 +105,8 @@ const messages = new UnionCodec<PeerMessage>({
         ...(flags & 2 ? { blank: true } : {}),
         ...(flags & 4 ? { origin: true } : {}),
         ...(flags & 8 ? { promised: reader.uint() } : {}),
-        ...(ofLists === 1 ? { electorates: readElectorates(reader) } : {}),
-        ...(ofLists === 2 ? { lists: { epoch: reader.uint(), electorates: readElectorates(reader) } } : {}),
+        ...(ofLists === 1 ? { electorates: readVoterSets(reader) } : {}),
+        ...(ofLists === 2 ? { lists: { epoch: reader.uint(), electorates: readVoterSets(reader) } } : {}),
       }
     },
   },
@@ -203,11 +203,11 @@ const messages = new UnionCodec<PeerMessage>({
     write(writer, message) {
       writer.uint(message.epoch)
       writeZxid(writer, message.zxid)
-      if (message.former) writeElectorates(writer, message.former)
+      if (message.former) writeVoterSets(writer, message.former)
     },
     read(reader, added) {
       const common = { kind: 'newLeader', epoch: reader.uint(), zxid: readZxid(reader) } as const
-      return added === 0 ? common : { ...common, former: readElectorates(reader) }
+      return added === 0 ? common : { ...common, former: readVoterSets(reader) }
     },
   },
   ackNewLeader: {

@@ -155,7 +155,7 @@ function stepRefusal(step: MultiStep): ErrorCode | undefined {
     case 'delete':
       return unless(isText(step.path) && isInt32(step.version))
     case 'check':
-      return unless(isText(step.path) && isInt32(step.version) && isReadMark(step.read))
+      return unless(isText(step.path) && isInt32(step.version) && isObservedState(step.read))
     default:
       step satisfies never
       return 'BAD_ARGUMENTS'
@@ -180,7 +180,7 @@ function isLifetime(value: Lifetime | undefined): boolean {
   )
 }
 
-function isReadMark(value: ReadMark | undefined): boolean {
+function isObservedState(value: ReadMark | undefined): boolean {
   return value === undefined || (['data', 'children', 'absence'].includes(value?.of) && isZxid(value.zxid))
 }
 

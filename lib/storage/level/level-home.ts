@@ -3,35 +3,36 @@
  * - A new directory stays in its first start (data-directory.ts) until the peer has an id.
  * - Data are set aside into `rejoining/`, which becomes `before-rejoin/` at the end. After a crash, `take` continues.
  */
-import { hasEntry, move, syncDirectory } from './directory/durable-file.js'
-import { readIdentity } from './directory/identity.js'
+
 import { mkdir, rename, rm } from 'node:fs/promises'
+import path from 'node:path'
 import type { PeerId } from '../../model/ids.js'
 import type { Home } from '../home.js'
 import type { NoteName, Storage, StorageIdentity } from '../storage.js'
 import { claim, declareFirstStart, takeLock, unclaim } from './directory/data-directory.js'
 import type { DirectoryLock } from './directory/directory-lock.js'
+import { hasEntry, move, syncDirectory } from './directory/durable-file.js'
+import { readIdentity } from './directory/identity.js'
 import { readNote, saveNote } from './directory/metadata-files.js'
 import { NOTE_FILES, ownDirectory } from './directory/own-directory.js'
 import { deleteZnodeHistory } from './history/level-znode-history.js'
 import { LevelStorage, type LevelStorageOptions } from './level-storage.js'
 import { asStorageError } from './leveldb/fail-stop.js'
-import path from 'node:path'
 
 const REJOINING = 'rejoining'
 const BEFORE_REJOIN = 'before-rejoin'
 const DATA = ['identity', 'mark', 'log', 'tree', 'damaged', ...NOTE_FILES]
 
-type LevelHomeOptions = Omit<LevelStorageOptions, 'peer'> & { readonly opener: string }
+type LevelLocationOptions = Omit<LevelStorageOptions, 'peer'> & { readonly opener: string }
 
 export class LevelHome implements Home {
   readonly volatile = false
-  readonly #options: LevelHomeOptions
+  readonly #options: LevelLocationOptions
   /** Set while this object has claimed the directory. */
   #location: string | undefined
   #lock: DirectoryLock | undefined
 
-  constructor(options: LevelHomeOptions) {
+  constructor(options: LevelLocationOptions) {
     this.#options = options
   }
 

@@ -3,6 +3,19 @@
  * If opening fails, no component stays open.
  */
 
+import { randomBytes } from 'node:crypto'
+import path from 'node:path'
+import { ZooKeeperError } from '../../model/errors.js'
+import type { PeerId } from '../../model/ids.js'
+import type { Epochs } from '../../model/messages/log-summary.js'
+import { EMPTY_DIGEST } from '../../model/tree/digest.js'
+import { ZERO } from '../../model/zxid.js'
+import type { LogRetention } from '../log-retention.js'
+import type { Recovered, StorageIdentity } from '../storage.js'
+import { type HistoryKept, historyLimits } from '../znode-history.js'
+import { beginSettingAside, endSettingAside, findDamagedData, setAside } from './directory/damaged-data.js'
+import { DataDirectory, takeLock } from './directory/data-directory.js'
+import { directoryIdOf } from './directory/directory-owner.js'
 /**
  * How open() handles the states that a crash or a lost write can leave.
  * G, B and C are the checkpoint record's generation, chain base and zxid. Log entries are those of generation G.
@@ -40,18 +53,6 @@
  * crash-table.test.ts kills a store before each write and continues from there.
  */
 import { readIdentity } from './directory/identity.js'
-import { randomBytes } from 'node:crypto'
-import { ZooKeeperError } from '../../model/errors.js'
-import type { PeerId } from '../../model/ids.js'
-import type { Epochs } from '../../model/messages/log-summary.js'
-import { EMPTY_DIGEST } from '../../model/tree/digest.js'
-import { ZERO } from '../../model/zxid.js'
-import type { LogRetention } from '../log-retention.js'
-import type { Recovered, StorageIdentity } from '../storage.js'
-import { type HistoryKept, historyLimits } from '../znode-history.js'
-import { beginSettingAside, endSettingAside, findDamagedData, setAside } from './directory/damaged-data.js'
-import { DataDirectory, takeLock } from './directory/data-directory.js'
-import { placeOf } from './directory/directory-owner.js'
 import { ownDirectory } from './directory/own-directory.js'
 import { deleteZnodeHistory, LevelZnodeHistory } from './history/level-znode-history.js'
 import { type Database, labelOf, openDatabase, requireLabel, WHAT_TO_DO, writeBatch } from './leveldb/database.js'
@@ -61,7 +62,6 @@ import { epochsRecords, loadEpochs } from './log/epoch-store.js'
 import { baseRecord, LogStore } from './log/log-store.js'
 import { checkpointOperation } from './tree/checkpoint-record.js'
 import { TreeStore } from './tree/tree-store.js'
-import path from 'node:path'
 
 export interface LevelStorageOptions extends LogRetention {
   /**
@@ -85,7 +85,7 @@ export interface LevelStorageOptions extends LogRetention {
   readonly now?: () => number
 }
 
-export interface Parts {
+export interface Components {
   readonly directory: DataDirectory
   readonly treeDatabase: Database
   readonly mark: DurableMark
@@ -94,7 +94,7 @@ export interface Parts {
   readonly znodeHistory: LevelZnodeHistory | undefined
 }
 
-export class PartsOpening {
+export class ComponentOpener {
   readonly #options: LevelStorageOptions
   /** The code that created the store, for the message of DATA_DIR_LOCKED. */
   readonly #opener: string
@@ -111,7 +111,7 @@ export class PartsOpening {
   }
 
   /** Closes what it has opened if it fails. */
-  async open(failStop: FailStop): Promise<{ readonly parts: Parts; readonly recovered: Recovered }> {
+  async open(failStop: FailStop): Promise<{ readonly components: Components; readonly recovered: Recovered }> {
     const { location, warnings: found } = await ownDirectory(this.#options.dataDir, identity =>
       this.#requireOwn(identity),
     )
@@ -143,13 +143,13 @@ export class PartsOpening {
       const { suffix, history, lost: lostHistory } = scanned
       const damage = damaged === undefined ? undefined : { reason: damaged.reason }
       const recovered = {
-        identity: { ...identity, place: await placeOf(directory.location, identity.incarnation) },
+        identity: { ...identity, place: await directoryIdOf(directory.location, identity.incarnation) },
         ...{ epochs, image, suffix, history },
         ...(damage === undefined ? {} : { damage }),
         ...(lostHistory === undefined ? {} : { lostHistory }),
         ...(warnings.length === 0 ? {} : { warnings }),
       }
-      return { parts: { directory, treeDatabase, mark, log, tree, znodeHistory }, recovered }
+      return { components: { directory, treeDatabase, mark, log, tree, znodeHistory }, recovered }
     } catch (error) {
       await closeAll(undo).catch(() => {})
       throw error
@@ -229,8 +229,13 @@ export class PartsOpening {
   }
 }
 
-export async function closeParts({ mark, znodeHistory, treeDatabase, directory }: Parts): Promise<void> {
-  await closeAll([() => mark.close(), async () => znodeHistory?.close(), () => treeDatabase.close(), () => directory.release()])
+export async function closeComponents({ mark, znodeHistory, treeDatabase, directory }: Components): Promise<void> {
+  await closeAll([
+    () => mark.close(),
+    async () => znodeHistory?.close(),
+    () => treeDatabase.close(),
+    () => directory.release(),
+  ])
 }
 
 async function writeFirstRecords(log: Database, tree: Database, incarnation: string, epochs: Epochs): Promise<void> {

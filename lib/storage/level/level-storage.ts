@@ -5,9 +5,10 @@
  * - Calls on the tree run one at a time. The first failure anywhere stops everything (fail-stop.ts).
  * - A standalone peer cannot continue after DATA_CORRUPT. A member of an ensemble calls beginRepair (damaged-data.ts).
  */
-import { unlessMissing } from './directory/durable-file.js'
+
 import { readdir, stat, statfs } from 'node:fs/promises'
-import { ZooKeeperError } from '../../model/errors.js'
+import path from 'node:path'
+import { reasonIn, ZooKeeperError } from '../../model/errors.js'
 import { invariant } from '../../model/invariant.js'
 import type { Epochs } from '../../model/messages/log-summary.js'
 import type { Proposal } from '../../model/messages/proposal.js'
@@ -15,16 +16,27 @@ import type { ReplicaChanges } from '../../model/tree/replica-image.js'
 import { formatZxid, isAfter, isAtMost, sameZxid, type Zxid } from '../../model/zxid.js'
 import { callerOf } from '../../platform/caller.js'
 import { DEFAULT_RETENTION } from '../log-retention.js'
-import { type LostHistory, type NoteName, type Recovered, type SnapshotHeader, type SnapshotInstaller, type SnapshotReader, type Storage, type StorageSizes, requireBehind, requireRising } from '../storage.js'
+import {
+  type LostHistory,
+  type NoteName,
+  type Recovered,
+  requireBehind,
+  requireRising,
+  type SnapshotHeader,
+  type SnapshotInstaller,
+  type SnapshotReader,
+  type Storage,
+  type StorageSizes,
+} from '../storage.js'
 import type { ZnodeHistory } from '../znode-history.js'
-import { clearDiscarded, forgetDamage } from './directory/damaged-data.js'
-import { hasLoggedList, raiseFormat } from './directory/identity.js'
+import { clearDiscarded, markRepaired } from './directory/damaged-data.js'
+import { unlessMissing } from './directory/durable-file.js'
+import { hasDynamicConfig, raiseFormat } from './directory/identity.js'
 import { readNote, saveNote } from './directory/metadata-files.js'
-import { closeParts, type LevelStorageOptions, type Parts, PartsOpening } from './level-parts.js'
+import { ComponentOpener, type Components, closeComponents, type LevelStorageOptions } from './level-components.js'
 import { clearSlowly, ForeignDatabase } from './leveldb/database.js'
-import { asStorageError, FailStop, reasonOf } from './leveldb/fail-stop.js'
+import { asStorageError, FailStop } from './leveldb/fail-stop.js'
 import { saveEpochs } from './log/epoch-store.js'
-import path from 'node:path'
 
 export type { LevelStorageOptions }
 
@@ -35,11 +47,11 @@ export type { LevelStorageOptions }
  */
 export class LevelStorage implements Storage {
   readonly #options: LevelStorageOptions
-  readonly #opening: PartsOpening
+  readonly #opening: ComponentOpener
   #failStop = new FailStop()
   readonly #inFlight = new Set<Promise<unknown>>()
   #state: 'new' | 'opening' | 'open' | 'closed' = 'new'
-  #parts: Parts | undefined
+  #components: Components | undefined
   #epochs: Epochs = { accepted: 0, current: 0 }
   /** Serializes the calls on the tree. */
   #treeLock: Promise<unknown> = Promise.resolve()
@@ -49,7 +61,7 @@ export class LevelStorage implements Storage {
 
   constructor(options: LevelStorageOptions) {
     this.#options = options
-    this.#opening = new PartsOpening(options, options.opener ?? callerOf(new Error('opened here')))
+    this.#opening = new ComponentOpener(options, options.opener ?? callerOf(new Error('opened here')))
   }
 
   async open(): Promise<Recovered> {
@@ -72,13 +84,13 @@ export class LevelStorage implements Storage {
     // Without these files the owner of the data is in doubt, so the error of `open` stands.
     if (location === undefined || !names.includes('identity') || !names.includes('mark')) throw damage
     const work = () =>
-      this.#opening.replaceDamaged(location, reasonOf(damage), this.#failStop).then(() => this.#recover())
+      this.#opening.replaceDamaged(location, reasonIn(damage), this.#failStop).then(() => this.#recover())
     return this.#track(this.#failStop.run(`setting the damaged data of ${location} aside`, work))
   }
 
   endRepair(): Promise<void> {
     return this.#perform('ending the repair', async ({ directory }) => {
-      await forgetDamage(directory.location)
+      await markRepaired(directory.location)
       this.#clearStale()
     })
   }
@@ -149,7 +161,11 @@ export class LevelStorage implements Storage {
     return this.#perform('reading the tree', ({ tree }) =>
       this.#withTreeLock(async () => {
         const { header, chunks, close } = tree.freeze()
-        return { ...header, chunks: { [Symbol.asyncIterator]: () => this.#guarded('reading the tree', () => chunks) }, close }
+        return {
+          ...header,
+          chunks: { [Symbol.asyncIterator]: () => this.#guarded('reading the tree', () => chunks) },
+          close,
+        }
       }),
     )
   }
@@ -160,14 +176,14 @@ export class LevelStorage implements Storage {
       this.#receiving = true
       // Clear what an aborted snapshot left in the next generation.
       await this.#clearing
-      await clearSlowly(treeDatabase, tree.voidRanges(), () => false)
+      await clearSlowly(treeDatabase, tree.staleRanges(), () => false)
       this.#failStop.check()
       const received = tree.receive()
       return {
         write: async chunk => {
           this.#requireOpen()
           const operations = await received.take(chunk)
-          if (hasLoggedList(chunk)) await this.#perform('raising the format', () => raiseFormat(directory.location))
+          if (hasDynamicConfig(chunk)) await this.#perform('raising the format', () => raiseFormat(directory.location))
           await this.#perform('receiving a snapshot', () => tree.writeReceived(operations))
         },
         finish: () =>
@@ -191,18 +207,20 @@ export class LevelStorage implements Storage {
   }
 
   get znodeHistory(): ZnodeHistory | undefined {
-    const znodeHistory = this.#parts?.znodeHistory
+    const znodeHistory = this.#components?.znodeHistory
     return (
       znodeHistory && {
         since: znodeHistory.since,
         copiesPieces: true,
-        read: query => ({ [Symbol.asyncIterator]: () => this.#guarded('reading the history', () => znodeHistory.read(query)) }),
+        read: query => ({
+          [Symbol.asyncIterator]: () => this.#guarded('reading the history', () => znodeHistory.read(query)),
+        }),
       }
     )
   }
 
   logBytesSinceCheckpoint(): number {
-    return this.#parts?.log.bytesSinceCheckpoint ?? 0
+    return this.#components?.log.bytesSinceCheckpoint ?? 0
   }
 
   /** Free bytes for an ordinary user, without those reserved for root. */
@@ -239,30 +257,31 @@ export class LevelStorage implements Storage {
   async #closeComponents(): Promise<void> {
     while (this.#inFlight.size > 0) await Promise.allSettled(this.#inFlight)
     await this.#clearing
-    const parts = this.#parts
-    if (parts === undefined) return
-    this.#parts = undefined
-    await closeParts(parts)
+    const components = this.#components
+    if (components === undefined) return
+    this.#components = undefined
+    await closeComponents(components)
   }
 
   async #recover(): Promise<Recovered> {
-    const { parts, recovered } = await this.#opening.open(this.#failStop)
-    this.#parts = parts
+    const { components, recovered } = await this.#opening.open(this.#failStop)
+    this.#components = components
     this.#epochs = recovered.epochs
     // If close() was called meanwhile, it waits for this call and then closes the components.
     if (this.#state === 'opening') this.#state = 'open'
     return recovered
   }
 
-  #requireOpen(): Parts {
-    if (this.#state !== 'open' || this.#parts === undefined) throw new ZooKeeperError('CLOSED', 'the store is closed')
+  #requireOpen(): Components {
+    if (this.#state !== 'open' || this.#components === undefined)
+      throw new ZooKeeperError('CLOSED', 'the store is closed')
     this.#failStop.check()
-    return this.#parts
+    return this.#components
   }
 
-  async #perform<T>(what: string, work: (parts: Parts) => Promise<T>): Promise<T> {
-    const parts = this.#requireOpen()
-    return this.#track(this.#failStop.run(what, () => work(parts)))
+  async #perform<T>(what: string, work: (components: Components) => Promise<T>): Promise<T> {
+    const components = this.#requireOpen()
+    return this.#track(this.#failStop.run(what, () => work(components)))
   }
 
   /** close() waits only for the read in flight. The next one fails. */
@@ -298,17 +317,17 @@ export class LevelStorage implements Storage {
    * worthwhile. After a failure, the next call on the store fails.
    */
   #clearStale(packing = false): void {
-    const parts = this.#parts
-    if (parts === undefined) return
-    const { directory, treeDatabase, log, tree } = parts
+    const components = this.#components
+    if (components === undefined) return
+    const { directory, treeDatabase, log, tree } = components
     const stopped = () => this.#state !== 'open' || this.#failStop.failed
     this.#clearing = this.#clearing.then(async () => {
       if (stopped()) return
       try {
         await clearDiscarded(directory.location)
-        await clearSlowly(directory.log, log.voidRanges(), stopped)
+        await clearSlowly(directory.log, log.staleRanges(), stopped)
         const held = () => stopped() || this.#receiving
-        if (!held()) await clearSlowly(treeDatabase, tree.voidRanges(), held)
+        if (!held()) await clearSlowly(treeDatabase, tree.staleRanges(), held)
         if (packing && !held()) await tree.pack(step => this.#withTreeLock(step), held)
       } catch (error) {
         this.#failStop.fail('clearing stale data', error)

@@ -2,7 +2,9 @@
  * A compliance suite as a list of named checks, which any test runner can run.
  * Each check is independent of the others, and settles within its `timeoutMs`.
  */
+
 import { systemClock } from '../../platform/clock.js'
+import { waitFor } from '../../platform/waits.js'
 
 /** One test of a suite. Run each of them once, one after another. */
 export interface Check {
@@ -54,14 +56,9 @@ async function runOn<B extends Bench>(bench: B, check: (bench: B) => Promise<voi
   }
 }
 
-async function within(ms: number, what: string, work: Promise<void>): Promise<void> {
-  let cancel = (): void => undefined
-  const late = new Promise<never>((_, reject) => {
-    cancel = clock.schedule(ms, () => reject(new Error(`${what} within ${ms} ms`)))
-  })
-  try {
-    await Promise.race([work, late])
-  } finally {
-    cancel()
+function within(ms: number, what: string, work: Promise<void>): Promise<void> {
+  const timeOut = () => {
+    throw new Error(`${what} within ${ms} ms`)
   }
+  return waitFor<void>(clock, { ms }, timeOut, (resolve, reject) => void work.then(resolve, reject))
 }

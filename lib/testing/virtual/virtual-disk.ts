@@ -9,19 +9,27 @@
  * Tests of the core alone use test/simulation/world/disk/simulated-disk.ts.
  */
 import { ZooKeeperError } from '../../model/errors.js'
+import type { PeerId } from '../../model/ids.js'
 import type { Epochs } from '../../model/messages/log-summary.js'
 import type { Proposal } from '../../model/messages/proposal.js'
 import type { ReplicaChanges, ReplicaImage } from '../../model/tree/replica-image.js'
-import { type Zxid, ZERO } from '../../model/zxid.js'
-import type { NoteName, Recovered, SnapshotHeader, SnapshotInstaller, SnapshotReader, Storage, StorageIdentity } from '../../storage/storage.js'
-import type { ReplacedQuery, ZnodeHistory, HistoryKept } from '../../storage/znode-history.js'
-import type { VirtualProcess } from './virtual-process.js'
-import type { PeerId } from '../../model/ids.js'
+import { ZERO, type Zxid } from '../../model/zxid.js'
 import type { Home } from '../../storage/home.js'
 import type { LogRetention } from '../../storage/log-retention.js'
 import { MemoryStorage } from '../../storage/memory/memory-storage.js'
+import type {
+  NoteName,
+  Recovered,
+  SnapshotHeader,
+  SnapshotInstaller,
+  SnapshotReader,
+  Storage,
+  StorageIdentity,
+} from '../../storage/storage.js'
+import type { HistoryKept, ReplacedQuery, ZnodeHistory } from '../../storage/znode-history.js'
 import type { SeededRandom } from '../seeded-random.js'
 import type { Timeline } from './timeline.js'
+import type { VirtualProcess } from './virtual-process.js'
 
 export interface DiskOptions extends LogRetention {
   readonly ensemble: string
@@ -143,7 +151,7 @@ export class VirtualDisk {
   }
 
   /** The disk for a process that has no id yet. A `volatile` one begins empty. */
-  home(process: VirtualProcess, volatile: boolean): Home {
+  location(process: VirtualProcess, volatile: boolean): Home {
     if (volatile) this.wipe()
     const requireAlive = (): void => {
       if (!process.alive) throw new ZooKeeperError('CLOSED', 'the process has ended')

@@ -29,14 +29,14 @@ import type { PoolProbe } from '../../platform/pool-probe.js'
 import type { Timeline } from './timeline.js'
 import type { VirtualDisk } from './virtual-disk.js'
 import type { VirtualNetwork } from './virtual-network.js'
-import { type Pace, VirtualProcess } from './virtual-process.js'
+import { type ClockBehaviour, VirtualProcess } from './virtual-process.js'
 
 export interface VirtualPeerDependencies {
   readonly timeline: Timeline
   readonly network: VirtualNetwork
   readonly disk: VirtualDisk
   readonly random: Random
-  readonly pace: Pace
+  readonly pace: ClockBehaviour
   readonly options: Partial<PeerOptions>
   /** Called at each start. */
   readonly members: () => NonNullable<PeerOptions['members']>
@@ -118,7 +118,7 @@ export class VirtualPeer {
     this.isSilent = false
     try {
       const open = (member: ResolvedPeerOptions) => this.#open(member, process)
-      const home = async () => this.disk.home(process, options.dataDir === ':memory:')
+      const home = async () => this.disk.location(process, options.dataDir === ':memory:')
       await (resolved.protocol.reconfigEnabled ? openJoining(resolved, { home, open, lookUp: noDns }) : open(resolved))
       return this.#opened!
     } catch (error) {

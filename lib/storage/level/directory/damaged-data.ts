@@ -7,9 +7,10 @@
  * - One rename ends the repair, so no crash makes the member look repaired too early.
  * docs/format.md "Damaged data".
  */
-import { hasEntry, syncDirectory, writeAtomically } from './durable-file.js'
+
 import { mkdir, readdir, readFile, rename, rm } from 'node:fs/promises'
 import path from 'node:path'
+import { hasEntry, syncDirectory, writeAtomically } from './durable-file.js'
 
 const DAMAGED = 'damaged'
 /** The name of `damaged/` between the end of the repair and its deletion. */
@@ -48,7 +49,7 @@ export async function beginSettingAside(location: string, reason: string): Promi
 export async function setAside(location: string, name: 'log' | 'tree'): Promise<void> {
   const folder = path.join(location, DAMAGED)
   if (!(await hasEntry(location, name))) return
-  if ((await hasEntry(folder, name))) await rm(path.join(location, name), { recursive: true })
+  if (await hasEntry(folder, name)) await rm(path.join(location, name), { recursive: true })
   else await rename(path.join(location, name), path.join(folder, name))
   await syncDirectory(folder)
   await syncDirectory(location)
@@ -60,7 +61,7 @@ export async function endSettingAside(location: string): Promise<void> {
 }
 
 /** Ends the repair with one rename. */
-export async function forgetDamage(location: string): Promise<void> {
+export async function markRepaired(location: string): Promise<void> {
   await clearDiscarded(location)
   await rename(path.join(location, DAMAGED), path.join(location, DISCARDED))
   await syncDirectory(location)

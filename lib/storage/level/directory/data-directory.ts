@@ -5,21 +5,29 @@
  * - Only one process has the directory open (directory-lock.ts).
  * - After the first start, the files of a database are verified before LevelDB opens them.
  */
-import { hasEntry, syncDirectory, writeAtomically, writeDurably } from './durable-file.js'
-import { readIdentity, encodeIdentity } from './identity.js'
+
 import { rm } from 'node:fs/promises'
+import path from 'node:path'
 import { ZooKeeperError } from '../../../model/errors.js'
 import type { StorageIdentity } from '../../storage.js'
-import { type Database, damagedFiles, destroyDatabase, openDatabase, openFailure, requireLabel } from '../leveldb/database.js'
+import {
+  type Database,
+  damagedFiles,
+  destroyDatabase,
+  openDatabase,
+  openFailure,
+  requireLabel,
+} from '../leveldb/database.js'
 import { asStorageError, levelCause } from '../leveldb/fail-stop.js'
 import { CHECKPOINT_KEY } from '../leveldb/keys.js'
-import { blankHistory } from '../leveldb/lost-blocks.js'
-import { checkTables, takeBackTornEdit } from '../leveldb/table-check.js'
+import { blankOldBlocks } from '../leveldb/lost-blocks.js'
+import { checkTables, rollBackTornEdit } from '../leveldb/table-check.js'
 import { type CheckpointRecord, decodeCheckpoint } from '../tree/checkpoint-record.js'
 import { type DirectoryLock, isLocked, lockDirectory } from './directory-lock.js'
 import { describeOwner, inThisProcess, openOriginalOf, writeOwner } from './directory-owner.js'
+import { hasEntry, syncDirectory, writeAtomically, writeDurably } from './durable-file.js'
+import { encodeIdentity, readIdentity } from './identity.js'
 import { FIRST_START } from './own-directory.js'
-import path from 'node:path'
 
 /** The opener of each directory that this process has open or is opening. The file `owner` is written later. */
 const openers = new Map<string, string>()
@@ -152,14 +160,14 @@ async function requireNoCopy(location: string): Promise<void> {
 
 async function requireIntactFiles(location: string, { incarnation }: StorageIdentity): Promise<void> {
   const [log, tree] = ['log', 'tree'].map(name => path.join(location, name)) as [string, string]
-  for (const database of [log, tree]) await takeBackTornEdit(database)
+  for (const database of [log, tree]) await rollBackTornEdit(database)
   const [inLog, inTree] = await Promise.all([checkTables(log), checkTables(tree)])
   const damaged = [...inLog, ...inTree]
   if (damaged.length === 0) return
   if (inTree.length > 0) throw damagedFiles(damaged)
   const checkpoint = await checkpointIn(tree, incarnation).catch(() => undefined)
   // An unreadable checkpoint is not reported here: the damage of log/ comes first.
-  if (checkpoint === undefined || !(await blankHistory(inLog, checkpoint))) throw damagedFiles(damaged)
+  if (checkpoint === undefined || !(await blankOldBlocks(inLog, checkpoint))) throw damagedFiles(damaged)
 }
 
 async function checkpointIn(tree: string, incarnation: string): Promise<CheckpointRecord> {

@@ -77,7 +77,7 @@ export async function openOriginalOf(directory: string): Promise<string | undefi
  * not.
  * The directory must have an identity.
  */
-export async function placeOf(directory: string, incarnation: string): Promise<string> {
+export async function directoryIdOf(directory: string, incarnation: string): Promise<string> {
   const { ino, birthtimeNs } = await stat(path.join(directory, 'identity'), { bigint: true })
   return createHash('sha256').update(`${incarnation} ${ino} ${birthtimeNs}`).digest('hex').slice(0, 32)
 }

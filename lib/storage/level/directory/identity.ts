@@ -6,18 +6,18 @@
  * docs/format.md "Directory".
  */
 import { readFile } from 'node:fs/promises'
+import path from 'node:path'
 import { asBuffer } from '../../../model/codec/cbor-reader.js'
-import { decodeSnapshotChunk } from '../../../model/codec/snapshot-chunk.js'
-import { MEMBERS_PATH } from '../../../model/members/member-list.js'
-import { writeAtomically } from './durable-file.js'
 import { crc32 } from '../../../model/codec/checksum.js'
+import { decodeSnapshotChunk } from '../../../model/codec/snapshot-chunk.js'
 import { ZooKeeperError } from '../../../model/errors.js'
 import { isPeerId } from '../../../model/ids.js'
+import { MEMBERS_PATH } from '../../../model/members/member-list.js'
 import type { StorageIdentity } from '../../storage.js'
-import path from 'node:path'
+import { writeAtomically } from './durable-file.js'
 
 /** The format of a directory with a dynamic configuration: see `raiseFormat`. */
-const LOGGED_LIST_FORMAT = 2
+const DYNAMIC_CONFIG_FORMAT = 2
 const TITLE = 'vivarium data directory'
 
 interface Identity extends StorageIdentity {
@@ -52,10 +52,10 @@ export function decodeIdentity(bytes: Buffer, file: string): Identity {
   const [title, format, ensemble, peer, incarnation] = signed.split('\n')
   const version = Number(fieldOf(format, 'format '))
   if (title !== TITLE || !Number.isInteger(version) || version < 1) throw damaged(file)
-  if (version > LOGGED_LIST_FORMAT) {
+  if (version > DYNAMIC_CONFIG_FORMAT) {
     throw new ZooKeeperError(
       'DATA_TOO_NEW',
-      `${file}: the data are in format ${version}, this release knows ${LOGGED_LIST_FORMAT}; start the release that wrote them`,
+      `${file}: the data are in format ${version}, this release knows ${DYNAMIC_CONFIG_FORMAT}; start the release that wrote them`,
     )
   }
   const identity = {
@@ -79,10 +79,13 @@ export function decodeIdentity(bytes: Buffer, file: string): Identity {
 export async function raiseFormat(location: string): Promise<void> {
   const identity = await readIdentity(location)
   if (identity.format === undefined)
-    await writeAtomically(path.join(location, 'identity'), encodeIdentity({ ...identity, format: LOGGED_LIST_FORMAT }))
+    await writeAtomically(
+      path.join(location, 'identity'),
+      encodeIdentity({ ...identity, format: DYNAMIC_CONFIG_FORMAT }),
+    )
 }
 
-export function hasLoggedList(chunk: Uint8Array): boolean {
+export function hasDynamicConfig(chunk: Uint8Array): boolean {
   if (!asBuffer(chunk).includes(MEMBERS_PATH)) return false
   return decodeSnapshotChunk(chunk).some(({ key }) => key === MEMBERS_PATH)
 }

@@ -5,13 +5,14 @@
  * - The next file overwrites the last released one. Allocating new page-cache pages took two to ten times the CPU time
  *   (measured).
  */
-import { withFile, unlessMissing, syncDirectory } from '../directory/durable-file.js'
+
 import { constants, readdir, rename } from 'node:fs/promises'
+import path from 'node:path'
 import { crc32 } from '../../../model/codec/checksum.js'
 import type { HistoryPiece } from '../../../model/tree/history-piece.js'
 import { formatZxid, type Zxid } from '../../../model/zxid.js'
+import { syncDirectory, unlessMissing, withFile } from '../directory/durable-file.js'
 import type { StoredPiece } from './history-index.js'
-import path from 'node:path'
 
 const ENDING = '.states'
 const SPARE = 'spare'
@@ -46,7 +47,7 @@ export function readPiece(directory: string, piece: StoredPiece): Promise<Uint8A
 }
 
 /** Releases the files that contain none of these pieces. Each becomes the spare file, replacing the previous one. */
-export async function giveUpOtherFiles(directory: string, kept: readonly StoredPiece[]): Promise<void> {
+export async function releaseOtherFiles(directory: string, kept: readonly StoredPiece[]): Promise<void> {
   const names = new Set(kept.map(({ file }) => nameOf(file)))
   for (const name of await readdir(directory))
     if (name.endsWith(ENDING) && !names.has(name))

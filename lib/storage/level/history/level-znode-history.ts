@@ -5,20 +5,29 @@
  * - It belongs to one generation of the tree. It is reset after a snapshot, a gap, a repair or damage.
  * - A peer can run without it, so its tables are not verified at a start.
  */
+
 import { rm } from 'node:fs/promises'
+import path from 'node:path'
 import { piecesFor, statesIn } from '../../../model/codec/history-piece.js'
-import { ZooKeeperError } from '../../../model/errors.js'
+import { reasonIn, ZooKeeperError } from '../../../model/errors.js'
 import type { ReplacedZnode } from '../../../model/tree/history-piece.js'
 import type { ReplicaChanges } from '../../../model/tree/replica-image.js'
 import { formatZxid, isAfter, later, type Zxid } from '../../../model/zxid.js'
 import { type HistoryLimits, outdated, type ReplacedQuery, type ZnodeHistory } from '../../znode-history.js'
 import { type Database, openDatabase, writeBatch } from '../leveldb/database.js'
-import { reasonOf } from '../leveldb/fail-stop.js'
 import type { CheckpointRecord } from '../tree/checkpoint-record.js'
-import { giveUpOtherFiles, readPiece, writePieces } from './history-files.js'
-import { allPieces, decodePiece, historyLabel, pieceDeletion, pieceOperation, rangeOperation, readRange, type StoredPiece } from './history-index.js'
+import { readPiece, releaseOtherFiles, writePieces } from './history-files.js'
+import {
+  allPieces,
+  decodePiece,
+  historyLabel,
+  pieceDeletion,
+  pieceOperation,
+  rangeOperation,
+  readRange,
+  type StoredPiece,
+} from './history-index.js'
 import { formerPieces } from './history-migration.js'
-import path from 'node:path'
 
 const NAME = 'history'
 
@@ -60,7 +69,7 @@ export class LevelZnodeHistory implements ZnodeHistory {
       return history
     } catch (error) {
       await database?.close()
-      warn(`the history of znodes in ${folder} cannot be read (${reasonOf(error)}). It is replaced by an empty one`)
+      warn(`the history of znodes in ${folder} cannot be read (${reasonIn(error)}). It is replaced by an empty one`)
     }
     await deleteZnodeHistory(location)
     const history = new LevelZnodeHistory(await openDatabase(folder, true), limits, incarnation, checkpoint.zxid)
@@ -89,7 +98,7 @@ export class LevelZnodeHistory implements ZnodeHistory {
     await this.#database.clear()
     const range = rangeOperation({ since: zxid, until: zxid })
     await writeBatch(this.#database, [historyLabel(this.#incarnation, generation), range])
-    await giveUpOtherFiles(this.#database.location, [])
+    await releaseOtherFiles(this.#database.location, [])
   }
 
   /** A damaged piece ends the read with HISTORY_PURGED. The history then begins after that piece. */
@@ -136,6 +145,6 @@ export class LevelZnodeHistory implements ZnodeHistory {
   async #save(until: Zxid, added: readonly StoredPiece[], gone: readonly StoredPiece[]): Promise<void> {
     const range = rangeOperation({ since: this.#since, until })
     await writeBatch(this.#database, [...added.map(pieceOperation), ...gone.map(pieceDeletion), range])
-    await giveUpOtherFiles(this.#database.location, this.#pieces)
+    await releaseOtherFiles(this.#database.location, this.#pieces)
   }
 }

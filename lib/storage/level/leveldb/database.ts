@@ -5,8 +5,8 @@
  * synced write does not make the earlier one durable. So every write that a later one relies on goes through putSynced
  * or writeBatch.
  */
-import { ZooKeeperError } from '../../../model/errors.js'
-import { asStorageError, levelCause, reasonOf } from './fail-stop.js'
+import { reasonIn, ZooKeeperError } from '../../../model/errors.js'
+import { asStorageError, levelCause } from './fail-stop.js'
 import { decodeWords, encodeWords } from './fixed-record.js'
 import { type KeyRange, LABEL_KEY } from './keys.js'
 import { Level } from './native-level.js'
@@ -133,7 +133,7 @@ export async function requireLabel(database: Database, incarnation: string, name
   try {
     decodeWords(found, LABEL_VERSION, 5, what)
   } catch (error) {
-    throw new ZooKeeperError((error as ZooKeeperError).code, `${reasonOf(error)}. ${WHAT_TO_DO}`, {
+    throw new ZooKeeperError((error as ZooKeeperError).code, `${reasonIn(error)}. ${WHAT_TO_DO}`, {
       cause: error,
     })
   }

@@ -3,7 +3,7 @@
  * The state on disk is then unknown until the store is reopened. All components of a store share one FailStop.
  * This file also turns the errors of LevelDB and the file system into ZooKeeperErrors.
  */
-import { hasCode, ZooKeeperError } from '../../../model/errors.js'
+import { hasCode, reasonIn, ZooKeeperError } from '../../../model/errors.js'
 import { InvariantViolation } from '../../../model/invariant.js'
 
 export class FailStop {
@@ -16,7 +16,7 @@ export class FailStop {
   /** Throws STORAGE_FAILED after the first failure. */
   check(): void {
     if (this.#failure === undefined) return
-    const why = `the store has stopped, reopen it: ${reasonOf(this.#failure)}`
+    const why = `the store has stopped, reopen it: ${reasonIn(this.#failure)}`
     throw new ZooKeeperError('STORAGE_FAILED', why, { outcome: 'not-applied', cause: this.#failure })
   }
 
@@ -39,19 +39,13 @@ export class FailStop {
   }
 }
 
-/** The message of an error without its leading code, to be part of another message. */
-export function reasonOf(error: unknown): string {
-  const text = error instanceof Error ? error.message : String(error)
-  return error instanceof ZooKeeperError ? text.slice(error.code.length + 2) : text
-}
-
 export function asStorageError(what: string, error: unknown): ZooKeeperError {
   if (error instanceof ZooKeeperError) return error
   const cause = levelCause(error)
   // LevelDB reports EINVAL when it reads beyond the end of a truncated table.
   const cut = cause?.code === 'LEVEL_IO_ERROR' && /\.ldb: Invalid argument/.test(cause.message)
   const code = cut || cause?.code === 'LEVEL_CORRUPTION' ? 'DATA_CORRUPT' : 'STORAGE_FAILED'
-  const why = cause?.message ?? reasonOf(error)
+  const why = cause?.message ?? reasonIn(error)
   return new ZooKeeperError(code, `${what}: ${why}`, { outcome: 'unknown', cause: error })
 }
 
@@ -65,3 +59,5 @@ export function levelCause(error: unknown): { readonly code: string; readonly me
   }
   return undefined
 }
+
+export { reasonIn as reasonOf }

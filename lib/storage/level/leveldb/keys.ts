@@ -35,7 +35,7 @@ export function groupKey(generation: number, first: Zxid): Buffer {
 }
 
 /** The first key after `key`. */
-export function behind(key: Buffer): Buffer {
+export function keyAfter(key: Buffer): Buffer {
   return Buffer.concat([key, Buffer.alloc(1)])
 }
 

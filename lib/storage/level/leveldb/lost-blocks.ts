@@ -13,7 +13,7 @@ import type { DamagedFile } from './table-check.js'
 import { blankBlock, type DamagedBlock } from './table-file.js'
 
 /** Blanks all damaged blocks of log/. If any may hold needed data, it changes nothing and returns false. */
-export async function blankHistory(
+export async function blankOldBlocks(
   damaged: readonly DamagedFile[],
   { generation, zxid }: Pick<CheckpointRecord, 'generation' | 'zxid'>,
 ): Promise<boolean> {

@@ -6,12 +6,13 @@
  * - LevelDB does verify write-ahead files. The log and the tree detect the records that it drops (D1, D9).
  * docs/format.md "LevelDB's own files".
  */
-import { withFile } from '../directory/durable-file.js'
+
 import { readdir, readFile } from 'node:fs/promises'
+import path from 'node:path'
+import { withFile } from '../directory/durable-file.js'
 import { Malformed } from './byte-reader.js'
 import { type Manifest, type ManifestHistory, readManifest, type TableRecord } from './manifest.js'
 import { type DamagedBlock, damagedBlocks } from './table-file.js'
-import path from 'node:path'
 
 export interface DamagedFile {
   /** The path, with its directory. */
@@ -57,7 +58,7 @@ export async function checkTables(location: string): Promise<readonly DamagedFil
  * The state before the record is then complete, because LevelDB deletes old files only after syncing the directory.
  * If a table was lost in another way, the files that the record replaced are gone too, and nothing is rolled back.
  */
-export async function takeBackTornEdit(location: string): Promise<boolean> {
+export async function rollBackTornEdit(location: string): Promise<boolean> {
   const manifest = await readCurrent(location, [])
   const before = manifest?.history.before
   if (manifest === undefined || before === undefined) return false
@@ -117,7 +118,11 @@ async function readTable(file: string, { bytes }: TableRecord, buffer: Buffer): 
 }
 
 /** Runs `work`. If the file is damaged or missing, adds it to `damaged` and returns undefined. */
-async function recordingDamage<T>(damaged: DamagedFile[], file: string, work: () => Promise<T>): Promise<T | undefined> {
+async function recordingDamage<T>(
+  damaged: DamagedFile[],
+  file: string,
+  work: () => Promise<T>,
+): Promise<T | undefined> {
   try {
     return await work()
   } catch (error) {

@@ -22,7 +22,7 @@ const WORDS = 7
 /** A disk sector: a torn write of one slot does not touch the other. */
 const SLOT_BYTES = 512
 
-export interface Mark {
+export interface Watermark {
   readonly generation: number
   /** The last entry of the log that is known to be durable. */
   readonly zxid: Zxid
@@ -35,13 +35,13 @@ export class DurableMark {
   /** Both slots were intact, so the watermark is the last one written. */
   readonly intact: boolean
   #sequence: number
-  #mark: Mark
+  #mark: Watermark
   #dirty = false
   #timer: NodeJS.Timeout | undefined
   /** The last write. Writes run one after another. */
   #writing: Promise<void> = Promise.resolve()
 
-  private constructor(file: FileHandle, failStop: FailStop, intact: boolean, sequence: number, mark: Mark) {
+  private constructor(file: FileHandle, failStop: FailStop, intact: boolean, sequence: number, mark: Watermark) {
     this.#file = file
     this.intact = intact
     this.#failStop = failStop
@@ -50,7 +50,7 @@ export class DurableMark {
   }
 
   /** Creates the file, at the first start. */
-  static async create(path: string, mark: Mark): Promise<void> {
+  static async create(path: string, mark: Watermark): Promise<void> {
     const content = Buffer.alloc(2 * SLOT_BYTES)
     encodeSlot(0, mark).copy(content, 0)
     encodeSlot(1, mark).copy(content, SLOT_BYTES)
@@ -77,12 +77,12 @@ export class DurableMark {
     }
   }
 
-  get value(): Mark {
+  get value(): Watermark {
     return this.#mark
   }
 
   /** Call it once the log or the epochs of `mark` are durable. The file follows within WATERMARK_DELAY_MS. */
-  advance(mark: Partial<Mark>): void {
+  advance(mark: Partial<Watermark>): void {
     this.#mark = { ...this.#mark, ...mark }
     this.#dirty = true
     this.#timer ??= setTimeout(() => {
@@ -93,7 +93,7 @@ export class DurableMark {
   }
 
   /** Resolves when `mark` is durable. Only then may the log be truncated. */
-  lower(mark: Partial<Mark>): Promise<void> {
+  lower(mark: Partial<Watermark>): Promise<void> {
     this.#mark = { ...this.#mark, ...mark }
     this.#dirty = true
     return this.flush()
@@ -128,19 +128,19 @@ export class DurableMark {
 }
 
 /** The newest intact slot. Undefined if neither is intact. Throws DATA_TOO_NEW. */
-export function decodeMark(content: Buffer): (MarkSlot & { readonly intact: boolean }) | undefined {
+export function decodeMark(content: Buffer): (WatermarkSlot & { readonly intact: boolean }) | undefined {
   const slots = [0, 1].map(slot => decodeSlot(content, slot)).filter(slot => slot !== undefined)
   const [newest] = slots.sort((a, b) => b.sequence - a.sequence)
   return newest === undefined ? undefined : { ...newest, intact: slots.length === 2 }
 }
 
-export function encodeSlot(sequence: number, { generation, zxid, epochs }: Mark): Buffer {
+export function encodeSlot(sequence: number, { generation, zxid, epochs }: Watermark): Buffer {
   const words = [generation, zxid.epoch, zxid.counter, epochs.accepted, epochs.current]
   return encodeWords(VERSION, [...twoWords(sequence), ...words])
 }
 
 /** Undefined for a slot that is torn or was never written. Throws DATA_TOO_NEW for an intact one of a later version. */
-export function decodeSlot(content: Buffer, slot: number): MarkSlot | undefined {
+export function decodeSlot(content: Buffer, slot: number): WatermarkSlot | undefined {
   const at = slot * SLOT_BYTES
   try {
     const words = decodeWords(content.subarray(at, at + wordsLength(WORDS)), VERSION, WORDS, 'the durable watermark')
@@ -155,8 +155,8 @@ export function decodeSlot(content: Buffer, slot: number): MarkSlot | undefined 
   }
 }
 
-interface MarkSlot {
+interface WatermarkSlot {
   readonly sequence: number
-  readonly mark: Mark
+  readonly mark: Watermark
 }
 type SlotWords = [number, number, number, number, number, number, number]

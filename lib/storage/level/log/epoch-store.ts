@@ -4,13 +4,12 @@
  * - The voters' record names its epoch, so a record that an earlier release left behind is ignored.
  */
 
-import { ZooKeeperError } from '../../../model/errors.js'
+import { reasonIn, ZooKeeperError } from '../../../model/errors.js'
 import { isPeerId } from '../../../model/ids.js'
 import type { Electorate, Voter } from '../../../model/members/ensemble-config.js'
 import type { Epochs } from '../../../model/messages/log-summary.js'
 import { wrongWithEpochs } from '../../log-validator.js'
 import { type Database, type Operation, WHAT_TO_DO, writeBatch } from '../leveldb/database.js'
-import { reasonOf } from '../leveldb/fail-stop.js'
 import { decodeWords, encodeWords, wordsLength } from '../leveldb/fixed-record.js'
 import { EPOCHS_KEY, VOTERS_KEY } from '../leveldb/keys.js'
 
@@ -61,7 +60,7 @@ export async function loadEpochs(log: Database, marked: Epochs): Promise<Epochs>
     throw new ZooKeeperError('DATA_CORRUPT', `${what} ${wrong}`)
   } catch (error) {
     if (!(error instanceof ZooKeeperError) || error.code !== 'DATA_CORRUPT') throw error
-    throw new ZooKeeperError('DATA_CORRUPT', `${reasonOf(error)}. ${WHAT_TO_DO}`, { cause: error })
+    throw new ZooKeeperError('DATA_CORRUPT', `${reasonIn(error)}. ${WHAT_TO_DO}`, { cause: error })
   }
 }
 

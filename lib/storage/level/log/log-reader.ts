@@ -10,7 +10,7 @@ import { ZooKeeperError } from '../../../model/errors.js'
 import type { Proposal } from '../../../model/messages/proposal.js'
 import { formatZxid, isAtMost, sameZxid, type Zxid } from '../../../model/zxid.js'
 import type { Database } from '../leveldb/database.js'
-import { behind, type KeyRange, zxidOfGroupKey } from '../leveldb/keys.js'
+import { type KeyRange, keyAfter, zxidOfGroupKey } from '../leveldb/keys.js'
 import { readGroup } from './log-scan.js'
 
 const BATCH_BYTES = 256 * 1024
@@ -67,7 +67,7 @@ export class LogReader {
             groups ??= groupsIn(log.database, this.#range, reading)
             const found = await groups.nextv(GROUPS_PER_READ)
             if (found.length === 0) break
-            this.#range = { gte: behind(found.at(-1)![0]), lt: this.#range.lt }
+            this.#range = { gte: keyAfter(found.at(-1)![0]), lt: this.#range.lt }
             this.#groups = found.reverse()
           }
           await this.#decode(this.#groups.pop()!, at)

@@ -3,15 +3,15 @@
  * - A torn tail is truncated. If an acknowledged entry is lost, opening fails.
  * - Bad records from before the checkpoint only shorten the log. Txns up to the checkpoint are not decoded.
  */
+
 import { decodeGroup, decodeGroupHeaders } from '../../../model/codec/record.js'
-import { ZooKeeperError } from '../../../model/errors.js'
+import { reasonIn, ZooKeeperError } from '../../../model/errors.js'
 import type { HistorySummary } from '../../../model/messages/log-summary.js'
 import type { Proposal, ProposalHeader } from '../../../model/messages/proposal.js'
 import { formatZxid, isAfter, isAtMost, type Zxid } from '../../../model/zxid.js'
-import { type LogBounds, LogJudge, wrongIn } from '../../log-validator.js'
+import { chainError, type LogBounds, LogJudge } from '../../log-validator.js'
 import type { LostHistory } from '../../storage.js'
 import { type Database, WHAT_TO_DO } from '../leveldb/database.js'
-import { reasonOf } from '../leveldb/fail-stop.js'
 import { groupsOf, zxidOfGroupKey } from '../leveldb/keys.js'
 import { entriesOf } from '../leveldb/sliced-reads.js'
 import { type Now, TimeSlice } from '../leveldb/time-slice.js'
@@ -84,10 +84,10 @@ function checked<Entry extends ProposalHeader>(
   if (first === undefined) return 'a malformed key'
   try {
     const group = decode(value)
-    const wrong = wrongIn(group, first, group[0]?.previous ?? first)
+    const wrong = chainError(group, first, group[0]?.previous ?? first)
     return wrong === undefined ? group : `at ${formatZxid(first)}: ${wrong}`
   } catch (error) {
     if (!(error instanceof ZooKeeperError) || error.code !== 'DATA_CORRUPT') throw error
-    return `at ${formatZxid(first)}: ${reasonOf(error)}`
+    return `at ${formatZxid(first)}: ${reasonIn(error)}`
   }
 }

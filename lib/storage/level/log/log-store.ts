@@ -6,7 +6,7 @@
  * - A purge syncs the new base before it deletes.
  * - LevelDB shows a value only after its sync, so readers see durable entries only.
  */
-import { requireRetained, HistoryPins, type LogRetention } from '../../log-retention.js'
+
 import { asBuffer } from '../../../model/codec/cbor-reader.js'
 import { CborWriter } from '../../../model/codec/cbor-writer.js'
 import { decodeGroup, encodeGroup } from '../../../model/codec/record.js'
@@ -14,10 +14,19 @@ import { ZooKeeperError } from '../../../model/errors.js'
 import { invariant } from '../../../model/invariant.js'
 import type { Proposal } from '../../../model/messages/proposal.js'
 import { formatZxid, isAfter, isAtMost, sameZxid, type Zxid } from '../../../model/zxid.js'
+import { HistoryPins, type LogRetention, requireRetained } from '../../log-retention.js'
 import { type LostHistory, requireChained } from '../../storage.js'
 import { type Database, type Operation, putSynced, WHAT_TO_DO, writeBatch } from '../leveldb/database.js'
 import { decodeWords, encodeWords } from '../leveldb/fixed-record.js'
-import { BASE_KEY, behind, groupKey, groupsOf, groupsOutside, type KeyRange, zxidOfGroupKey } from '../leveldb/keys.js'
+import {
+  BASE_KEY,
+  groupKey,
+  groupsOf,
+  groupsOutside,
+  type KeyRange,
+  keyAfter,
+  zxidOfGroupKey,
+} from '../leveldb/keys.js'
 import type { Now } from '../leveldb/time-slice.js'
 import type { DurableMark } from './durable-watermark.js'
 import { LogReader, READING } from './log-reader.js'
@@ -227,15 +236,15 @@ export class LogStore {
   }
 
   /** Stale keys, to be cleared in the background. */
-  voidRanges(): readonly KeyRange[] {
-    const beforeBase = { gte: groupsOf(this.#generation).gte, lt: behind(groupKey(this.#generation, this.#base)) }
+  staleRanges(): readonly KeyRange[] {
+    const beforeBase = { gte: groupsOf(this.#generation).gte, lt: keyAfter(groupKey(this.#generation, this.#base)) }
     return [...groupsOutside(this.#generation), beforeBase]
   }
 
   /** The groups from the one that contains `zxid`, if there is one. */
   async #rangeFrom(zxid: Zxid): Promise<KeyRange> {
     const { gte, lt } = groupsOf(this.#generation)
-    const upTo = behind(groupKey(this.#generation, zxid))
+    const upTo = keyAfter(groupKey(this.#generation, zxid))
     const [key] = await this.#database.keys({ gte, lt: upTo, reverse: true, limit: 1 }).all()
     return { gte: key ?? gte, lt }
   }

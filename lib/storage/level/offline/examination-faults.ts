@@ -3,8 +3,8 @@
  * Data of a later version count too, and `tooNew` names the first of them.
  * The list is plain data, so that it can pass between processes.
  */
-import { hasCode } from '../../../model/errors.js'
-import { levelCause, reasonOf } from '../leveldb/fail-stop.js'
+import { hasCode, reasonIn } from '../../../model/errors.js'
+import { levelCause } from '../leveldb/fail-stop.js'
 
 const NAMED_MAX = 5
 
@@ -21,7 +21,7 @@ export class Faults implements FaultList {
   tooNew: string | undefined
 
   add(what: string, error: unknown): void {
-    const why = levelCause(error)?.message ?? reasonOf(error)
+    const why = levelCause(error)?.message ?? reasonIn(error)
     if (hasCode(error, 'DATA_TOO_NEW')) this.tooNew ??= `${what}: ${why}`
     this.count++
     if (this.named.length < NAMED_MAX) this.named.push(why.startsWith(what) ? why : `${what}: ${why}`)

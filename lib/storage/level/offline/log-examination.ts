@@ -10,7 +10,7 @@ import { decodeGroup } from '../../../model/codec/record.js'
 import type { EpochRange, Epochs } from '../../../model/messages/log-summary.js'
 import type { Proposal } from '../../../model/messages/proposal.js'
 import { formatZxid, isAfter, isAtMost, sameZxid, type Zxid } from '../../../model/zxid.js'
-import { HistoryRanges, wrongIn } from '../../log-validator.js'
+import { chainError, HistoryRanges } from '../../log-validator.js'
 import type { Database } from '../leveldb/database.js'
 import { groupsOf, groupsOutside, zxidOfGroupKey } from '../leveldb/keys.js'
 import { readEpochs } from '../log/epoch-store.js'
@@ -83,13 +83,13 @@ export async function examineLog(database: Database, tree: TreeSays | undefined)
         if (first === undefined) throw new Error('not read')
         const group = decodeGroup(value)
         found.transactions += group.length
-        const wrong = wrongIn(group, first, runs.at(-1)!.to)
+        const wrong = chainError(group, first, runs.at(-1)!.to)
         if (wrong === undefined) {
           runs.at(-1)!.add(group)
           return
         }
         // A group that is intact in itself begins a new run.
-        if (wrongIn(group, first, group[0]?.previous ?? first) === undefined) {
+        if (chainError(group, first, group[0]?.previous ?? first) === undefined) {
           runs.push(new Run(group[0]!.previous, tree?.zxid))
           runs.at(-1)!.add(group)
         }

@@ -5,18 +5,30 @@
  * - Hard links would be unsafe: with a cut MANIFEST, LevelDB truncated tables to reuse their numbers (28 of 35 opens).
  * - It takes the same locks as a peer (directory-lock.ts). `lockOf` takes LevelDB's own.
  */
-import { unlessMissing } from '../directory/durable-file.js'
+
 import { rmSync } from 'node:fs'
-import { access, appendFile, constants, copyFile, mkdir, mkdtemp, readdir, readFile, rm, symlink } from 'node:fs/promises'
+import {
+  access,
+  appendFile,
+  constants,
+  copyFile,
+  mkdir,
+  mkdtemp,
+  readdir,
+  readFile,
+  rm,
+  symlink,
+} from 'node:fs/promises'
+import path from 'node:path'
 import { ZooKeeperError } from '../../../model/errors.js'
 import { claim, lockedByOther, unclaim } from '../directory/data-directory.js'
 import { type DirectoryLock, HELD } from '../directory/directory-lock.js'
+import { unlessMissing } from '../directory/durable-file.js'
 import { lockFile } from '../directory/file-lock.js'
 import { locateData } from '../directory/own-directory.js'
 import { openDatabase } from '../leveldb/database.js'
 import { asStorageError, levelCause } from '../leveldb/fail-stop.js'
-import { takeBackTornEdit } from '../leveldb/table-check.js'
-import path from 'node:path'
+import { rollBackTornEdit } from '../leveldb/table-check.js'
 
 /** Folders with a file LOCK: a peer's lock, and the databases that a peer of an earlier release may have open. */
 const LOCKED = ['lock', 'log', 'tree']
@@ -108,7 +120,7 @@ export class OfflineDirectory {
           constants.COPYFILE_FICLONE,
         )
       }
-      return { copy, tornEdit: await takeBackTornEdit(copy) }
+      return { copy, tornEdit: await rollBackTornEdit(copy) }
     } catch (error) {
       const where = `a private copy of ${source} in ${path.dirname(this.#scratch)} (TMPDIR names another place)`
       throw new ZooKeeperError('STORAGE_FAILED', `making ${where}: ${(error as Error).message}`, { cause: error })

@@ -17,7 +17,7 @@ import { encodeTreeEntry } from './tree-entry.js'
 /** A chunk's first and last range may be partial. More sparse ranges than that mean that the changes are scattered. */
 const SPARSE_RANGES_MAX = 2
 
-export class CarryOver {
+export class ChunkApplier {
   readonly operations: Operation[] = []
   /** Bytes of the single znodes that the operations write. */
   singleBytes = 0

@@ -16,13 +16,13 @@ import { valuesOf } from '../leveldb/sliced-reads.js'
 import { type Now, TimeSlice } from '../leveldb/time-slice.js'
 import { encodeTreeEntry, requireIntactValue } from './tree-entry.js'
 import { type LoadedTree, loadSessions, loadTree } from './tree-reader.js'
-import { LoadedNodes } from './znode-loader.js'
+import { ZnodeLoader } from './znode-loader.js'
 
 export class ReceivedTree {
   readonly #database: Database
   readonly #generation: number
   readonly #now: Now
-  readonly #nodes = new LoadedNodes()
+  readonly #nodes = new ZnodeLoader()
   readonly #packs: number[] = []
   #sessions = 0
   /** The last path. Paths have no surrogates, so string order equals byte order. */

@@ -14,17 +14,17 @@ import { entriesOf, type TreeSnapshot, valuesOf } from '../leveldb/sliced-reads.
 import { type Now, TimeSlice } from '../leveldb/time-slice.js'
 import { requireOwnKey, type SingleNode, SingleNodes } from './single-nodes.js'
 import { decodeTreeEntry, keyOfTreeEntry, requireIntactValue, valueOfTreeEntry } from './tree-entry.js'
-import { LoadedNodes } from './znode-loader.js'
+import { ZnodeLoader } from './znode-loader.js'
 
 export interface LoadedTree {
-  readonly nodes: LoadedNodes
+  readonly nodes: ZnodeLoader
   readonly sessions: readonly SessionRecord[]
   /** Bytes of the znodes that are in no pack. */
   readonly singleBytes: number
 }
 
 export async function loadTree(database: Database, generation: number, packed: boolean, now: Now): Promise<LoadedTree> {
-  const nodes = new LoadedNodes()
+  const nodes = new ZnodeLoader()
   const timeSlice = new TimeSlice(now)
   const removed: string[] = []
   let singleBytes = 0
@@ -51,7 +51,7 @@ export async function loadTree(database: Database, generation: number, packed: b
 async function loadPacks(
   database: Database,
   generation: number,
-  nodes: LoadedNodes,
+  nodes: ZnodeLoader,
   timeSlice: TimeSlice,
 ): Promise<void> {
   for await (const slice of entriesOf(database, packsOf(generation))) {

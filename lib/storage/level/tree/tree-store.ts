@@ -6,17 +6,17 @@
  * - Every write is synced before the next step that relies on it (database.ts says why).
  * - level-storage.ts serializes the calls. Readers use a LevelDB snapshot.
  */
+
 import { asBuffer } from '../../../model/codec/cbor-reader.js'
-import { ZooKeeperError } from '../../../model/errors.js'
+import { reasonIn, ZooKeeperError } from '../../../model/errors.js'
 import type { ReplicaChanges, ReplicaImage } from '../../../model/tree/replica-image.js'
 import type { SnapshotHeader } from '../../storage.js'
 import { clearSlowly, type Database, type Operation, putSynced, WHAT_TO_DO, writeBatch } from '../leveldb/database.js'
-import { reasonOf } from '../leveldb/fail-stop.js'
 import { CHECKPOINT_KEY, journalKey, journalRange, type KeyRange, treeOutside } from '../leveldb/keys.js'
 import { type Now, TimeSlice } from '../leveldb/time-slice.js'
 import { chunksOfChanges, SLICE_BYTES, SLICE_ENTRIES } from './checkpoint-chunks.js'
 import { type CheckpointRecord, checkpointOperation, decodeCheckpoint } from './checkpoint-record.js'
-import { CarryOver } from './chunk-applier.js'
+import { ChunkApplier } from './chunk-applier.js'
 import { ReceivedTree } from './received-tree.js'
 import { TreePacker } from './tree-packer.js'
 import { loadTree, snapshotChunks } from './tree-reader.js'
@@ -103,7 +103,7 @@ export class TreeStore {
       last = chunk
     }
     if (journalChunks === 0) {
-      const applied = last && new CarryOver(next, last).asSingles()
+      const applied = last && new ChunkApplier(next, last).asSingles()
       await writeBatch(this.#database, [...(applied?.operations ?? []), checkpointOperation(next)])
       this.#checkpoint = next
       this.#singleBytes += applied?.singleBytes ?? 0
@@ -194,7 +194,7 @@ export class TreeStore {
   }
 
   /** Stale keys, to be cleared before the next snapshot is received: replaced trees and aborted snapshots. */
-  voidRanges(): readonly KeyRange[] {
+  staleRanges(): readonly KeyRange[] {
     return treeOutside(this.#checkpoint.generation)
   }
 
@@ -217,7 +217,7 @@ export class TreeStore {
 
   async #applyChunk(chunk: Uint8Array): Promise<void> {
     const before = this.#checkpoint
-    const applier = new CarryOver(before, chunk)
+    const applier = new ChunkApplier(before, chunk)
     const isLarge = before.journalChunks * SLICE_BYTES >= this.#packBytes / 2
     const { operations, packed, singleBytes } = isLarge ? await applier.intoPacks(this.#database) : applier.asSingles()
     const record = { ...before, packed }
@@ -230,7 +230,7 @@ export class TreeStore {
 
 function withAdvice(database: Database, error: unknown): unknown {
   if (!(error instanceof ZooKeeperError) || error.code !== 'DATA_CORRUPT') return error
-  return new ZooKeeperError('DATA_CORRUPT', `${database.location} is damaged: ${reasonOf(error)}. ${WHAT_TO_DO}`, {
+  return new ZooKeeperError('DATA_CORRUPT', `${database.location} is damaged: ${reasonIn(error)}. ${WHAT_TO_DO}`, {
     cause: error,
   })
 }

@@ -6,7 +6,7 @@ import { decodeStoredZnode, SharedParts } from '../../../model/codec/tree-codec.
 import { pathState } from '../../../model/crc32.js'
 import { ZooKeeperError } from '../../../model/errors.js'
 
-export class LoadedNodes extends LoadedZnodes {
+export class ZnodeLoader extends LoadedZnodes {
   readonly #shared = new SharedParts()
   /** Single znodes whose outdated pack entry has not been seen yet. */
   readonly #singles = new Set<string>()

@@ -6,7 +6,7 @@ import fc from 'fast-check'
 import { Level } from 'level'
 import { crc32c, maskedCrc32c, viewOf } from '../../../../lib/storage/level/leveldb/crc32c.js'
 import { uncompress } from '../../../../lib/storage/level/leveldb/snappy.js'
-import { checkTables, takeBackTornEdit } from '../../../../lib/storage/level/leveldb/table-check.js'
+import { checkTables, rollBackTornEdit } from '../../../../lib/storage/level/leveldb/table-check.js'
 import { SeededRandom } from '../../../../lib/testing/seeded-random.js'
 import { flipped } from '../data-dir.js'
 
@@ -221,7 +221,7 @@ describe('the check of LevelDB files', () => {
       const { size } = await stat(cut)
       await cp(manifest!, cut)
       expect((await checkTables(before)).map(({ why }) => why)).to.deep.equal(['it is missing'])
-      await takeBackTornEdit(before)
+      await rollBackTornEdit(before)
       expect((await stat(cut)).size).to.equal(size)
       expect(await checkTables(before)).to.deep.equal([])
       const database = new Level<string, string>(before)
@@ -235,7 +235,7 @@ describe('the check of LevelDB files', () => {
       const [table] = await filesOf(location, /\.ldb$/)
       await rm(table!)
       const intact = await readFile(manifest!)
-      await takeBackTornEdit(location)
+      await rollBackTornEdit(location)
       expect((await readFile(manifest!)).equals(intact)).to.equal(true)
       expect((await checkTables(location)).map(({ why }) => why)).to.deep.equal(['it is missing'])
     })

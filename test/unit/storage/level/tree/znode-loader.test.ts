@@ -6,7 +6,7 @@ import { type Acl, OPEN_ACL_UNSAFE } from '../../../../../lib/model/tree/acl.js'
 import { EMPTY_DIGEST } from '../../../../../lib/model/tree/digest.js'
 import type { Znode } from '../../../../../lib/model/tree/znode.js'
 import { zxid } from '../../../../../lib/model/zxid.js'
-import { LoadedNodes } from '../../../../../lib/storage/level/tree/znode-loader.js'
+import { ZnodeLoader } from '../../../../../lib/storage/level/tree/znode-loader.js'
 
 const OWN_ACL: Acl = [{ perms: 3, scheme: 'digest', id: 'me:x' }]
 const data: readonly (Uint8Array | null)[] = [null, new Uint8Array(0), Uint8Array.of(0, 200, 255), new Uint8Array(900)]
@@ -24,8 +24,8 @@ const znodes = new Map(
 )
 const header = { zxid: zxid(2, 9), time: 1.7e12, digest: EMPTY_DIGEST, sessions: [] }
 
-function loaded(): LoadedNodes {
-  const nodes = new LoadedNodes()
+function loaded(): ZnodeLoader {
+  const nodes = new ZnodeLoader()
   for (const [path, znode] of znodes) {
     const bytes = Buffer.from(encodeZnode(znode))
     nodes.addSingle(path, bytes, 0)
@@ -34,7 +34,7 @@ function loaded(): LoadedNodes {
   return nodes
 }
 
-function addPack(nodes: LoadedNodes, paths: readonly string[]): void {
+function addPack(nodes: ZnodeLoader, paths: readonly string[]): void {
   const writer = new SnapshotChunkWriter()
   for (const path of paths) writer.add('node', path, encodeZnode({ ...znodes.get('/b')!, version: 99 }))
   const reader = new SnapshotChunkReader(writer.end()!)
@@ -68,7 +68,7 @@ describe('loaded znodes', () => {
   })
 
   it('ignore the pack entries of znodes that were changed or deleted since', () => {
-    const nodes = new LoadedNodes()
+    const nodes = new ZnodeLoader()
     for (const [path, znode] of znodes) nodes.addSingle(path, Buffer.from(encodeZnode(znode)), 0)
     addPack(nodes, ['/b', '/b/gone', '/b/gone/too'])
     for (const path of ['/b/gone', '/b/gone/too', '/never']) nodes.remove(path)
@@ -79,14 +79,14 @@ describe('loaded znodes', () => {
   })
 
   it('D9: are damaged when two packs have a path, even if a single overrides it', () => {
-    const nodes = new LoadedNodes()
+    const nodes = new ZnodeLoader()
     nodes.addSingle('/b', Buffer.from(encodeZnode(znodes.get('/b')!)), 0)
     for (let n = 0; n < 2; n++) addPack(nodes, ['/b'])
     expect(() => nodes.end()).to.throw('occurs twice')
   })
 
   it('D9: are damaged when a path occurs twice', () => {
-    const nodes = new LoadedNodes()
+    const nodes = new ZnodeLoader()
     const bytes = Buffer.from(encodeZnode(znodes.get('/b')!))
     for (let n = 0; n < 2; n++) nodes.addSingle('/b', bytes, 0)
     expect(() => nodes.end())
