@@ -18,7 +18,7 @@ import type { Timeline } from './timeline.js'
 import { VirtualDisk } from './virtual-disk.js'
 import { VirtualNetwork } from './virtual-network.js'
 import { type PeerObserver, VirtualPeer } from './virtual-peer.js'
-import type { ClockBehaviour } from './virtual-process.js'
+import type { Pace } from './virtual-process.js'
 import { addressOf } from './virtual-transport.js'
 
 export interface VirtualEnsembleOptions {
@@ -31,7 +31,7 @@ export interface VirtualEnsembleOptions {
   readonly diskMs: number
   /** @default 0 */
   readonly splitChance?: number
-  readonly pace?: (peer: PeerId, random: SeededRandom) => ClockBehaviour
+  readonly pace?: (peer: PeerId, random: SeededRandom) => Pace
   /** Options of every peer. */
   readonly peer?: Partial<PeerOptions> & LogRetention
   /** Options of one peer. They override `peer`. */

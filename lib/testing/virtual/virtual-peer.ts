@@ -29,14 +29,14 @@ import type { PoolProbe } from '../../platform/pool-probe.js'
 import type { Timeline } from './timeline.js'
 import type { VirtualDisk } from './virtual-disk.js'
 import type { VirtualNetwork } from './virtual-network.js'
-import { type ClockBehaviour, VirtualProcess } from './virtual-process.js'
+import { type Pace, VirtualProcess } from './virtual-process.js'
 
 export interface VirtualPeerDependencies {
   readonly timeline: Timeline
   readonly network: VirtualNetwork
   readonly disk: VirtualDisk
   readonly random: Random
-  readonly pace: ClockBehaviour
+  readonly pace: Pace
   readonly options: Partial<PeerOptions>
   /** Called at each start. */
   readonly members: () => NonNullable<PeerOptions['members']>

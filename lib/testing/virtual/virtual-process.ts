@@ -12,7 +12,7 @@ import { type Stall, WakefulClock } from '../../platform/suspend-aware-clock.js'
 import type { Timeline } from './timeline.js'
 
 /** How the clocks of a process run. */
-export interface ClockBehaviour {
+export interface Pace {
   /** The monotonic clock when the simulation began. @default 0 */
   readonly offsetMs?: number
   /** Monotonic milliseconds per millisecond of the timeline. @default 1 */
@@ -44,7 +44,7 @@ export class VirtualProcess {
   /** When its last pause ended, on the timeline. */
   resumedAt = Number.NEGATIVE_INFINITY
   readonly #timeline: Timeline
-  readonly #pace: ClockBehaviour
+  readonly #pace: Pace
   readonly #threads: VirtualProcess[] = []
   /** For a thread: its process. */
   #parent: VirtualProcess | undefined
@@ -61,7 +61,7 @@ export class VirtualProcess {
   /** The last pause, until the peer takes it. A suspend-aware clock detects stalls by itself instead. */
   #pause: Stall | undefined
 
-  constructor(timeline: Timeline, pace: ClockBehaviour = {}) {
+  constructor(timeline: Timeline, pace: Pace = {}) {
     const { offsetMs = 0, rate = 1, wallMs = WALL_MS, timerLateMs = () => 0, waiting, sleeps = false } = pace
     this.#timeline = timeline
     this.#pace = pace
@@ -106,7 +106,7 @@ export class VirtualProcess {
   }
 
   /** Starts another thread, with an event loop of its own. Its clocks run at the same rate. */
-  thread(pace: Pick<ClockBehaviour, 'offsetMs' | 'sleeps'>, ended: () => void): VirtualProcess {
+  thread(pace: Pick<Pace, 'offsetMs' | 'sleeps'>, ended: () => void): VirtualProcess {
     const thread = new VirtualProcess(this.#timeline, { ...this.#pace, ...pace })
     thread.#parent = this
     thread.#ended = ended
