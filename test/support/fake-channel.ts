@@ -249,7 +249,7 @@ export class FakeChannel implements Channel {
   /** Whether a new attachment finds a serving ensemble. */
   serving = true
   current: FakeAttachment | undefined
-  /** What the client has warned the operator of. */
+  /** The warnings that the client has logged. */
   readonly warnings: string[] = []
 
   constructor(ensemble: FakeEnsemble, clock: VirtualClock, updateTurns = new UpdateTurns()) {

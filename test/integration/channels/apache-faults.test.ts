@@ -1,6 +1,6 @@
 /**
- * Recipes while an ensemble of Apache ZooKeeper has faults of its own. Its servers promise less than a peer does:
- * a follower without a leader goes on answering, and the leader's `sync` does not wait for proposals in flight.
+ * Recipes while an ensemble of Apache ZooKeeper has faults of its own. Its servers guarantee less than a peer does:
+ * a follower without a leader keeps answering, and the leader's `sync` does not wait for proposals in flight.
  * The simulation has such faults for peers.
  */
 import { expect } from 'chai'
@@ -21,7 +21,7 @@ describe('recipes on Apache ZooKeeper', function () {
   if (absence !== undefined) return void it(`skipped, because ${absence}`)
 
   const time = new RealDriver(realTimeline())
-  /** By the id of a server: its ways to the quorum ports of all servers. */
+  /** By server id: its relays to the quorum ports of all servers. */
   const uplinks = new Map<number, Relay[]>()
   const opened: { close(): Promise<void> }[] = []
   let ensemble: ApacheEnsemble
@@ -58,7 +58,7 @@ describe('recipes on Apache ZooKeeper', function () {
   const until = async (condition: () => boolean) =>
     expect(await time.wait(60_000, condition), `${condition}`).to.equal(true)
 
-  /** A client whose connections go to these servers in turn. */
+  /** A client whose connections rotate through these servers. */
   async function clientOf(ids: readonly number[], sessionTimeoutMs = 60_000) {
     const relay = await Relay.to(ids.map(id => ensemble.server(id).port))
     opened.push(relay)
@@ -100,7 +100,7 @@ describe('recipes on Apache ZooKeeper', function () {
     return zk.getChildren(parent)
   }
 
-  it('a contender finds its place, although the leader had not yet committed it', async () => {
+  it('a contender finds its znode, although the leader had not yet committed it', async () => {
     const acquire = (zk: Client<unknown>) => new Lock(zk, '/moved-lock').acquire({ timeout: 20_000 })
     expect(await movedDuring('/moved-lock', acquire, lease => lease)).to.have.length(1)
   })

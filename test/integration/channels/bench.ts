@@ -32,7 +32,7 @@ export interface Bench {
   heal(): void
   /** Waits until the ensemble has expired the sessions of the processes that are cut off or killed. */
   expiry(): Promise<void>
-  /** Ends a process without telling the ensemble. Its leases end at once. The check must name it in `faults`. */
+  /** Ends a process without notifying the ensemble. Its leases end at once. The check must name it in `faults`. */
   kill(id: number): void
   restart(id: number): Promise<void>
 }

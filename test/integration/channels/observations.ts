@@ -1,4 +1,4 @@
-/** Small ways to observe calls, streams and the tree, for all suites. */
+/** Helpers that observe calls, streams and the tree, for all suites. */
 import { type Client, hasCode, type ZooKeeperError } from '../../../lib/index.js'
 
 export { record, refused } from '../../unit/client/world.js'
@@ -8,7 +8,7 @@ export function codeOf(work: Promise<unknown>): Promise<string> {
   return work.then(String, (error: ZooKeeperError) => error.code)
 }
 
-/** Returns a function that tells whether the work has succeeded yet. */
+/** Returns a function that returns whether the work has succeeded yet. */
 export function watched(work: Promise<unknown>): () => boolean {
   let over = false
   work.then(
@@ -20,7 +20,7 @@ export function watched(work: Promise<unknown>): () => boolean {
   return () => over
 }
 
-/** The present children of a container. The ensemble may delete an empty one at any time. */
+/** The current children of a container. The ensemble may delete an empty one at any time. */
 export async function contentOf(zk: Pick<Client, 'getChildren'>, container: string): Promise<string[]> {
   try {
     return await zk.getChildren(container, { fresh: true })

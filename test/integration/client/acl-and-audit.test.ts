@@ -48,7 +48,7 @@ describe('three peers whose clients are somebody', () => {
   })
   afterEach(() => ensemble.close())
 
-  it('hold each to what it has proved, wherever it is connected', async () => {
+  it('check each client by its authenticated identities, at every peer', async () => {
     const alice = await client(follower, { identities: [] })
     const bob = await client(ensemble.leader()!, { identities: [] })
     await alice.addAuth('digest', `alice:${PASSWORD}`)
@@ -65,7 +65,7 @@ describe('three peers whose clients are somebody', () => {
     expect((await alice.get('/hers')).value).to.equal('x')
   })
 
-  it('a request behind an auth is judged with it, and one behind a setAcl by that', async () => {
+  it('a request is checked with the auth and the setAcl that precede it', async () => {
     const alice = await client(follower, { identities: [] })
     const hers = [{ perms: Permission.ALL, scheme: 'digest', id: digestOf(`alice:${PASSWORD}`) }]
     const results = await Promise.all(
@@ -80,7 +80,7 @@ describe('three peers whose clients are somebody', () => {
     expect(results).to.deep.equal(['OK', 'OK', 'NO_AUTH', 'OK', 'OK'])
   })
 
-  it('goes on being somebody when its replica is replaced or its leader lost', async () => {
+  it('a client keeps its identities when its replica is replaced or its leader lost', async () => {
     const alice = await client(follower, { identities: [], sessionTimeoutMs: 40_000 })
     await alice.addAuth('digest', `alice:${PASSWORD}`)
     await alice.create('/hers', 'v', { acl: CREATOR_ALL_ACL })
@@ -89,7 +89,7 @@ describe('three peers whose clients are somebody', () => {
     expect(await code(alice.set('/hers', 'x'))).to.equal('OK')
   })
 
-  it('are told of once each, by the peer that decided', async () => {
+  it('audit each event once, at the peer that decided', async () => {
     const alice = await client(follower, { identities: [] })
     const mallory = await client(follower, { identities: [] })
     await alice.addAuth('digest', `alice:${PASSWORD}`)
@@ -123,7 +123,7 @@ describe('three peers whose clients are somebody', () => {
     expect(decisions.map(({ zxid }) => zxid !== undefined)).to.deep.equal([false, false, true, true, false, true, true])
   })
 
-  it('tell of every write and of ephemerals that go with their session, where that is asked for', async () => {
+  it('audit every write and the ephemerals of an ended session, if configured', async () => {
     await ensemble.close()
     events = []
     const peer = { audit: (event: AuditEvent) => void events.push(event), auditWrites: true }
@@ -150,7 +150,7 @@ describe('three peers whose clients are somebody', () => {
     ])
   })
 
-  it('leave no secret in logs, errors, audit events or what peers say of themselves (CVE-2026-24308)', async () => {
+  it('leave no secret in logs, errors, audit events or status reports (CVE-2026-24308)', async () => {
     const alice = await client(follower, { identities: [] })
     const errors: unknown[] = []
     await alice.addAuth('digest', `root:${PASSWORD}`)

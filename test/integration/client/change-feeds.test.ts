@@ -16,7 +16,7 @@ import {
   text,
 } from '../../../lib/index.js'
 
-/** Records what a feed says. */
+/** Records what a feed emits. */
 class Feed {
   readonly records: ChangeRecord<string>[] = []
   end: string | undefined
@@ -85,7 +85,7 @@ describe('changes$', () => {
     `deleted /a/${n}/child (d)`,
   ]
 
-  it('W12: begins with a snapshot, and tells each transaction as a whole', async () => {
+  it('W12: begins with a snapshot, and emits each transaction as a whole', async () => {
     await using peer = await open()
     await using zk = await peer.client({ codec: text })
     await zk.create('/a', 'top')
@@ -96,7 +96,7 @@ describe('changes$', () => {
     feed.stop()
   })
 
-  it('W11: goes on after a restart from its last token, and reads what it missed from the log', async () => {
+  it('W11: resumes after a restart from its last token, and reads what it missed from the log', async () => {
     let token: string
     {
       await using peer = await open()
@@ -128,7 +128,7 @@ describe('changes$', () => {
     for (let n = 0; n < 100; n++) await zk.set('/filling', 'x'.repeat(100))
   }
 
-  it('W13: begins anew with the whole subtree when the log no longer reaches back', async () => {
+  it('W13: resynchronises with the whole subtree when the log no longer reaches back', async () => {
     await using peer = await open(forgetful)
     await using zk = await peer.client({ codec: text })
     for (const path of ['/a', '/a/kept', '/a/set', '/a/gone', '/b']) await zk.create(path, 'old')
@@ -184,7 +184,7 @@ describe('changes$', () => {
     expect([...early.records, ...late.records]).to.deep.equal([])
   })
 
-  it('W7: tells a client only of what it may read', async () => {
+  it('W7: sends a client only what it may read', async () => {
     await using peer = await open()
     await using zk = await peer.client({ codec: text })
     await using guest = await peer.client({ codec: text, identities: [] })

@@ -1,4 +1,4 @@
-/** Reads that ask how new their answer has to be, at a follower that lags behind. */
+/** Reads with `fresh` or `atLeast`, at a follower that lags behind. */
 import { expect } from 'chai'
 import { text } from '../../../lib/index.js'
 import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
@@ -19,7 +19,7 @@ describe('a read at a replica that lags behind', () => {
     return { writer, reader }
   }
 
-  it('C21: sees every write that has returned, if it asks for a fresh answer', async () => {
+  it('C21: sees every write that has returned, if it is fresh', async () => {
     const { writer, reader } = await clients()
     let old = 0
     for (let n = 1; n <= 20; n++) {
@@ -46,7 +46,7 @@ describe('a read at a replica that lags behind', () => {
     }
   })
 
-  it('C22: gives up on a transaction that does not come, and goes on with others meanwhile', async () => {
+  it('C22: times out on a transaction that never comes, and serves other calls meanwhile', async () => {
     const { writer, reader } = await clients()
     const { mzxid } = await writer.set('/a', 'last')
     const early = reader.get('/a', { atLeast: mzxid + 1n })
@@ -57,7 +57,7 @@ describe('a read at a replica that lags behind', () => {
     expect(await never).to.equal('OPERATION_TIMEOUT')
   })
 
-  it('refuses what is no zxid', async () => {
+  it('refuses an invalid zxid', async () => {
     const { reader } = await clients()
     for (const atLeast of [-1n, 1n << 64n, 5, 'a'] as bigint[])
       expect(await reader.get('/a', { atLeast }).catch(error => error.code)).to.equal('BAD_ARGUMENTS')
@@ -67,7 +67,7 @@ describe('a read at a replica that lags behind', () => {
 })
 
 describe('a read at a peer that is alone', () => {
-  it('C21: sees the last write, and holds up no later call, however many fresh reads there are at once', async () => {
+  it('C21: sees the last write, and delays no later call, however many fresh reads there are at once', async () => {
     const ensemble = await openEnsemble(1, { seed: 5 })
     try {
       const client = await ensemble.client(1, { codec: text })

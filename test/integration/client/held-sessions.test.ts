@@ -6,7 +6,7 @@ describe('the time until which a session is held', () => {
   let ensemble: Ensemble
   afterEach(() => ensemble.close())
 
-  it('moves on while the session lives, and stays less than a timeout ahead', async () => {
+  it('advances while the session lives, and stays less than a timeout ahead', async () => {
     ensemble = await openEnsemble(3)
     const { clock, session } = portsOf(await ensemble.client(1, { sessionTimeoutMs: 5000 }))
     for (let seconds = 0; seconds < 20; seconds++) {
@@ -16,7 +16,7 @@ describe('the time until which a session is held', () => {
     }
   })
 
-  it('S12: stands still while the peer is cut off, and is over before the leader ends the session', async () => {
+  it('S12: does not advance while the peer is cut off, and passes before the leader ends the session', async () => {
     ensemble = await openEnsemble(3)
     const leader = ensemble.leader()!
     const cutOff = leader === 1 ? 2 : 1

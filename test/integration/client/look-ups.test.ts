@@ -1,4 +1,4 @@
-/** Reads that are answered at once, without a turn of the peer, keep the order of all others. */
+/** Reads that the peer answers synchronously stay ordered with all other calls. */
 import { expect } from 'chai'
 import { type CallOptions, Peer, text } from '../../../lib/index.js'
 
@@ -63,7 +63,7 @@ describe('a read whose session waits for nothing', () => {
     subscription.unsubscribe()
   })
 
-  it('rejects with ABORTED if its signal aborts before the event loop goes on', async () => {
+  it('rejects with ABORTED if its signal aborts within the same event-loop turn', async () => {
     await using peer = await Peer.open({ id: 1, dataDir: ':memory:' })
     await using zk = await peer.client()
     const calls: readonly ((options: CallOptions) => Promise<unknown>)[] = [
@@ -87,7 +87,7 @@ describe('a read whose session waits for nothing', () => {
       }
   })
 
-  it('leaves time to timers, however many follow each other', async () => {
+  it('does not starve timers, however many follow each other', async () => {
     await using peer = await Peer.open({ id: 1, dataDir: ':memory:' })
     await using zk = await peer.client()
     let rang = false

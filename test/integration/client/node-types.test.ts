@@ -18,7 +18,7 @@ describe('znodes that go by themselves', () => {
 
   const there = async (path: string) => (await zk.exists(path)) !== undefined
 
-  it('a container goes after its last child, within the interval, and not before it had one', async () => {
+  it('a container is deleted after its last child, within the interval, and not before it had one', async () => {
     await open()
     await zk.create('/rooms', 1, { container: true })
     await zk.create('/rooms/ann', 2)
@@ -31,7 +31,7 @@ describe('znodes that go by themselves', () => {
     expect((await zk.exists('/empty'))?.ephemeralOwner).to.equal(0n)
   })
 
-  it('a TTL znode goes, unless it is set or has children', async () => {
+  it('a TTL znode expires, unless it is set or has children', async () => {
     await open()
     await zk.create('/plain', 1, { ttl: 90_000 })
     await zk.create('/set', 1, { ttl: 90_000 })
@@ -49,7 +49,7 @@ describe('znodes that go by themselves', () => {
     expect(await state()).to.deep.equal([false, false, false, false])
   })
 
-  it('TTL znodes are refused where they are switched off', async () => {
+  it('TTL znodes are refused where they are disabled', async () => {
     await open({ peer: { extendedTypesEnabled: false } })
     const refused = await zk.create('/a', 1, { ttl: 5 }).catch((error: unknown) => error)
     expect(hasCode(refused, 'UNIMPLEMENTED')).to.equal(true)

@@ -44,7 +44,7 @@ describe('a member that is left alone', () => {
     peers.clear()
   })
 
-  it('C15: serves reads, takes no update, and lets go of everybody when there is a leader again', async function () {
+  it('C15: serves reads, refuses updates, and disconnects all clients when there is a leader again', async function () {
     this.timeout(30_000)
     const modes = { localSessionsEnabled: true, readOnlyModeEnabled: true }
     const [left] = await Promise.all([

@@ -68,7 +68,7 @@ describe('ten members in one process that has no quorum for an hour', () => {
   })
   afterEach(() => ensemble.close())
 
-  it('S11, W10: are all there again, with streams that have gone on', async () => {
+  it('S11, W10: are all there again, with streams that have continued', async () => {
     expect(await other.getChildren('/members')).to.deep.equal([])
     await other.set('/settings', 'new')
     ensemble.heal()

@@ -1,7 +1,7 @@
 /**
  * W10 as an application sees it: observables at the surviving peers while their leader is killed.
  * - They emit `stale` and recover by themselves.
- * - They never go back, and end on the last write.
+ * - They are monotonic, and end on the last write.
  */
 import { expect } from 'chai'
 import { filter, firstValueFrom, type Observable, type Subscription } from 'rxjs'
@@ -80,7 +80,7 @@ for (const kind of ['memory', 'tcp and LevelDB'] satisfies EnsembleKind[]) {
       }
     }
 
-    it('W10: go stale when their leader is killed, come back, never go back and lose no last update', async () => {
+    it('W10: go stale when their leader is killed, recover, stay monotonic and lose no last update', async () => {
       const former = ensemble.leader
       const [one, two] = ensemble.followers
       const doomed = await ensemble.client(former)
@@ -136,7 +136,7 @@ for (const kind of ['memory', 'tcp and LevelDB'] satisfies EnsembleKind[]) {
       expect(events.seen.map(({ type }) => type)).to.deep.equal(Array.from({ length: last }, () => 'dataChanged'))
     })
 
-    it('W10: stay stale while there is no quorum, and show what was written behind its back when there is one again', async () => {
+    it('W10: stay stale while there is no quorum, and show what was written meanwhile when there is one again', async () => {
       const lonely = ensemble.followers[0]!
       const others = [1, 2, 3].filter(id => id !== lonely)
       const watcher = await ensemble.client(lonely)

@@ -15,7 +15,7 @@ describe('system znodes', () => {
   }
   afterEach(() => ensemble.close())
 
-  it('/zookeeper/config tells the members, on every peer, and has no version', async () => {
+  it('/zookeeper/config lists the members, on every peer, and has no version', async () => {
     await open()
     const read = async (id: number) => (await ensemble.client(id, { codec: text })).get('/zookeeper/config')
     const [one, three] = [await read(1), await read(3)]
@@ -32,7 +32,7 @@ describe('system znodes', () => {
     expect((await zk.exists('/zookeeper'))?.cversion).to.equal(-2)
   })
 
-  it('a quota is counted on every peer, through a restart too, and its hard limit is kept where that is asked for', async () => {
+  it('a quota is counted on every peer, through a restart too, and its hard limit is enforced if configured', async () => {
     await open({ peer: { enforceQuota: true } })
     const quota = '/zookeeper/quota/shop'
     await zk.create('/shop', 'four')

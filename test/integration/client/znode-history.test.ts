@@ -1,4 +1,4 @@
-/** The past of znodes, as the clients of a peer see it: in memory, on disk, after a restart and after a snapshot. */
+/** The znode history, as the clients of a peer see it: in memory, on disk, after a restart and after a snapshot. */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -65,7 +65,7 @@ describe('the history of znodes', () => {
     await check()
   })
 
-  it('tells what differs in a subtree, and takes it back', async () => {
+  it('reports what differs in a subtree, and restores it', async () => {
     await open()
     await zk.multi([
       { kind: 'create', path: '/a', value: 'a', options: {} },
@@ -138,7 +138,7 @@ describe('the history of znodes', () => {
     expect(whole).to.include({ path: '/a/b', outcome: 'not-applied' })
   })
 
-  it('refuses what it does not know, and names the earliest zxid', async () => {
+  it('refuses a zxid that is too old, and names the earliest zxid', async () => {
     await open({ historyKept: { changes: 10 }, checkpointLogBytes: 1024 })
     const first = await zk.create('/a', '0').then(() => zk.exists('/a'))
     let last = first!.mzxid
@@ -156,14 +156,14 @@ describe('the history of znodes', () => {
     expect(await codeOf(zk.history('/a', { limit: 0 }))).to.equal('BAD_ARGUMENTS')
   })
 
-  it('is not kept unless asked for', async () => {
+  it('is not kept by default', async () => {
     await open({})
     expect(await codeOf(zk.history('/'))).to.equal('UNIMPLEMENTED')
     for (const historyKept of [true, { changes: 0 }, { bites: 7 }])
       expect(await codeOf(Peer.open({ id: 1, dataDir: ':memory:', historyKept } as never))).to.equal('BAD_OPTIONS')
   })
 
-  it('shows nobody what the ACL of then, or that of now, does not permit', async () => {
+  it('shows only what both the past and the current ACL permit', async () => {
     await open()
     const everybody = [{ perms: Permission.ALL, scheme: 'world', id: 'anyone' }]
     const one = [{ perms: Permission.ALL, scheme: 'digest', id: 'ada:x' }]
@@ -186,7 +186,7 @@ describe('the history of znodes', () => {
 })
 
 describe('the history of znodes in an ensemble', () => {
-  it('begins anew on a member that gets a snapshot', async () => {
+  it('restarts on a member that gets a snapshot', async () => {
     const kept = { historyKept: {}, checkpointLogBytes: 1024, logBytesKept: 0 }
     await using ensemble = await openEnsemble(3, { peer: kept })
     const zk = await ensemble.client(1, { codec: text })

@@ -1,4 +1,4 @@
-/** Reads a folder while a program still writes to it. Each pause of the reader lets the program go on. */
+/** Reads a folder while a program still writes to it. Each pause of the reader lets the program continue. */
 import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -26,7 +26,7 @@ describe('a folder that is being written', () => {
     expect([...(await side.read()).contents]).to.deep.equal([['a.yaml', '{"port":8443}']])
   })
 
-  it('is read without a file that never holds still', async () => {
+  it('is read without a file that never stops changing', async () => {
     writeFileSync(join(folder, 'still.json'), '1')
     const side = new FolderSide(folder, async () => appendFileSync(join(folder, 'log.json'), '1'))
     const { contents, faults } = await side.read()

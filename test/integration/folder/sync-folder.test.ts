@@ -73,7 +73,7 @@ function withFolderAndPeer(): void {
 describe('a subtree that follows a folder', () => {
   withFolderAndPeer()
 
-  it('has its files as JSON, and each file and folder that comes, changes and goes', async () => {
+  it('has its files as JSON, and each file and folder that is created, changed or deleted', async () => {
     write('a.json', '{ "n": 1 }')
     follow()
     await shows('/config/a.json', { n: 1 })
@@ -90,7 +90,7 @@ describe('a subtree that follows a folder', () => {
     expect(problems()).to.deep.equal([])
   })
 
-  it('keeps what a file said before it was broken (F1), tells it once with line and column, and loads the others', async () => {
+  it('keeps the last valid content of a broken file (F1), reports it once with line and column, and loads the others', async () => {
     write('broken.yaml', 'n: 1\n')
     const stop = follow()
     await shows('/config/broken.yaml', { n: 1 })
@@ -235,7 +235,7 @@ describe('a subtree that follows a folder', () => {
     expect((await once()).changes).to.deep.equal([])
   })
 
-  it('keeps znodes that are no configuration files, also those below one', async () => {
+  it('keeps znodes that are not configuration files, also those below one', async () => {
     write('a.json', '1')
     write('sub/b.json', '1')
     await once()
@@ -248,7 +248,7 @@ describe('a subtree that follows a folder', () => {
     expect(await zk.getChildren('/config')).to.deep.equal(['a.json', 'locks', 'mine.json', 'sub'])
   })
 
-  it('lets the latest change win, and tells what it keeps and what it overwrites (F3)', async () => {
+  it('lets the latest change win, and reports what it keeps and what it overwrites (F3)', async () => {
     write('a.json', '1')
     write('b.json', '1')
     follow()
@@ -362,7 +362,7 @@ describe('syncFolder', () => {
 
   const refused: readonly (readonly [string, () => Promise<unknown>, RegExp])[] = [
     ['the root of the tree', () => syncFolder(zk, folder, '/'), /take a znode/],
-    ['a path that is none', () => syncFolder(zk, folder, 'config'), /"config" is not a znode path: a path starts/],
+    ['an invalid path', () => syncFolder(zk, folder, 'config'), /"config" is not a znode path: a path starts/],
     ['an unknown option', () => once({ dryrun: true } as object), /dryrun is not an option/],
     ['a wrong option', () => once({ direction: 'up' as 'toTree' }), /direction must be 'toTree' or 'toFolder'/],
   ]

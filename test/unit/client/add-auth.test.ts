@@ -14,12 +14,12 @@ describe('addAuth', () => {
     w = await world()
   })
 
-  it('goes in its place among the calls', async () => {
+  it('is sent in order with other calls', async () => {
     await Promise.all([w.zk.sync(), w.zk.addAuth('digest', 'alice:secret'), w.zk.sync()])
     expect(sent()).to.deep.equal(['sync', 'auth digest alice:secret', 'sync'])
   })
 
-  it('is said again on every attachment, before the watches and all calls', async () => {
+  it('is resent on every attachment, before the watches and all calls', async () => {
     const stream = record(w.zk.exists$('/a'))
     await w.zk.addAuth('digest', 'alice:secret')
     await w.zk.addAuth('digest', new TextEncoder().encode('bob:1'))
@@ -34,7 +34,7 @@ describe('addAuth', () => {
     stream.stop()
   })
 
-  it('survives the loss of the attachment it was said on', async () => {
+  it('survives the loss of the attachment it was sent on', async () => {
     w.channel.hold()
     const call = w.zk.addAuth('digest', 'alice:secret')
     await settled()
@@ -76,7 +76,7 @@ describe('addAuth', () => {
     await w.zk.close()
   })
 
-  it('goes on without an identity that a limit has refused, here and on the next attachment', async () => {
+  it('continues without an identity that a limit has refused, here and on the next attachment', async () => {
     await w.zk.addAuth('digest', 'alice:secret')
     w.channel.script = request => {
       const { kind, auth } = request as ClientRequest & { readonly auth?: Uint8Array }
@@ -93,7 +93,7 @@ describe('addAuth', () => {
     expect(sent()).to.deep.equal(['auth digest alice:secret', 'sync'])
   })
 
-  it('refuses what is no scheme and no proof', async () => {
+  it('refuses an invalid scheme or credentials', async () => {
     await refused(w.zk.addAuth(1 as never, 'a'), 'BAD_ARGUMENTS')
     await refused(w.zk.addAuth('digest', 1 as never), 'BAD_ARGUMENTS')
     await refused(w.zk.addAuth('digest', '\ud800'), 'BAD_ARGUMENTS')

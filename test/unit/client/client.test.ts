@@ -52,7 +52,7 @@ describe('client', () => {
         ['/apps/one/x', 'y'],
       ])
     })
-    it('begins anew when a parent is deleted before its child is created', async () => {
+    it('retries when a parent is deleted before its child is created', async () => {
       let creations = 0
       w.channel.script = request => {
         if (request.kind === 'create' && ++creations === 4) w.ensemble.delete('/a')
@@ -60,7 +60,7 @@ describe('client', () => {
       }
       expect(await zk.create('/a/b/c', 'x', { parents: true })).to.equal('/a/b/c')
     })
-    it('is content with an existing znode if told so', async () => {
+    it('accepts an existing znode with ifMissing', async () => {
       await zk.create('/a', 'x')
       expect(await zk.create('/a', 'y', { ifMissing: true })).to.equal('/a')
       expect((await zk.get('/a')).value).to.equal('x')
@@ -99,7 +99,7 @@ describe('client', () => {
       expect((await zk.set('/a', 'y', { upsert: true })).version).to.equal(1)
       await refused(zk.set('/a', 'y', { upsert: true, version: 1 }), 'BAD_ARGUMENTS')
     })
-    it('update sets what was made of the value, again if somebody was faster', async () => {
+    it('update writes the changed value, and retries after a conflict', async () => {
       await zk.create('/n', '1')
       const result = await zk.update('/n', value => {
         if (value === '1') w.ensemble.set('/n', '5')
@@ -166,7 +166,7 @@ describe('client', () => {
       await zk.close()
       await closed
     })
-    it('C2: what is content with a refusal is answered before what was called after it', async () => {
+    it('C2: a call that accepts an error code settles before later calls', async () => {
       await zk.create('/n')
       const answered: string[] = []
       const note = (what: string) => () => void answered.push(what)
@@ -178,7 +178,7 @@ describe('client', () => {
       ])
       expect(answered).to.deep.equal(['create', 'get', 'delete', 'exists'])
     })
-    it('delete checks the version, and is content with a missing znode if told so', async () => {
+    it('delete checks the version, and accepts a missing znode with ifExists', async () => {
       await zk.create('/a')
       await refused(zk.delete('/a', { version: 3 }), 'BAD_VERSION')
       await zk.delete('/a', { version: 0 })
@@ -263,7 +263,7 @@ describe('client', () => {
       const version: number = stat.version
       expect([path, created.stat.dataLength, version, gone, checked]).to.deep.equal(['/a', 1, 1, undefined, undefined])
     })
-    it('tells which step failed, and nothing took effect', async () => {
+    it('reports which step failed, and nothing took effect', async () => {
       const error = await refused(
         zk.multi([op.create('/a', 'x'), op.check('/nowhere'), op.create('/c', 'x')]),
         'NO_NODE',
@@ -283,7 +283,7 @@ describe('client', () => {
     })
   })
 
-  describe('what is wrong', () => {
+  describe('an error', () => {
     it('is refused before it is sent', async () => {
       const much = 'x'.repeat(1025)
       const rows: Array<[Promise<unknown>, string]> = [
@@ -334,7 +334,7 @@ describe('client', () => {
         .with.property('code', 'BAD_ARGUMENTS')
       expect(w.channel.sent).to.deep.equal([])
     })
-    it('is told by code, number and path when the ensemble refuses', async () => {
+    it('is reported with code, number and path when the ensemble refuses', async () => {
       const codes: ReplyCode[] = [
         'NO_NODE',
         'NO_AUTH',
@@ -446,7 +446,7 @@ describe('client', () => {
       w.channel.release()
       expect(w.channel.kinds).to.deep.equal(['exists', 'setData'])
     })
-    it('R2: has at most so many calls on their way, and sends the others in order as answers come', async () => {
+    it('R2: limits the calls in flight, and sends the others in order as answers come', async () => {
       const few = await world({ inFlightMax: 3 })
       const paths = Array.from({ length: 20 }, (_, i) => `/${i}`)
       few.channel.hold()
@@ -478,7 +478,7 @@ describe('client', () => {
   })
 
   describe('views', () => {
-    it('a chroot is put on and taken off every path', async () => {
+    it('a chroot is added to and removed from every path', async () => {
       await zk.create('/app')
       const app = zk.chroot('/app')
       expect(await app.create('/x-', 'y', { sequential: true })).to.equal('/x-0000000000')
@@ -516,7 +516,7 @@ describe('client', () => {
       await other.close()
       zk = (await world()).zk
     })
-    it('a handle speaks of one znode with its own codec', async () => {
+    it('a handle accesses one znode with its own codec', async () => {
       const counter = zk.at<{ n: number }>('/n', json)
       await counter.create({ n: 1 })
       await counter.update(value => ({ n: (value?.n ?? 0) + 1 }))
@@ -552,14 +552,14 @@ describe('opening a client', () => {
   })
   afterEach(() => expect(clock.pending).to.equal(0))
 
-  it('tells all that is wrong with the options in one error', async () => {
+  it('reports all invalid options in one error', async () => {
     const wrong = { sessionTimeoutMs: 0, timeout: '1', chroot: 'x', codec: {}, colour: 'red', signal: 1 }
     const error = await refused(openClient(channel, wrong as never, steady), 'BAD_OPTIONS')
     for (const name of Object.keys(wrong)) expect(error.message).to.match(new RegExp(`${name} (must|is not)`))
     await refused(openClient(channel, null as never, steady), 'BAD_OPTIONS')
     expect(channel.attaches).to.deep.equal([])
   })
-  it('attaches with the wanted timeout and no session', async () => {
+  it('attaches with the requested timeout and no session', async () => {
     const zk = await openClient(channel, {}, steady)
     expect(channel.attaches).to.deep.equal([
       { timeoutMs: 10_000, resume: undefined, lastZxidSeen: { epoch: 0, counter: 0 } },

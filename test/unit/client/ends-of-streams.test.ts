@@ -50,7 +50,7 @@ describe('the end of a stream', () => {
 
   for (const [kind, observe] of Object.entries(kinds)) {
     describe(`${kind}`, () => {
-      it('at close() is CLOSED for a promise that waits for a value, and complete for everybody else', async () => {
+      it('at close() is CLOSED for a promise that waits for a value, and complete for other subscribers', async () => {
         const direct = record(observe(w.zk))
         const piped = record(observe(w.zk).pipe(never, share()))
         const deferred = record(defer(() => observe(w.zk)).pipe(never))
@@ -102,7 +102,7 @@ describe('the end of a stream', () => {
         stop.next()
         expect(await wait).to.be.instanceOf(EmptyError)
       })
-      it('with the session is SESSION_EXPIRED for everybody, and retry() completes', async () => {
+      it('with the session is SESSION_EXPIRED for all subscribers, and retry() completes', async () => {
         const wait = refused(firstValueFrom(observe(w.zk).pipe(never)), 'SESSION_EXPIRED')
         const direct = record(observe(w.zk))
         const retried = record(observe(w.zk).pipe(retry()))
@@ -121,7 +121,7 @@ describe('the end of a stream', () => {
         expect(record(observe(w.zk)).ends).to.deep.equal(['SESSION_EXPIRED'])
         expect(w.clock.pending).to.equal(0)
       })
-      it('by an error that stays: retry() asks again, but not without a pause, until close()', async () => {
+      it('by a permanent error: retry() resubscribes with a back-off, until close()', async () => {
         w.channel.script = request =>
           /^get|^exists|^addWatch/.test(request.kind) ? errorResponse('NO_AUTH') : undefined
         const retried = record(observe(w.zk).pipe(retry()))
@@ -136,7 +136,7 @@ describe('the end of a stream', () => {
     })
   }
 
-  it('by CODEC_ERROR: retry() goes on with the next value that decodes, and reads no more than the others', async () => {
+  it('by CODEC_ERROR: retry() continues with the next value that decodes, and reads no more than the others', async () => {
     const plain = record(w.zk.data$('/a'))
     await settled()
     const retried = record(w.zk.at('/a', json).data$.pipe(retry()))

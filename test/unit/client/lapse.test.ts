@@ -36,7 +36,7 @@ async function cutClient(isAnswered: boolean, options: ClientOptions = {}, expir
 describe('a client between two attachments', () => {
   failOnUnhandledRejections()
 
-  it('C16: is told of the expiry when its lease ends, though no replica answers', async () => {
+  it('C16: is notified of the expiry when its lease ends, though no replica answers', async () => {
     const { clock, zk, states, close } = await cutClient(false)
     await clock.advance(1)
     const waiting = refused(zk.get('/a', { timeout: 60_000 }), 'SESSION_EXPIRED', 'not-applied')
@@ -55,7 +55,7 @@ describe('a client between two attachments', () => {
     await close()
   })
 
-  it('goes on with the next session if it renews', async () => {
+  it('continues with the next session if it renews', async () => {
     const { clock, fake, zk, states, close } = await cutClient(false, { onExpiry: 'renew' })
     const former = zk.session.id
     await clock.advance(LEASE_MS - 1)

@@ -44,7 +44,7 @@ describe('a late subscriber', () => {
 
   for (const [kind, observe] of Object.entries(kinds)) {
     describe(`to ${kind}`, () => {
-      it('C4: is told no state older than a write that was acknowledged to its session', async () => {
+      it('C4: gets no state older than a write that was acknowledged to its session', async () => {
         const first = record(observe(w.zk))
         await settled()
         await w.zk.multi([op.set('/a', '2'), op.create('/a/c', '')])
@@ -53,7 +53,7 @@ describe('a late subscriber', () => {
         expect(first.values.length).to.be.greaterThan(1)
         expect(second.values.map(said)).to.deep.equal([said(first.values.at(-1)!)])
       })
-      it('C5: is told a state as new as anything that its session has read', async () => {
+      it('C5: gets a state as new as anything that its session has read', async () => {
         record(observe(w.zk))
         await settled()
         w.ensemble.set('/b', '2')
@@ -73,7 +73,7 @@ describe('a late subscriber', () => {
         expect(reads() - before).to.be.at.most(1)
         expect(new Set(others.map(({ values }) => values.length))).to.deep.equal(new Set([1]))
       })
-      it('is told the last state at once while its client is cut off', async () => {
+      it('gets the last state at once while its client is cut off', async () => {
         const first = record(observe(w.zk))
         await settled()
         await w.zk.set('/b', '2')
@@ -96,7 +96,7 @@ describe('a late subscriber', () => {
         await w.clock.advance(1000)
         expect(second.values.map(said)).to.deep.equal([said(first.values.at(-1)!)])
       })
-      it('C4: waits while the peer refuses the watch, since no event tells of changes', async () => {
+      it('C4: waits while the peer refuses the watch, since no event reports changes', async () => {
         w.channel.script = request => (request.kind === 'addWatch' ? errorResponse('THROTTLED_OP') : undefined)
         record(observe(w.zk))
         await settled()

@@ -1,4 +1,4 @@
-/** A client with `onExpiry: 'renew'`: what goes on over an expired session, and what ends with it. */
+/** A client with `onExpiry: 'renew'`: what survives an expired session, and what ends with it. */
 import { expect } from 'chai'
 import { openClient } from '../../../lib/client/client.js'
 import type { ClientRequest } from '../../../lib/model/messages/request.js'
@@ -25,7 +25,7 @@ describe('a client that renews its session', () => {
     expire()
     await w.clock.advance(100)
   }
-  /** Ends the session as an embedded peer does: it first fails each request under way, with its outcome. */
+  /** Ends the session as an embedded peer does: it first fails each request in flight, with its outcome. */
   const expireWith = (...outcomes: readonly ('not-applied' | 'unknown')[]): void => {
     const { current, ensemble } = w.channel
     outcomes.forEach((outcome, at) => {
@@ -35,7 +35,7 @@ describe('a client that renews its session', () => {
     current!.detached('SESSION_EXPIRED')
   }
 
-  it('opens the next one by itself, and has seen what it had seen (C3)', async () => {
+  it('opens the next one by itself, and keeps its last seen zxid (C3)', async () => {
     const [states, sessions] = [record(w.zk.state$), record(w.zk.session$)]
     const { id } = w.zk.session
     await w.zk.create('/a')
@@ -49,7 +49,7 @@ describe('a client that renews its session', () => {
     expect([sessions.ends, record(w.zk.session$).ends]).to.deep.equal([['complete'], ['complete']])
   })
 
-  it('tells of no session while it has none, and still has the id of the last one', async () => {
+  it('emits no session while it has none, and still has the id of the last one', async () => {
     const { id } = w.zk.session
     w.channel.deaf = true
     await renewed()
@@ -59,7 +59,7 @@ describe('a client that renews its session', () => {
     w.channel.cut()
   })
 
-  it('C16: ends the calls under way with the old session, and lets later ones wait for the new one', async () => {
+  it('C16: ends the calls in flight with the old session, and lets later ones wait for the new one', async () => {
     w.channel.hold()
     const sent = refused(w.zk.create('/sent'), 'SESSION_EXPIRED', 'unknown')
     expire()
@@ -81,7 +81,7 @@ describe('a client that renews its session', () => {
   })
 
   describe('S11: first closes the former session, which the ensemble may still have', () => {
-    /** The owner gives up its session before the ensemble does. */
+    /** The client considers its session expired before the ensemble does. */
     const giveUp = (): void => w.channel.current!.detached('SESSION_EXPIRED')
     const mine = async (): Promise<unknown> => (await w.zk.exists('/me'))?.ephemeralOwner
     beforeEach(async () => {
@@ -119,7 +119,7 @@ describe('a client that renews its session', () => {
       ])
     })
 
-    it('and asks again when the peer has given it up once more, without an answer from the leader', async () => {
+    it('and retries when the peer reports expiry without an answer from the leader', async () => {
       w.channel.deaf = true
       giveUp()
       await w.clock.advance(10_000)
@@ -153,7 +153,7 @@ describe('a client that renews its session', () => {
     })
   })
 
-  it('believes the peer about the outcome, and takes a call that follows for one of the next session', async () => {
+  it('reports the outcome that the peer gives, and assigns a later call to the next session', async () => {
     w.channel.hold()
     const first = refused(w.zk.create('/a'), 'SESSION_EXPIRED', 'not-applied').then(() => w.zk.create('/a', 'again'))
     const second = refused(w.zk.create('/b'), 'SESSION_EXPIRED', 'unknown')
@@ -174,8 +174,8 @@ describe('a client that renews its session', () => {
     w.channel.cut()
   })
 
-  describe('has streams that go on', () => {
-    it('W10: with states that are stale until they were read again, also if a read was under way', async () => {
+  describe('has streams that continue', () => {
+    it('W10: with states that are stale until they were read again, also if a read was in flight', async () => {
       w.ensemble.create('/a', '1')
       const shown = record(w.zk.data$('/a'))
       const tree = record(w.zk.subtree$('/a'))
@@ -232,7 +232,7 @@ describe('a client that renews its session', () => {
       await waits
     })
 
-    it('update: which asks again in the same turn', async () => {
+    it('update: which retries in the same event-loop turn', async () => {
       w.ensemble.create('/n', '1')
       let tries = 0
       const call = w.zk.update('/n', () => {
@@ -282,7 +282,7 @@ describe('a client that renews its session', () => {
       expect(sent().slice(0, 3)).to.deep.equal(['auth', 'setWatches', 'sync'])
     })
 
-    it('and goes on with an addAuth that was under way', async () => {
+    it('and continues an addAuth that was in flight', async () => {
       w.channel.hold()
       const adding = w.zk.addAuth('digest', 'alice:secret')
       await settled()

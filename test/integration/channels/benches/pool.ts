@@ -1,4 +1,4 @@
-/** Lends things to borrowers in the order in which they ask. A borrower gets all that it needs at once. */
+/** A FIFO pool. A borrower gets all that it needs at once. */
 export class Pool<T> {
   readonly #free: T[]
   readonly #waiting: { readonly count: number; readonly resolve: (lent: T[]) => void }[] = []

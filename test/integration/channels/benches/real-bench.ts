@@ -49,7 +49,7 @@ class RealBench implements Bench {
     now: () => this.#driver.timeline.now(),
     schedule: (ms, callback) => this.#driver.timeline.after(ms, callback),
   }
-  /** Ends the watch for stalls. In ms. */
+  /** Stops the stall monitor. Resolves with the longest stall in ms. */
   longestStall = async (): Promise<number> => 0
   readonly #shortSessionMs: number
   readonly #site: Site
@@ -100,7 +100,7 @@ class RealBench implements Bench {
       const reachable = [...this.#clients].filter(([, id]) => !this.#faults.has(id))
       // A read waits behind the client's own writes. A sync also brings those of other clients, and costs more.
       const trips = reachable.map(([client]) => (round % 8 === 0 ? client.sync() : client.exists('/')))
-      // Clients that have ended reject. The timer keeps the rounds in step with the recipes' short back-offs.
+      // Clients that have ended reject. The timer paces the rounds to match the recipes' short back-offs.
       await Promise.allSettled([delay(5), ...trips])
     }
   }

@@ -1,4 +1,4 @@
-/** Forwards TCP connections on 127.0.0.1, each to the next of its targets. While it is cut, bytes and ends wait. */
+/** Forwards TCP connections on 127.0.0.1, each to the next of its targets. While it is cut, it holds back data and closes. */
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 
@@ -30,12 +30,12 @@ export class Relay {
     this.#cut = ['there', 'back']
   }
 
-  /** Cuts only the way back from the targets. */
+  /** Cuts only the direction from the targets. */
   cutAnswers(): void {
     this.#cut = ['back']
   }
 
-  /** Whether this text is among the bytes that wait. */
+  /** Whether this text is among the held bytes. */
   holds(text: string): boolean {
     return Buffer.concat(this.#held.flatMap(({ bytes }) => (bytes === undefined ? [] : [bytes]))).includes(text)
   }
@@ -45,7 +45,7 @@ export class Relay {
     for (const { step } of this.#held.splice(0)) step()
   }
 
-  /** Closes the present connections. Bytes that wait are lost. */
+  /** Closes the current connections. Held bytes are lost. */
   reset(): void {
     for (const socket of this.#sockets) socket.destroy()
   }

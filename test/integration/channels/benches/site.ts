@@ -1,4 +1,4 @@
-/** A real ensemble of three voters, and the ways to it. All checks of one channel share it. */
+/** A real ensemble of three voters, and the routes to it. All checks of one channel share it. */
 import type { Client, ClientOptions } from '../../../../lib/index.js'
 import type { ChannelName } from '../bench.js'
 

@@ -1,4 +1,4 @@
-/** Tells whether the machine was too busy to keep a short session alive, by the time that writes take. */
+/** Measures write latency, to detect a machine too busy to keep a short session alive. */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Client } from '../../../../lib/index.js'
 

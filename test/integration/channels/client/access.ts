@@ -80,7 +80,7 @@ export const accessSuite = suite('Client, access', ({ bench, it, beforeEach }) =
     expect(await guest.create('/alice/open/a/b', 'x', { parents: true })).to.equal('/alice/open/a/b')
   })
 
-  it('addAuth: holds from its place in the order of calls', async () => {
+  it('addAuth: applies to the calls after it', async () => {
     const calls = [
       guest.create('/busy'),
       guest.create('/alice/a'),
@@ -96,7 +96,7 @@ export const accessSuite = suite('Client, access', ({ bench, it, beforeEach }) =
     await refused(guest.exists('/'), 'AUTH_FAILED')
   })
 
-  it('addAuth: holds for the calls and streams of the next session', { faults: [3] }, async () => {
+  it('addAuth: applies to the calls and streams of the next session', { faults: [3] }, async () => {
     const zk = await guestAt(bench, 3)
     await zk.addAuth('digest', 'alice:secret')
     const { values } = record(zk.data$('/alice'))

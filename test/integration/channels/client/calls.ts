@@ -84,7 +84,7 @@ export const callsSuite = suite('Client, calls', ({ bench, it, simulated, before
     expect(await narrow.exists('/c')).to.equal(undefined)
   })
 
-  it('L2: settles by timeout or signal while it is cut off, and then goes on', { faults: [3] }, async () => {
+  it('L2: settles by timeout or signal while it is cut off, and then recovers', { faults: [3] }, async () => {
     const far = await bench.client(3, { codec: text, sessionTimeoutMs: 40_000 })
     await far.create('/a', 'x', { ephemeral: true })
     bench.cut(3)

@@ -5,7 +5,7 @@ import { codeOf } from '../observations.js'
 import { suite } from '../suite.js'
 
 export const membersSuite = suite('Client, members', ({ bench, it }) => {
-  it('memberList, memberList$: tell the members, also under a chroot', async () => {
+  it('memberList, memberList$: list the members, also under a chroot', async () => {
     const zk = await bench.client(1, { chroot: '/elsewhere' })
     const list = await zk.memberList({ fresh: true })
     expect(list.members).to.include.keys('1', '2', '3')

@@ -34,7 +34,7 @@ export const pastSuite = suite('Client, past', ({ bench, it, beforeEach }) => {
     expect(values.map(shown)).to.deep.equal(['snapshot: /t=0', second])
   })
 
-  it('changes$: goes on after a token in another process, and refuses a token of another path', async () => {
+  it('changes$: resumes from a token in another process, and refuses a token of another path', async () => {
     await zk.create('/t', '0')
     const { token } = await bench.run(firstValueFrom(zk.changes$('/t')))
     await other.set('/t', '1')

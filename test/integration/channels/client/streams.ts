@@ -31,7 +31,7 @@ export const streamsSuite = suite('Client, streams', ({ bench, it, beforeEach })
     expect(data.values.some(({ stale }) => stale)).to.equal(false)
   })
 
-  it('data$: never goes back, and ends a burst with its last state', async () => {
+  it('data$: is monotonic, and ends a burst with its last state', async () => {
     await zk.create('/a', '0')
     const { values } = record(zk.data$('/a'))
     await Promise.all(upTo(100).map(n => other.set('/a', `${n}`)))
@@ -84,7 +84,7 @@ export const streamsSuite = suite('Client, streams', ({ bench, it, beforeEach })
   })
 
   for (const leaving of ['children', 'subtree'] as const)
-    it(`children$, subtree$: share a path, and one goes on when ${leaving}$ ends`, async () => {
+    it(`children$, subtree$: share a path, and one continues when ${leaving}$ ends`, async () => {
       await zk.create('/t')
       const streams = { children: record(zk.children$('/t')), subtree: record(zk.subtree$('/t')) }
       const sizes = () => [streams.children.values.at(-1)?.children.length, streams.subtree.values.at(-1)?.znodes.size]

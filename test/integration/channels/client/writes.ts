@@ -43,7 +43,7 @@ export const writesSuite = suite('Client, writes', ({ bench, it, beforeEach }) =
     await refused(zk.create('/b', 'x', { container: true, ephemeral: true }), 'BAD_ARGUMENTS')
   })
 
-  it('create: makes containers and TTL znodes, which disappear when they are out of use', async () => {
+  it('create: makes containers and TTL znodes, which disappear when they are unused', async () => {
     await zk.create('/top/box', undefined, { container: true, parents: true })
     await zk.create('/top/box/a')
     await zk.create('/top/brief', 'x', { ttl: 100 })
@@ -85,7 +85,7 @@ export const writesSuite = suite('Client, writes', ({ bench, it, beforeEach }) =
     await refused(zk.update('/missing', String), 'NO_NODE')
   })
 
-  it('delete: takes a znode or a subtree, and refuses what does not fit', async () => {
+  it('delete: takes a znode or a subtree, and refuses invalid deletes', async () => {
     for (const path of ['/a/b/c', '/a/d', '/e']) await zk.create(path, 'x', { parents: true })
     await refused(zk.delete('/a'), 'NOT_EMPTY', 'not-applied')
     await refused(zk.delete('/e', { version: 1 }), 'BAD_VERSION', 'not-applied')

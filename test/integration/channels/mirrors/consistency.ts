@@ -53,7 +53,7 @@ export const consistencySuite = suite('mirrors of an ensemble', ({ bench, it, si
     expect(decoded, 'nothing is kept for closed mirrors').to.equal(2 * copies + 1)
   })
 
-  simulated('goes on after failovers, and says when it is cut off', async ensemble => {
+  simulated('survives failovers, and reports when it is cut off', async ensemble => {
     const leader = ensemble.leader()!
     const [other, third] = [1, 2, 3].filter(id => id !== leader) as [number, number]
     const zk = await bench.client(other, { codec: json, onExpiry: 'renew' })

@@ -38,7 +38,7 @@ export const mirrorSuite = suite('mirror', ({ bench, it, beforeEach }) => {
     expect(config.get('gateway')).to.equal(undefined)
   })
 
-  it('has the top znode under an empty name, not among the entries', async () => {
+  it('has the root znode under an empty name, not among the entries', async () => {
     const gateway = await zk.mirror('/config/gateway', { codec: json })
     expect(gateway.get()).to.deep.equal({ retries: 2, hosts: ['a'] })
     expect([...gateway.entries()]).to.deep.equal([])

@@ -1,4 +1,4 @@
-/** Settings out of defaults, tree and environment. */
+/** Settings merged from defaults, tree and environment. */
 import { expect } from 'chai'
 import { z } from 'zod'
 import { type Client, settings, text } from '../../../../lib/index.js'
@@ -36,7 +36,7 @@ export const settingsSuite = suite('settings', ({ bench, it, beforeEach }) => {
     expect(defaults.tls.hosts.pop()).to.equal('b')
   })
 
-  it('follow the tree, and tell each part only when it changes', async () => {
+  it('follow the tree, and emit each part only when it changes', async () => {
     const gateway = await settings(zk, '/config/gateway', { defaults })
     const all = record(gateway.value$)
     const tls = record(gateway.select(value => value.tls))

@@ -1,4 +1,4 @@
-/** C18: a transaction takes place at one moment. With a fake ensemble, so that others write between two of its steps. */
+/** C18: a transaction is atomic. A fake ensemble lets other clients write between two of its steps. */
 import { expect } from 'chai'
 import type { TransactionView } from '../../../../lib/client/calls/transaction-view.js'
 import { type Client, openClient } from '../../../../lib/client/client.js'
@@ -141,7 +141,7 @@ describe('transact', () => {
     expect(seen).to.deep.equal(['10', '10', '11', '11'])
   })
 
-  it('rejects with the code of a write that cannot be, and changes nothing', async () => {
+  it('rejects with the code of a write that fails, and changes nothing', async () => {
     const cases: [(view: View) => void, 'NODE_EXISTS' | 'NO_NODE' | 'NOT_EMPTY', string][] = [
       [view => view.create('/ann'), 'NODE_EXISTS', '/ann'],
       [view => view.create('/none/a'), 'NO_NODE', '/none/a'],
@@ -167,7 +167,7 @@ describe('transact', () => {
     expect(multis()).to.equal(cases.length)
   })
 
-  it('gives up after `attemptsMax` runs, and says where it lost', async () => {
+  it('gives up after `attemptsMax` runs, and names the conflicting znode', async () => {
     let runs = 0
     const call = w.zk.transact(
       async view => {
@@ -183,7 +183,7 @@ describe('transact', () => {
     expect(error.message).to.match(/3 attempts, each in conflict with another write, the last on \/bob$/)
   })
 
-  it('does not repeat a multi whose answer is lost, and tells its outcome', async () => {
+  it('does not repeat a multi whose answer is lost, and reports its outcome', async () => {
     let runs = 0
     w.channel.script = request => {
       if (request.kind !== 'multi') return undefined
@@ -262,7 +262,7 @@ describe('transact', () => {
     expect(multis()).to.equal(0)
   })
 
-  it('a hundred at once on the same znodes take turns', async () => {
+  it('a hundred at once on the same znodes are serialized', async () => {
     const clients = [w.zk]
     for (let n = 0; n < 3; n++) {
       const channel = new FakeChannel(w.ensemble, w.clock, w.channel.updateTurns)

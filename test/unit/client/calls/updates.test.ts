@@ -51,7 +51,7 @@ describe('updates at once', () => {
     await stuck
   })
 
-  it('L2: one that gives up while it waits holds up no other', async () => {
+  it('L2: one that gives up while it waits blocks no other', async () => {
     const controller = new AbortController()
     const first = w.zk.update('/n', async value => {
       await w.clock.advance(50)
@@ -66,7 +66,7 @@ describe('updates at once', () => {
     expect(tries).to.equal(0)
   })
 
-  it('L2: one whose new value never comes lets the others go on', async () => {
+  it('L2: one whose new value never comes does not block the others', async () => {
     const stuck = refused(w.zk.update('/n', never, { timeout: 1000 }), 'CONNECTION_LOSS')
     const next = w.zk.update('/n', plusOne)
     await w.clock.advance(100)
@@ -97,7 +97,7 @@ describe('updates at once', () => {
     await refused(w.zk.update('/n', plusOne), 'CLOSED')
   })
 
-  it('one that another process has defeated waits by chance, for about as long as its attempt took', async () => {
+  it('one that conflicts with another process backs off randomly, for about as long as its attempt took', async () => {
     for (const chance of [0.25, 0.75]) {
       const channel = new FakeChannel(w.ensemble, w.clock)
       const zk = await openClient<string>(channel, { codec: text }, { uint32: () => chance * 2 ** 32 })

@@ -50,7 +50,7 @@ describe('the JSON of configuration files', () => {
     ],
   ]
   for (const [text, reason] of refusals) {
-    it(`${JSON.stringify(text)} is refused with its place and cause`, () => {
+    it(`${JSON.stringify(text)} is refused with its position and cause`, () => {
       expect(() => parseJson(text)).to.throw(Error, reason)
     })
   }

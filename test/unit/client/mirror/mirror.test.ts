@@ -106,7 +106,7 @@ describe('mirror', () => {
     expect([...w.channel.current!.watches.persistentRecursive]).to.deep.equal([])
   })
 
-  it('closes by itself: streams complete, the last values stay, and the client goes on', async () => {
+  it('closes by itself: streams complete, the last values stay, and the client stays open', async () => {
     const config = await open()
     const value = record(config.value$('gateway'))
     const states = record(config.state$)
@@ -133,7 +133,7 @@ describe('mirror', () => {
 
 describe('mirror of a client that renews its session', () => {
   failOnUnhandledRejections()
-  it('goes on after an expiry', async () => {
+  it('survives an expiry', async () => {
     const w = await world({ onExpiry: 'renew' })
     w.ensemble.create('/a', '1')
     const a = await w.zk.mirror('/a')

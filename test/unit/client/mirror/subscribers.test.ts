@@ -27,7 +27,7 @@ describe('Subscribers', () => {
     shared.changed()
   }
 
-  it('lets the process go on after 5 ms, tells everybody in the end, and nobody an older state', () => {
+  it('yields after 5 ms, reaches every subscriber, and never emits an older state', () => {
     const told = Array.from({ length: many }, () => [] as number[])
     for (const values of told) {
       stream.subscribe(value => {
@@ -58,7 +58,7 @@ describe('Subscribers', () => {
     ).to.equal(true)
   })
 
-  it('tells few subscribers within the change, and no value twice', () => {
+  it('notifies a few subscribers synchronously, and emits no value twice', () => {
     const told: number[] = []
     stream.subscribe(value => told.push(value))
     become(1)
@@ -67,7 +67,7 @@ describe('Subscribers', () => {
     expect(told).to.deep.equal([0, 1, 2])
   })
 
-  it('copes with subscribers that come, go and change the state while they are told', () => {
+  it('copes with subscribers that come, go and change the state while they are notified', () => {
     const first: number[] = []
     const late: number[] = []
     let second: Subscription | undefined

@@ -33,7 +33,7 @@ describe('the ports of a client', () => {
   describe('heldUntil', () => {
     const ahead = (session: HeldSession): number => session.heldUntil - w.clock.now()
 
-    it('counts from when the last answered request was sent, if the channel does not tell', async () => {
+    it('counts from when the last answered request was sent, if the channel reports no lease', async () => {
       const session = portsOf(w.zk).session!
       expect(ahead(session)).to.equal(9900)
       await w.clock.advance(1000)
@@ -49,7 +49,7 @@ describe('the ports of a client', () => {
       expect(ahead(session)).to.equal(9900)
     })
 
-    it('goes on over a lost connection, and counts anew from when the next attachment was asked for', async () => {
+    it('survives a lost connection, and restarts from the next attach request', async () => {
       const session = portsOf(w.zk).session!
       await w.clock.advance(1000)
       w.channel.deaf = true
@@ -81,7 +81,7 @@ describe('the ports of a client', () => {
       ends = []
     })
 
-    it('tells each listener once, before any call fails', async () => {
+    it('notifies each listener once, before any call fails', async () => {
       const session = portsOf(w.zk).session!
       session.onEnd(listener)
       session.onEnd(listener)
@@ -96,7 +96,7 @@ describe('the ports of a client', () => {
       expect(ends).to.have.lengthOf(3)
     })
 
-    it('tells a late listener, unless it has left again', async () => {
+    it('notifies a late listener, unless it has left again', async () => {
       const session = portsOf(w.zk).session!
       const closing = w.zk.close()
       session.onEnd(listener)
@@ -115,7 +115,7 @@ describe('the ports of a client', () => {
   })
 
   describe('nextSession', () => {
-    it('is the present one, or the next', async () => {
+    it('is the current one, or the next', async () => {
       const { session, nextSession } = portsOf(w.zk)
       expect(await nextSession({})).to.equal(session)
       expire()

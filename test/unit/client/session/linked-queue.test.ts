@@ -7,7 +7,7 @@ interface Item extends Linked<Item> {
 }
 
 describe('a linked queue', () => {
-  it('has the order of an array, while items move between two queues and leave from any place', () => {
+  it('has the order of an array, while items move between two queues and leave from any position', () => {
     const steps = fc.array(fc.tuple(fc.constantFrom('push', 'remove'), fc.nat(1), fc.nat(5)), { size: 'medium' })
     fc.assert(
       fc.property(steps, steps => {

@@ -58,7 +58,7 @@ describe('pending calls', () => {
       { numRuns: 500 },
     )
   })
-  it('tells not-applied for what was never sent, unknown for what was', () => {
+  it('reports not-applied for what was never sent, unknown for what was', () => {
     const pending = new PendingCalls({ calls: 10, bytes: 10, inFlight: 10 })
     const ends: string[] = []
     const failed = ({ code, outcome }: ZooKeeperError): unknown => ends.push(`${code} ${outcome}`)

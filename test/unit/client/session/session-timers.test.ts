@@ -10,7 +10,7 @@ describe('timers of a session', () => {
     timers = new SessionTimers(clock)
   })
 
-  it('R3: are gone when they have rung, were cancelled, or the session has ended', async () => {
+  it('R3: are gone when they have fired, were cancelled, or the session has ended', async () => {
     const rung: string[] = []
     timers.schedule(10, () => rung.push('first'))
     timers.schedule(10, () => rung.push('cancelled'))()
@@ -23,7 +23,7 @@ describe('timers of a session', () => {
     expect(rung).to.deep.equal(['first', 'second'])
   })
 
-  it('L2: look at the earliest of all deadlines, with one timer, and no more often than every few ms', async () => {
+  it('L2: check the earliest of all deadlines, with one timer, and no more often than every few ms', async () => {
     let due: number[] = []
     const began = clock.now()
     const looked: number[] = []
@@ -42,7 +42,7 @@ describe('timers of a session', () => {
     expect(clock.pending).to.equal(0)
   })
 
-  it('R3: look at no deadline any more when the session has ended, be it while they look', async () => {
+  it('R3: check no deadline after the session has ended, even if it ends during a check', async () => {
     const deadlines: DeadlineTimer = new DeadlineTimer(timers, clock, now => {
       deadlines.end()
       return now + 10

@@ -60,7 +60,7 @@ describe('session', () => {
       await w.zk.sync()
       expect(w.channel.kinds).to.deep.equal(['sync'])
     })
-    it('waits longer each time, up to two seconds, and afresh after a success', async () => {
+    it('waits longer each time, up to two seconds, and resets after a success', async () => {
       const waits = async (count: number): Promise<number[]> => {
         w.channel.attaches.length = 0
         w.channel.refusals.push(...Array.from({ length: count - 1 }, () => 'CONNECTION_LOSS' as const))
@@ -84,7 +84,7 @@ describe('session', () => {
       for (let i = 1; i < 8; i++) expect(first[i]).to.be.greaterThan(first[i - 1]!)
       expect((await waits(1))[0]).to.be.at.most(20)
     })
-    it('tells its watches before anything else, in batches of at most 128 Ki of paths', async () => {
+    it('restores its watches before anything else, in batches of at most 128 Ki of paths', async () => {
       const long = 'x'.repeat(1000)
       const paths = Array.from({ length: 300 }, (_, i) => `/${long}${i}`)
       const streams = paths.map(path => record(w.zk.exists$(path)))
@@ -107,7 +107,7 @@ describe('session', () => {
       for (const stream of streams) stream.stop()
       tree.stop()
     })
-    it('leaves an attachment that refuses its watches, and tells the next one', async () => {
+    it('leaves an attachment that refuses its watches, and restores them on the next one', async () => {
       const stream = record(w.zk.exists$('/a'))
       await settled()
       let refusals = 2
@@ -121,7 +121,7 @@ describe('session', () => {
       expect(stream.values.at(-1)?.exists).to.equal(true)
       stream.stop()
     })
-    it('goes on when a stale answer of the old attachment could still come', async () => {
+    it('continues when a stale answer of the old attachment could still come', async () => {
       w.channel.hold()
       const old = w.channel.current!
       const lost = refused(w.zk.sync(), 'CONNECTION_LOSS', 'unknown')
@@ -138,7 +138,7 @@ describe('session', () => {
   })
 
   describe('state$', () => {
-    it('tells connecting, connected, suspended and closed', async () => {
+    it('emits connecting, connected, suspended and closed', async () => {
       const states = record(w.zk.state$)
       w.channel.setServing(false)
       await settled()
@@ -192,7 +192,7 @@ describe('session', () => {
   })
 
   describe('close', () => {
-    it('answers what was asked before, ends the session, refuses what is asked after', async () => {
+    it('answers earlier calls, ends the session, and refuses later calls', async () => {
       const order: string[] = []
       await w.zk.create('/e', undefined, { ephemeral: true })
       const before = w.zk.create('/a').then(() => order.push('create'))
@@ -218,7 +218,7 @@ describe('session', () => {
       expect(w.ensemble.sessions.size).to.equal(0)
       expect(w.clock.pending).to.equal(0)
     })
-    it('says it again when the connection is lost before the answer', async () => {
+    it('is resent when the connection is lost before the answer', async () => {
       w.channel.hold()
       const lost = refused(w.zk.create('/a'), 'CONNECTION_LOSS', 'unknown')
       const closing = w.zk.close()
@@ -229,7 +229,7 @@ describe('session', () => {
       expect(w.channel.kinds).to.deep.equal(['create', 'closeSession', 'closeSession'])
       expect(w.ensemble.sessions.size).to.equal(0)
     })
-    it('takes at most the session timeout when nobody answers', async () => {
+    it('takes at most the session timeout when no peer answers', async () => {
       w.channel.deaf = true
       w.channel.cut()
       await settled()
@@ -250,7 +250,7 @@ describe('session', () => {
       expect(states.values).to.deep.equal(['connected', 'closed'])
       expect(data.ends).to.deep.equal(['complete'])
     })
-    it('R3: at any moment of a life leaves nothing behind', async () => {
+    it('R3: at any moment of a session leaves nothing behind', async () => {
       for (let moment = 0; moment < 12; moment++) {
         const some = await world()
         const data = record(some.zk.data$('/a'))

@@ -72,7 +72,7 @@ describe('settings', () => {
     arktype: type({ port: 'number', zone: 'string', on: 'boolean', hosts: type('string[]').default(() => ['x']) }),
   }
   for (const [name, schema] of Object.entries(schemas)) {
-    it(`turn text into what a schema of ${name} asks for, and only that`, async () => {
+    it(`turn text into what a schema of ${name} requires, and only that`, async () => {
       w.ensemble.create('/config/gateway')
       w.ensemble.create('/config/gateway/zone', '007')
       const variables = { G_PORT: '80', G_ON: 'true' }
@@ -112,7 +112,7 @@ describe('settings', () => {
     })
   }
 
-  it('read the usual spellings of truth values in the environment, only where one is asked for', async () => {
+  it('read the usual spellings of booleans in the environment, only where one is expected', async () => {
     const read = async (variables: Record<string, string>) =>
       (await settings(w.zk, '/config/gateway', { defaults, env: 'G', variables })).value
     for (const G_ON of ['0', 'FALSE', 'No', 'off']) expect((await read({ G_ON })).on, G_ON).to.equal(false)
@@ -121,7 +121,7 @@ describe('settings', () => {
     expect((await read({ G_RETRIES: 'off' }).catch(error => error)).message).to.include('a number, and is a string')
   })
 
-  it('C24: hide a secret in a list and under a misspelt name, and warn of a mark without a setting', async () => {
+  it('C24: hide a secret in a list and under a misspelt name, and warn of a secret name without a setting', async () => {
     const gateway = await settings(w.zk, '/config/gateway', {
       defaults: { db: { password: '', port: 1 }, users: [{ key: 'hunter2' }] },
       ...{ env: 'G', variables: { G_DB_PASSWORD: 'hunter2' }, secrets: ['db.password', 'users.key', 'db.pasword'] },

@@ -73,7 +73,7 @@ describe('iterate', () => {
     expect(await all(values)).to.deep.equal([new Overflow(2), 6, 7])
   })
 
-  it('pause: leaves the source meanwhile, and sees each state once', async () => {
+  it('pause: unsubscribes meanwhile, and sees each state once', async () => {
     const source = new BehaviorSubject(1)
     const values = iterate(source, { slow: 'pause' })
     expect(source.observed).to.equal(false)
@@ -90,7 +90,7 @@ describe('iterate', () => {
     expect(source.observed).to.equal(false)
   })
 
-  it('pause: goes on after the last value where the source can', async () => {
+  it('pause: resumes after the last value where the source can', async () => {
     const history = [10, 11, 12, 13]
     const since = (last: number | undefined) =>
       new Observable<number>(subscriber => {

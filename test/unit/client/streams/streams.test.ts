@@ -24,7 +24,7 @@ describe('state streams', () => {
   })
 
   describe('data$', () => {
-    it('tells what is so now, then each change, a missing znode too', async () => {
+    it('emits the current state, then each change, a missing znode too', async () => {
       const data = record(w.zk.data$('/a').pipe(map(({ exists, value }) => [exists, value])))
       await settled()
       w.ensemble.create('/a', '1')
@@ -40,7 +40,7 @@ describe('state streams', () => {
         [false, undefined],
       ])
     })
-    it('tells stat, zxid and that it is not stale', async () => {
+    it('emits stat, zxid and that it is not stale', async () => {
       w.ensemble.create('/a', '1')
       w.ensemble.create('/b')
       const { stat, zxid, stale } = await firstValueFrom(w.zk.data$('/a'))
@@ -91,7 +91,7 @@ describe('state streams', () => {
       expect((await firstValueFrom(data$)).value).to.equal('2')
       expect((await firstValueFrom(data$)).value).to.equal('2')
     })
-    it('is conflated: at most one read is under way, and the last value is told', async () => {
+    it('is conflated: at most one read is in flight, and the last value is emitted', async () => {
       w.ensemble.create('/a', '0')
       const data = record(w.zk.data$('/a'))
       await settled()
@@ -149,7 +149,7 @@ describe('state streams', () => {
         expect(some.clock.pending).to.equal(0)
       }
     })
-    it('tells of a change that was missed while cut off, and is stale meanwhile', async () => {
+    it('emits a change that was missed while cut off, and is stale meanwhile', async () => {
       w.ensemble.create('/a', '1')
       const data = record(w.zk.data$('/a').pipe(map(({ value, stale }) => [value, stale])))
       await settled()
@@ -195,7 +195,7 @@ describe('state streams', () => {
       expect(data.values.map(({ value }) => value)).to.deep.equal(['1'])
       expect(w.channel.kinds).to.deep.equal(['setWatches', 'getData'])
     })
-    it('never goes back to an older state', async () => {
+    it('never emits an older state', async () => {
       w.ensemble.create('/a', '1')
       w.ensemble.set('/a', '2')
       const data = record(w.zk.data$('/a'))
@@ -209,7 +209,7 @@ describe('state streams', () => {
       await settled()
       expect(data.values.map(({ value }) => value)).to.deep.equal(['2'])
     })
-    it('tries again when the read or the watch is refused for the moment', async () => {
+    it('tries again when the read or the watch is refused temporarily', async () => {
       w.ensemble.create('/a', '1')
       let refusals = 4
       w.channel.script = request => {
@@ -237,7 +237,7 @@ describe('state streams', () => {
       await settled()
       expect([...(streams[7]?.values.at(-1)?.znodes.keys() ?? [])]).to.deep.equal(['/s7'])
     })
-    it('W9: deregisters again when that is refused for the moment', async () => {
+    it('W9: deregisters again when that is refused temporarily', async () => {
       let refusals = 2
       w.channel.script = request => {
         if (refusals === 0 || request.kind !== 'removeWatches') return undefined
@@ -353,7 +353,7 @@ describe('state streams', () => {
   })
 
   describe('exists$ and children$', () => {
-    it('exists$ tells creation, change and deletion', async () => {
+    it('exists$ emits creation, change and deletion', async () => {
       const exists = record(w.zk.exists$('/a').pipe(map(({ exists, stat }) => [exists, stat?.version])))
       await settled()
       w.ensemble.create('/a')
@@ -369,7 +369,7 @@ describe('state streams', () => {
         [false, undefined],
       ])
     })
-    it('children$ tells the sorted names, and is not disturbed by data', async () => {
+    it('children$ emits the sorted names, and is not disturbed by data', async () => {
       const children = record(w.zk.children$('/a').pipe(map(({ exists, children }) => [exists, ...children])))
       await settled()
       w.ensemble.create('/a')
@@ -390,7 +390,7 @@ describe('state streams', () => {
     const shown = map(({ znodes }: { znodes: ReadonlyMap<string, { value: string | undefined }> }) =>
       [...znodes].map(([path, { value }]) => `${path}=${value}`).sort(),
     )
-    it('W10: says nothing twice when it reads the whole again and finds what it knew', async () => {
+    it('W10: emits no duplicate when it rereads an unchanged subtree', async () => {
       for (const path of ['/a', '/a/b']) w.ensemble.create(path, '1')
       let refusals = 2
       w.channel.script = request =>
@@ -407,7 +407,7 @@ describe('state streams', () => {
       await settled()
       expect(tree.values).to.deep.equal(['current 1 1', 'stale 1 1', 'current 1 1', 'current 1 2'])
     })
-    it('C5: a change that comes before the whole could be read again does not pass for the whole', async () => {
+    it('C5: a change that arrives before the subtree is reread is not emitted as the whole subtree', async () => {
       w.ensemble.create('/a', '1')
       const tree = record(w.zk.subtree$('/a'))
       await settled()
@@ -429,7 +429,7 @@ describe('state streams', () => {
         [false, '/a', '/a/b'],
       ])
     })
-    it('tells the whole subtree, then the whole again after each change', async () => {
+    it('emits the whole subtree, and again after each change', async () => {
       for (const path of ['/a', '/a/b', '/a/b/c', '/ab']) w.ensemble.create(path, '1')
       const tree = record(w.zk.subtree$('/a').pipe(shown))
       await settled()
@@ -450,7 +450,7 @@ describe('state streams', () => {
         ['/a/d=1', '/a=1'],
       ])
     })
-    it('tells an empty map for a missing root, and its creation', async () => {
+    it('emits an empty map for a missing root, and its creation', async () => {
       const tree = record(w.zk.subtree$('/a').pipe(shown))
       await settled()
       w.ensemble.create('/a', '1')
@@ -468,7 +468,7 @@ describe('state streams', () => {
       expect(whole.values).to.deep.equal([['/app/a=1', '/app=1']])
       expect(w.channel.kinds.filter(kind => kind === 'addWatch').length).to.equal(1)
     })
-    it('bounds the reads under way', async () => {
+    it('bounds the reads in flight', async () => {
       w.ensemble.create('/a')
       for (let n = 0; n < 500; n++) w.ensemble.create(`/a/${n}`)
       const tree = record(w.zk.subtree$('/a'))
@@ -518,7 +518,7 @@ describe('state streams', () => {
         expect(some.clock.pending).to.equal(0)
       }
     })
-    it('errors with CODEC_ERROR, NO_AUTH and at expiry, and reads again after a passing refusal', async () => {
+    it('errors with CODEC_ERROR, NO_AUTH and at expiry, and reads again after a transient refusal', async () => {
       w.ensemble.create('/a', '{}')
       let throttled = true
       w.channel.script = request => {
@@ -582,7 +582,7 @@ describe('state streams', () => {
   })
 
   describe('events$', () => {
-    it('tells each event of a znode with its zxid', async () => {
+    it('emits each event of a znode with its zxid', async () => {
       const events = record(w.zk.events$('/a'))
       w.ensemble.create('/a', '1')
       w.ensemble.create('/a/b')
@@ -599,7 +599,7 @@ describe('state streams', () => {
         { type: 'deleted', path: '/a', zxid: 0x1_0000_0006n },
       ])
     })
-    it('recursive: tells those of the whole subtree, by the paths of the chroot, without childrenChanged', async () => {
+    it('recursive: emits those of the whole subtree, by the paths of the chroot, without childrenChanged', async () => {
       w.ensemble.create('/app')
       const events = record(
         w.zk
@@ -628,7 +628,7 @@ describe('state streams', () => {
       expect(own.values).to.deep.equal(['childrenChanged', 'dataChanged'])
       expect(below.values).to.deep.equal(['created /a/b', 'dataChanged /a', 'dataChanged /a'])
     })
-    it('says gap when events may have been lost', async () => {
+    it('emits gap when events may have been lost', async () => {
       const events = record(w.zk.events$('/a').pipe(map(({ type }) => type)))
       await settled()
       w.channel.setServing(false)
@@ -645,7 +645,7 @@ describe('state streams', () => {
     })
   })
 
-  it('events$ says gap when its watch was refused for a while, and not when it only began while cut off', async () => {
+  it('events$ emits gap when its watch was refused for a while, and not when it only began while cut off', async () => {
     let refusals = 1
     w.channel.script = request =>
       request.kind === 'addWatch' && refusals-- > 0 ? errorResponse('THROTTLED_OP') : undefined
@@ -663,7 +663,7 @@ describe('state streams', () => {
     expect(later.values).to.deep.equal([])
   })
 
-  it('under marbles: a shared stream replays the latest state to whoever comes later', async () => {
+  it('under marbles: a shared stream replays the latest state to a late subscriber', async () => {
     w.ensemble.create('/a', '1')
     const source = w.zk.data$('/a').pipe(map(({ value }) => value))
     const keep = record(source)

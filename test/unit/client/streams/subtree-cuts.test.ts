@@ -1,4 +1,4 @@
-/** States of a subtree out of events and reads, while writers change it between any two answers. */
+/** Consistent cuts of a subtree from events and reads, while writers change it between any two answers. */
 import { expect } from 'chai'
 import { SubtreeCuts } from '../../../../lib/client/streams/subtree-cuts.js'
 import type { ReadStep } from '../../../../lib/model/messages/request.js'

@@ -21,7 +21,7 @@ describe('codec', () => {
       }),
     )
   })
-  it('takes undefined for no data, without asking the codec', () => {
+  it('takes undefined for no data, without calling the codec', () => {
     expect(encodeValue(raw, undefined, '/a')).to.equal(null)
     expect(decodeValue(raw, null, '/a')).to.equal(undefined)
   })
@@ -51,7 +51,7 @@ describe('codec', () => {
     raw.encode(pooled).fill(9)
     expect(pooled.toString()).to.equal('ab')
   })
-  it('CODEC_ERROR tells codec, path and cause', () => {
+  it('CODEC_ERROR names codec, path and cause', () => {
     const cycle: { self?: unknown } = {}
     cycle.self = cycle
     const wrong: Array<() => unknown> = [

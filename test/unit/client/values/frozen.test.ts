@@ -31,7 +31,7 @@ describe('deepFreeze', () => {
     expect(value.pool.size).to.equal(2)
   })
 
-  it('takes any depth, and circles', () => {
+  it('takes any depth, and cycles', () => {
     const depth = 200_000
     const value = JSON.parse('['.repeat(depth) + ']'.repeat(depth)) as unknown[]
     expect(Object.isFrozen(deepFreeze(value)[0])).to.equal(true)

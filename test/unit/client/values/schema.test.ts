@@ -48,7 +48,7 @@ describe('C17: withSchema', () => {
         expect(raised.value).to.deep.equal({ requests: 4, hosts: [] })
       })
 
-      it('refuses what does not, names every place, and sends nothing', async () => {
+      it('refuses what does not, names every path, and sends nothing', async () => {
         await limits.create(good)
         const sent = w.channel.kinds.length
         for (const call of [limits.create(bad), limits.set(bad)]) {
@@ -66,7 +66,7 @@ describe('C17: withSchema', () => {
         expect(contents(w.ensemble, '/limits').get('/limits')).to.equal(JSON.stringify(good))
       })
 
-      it('reports what others wrote: a read rejects, a stream goes on', async () => {
+      it('reports what others wrote: a read rejects, a stream continues', async () => {
         w.ensemble.create('/limits', JSON.stringify(bad))
         await refused(limits.get(), 'INVALID_DATA')
         const states = record(limits.data$)
@@ -165,7 +165,7 @@ describe('C17: withSchema', () => {
     expect(contents(w.ensemble, '/n').get('/n')).to.equal('1')
   })
 
-  it('tells five issues in the message, and all in the error', async () => {
+  it('lists five issues in the message, and all in the error', async () => {
     const numbers = withSchema(json, z.array(z.number()))
     const error = await refused(w.zk.at('/n', numbers).create(Array(8).fill('x') as never), 'INVALID_DATA')
     expect(error.issues?.length).to.equal(8)
@@ -178,7 +178,7 @@ describe('C17: withSchema', () => {
     expect(() => numbers.decode(json.encode('x'))).to.throw(/^INVALID_DATA: the value does not fit its schema: /)
   })
 
-  it('is refused what is no codec or no schema', () => {
+  it('refuses an invalid codec or schema', () => {
     const wrong: unknown[][] = [[], [json], [json, {}], [{}, z.number()], [json, { '~standard': { version: 2 } }]]
     for (const given of wrong)
       expect(() => (withSchema as (...given: unknown[]) => unknown)(...given)).to.throw(/^BAD_OPTIONS/)
