@@ -11,6 +11,7 @@ import { connect, createServer } from 'node:net'
 import { dirname, isAbsolute } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { ZooKeeperError } from '../../lib/model/errors.js'
+import { isObject, optionErrors, throwIfAny } from '../../lib/platform/option-checks.js'
 import { isOurs, isOwnSocket, removeStale, withLock } from '../../lib/platform/transport/socket-file.js'
 import type { Connection, Transport } from '../../lib/platform/transport/transport.js'
 import { transportError } from '../../lib/platform/transport/transport-errors.js'
@@ -39,15 +40,10 @@ const onWindows = process.platform === 'win32'
  * - TRANSPORT_FAILED.
  */
 export function ipc(options: IpcOptions): Transport {
-  if (typeof options !== 'object' || options === null) {
+  if (!isObject(options)) {
     throw new ZooKeeperError('BAD_OPTIONS', "ipc() takes an object, e.g. { path: '/run/user/1000/zoo/1.sock' }")
   }
-  const complaints = Object.keys(options)
-    .filter(name => name !== 'path')
-    .map(name => `unknown option '${name}'`)
-  const complaint = pathError(options.path)
-  if (complaint !== undefined) complaints.push(complaint)
-  if (complaints.length > 0) throw new ZooKeeperError('BAD_OPTIONS', `ipc(): ${complaints.join('; ')}`)
+  throwIfAny('ipc()', optionErrors(options, { path: pathError }, { required: ['path'] }))
   return withBlueprint(new IpcTransport(options.path), { kind: 'ipc', options: { path: options.path } })
 }
 
@@ -123,14 +119,14 @@ export function parseIpcAddress(address: string, platform: NodeJS.Platform = pro
 
 /** The validation error for the path of a socket. Undefined if it is valid. */
 function pathError(path: unknown, platform: NodeJS.Platform = process.platform): string | undefined {
-  if (typeof path !== 'string' || path === '') return 'path must be a text'
-  if (path.includes('\0')) return 'path must not contain NUL'
+  if (typeof path !== 'string' || path === '') return 'must be a non-empty string'
+  if (path.includes('\0')) return 'must not contain NUL'
   if (platform === 'win32') {
-    return path.startsWith(PIPE) && path.length > PIPE.length ? undefined : `path must begin with ${PIPE}`
+    return path.startsWith(PIPE) && path.length > PIPE.length ? undefined : `must begin with ${PIPE}`
   }
-  if (!isAbsolute(path) || path.endsWith('/')) return 'path must be absolute and name a file'
+  if (!isAbsolute(path) || path.endsWith('/')) return 'must be absolute and name a file'
   const bytes = Buffer.byteLength(path)
-  return bytes <= PATH_BYTES_MAX ? undefined : `path has ${bytes} bytes, a socket's may have ${PATH_BYTES_MAX}`
+  return bytes <= PATH_BYTES_MAX ? undefined : `must have at most ${PATH_BYTES_MAX} bytes, not ${bytes}`
 }
 
 /** Creates the directory, or checks the existing one. Throws BAD_OPTIONS. */

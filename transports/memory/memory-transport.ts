@@ -5,6 +5,7 @@
  * - Frames are copied. Events come in later turns of the event loop, as from a socket.
  */
 import { ZooKeeperError } from '../../lib/model/errors.js'
+import { type Checks, isObject, must, optionErrors, throwIfAny } from '../../lib/platform/option-checks.js'
 import type { Connection, Transport } from '../../lib/platform/transport/transport.js'
 import { dialAborted, transportClosed, transportError } from '../../lib/platform/transport/transport-errors.js'
 import { MemoryLink } from './memory-link.js'
@@ -37,6 +38,14 @@ export interface MemoryOptions {
   readonly name: string
 }
 
+const checks: Checks<MemoryOptions> = {
+  network: must(value => (value as MemoryNetwork | undefined)?.listeners instanceof Map, 'made by memoryNetwork()'),
+  name: must(
+    value => typeof value === 'string' && value !== '' && value.length <= NAME_LENGTH_MAX,
+    `a string of 1 to ${NAME_LENGTH_MAX} characters`,
+  ),
+}
+
 /**
  * @example
  * const network = memoryNetwork()
@@ -45,19 +54,11 @@ export interface MemoryOptions {
  * Throws BAD_OPTIONS. `listen` rejects with PORT_IN_USE if the name is taken.
  */
 export function memory(options: MemoryOptions): Transport {
-  if (typeof options !== 'object' || options === null) {
+  if (!isObject(options)) {
     throw new ZooKeeperError('BAD_OPTIONS', "memory() takes an object, e.g. { network: memoryNetwork(), name: 'one' }")
   }
-  const complaints: string[] = []
-  const { network, name } = options
-  for (const key of Object.keys(options))
-    if (key !== 'network' && key !== 'name') complaints.push(`unknown option '${key}'`)
-  if (!(network?.listeners instanceof Map)) complaints.push('network must come from memoryNetwork()')
-  if (typeof name !== 'string' || name === '' || name.length > NAME_LENGTH_MAX) {
-    complaints.push(`name must be a text of 1 … ${NAME_LENGTH_MAX} characters`)
-  }
-  if (complaints.length > 0) throw new ZooKeeperError('BAD_OPTIONS', `memory(): ${complaints.join('; ')}`)
-  return new MemoryTransport(network, name)
+  throwIfAny('memory()', optionErrors(options, checks, { required: ['network', 'name'] }))
+  return new MemoryTransport(options.network, options.name)
 }
 
 class MemoryTransport implements Transport {

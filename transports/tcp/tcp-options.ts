@@ -7,6 +7,15 @@
  */
 import { isIPv6 } from 'node:net'
 import { ZooKeeperError } from '../../lib/model/errors.js'
+import {
+  type Checks,
+  isObject,
+  must,
+  optionErrors,
+  throwIfAny,
+  trueOrFalse,
+  wholeNumber,
+} from '../../lib/platform/option-checks.js'
 import { SECRET_BYTES_MIN, SharedSecret } from './shared-secret.js'
 import { isHostName, isLoopback, isWildcard, parseTcpAddress } from './tcp-address.js'
 
@@ -53,58 +62,51 @@ export interface ResolvedTcpOptions {
   readonly secret: SharedSecret | undefined
 }
 
-const optionNames: ReadonlySet<string> = new Set(['port', 'host', 'advertise', 'tls', 'secret', 'insecure'])
-const tlsOptionNames: ReadonlySet<string> = new Set(['key', 'cert', 'ca', 'names'])
+const isHost = (value: unknown) => typeof value === 'string' && (isIPv6(value) || isHostName(value))
+const bytesIn = (value: unknown) =>
+  typeof value === 'string' || value instanceof Uint8Array ? Buffer.byteLength(value) : 0
 
-/** Throws BAD_OPTIONS with all complaints. */
-export function resolveTcpOptions(options: TcpOptions): ResolvedTcpOptions {
-  const complaints: string[] = []
-  if (typeof options !== 'object' || options === null) {
-    throw new ZooKeeperError('BAD_OPTIONS', 'tcp() takes an object, e.g. { port: 2888 }')
-  }
-  const { port, host = '127.0.0.1', advertise, tls, secret, insecure = false } = options
-  for (const name of Object.keys(options)) if (!optionNames.has(name)) complaints.push(`unknown option '${name}'`)
-  if (!Number.isInteger(port) || port < 0 || port > 65_535) complaints.push('port must be an integer, 0 … 65535')
-  const hostFits = typeof host === 'string' && (isIPv6(host) || isHostName(host))
-  if (!hostFits) complaints.push('host must be an IP address or a name')
-  if (typeof insecure !== 'boolean') complaints.push('insecure must be true or false')
-  if (advertise !== undefined && (typeof advertise !== 'string' || parseTcpAddress(advertise) === undefined)) {
-    complaints.push("advertise must be an address like 'tcp://10.0.0.1:2888'")
-  }
-  if (tls !== undefined) complaints.push(...tlsErrors(tls))
-  const secretBytes = typeof secret === 'string' ? Buffer.from(secret) : secret
-  if (secret !== undefined && !(secretBytes instanceof Uint8Array && secretBytes.length >= SECRET_BYTES_MIN)) {
-    complaints.push(`secret must be text or bytes, at least ${SECRET_BYTES_MIN} bytes`)
-  }
-  if (secret !== undefined && tls !== undefined)
-    complaints.push('give tls or secret, not both: tls does all that secret does')
-  if (hostFits && isWildcard(host) && advertise === undefined) {
-    complaints.push(`advertise is needed with host ${host}: other peers cannot dial a wildcard`)
-  }
-  if (hostFits && !isLoopback(host) && tls === undefined && secret === undefined && insecure !== true) {
-    complaints.push(
-      `host ${host} is not loopback: give tls or secret, or write insecure: true if the network itself is trusted`,
-    )
-  }
-  if (complaints.length > 0) throw new ZooKeeperError('BAD_OPTIONS', `tcp(): ${complaints.join('; ')}`)
-  return { port, host, advertise, tls, secret: secretBytes === undefined ? undefined : new SharedSecret(secretBytes) }
+const checks: Checks<TcpOptions> = {
+  port: wholeNumber({ min: 0, max: 65_535 }),
+  host: must(isHost, 'an IP address or a name'),
+  advertise: must(
+    value => typeof value === 'string' && parseTcpAddress(value) !== undefined,
+    "an address like 'tcp://10.0.0.1:2888'",
+  ),
+  tls: must(isObject, 'an object { key, cert, ca }'),
+  secret: must(value => bytesIn(value) >= SECRET_BYTES_MIN, `text or bytes, at least ${SECRET_BYTES_MIN} bytes`),
+  insecure: trueOrFalse,
 }
 
-function tlsErrors(tls: TlsOptions): string[] {
-  if (typeof tls !== 'object' || tls === null) return ['tls must be an object { key, cert, ca }']
-  const complaints: string[] = []
-  for (const name of Object.keys(tls)) if (!tlsOptionNames.has(name)) complaints.push(`unknown option 'tls.${name}'`)
-  for (const name of ['key', 'cert', 'ca'] as const) {
-    const value: unknown = tls[name]
-    const fits = (typeof value === 'string' || value instanceof Uint8Array) && value.length > 0
-    if (!fits) complaints.push(`tls.${name} must be PEM text or bytes`)
+const pem = must(value => bytesIn(value) > 0, 'PEM text or bytes')
+const tlsChecks: Checks<TlsOptions> = {
+  key: pem,
+  cert: pem,
+  ca: pem,
+  names: must(
+    value => Array.isArray(value) && value.length > 0 && value.every(name => typeof name === 'string' && name !== ''),
+    'a list of names, not empty',
+  ),
+}
+
+/** Throws BAD_OPTIONS, which lists all invalid options. */
+export function resolveTcpOptions(options: TcpOptions): ResolvedTcpOptions {
+  if (!isObject(options)) throw new ZooKeeperError('BAD_OPTIONS', 'tcp() takes an object, e.g. { port: 2888 }')
+  const { port, host = '127.0.0.1', advertise, tls, secret, insecure } = options
+  // The known options are listed again, so that inherited ones are validated too.
+  const given = { ...options, port, host, advertise, tls, secret, insecure }
+  const errors = optionErrors(given, checks, { required: ['port'] })
+  if (isObject(tls)) {
+    const givenTls = { ...tls, key: tls.key, cert: tls.cert, ca: tls.ca, names: tls.names }
+    errors.push(...optionErrors(givenTls, tlsChecks, { prefix: 'tls.', required: ['key', 'cert', 'ca'] }))
   }
-  const { names } = tls
-  if (
-    names !== undefined &&
-    !(Array.isArray(names) && names.length > 0 && names.every(name => typeof name === 'string' && name !== ''))
-  ) {
-    complaints.push('tls.names must be a list of names, not empty')
-  }
-  return complaints
+  if (secret !== undefined && tls !== undefined)
+    errors.push('give tls or secret, not both: tls does all that secret does')
+  if (isWildcard(host) && advertise === undefined)
+    errors.push(`advertise is needed with host ${host}: other peers cannot dial a wildcard`)
+  if (isHost(host) && !isLoopback(host) && tls === undefined && secret === undefined && insecure !== true)
+    errors.push(`host ${host} is not loopback: give tls or secret, or write insecure: true if the network is trusted`)
+  throwIfAny('tcp()', errors)
+  const secretBytes = typeof secret === 'string' ? Buffer.from(secret) : secret
+  return { port, host, advertise, tls, secret: secretBytes && new SharedSecret(secretBytes) }
 }

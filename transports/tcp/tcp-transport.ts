@@ -106,8 +106,8 @@ export class TcpTransport implements Transport {
     refused: (connection: RefusedConnection) => void = () => undefined,
   ): Promise<void> {
     const { host, port, tls, secret } = this.#options
-    const complaint = tls && caError(tls)
-    if (complaint !== undefined) throw new ZooKeeperError('BAD_OPTIONS', `tcp(): ${complaint}`)
+    const invalidCa = tls && caError(tls)
+    if (invalidCa !== undefined) throw new ZooKeeperError('BAD_OPTIONS', `tcp(): ${invalidCa}`)
     this.#sockets.reserve()
     try {
       const addresses = await this.#resolveHost(host)

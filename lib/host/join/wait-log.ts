@@ -1,4 +1,5 @@
-/** Tells the operator what a peer waits for: each new reason once, and a warning from time to time. */
+/** Logs why a peer waits: each new reason once, and a warning every 30 s. */
+import { RateLimit } from '../../model/rate-limit.js'
 import type { Clock } from '../../platform/clock.js'
 import type { Logger } from '../../platform/logger.js'
 
@@ -6,12 +7,11 @@ const WARN_EVERY_MS = 30_000
 
 export function waitLog(clock: Clock, logger: Logger, message: string): (why: string) => void {
   let last: string | undefined
-  let warnedAt = clock.now()
+  const warnings = new RateLimit(WARN_EVERY_MS)
+  warnings.admit(clock.now()) // the first warning comes after a whole interval
   return why => {
-    if (clock.now() - warnedAt >= WARN_EVERY_MS) {
-      warnedAt = clock.now()
-      logger.warn(message, { why })
-    } else if (why !== last) logger.info(message, { why })
+    if (warnings.admit(clock.now()) > 0) logger.warn(message, { why })
+    else if (why !== last) logger.info(message, { why })
     last = why
   }
 }

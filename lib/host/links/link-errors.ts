@@ -1,6 +1,6 @@
 /** The reasons for which two peers have no link, and the checks behind them. Both sides log the same text. */
 
-import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
+import { type ErrorCode, reasonIn, ZooKeeperError } from '../../model/errors.js'
 import type { HealthCode } from '../../model/health-causes.js'
 import type { PeerId } from '../../model/ids.js'
 import type { EnsembleConfig } from '../../model/members/ensemble-config.js'
@@ -27,12 +27,10 @@ export interface LastError {
   readonly health: HealthCode
 }
 
-/** Converts a thrown error. The message of a ZooKeeperError begins with its code, which is split off. */
+/** Converts a thrown error. `otherwise` is the code for one that is not a ZooKeeperError. */
 export function linkErrorOf(error: unknown, otherwise: ErrorCode): LinkError {
-  if (error instanceof ZooKeeperError)
-    return { code: error.code, message: error.message.slice(error.code.length + 2), health: healthCodeOf(error) }
-  const message = error instanceof Error ? error.message : String(error)
-  return { code: otherwise, message, health: healthCodeOf(error, `${otherwise}: ${message}`) }
+  const [code, message] = [error instanceof ZooKeeperError ? error.code : otherwise, reasonIn(error)]
+  return { code, message, health: healthCodeOf(error, `${code}: ${message}`) }
 }
 
 export function lastErrorOf({ code, message, health = defaultHealthCode(code) }: LinkError, suffix = ''): LastError {

@@ -1,14 +1,16 @@
 /**
- * When to dial a peer again: at once the first time, then after growing pauses. Jitter keeps the members of a
- * restarted ensemble from dialling in step.
+ * The back-off for redialling a peer: no delay the first time, then exponential. Jitter keeps the members of a
+ * restarted ensemble from all dialling at once.
  *
- * A link that lived for LIVED_MS resets the pauses. A shorter one does not, since two peers that refuse each other
- * would dial in a tight loop.
+ * Only a link that has lived for LIVED_MS resets it. Otherwise two peers that refuse each other would dial in a tight
+ * loop.
  */
+
 import type { Random } from '../../model/random.js'
+import { jitter } from '../../platform/waits.js'
 
 const FIRST_PAUSE_MS = 50
-/** The longest wait of a peer that comes back. With seven members, dialling once a second costs nothing. */
+/** The longest that a returning peer waits for a dial. With seven members, one dial a second is cheap. */
 const PAUSE_MS_MAX = 1000
 const LIVED_MS = 1000
 
@@ -22,13 +24,13 @@ export class Redial {
 
   /**
    * Milliseconds to wait before the next attempt.
-   * @param growth by how much the pause after it is longer
+   * @param growth the factor by which the following delay grows
    */
   next(growth = 2): number {
     const pause = this.#pauseMs
     this.#pauseMs = Math.min(PAUSE_MS_MAX, Math.max(FIRST_PAUSE_MS, pause * growth))
     if (pause === 0) return 0
-    return pause / 2 + (pause / 2) * (this.#random.uint32() / 0x1_0000_0000)
+    return pause / 2 + jitter(pause / 2, this.#random)
   }
 
   /** A link has ended after `livedMs`. */

@@ -8,6 +8,7 @@
 import type { ErrorCode } from '../../model/errors.js'
 import { causeFields } from '../../model/health-causes.js'
 import type { PeerId } from '../../model/ids.js'
+import { RateLimit } from '../../model/rate-limit.js'
 import type { Clock } from '../../platform/clock.js'
 import type { Logger } from '../../platform/logger.js'
 import { isMisconfigured, type LastError, type LinkError, lastErrorOf } from './link-errors.js'
@@ -25,7 +26,7 @@ const QUIET_MS = 60_000
 export class UnidentifiedPeers {
   readonly #dependencies: UnidentifiedPeersDependencies
   #lastRefused: ErrorCode | undefined
-  readonly #warnedAt = new Map<PeerId, number>()
+  readonly #warnings = new RateLimit<PeerId>(QUIET_MS)
 
   constructor(dependencies: UnidentifiedPeersDependencies) {
     this.#dependencies = dependencies
@@ -37,11 +38,7 @@ export class UnidentifiedPeers {
     const error = lastErrorOf(failure)
     const now = clock.now()
     const suspects = [...awaited()].filter(({ host }) => host !== undefined && names.includes(host))
-    for (const { peer } of suspects) {
-      const isQuiet = now - (this.#warnedAt.get(peer) ?? Number.NEGATIVE_INFINITY) < QUIET_MS
-      if (!isQuiet) this.#warnedAt.set(peer, now)
-      recordError(peer, error, isQuiet ? 'debug' : 'warn')
-    }
+    for (const { peer } of suspects) recordError(peer, error, this.#warnings.admit(now, peer) > 0 ? 'warn' : 'debug')
     if (suspects.length > 0) return
     const level = failure.code === this.#lastRefused ? 'debug' : 'warn'
     this.#lastRefused = failure.code

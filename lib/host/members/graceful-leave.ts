@@ -10,6 +10,7 @@ import { ZooKeeperError } from '../../model/errors.js'
 import type { PeerId } from '../../model/ids.js'
 import { votersOf } from '../../model/members/ensemble-config.js'
 import type { LoggedList } from '../../model/members/member-list.js'
+import { waitFor } from '../../platform/waits.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import { type ChangeOptions, submitChange } from './member-changes.js'
 import type { MemberHost } from './member-host.js'
@@ -25,7 +26,7 @@ interface LeavingPeer extends Pick<MemberHost, 'lifecycle'> {
 const LEAVE_NAMES = new Set(['timeout'])
 const RETRY_MS = 100
 /** The fraction of the timeout in which this peer's clients may close their sessions. */
-const CLIENTS_END_FOR = 0.25
+const END_SESSIONS_SHARE = 0.25
 
 /** Implements `peer.leave`. A call that is refused leaves the peer running. */
 export async function leave(
@@ -55,15 +56,15 @@ export async function sayGoodbye(host: MemberHost, options: LeaveOptions, timeou
   const leftMs = () => Math.ceil(deadline - clock.now())
   let cause: unknown
   // Close the sessions first: after its removal this peer may have no leader.
-  await host.endSessions(timeoutMs * CLIENTS_END_FOR)
+  await host.endSessions(timeoutMs * END_SESSIONS_SHARE)
   for (let hasServed = false; ; await nextChange(host, options, Math.min(RETRY_MS, leftMs()))) {
     const { appliedList: list, serving } = host.core.status
     // Until this peer serves, its list may predate its own admission.
     hasServed ||= serving
-    if (hasServed && mayGo(id, list)) return
+    if (hasServed && mayStop(id, list)) return
     const refusal = host.lifecycle.refusal()
     if (refusal !== undefined) throw refusal
-    if (leftMs() <= 0) throw unanswered(host, timeoutMs, cause)
+    if (leftMs() <= 0) throw timedOut(host, timeoutMs, cause)
     const own = list.members.find(member => member.id === id)
     if (!serving || own === undefined || list.former !== undefined || (own.leaving && autopilot)) continue
     const change = autopilot === undefined ? { leave: [id] } : { join: [{ ...own, leaving: true }] }
@@ -76,7 +77,7 @@ export async function sayGoodbye(host: MemberHost, options: LeaveOptions, timeou
   }
 }
 
-function mayGo(id: PeerId, list: LoggedList): boolean {
+function mayStop(id: PeerId, list: LoggedList): boolean {
   if (list.former !== undefined) return false
   const voters = votersOf(list)
   const others = list.members.filter(member => member.id !== id)
@@ -85,19 +86,16 @@ function mayGo(id: PeerId, list: LoggedList): boolean {
 }
 
 function nextChange(host: MemberHost, { clock }: LeaveOptions, limitMs: number): Promise<void> {
-  return new Promise(resolve => {
-    if (host.lifecycle.ended) return resolve()
-    const end = (): void => {
-      cancel()
-      unlisten()
-      resolve()
-    }
-    const cancel = clock.schedule(limitMs, end)
-    const unlisten = host.onChange(end)
-  })
+  if (host.lifecycle.ended) return Promise.resolve()
+  return waitFor<void>(
+    clock,
+    { ms: limitMs },
+    () => {},
+    resolve => host.onChange(resolve),
+  )
 }
 
-function unanswered(host: MemberHost, timeoutMs: number, cause: unknown): ZooKeeperError {
+function timedOut(host: MemberHost, timeoutMs: number, cause: unknown): ZooKeeperError {
   const { peer, serving, leader } = host.core.status
   const why = serving ? `its leader, peer ${leader}, has not released it` : 'it has no leader'
   const last = cause instanceof Error ? ` (${cause.message})` : ''

@@ -6,7 +6,6 @@
  */
 import { type HealthCause, type HealthCode, remark } from '../../model/health-causes.js'
 import type { PeerId } from '../../model/ids.js'
-import { healthCodeOf } from '../../platform/transport/transport-errors.js'
 
 interface LinkedMember {
   readonly id: PeerId
@@ -18,7 +17,7 @@ interface LinkedMember {
 export interface LinkFacts {
   readonly members: readonly LinkedMember[]
   /** Why a member has no link. */
-  readonly causeOf?: (member: PeerId) => HealthCode
+  readonly causeOf: (member: PeerId) => HealthCode
   /** For how long a linked member has sent nothing. */
   readonly silentMs: (member: PeerId) => number
   /** How long a healthy member may send nothing. Infinity if no messages are expected from it. */
@@ -29,11 +28,7 @@ export function linkCauses({ members, causeOf, silentMs, patienceMs }: LinkFacts
   const others = members.filter(({ self }) => !self)
   const causes = others.flatMap(({ id, connected, trouble }) => {
     if (!connected)
-      return remark(
-        causeOf?.(id) ?? healthCodeOf(trouble),
-        `no link with peer ${id}${trouble === undefined ? '' : `: ${trouble}`}`,
-        id,
-      )
+      return remark(causeOf(id), `no link with peer ${id}${trouble === undefined ? '' : `: ${trouble}`}`, id)
     const ms = silentMs(id)
     if (ms < patienceMs(id)) return []
     const what = `peer ${id} has been silent for ${Math.round(ms / 1000)} s`

@@ -116,7 +116,7 @@ describe('ipc transport', () => {
 
   it('refuses invalid paths, in one error with unknown options', () => {
     for (const path of ['', 'relative.sock', `/${'x'.repeat(200)}`, '/a\0b', '/directory/', undefined]) {
-      expect(() => ipc({ path: path as string, pth: 1 } as never), String(path)).to.throw(/BAD_OPTIONS.*pth.*path/)
+      expect(() => ipc({ path: path as string, pth: 1 } as never), String(path)).to.throw(/BAD_OPTIONS.*path must.*pth/)
     }
   })
 

@@ -327,7 +327,7 @@ describe('tcp transport with tls', () => {
       .with.property('message')
       .that.does.not.include('no key at all')
     expect(() => tcp({ port: 0, tls: { key: '', rejectUnauthorized: false } as never })).to.throw(
-      /unknown option 'tls.rejectUnauthorized'.*tls.key.*tls.cert.*tls.ca/,
+      /tls.key.*tls.rejectUnauthorized is not an option.*tls.cert.*tls.ca/,
     )
   })
 })

@@ -48,7 +48,7 @@ describe('memory transport', () => {
       expect.fail('accepted')
     } catch (error) {
       expect(hasCode(error, 'BAD_OPTIONS')).to.equal(true)
-      expect((error as Error).message).to.match(/nmae.*network.*name/)
+      expect((error as Error).message).to.match(/name must.*nmae.*network must/)
     }
   })
 })

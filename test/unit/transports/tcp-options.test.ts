@@ -5,7 +5,7 @@ import { formatTcpAddress, parseTcpAddress } from '../../../transports/tcp/tcp-a
 import { canonicalName, namesOf } from '../../../transports/tcp/tls-verdict.js'
 
 describe('tcp options', () => {
-  const complaint = (options: unknown): string => {
+  const errorFor = (options: unknown): string => {
     try {
       tcp(options as never)
       return ''
@@ -17,19 +17,19 @@ describe('tcp options', () => {
 
   it('CVE-2018-8012: need no protection on loopback, and outside it only where insecure is written out', () => {
     for (const host of [undefined, '127.0.0.1', '127.8.8.8', '::1', 'localhost']) {
-      expect(complaint({ port: 0, ...(host === undefined ? {} : { host }) })).to.equal('')
+      expect(errorFor({ port: 0, ...(host === undefined ? {} : { host }) })).to.equal('')
     }
     for (const host of ['10.0.0.1', 'zoo-1.example', 'fe80::1', '127.0.0.1.example', 'localhost.example']) {
-      expect(complaint({ port: 2888, host })).to.match(/is not loopback/)
-      expect(complaint({ port: 2888, host, insecure: false })).to.match(/is not loopback/)
-      expect(complaint({ port: 2888, host, insecure: 1 })).to.match(/is not loopback/)
-      expect(complaint({ port: 2888, host, insecure: true })).to.equal('')
+      expect(errorFor({ port: 2888, host })).to.match(/is not loopback/)
+      expect(errorFor({ port: 2888, host, insecure: false })).to.match(/is not loopback/)
+      expect(errorFor({ port: 2888, host, insecure: 1 })).to.match(/is not loopback/)
+      expect(errorFor({ port: 2888, host, insecure: true })).to.equal('')
     }
-    expect(complaint({ port: 2888, host: '0.0.0.0', advertise: 'tcp://10.0.0.1:2888' })).to.match(/is not loopback/)
+    expect(errorFor({ port: 2888, host: '0.0.0.0', advertise: 'tcp://10.0.0.1:2888' })).to.match(/is not loopback/)
   })
 
   it('are all validated at once, unknown names too', () => {
-    const message = complaint({
+    const message = errorFor({
       port: 70_000,
       host: 'a b',
       advertise: 'http://x',
@@ -45,15 +45,15 @@ describe('tcp options', () => {
       'tls.key',
       'tls.cert',
       'tls.ca',
-      "'prot'",
+      'prot is not an option',
       'secret must',
       'not both',
     ]) {
       expect(message).to.include(part)
     }
-    expect(complaint(undefined)).to.match(/takes an object/)
-    expect(complaint({ port: '2888' })).to.match(/port/)
-    expect(complaint({ port: 1, host: '::', insecure: true })).to.match(/advertise is needed/)
+    expect(errorFor(undefined)).to.match(/takes an object/)
+    expect(errorFor({ port: '2888' })).to.match(/port/)
+    expect(errorFor({ port: 1, host: '::', insecure: true })).to.match(/advertise is needed/)
   })
 
   it('give the address: the advertised one, or host and port', () => {
