@@ -179,7 +179,8 @@ describe('the tables of docs/options.md: clients and transports', () => {
   it('have the options of tcp', () => {
     const rows = optionsUnder('## `tcp(options)`')
     const unknown = (name: string) =>
-      complaintsOf(() => resolveTcpOptions({ [name]: 1 } as unknown as TcpOptions))?.includes('unknown option') ?? false
+      complaintsOf(() => resolveTcpOptions({ [name]: 1 } as unknown as TcpOptions))?.includes('is not an option') ??
+      false
     expect(rows.map(({ name }) => name)).to.deep.equal(['port', 'host', 'advertise', 'tls', 'secret', 'insecure'])
     expect(rows.filter(({ name }) => unknown(name))).to.deep.equal([])
     expect(unknown('prot')).to.equal(true)
