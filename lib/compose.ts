@@ -7,7 +7,7 @@ import { OpenedPeer } from './host/peer.js'
 import type { PeerHost } from './host/peer-host.js'
 import { LocalPeer } from './host/running-peer.js'
 import { healthLog } from './host/status/health-log.js'
-import { PeerFacts } from './host/status/server-facts.js'
+import { serverFacts, serverLists, serverMode } from './host/status/server-facts.js'
 import type { Home } from './storage/home.js'
 import type { Storage } from './storage/storage.js'
 import type { ClientPort, ClientPortPorts } from './zookeeper/server/client-port.js'
@@ -51,20 +51,17 @@ async function openMember(resolved: ResolvedPeerOptions, opener: string): Promis
   return new LocalPeer(host, resolved, { clientPort, adminServer })
 }
 
-/** The version in `srvr` and other answers: the ZooKeeper release whose protocol this is, then the product. */
-const VERSION = '3.9.6-vivarium'
-
 /** The dependencies of the client port, for a peer with the option `clientPort`. The simulation uses them too. */
 export function clientPortPorts(host: PeerHost, resolved: ResolvedPeerOptions): ClientPortPorts {
   const { clientPort, clock, random, protocol } = resolved
-  const facts = new PeerFacts(host, VERSION)
+  const startedAt = clock.now()
   return {
     options: clientPort!,
     clock,
     channel: (address, proved) => host.channel({ address, proved, embedded: false }),
-    mode: () => facts.mode,
-    report: () => facts.report(),
-    lists: facts,
+    mode: () => serverMode(host),
+    report: () => serverFacts(host, startedAt),
+    lists: serverLists(host),
     forgetProposalSizes: () => host.parts.proposalSizes.reset(),
     refused: (limit, address) => host.parts.symptoms.clientRefused(limit, address),
     chance: () => random.uint32() / 2 ** 32,

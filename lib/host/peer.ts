@@ -121,7 +121,7 @@ export class OpenedPeer extends PeerClass {
    * Writes a consistent copy of the tree to `stream`, with every write that any member acknowledged before the call.
    * The peer keeps serving. Ends the stream, or destroys it on failure. `vivarium restore` reads the result.
    *
-   * @example await peer.backup(createWriteStream('shop.backup', { mode: 0o600 }), { key: await readFile('backup.key') })
+   * @example await peer.backup(createWriteStream('zk.backup', { mode: 0o600 }), { key: await readFile('backup.key') })
    * @throws BAD_ARGUMENTS, ABORTED, CLOSED, STORAGE_FAILED if the stream fails, OVERLOADED while two other backups run,
    * CONNECTION_LOSS or SESSION_EXPIRED without a working ensemble
    */

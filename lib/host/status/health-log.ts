@@ -57,9 +57,7 @@ interface Tracked {
 
 /** The input of one check. */
 interface HealthCheck extends Pick<Health, 'causes'> {
-  readonly status: Pick<StatusReport, 'id' | 'leader'> & {
-    readonly members: readonly Pick<StatusReport['members'][number], 'id' | 'connected'>[]
-  }
+  readonly status: StatusReport
   /** Codes that other parts have already logged. */
   readonly logged: readonly HealthCode[]
 }

@@ -15,8 +15,14 @@ import type { ClientConnection } from '../server/client-connection.js'
 import { dumped } from './dump.js'
 import { isTooLong, TOO_LONG } from './long-lists.js'
 import { monitored } from './mntr.js'
-import { resetConnectionStats, resetServerStats, type ServerView, watchCounts, watchersByPath } from './server-view.js'
-import { sessionFacts } from './session-facts.js'
+import {
+  resetConnectionStats,
+  resetServerStats,
+  type ServerView,
+  sessionFacts,
+  watchCounts,
+  watchersByPath,
+} from './server-view.js'
 import { Fraction, hexOf, indented, lines, longOfDigest } from './word-text.js'
 
 const WORD_BYTES = 4

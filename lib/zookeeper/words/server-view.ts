@@ -5,6 +5,8 @@
 
 import type { ServerFacts, ServerLists } from '../../host/status/server-facts.js'
 import type { SessionId } from '../../model/ids.js'
+import { isAfter, ZERO } from '../../model/zxid.js'
+import { shortNameOf } from '../jute/op-codes.js'
 import type { ClientConnection } from '../server/client-connection.js'
 import type { ListeningAddress } from '../server/listening.js'
 import type { Traffic } from '../server/traffic.js'
@@ -61,4 +63,26 @@ export function watchCounts(lists: ServerLists) {
     for (const path of paths) all.add(path)
   }
   return { connections, paths: all.size, watches }
+}
+
+/**
+ * A connection and its session, for `cons` and `connections`. Times are in ms since 1970.
+ * Before the first reply, the fields about the last request are undefined or 0.
+ */
+export function sessionFacts(connection: ClientConnection, wallOf: ServerView['wallOf']) {
+  const { session, traffic, origin, timeoutMs } = connection
+  const { last, lastXid, latency } = traffic
+  return {
+    session,
+    lastOperation: last && shortNameOf(last.opCode),
+    establishedAt: wallOf(origin.openedAt),
+    timeoutMs,
+    lastXid,
+    lastZxid: last !== undefined && isAfter(last.zxid, ZERO) ? last.zxid : undefined,
+    lastAnswerAt: last === undefined ? 0 : wallOf(last.at),
+    lastLatencyMs: last === undefined ? 0 : Math.floor(last.at - last.since),
+    minLatencyMs: latency.min,
+    averageLatencyMs: Math.floor(latency.average),
+    maxLatencyMs: latency.max,
+  }
 }

@@ -2,8 +2,7 @@
 import { NO_ZXID } from '../jute/op-codes.js'
 import type { ClientConnection } from '../server/client-connection.js'
 import type { JsonObject } from './json-text.js'
-import { type ServerView, watchCounts, watchersByPath } from './server-view.js'
-import { sessionFacts } from './session-facts.js'
+import { type ServerView, sessionFacts, watchCounts, watchersByPath } from './server-view.js'
 import { longOfSession, longOfZxid } from './word-text.js'
 
 export function connections(
