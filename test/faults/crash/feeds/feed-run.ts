@@ -28,7 +28,7 @@ export async function runFeedTest(kills: number, seed: number): Promise<FeedRun>
   const [dataDir, journal] = [join(directory, 'data'), join(directory, 'journal')]
   const start = (life: number): ChildProcess => {
     const config: FollowerConfig = { dataDir, journal, seed: seed + life }
-    return fork(compiledProgram('feed-follower'), [JSON.stringify(config)], { stdio: 'inherit' as const })
+    return fork(compiledProgram('feeds/feed-follower'), [JSON.stringify(config)], { stdio: 'inherit' as const })
   }
   try {
     for (let life = 0; life < kills; life++) {
