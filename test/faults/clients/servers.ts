@@ -89,7 +89,7 @@ function vivariumServer(id: number, network: ProxyNetwork, port: number): Server
   return {
     port,
     start() {
-      child ??= fork(compiledProgram('../faults/clients/server'), [JSON.stringify(options)], { execArgv: [] })
+      child ??= fork(compiledProgram('../clients/server'), [JSON.stringify(options)], { execArgv: [] })
     },
     kill,
     stop: () => kill().then(() => rm(dataDir, { recursive: true, force: true })),
