@@ -42,18 +42,18 @@ export class Candidacy implements Standing {
   readonly #setup: CandidacySetup
   readonly #heard: HeardNotifications
   readonly #isLooking: () => boolean
-  readonly #founding: Founding
+  readonly #bootstrap: Founding
   #damaged: boolean
   /** Some peer has a configuration in its log, which may make this peer a voter. */
   #heardOfList = false
   /** The last blocking cause that was logged. */
-  #toldWait: string | undefined
+  #reportedWait: string | undefined
 
   constructor(setup: CandidacySetup, heard: HeardNotifications, isLooking: () => boolean) {
     this.#setup = setup
     this.#heard = heard
     this.#isLooking = isLooking
-    this.#founding = new Founding(setup.epochs)
+    this.#bootstrap = new Founding(setup.epochs)
     this.#damaged = setup.damaged
   }
 
@@ -73,7 +73,7 @@ export class Candidacy implements Standing {
   onEpochsSaved(op: OperationNumber): void {
     if (!this.#damaged || op !== this.#setup.epochs.repairEnds) return
     this.#damaged = false
-    this.#setup.outbox.report('info', 'repaired: this peer holds the history of the ensemble again')
+    this.#setup.outbox.report('info', 'repaired: this peer has synced with the leader, and its vote counts again')
   }
 
   /** Records that another peer has a configuration in its log. Returns true if that changes this peer's vote. */
@@ -86,17 +86,17 @@ export class Candidacy implements Standing {
   ownVote(standsAside: boolean): Vote {
     const { self, log, epochs, marks, members } = this.#setup
     const isVoter = this.#quorum.voters.has(self)
-    const byOptions = members.isFixed && (isVoter || !this.#heardOfList)
-    const votes = (isVoter || !byOptions) && !this.#damaged
+    const isStatic = members.isFixed && (isVoter || !this.#heardOfList)
+    const votes = (isVoter || !isStatic) && !this.#damaged
     // A peer whose state has diverged could not serve clients (Z31), and one with a slow log would slow all writes.
     // Both vote with zxid zero, so that any other candidate beats them.
     const ownVote: Vote =
       votes && !marks.diverged && !standsAside
         ? { leader: self, zxid: log.last, epoch: epochs.current }
         : { leader: self, zxid: ZERO, epoch: 0 }
-    if (byOptions) return ownVote
-    const stands = votes && !epochs.fresh && members.mayLead(self)
-    return { ...ownVote, electorates: stands ? electoratesOf(members.inForce) : [] }
+    if (isStatic) return ownVote
+    const isCandidate = votes && !epochs.fresh && members.mayLead(self)
+    return { ...ownVote, electorates: isCandidate ? electoratesOf(members.inForce) : [] }
   }
 
   /** A peer that may be promoted to voter acknowledges proposals like a follower. */
@@ -109,7 +109,7 @@ export class Candidacy implements Standing {
   /** What blocks the bootstrap, as far as this peer knows. Undefined once it has synced with a leader (Z29). */
   get firstStartWait(): FirstStartWait | undefined {
     const { self, members } = this.#setup
-    return this.#isFresh && members.isFixed && this.#quorum.voters.has(self)
+    return this.#isUnsynced && members.isFixed && this.#quorum.voters.has(self)
       ? this.voterStandings.firstStart
       : undefined
   }
@@ -121,7 +121,7 @@ export class Candidacy implements Standing {
     return waitsForFormer(epochs.former, this.#quorum.voters, new Set([self, ...links.peers()]))
   }
 
-  get #isFresh(): boolean {
+  get #isUnsynced(): boolean {
     return this.#setup.epochs.fresh && (this.#quorum.voters.has(this.#setup.self) || this.reconfigurable)
   }
 
@@ -138,20 +138,20 @@ export class Candidacy implements Standing {
     const { voters } = this.#quorum
     const { self, links, members } = this.#setup
     if (!this.#isLooking() || !members.isFixed || voters.size === 1 || !voters.has(self)) return false
-    const said = [...this.#heard.all()].map(([, notification]) => notification)
-    const epoch = Math.max(0, ...said.map(each => each.epoch))
+    const notifications = [...this.#heard.all()].map(([, notification]) => notification)
+    const epoch = Math.max(0, ...notifications.map(each => each.epoch))
     // No epoch follows MAX_EPOCH, so a promise of it must not spread to other peers.
-    const promised = Math.max(epoch, ...said.map(each => each.promised ?? 0).filter(each => each < MAX_EPOCH))
+    const promised = Math.max(epoch, ...notifications.map(each => each.promised ?? 0).filter(each => each < MAX_EPOCH))
     const { firstStart, fresh } = this.voterStandings
     // Earlier releases never write the marker, so the election does not wait for them.
     const late = fresh.filter(id => id === self || links.protocolWith(id) >= FOUNDERS_SINCE)
-    return this.#founding.lasts({ firstStart, fresh: late }, { epoch, promised }, now)
+    return this.#bootstrap.lasts({ firstStart, fresh: late }, { epoch, promised }, now)
   }
 
   get own(): DiskStanding {
     const { self, epochs, log } = this.#setup
     const votes = this.#quorum.voters.has(self)
-    const own = standingOf(this.#isFresh, votes && sameZxid(log.last, ZERO), votes && epochs.origin)
+    const own = standingOf(this.#isUnsynced, votes && sameZxid(log.last, ZERO), votes && epochs.origin)
     return own.blank && epochs.accepted > epochs.current ? { ...own, promised: epochs.accepted } : own
   }
 
@@ -160,8 +160,8 @@ export class Candidacy implements Standing {
     const wait = this.#isLooking() ? this.firstStartWait : undefined
     const change = this.listChangeWait
     const first = wait === undefined || isFirstStart(wait) ? undefined : describeWait(this.#setup.self, wait)
-    const said = change === undefined ? first : describeListChange(this.#quorum.voters, change)
-    if (said !== undefined && said !== this.#toldWait) this.#setup.outbox.report('info', said)
-    this.#toldWait = said
+    const message = change === undefined ? first : describeListChange(this.#quorum.voters, change)
+    if (message !== undefined && message !== this.#reportedWait) this.#setup.outbox.report('info', message)
+    this.#reportedWait = message
   }
 }

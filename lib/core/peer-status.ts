@@ -121,7 +121,7 @@ export function saysTheSame(a: PeerStatus, b: PeerStatus): boolean {
     a.appliedList === b.appliedList &&
     sameIds(a.damagedVoters, b.damagedVoters) &&
     sameIds(a.freshVoters, b.freshVoters) &&
-    (a.firstStartWait === b.firstStartWait || saidOf(a.firstStartWait) === saidOf(b.firstStartWait)) &&
+    (a.firstStartWait === b.firstStartWait || keyOf(a.firstStartWait) === keyOf(b.firstStartWait)) &&
     `${a.listChangeWait?.missing}` === `${b.listChangeWait?.missing}`
   )
 }
@@ -130,6 +130,6 @@ function sameIds(a: readonly PeerId[], b: readonly PeerId[]): boolean {
   return a === b || (a.length === b.length && a.every((id, at) => id === b[at]))
 }
 
-function saidOf(wait: FirstStartWait | undefined): string {
+function keyOf(wait: FirstStartWait | undefined): string {
   return wait === undefined ? '' : `${wait.unheard};${wait.holding};${wait.origins}`
 }

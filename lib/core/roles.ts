@@ -37,7 +37,7 @@ export class Roles {
   /** The quorum system of the active configuration, as last announced. */
   #quorum: Quorum
   /** When a peer that is ineligible because of its slow log restarts the election. */
-  #asideUntil = Number.POSITIVE_INFINITY
+  #ineligibleUntil = Number.POSITIVE_INFINITY
   readonly #handoverPause: HandoverPause
   #role: Role = { kind: 'looking', election: undefined }
   #round = 0
@@ -45,7 +45,7 @@ export class Roles {
   #vote: Vote | undefined
   readonly #heard: HeardNotifications
   /** LEARNERINFO of members that elected this peer before it finished its own election. */
-  readonly #early = new Map<PeerId, { link: LinkId; info: LearnerInfo }>()
+  readonly #earlyLearners = new Map<PeerId, { link: LinkId; info: LearnerInfo }>()
 
   constructor(setup: RolesSetup) {
     this.#setup = setup
@@ -130,13 +130,14 @@ export class Roles {
     members.hearOfCommit()
     if (!wasFixed || this.#established) return
     if (this.#role.kind === 'looking') this.#lookAgain()
-    else if (this.#vote?.electorates === undefined) events.roleEnded('the log of the ensemble has its member list')
+    else if (this.#vote?.electorates === undefined)
+      events.roleEnded('the ensemble has committed a dynamic configuration')
   }
 
   /** Discards what the peer sent over a link that is now closed. */
   forget(peer: PeerId): void {
     this.#heard.forget(peer)
-    this.#early.delete(peer)
+    this.#earlyLearners.delete(peer)
   }
 
   onUnlinked(peer: PeerId, link: LinkId, now: number): void {
@@ -151,7 +152,7 @@ export class Roles {
     const role = this.#role
     if (message.kind === 'notification') return this.#onNotification(peer, link, message, now)
     if (message.kind === 'learnerInfo') {
-      if (role.kind === 'looking') this.#early.set(peer, { link, info: message })
+      if (role.kind === 'looking') this.#earlyLearners.set(peer, { link, info: message })
       else if (role.kind === 'leading') this.#join(role.leader, peer, link, message, now)
       // The learner elected this peer from a stale vote. The notification saves it from waiting for its timeout.
       else this.#setup.outbox.send(link, this.#notification())
@@ -168,12 +169,12 @@ export class Roles {
   }
   onEpochsSaved(op: OperationNumber, now: number): void {
     this.candidacy.onEpochsSaved(op)
-    if (this.#setup.epochs.founded(op)) this.#onStanding(now)
+    if (this.#setup.epochs.founded(op)) this.#onVoterStateChanged(now)
     this.leader?.onEpochsSaved(op)
     this.learner?.onEpochsSaved(op)
   }
   /** This peer's disk state has changed. */
-  #onStanding(now: number): void {
+  #onVoterStateChanged(now: number): void {
     const role = this.#role
     if (role.kind === 'looking') this.#decided(role.election?.onStanding(now), now)
     else this.announce()
@@ -190,11 +191,11 @@ export class Roles {
 
   /** Time has passed, or an operation has completed. */
   tick(now: number): void {
-    if (this.#quorum !== this.#setup.members.quorum) this.#onList()
-    if (now >= this.#asideUntil) this.#lookAgain()
+    if (this.#quorum !== this.#setup.members.quorum) this.#onConfigurationChanged()
+    if (now >= this.#ineligibleUntil) this.#lookAgain()
     const role = this.#role
     if (role.kind === 'leading') {
-      if (this.#isDeserted(role.leader)) role.leader.stepDown('those who chose this peer have left')
+      if (this.#hasLostItsVoters(role.leader)) role.leader.stepDown('the voters that elected this peer have left')
       role.leader.tick(now)
     } else if (role.kind === 'learning') role.learner.tick(now)
     else if (role.election !== undefined) this.#decided(role.election.tick(now), now)
@@ -202,11 +203,11 @@ export class Roles {
   }
 
   /** The active configuration has changed. */
-  #onList(): void {
+  #onConfigurationChanged(): void {
     this.#quorum = this.#setup.members.quorum
     this.#heard.changeVoters(this.#quorum.voters)
     if (this.learner?.role === 'observer' && !this.candidacy.repairing)
-      this.learner.leave('it may get a vote from now on')
+      this.learner.leave('this observer may become a voter')
     else this.announce()
   }
 
@@ -221,7 +222,7 @@ export class Roles {
     const role = this.#role
     if (role.kind === 'leading') return role.leader.nextAt
     if (role.kind === 'learning') return role.learner.nextAt
-    return Math.min(role.election?.nextAt ?? Number.POSITIVE_INFINITY, this.#asideUntil)
+    return Math.min(role.election?.nextAt ?? Number.POSITIVE_INFINITY, this.#ineligibleUntil)
   }
 
   /** Ends any role. The election begins when the storage queue is empty. */
@@ -232,7 +233,7 @@ export class Roles {
     this.learner?.end(reason)
     this.#role = { kind: 'looking', election: undefined }
     this.#vote = undefined
-    this.#asideUntil = Number.POSITIVE_INFINITY
+    this.#ineligibleUntil = Number.POSITIVE_INFINITY
   }
 
   /** Sends this peer's role to every linked member. */
@@ -244,7 +245,7 @@ export class Roles {
   #elect(now: number): void {
     const { self, links, outbox, options, members } = this.#setup
     // The best other candidate may have a configuration whose voters are gone, so the wait for it is limited.
-    if (!members.isFixed && this.#handoverPause.standsAside(now)) this.#asideUntil = now + options.tickMs
+    if (!members.isFixed && this.#handoverPause.standsAside(now)) this.#ineligibleUntil = now + options.tickMs
     const reply = (to: PeerId, notification: Notification) => {
       const link = links.linkTo(to)
       if (link !== undefined) outbox.send(link, notification)
@@ -293,14 +294,14 @@ export class Roles {
       role.kind === 'learning' &&
       peer === role.learner.leader &&
       !role.learner.established &&
-      this.#abandons(heard)
+      this.#willNotLead(heard)
     ) {
       role.learner.leave(`peer ${peer} is not going to lead`)
     }
   }
 
   /** True when the elected peer will not lead: it has another role, another vote or a later round. */
-  #abandons(heard: Notification): boolean {
+  #willNotLead(heard: Notification): boolean {
     if (heard.role === 'leading') return false
     return heard.role !== 'looking' || heard.leader !== this.learner?.leader || heard.round > this.#round
   }
@@ -311,14 +312,14 @@ export class Roles {
     const firstStart = this.candidacy.isFirstStart()
     this.#round = decision.round
     this.#vote = decision.vote
-    this.#asideUntil = Number.POSITIVE_INFINITY
+    this.#ineligibleUntil = Number.POSITIVE_INFINITY
     if (decision.vote.leader === self) {
-      const byOptions = jointQuorum(this.#quorum, () => epochs.former)
+      const staticQuorum = jointQuorum(this.#quorum, () => epochs.former)
       const leader = new Leader(
         {
           self,
           get quorum() {
-            return members.logged === undefined ? byOptions : members.quorum
+            return members.logged === undefined ? staticQuorum : members.quorum
           },
           reconfigurable: this.candidacy.reconfigurable,
           outbox,
@@ -335,11 +336,11 @@ export class Roles {
       )
       this.#role = { kind: 'leading', leader }
       leader.start()
-      for (const [peer, { link, info }] of [...this.#early]) this.#join(leader, peer, link, info, now)
+      for (const [peer, { link, info }] of [...this.#earlyLearners]) this.#join(leader, peer, link, info, now)
     } else {
       const role = this.candidacy.roleUnder(decision.vote.leader)
       const link = links.linkTo(decision.vote.leader)
-      if (link === undefined) return this.look('the chosen leader is gone')
+      if (link === undefined) return this.look('there is no link to the elected leader')
       const learner = new Learner(
         {
           leader: decision.vote.leader,
@@ -359,12 +360,12 @@ export class Roles {
       this.#role = { kind: 'learning', learner }
       learner.start()
     }
-    this.#early.clear()
+    this.#earlyLearners.clear()
     this.announce()
   }
 
   /** True when this unestablished leader has no quorum among its followers and the voters that still back it. */
-  #isDeserted(leader: Leader): boolean {
+  #hasLostItsVoters(leader: Leader): boolean {
     if (leader.established) return false
     const { self } = this.#setup
     const coming = [...this.#heard.all()].filter(
@@ -378,7 +379,7 @@ export class Roles {
   #join(leader: Leader, peer: PeerId, link: LinkId, info: LearnerInfo, now: number): void {
     // A learner syncs once per link. It must reconnect to start over.
     if (leader.learners.has(peer)) {
-      this.#setup.outbox.disconnect(link, 'a relationship does not outlive its link')
+      this.#setup.outbox.disconnect(link, `peer ${peer} sent LEARNERINFO twice on one link; closing the link`)
       leader.onUnlinked(peer)
     } else leader.join(peer, link, info, now)
   }

@@ -68,7 +68,7 @@ export class Service {
   /** This peer is the established leader and has applied its whole log. */
   lead(leader: Leader): void {
     const { self, options, access, outbox, links, log, state, members, random, now } = this.#setup
-    invariant(sameZxid(log.applied, log.last), 'a leader applies all of its history before it serves')
+    invariant(sameZxid(log.applied, log.last), 'a leader applies its whole log before it serves')
     this.leaderRequests = new LeaderRequests(
       {
         self,

@@ -18,7 +18,7 @@ import { Replica } from './replica.js'
 import { LifetimeAges } from './tree/lifetime-ages.js'
 import { StateMarks } from './zab/state-marks.js'
 
-export const NOT_WHOLE = 'the tree is not the one its digest was made of: something is missing, stale or false'
+export const NOT_WHOLE = 'the tree does not match its digest: znodes or sessions are missing, stale or corrupt'
 
 export class StateMachine {
   readonly marks: StateMarks
@@ -28,14 +28,14 @@ export class StateMachine {
   #list: LoggedList | undefined
 
   /** @param image the last checkpoint. */
-  constructor(image: ReplicaImage, config: EnsembleConfig, markEvery: number, now: number) {
-    const replica = whole(image)
+  constructor(image: ReplicaImage, config: EnsembleConfig, digestEvery: number, now: number) {
+    const replica = verified(image)
     if (replica === undefined) throw new ZooKeeperError('DATA_CORRUPT', NOT_WHOLE)
     this.#config = { version: ZERO, members: config.members }
     this.#replica = replica
     this.#showConfig()
     this.ages = new LifetimeAges(replica.tree, now)
-    this.marks = new StateMarks(markEvery)
+    this.marks = new StateMarks(digestEvery)
   }
 
   /** Installing a snapshot replaces the object. */
@@ -58,7 +58,7 @@ export class StateMachine {
 
   /** Replaces the state by a snapshot. Returns false, and changes nothing, if the snapshot is incomplete. */
   replace(image: ReplicaImage, now: number): boolean {
-    const replica = whole(image)
+    const replica = verified(image)
     if (replica === undefined) return false
     this.#replica = replica
     this.#showConfig()
@@ -79,7 +79,7 @@ export class StateMachine {
 }
 
 /** Undefined when the image does not match its digest. */
-function whole(image: ReplicaImage): Replica | undefined {
+function verified(image: ReplicaImage): Replica | undefined {
   const replica = Replica.from(image)
   return replica.hasDigest(image.digest) ? replica : undefined
 }

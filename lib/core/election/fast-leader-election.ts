@@ -59,7 +59,7 @@ export class FastLeaderElection {
   readonly #established: BallotBox
   /** Peers that last announced that they are not candidates, or have never synced. Votes for them are stale. */
   readonly #withdrawn = new Set<PeerId>()
-  readonly #fresh = new Set<PeerId>()
+  readonly #unsynced = new Set<PeerId>()
   readonly #resend: ResendTimer
   #round: number
   #vote: Vote
@@ -115,15 +115,15 @@ export class FastLeaderElection {
   notification(): Notification {
     const role = this.#repairing ? 'repairing' : 'looking'
     const lists = this.#vote.electorates ? undefined : this.#lists()
-    const said = { kind: 'notification', role, ...this.#vote, round: this.#round, ...this.#standing.own } as const
-    return lists === undefined ? said : { ...said, lists }
+    const announced = { kind: 'notification', role, ...this.#vote, round: this.#round, ...this.#standing.own } as const
+    return lists === undefined ? announced : { ...announced, lists }
   }
 
   onNotification(from: PeerId, heard: Notification, now: number): Decision | undefined {
     if (heard.role === 'repairing' || !hasCandidate(heard)) this.#withdrawn.add(from)
     else this.#withdrawn.delete(from)
-    if (heard.fresh) this.#fresh.add(from)
-    else this.#fresh.delete(from)
+    if (heard.fresh) this.#unsynced.add(from)
+    else this.#unsynced.delete(from)
     if (!this.#rules.takesPart(from, heard) || heard.role === 'repairing') {
       this.#ballots.remove(from)
       this.#established.remove(from)
@@ -167,8 +167,8 @@ export class FastLeaderElection {
   #candidateIsAbsent(): boolean {
     const { leader } = this.#vote
     if (leader === this.#self || (this.#candidateHeard() && !this.#isStranded())) return false
-    const hasNothing = this.#fresh.has(leader) && !this.#standing.isFirstStart()
-    if ([...this.#peers.linked()].includes(leader) && !this.#withdrawn.has(leader) && !hasNothing) return false
+    const isUnsynced = this.#unsynced.has(leader) && !this.#standing.isFirstStart()
+    if ([...this.#peers.linked()].includes(leader) && !this.#withdrawn.has(leader) && !isUnsynced) return false
     return [this.#vote, this.#ownVote].some(vote => this.#rules.quorumFor(vote).isQuorum(this.#backers()))
   }
 
@@ -218,9 +218,9 @@ export class FastLeaderElection {
     const backers = this.#established.agreeing(
       each => each.leader === heard.leader && each.epoch === heard.epoch && this.#counts(each),
     )
-    const said = this.#established.get(heard.leader)
-    const leads = heard.leader !== this.#self && said?.role === 'leading' && this.#rules.canWin(said)
-    if (leads && this.#rules.quorumFor(said).isQuorum(backers)) {
+    const announced = this.#established.get(heard.leader)
+    const leads = heard.leader !== this.#self && announced?.role === 'leading' && this.#rules.canWin(announced)
+    if (leads && this.#rules.quorumFor(announced).isQuorum(backers)) {
       // Leader and epoch identify an established ensemble. Its round may be older, and ours never decreases (E2).
       this.#round = Math.max(this.#round, heard.round)
       this.#vote = voteOf(heard)

@@ -14,35 +14,35 @@ import { isDamaged } from './damaged-voter.js'
 export type DiskStanding = Pick<Notification, 'fresh' | 'blank' | 'origin' | 'promised'>
 
 /** All combinations, allocated once, because every step reads the disk state. */
-const STANDINGS: readonly DiskStanding[] = Array.from({ length: 8 }, (_, said) => ({
-  ...(said & 1 ? { fresh: true } : {}),
-  ...(said & 2 ? { blank: true } : {}),
-  ...(said & 4 ? { origin: true } : {}),
+const STANDINGS: readonly DiskStanding[] = Array.from({ length: 8 }, (_, announced) => ({
+  ...(announced & 1 ? { fresh: true } : {}),
+  ...(announced & 2 ? { blank: true } : {}),
+  ...(announced & 4 ? { origin: true } : {}),
 }))
 
 export function standingOf(fresh: boolean, blank: boolean, origin: boolean): DiskStanding {
   return STANDINGS[(fresh ? 1 : 0) + (blank ? 2 : 0) + (origin ? 4 : 0)]!
 }
 
-type Said = Pick<Notification, 'role' | 'fresh' | 'blank' | 'origin'>
+type Announced = Pick<Notification, 'role' | 'fresh' | 'blank' | 'origin'>
 
 /**
  * A restarted voter hears from the others over new links, so their notifications are newer than the loss of its disk.
  * If a commit counted the lost disk, another voter still has the entry and reports a non-empty log.
  *
  * @param voters in ascending order.
- * @param said the last notification of each voter, this peer included.
+ * @param announced the last notification of each voter, this peer included.
  */
 export function waitsForFirstStart(
   voters: readonly PeerId[],
-  said: (voter: PeerId) => Said | undefined,
+  announced: (voter: PeerId) => Announced | undefined,
 ): FirstStartWait {
-  const origins = voters.filter(id => said(id)?.origin)
-  const passed = origins.length === 0 ? hasNothing : isFresh
+  const origins = voters.filter(id => announced(id)?.origin)
+  const passed = origins.length === 0 ? isEmpty : isUnsynced
   return {
-    unheard: voters.filter(id => said(id) === undefined),
+    unheard: voters.filter(id => announced(id) === undefined),
     holding: voters.filter(id => {
-      const heard = said(id)
+      const heard = announced(id)
       return heard !== undefined && (isDamaged(heard) || !passed(heard))
     }),
     origins,
@@ -56,11 +56,11 @@ export function isFirstStart({ unheard, holding, origins }: FirstStartWait): boo
 /** The log line of an unsynced voter whose vote does not count. */
 export function describeWait(self: PeerId, { unheard, holding, origins }: FirstStartWait): string {
   if (origins.length > 1)
-    return `${named(origins)} were declared the origin of the ensemble, and only one member can be: decide whose data it is to have`
+    return `${named(origins)} were declared the origin of the ensemble, and only one member can be: choose the member whose data to keep`
   const own = origins.includes(self) ? 'declared the origin of the ensemble' : 'no history on this disk'
   if (holding.length === 0) return `${own}: a first start waits for ${named(unheard)}`
-  if (origins.length > 0) return `${own}, but not all others begin with nothing: ${named(holding)}`
-  return `${own}, and this is no first start: it does not count until an ensemble has brought it up to date (not empty: ${named(holding)})`
+  if (origins.length > 0) return `${own}, but these others are not empty: ${named(holding)}`
+  return `${own}, and this is no first start: its vote does not count until it has synced with a leader (not empty: ${named(holding)})`
 }
 
 function named(ids: readonly PeerId[]): string {
@@ -71,10 +71,10 @@ function named(ids: readonly PeerId[]): string {
  * A looking voter with an empty log may have adopted an epoch in an attempt that failed before the first commit. A
  * voter that follows or leads may have committed entries since its notification, unless it is unsynced.
  */
-function hasNothing({ role, fresh, blank }: Said): boolean {
+function isEmpty({ role, fresh, blank }: Announced): boolean {
   return blank === true && (role === 'looking' || fresh === true)
 }
 
-function isFresh({ fresh }: Said): boolean {
+function isUnsynced({ fresh }: Announced): boolean {
   return fresh === true
 }

@@ -21,11 +21,11 @@ export interface VoterStandings {
 export class HeardNotifications {
   readonly #self: PeerId
   #voters: ReadonlySet<PeerId>
-  readonly #words = new Map<PeerId, Notification>()
-  #kept: VoterStandings | undefined
+  readonly #latest = new Map<PeerId, Notification>()
+  #cached: VoterStandings | undefined
   /** This peer's own disk state when the cache was filled. */
-  #keptFor: DiskStanding = {}
-  #keptForDamaged = false
+  #cachedFor: DiskStanding = {}
+  #cachedForDamaged = false
 
   constructor(self: PeerId, voters: ReadonlySet<PeerId>) {
     this.#self = self
@@ -34,45 +34,45 @@ export class HeardNotifications {
 
   changeVoters(voters: ReadonlySet<PeerId>): void {
     this.#voters = voters
-    this.#kept = undefined
+    this.#cached = undefined
   }
 
-  hear(peer: PeerId, said: Notification): void {
-    this.#words.set(peer, said)
-    this.#kept = undefined
+  hear(peer: PeerId, announced: Notification): void {
+    this.#latest.set(peer, announced)
+    this.#cached = undefined
   }
 
   forget(peer: PeerId): void {
-    if (this.#words.delete(peer)) this.#kept = undefined
+    if (this.#latest.delete(peer)) this.#cached = undefined
   }
 
   get(peer: PeerId): Notification | undefined {
-    return this.#words.get(peer)
+    return this.#latest.get(peer)
   }
 
   all(): Iterable<readonly [PeerId, Notification]> {
-    return this.#words
+    return this.#latest
   }
 
   /** `own` and `damaged` describe the disk of this peer. They matter only if it is a voter. */
   standings(own: DiskStanding, damaged: boolean): VoterStandings {
-    const before = this.#keptFor
+    const before = this.#cachedFor
     const same = own.fresh === before.fresh && own.blank === before.blank && own.origin === before.origin
-    if (this.#kept === undefined || !same || damaged !== this.#keptForDamaged) {
-      this.#keptFor = own
-      this.#keptForDamaged = damaged
-      this.#kept = this.#judge({ role: damaged ? 'repairing' : 'looking', ...own })
+    if (this.#cached === undefined || !same || damaged !== this.#cachedForDamaged) {
+      this.#cachedFor = own
+      this.#cachedForDamaged = damaged
+      this.#cached = this.#derive({ role: damaged ? 'repairing' : 'looking', ...own })
     }
-    return this.#kept
+    return this.#cached
   }
 
-  #judge(own: Pick<Notification, 'role'> & DiskStanding): VoterStandings {
-    const said = (voter: PeerId) => (voter === this.#self ? own : this.#words.get(voter))
+  #derive(own: Pick<Notification, 'role'> & DiskStanding): VoterStandings {
+    const announced = (voter: PeerId) => (voter === this.#self ? own : this.#latest.get(voter))
     const voters = [...this.#voters].sort((a, b) => a - b)
     return {
-      damaged: voters.filter(id => isDamaged(said(id))),
-      fresh: voters.filter(id => said(id)?.fresh),
-      firstStart: waitsForFirstStart(voters, said),
+      damaged: voters.filter(id => isDamaged(announced(id))),
+      fresh: voters.filter(id => announced(id)?.fresh),
+      firstStart: waitsForFirstStart(voters, announced),
     }
   }
 }

@@ -12,16 +12,16 @@ import { type Quorum, quorumInEach } from '../quorum/quorum.js'
 import { hasCandidate, type Vote } from './vote.js'
 
 export class VotingRules {
-  readonly #byOptions: Quorum
+  readonly #staticQuorum: Quorum
   readonly #listCommitted: boolean
 
-  constructor(byOptions: Quorum, listCommitted: boolean) {
-    this.#byOptions = byOptions
+  constructor(staticQuorum: Quorum, listCommitted: boolean) {
+    this.#staticQuorum = staticQuorum
     this.#listCommitted = listCommitted
   }
 
   quorumFor({ electorates }: Vote): Quorum {
-    return electorates === undefined ? this.#byOptions : quorumInEach(electorates)
+    return electorates === undefined ? this.#staticQuorum : quorumInEach(electorates)
   }
 
   /** Former voter sets in which the candidate also needs a quorum. Of two records of an epoch, the shorter is newer. */
@@ -36,7 +36,7 @@ export class VotingRules {
 
   /** With a dynamic configuration every peer takes part: it may have become a voter without knowing it. */
   takesPart(peer: PeerId, { electorates }: Vote): boolean {
-    return electorates !== undefined || this.#byOptions.voters.has(peer)
+    return electorates !== undefined || this.#staticQuorum.voters.has(peer)
   }
 
   /** Once a configuration is committed, a log without one is out of date. */

@@ -26,7 +26,7 @@ import { operations } from './operations.js'
 import { PendingSessions } from './pending-sessions.js'
 
 /** The txn's position in the log. `time` goes into the proposal, and preparing does not depend on it. */
-export interface Place {
+export interface TxnPosition {
   readonly zxid: Zxid
   /** Wall-clock milliseconds. */
   readonly time: number
@@ -51,8 +51,8 @@ export class Preparation {
     this.#last = replica.zxid
   }
 
-  prepare(request: WriteRequest, requester: Requester, place: Place): Txn {
-    const { zxid } = place
+  prepare(request: WriteRequest, requester: Requester, position: TxnPosition): Txn {
+    const { zxid } = position
     invariant(isAfter(zxid, this.#last), 'each write is prepared under a later zxid')
     this.#last = zxid
     // The txn must fit into a record, and the record into a frame.
@@ -64,7 +64,7 @@ export class Preparation {
       access: this.#access,
       limits: this.#limits,
       quotas: this.#quotas,
-      report: place.report,
+      report: position.report,
       requester,
       zxid,
     }

@@ -50,7 +50,7 @@ export class Attachments implements AttachmentLife {
   readonly #clients: ClientTable
   readonly #watches: WatchRegistry
   readonly #ids: SessionIds
-  readonly #questions = new SessionQuestions()
+  readonly #revalidations = new Revalidations()
   readonly #embedded: EmbeddedSessions
   readonly local: LocalAttachments
   readonly confirmation = new Confirmation()
@@ -81,7 +81,7 @@ export class Attachments implements AttachmentLife {
     this.#submission = undefined
     this.confirmation.alone()
     this.local.alone(now)
-    this.#questions.clear()
+    this.#revalidations.clear()
     this.#embedded.unlinked()
   }
 
@@ -153,13 +153,13 @@ export class Attachments implements AttachmentLife {
     if (this.#submission === undefined) return
     const { session, password } = client
     client.since = now.monotonic
-    this.#questions.ask(client)
+    this.#revalidations.add(client)
     this.#submission.revalidate({ kind: 'revalidate', session, password }, now)
   }
 
   /** True while another attachment is revalidating this client's session. */
   isAskedAbout(client: AttachedClient): boolean {
-    return this.#questions.isAskedAbout(client)
+    return this.#revalidations.isAskedAbout(client)
   }
 
   /**
@@ -167,7 +167,7 @@ export class Attachments implements AttachmentLife {
    * not, so that the caller can submit its waiting requests.
    */
   revalidated({ session, valid, proposed }: Revalidated, now: Now): AttachedClient | undefined {
-    const client = this.#questions.answered(session)
+    const client = this.#revalidations.answered(session)
     if (client === undefined) return undefined
     if (!client.gone && !valid) this.detach(client, 'SESSION_EXPIRED')
     else if (!client.gone) {
@@ -296,10 +296,10 @@ export class Attachments implements AttachmentLife {
  * that order, so each goes to the client that sent it, even if others have left. No client gets a session through
  * another's password (S7).
  */
-class SessionQuestions {
+class Revalidations {
   #waiting: AttachedClient[] = []
 
-  ask(client: AttachedClient): void {
+  add(client: AttachedClient): void {
     this.#waiting.push(client)
   }
 

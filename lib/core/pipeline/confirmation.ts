@@ -29,7 +29,7 @@ export function stallMsMin({ tickMs }: Pick<ProtocolOptions, 'tickMs'>): number 
 export class Confirmation {
   /** The process was paused, and no probe has been sent since. */
   #due = false
-  #questions = 0
+  #probes = 0
   /** The last probe is unanswered. */
   #asked = false
   /** The leader has answered. This peer is current once it has applied this zxid. */
@@ -50,15 +50,15 @@ export class Confirmation {
     if (!this.#due || leader === undefined) return
     this.#due = false
     this.#asked = true
-    this.#questions += 1
+    this.#probes += 1
     // A leader that is a quorum by itself answers at once.
-    leader.revalidate({ kind: 'revalidate', session: sessionOf(this.#questions), password: PASSWORD }, now)
+    leader.revalidate({ kind: 'revalidate', session: sessionOf(this.#probes), password: PASSWORD }, now)
   }
 
   /** False if the message answers a client's `revalidate`. The answer to an outdated probe is ignored. */
   answered({ session }: Revalidated, committed: Zxid): boolean {
     if (!isOfNoPeer(session)) return false
-    if (!this.#asked || session !== sessionOf(this.#questions)) return true
+    if (!this.#asked || session !== sessionOf(this.#probes)) return true
     this.#asked = false
     this.#until = committed
     return true
@@ -87,6 +87,6 @@ export function isOfNoPeer(session: SessionId): boolean {
   return session.startsWith(NO_PEER)
 }
 
-function sessionOf(question: number): SessionId {
-  return (NO_PEER + question.toString(16).padStart(14, '0')) as SessionId
+function sessionOf(probe: number): SessionId {
+  return (NO_PEER + probe.toString(16).padStart(14, '0')) as SessionId
 }

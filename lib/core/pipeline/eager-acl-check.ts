@@ -20,22 +20,22 @@ export function refusedEagerly(
   tree: Pick<DataTree, 'get'>,
   access: Access,
 ): 'NO_AUTH' | 'INVALID_ACL' | undefined {
-  const wish = wishOf(request)
-  if (wish === undefined) return undefined
-  if (wish.acl !== undefined && access.resolve(wish.acl, identities) === undefined) return 'INVALID_ACL'
-  const znode = tree.get(wish.path)
-  if (znode === undefined || access.permits(znode.acl, identities, wish.permission)) return undefined
+  const required = requiredAccess(request)
+  if (required === undefined) return undefined
+  if (required.acl !== undefined && access.resolve(required.acl, identities) === undefined) return 'INVALID_ACL'
+  const znode = tree.get(required.path)
+  if (znode === undefined || access.permits(znode.acl, identities, required.permission)) return undefined
   return 'NO_AUTH'
 }
 
 /** The permission that a request needs on a znode, and the ACL that it wants to store. */
-interface Wish {
+interface RequiredAccess {
   readonly path: string
   readonly permission: number
   readonly acl?: Acl
 }
 
-function wishOf(request: Request): Wish | undefined {
+function requiredAccess(request: Request): RequiredAccess | undefined {
   switch (request.kind) {
     case 'create': {
       const path = request.lifetime === undefined ? parentIfAny(request.path) : undefined

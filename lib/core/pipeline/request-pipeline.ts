@@ -147,14 +147,14 @@ class RequestsInDoubt {
   reconcile(client: AttachedClient): boolean {
     // An earlier attachment of this session may have used the same cxids for other requests.
     const own = (this.#bySession.get(client.session) ?? []).filter(({ zxid }) => isAfter(zxid, client.after))
-    const inHistory = new Set(own.map(({ cxid }) => cxid))
-    const asked = new Set<number>()
+    const inLog = new Set(own.map(({ cxid }) => cxid))
+    const submitted = new Set<number>()
     for (const entry of client.outstanding()) {
-      if (entry.submitted) asked.add(entry.cxid)
-      if (!inHistory.has(entry.cxid)) entry.submitted = false
+      if (entry.submitted) submitted.add(entry.cxid)
+      if (!inLog.has(entry.cxid)) entry.submitted = false
       entry.syncedAt = undefined
     }
     client.pendingSync = undefined
-    return own.every(({ cxid }) => cxid === 0 || asked.has(cxid))
+    return own.every(({ cxid }) => cxid === 0 || submitted.has(cxid))
   }
 }

@@ -23,7 +23,7 @@ export class MemberLists {
   readonly configured: EnsembleConfig
   readonly #source: ListSource
   #heardOfCommit: boolean
-  #kept: { readonly list: LoggedList; readonly quorum: Quorum } | undefined
+  #cached: { readonly list: LoggedList; readonly quorum: Quorum } | undefined
 
   /** @param config a version other than zero means that the host knows of a committed configuration. */
   constructor(config: EnsembleConfig, source: ListSource) {
@@ -45,8 +45,8 @@ export class MemberLists {
   /** The quorum system of the active configuration. It is the same object until that changes. */
   get quorum(): Quorum {
     const list = this.inForce
-    if (this.#kept?.list !== list) this.#kept = { list, quorum: quorumInEach(electoratesOf(list)) }
-    return this.#kept.quorum
+    if (this.#cached?.list !== list) this.#cached = { list, quorum: quorumInEach(electoratesOf(list)) }
+    return this.#cached.quorum
   }
 
   /** Some configuration is committed, so a peer whose log has none can never lead. */

@@ -24,19 +24,19 @@ export class ExpiryQueue {
   /** The deadline of the first bucket; undefined when it has to be computed. */
   #earliest: number | undefined
   /** When `expired` was last called; at first, when the first session was tracked. */
-  #askedAt: number | undefined
+  #checkedAt: number | undefined
   /** Nothing expires before this. */
-  #patientUntil = Number.NEGATIVE_INFINITY
+  #graceUntil = Number.NEGATIVE_INFINITY
 
   constructor(tickMs: number) {
-    invariant(tickMs > 0, 'a tick takes time')
+    invariant(tickMs > 0, 'tickMs is positive')
     this.#tickMs = tickMs
   }
 
   /** Starts or restarts the deadline of this session, with its full timeout. */
   track(session: SessionId, timeoutMs: number, now: number): void {
     this.remove(session)
-    this.#askedAt ??= now
+    this.#checkedAt ??= now
     const deadline = this.#roundUp(now + timeoutMs)
     this.#tracked.set(session, { timeoutMs, deadline })
     this.#enter(session, deadline)
@@ -69,9 +69,9 @@ export class ExpiryQueue {
    * expires for one more tick then (S2).
    */
   expired(now: number): SessionId[] {
-    if (now - (this.#askedAt ?? now) > this.#tickMs) this.#patientUntil = now + this.#tickMs
-    this.#askedAt = now
-    if (now < this.#patientUntil || (this.#first() ?? Number.POSITIVE_INFINITY) > now) return []
+    if (now - (this.#checkedAt ?? now) > this.#tickMs) this.#graceUntil = now + this.#tickMs
+    this.#checkedAt = now
+    if (now < this.#graceUntil || (this.#first() ?? Number.POSITIVE_INFINITY) > now) return []
     const due = [...this.#buckets.keys()].filter(deadline => deadline <= now).sort((a, b) => a - b)
     const sessions = due.flatMap(deadline => [...(this.#buckets.get(deadline) ?? [])])
     for (const session of sessions) this.remove(session)
@@ -81,7 +81,7 @@ export class ExpiryQueue {
   /** When to call `expired` next; undefined while nothing is tracked. */
   nextDeadline(): number | undefined {
     const first = this.#first()
-    return first === undefined ? undefined : Math.max(first, this.#patientUntil)
+    return first === undefined ? undefined : Math.max(first, this.#graceUntil)
   }
 
   get size(): number {

@@ -17,11 +17,11 @@ interface LocalSession {
 export class LocalSessions {
   readonly #sessions = new Map<SessionId, LocalSession>()
   /** No session expires before this time. Touches only extend deadlines, so it is recomputed when it has passed. */
-  #lookAt = Number.POSITIVE_INFINITY
+  #scanAt = Number.POSITIVE_INFINITY
 
   open(session: SessionId, password: Uint8Array, timeoutMs: number, now: number): void {
     this.#sessions.set(session, { password, timeoutMs, deadline: now + timeoutMs })
-    this.#lookAt = Math.min(this.#lookAt, now + timeoutMs)
+    this.#scanAt = Math.min(this.#scanAt, now + timeoutMs)
   }
 
   has(session: SessionId): boolean {
@@ -34,7 +34,7 @@ export class LocalSessions {
     if (known === undefined || !samePassword(known.password, password)) return false
     known.timeoutMs = timeoutMs
     known.deadline = now + timeoutMs
-    this.#lookAt = Math.min(this.#lookAt, known.deadline)
+    this.#scanAt = Math.min(this.#scanAt, known.deadline)
     return true
   }
 
@@ -45,18 +45,18 @@ export class LocalSessions {
 
   end(session: SessionId): void {
     this.#sessions.delete(session)
-    if (this.#sessions.size === 0) this.#lookAt = Number.POSITIVE_INFINITY
+    if (this.#sessions.size === 0) this.#scanAt = Number.POSITIVE_INFINITY
   }
 
   /** Sessions whose timeout has passed. They stay in the table: the caller ends or touches them. */
   silent(now: number): readonly SessionId[] {
-    if (now < this.#lookAt) return []
+    if (now < this.#scanAt) return []
     const found: SessionId[] = []
-    this.#lookAt = Number.POSITIVE_INFINITY
+    this.#scanAt = Number.POSITIVE_INFINITY
     for (const [session, known] of this.#sessions) {
       if (known.deadline <= now) found.push(session)
       // The caller may touch the session now, which gives it its full timeout again.
-      this.#lookAt = Math.min(this.#lookAt, known.deadline > now ? known.deadline : now + known.timeoutMs)
+      this.#scanAt = Math.min(this.#scanAt, known.deadline > now ? known.deadline : now + known.timeoutMs)
     }
     return found
   }
@@ -66,6 +66,6 @@ export class LocalSessions {
   }
 
   get nextAt(): number {
-    return this.#lookAt
+    return this.#scanAt
   }
 }

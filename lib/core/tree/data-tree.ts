@@ -114,7 +114,7 @@ export class DataTree {
       this.#replace(parentPath, parent, withChild(parent, parent.cversion, later(parent.pzxid, zxid)))
     const znode = this.#nodes.get(path)
     if (znode === undefined || isAfter(znode.czxid, zxid)) return undefined
-    invariant(this.childCount(path) === 0 && !isSystemPath(path), 'only a leaf that is not the system’s is deleted')
+    invariant(this.childCount(path) === 0 && !isSystemPath(path), 'only a leaf that is not a system znode is deleted')
     this.#contents.remove(path, znode)
     this.#dirty.set(path, undefined)
     this.quotas.deleted(path, sizeOfData(znode.data))
@@ -150,7 +150,7 @@ export class DataTree {
   replaceInPlace(path: string, text: string): void {
     const old = this.#nodes.get(path)
     if (old === undefined) return
-    invariant(!isCounted(path), 'what ZooKeeper’s digest counts is changed by txns')
+    invariant(!isCounted(path), 'a znode in ZooKeeper’s digest changes only by txns')
     this.#replace(path, old, stored({ ...old, data: text }, old.acl, contentState(path, text)))
   }
 

@@ -21,7 +21,7 @@ export class LoadedZnodes implements ImageNodes {
   }
 
   protected get contents(): TreeContents {
-    invariant(this.#contents !== undefined, 'the nodes of an image are given away once, and are gone then')
+    invariant(this.#contents !== undefined, 'the nodes of an image are given away once, to one tree')
     return this.#contents
   }
 

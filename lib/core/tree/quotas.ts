@@ -39,13 +39,13 @@ export class Quotas {
    * within another. ZooKeeper counts again, since its snapshots are fuzzy.
    */
   load(): void {
-    for (const path of this.#subtree(ROOT)) this.#note(path)
+    for (const path of this.#subtree(ROOT)) this.#register(path)
   }
 
   created(path: string, bytes: number): void {
-    this.#note(path)
+    this.#register(path)
     const watched = pathOf(path, STATS)
-    if (watched !== undefined) this.#countAnew(watched)
+    if (watched !== undefined) this.#recount(watched)
     this.#add(path, 1, bytes)
   }
 
@@ -67,11 +67,11 @@ export class Quotas {
   }
 
   limits(of: string): QuotaNumbers | undefined {
-    return numbersOf(this.#tree.get(placeOf(of, LIMITS)))
+    return numbersOf(this.#tree.get(quotaPath(of, LIMITS)))
   }
 
   statistics(of: string): QuotaNumbers | undefined {
-    return numbersOf(this.#tree.get(placeOf(of, STATS)))
+    return numbersOf(this.#tree.get(quotaPath(of, STATS)))
   }
 
   /** The number of quotas. */
@@ -87,7 +87,7 @@ export class Quotas {
     this.#write(quota, writeQuota(before.count + count, before.bytes + bytes, before.all))
   }
 
-  #countAnew(root: string): void {
+  #recount(root: string): void {
     let count = 0
     let bytes = 0
     for (const path of this.#subtree(root)) {
@@ -107,13 +107,13 @@ export class Quotas {
     }
   }
 
-  #note(path: string): void {
+  #register(path: string): void {
     const limited = limitedBy(path)
     if (limited !== undefined) this.#limited.add(limited)
   }
 
   #write(quota: string, text: string): void {
-    this.#tree.replaceInPlace(placeOf(quota, STATS), text)
+    this.#tree.replaceInPlace(quotaPath(quota, STATS), text)
   }
 }
 
@@ -127,7 +127,7 @@ function pathOf(path: string, name: string): string | undefined {
   return path.slice(ROOT.length, -name.length - 1) || '/'
 }
 
-function placeOf(quota: string, name: string): string {
+function quotaPath(quota: string, name: string): string {
   return quota === '/' ? `${ROOT}/${name}` : `${ROOT}${quota}/${name}`
 }
 

@@ -136,7 +136,7 @@ export class TreeOverlay {
   }
 
   rollback(): void {
-    invariant(this.#mark !== undefined, 'a rollback has a mark')
+    invariant(this.#mark !== undefined, 'rollback follows mark')
     while (this.#changes.length > this.#mark) {
       const { path, before } = this.#changes.pop() as Change
       this.#put(path, before)
@@ -178,7 +178,7 @@ export class TreeOverlay {
   /** Makes a copy of the state pending, for the caller to fill in. A spread would leave V8's fast path. */
   #changed(path: string, zxid: Zxid): { -readonly [Field in Exclude<keyof NodeState, 'owner'>]: NodeState[Field] } {
     const state = this.state(path)
-    invariant(state !== undefined, 'only what exists changes')
+    invariant(state !== undefined, 'only an existing znode is changed')
     const { version, aversion, cversion, childCount, owner, acl, mzxid, pzxid, dataLength } = state
     const copy = { version, aversion, cversion, childCount, owner, acl, mzxid, pzxid, dataLength }
     this.#change(path, copy, zxid)

@@ -88,23 +88,23 @@ export class WatchRegistry {
 
   #fireOne(change: TreeChange, zxid: Zxid, mayRead: MayRead | undefined): void {
     const { type, path } = change
-    const tell = (clients: Iterable<ClientId>, event: WatchEventType, at: string) => {
+    const notify = (clients: Iterable<ClientId>, event: WatchEventType, at: string) => {
       for (const client of clients) {
         if (mayRead === undefined || mayRead(client, at, change)) this.#notify(client, { type: event, path: at, zxid })
       }
     }
 
-    const told = new Set<ClientId>()
-    this.#oneShot.data.take(path, told)
-    this.#persistent.collectForNode(path, told)
-    tell(told, type, path)
+    const notified = new Set<ClientId>()
+    this.#oneShot.data.take(path, notified)
+    this.#persistent.collectForNode(path, notified)
+    notify(notified, type, path)
     if (type === 'dataChanged') return
 
     if (type === 'deleted') {
       const late = new Set<ClientId>()
       this.#oneShot.child.take(path, late)
-      for (const client of told) late.delete(client)
-      tell(late, 'deleted', path)
+      for (const client of notified) late.delete(client)
+      notify(late, 'deleted', path)
     }
 
     if (path === '/') return
@@ -112,6 +112,6 @@ export class WatchRegistry {
     const above = new Set<ClientId>()
     this.#oneShot.child.take(parent, above)
     this.#persistent.collectForChildren(parent, above)
-    tell(above, 'childrenChanged', parent)
+    notify(above, 'childrenChanged', parent)
   }
 }

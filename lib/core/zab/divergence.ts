@@ -32,15 +32,15 @@ export class Divergence {
     if (sameDigest(own, mark.digest)) {
       learner.agreedAt = mark.zxid
       if (learner.differsAt !== undefined) {
-        this.#leadership.drop(learner, 'its state is the same again')
+        this.#leadership.drop(learner, 'its digest matches the leader again')
         return
       }
     } else if (learner.differsAt === undefined) {
       learner.differsAt = mark.zxid
       learner.agreedAt = undefined
-      this.#tell(learner, mark.zxid, false)
+      this.#notify(learner, mark.zxid, false)
     }
-    this.#judge()
+    this.#decide()
   }
 
   /** Disconnects quarantined learners as soon as the quorum can spare them. They reconnect and get a snapshot. */
@@ -67,7 +67,7 @@ export class Divergence {
    * - A matching digest counts only at or after the disputed zxid. A voter that agreed earlier may have diverged since.
    * - One against one decides nothing. Only the leader serves until a third voter reports.
    */
-  #judge(): void {
+  #decide(): void {
     const { learners, outbox, marks, events, quorum, self } = this.#leadership
     const voters = [...learners.values()].filter(each => each.votes && quorum.voters.has(each.peer) && !each.setAside)
     const against = voters.filter(each => each.differsAt !== undefined)
@@ -78,28 +78,31 @@ export class Divergence {
     const disputed = against.map(each => each.differsAt!)
     if (against.length > 1 && disputed.every(from => against.length > agreeing(from).length)) {
       const peers = against.map(each => each.peer).join(', ')
-      outbox.report('error', `the state of this leader is not that of peers ${peers}: it is set aside`)
+      outbox.report(
+        'error',
+        `the state of this leader differs from that of peers ${peers}; it steps down and needs a snapshot`,
+      )
       marks.setAside()
       events.diverged()
       this.#leadership.stepDown('its state differs from the majority')
       return
     }
-    const isBelieved = (peers: readonly PeerId[]): boolean =>
+    const isConclusive = (peers: readonly PeerId[]): boolean =>
       quorum.isQuorum(peers) && peers.length > against.length && (peers.length > 1 || quorum.voters.size === 1)
     for (const learner of [...learners.values()]) {
       const from = learner.differsAt
-      if (from === undefined || learner.setAside || !isBelieved(agreeing(from))) continue
+      if (from === undefined || learner.setAside || !isConclusive(agreeing(from))) continue
       learner.setAside = true
-      this.#tell(learner, from, true)
+      this.#notify(learner, from, true)
     }
     this.tick()
   }
 
-  #tell(learner: LearnerProgress, at: Zxid, judged: boolean): void {
+  #notify(learner: LearnerProgress, at: Zxid, judged: boolean): void {
     const { outbox } = this.#leadership
     outbox.report(
       'error',
-      `the state of peer ${learner.peer} differs at ${formatZxid(at)}${judged ? ': it is set aside' : ''}`,
+      `the state of peer ${learner.peer} differs at ${formatZxid(at)}${judged ? '; it serves no clients until it has a snapshot' : ''}`,
     )
     outbox.send(learner.link, { kind: 'diverged', zxid: at, judged })
   }

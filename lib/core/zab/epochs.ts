@@ -22,7 +22,7 @@ export class EpochKeeper {
   /** Undefined when the store has no voter sets: an earlier release wrote none, or a damaged disk has lost them. */
   #former: readonly Electorate[] | undefined
   #repairEnds: OperationNumber | undefined
-  #founding: OperationNumber | undefined
+  #savingMarker: OperationNumber | undefined
 
   /** @param present the voter set of this peer's static configuration. */
   constructor(outbox: Outbox, epochs: Epochs, present: Electorate) {
@@ -47,11 +47,11 @@ export class EpochKeeper {
   /** This peer has never synced with a leader and has no bootstrap marker. It may have lost an earlier disk (Z29). */
   get fresh(): boolean {
     const { current, electorates } = this.#epochs
-    return current === 0 && (electorates === undefined || this.#founding !== undefined)
+    return current === 0 && (electorates === undefined || this.#savingMarker !== undefined)
   }
   /** This peer is unsynced, and no bootstrap marker is being written. */
   get mayFound(): boolean {
-    return this.fresh && this.#founding === undefined
+    return this.fresh && this.#savingMarker === undefined
   }
 
   /**
@@ -60,13 +60,13 @@ export class EpochKeeper {
    */
   found(epoch: number): void {
     const accepted = Math.max(epoch, this.accepted)
-    this.#founding = this.#save({ accepted, current: 0, electorates: [this.#present] })
+    this.#savingMarker = this.#save({ accepted, current: 0, electorates: [this.#present] })
   }
 
   /** True when this operation has made the bootstrap marker durable. */
   founded(op: OperationNumber): boolean {
-    if (op !== this.#founding) return false
-    this.#founding = undefined
+    if (op !== this.#savingMarker) return false
+    this.#savingMarker = undefined
     return true
   }
 

@@ -11,8 +11,8 @@ import type { HandoverPause } from './handover-pause.js'
 import type { Leadership } from './leadership.js'
 import { LogRace } from './log-race.js'
 
-/** How many times faster the others must be. Less is not worth an election. */
-const MANY_TIMES = 4
+/** How many times faster the others must be. A smaller gain is not worth an election. */
+const SPEED_RATIO_MIN = 4
 
 export class Handover {
   readonly #leadership: Leadership
@@ -22,7 +22,7 @@ export class Handover {
   readonly #race: LogRace
   #considerAt = 0
   #retireBy: number | undefined
-  #under: { readonly reason: string; readonly giveUpAt: number } | undefined
+  #inProgress: { readonly reason: string; readonly giveUpAt: number } | undefined
 
   constructor(leadership: Leadership, pause: HandoverPause, options: { slowLeaderMs: number; tickMs: number }) {
     this.#leadership = leadership
@@ -45,9 +45,9 @@ export class Handover {
     if (!this.#leadership.quorum.voters.has(this.#leadership.self)) return this.#retire(now)
     if (this.#slowLeaderMs === 0) return
     this.#race.tick(now)
-    if (this.#under !== undefined && (this.#race.othersHaveAll || now >= this.#under.giveUpAt))
-      this.#leadership.stepDown(this.#under.reason)
-    if (this.#under !== undefined || now < this.#considerAt) return
+    if (this.#inProgress !== undefined && (this.#race.othersHaveAll || now >= this.#inProgress.giveUpAt))
+      this.#leadership.stepDown(this.#inProgress.reason)
+    if (this.#inProgress !== undefined || now < this.#considerAt) return
     this.#considerAt = now + this.#tickMs / 2
     if (!this.#pause.lasts(now)) this.#consider(now)
   }
@@ -57,19 +57,19 @@ export class Handover {
     const { log } = this.#leadership
     this.#retireBy ??= now + this.#tickMs
     if (log.lists.length === 0 && (this.everybodyHasAll || now >= this.#retireBy))
-      this.#leadership.stepDown('it hands over: it is no longer a voter')
+      this.#leadership.stepDown('it hands over because it is no longer a voter')
   }
 
   #consider(now: number): void {
     const times = this.#race.times(now)
     if (times === undefined) return
     const { ownMs, othersMs } = times
-    if (ownMs - othersMs < this.#slowLeaderMs || ownMs < MANY_TIMES * othersMs) return
+    if (ownMs - othersMs < this.#slowLeaderMs || ownMs < SPEED_RATIO_MIN * othersMs) return
     const { outbox, events } = this.#leadership
     const reason = `it hands over: its own log takes ${ownMs} ms, that of a quorum of the others ${othersMs} ms`
     outbox.report('warn', `this leader is slow, ${reason} (medians, slowLeaderMs is ${this.#slowLeaderMs})`)
     this.#pause.begin(now)
-    this.#under = { reason, giveUpAt: now + this.#tickMs }
+    this.#inProgress = { reason, giveUpAt: now + this.#tickMs }
     events.handsOver()
   }
 }

@@ -42,14 +42,14 @@ export class LeaderBroadcast {
     return last.counter === MAX_COUNTER ? undefined : zxid(epoch, last.counter + 1)
   }
 
-  propose(place: Zxid, session: SessionId, cxid: number, time: number, txn: Txn): void {
+  propose(at: Zxid, session: SessionId, cxid: number, time: number, txn: Txn): void {
     const { log, learners, outbox } = this.#leadership
-    const proposal: Proposal = { zxid: place, previous: log.last, session, cxid, time, txn }
+    const proposal: Proposal = { zxid: at, previous: log.last, session, cxid, time, txn }
     log.append(proposal)
     outbox.append([proposal])
     for (const learner of learners.values()) {
       if (!learner.votes || !learner.has('streamed')) continue
-      learner.sent = place
+      learner.sent = at
       outbox.send(learner.link, { kind: 'proposal', proposal })
     }
   }
@@ -100,7 +100,7 @@ export class LeaderBroadcast {
 
   #between(after: Zxid, upTo: Zxid): readonly Proposal[] {
     const behind = this.#leadership.log.after(after)
-    invariant(behind !== undefined, 'what is committed now was not applied before, so it is in memory')
+    invariant(behind !== undefined, 'newly committed entries are unapplied, so they are in memory')
     const end = behind.findIndex(proposal => sameZxid(proposal.zxid, upTo))
     return behind.slice(0, end + 1)
   }

@@ -44,7 +44,7 @@ export class LeaderDiscovery {
   onLearnerInfo(learner: LearnerProgress): void {
     // No epoch follows MAX_EPOCH. A promise of it is most likely a bug, and must not spread to other peers.
     if (learner.acceptedEpoch === MAX_EPOCH)
-      return this.#leadership.drop(learner, 'it has accepted the last epoch there is')
+      return this.#leadership.drop(learner, 'it has accepted the highest possible epoch')
     if (learner.votes) this.#accepted.set(learner.peer, learner.acceptedEpoch)
     if (this.#epochDurable) this.#invite(learner)
     else this.#chooseEpoch()
@@ -68,11 +68,11 @@ export class LeaderDiscovery {
     learner.setAside = message.setAside === true
     // A new or wiped disk may have lost earlier promises and entries, so its ACKEPOCH does not count (Z29). At
     // bootstrap it does, unless the voter sends `counted: false` without having promised this epoch before.
-    const isFresh = message.currentEpoch === 0 && this.#leadership.isFresh(learner.peer)
+    const isUnsynced = message.currentEpoch === 0 && this.#leadership.isFresh(learner.peer)
     const promises = learner.acceptedEpoch < this.#leadership.epoch && learner.promisedBefore === undefined
     const uncounted = !message.counted && (this.#done || promises)
     // An unsynced disk may be damaged too. That voter joins as an observer, and votes after its repair.
-    learner.fresh = isFresh && (established || !firstStart || uncounted)
+    learner.fresh = isUnsynced && (established || !firstStart || uncounted)
     if (!established && learner.votes && !learner.fresh) {
       const newer =
         message.currentEpoch > this.#currentEpoch ||
@@ -81,7 +81,7 @@ export class LeaderDiscovery {
       // extra entries were never committed. If they do not, this leadership times out.
       if (newer && !message.setAside) {
         this.#leadership.stepDown(
-          `peer ${learner.peer} knows more: epoch ${message.currentEpoch}, ${formatZxid(message.lastZxid)}`,
+          `peer ${learner.peer} has a newer log: epoch ${message.currentEpoch}, ${formatZxid(message.lastZxid)}`,
         )
         return false
       }
@@ -104,7 +104,7 @@ export class LeaderDiscovery {
     const { quorum, epochs } = this.#leadership
     if (this.#saving !== undefined || !quorum.isQuorum(this.#accepted.keys())) return
     const latest = Math.max(...this.#accepted.values())
-    if (latest === MAX_EPOCH) return this.#leadership.stepDown('there is no epoch after the last one')
+    if (latest === MAX_EPOCH) return this.#leadership.stepDown('the highest possible epoch is already accepted')
     this.#leadership.epoch = latest + 1
     this.#saving = epochs.accept(this.#leadership.epoch)
   }
@@ -116,7 +116,10 @@ export class LeaderDiscovery {
     if (!(learner.votes && quorum.voters.has(learner.peer)) && !established) return
     if (learner.acceptedEpoch > epoch) {
       if (!quorum.voters.has(learner.peer) && !reconfigurable) {
-        this.#leadership.drop(learner, `it has accepted epoch ${learner.acceptedEpoch}, and this is epoch ${epoch}`)
+        this.#leadership.drop(
+          learner,
+          `it has accepted epoch ${learner.acceptedEpoch}, above this leader's epoch ${epoch}`,
+        )
         return
       }
       // The voter promised a later epoch to a leader that failed. Only a leader with a still higher epoch can sync or

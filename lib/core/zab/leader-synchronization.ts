@@ -26,7 +26,7 @@ export class LeaderSynchronization {
    */
   readonly #wantSnapshot = new Set<LearnerProgress>()
   /** Learners with a new or wiped disk. Each waits until a quorum of others has answered a later ping (Z29). */
-  readonly #fresh = new Set<LearnerProgress>()
+  readonly #unsynced = new Set<LearnerProgress>()
   readonly #liveness: Liveness
   readonly #divergence: Pick<Divergence, 'canSpare'>
   readonly #emptyDiffMax: number
@@ -73,7 +73,7 @@ export class LeaderSynchronization {
   synchronize(learner: LearnerProgress): void {
     // An observer gets only committed entries, and those are known once this leader is established.
     if (!learner.votes && !this.#leadership.established) return
-    if (learner.fresh) this.#fresh.add(learner)
+    if (learner.fresh) this.#unsynced.add(learner)
     else this.#begin(learner)
   }
 
@@ -113,7 +113,7 @@ export class LeaderSynchronization {
 
   tick(now: number): void {
     const { established, log, learners } = this.#leadership
-    if (established) this.#beginFresh(now)
+    if (established) this.#beginUnsynced(now)
     this.#beginCheckpoint()
     log.keepsLongTail = false
     for (const { stage } of learners.values()) log.keepsLongTail ||= stage === 'streaming'
@@ -123,11 +123,11 @@ export class LeaderSynchronization {
    * A voter with a wiped disk has forgotten its promises, so it could support a deposed leader. Before it is synced,
    * a quorum that excludes it must confirm this leader by answering a new ping.
    */
-  #beginFresh(now: number): void {
-    for (const learner of [...this.#fresh]) {
+  #beginUnsynced(now: number): void {
+    for (const learner of [...this.#unsynced]) {
       learner.proof ??= this.#liveness.proof(now)
       if (this.#liveness.confirmed < learner.proof) continue
-      this.#fresh.delete(learner)
+      this.#unsynced.delete(learner)
       this.#begin(learner)
     }
   }
@@ -171,7 +171,7 @@ export class LeaderSynchronization {
   /** A learner that left no longer counts until it has synchronised again. */
   onLearnerGone(peer: PeerId): void {
     this.#synced.delete(peer)
-    for (const waiting of [this.#wantSnapshot, this.#fresh])
+    for (const waiting of [this.#wantSnapshot, this.#unsynced])
       for (const learner of waiting) if (learner.peer === peer) waiting.delete(learner)
   }
 

@@ -196,8 +196,8 @@ export class Leader implements Leadership {
     return this.#broadcast.nextZxid()
   }
 
-  propose(place: Zxid, session: SessionId, cxid: number, time: number, txn: Txn): void {
-    this.#broadcast.propose(place, session, cxid, time, txn)
+  propose(zxid: Zxid, session: SessionId, cxid: number, time: number, txn: Txn): void {
+    this.#broadcast.propose(zxid, session, cxid, time, txn)
   }
 
   /** The number of a ping that, once a quorum has answered it, proves that this peer still led after `now`. */
@@ -294,7 +294,7 @@ export class Leader implements Leadership {
     if (this.#ended || this.established || this.phase !== 'synchronization' || !this.#synchronization.quorumSynced)
       return
     // This peer won because no other was a candidate. It has the best log, but its state has diverged.
-    if (this.marks.diverged) return this.stepDown('its state is known to differ')
+    if (this.marks.diverged) return this.stepDown('its state has diverged')
     this.established = true
     this.epochs.settle()
     this.establishedAt = this.#silence.steppedAt

@@ -179,7 +179,7 @@ export class Learner {
       this.#stage = 'syncing'
       this.#ackEpoch(true)
     } else if (this.#stage === 'adopting' && this.#repairing) {
-      this.leave('it has the whole history again and begins anew')
+      this.leave('its log is repaired, and it rejoins in its own role')
     } else if (this.#stage === 'adopting') {
       this.#stage = 'acknowledged'
       this.#outbox.send(this.#link, { kind: 'ackNewLeader', epoch: this.#epoch })
@@ -248,7 +248,7 @@ export class Learner {
       const applied = formatZxid(this.#log.applied)
       this.#events.fatal(
         'HISTORY_CONFLICT',
-        `the leader's history ends at ${formatZxid(after)}, but this peer has applied up to ${applied}. Its data is kept as it is. ` +
+        `the leader's log ends at ${formatZxid(after)}, but this peer has applied up to ${applied}. Its data is kept as it is. ` +
           'Either the rest of the ensemble has lost committed writes, or this is the data of another ensemble: compare before you remove it.',
       )
       return true
@@ -264,7 +264,7 @@ export class Learner {
     if (isAfter(this.#log.applied, begin.zxid)) {
       this.#events.fatal(
         'HISTORY_CONFLICT',
-        `the leader sends the tree of ${formatZxid(begin.zxid)}, which is behind what this peer has applied`,
+        `the leader's snapshot at ${formatZxid(begin.zxid)} is older than this peer's applied state`,
       )
       return true
     }

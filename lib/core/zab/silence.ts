@@ -28,9 +28,9 @@ export class Silence {
    */
   step(now: number): void {
     const { tickMs, syncLimitTicks } = this.#options
-    const away = now - this.#steppedAt > tickMs
+    const wasPaused = now - this.#steppedAt > tickMs
     this.#steppedAt = now
-    if (!away) return
+    if (!wasPaused) return
     for (const learner of this.#leadership.learners.values())
       learner.heardAt = Math.max(learner.heardAt, now - (syncLimitTicks - 1) * tickMs)
   }

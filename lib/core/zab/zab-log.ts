@@ -33,7 +33,7 @@ const TAIL_USUAL = 64
 const TAIL_MAX = 1024
 const TAIL_BYTES_MAX = 16 * 1024 * 1024
 
-interface HistoryState extends HistorySummary {
+interface LogState extends HistorySummary {
   readonly last: Zxid
   readonly durable: Zxid
   readonly committed: Zxid
@@ -55,7 +55,7 @@ export class History {
   #tail: Proposal[]
   #head = 0
   /** The state to restore if the snapshot in progress is aborted. */
-  #before: HistoryState | undefined
+  #before: LogState | undefined
   #installing: OperationNumber | undefined
   /** Bytes of the applied entries that are kept, and of the dropped entries that the array still holds. */
   #tailBytes = 0
@@ -131,11 +131,11 @@ export class History {
     const proposal = this.#tail[this.#next]
     if (proposal === undefined || isAfter(proposal.zxid, this.#committed)) return undefined
     const isFull = this.#next - this.#head >= TAIL_MAX || this.#tailBytes >= TAIL_BYTES_MAX
-    return isFull && !this.#mayForget ? undefined : proposal
+    return isFull && !this.#mayEvict ? undefined : proposal
   }
 
   /** The oldest entry is evicted only once it is durable, because a learner may need to read it from the disk. */
-  get #mayForget(): boolean {
+  get #mayEvict(): boolean {
     return isAtMost(this.#tail[this.#head]!.zxid, this.#durable)
   }
 
@@ -146,7 +146,7 @@ export class History {
     if (proposal.txn.kind === 'reconfig') this.#lists.shift()
     this.#tailBytes += bytesOf(proposal.txn)
     const kept = this.keepsLongTail ? TAIL_MAX : TAIL_USUAL
-    while ((this.#next - this.#head > kept || this.#tailBytes > TAIL_BYTES_MAX) && this.#mayForget) {
+    while ((this.#next - this.#head > kept || this.#tailBytes > TAIL_BYTES_MAX) && this.#mayEvict) {
       const bytes = bytesOf(this.#tail[this.#head]!.txn)
       this.#tailBytes -= bytes
       this.#droppedBytes += bytes
@@ -190,7 +190,7 @@ export class History {
   /** Removes the entries after `after`. The caller has checked that none of them is applied. */
   truncate(after: Zxid): void {
     invariant(isAtMost(this.#applied, after), 'Z20: an applied entry is never truncated')
-    invariant(this.contains(after), 'Z19: a log is cut only at an entry it has')
+    invariant(this.contains(after), 'Z19: a log is truncated only at an entry it has')
     while (this.#tail.length > this.#next && isAfter(this.#tail.at(-1)!.zxid, after)) this.#tail.pop()
     this.#lists = listsIn(this.unapplied())
     this.#ranges = this.#ranges
@@ -246,7 +246,7 @@ export class History {
     return true
   }
 
-  #reset(state: HistoryState): void {
+  #reset(state: LogState): void {
     this.#base = state.base
     this.#ranges = [...state.ranges]
     this.#last = state.last

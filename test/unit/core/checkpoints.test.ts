@@ -17,7 +17,7 @@ function ahead() {
 }
 
 describe('checkpoints', () => {
-  it('Z30: wait until the log has all that is applied, and hold back what it has not', () => {
+  it('Z30: wait until every applied txn is durable, and hold back those that are not', () => {
     const { history, outbox, checkpoints } = ahead()
     expect(checkpoints.holdsBack(zxid(1, 3))).to.equal(false)
     const op = checkpoints.request()
@@ -33,7 +33,7 @@ describe('checkpoints', () => {
     expect(outbox.take()).to.deep.equal([])
   })
 
-  it('that are asked for while one is due are that one', () => {
+  it('that are requested while one is due are merged with it', () => {
     const { history, checkpoints } = ahead()
     const op = checkpoints.request()
     expect(checkpoints.request()).to.equal(op)

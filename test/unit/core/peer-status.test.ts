@@ -19,7 +19,7 @@ describe('the status of a peer', () => {
     })
   }
 
-  it('is not reported when the same voters are told again', () => {
+  it('is not reported when the lists of voters are equal', () => {
     const damagedVoters = [...otherStatus.damagedVoters]
     expect(saysTheSame(otherStatus, { ...otherStatus, damagedVoters })).to.equal(true)
   })

@@ -58,7 +58,7 @@ describe('peer', () => {
     expect(core.status).to.deep.include({ role: 'leading', phase: 'broadcast', epoch: 1, serving: true })
   })
 
-  it('says nothing and asks for nothing after it has stopped', () => {
+  it('emits no effects after it has stopped', () => {
     const { step } = peer([first])
     step({ kind: 'tick' })
     const effects = step({ kind: 'storageFailed', code: 'STORAGE_FAILED', reason: 'the disk is full' })
@@ -118,7 +118,7 @@ describe('peer', () => {
     const log = logOf(1, 2 * applyAtOnce + 1)
     const last = zxid(1, log.length)
 
-    it('L4: does so a part a turn, and then leads', () => {
+    it('L4: applies it in batches, and then leads', () => {
       const { step, core } = peer([first], nothing, log)
       step({ kind: 'tick' })
       step({ kind: 'epochsSaved', op: op(1) })
@@ -134,7 +134,7 @@ describe('peer', () => {
       expect(core.status).to.deep.include({ applied: last, serving: true, phase: 'broadcast' })
     })
 
-    it('L4: asks to be woken for the rest', () => {
+    it('L4: requests a wake-up for the next batch', () => {
       const { core } = peer([first], nothing, log)
       const wakes = (input: Input): number[] =>
         core.step(input, now).flatMap(each => (each.kind === 'wakeAt' ? [each.at] : []))
@@ -148,7 +148,7 @@ describe('peer', () => {
           if (each.kind === 'wakeAt') expect(each.at).to.equal(now.monotonic + 1)
     })
 
-    it('L4, C3: answers its leader meanwhile, takes what is new, and serves when it has applied all', () => {
+    it('L4, C3: answers its leader and logs new proposals meanwhile, and serves once it has caught up', () => {
       const { step, core } = peer([first, second], nothing, log)
       const link = 7 as LinkId
       const hear = (message: Extract<Input, { kind: 'message' }>['message'], at?: number): Effect[] =>
@@ -185,7 +185,7 @@ describe('peer', () => {
     })
   })
 
-  it('drops what comes over a link it has given up', () => {
+  it('ignores messages on a link that it has closed', () => {
     const { step } = peer([first, second])
     step({ kind: 'tick' })
     step({ kind: 'linked', peer: second, link: 7 as LinkId })

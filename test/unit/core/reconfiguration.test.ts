@@ -113,7 +113,7 @@ describe('Z28: a change of voters', () => {
     expect(bench.peer(1).epochs.accepted).to.equal(1)
   })
 
-  it('gives a vote to a peer that was away and does not know of it', () => {
+  it('promotes a peer that was down and does not know of it', () => {
     const bench = started(3, 1)
     cutOff(bench, 4)
     bench.peer(3).ask(1, 1, to(2, 3, 4))
@@ -124,7 +124,7 @@ describe('Z28: a change of voters', () => {
     expect(votersAt(bench, 4)).to.equal('234')
   })
 
-  it('is finished by a removed leader that alone has its end', () => {
+  it('is finished by a removed leader that alone has the final configuration', () => {
     const bench = started(2)
     bench.peer(2).ask(1, 1, to(1))
     while (votersAt(bench, 2) !== '1') bench.moveOnce()
@@ -146,7 +146,7 @@ describe('Z28: a change of voters', () => {
 })
 
 describe('a member list in the log', () => {
-  it('keeps empty disks that have heard of it from founding an ensemble', () => {
+  it('keeps empty peers that have heard of it from bootstrapping an ensemble', () => {
     const bench = new Bench(3)
     for (const id of [1, 2, 3]) bench.start(id).step({ kind: 'listCommitted' })
     among(bench, 1, 2, 3)

@@ -24,14 +24,14 @@ function created(counter: number): Proposal {
 describe('state machine', () => {
   const begin = () => new StateMachine(Replica.empty().image(), config, 4, 0)
 
-  it('Z31: applies txns, and remembers its digest where all peers look', () => {
+  it('Z31: applies txns, and records its digest at the zxids where peers compare', () => {
     const state = begin()
     for (let counter = 1; counter <= 9; counter++) state.apply(created(counter), 0)
     expect(state.replica.zxid).to.deep.equal(zxid(1, 9))
     expect(state.marks.all.map(each => each.zxid.counter)).to.deep.equal([1, 4, 8])
   })
 
-  it('is replaced by a snapshot, of which it has the same digest, and no mark', () => {
+  it('is replaced by a snapshot, with the same digest and no recorded ones', () => {
     const [state, other] = [begin(), begin()]
     state.apply(created(1), 0)
     for (let counter = 1; counter <= 3; counter++) other.apply(created(counter), 0)
@@ -53,7 +53,7 @@ describe('state machine', () => {
     ])
   })
 
-  it('D9: refuses what is not as whole as its digest says, and stays as it was', () => {
+  it('D9: refuses an image that does not match its digest, and stays unchanged', () => {
     const state = begin()
     state.apply(created(1), 0)
     const image = state.replica.image()

@@ -36,8 +36,8 @@ export const create: AppliedOperation<CreateRequest, CreateTxn> = {
 export function prepareCreate(request: CreateRequest, context: PrepareContext): CreateTxn | ErrorTxn {
   const { access, overlay, sessions, requester, limits, zxid } = context
   const { data, mode } = request
-  const unfit = unfitLifetime(request, limits)
-  if (unfit !== undefined) return errorTxn(unfit)
+  const invalid = lifetimeError(request, limits)
+  if (invalid !== undefined) return errorTxn(invalid)
   if (!sessions.speaksFor(requester)) return errorTxn('SESSION_EXPIRED')
   if (mode.ephemeral && requester.local) return errorTxn('EPHEMERAL_ON_LOCAL_SESSION')
   if (data !== null && data.length > limits.dataBytesMax) return errorTxn('BAD_ARGUMENTS')
@@ -61,7 +61,7 @@ export function prepareCreate(request: CreateRequest, context: PrepareContext): 
 }
 
 /** Checked before the session, the path and the tree: a TTL mode needs a TTL, and no other mode may have one. */
-function unfitLifetime({ mode, lifetime }: CreateRequest, limits: PreparationLimits): ReplyCode | undefined {
+function lifetimeError({ mode, lifetime }: CreateRequest, limits: PreparationLimits): ReplyCode | undefined {
   if (mode.unknown) return 'BAD_ARGUMENTS'
   const asked = lifetime?.kind === 'ttl'
   if (mode.ttl === undefined) return asked ? 'BAD_ARGUMENTS' : undefined

@@ -23,24 +23,24 @@ const READ_ONLY = { acl: READ_ACL_UNSAFE, owner: undefined }
 /** The version of `/zookeeper/config`, as in ZooKeeper. */
 const CONFIG_VERSION = -1
 
-interface ListPlace {
+interface ListContext {
   readonly overlay: TreeOverlay
   readonly zxid: Zxid
 }
 
 /** Begins a change: with a joint configuration if the voters change, otherwise with the final one. */
-export function beginChange(leader: LeaderMembers, members: readonly Member[], place: ListPlace): ReconfigTxn {
+export function beginChange(leader: LeaderMembers, members: readonly Member[], context: ListContext): ReconfigTxn {
   const { list: before } = leader
   const added = members.filter(({ id }) => !before.members.some(each => each.id === id))
   const list: LoggedList = {
-    version: place.zxid,
+    version: context.zxid,
     members,
     ...(sameElectorate(electorateOf(before), electorateOf({ members })) ? {} : { former: before.members }),
     lastId: added.map(({ id }) => id).reduce(laterId, before.lastId ?? before.members.at(-1)!.id),
     founding: before.founding ?? leader.newFounding(),
   }
-  place.overlay.dataSet(CONFIG_PATH, configData(list).length, CONFIG_VERSION, place.zxid)
-  return listTxn(list, before.version, place)
+  context.overlay.dataSet(CONFIG_PATH, configData(list).length, CONFIG_VERSION, context.zxid)
+  return listTxn(list, before.version, context)
 }
 
 /** Ids wrap around. A returning member must not move `lastId` back: the next ids belong to others that may return. */
@@ -49,8 +49,8 @@ function laterId(last: PeerId, id: PeerId): PeerId {
 }
 
 /** Leaves the joint configuration, once that is committed. */
-export function endChange({ former: _, ...list }: LoggedList, place: ListPlace): ReconfigTxn {
-  return listTxn(list, list.version, place)
+export function endChange({ former: _, ...list }: LoggedList, context: ListContext): ReconfigTxn {
+  return listTxn(list, list.version, context)
 }
 
 export function endsChange({ list, follows }: ReconfigTxn): boolean {
@@ -61,7 +61,7 @@ export function configData(list: LoggedList): Uint8Array {
   return new TextEncoder().encode(configText(list))
 }
 
-function listTxn(list: LoggedList, follows: Zxid, { overlay, zxid }: ListPlace): ReconfigTxn {
+function listTxn(list: LoggedList, follows: Zxid, { overlay, zxid }: ListContext): ReconfigTxn {
   const dataLength = bytesOfList(list).length
   const stored = overlay.state(MEMBERS_PATH)
   if (stored === undefined) {

@@ -51,7 +51,7 @@ export class LeaderRequests implements Submission {
   readonly #leader: LeaderHandle
   readonly #members: LeaderMembers
   readonly #answers: LeaderAnswers
-  readonly #station: PrepareStation
+  readonly #prepare: PrepareStation
   readonly #spans: TracedRequests
   readonly #barrier = new SyncBarrier()
   /** Revalidations of sessions whose closeSession is proposed. Answered at its commit, or resent to the next leader. */
@@ -60,7 +60,7 @@ export class LeaderRequests implements Submission {
    * Revalidations that wait for a heartbeat to prove that this peer still leads. A deposed leader could otherwise
    * resume a session that its successor has closed (C16), or deny one that its successor has created (S2).
    */
-  #asked: { readonly from: PeerId; readonly question: Revalidate; readonly proof: number }[] = []
+  #revalidations: { readonly from: PeerId; readonly revalidate: Revalidate; readonly proof: number }[] = []
   readonly #denied = new DeniedSessions()
   readonly #expiry: ExpiryQueue
   readonly #reaper: Reaper
@@ -71,7 +71,7 @@ export class LeaderRequests implements Submission {
     this.#leader = setup.leader
     this.#answers = setup.answers
     this.#spans = setup.spans
-    this.#station = new PrepareStation({ ...setup, proposer: setup.leader }, now)
+    this.#prepare = new PrepareStation({ ...setup, proposer: setup.leader }, now)
     this.#expiry = new ExpiryQueue(setup.options.tickMs)
     for (const { session, timeoutMs } of setup.replica.sessions.all())
       this.#expiry.track(session, timeoutMs, now.monotonic)
@@ -79,14 +79,14 @@ export class LeaderRequests implements Submission {
     this.#members = setup.members
     // An ensemble with data waits for its operator, because no earlier release can read a log with a configuration.
     const isNew = sameZxid(setup.leader.lastProposed, ZERO) && setup.lowestProtocol() >= LOGGED_LISTS_SINCE
-    if (isNew && setup.options.reconfigEnabled) this.#station.logList(setup.members, now)
+    if (isNew && setup.options.reconfigEnabled) this.#prepare.logList(setup.members, now)
     this.endChange(now)
   }
 
   /** Leaves the joint configuration once it is committed. A leader that is no longer a voter then stops proposing. */
   endChange(now: Now): void {
     const members = this.#members
-    if (members.list.former !== undefined && !members.isChanging) this.#station.logList(members, now)
+    if (members.list.former !== undefined && !members.isChanging) this.#prepare.logList(members, now)
     if (!members.isVoter) this.drain()
   }
 
@@ -114,14 +114,14 @@ export class LeaderRequests implements Submission {
     this.#expiry.touch(session, now.monotonic)
     if (request.request.kind !== 'sync') {
       const before = this.#leader.lastProposed
-      const code = this.#station.take(from, request as ForwardedWrite, now)
+      const code = this.#prepare.take(from, request as ForwardedWrite, now)
       if (code !== undefined) return this.#refuse(from, request, span, code)
       if (span !== undefined && !sameZxid(before, this.#leader.lastProposed))
         this.#spans.proposed(span, this.#leader.lastProposed)
       // The timeout starts now, not when the txn is applied here: this peer's own disk may be slow or stuck (S3).
       if (request.request.kind === 'createSession')
         this.#expiry.track(session, request.request.timeoutMs, now.monotonic)
-    } else if (!this.#station.ownedBy(from, session)) {
+    } else if (!this.#prepare.ownedBy(from, session)) {
       this.#refuse(from, request, span, 'SESSION_MOVED')
     } else {
       this.#barrier.add({
@@ -155,9 +155,9 @@ export class LeaderRequests implements Submission {
     this.revalidateFor(this.#self, request, now)
   }
 
-  revalidateFor(from: PeerId, question: Revalidate, now: Now): void {
-    if (this.#recordOf(question) !== undefined) this.#expiry.touch(question.session, now.monotonic)
-    this.#asked.push({ from, question, proof: this.#leader.proof(now.monotonic) })
+  revalidateFor(from: PeerId, revalidate: Revalidate, now: Now): void {
+    if (this.#recordOf(revalidate) !== undefined) this.#expiry.touch(revalidate.session, now.monotonic)
+    this.#revalidations.push({ from, revalidate, proof: this.#leader.proof(now.monotonic) })
     this.advanced()
   }
 
@@ -176,8 +176,8 @@ export class LeaderRequests implements Submission {
   /** Called in every step, so at least once per heartbeat, as the expiry queue requires. */
   expire(now: Now): void {
     if (this.#draining) return
-    for (const session of this.#expiry.expired(now.monotonic)) this.#station.close(session, now)
-    for (const request of this.#reaper.due(now.monotonic)) this.#station.reap(request, now)
+    for (const session of this.#expiry.expired(now.monotonic)) this.#prepare.close(session, now)
+    for (const request of this.#reaper.due(now.monotonic)) this.#prepare.reap(request, now)
   }
 
   get nextAt(): number {
@@ -188,9 +188,9 @@ export class LeaderRequests implements Submission {
   /** After a commit or a confirmed heartbeat, answers the syncs and revalidations that waited for it. */
   advanced(): void {
     const { confirmedPing } = this.#leader
-    const proved = this.#asked.filter(each => each.proof <= confirmedPing)
-    if (proved.length > 0) this.#asked = this.#asked.filter(each => each.proof > confirmedPing)
-    for (const { from, question } of proved) this.#answerQuestion(from, question)
+    const proved = this.#revalidations.filter(each => each.proof <= confirmedPing)
+    if (proved.length > 0) this.#revalidations = this.#revalidations.filter(each => each.proof > confirmedPing)
+    for (const { from, revalidate } of proved) this.#answerRevalidate(from, revalidate)
     for (const { from, session, cxid, zxid, span } of this.#barrier.take(
       this.#leader.committed,
       this.#leader.confirmedPing,
@@ -201,13 +201,13 @@ export class LeaderRequests implements Submission {
   }
 
   applied(proposal: Proposal, closed: SessionId | undefined): void {
-    this.#station.committed(proposal.zxid)
+    this.#prepare.committed(proposal.zxid)
     this.#spans.applied(proposal)
     const { txn } = proposal
-    if (txn.kind === 'createSession') this.#station.opened(txn.session)
+    if (txn.kind === 'createSession') this.#prepare.opened(txn.session)
     if (closed !== undefined) {
       this.#expiry.remove(closed)
-      this.#station.closed(closed)
+      this.#prepare.closed(closed)
       for (const { from, session } of this.#ending) {
         if (session === closed)
           this.#answers.answer(from, { kind: 'revalidated', session, valid: false, proposed: proposal.zxid })
@@ -217,15 +217,15 @@ export class LeaderRequests implements Submission {
   }
 
   /** A wrong password is answered like an unknown session and does not affect the session's owner (S7). */
-  #answerQuestion(from: PeerId, question: Revalidate): void {
-    const { session } = question
-    if (this.#station.isEnding(session)) {
+  #answerRevalidate(from: PeerId, revalidate: Revalidate): void {
+    const { session } = revalidate
+    if (this.#prepare.isEnding(session)) {
       this.#ending.push({ from, session })
       return
     }
-    const valid = this.#recordOf(question) !== undefined
+    const valid = this.#recordOf(revalidate) !== undefined
     if (valid) this.#moved(session, from)
-    else if (this.#station.session(session) === undefined) this.#denied.add(question)
+    else if (this.#prepare.session(session) === undefined) this.#denied.add(revalidate)
     this.#answers.answer(from, { kind: 'revalidated', session, valid, proposed: this.#leader.lastProposed })
   }
 
@@ -234,12 +234,12 @@ export class LeaderRequests implements Submission {
    * their cxids, and would mistake their answers for its own (C8).
    */
   #moved(session: SessionId, to: PeerId): void {
-    this.#station.moved(session, to)
+    this.#prepare.moved(session, to)
     for (const sync of this.#barrier.remove(session)) this.#refuse(sync.from, sync, sync.span, 'SESSION_MOVED')
   }
 
   #recordOf({ session, password }: Revalidate): SessionRecord | undefined {
-    const record = this.#station.session(session)
+    const record = this.#prepare.session(session)
     return record !== undefined && samePassword(record.password, password) ? record : undefined
   }
 }

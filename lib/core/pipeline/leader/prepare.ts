@@ -117,8 +117,8 @@ export class PrepareStation {
     const zxid = this.#nextZxid()
     if (zxid === undefined) return
     const { list } = members
-    const place = { overlay: this.#preparation.overlay, zxid }
-    const txn = list.former === undefined ? beginChange(members, list.members, place) : endChange(list, place)
+    const context = { overlay: this.#preparation.overlay, zxid }
+    const txn = list.former === undefined ? beginChange(members, list.members, context) : endChange(list, context)
     this.#proposer.propose(zxid, NO_SESSION, 0, this.#clock.next(now), txn)
   }
 

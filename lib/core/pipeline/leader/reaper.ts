@@ -33,7 +33,7 @@ export class Reaper {
   readonly #reapedPerSlice: number
   /** The paths that the current scan has not reached. The set may change meanwhile. */
   #ahead: Iterator<string> | undefined
-  #lookedAt: number
+  #scannedAt: number
   #nextAt: number
 
   constructor(tree: DataTree, ages: LifetimeAges, options: ReaperOptions, now: number) {
@@ -43,7 +43,7 @@ export class Reaper {
     const { containerMaxPerMinute, containerCheckIntervalMs } = options
     this.#pauseMs = Math.max(PAUSE_MS, Math.ceil(MINUTE_MS / containerMaxPerMinute))
     this.#reapedPerSlice = Math.max(1, Math.floor((this.#pauseMs * containerMaxPerMinute) / MINUTE_MS))
-    this.#lookedAt = now
+    this.#scannedAt = now
     this.#nextAt = now + containerCheckIntervalMs
   }
 
@@ -52,14 +52,14 @@ export class Reaper {
     if (now < this.nextAt) return []
     if (this.#ahead === undefined) {
       this.#ahead = this.#tree.mortal.values()
-      this.#lookedAt = now
+      this.#scannedAt = now
     }
     const found: ReapRequest[] = []
     for (let seen = 0; seen < SLICE && found.length < this.#reapedPerSlice; seen++) {
       const next = this.#ahead.next()
       if (next.done) {
         this.#ahead = undefined
-        this.#nextAt = Math.max(this.#lookedAt + this.#options.containerCheckIntervalMs, now + this.#pauseMs)
+        this.#nextAt = Math.max(this.#scannedAt + this.#options.containerCheckIntervalMs, now + this.#pauseMs)
         return found
       }
       const mzxid = this.#outOfUse(next.value, now)

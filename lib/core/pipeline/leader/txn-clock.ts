@@ -28,20 +28,23 @@ export class TxnClock {
   }
 
   next(now: Now): number {
-    this.#last = Math.max(this.#last, this.#believed(now))
+    this.#last = Math.max(this.#last, this.#trusted(now))
     return this.#last
   }
 
-  #believed(now: Now): number {
+  #trusted(now: Now): number {
     const expected = Math.floor(this.#anchor.wall + now.monotonic - this.#anchor.monotonic)
     const ahead = now.wall - expected
     if (ahead > AHEAD_MS) {
       if (this.#aheadSince === undefined) {
         this.#aheadSince = now.monotonic
-        this.#report('warn', `the wall clock is ${ahead} ms ahead of where it was: not followed for ${BELIEVED_MS} ms`)
+        this.#report(
+          'warn',
+          `the wall clock is ${ahead} ms ahead of where it was; transaction times ignore the jump for ${BELIEVED_MS} ms`,
+        )
       }
       if (now.monotonic - this.#aheadSince < BELIEVED_MS) return expected
-      this.#report('info', `the wall clock has stayed ${ahead} ms ahead: followed`)
+      this.#report('info', `the wall clock is still ${ahead} ms ahead; transaction times use it from here on`)
     }
     this.#aheadSince = undefined
     this.#anchor = now

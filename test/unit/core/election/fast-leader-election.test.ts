@@ -42,7 +42,7 @@ describe('fast leader election', () => {
       for (const [j, b] of ascending.entries()) expect(isBetter(a, b)).to.equal(i > j)
   })
 
-  it('converges on the best of three, without waiting when everybody linked agrees', () => {
+  it('converges on the best of three, without waiting when all linked voters agree', () => {
     const votes = [vote(1, 1, 5), vote(2, 1, 7), vote(3, 1, 6)]
     const peers = votes.map((own, index) => election(index + 1, own))
     const decisions: (Decision | undefined)[] = peers.map(({ elect }) => elect.start(0))
@@ -61,7 +61,7 @@ describe('fast leader election', () => {
     for (const decision of decisions) expect(decision).to.deep.equal({ vote: votes[1], round: 1 })
   })
 
-  it('waits for a better vote while somebody linked is of another mind, and then decides', () => {
+  it('waits for a better vote while a linked voter disagrees, and then decides', () => {
     const { elect } = election(2, vote(2, 1, 7))
     elect.start(0)
     expect(elect.onNotification(peer(1), says('looking', 1, vote(2, 1, 7)), 10)).to.equal(undefined)
@@ -69,7 +69,7 @@ describe('fast leader election', () => {
     expect(elect.tick(10 + defaultProtocolOptions.finalizeWaitMs)).to.deep.equal({ vote: vote(2, 1, 7), round: 1 })
   })
 
-  it('E2: adopts no vote of a lower round, and tells its sender', () => {
+  it('E2: adopts no vote of a lower round, and replies to its sender', () => {
     const { elect, said } = election(1, vote(1, 1, 5), { round: 4 })
     elect.start(0)
     said.length = 0
@@ -77,7 +77,7 @@ describe('fast leader election', () => {
     expect(said).to.deep.equal([[3, says('looking', 4, vote(1, 1, 5))]])
   })
 
-  it('E2: a higher round clears what was counted', () => {
+  it('E2: a higher round clears the tally', () => {
     const { elect } = election(2, vote(2, 1, 7))
     elect.start(0)
     elect.onNotification(peer(1), says('looking', 1, vote(2, 1, 7)), 0)
@@ -86,7 +86,7 @@ describe('fast leader election', () => {
     expect(elect.tick(10_000)).to.equal(undefined)
   })
 
-  it('E3: follows nobody it has not heard of itself', () => {
+  it('E3: follows no candidate that it has not heard from directly', () => {
     const { elect } = election(1, vote(1, 1, 5))
     elect.start(0)
     elect.onNotification(peer(2), says('looking', 1, vote(3, 1, 6)), 0)
@@ -124,7 +124,7 @@ describe('fast leader election', () => {
     })
   })
 
-  it('E5: counts nobody who does not vote, but answers who asks', () => {
+  it('E5: replies to non-voters, but does not count them', () => {
     const { elect, said } = election(2, vote(2, 1, 7))
     elect.start(0)
     said.length = 0
@@ -133,7 +133,7 @@ describe('fast leader election', () => {
     expect(elect.round).to.equal(1)
   })
 
-  it('says its vote again, each time after twice as long', () => {
+  it('resends its vote with exponential back-off', () => {
     const { elect, said } = election(1, vote(1, 1, 5), { linked: [] })
     elect.start(0)
     const { notificationMinMs } = defaultProtocolOptions
@@ -141,7 +141,7 @@ describe('fast leader election', () => {
     expect(said).to.have.length(3)
   })
 
-  it('E7: a damaged voter proposes nobody, and what it says or has said counts for nothing', () => {
+  it('E7: a damaged voter proposes no candidate, and none of its votes count', () => {
     const { elect, said } = election(1, vote(1, 1, 5))
     elect.start(0)
     elect.onNotification(peer(2), says('looking', 1, vote(1, 1, 5)), 0)
@@ -151,13 +151,13 @@ describe('fast leader election', () => {
     expect(said.filter(([to]) => to === 2)).to.have.lengthOf(1)
   })
 
-  it('L1: one without a vote answers no older round: a looking voter would answer it in turn', () => {
+  it('L1: a non-voter does not reply to an older round, which would start an endless exchange', () => {
     const { elect, said } = election(4, vote(4, 0, 0), { round: 4, linked: [1, 2, 3] })
     elect.onNotification(peer(1), says('looking', 1, vote(1, 1, 5)), 0)
     expect(said).to.deep.equal([])
   })
 
-  describe('with fresh disks', () => {
+  describe('with empty disks', () => {
     function fresh(isFirstStart: () => boolean, self = 1) {
       const said: Notification[] = []
       const peers = {
@@ -171,7 +171,7 @@ describe('fast leader election', () => {
     }
     const freshly = (heard: Notification): Notification => ({ ...heard, fresh: true, blank: true })
 
-    it('Z29: says that its disk is fresh, and elects nobody with another such', () => {
+    it('Z29: announces that it has never synced, and elects no leader with another such voter', () => {
       const { elect, said } = fresh(() => false)
       elect.start(0)
       expect(said[0]).to.include({ fresh: true, blank: true })
@@ -179,7 +179,7 @@ describe('fast leader election', () => {
       expect(elect.tick(60_000)).to.equal(undefined)
     })
 
-    it('E6: a vote for this voter by what it had before is not taken over (seed 26 with two wiped of five)', () => {
+    it('E6: does not adopt a vote for itself that describes its lost disk (seed 26 with two wiped of five)', () => {
       const { elect, said } = fresh(() => false)
       elect.start(0)
       elect.onNotification(peer(2), says('looking', 1, vote(1, 3, 7)), 0)
@@ -190,7 +190,7 @@ describe('fast leader election', () => {
       ])
     })
 
-    it('L1: a vote for one whose disk was lost since ends with the round (seed 237 with two wiped of five)', () => {
+    it('L1: a vote for a candidate that has lost its disk ends with the round (seed 237 with two wiped of five)', () => {
       const { elect } = election(1, vote(1, 1, 5))
       elect.start(0)
       elect.onNotification(peer(2), says('looking', 1, vote(3, 1, 7)), 0)
@@ -200,7 +200,7 @@ describe('fast leader election', () => {
       expect(elect.notification()).to.include({ round: 2, leader: 1 })
     })
 
-    it('Z29: counts them all once it is the first start, also what it heard before', () => {
+    it('Z29: counts all of them at bootstrap, including earlier votes', () => {
       let first = false
       const { elect } = fresh(() => first)
       elect.start(0)
@@ -209,7 +209,7 @@ describe('fast leader election', () => {
       expect(elect.tick(1)).to.deep.equal({ vote: vote(2, 0, 0), round: 1 })
     })
 
-    it('L1: stands for itself as soon as it counts, whomever it has listened to until then (seed 800000561)', () => {
+    it('L1: votes for itself as soon as it counts, whichever vote it had adopted (seed 800000561)', () => {
       let first = false
       const { elect } = fresh(() => first, 3)
       elect.start(0)
@@ -220,7 +220,7 @@ describe('fast leader election', () => {
       expect(elect.notification()).to.include({ round: 3, leader: 3 })
     })
 
-    it('Z29: follows whom a quorum of others has chosen, and is not counted by a voter with a history', () => {
+    it('Z29: follows the leader that a quorum of others has elected, and is not counted by a synced voter', () => {
       const { elect } = fresh(() => false)
       elect.start(0)
       elect.onNotification(peer(2), says('looking', 1, vote(2, 3, 7)), 0)

@@ -29,7 +29,7 @@ describe('the first start of five voters', () => {
     return bench
   }
 
-  it('Z29, L1: is on every disk before anybody leads', () => {
+  it('Z29, L1: is persisted on every disk before a leader is elected', () => {
     const bench = new Bench(5)
     bench.peers.clear()
     for (const { id } of bench.members) bench.start(id).diskHeld = id === 2
@@ -41,14 +41,14 @@ describe('the first start of five voters', () => {
     expect(bench.serving(1, 2, 3, 4, 5)).to.equal(true)
   })
 
-  it('Z29, L1: lets the others elect when two leave before everybody has a history', () => {
+  it('Z29, L1: lets the others elect a leader when two leave before all have synced', () => {
     const bench = ledByThree()
     leave(bench, 4, 5)
     bench.pass(5000, () => bench.serving(1, 2, 3))
     expect(bench.serving(1, 2, 3)).to.equal(true)
   })
 
-  it('Z29, L1: holds over a restart', () => {
+  it('Z29, L1: survives a restart', () => {
     const bench = ledByThree()
     leave(bench, 4, 5)
     for (const id of [1, 2]) bench.start(id, bench.peer(id).epochs, bench.peer(id).log)
@@ -57,7 +57,7 @@ describe('the first start of five voters', () => {
     expect(bench.serving(1, 2, 3)).to.equal(true)
   })
 
-  it('Z29: counts for nothing on a disk that was wiped since', () => {
+  it('Z29: does not count on a disk that was wiped since', () => {
     const bench = ledByThree()
     bench.peer(5).attach(1)
     bench.settle()
@@ -95,7 +95,7 @@ describe('the first start of five voters', () => {
     expect(bench.peer(3).core.status.epoch).to.equal(8)
   })
 
-  it('Z29: counts with the voters of that day: two of them are no majority of a shorter list', () => {
+  it('Z29: is bound to its voter set: two of the five are no majority of a smaller one', () => {
     const electorates = [[1, 2, 3, 4, 5].map(id => ({ id: id as PeerId, weight: 1 }))]
     const bench = new Bench(3)
     for (const id of [1, 2]) bench.start(id, { ...FRESH, electorates })
@@ -108,7 +108,7 @@ describe('the first start of five voters', () => {
     expect(bench.peer(1).core.status).to.deep.include({ leader: 3, applied: zxid(1, 3) })
   })
 
-  it('L1: does not wait for ever for two that have no link', () => {
+  it('L1: does not wait forever for two voters that have no link', () => {
     const bench = new Bench(5)
     for (const { id } of bench.members) bench.start(id)
     for (const a of [1, 2, 3, 4, 5]) for (const b of [1, 2, 3, 4, 5]) if (a < b && a + b > 3) bench.link(a, b)
@@ -121,7 +121,7 @@ describe('a peer that closes', () => {
   const HISTORY = { accepted: 1, current: 1 }
   const log = logOf(1, 3)
 
-  /** Three peers. The disk of peer 1 is new, and the history for it does not arrive. */
+  /** Three peers. The disk of peer 1 is new, and its sync does not arrive. */
   function withNewDisk(): Bench {
     const bench = new Bench(3)
     bench.start(1, FRESH)
@@ -150,7 +150,7 @@ describe('a peer that closes', () => {
     })
   }
 
-  it('L7: stays no longer than it may, and says for whom', () => {
+  it('L7: stays at most until its timeout, and logs which voter needed it', () => {
     const bench = withNewDisk()
     bench.peer(3).step({ kind: 'close', stayMs: 700 })
     expect(bench.pass(5000, () => bench.peer(3).stopped)).to.equal(700)
@@ -161,7 +161,7 @@ describe('a peer that closes', () => {
     })
   })
 
-  it('L7: does not stay when the others are no quorum anyway', () => {
+  it('L7: does not stay when the others have no quorum anyway', () => {
     const bench = withNewDisk()
     bench.unlink(3, 1)
     bench.settle()

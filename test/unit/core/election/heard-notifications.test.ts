@@ -13,7 +13,7 @@ function says(of: Partial<Notification>): Notification {
 describe('the last words of the members', () => {
   const words = () => new HeardNotifications(two, new Set([three, two, one]))
 
-  it('Z29: say who is fresh, who is damaged, and what a first start waits for, in ascending order', () => {
+  it('Z29: list the unsynced and the damaged voters, and what blocks the bootstrap, in ascending order', () => {
     const said = words()
     said.hear(three, says({ role: 'repairing' }))
     said.hear(one, says({ fresh: true, blank: true }))
@@ -24,7 +24,7 @@ describe('the last words of the members', () => {
     })
   })
 
-  it('E7: count for nothing of whoever is gone, and follow what is said next', () => {
+  it('E7: are dropped with their link, and replaced by the next notification', () => {
     const said = words()
     said.hear(three, says({ role: 'repairing' }))
     expect(said.standings({}, false).damaged).to.deep.equal([three])
@@ -34,7 +34,7 @@ describe('the last words of the members', () => {
     expect(said.standings({}, false).firstStart.unheard).to.deep.equal([one, three])
   })
 
-  it('are judged anew when this peer becomes another, and only then', () => {
+  it('are evaluated again only when the disk state of this peer changes', () => {
     const said = words()
     const before = said.standings({ fresh: true }, true)
     expect(before).to.deep.include({ damaged: [two], fresh: [two] })

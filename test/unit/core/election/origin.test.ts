@@ -17,7 +17,7 @@ describe('the origin of an ensemble', () => {
     return bench
   }
 
-  it('Z29: leads, and the others, whose disks are empty, take what it has', () => {
+  it('Z29: leads, and the empty voters sync from it', () => {
     const bench = begin(ORIGIN, FRESH, FRESH)
     bench.pass(2000, () => bench.serving(1, 2, 3))
     expect(bench.serving(1, 2, 3)).to.equal(true)
@@ -39,7 +39,7 @@ describe('the origin of an ensemble', () => {
     expect(bench.serving(1, 2, 3)).to.equal(true)
   })
 
-  it('Z29: without it, two fresh disks and one with data elect nobody, and say why', () => {
+  it('Z29: without it, two empty voters and one with data elect no leader, and log why', () => {
     const bench = begin({ accepted: 3, current: 3 }, FRESH, FRESH)
     bench.pass(60_000)
     expect([1, 2, 3].filter(id => bench.serving(id))).to.deep.equal([])
@@ -49,11 +49,11 @@ describe('the origin of an ensemble', () => {
       kind: 'report',
       level: 'info',
       message:
-        'no history on this disk, and this is no first start: it does not count until an ensemble has brought it up to date (not empty: voter 1)',
+        'no history on this disk, and this is no first start: its vote does not count until it has synced with a leader (not empty: voter 1)',
     })
   })
 
-  it('Z29: there is one; two of them elect nobody, and say why', () => {
+  it('Z29: must be unique: two origins elect no leader, and log why', () => {
     const bench = begin(ORIGIN, ORIGIN, FRESH)
     bench.pass(60_000)
     expect([1, 2, 3].filter(id => bench.serving(id))).to.deep.equal([])
@@ -61,14 +61,14 @@ describe('the origin of an ensemble', () => {
       expect(bench.peer(id).core.status.firstStartWait).to.deep.equal({ unheard: [], holding: [], origins: [1, 2] })
   })
 
-  it('Z29: waits for one that has a history of its own, too', () => {
+  it('Z29: also waits for a voter that has a log of its own', () => {
     const bench = begin(ORIGIN, { accepted: 3, current: 3 }, FRESH)
     bench.pass(60_000)
     expect([1, 2, 3].filter(id => bench.serving(id))).to.deep.equal([])
     expect(bench.peer(1).core.status.firstStartWait).to.deep.equal({ unheard: [], holding: [2], origins: [1] })
   })
 
-  it('Z29: begins again when it fell before the others had all of it', () => {
+  it('Z29: starts again if it crashed before the others had all its data', () => {
     const bench = begin(ORIGIN, FRESH, FRESH)
     bench.filter = (_from, _to, message) => message.kind !== 'newLeader'
     bench.pass(1000, () => bench.peer(1).core.status.phase === 'synchronization')

@@ -136,7 +136,7 @@ export class RecordedWatches implements Watches {
   restore(...[request, look, mayRead]: Parameters<Watches['restore']>): void {
     for (const path of request.data) {
       const found = look(path) === undefined ? 'gone' : 'there'
-      this.calls.push(`restore ${path} ${found}${mayRead(path) ? '' : ', not to be told'}`)
+      this.calls.push(`restore ${path} ${found}${mayRead(path) ? '' : ', not readable'}`)
     }
   }
 }

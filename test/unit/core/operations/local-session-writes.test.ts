@@ -15,7 +15,7 @@ describe('writes of a session that the leader does not know', () => {
     return txn.kind === 'error' ? txn.code : txn.kind
   }
 
-  it('are taken if its peer says that it is a local one', () => {
+  it('are accepted if its peer declares it local', () => {
     const set: WriteRequest = { kind: 'setData', path: '/', data: null, version: -1 }
     for (const request of [create('/a'), set]) {
       expect(outcome(request, true)).to.equal(request.kind)

@@ -122,7 +122,7 @@ describe('prepare and apply', () => {
     )
   })
 
-  it('Z26: the digest kept up to date equals the one computed anew', () => {
+  it('Z26: the incremental digest equals a recomputed one', () => {
     fc.assert(
       fc.property(runs, all => {
         const made = bench()
@@ -152,7 +152,7 @@ describe('prepare and apply', () => {
     )
   })
 
-  it('Z27: checkpoints of what changed add up to the image', () => {
+  it('Z27: incremental checkpoints add up to the image', () => {
     fc.assert(
       fc.property(runs, fc.array(fc.nat(60), { maxLength: 4 }), (all, cuts) => {
         const made = bench()

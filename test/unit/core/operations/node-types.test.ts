@@ -18,7 +18,7 @@ function reapOf(bench: Bench, path: string): ReapRequest {
 }
 
 describe('containers and TTL znodes', () => {
-  it("have ZooKeeper's marks inside, and no owner for a client", () => {
+  it("store ZooKeeper's sentinel owners, and show no owner to a client", () => {
     const bench = Bench.withSession()
     const rows = [
       ['/container', container, CONTAINER_MARK],
@@ -35,7 +35,7 @@ describe('containers and TTL znodes', () => {
     expect(bench.replica.tree.ephemerals.size).to.equal(0)
   })
 
-  it('by the kind of request, not by the flag', () => {
+  it('are chosen by the kind of request, not by the flag', () => {
     const bench = Bench.withSession()
     const owner = (flag: number, lifetime?: Lifetime) => {
       const response = bench.run(create('/q-', { mode: createModeFromFlag(flag), lifetime }))
@@ -58,7 +58,7 @@ describe('containers and TTL znodes', () => {
     expect([...bench.replica.tree.childrenOf('/')].sort()).to.deep.equal(['container', 'ttl', 'zookeeper'])
   })
 
-  it('TTL znodes are refused where the leader says so, containers are not', () => {
+  it('TTL znodes are refused if the leader disables them, containers are not', () => {
     const bench = new Bench(undefined, 1000, { extendedTypesEnabled: false })
     bench.openSession(SESSION)
     expect(codeOf(bench.run(create('/ttl', ttl(5))))).to.equal('UNIMPLEMENTED')
@@ -68,7 +68,7 @@ describe('containers and TTL znodes', () => {
 })
 
 describe('reap', () => {
-  it('takes away what was judged, as a delete that its parent and watches see', () => {
+  it('removes the chosen znode by a delete that its parent and watches see', () => {
     const bench = Bench.withSession()
     bench.run(create('/container', container))
     bench.prepare(reapOf(bench, '/container'))
@@ -89,7 +89,7 @@ describe('reap', () => {
     expect(codeOf(bench.run(reapOf(bench, '/container')))).to.equal('NOT_EMPTY')
   })
 
-  it('spares one that is set meanwhile, gone meanwhile, or another one meanwhile', () => {
+  it('spares one that was set, deleted or replaced meanwhile', () => {
     const bench = Bench.withSession()
     bench.run(create('/ttl', ttl(5)))
     const judged = reapOf(bench, '/ttl')
@@ -103,7 +103,7 @@ describe('reap', () => {
     expect(codes).to.deep.equal(['OK', 'BAD_VERSION', 'OK', 'NO_NODE', 'OK', 'BAD_VERSION'])
   })
 
-  it('never takes an ordinary znode or an ephemeral', () => {
+  it('never deletes a persistent or an ephemeral znode', () => {
     const bench = Bench.withSession()
     bench.openSession(OTHER)
     bench.run(create('/plain'))

@@ -75,8 +75,8 @@ const rules: Rules<Request> = {
 }
 
 const requesters: Readonly<Record<string, { identities: Identities; named: boolean; super?: true }>> = {
-  'whom the entry names': { identities: ALICE, named: true },
-  'whom it names, among others': { identities: [{ scheme: 'ip', id: '1.2.3.4' }, ...ALICE], named: true },
+  'the identity in the entry': { identities: ALICE, named: true },
+  'that identity, among others': { identities: [{ scheme: 'ip', id: '1.2.3.4' }, ...ALICE], named: true },
   nobody: { identities: NOBODY, named: false },
   'somebody else': { identities: [{ scheme: 'digest', id: 'bob:hash' }], named: false },
   'the same id of another scheme': { identities: [{ scheme: 'x509', id: 'alice:hash' }], named: false },

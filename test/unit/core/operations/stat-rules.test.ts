@@ -93,7 +93,7 @@ describe('Stat', () => {
     )
   })
 
-  it('C10: versions wrap to the most negative number and leave -1 out', () => {
+  it('C10: versions wrap to the most negative number and skip -1', () => {
     const high = withNode({ version: 2147483647 })
     high.run({ kind: 'setData', path: '/n', data: null, version: -1 })
     expect(high.replica.tree.get('/n')!.version).to.equal(-2147483648)
@@ -134,7 +134,7 @@ describe('sessions', () => {
     bench.prepare({ kind: 'closeSession' })
     bench.prepare(create('/late', { mode: EPHEMERAL }))
     const reused = bench.prepare(create('/a'), { session: OTHER })
-    expect(reused.txn.kind, 'the state-to-be has /a free').to.equal('create')
+    expect(reused.txn.kind, 'the pending state has /a free').to.equal('create')
     const applied = bench.commit()
     expect(applied[4]).to.deep.include({
       closedSession: SESSION,
@@ -155,7 +155,7 @@ describe('sessions', () => {
     expect(bench.prepare(create('/e', { mode: EPHEMERAL })).txn).to.include({ kind: 'create', owner: SESSION })
   })
 
-  it('a deleted znode is told with the ACL it had', () => {
+  it('a deletion is reported with the last ACL of the znode', () => {
     const bench = Bench.withSession()
     const acl = [{ perms: 31, scheme: 'digest', id: 'a:b' }]
     bench.run(create('/secret', { acl }))
@@ -215,7 +215,7 @@ describe('applying over a newer state', () => {
     }
   })
 
-  it('answers, and raises only what is behind, when a txn does not fit', () => {
+  it('returns an error and only advances stale counters when a txn does not fit', () => {
     const { replica } = Bench.withSession()
     const at = (counter: number) => ({ zxid: zxid(1, counter), previous: ZERO, session: SESSION, cxid: 0, time: 1 })
     const orphan = {

@@ -20,7 +20,7 @@ describe('an attachment', () => {
     expect(world.submitted).to.deep.equal([])
   })
 
-  it('of a new session begins when that is created, and what is asked before waits', () => {
+  it('of a new session begins when that is created, and earlier requests wait', () => {
     world.attach(1)
     world.ask(1, 1, create('/a').request)
     const asked = world.submitted.map(({ request }) => request.kind)
@@ -31,7 +31,7 @@ describe('an attachment', () => {
     expect(world.submitted.map(({ request }) => request.kind)).to.deep.equal(['createSession', 'create'])
   })
 
-  it('ends with its session; what it asked behind the close has no effect', () => {
+  it('ends with its session, and requests behind the close have no effect', () => {
     const session = world.attachNew(1)
     world.ask(1, 1, { kind: 'closeSession' })
     world.ask(1, 2, create('/a').request)
@@ -39,7 +39,7 @@ describe('an attachment', () => {
     expect(world.said()).to.deep.equal(['1: 1 done', '1: 2 SESSION_EXPIRED not-applied', '1: detached CLOSED'])
   })
 
-  it('fails as unknown what the leader has, and as not applied what it has not, when the state is replaced', () => {
+  it('fails submitted requests as unknown and the others as not applied, when a snapshot replaces the state', () => {
     world.attachNew(1)
     world.ask(1, 1, create('/a').request)
     world.pipeline.attachments.alone(0)
@@ -63,7 +63,7 @@ describe('an attachment whose session comes from elsewhere, or goes', () => {
     session = world.attachNew(1)
   })
 
-  it('S7: who has the wrong password does not get in by the answer to another one who has left', () => {
+  it('S7: a client with a wrong password does not get the answer meant for one that has left', () => {
     world.leave(1)
     world.attach(2, { resume: { session, password: right } })
     world.leave(2)
@@ -85,7 +85,7 @@ describe('an attachment whose session comes from elsewhere, or goes', () => {
     expect(world.said()).to.deep.equal(['1: 1 created'])
   })
 
-  it('S6: a request of the former attachment does not follow the question for the new one, whose numbers are the same', () => {
+  it('S6: holds back requests of the former attachment during the revalidation, since cxids repeat', () => {
     world.attach(2, { resume: { session, password: right } })
     world.ask(1, 1, create('/old').request)
     expect(world.submitted).to.deep.equal([])
@@ -99,7 +99,7 @@ describe('an attachment whose session comes from elsewhere, or goes', () => {
     expect(world.submitted.map(({ request }) => 'path' in request && request.path)).to.deep.equal(['/new'])
   })
 
-  it('submits what waited when the one who asked for the session has left before the answer', () => {
+  it('submits the waiting requests if the resuming client leaves before the answer', () => {
     world.attach(2, { resume: { session, password: right } })
     world.ask(1, 1, create('/a').request)
     world.leave(2)
@@ -107,7 +107,7 @@ describe('an attachment whose session comes from elsewhere, or goes', () => {
     expect(world.submitted.map(({ cxid }) => cxid)).to.deep.equal([1])
   })
 
-  it('S6: is let go when a txn is applied that its session asked for at another peer', () => {
+  it('S6: is detached when a txn is applied that its session submitted at another peer', () => {
     world.apply(session, 1, create('/new').txn)
     expect(world.said()).to.deep.equal(['1: detached SESSION_MOVED'])
   })
@@ -118,7 +118,7 @@ describe('an attachment whose session comes from elsewhere, or goes', () => {
     expect(world.said()).to.deep.equal(['1: detached SESSION_MOVED', '2: attached 5000'])
   })
 
-  it('S8: keeps the timeout by which the leader counts, if more is asked', () => {
+  it('S8: keeps the timeout that the leader uses, if a longer one is requested', () => {
     world.attach(2, { resume: { session, password: right }, timeoutMs: 40_000 })
     world.revalidated(session, true)
     expect(world.said()).to.deep.equal(['1: detached SESSION_MOVED', '2: attached 9000'])
@@ -128,7 +128,7 @@ describe('an attachment whose session comes from elsewhere, or goes', () => {
 })
 
 describe('the lease of an attachment', () => {
-  it('S2: runs from when the leader was asked for the session, not from when there was no leader to ask', () => {
+  it('S2: starts when the session is requested from a leader, not while there is no leader', () => {
     const world = new PipelineWorld()
     world.attach(1)
     world.now = { monotonic: 60_000, wall: 0 }
@@ -141,7 +141,7 @@ describe('the lease of an attachment', () => {
     expect(world.said()).to.deep.equal(['1: detached SESSION_EXPIRED'])
   })
 
-  describe('that is over when the session comes', () => {
+  describe('that has expired when the session is created', () => {
     let world: PipelineWorld
     const later = (ms: number): void => {
       world.now = { monotonic: world.now.monotonic + ms, wall: 0 }
@@ -157,7 +157,7 @@ describe('the lease of an attachment', () => {
       world.lead()
     })
 
-    it('C16: lets nobody of this process believe in it: its end may be proposed already', () => {
+    it('C16: keeps the session from an embedded client, since its expiry may be proposed already', () => {
       world.attach(1)
       world.ask(1, 1, { kind: 'closeSession' })
       create(9000)
@@ -166,20 +166,20 @@ describe('the lease of an attachment', () => {
       expect(world.pipeline.table.size).to.equal(0)
     })
 
-    it('C16: is no different where a session goes on', () => {
+    it('C16: does the same for a resumed session', () => {
       world.attach(1, { resume: { session: '0900000000000001' as SessionId, password: right }, timeoutMs: 4000 })
       later(4000)
       world.revalidated('0900000000000001' as SessionId, true)
       expect(world.said()).to.deep.equal(['1: detached SESSION_EXPIRED'])
     })
 
-    it('is none of the business of a client elsewhere, who is told of its session, and then of its end', () => {
+    it('does not affect a remote client, which gets its session and then the expiry', () => {
       world.attach(1, { embedded: false })
       create(9000)
       expect(world.said()).to.deep.equal(['1: attached 9000'])
     })
 
-    it('still counts for who is in time', () => {
+    it('still holds for a session that is created in time', () => {
       world.attach(1)
       create(8909)
       expect(world.said()).to.deep.equal(['1: attached 9000'])

@@ -36,7 +36,7 @@ describe('what is accounted for', () => {
     expect([results('closed'), results('expired'), results(undefined)]).to.deep.equal([['OK'], ['SESSION_EXPIRED'], []])
   })
 
-  it('is, where all writes are, each that was done or failed, by the path that it has in the end', () => {
+  it('is every write, successful or failed, under its final path, with auditWrites', () => {
     const all = { ...usual, all: true }
     const done = { kind: 'create', path: '/a0000000001', data: null, acl: OPEN_ACL_UNSAFE, owner: undefined } as const
     const created = { ...done, parentCversion: 1 }
@@ -63,7 +63,7 @@ describe('what is accounted for', () => {
     ).to.deep.equal(['closeSession undefined OK', 'deleteEphemeral /e OK', 'deleteEphemeral /f OK'])
   })
 
-  it('is every read that is denied, each of several for itself', () => {
+  it('is every denied read, and each denied step separately', () => {
     const read = (path: string): ReadStep => ({ kind: 'getData', path, watch: false })
     expect(auditedRead(read('/a'), who, errorResponse('NO_NODE'))).to.deep.equal([])
     const steps = [read('/a'), read('/b'), read('/c')]

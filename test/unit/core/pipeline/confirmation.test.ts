@@ -22,7 +22,7 @@ describe('a peer whose process stood still', () => {
   }
   const applied = (): void => world.pipeline.confirm(world.last, world.now)
 
-  it('C20: answers a read once the leader has answered, and what it had committed is applied', () => {
+  it('C20: answers a read once the leader has confirmed and its commits are applied', () => {
     world.pipeline.stalled(world.now)
     world.ask(1, 1, read)
     applied()
@@ -37,7 +37,7 @@ describe('a peer whose process stood still', () => {
     expect(other).not.to.equal(session)
   })
 
-  it('C20: asks again after each stall, and an answer to an earlier question says nothing', () => {
+  it('C20: sends a new probe after each stall, and ignores the answer to an earlier one', () => {
     world.pipeline.stalled(world.now)
     world.pipeline.stalled(world.now)
     world.ask(1, 1, read)
@@ -65,7 +65,7 @@ describe('a peer whose process stood still', () => {
     expect(world.said()).to.deep.equal(['1: 1 created', '1: 2 stat'])
   })
 
-  it('needs no answer from a leader that it has lost, and asks the next one if it had none', () => {
+  it('needs no answer from a lost leader, and probes the next one if it had none during the stall', () => {
     world.pipeline.stalled(world.now)
     world.pipeline.attachments.alone(0)
     world.ask(1, 1, read)
@@ -80,7 +80,7 @@ describe('a peer whose process stood still', () => {
     expect(world.pipeline.attachments.confirmation.open).to.equal(true)
   })
 
-  it('leaves the answers to its clients to them', () => {
+  it('passes on the answers to the revalidations of its clients', () => {
     const message: Revalidated = { kind: 'revalidated', session, valid: true, proposed: world.last }
     expect(world.pipeline.attachments.confirmation.answered(message, world.last)).to.equal(false)
   })

@@ -26,7 +26,7 @@ describe('an observer whose link to the leader is cut', () => {
     expect(observer.replies(7)).to.deep.equal(['1 reply'])
   })
 
-  it('L1: serves again at once when nothing is under way', () => {
+  it('L1: serves again at once when nothing is in flight', () => {
     const bench = new Bench(3, 1)
     bench.startAll()
     bench.pass(2000, () => bench.serving(1, 2, 3, 4))
@@ -38,7 +38,7 @@ describe('an observer whose link to the leader is cut', () => {
 })
 
 describe('a follower whose link to the leader is cut', () => {
-  it('C1: has the proposal in its history, answers it once, and submits nothing again', () => {
+  it('C1: has the proposal in its log, answers it once, and resubmits nothing', () => {
     const bench = new Bench(3)
     bench.startAll()
     bench.pass(2000, () => bench.serving(1, 2, 3))

@@ -33,13 +33,13 @@ describe('the eager check of ACLs', () => {
     world.submitted = []
   }
 
-  it('is off by default: the leader judges', () => {
+  it('is off by default, so the leader checks', () => {
     begin(false)
     world.ask(2, 1, setData('/shut'))
     expect(world.submitted.length).to.equal(1)
   })
 
-  it('refuses in its turn, by no zxid, and is accounted for; what it lets pass goes on (C2)', () => {
+  it('refuses in order without a zxid, audits the denial, and submits what passes (C2)', () => {
     begin(true)
     world.ask(2, 1, setData('/open'))
     world.ask(2, 2, setData('/shut'))
@@ -60,7 +60,7 @@ describe('the eager check of ACLs', () => {
     expect(replies[1]!.response).to.deep.include({ kind: 'error', code: 'NO_AUTH' })
   })
 
-  it('asks of the parent for create and delete, of the znode for the rest, and first whether an ACL can be', () => {
+  it('validates the ACL first, then checks the parent for create and delete, and the znode for the rest', () => {
     begin(true)
     const judged = (request: Request, identities = nobody) =>
       refusedEagerly(request, identities, world.replica.tree, access)

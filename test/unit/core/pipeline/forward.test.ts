@@ -20,7 +20,7 @@ const newer: readonly ForwardableRequest[] = [
 ]
 
 describe('forwarding to an older leader', () => {
-  it('sends only what it knows', () => {
+  it('sends only requests that the leader understands', () => {
     const station = (protocol: number) => new ForwardStation(new Outbox(), 1 as LinkId, protocol, new Touches())
     for (const request of newer) {
       expect(station(1).understands(request, false), JSON.stringify(request)).to.equal(false)
@@ -31,7 +31,7 @@ describe('forwarding to an older leader', () => {
     expect(station(1).understands({ kind: 'multi', steps: [create] }, false)).to.equal(true)
   })
 
-  it('C2: answers the rest with UNIMPLEMENTED, in its turn', () => {
+  it('C2: answers the rest with UNIMPLEMENTED, in order', () => {
     const world = new PipelineWorld()
     world.lead()
     const session = world.attachNew(1)

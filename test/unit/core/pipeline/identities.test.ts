@@ -26,7 +26,7 @@ describe('identities of an attachment', () => {
     ])
   })
 
-  it('are those of the moment of the request also when it is submitted again', () => {
+  it('are those at the time of the request, also when it is resubmitted', () => {
     w.attachNew(1, [])
     ask(1, '/a')
     w.ask(1, 2, { kind: 'authenticated', identities: [alice] })
@@ -36,7 +36,7 @@ describe('identities of an attachment', () => {
     expect(w.submitted.map(({ identities }) => identities)).to.deep.equal([[]])
   })
 
-  it('judge a read by what its client was when it asked', () => {
+  it('are checked for a read as they were when it arrived', () => {
     const session = w.attachNew(1, [])
     const mine = create('/mine', hers)
     w.ask(1, 1, mine.request)
@@ -47,7 +47,7 @@ describe('identities of an attachment', () => {
     expect(w.said()).to.deep.equal(['1: 1 created', 'audit', '1: 2 error', '1: 3 done', '1: 4 data'])
   })
 
-  it('are none twice', () => {
+  it('contain no duplicates', () => {
     w.attachNew(1, [alice])
     w.ask(1, 1, { kind: 'authenticated', identities: [alice, bob] })
     w.ask(1, 2, { kind: 'authenticated', identities: [bob] })
@@ -56,7 +56,7 @@ describe('identities of an attachment', () => {
     expect(w.said()).to.deep.equal(['1: 1 done', '1: 2 done'])
   })
 
-  it('W7: decide which events it is told, from then on', () => {
+  it('W7: decide which later events it receives', () => {
     const session = w.attachNew(1, [])
     const other = w.attachNew(2)
     w.apply(other, 1, create('/mine', hers).txn)

@@ -30,7 +30,7 @@ describe('requests under way to the leader', () => {
     expect(submitted()).to.deep.equal(['1: 1', '3: 1', '2: 1'])
   })
 
-  it('C2: are those of a client in their order, whatever their size, and the longest waiting client goes on first', () => {
+  it('C2: keep the order of each client whatever their size, and waiting clients resume in FIFO order', () => {
     world.ask(1, 1, large('/a'))
     world.ask(2, 1, large('/b'))
     world.ask(1, 2, large('/c'))
@@ -54,7 +54,7 @@ describe('requests under way to the leader', () => {
     expect(submitted()).to.deep.equal(['1: 1', '1: 2', '3: 1', '2: 1'])
   })
 
-  it('L4: are counted anew under the next leader, and without the clients that have left', () => {
+  it('L4: are recounted under the next leader, without the clients that have left', () => {
     world.ask(1, 1, large('/a'))
     world.ask(2, 1, large('/b'))
     world.submitted = []

@@ -36,13 +36,13 @@ describe('local sessions', () => {
     expect(w.pipeline.attachments.touches.take()).to.deep.equal([])
   })
 
-  it('write under the word of their own peer', () => {
+  it('are validated for writes by their own peer', () => {
     attach(1)
     w.ask(1, 1, create('/a').request)
     expect(w.submitted.map(({ local, request }) => [local, request.kind])).to.deep.equal([[true, 'create']])
   })
 
-  it('are closed here, behind what they asked before', () => {
+  it('are closed locally, after their earlier requests', () => {
     const session = attach(1)
     w.ask(1, 1, create('/a').request)
     w.ask(1, 2, { kind: 'closeSession' })
@@ -64,7 +64,7 @@ describe('local sessions', () => {
     expect(w.said()).to.deep.equal(['audit', '1: detached SESSION_EXPIRED'])
   })
 
-  it('are accounted for when they end, closed or not, once', () => {
+  it('are audited once when they end, closed or expired', () => {
     const results = (): unknown[] =>
       w.outbox
         .take()
@@ -77,7 +77,7 @@ describe('local sessions', () => {
     expect(results()).to.deep.equal([['closeSession', 'SESSION_EXPIRED']])
   })
 
-  it('do not expire while something of theirs is under way, or their client is of this process', () => {
+  it('do not expire while they have requests in flight or an embedded client', () => {
     attach(1, { timeoutMs: 5000 })
     attach(2, { timeoutMs: 5000, embedded: true })
     w.ask(1, 1, create('/a').request)
@@ -85,7 +85,7 @@ describe('local sessions', () => {
     expect(w.said()).to.deep.equal([])
   })
 
-  it('go on at their peer for who has the password (S7)', () => {
+  it('can be resumed at their peer with the password (S7)', () => {
     const session = attach(1)
     w.leave(1)
     expect(attach(2, { resume: { session, password: new Uint8Array(16) } })).to.equal('none')
@@ -95,7 +95,7 @@ describe('local sessions', () => {
     expect(w.pipeline.table.size).to.equal(1)
   })
 
-  it('end with an attachment that leaves something under way: nobody could tell its answers from later ones', () => {
+  it('end with an attachment that has requests in flight, whose answers could be confused with later ones', () => {
     const session = attach(1)
     w.ask(1, 1, create('/a').request)
     w.leave(1)
@@ -104,7 +104,7 @@ describe('local sessions', () => {
     expect(w.asked).to.have.lengthOf(1)
   })
 
-  it('are known nowhere else: a leader is asked about other sessions only', () => {
+  it('are never revalidated with the leader, unlike other sessions', () => {
     attach(1, { resume: { session: '0900000000000001', password } })
     expect(w.asked).to.have.lengthOf(1)
   })
@@ -124,7 +124,7 @@ describe('local sessions', () => {
     expect(w.said().filter(own)).to.deep.equal([])
   })
 
-  it('C16: are held on a lease from the moment in which their upgrade is asked for, if their client is of this process', () => {
+  it('C16: get a lease when their upgrade is submitted, if their client is embedded', () => {
     start({ localSessionsUpgradingEnabled: true })
     attach(1, { embedded: true, timeoutMs: 5000 })
     w.pipeline.attachments.takeTouches(1, w.now.monotonic)
@@ -137,7 +137,7 @@ describe('local sessions', () => {
     expect(w.said()).to.deep.equal(['1: 1 SESSION_EXPIRED unknown', '1: detached SESSION_EXPIRED'])
   })
 
-  it('C16: are counted anew when their upgrade is asked for once more', () => {
+  it('C16: restart their lease when their upgrade is resubmitted', () => {
     start({ localSessionsUpgradingEnabled: true })
     attach(1, { embedded: true, timeoutMs: 5000 })
     w.ask(1, 1, ephemeral)
@@ -163,7 +163,7 @@ describe('local sessions', () => {
     expect(w.submitted.map(({ local, request }) => [local, request.kind])).to.deep.equal([[true, 'create']])
   })
 
-  it('live through a change of leader, and ask again for what it lost', () => {
+  it('survive a change of leader, and resubmit the lost requests', () => {
     attach(1)
     w.ask(1, 1, create('/a').request)
     w.pipeline.attachments.alone(0)
@@ -192,7 +192,7 @@ describe('a peer without a leader, in read-only mode', () => {
     w = new PipelineWorld({ localSessionsEnabled: true, readOnlyModeEnabled: true })
   })
 
-  it('C15: serves reads to those who ask for it, after a while', () => {
+  it('C15: serves reads to clients that accept read-only mode, after a delay', () => {
     attach(1)
     later(1999)
     expect(w.said()).to.deep.equal([])
@@ -204,7 +204,7 @@ describe('a peer without a leader, in read-only mode', () => {
     expect(w.pipeline.attachments.local.readOnly).to.equal(true)
   })
 
-  it('C15: takes no update, no sync, and opens no session that the ensemble would know', () => {
+  it('C15: accepts no write and no sync, and opens no global session', () => {
     later(2000)
     attach(1)
     w.said()
@@ -219,14 +219,14 @@ describe('a peer without a leader, in read-only mode', () => {
     expect(w.said()).to.deep.equal(['1: 6 done', 'audit', '1: detached CLOSED'])
   })
 
-  it('turns away who wants more', () => {
+  it('detaches clients that do not accept read-only mode', () => {
     later(2000)
     attach(1, { readOnly: false })
     attach(2, { resume: { session: '0900000000000001' as SessionId, password: new Uint8Array(16) } })
     expect(w.said()).to.deep.equal(['1: detached CONNECTION_LOSS', '2: detached CONNECTION_LOSS'])
   })
 
-  it('lets go of everybody it served so, when there is a leader again', () => {
+  it('detaches all read-only clients when there is a leader again', () => {
     later(2000)
     attach(1)
     w.attach(3)
@@ -236,14 +236,14 @@ describe('a peer without a leader, in read-only mode', () => {
     expect(w.pipeline.attachments.local.readOnly).to.equal(false)
   })
 
-  it('gives nobody a state that is known to be wrong', () => {
+  it('does not serve a state that is known to be wrong', () => {
     attach(1)
     later(5000, false)
     expect(w.said()).to.deep.equal([])
     expect(w.pipeline.attachments.local.readOnly).to.equal(false)
   })
 
-  it('is left alone by timers once it has begun', () => {
+  it('needs no timer once it has begun', () => {
     later(2000)
     expect(w.pipeline.attachments.nextAt).to.equal(Number.POSITIVE_INFINITY)
   })

@@ -49,7 +49,7 @@ export class PipelineWorld {
     )
   }
 
-  /** Connects to a leader. `unapplied` is the part of the leader's history that is not applied here. */
+  /** Connects to a leader. `unapplied` is the part of the leader's log that is not applied here. */
   lead(unapplied: readonly Proposal[] = []): void {
     this.pipeline.resume(this.leader, unapplied, this.now)
   }

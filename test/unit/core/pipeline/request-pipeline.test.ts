@@ -21,7 +21,7 @@ describe('request pipeline, when the leader is lost', () => {
 
     world.submitted = []
     world.pipeline.attachments.alone(0)
-    // The history of the next leader has both writes. A learner applies committed writes before it is told to serve.
+    // The log of the next leader has both writes. A learner applies committed writes before it serves.
     world.apply(session, 1, a.txn)
     expect(world.said(), 'the read does not see the write behind it').to.deep.equal(['1: 1 created', '1: 2 error'])
     world.apply(session, 3, b.txn)
@@ -30,7 +30,7 @@ describe('request pipeline, when the leader is lost', () => {
     expect(cxids()).to.deep.equal([])
   })
 
-  it('submits again what the next history does not have, and answers no read while nobody leads', () => {
+  it('resubmits what the next log lacks, and answers no read without a leader', () => {
     const a = create('/a')
     world.ask(1, 1, a.request)
     world.submitted = []
@@ -43,7 +43,7 @@ describe('request pipeline, when the leader is lost', () => {
     expect(world.said()).to.deep.equal(['1: 1 created', '1: 2 stat'])
   })
 
-  it('S6, C2: lets go of a client whose session speaks through another peer, and submits nothing of it to the next leader', () => {
+  it('S6, C2: detaches a client whose session is in use at another peer, and resubmits none of its requests', () => {
     world.ask(1, 7, create('/old').request)
     world.submitted = []
     world.pipeline.attachments.alone(0)
@@ -55,7 +55,7 @@ describe('request pipeline, when the leader is lost', () => {
     expect(world.said()).to.deep.equal([])
   })
 
-  it('L2: submits a request again though an earlier attachment has a request of the same number on its way', () => {
+  it('L2: resubmits a request although an earlier attachment has one with the same cxid in flight', () => {
     const former = world.propose(session, 5, create('/former').txn)
     world.leave(1)
     world.attach(2, { resume: { session, password: new Uint8Array(16).fill(1) } })

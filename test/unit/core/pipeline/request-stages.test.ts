@@ -17,7 +17,7 @@ describe('the stations of a request', () => {
     session = world.attachNew(1)
   })
 
-  it('C2: a read of a client that waits for nothing is answered at once, one behind a write in its turn', () => {
+  it('C2: a read of an idle client is answered at once, and one behind a write in order', () => {
     const a = create('/a')
     world.ask(1, 1, exists)
     expect(world.said()).to.deep.equal(['1: 1 stat'])
@@ -28,7 +28,7 @@ describe('the stations of a request', () => {
     expect(world.said()).to.deep.equal(['1: 2 created', '1: 3 stat'])
   })
 
-  it('R2: what is more than all clients may have under way is not taken', () => {
+  it('R2: a request past outstandingMax is refused', () => {
     for (const cxid of [1, 2, 3, 4]) world.ask(1, cxid, create(`/${cxid}`).request)
     world.ask(1, 5, create('/5').request)
     expect(world.said()).to.deep.equal(['1: 5 OVERLOADED not-applied'])
@@ -38,7 +38,7 @@ describe('the stations of a request', () => {
     expect(cxids()).to.deep.equal([1, 2, 3, 4, 6])
   })
 
-  it('R2: a client on the wire is told so in its turn, and neither loses its connection nor what it has asked', () => {
+  it('R2: a remote client gets that refusal in order, and keeps its connection and its other requests', () => {
     const wire = world.attachNew(2, undefined, false)
     world.ask(2, 1, create('/1').request)
     for (const cxid of [1, 2, 3]) world.ask(1, cxid, create(`/${cxid}`).request)
@@ -49,7 +49,7 @@ describe('the stations of a request', () => {
     expect(world.submitted).to.have.lengthOf(4)
   })
 
-  it('R2: what a session cannot do without is taken all the same', () => {
+  it('R2: requests that maintain the session are admitted past the limit', () => {
     const identities = [{ scheme: 'digest', id: 'ada:x' }]
     for (const cxid of [1, 2, 3, 4]) world.ask(1, cxid, create(`/${cxid}`).request)
     world.ask(1, 5, { kind: 'ping' })
@@ -104,7 +104,7 @@ describe('the stations of a request', () => {
     expect(world.said()).to.deep.equal(['1: 3 created', '1: 4 done'])
   })
 
-  it('C8: a sync that had its answer from the round of another one is not submitted', () => {
+  it('C8: a sync that shared the round of another is not submitted', () => {
     const { leader } = world
     const submit = leader.submit.bind(leader)
     // A leader that is a quorum alone confirms a sync before `submit` returns.
@@ -120,7 +120,7 @@ describe('the stations of a request', () => {
     expect(cxids()).to.deep.equal([1, 2, 4])
   })
 
-  it('what the leader is too old to understand is refused in its turn, and not submitted', () => {
+  it('a request that the leader is too old for is refused in order, and not submitted', () => {
     world.ask(1, 1, create('/a').request)
     world.understands = false
     world.ask(1, 2, create('/b').request)
@@ -134,7 +134,7 @@ describe('watches, when a txn is applied', () => {
   const closed = [{ perms: Permission.ALL, scheme: 'digest', id: 'ada:x' }]
   const ada = [{ scheme: 'digest', id: 'ada:x' }]
 
-  it('W7: tells of a znode only those who may read it, of a deleted one by its last ACL', () => {
+  it('W7: notify only clients that may read the znode, by its last ACL if it was deleted', () => {
     const world = new PipelineWorld()
     world.lead()
     const writer = world.attachNew(1)
@@ -155,7 +155,7 @@ describe('watches, when a txn is applied', () => {
     expect(world.said().filter(line => !line.startsWith('1'))).to.have.members(['2: created /open', '3: created /open'])
   })
 
-  it('W7: tells of a change of children by the ACL of the parent', () => {
+  it('W7: check a change of children against the ACL of the parent', () => {
     const world = new PipelineWorld()
     world.lead()
     const writer = world.attachNew(1)

@@ -35,7 +35,7 @@ describe('a peer whose disk is low', () => {
     expect(world.submitted.map(({ request }) => request.kind)).to.deep.equal(['createSession', 'closeSession'])
   })
 
-  it('tells what the leader refused, in its order', () => {
+  it('passes on the refusals of the leader in order', () => {
     const [first, second] = ['/a', '/b'].map(path => create(path))
     world.ask(2, 1, first!.request)
     world.ask(2, 2, second!.request)

@@ -41,7 +41,7 @@ describe('text of the configuration', () => {
     ])
   })
 
-  it('is empty of a peer that is alone', () => {
+  it('is empty for a standalone peer', () => {
     expect(configText({ version: ZERO, members: [member(1, 'memory://alone')] })).to.equal('')
   })
 })

@@ -28,7 +28,7 @@ describe('a changed member list', () => {
     expect(quorum.isQuorum(ids(4, 5))).to.equal(true)
   })
 
-  it('reads what it is given once, and counts nobody twice', () => {
+  it('iterates the ids once, and counts no voter twice', () => {
     const once = (function* () {
       yield* ids(1, 1, 2)
     })()
@@ -41,7 +41,7 @@ describe('a changed member list', () => {
     expect(isQuorumInEach([heavy], ids(2, 3))).to.equal(false)
   })
 
-  it('says whom it waits for', () => {
+  it('names the voters that it waits for', () => {
     const voters = new Set(ids(3, 4, 5))
     const wait = waitsForFormer([five], voters, new Set(ids(4, 5)))
     expect(wait).to.deep.equal({ former: ids(1, 2, 3, 4, 5), missing: ids(3), possible: true })

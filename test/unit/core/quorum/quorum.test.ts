@@ -26,7 +26,7 @@ describe('majority', () => {
     })
   }
 
-  it('of nobody is never reached', () => {
+  it('of no voters is never reached', () => {
     expect(majority([]).isQuorum([])).to.equal(false)
     expect(majority([]).isQuorum(peers(1, 2))).to.equal(false)
   })
@@ -51,7 +51,7 @@ describe('majority', () => {
     expect([...quorum.voters]).to.deep.equal([1, 2, 3])
   })
 
-  it('E5: counts a voter once, and nobody else', () => {
+  it('E5: counts each voter once, and no other peer', () => {
     const quorum = majority(peers(1, 2, 3))
     expect(quorum.isQuorum(peers(1, 1, 9, 8))).to.equal(false)
     expect(quorum.isQuorum(peers(1, 1, 3))).to.equal(true)

@@ -61,7 +61,7 @@ describe('weighted voters', () => {
     )
   })
 
-  it('all of them are a quorum; nobody is none', () => {
+  it('all of them are a quorum, and the empty set is not', () => {
     fc.assert(
       fc.property(systems, voters => {
         expect(weighted(voters).isQuorum(voters.map(({ id }) => id))).to.equal(voters.length > 0)
@@ -70,13 +70,13 @@ describe('weighted voters', () => {
     )
   })
 
-  it('three places: two are enough, and most of each', () => {
+  it('of three groups, a majority in two is enough', () => {
     const quorum = weighted([1, 2, 3, 4, 5, 6, 7, 8, 9].map(id => voter(id, Math.ceil(id / 3))))
     expect(quorum.isQuorum(peers(1, 2, 4, 5))).to.equal(true)
     expect(quorum.isQuorum(peers(1, 2, 3, 4, 7))).to.equal(false)
   })
 
-  it('one that counts more than all others decides', () => {
+  it('one that outweighs all others decides', () => {
     const quorum = weighted([voter(1, 1, 3), voter(2, 1), voter(3, 1)])
     expect(quorum.isQuorum(peers(1))).to.equal(true)
     expect(quorum.isQuorum(peers(2, 3))).to.equal(false)
@@ -90,7 +90,7 @@ describe('quorum of a configuration', () => {
     expect([quorum.isQuorum(peers(1, 2)), quorum.isQuorum(peers(1, 4))]).to.deep.equal([true, false])
   })
 
-  it('E5: leaves out whom nothing weighs, and a group of such', () => {
+  it('E5: leaves out members of weight zero, and a group of only those', () => {
     const quorum = quorumOf(
       config(
         member(1, { group: 1 }),
@@ -104,7 +104,7 @@ describe('quorum of a configuration', () => {
     expect(quorum.isQuorum(peers(1, 2, 3))).to.equal(false)
   })
 
-  it('takes weights without groups for one group', () => {
+  it('treats weights without groups as one group', () => {
     const quorum = quorumOf(config(member(1, { weight: 2 }), member(2), member(3)))
     expect([quorum.isQuorum(peers(2, 3)), quorum.isQuorum(peers(1, 2)), quorum.isQuorum(peers(1))]).to.deep.equal([
       false,

@@ -22,7 +22,7 @@ describe('expiry queue', () => {
     expect(queue.nextDeadline()).to.equal(8000)
   })
 
-  it('tells who ends when', () => {
+  it('lists the sessions by deadline', () => {
     const queue = new ExpiryQueue(TICK)
     for (const [session, timeoutMs] of [
       [1, 4000],
@@ -48,13 +48,13 @@ describe('expiry queue', () => {
     expect(queue.expired(6000)).to.deep.equal([])
     expect(queue.touch(id(2), 6001)).to.equal(false)
     queue.track(id(4), 1, 6001)
-    expect(queue.expired(60_000), 'the leader was away').to.deep.equal([])
+    expect(queue.expired(60_000), 'the leader was paused').to.deep.equal([])
     expect(queue.expired(62_000)).to.deep.equal([id(4), id(1)])
     expect(queue.size).to.equal(0)
     expect(queue.nextDeadline()).to.equal(undefined)
   })
 
-  it('S2: expires nobody for one tick after the leader itself was away, so that touches which came meanwhile are heard', () => {
+  it('S2: expires no session for one tick after the leader was paused, so that queued touches count', () => {
     const queue = new ExpiryQueue(TICK)
     queue.track(id(1), 4000, 0)
     queue.track(id(2), 4000, 0)

@@ -17,7 +17,7 @@ describe('session ids', () => {
     expect(BigInt(`0x${ids.next(free)}`)).to.equal(BigInt(`0x${first}`) + 1n)
   })
 
-  it('S1: never meet those of another peer or of an earlier life, while the clock goes forward', () => {
+  it('S1: never collide with those of another peer or an earlier run, while the clock goes forward', () => {
     const life = fc.record({
       peer: fc.integer({ min: 1, max: MAX_PEER_ID }),
       after: fc.integer({ min: 256, max: 100_000 }),
@@ -47,13 +47,13 @@ describe('session ids', () => {
     expect(seen.size).to.equal(4)
   })
 
-  it('S1: of two lives at the same instant differ by the random part', () => {
+  it('S1: of two runs at the same instant differ by the random part', () => {
     const a = new SessionIds(1 as PeerId, WALL, fixed(1000))
     const b = new SessionIds(1 as PeerId, WALL, fixed(77))
     expect(a.next(free)).to.not.equal(b.next(free))
   })
 
-  it('S1: pass over every session that lives, also when the clock stepped back onto it', () => {
+  it('S1: skip every live session, also when the clock stepped back onto it', () => {
     const before = new SessionIds(1 as PeerId, WALL, fixed(9))
     const live = new Set<string>()
     for (let i = 0; i < 100; i += 1) live.add(before.next(free))
@@ -71,7 +71,7 @@ describe('session ids', () => {
     expect(ids.next(free)).to.equal('0100000000010000')
   })
 
-  it('stay within the peer when the 56 bits come round', () => {
+  it('keep the peer id when the 56 bits wrap', () => {
     const ids = new SessionIds(1 as PeerId, (2 ** 32 - 1) * 256, fixed(0x7fffff))
     let taken = 0
     expect(ids.next(() => taken++ < 2 ** 23)).to.equal('01ffffffffffffff')
@@ -79,7 +79,7 @@ describe('session ids', () => {
     // The test counts to eight million, which takes time on a busy machine.
   }).timeout(120_000)
 
-  it('are never zero and never the mark of containers', () => {
+  it('are never zero and never the sentinel owner of containers', () => {
     expect(new SessionIds(128 as PeerId, 0, fixed(0)).next(free)).to.equal('8000000000000001')
     expect(new SessionIds(1 as PeerId, 0, fixed(0)).next(free)).to.equal('0100000000000000')
   })

@@ -7,7 +7,7 @@ import type { SessionId } from '../../../../lib/model/ids.js'
 const id = (n: number) => n.toString(16).padStart(16, '0') as SessionId
 
 describe('touches', () => {
-  it('tells each session once per pong', () => {
+  it('reports each session once per pong', () => {
     const touches = new Touches()
     touches.touch(id(2))
     touches.touch(id(1))
@@ -47,7 +47,7 @@ describe('local leases', () => {
     expect(leases.nextDeadline()).to.equal(3960)
   })
 
-  it('are over when they are over, whatever is confirmed later: the leader may have ended the session by then (C16)', () => {
+  it('stay expired whatever is confirmed later, since the leader may have closed the session (C16)', () => {
     const leases = new LocalLeases()
     leases.hold(id(1), 4000, 0)
     leases.sent(1, [id(1)], 3900)
@@ -75,7 +75,7 @@ describe('local leases', () => {
     expect(leases.lost(5959)).to.deep.equal([id(1)])
   })
 
-  it('do not move back when a touch from before the session was taken up again is confirmed', () => {
+  it('do not move back when a touch from before the session was resumed is confirmed', () => {
     const leases = new LocalLeases()
     leases.hold(id(1), 4000, 0)
     leases.sent(1, [id(1)], 1000)
@@ -92,14 +92,14 @@ describe('local leases', () => {
     expect(leases.nextDeadline()).to.equal(4460)
   })
 
-  it('are told in order of deadline', () => {
+  it('expire in order of deadline', () => {
     const leases = new LocalLeases()
     leases.hold(id(1), 9000, 0)
     leases.hold(id(2), 5000, 0)
     expect(leases.lost(10_000)).to.deep.equal([id(2), id(1)])
   })
 
-  it('agree with a plain account of who was confirmed when', () => {
+  it('agree with a simple model of the confirmations', () => {
     const step = fc.record({
       what: fc.constantFrom('hold', 'release', 'sent', 'sent', 'confirmed', 'confirmed', 'unlinked', 'lost'),
       n: fc.nat(3),

@@ -15,7 +15,7 @@ describe('the children of the znode table', () => {
     expect(names).to.deep.equal(['xy', '128', '34', '56', '7'])
   })
 
-  it('come again to a parent that has just lost them all', () => {
+  it('can be added again to a parent that has just lost them all', () => {
     const children = filled()
     for (const row of [0, 1, 9]) children.remove(paths[row]!, row)
     children.add(paths[1]!, 1)

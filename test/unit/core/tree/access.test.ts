@@ -29,7 +29,7 @@ describe('access', () => {
     ['a later entry', [entry('digest', 'bob:h'), entry('ip', '127.0.0.1')], ALICE, 1, true],
     ['an address in the range', [entry('ip', '127.0.0.0/8')], ALICE, 1, true],
     ['an address beside the range', [entry('ip', '128.0.0.0/8')], ALICE, 1, false],
-    ['an id of super in an ACL is nobody', [entry('super', '')], ALICE, 1, false],
+    ['an id of super in an ACL matches no client', [entry('super', '')], ALICE, 1, false],
   ]
   for (const [what, acl, identities, wanted, expected] of rows) {
     it(`${what}: ${expected}`, () => expect(access.permits(acl, identities, wanted)).to.equal(expected))
@@ -47,7 +47,7 @@ describe('access', () => {
     expect(access.resolve([alice, auth, alice, auth, other], ALICE)).to.deep.equal([alice, alice, other])
   })
 
-  it('takes a long hostile list in its stride', () => {
+  it('handles a very long list quickly', () => {
     const long = Array.from({ length: 50_000 }, (_, at) => entry('digest', `u${at}:h`))
     expect(access.resolve(long, [])).to.have.lengthOf(50_000)
   }).timeout(2000)

@@ -30,7 +30,7 @@ describe('data tree', () => {
     expect(() => tree.delete('/zookeeper/config', zxid(1, 3))).to.throw(InvariantViolation)
   })
 
-  it('a znode that someone holds does not change', () => {
+  it('a znode that a reader holds does not change', () => {
     const tree = new DataTree()
     const held = tree.create('/a', made, 1, zxid(1, 1), 5)!
     tree.setData('/a', null, 1, zxid(1, 2), 6)
@@ -38,7 +38,7 @@ describe('data tree', () => {
     expect(tree.get('/a')).to.include({ version: 1, mtime: 6, data: null })
   })
 
-  it('shares one object among equal ACLs, which the giver cannot change', () => {
+  it('interns equal ACLs, and the caller cannot change them', () => {
     const tree = new DataTree()
     const mine = [{ perms: 1, scheme: 'digest', id: 'a:b' }]
     tree.create('/a', { ...made, acl: mine }, 1, zxid(1, 1), 5)
@@ -50,7 +50,7 @@ describe('data tree', () => {
     expect(tree.get('/c')!.acl).to.equal(OPEN_ACL_UNSAFE)
   })
 
-  it('hands out what changed, once', () => {
+  it('captures each change once', () => {
     const tree = new DataTree()
     expect(tree.captureDirty().size).to.equal(0)
     tree.create('/a', made, 1, zxid(1, 1), 5)

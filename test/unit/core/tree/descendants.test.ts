@@ -5,7 +5,7 @@ import { OPEN_ACL_UNSAFE } from '../../../../lib/model/tree/acl.js'
 import { zxid } from '../../../../lib/model/zxid.js'
 
 describe('counting descendants', () => {
-  it('is the same by walking and by summing up, and leaves out what only begins alike', () => {
+  it('is the same by walking and by summing, and ignores siblings with the same prefix', () => {
     const tree = new DataTree()
     let counter = 0
     const create = (path: string) =>

@@ -51,7 +51,7 @@ describe('tree digest', () => {
     )
   })
 
-  it('goes on from any state in long data, and in a part of them', () => {
+  it('continues from any state over long data, and over a part of them', () => {
     const bytes = Uint8Array.from({ length: 1000 }, (_, at) => at * 7)
     for (const cut of [0, 1, 255, 256, 744, 745]) {
       const state = crcBytes(crcBytes(CRC_START, bytes, 0, cut), bytes, cut)
@@ -99,7 +99,7 @@ describe('tree digest', () => {
     const loaded = (tree: DataTree, without?: string) =>
       new DataTree([...tree.entries()].filter(([path]) => path !== without)).systemDigest
 
-    it('is nothing in the beginning, and leaves out the rest of the tree and what each peer writes for itself', () => {
+    it('starts at zero, and leaves out the rest of the tree and /zookeeper/config', () => {
       const tree = new DataTree()
       create(tree, '/a', zxid(1, 1))
       tree.showConfig('server.1=a', zxid(1, 1))
@@ -107,7 +107,7 @@ describe('tree digest', () => {
       expect(tree.systemDigest).to.deep.equal(EMPTY_DIGEST)
     })
 
-    it('D9: is another without any of them, those included that are there from the start', () => {
+    it('D9: changes when any of them is missing, including the initial ones', () => {
       const tree = limited()
       expect(loaded(tree)).to.deep.equal(tree.systemDigest)
       const below = [...tree.entries()].map(([path]) => path).filter(path => path.startsWith('/zookeeper/'))

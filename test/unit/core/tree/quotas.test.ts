@@ -99,7 +99,7 @@ describe('quotas', () => {
     expect(codeOf(bench.run(create('/a/e')))).to.equal('QUOTA_EXCEEDED')
   })
 
-  it('tells of a soft limit and refuses nothing, and of a hard one where it is not enforced', () => {
+  it('only warns of a soft limit, and of a hard one that is not enforced', () => {
     const soft = prepared('count=2,bytes=-1')
     expect(codeOf(soft.run(create('/a/c')))).to.equal('OK')
     expect(soft.reports).to.deep.equal(['quota of /a: 3 znodes, soft limit 2'])
@@ -108,7 +108,7 @@ describe('quotas', () => {
     expect(lax.reports).to.deep.equal(['quota of /a: 8 bytes, hard limit 7'])
   })
 
-  it('is of no consequence where limits or statistics are missing, are no text or belong to the root', () => {
+  it('has no effect where limits or statistics are missing, malformed or on the root', () => {
     const bench = prepared('\u00ff=\u0000')
     bench.run({ kind: 'delete', path: `${ROOT}/a/zookeeper_stats`, version: -1 })
     expect(codeOf(bench.run(create('/a/c')))).to.equal('OK')

@@ -32,7 +32,7 @@ function setWatches(request: Partial<SetWatchesRequest>): SetWatchesRequest {
 }
 
 describe('watch registry', () => {
-  it('W3: a standard watch tells once, however often it was registered', () => {
+  it('W3: a standard watch fires once, however often it was registered', () => {
     const { registry, fire } = listening()
     registry.forClient(A).watchData('/a')
     registry.forClient(A).watchExist('/a')
@@ -58,7 +58,7 @@ describe('watch registry', () => {
     expect(fire('dataChanged', '/a')).to.deep.equal(['1 dataChanged /a'])
   })
 
-  it('W2: tells of the znode through data, then child, then of the parent', () => {
+  it('W2: fires data watches, then child watches, then those of the parent', () => {
     const { registry, fire } = listening()
     registry.forClient(3 as ClientId).watchChild('/a')
     registry.forClient(B).watchChild('/a/b')
@@ -66,7 +66,7 @@ describe('watch registry', () => {
     expect(fire('deleted', '/a/b')).to.deep.equal(['1 deleted /a/b', '2 deleted /a/b', '3 childrenChanged /a'])
   })
 
-  it('tells a client one deletion that it sees through data and child watch at once, and uses up both', () => {
+  it('sends one deletion to a client with a data and a child watch, and removes both', () => {
     const { registry, fire } = listening()
     registry.forClient(A).watchData('/a')
     registry.forClient(A).watchChild('/a')
@@ -109,7 +109,7 @@ describe('watch registry', () => {
     expect(fire('dataChanged', '/')).to.deep.equal(['2 dataChanged /'])
   })
 
-  it('W7: tells only those who may read, and uses the standard watch up all the same', () => {
+  it('W7: notifies only clients that may read, and removes the standard watch anyway', () => {
     const { registry, heard } = listening()
     for (const client of [A, B]) {
       registry.forClient(client).watchExist('/a/b')
@@ -193,7 +193,7 @@ describe('setWatches', () => {
     })
   }
 
-  it('W7: tells nothing of a znode that the client may not read, and keeps no watch that would have fired', () => {
+  it('W7: sends no event for a znode that the client may not read, and keeps no watch that would have fired', () => {
     const { registry, told } = listening()
     const lists = setWatches({ data: ['/old', '/new'], exist: ['/new'], child: ['/old', '/new'] })
     registry.forClient(A).restore(
@@ -256,7 +256,7 @@ describe('watch registry against the plain rules', () => {
   )
   const all = ['/', '/a', '/b', '/a/x', '/a/y', '/ab', '/a/x/1', '/a/x/1/2']
 
-  it('W3, W5, W6, W7, W8, W9: tells the same clients the same events in the same order, and keeps the same registrations', () => {
+  it('W3, W5, W6, W7, W8, W9: sends the same events to the same clients in the same order, and keeps the same registrations', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 40 }), steps => {
         const { registry, told } = listening()

@@ -12,8 +12,8 @@ const wrongQuotas: StateDigest = { high: 1, low: 1, system: { high: 3, low: 4 } 
 const ofEarlier: StateDigest = { high: 1, low: 1 }
 
 /**
- * Peer 1 leads epoch 2 with an applied log of eight entries, and marks at 1, 4 and 8 of epoch 1.
- * The others are in sync.
+ * Peer 1 leads epoch 2 with an applied log of eight entries, and digests at 1, 4 and 8 of epoch 1.
+ * The others are caught up.
  */
 function lead(world: ZabWorld, others = [2, 3], quorum?: Quorum): Leader {
   const leader = world.leader([1, 2, 3], true, 1, quorum)
@@ -42,7 +42,7 @@ const pong = (leader: Leader, id: number, digest: StateDigest, at = 8): void =>
 const world = (): ZabWorld => new ZabWorld(logOf(1, 8), { accepted: 1, current: 1 })
 
 describe('divergence', () => {
-  it('Z31: tells a learner that differs at once, and judges nobody one against one', () => {
+  it('Z31: notifies a learner that differs at once, and quarantines no peer one against one', () => {
     const w = world()
     const leader = lead(w)
     pong(leader, 2, wrong)
@@ -53,7 +53,7 @@ describe('divergence', () => {
     expect(w.effects()).to.deep.equal([])
   })
 
-  it('Z31: judges it once a quorum agrees, and sends it away for a snapshot', () => {
+  it('Z31: quarantines it once a quorum agrees, and disconnects it for a snapshot', () => {
     const w = world()
     const leader = lead(w)
     pong(leader, 2, wrong)
@@ -78,7 +78,7 @@ describe('divergence', () => {
     ])
   })
 
-  it('Z31: takes no older agreement for a word on this', () => {
+  it('Z31: does not count an agreement at an older zxid', () => {
     const w = world()
     const leader = lead(w)
     pong(leader, 3, right, 4)
@@ -86,12 +86,12 @@ describe('divergence', () => {
     expect(w.sent()).to.deep.equal([[12, { kind: 'diverged', zxid: zxid(1, 8), judged: false }]])
   })
 
-  it('Z31: steps down when more contradict it than confirm it, and stands for no election with that state', () => {
+  it('Z31: steps down when more voters differ than agree, and is no candidate with that state', () => {
     const w = world()
     const leader = lead(w)
     pong(leader, 2, wrong)
     pong(leader, 3, wrong)
-    expect(w.told.slice(-2)).to.deep.equal(['diverged', 'roleEnded: its state differs from the majority'])
+    expect(w.reported.slice(-2)).to.deep.equal(['diverged', 'roleEnded: its state differs from the majority'])
     expect(w.marks.diverged).to.equal(true)
   })
 
@@ -104,7 +104,7 @@ describe('divergence', () => {
     expect(w.effects().filter(each => each.kind === 'disconnect')).to.deep.equal([])
   })
 
-  it('Z31, Z20: sends a snapshot that covers all of its log, made anew', () => {
+  it('Z31, Z20: sends a new snapshot that covers the whole log of the learner', () => {
     const w = world()
     const leader = lead(w, [2])
     leader.join(peer(3), link(13), { kind: 'learnerInfo', role: 'participant', acceptedEpoch: 2 }, 2)
@@ -149,14 +149,14 @@ describe('divergence', () => {
     expect(leader.established).to.equal(true)
   })
 
-  describe('where one counts more than all others together', () => {
+  describe('where one voter outweighs all others together', () => {
     const heavy = weighted([
       { id: peer(1), group: 1, weight: 3 },
       { id: peer(2), group: 1, weight: 1 },
       { id: peer(3), group: 1, weight: 1 },
     ])
 
-    it('Z31: judges nobody one against one, though the leader is a quorum by itself', () => {
+    it('Z31: quarantines no peer one against one, though the leader is a quorum by itself', () => {
       const w = world()
       const leader = lead(w, [2, 3], heavy)
       pong(leader, 2, wrong)
@@ -168,15 +168,15 @@ describe('divergence', () => {
       ])
     })
 
-    it('Z31: lets the leader step down that two contradict', () => {
+    it('Z31: makes the leader step down when two voters differ', () => {
       const w = world()
       const leader = lead(w, [2, 3], heavy)
       pong(leader, 2, wrong)
       pong(leader, 3, wrong)
-      expect(w.told.slice(-2)).to.deep.equal(['diverged', 'roleEnded: its state differs from the majority'])
+      expect(w.reported.slice(-2)).to.deep.equal(['diverged', 'roleEnded: its state differs from the majority'])
     })
 
-    it('Z31: believes no leader alone against an observer', () => {
+    it('Z31: does not quarantine an observer on the digest of the leader alone', () => {
       const w = world()
       const leader = lead(w, [2, 4], heavy)
       pong(leader, 4, wrong)
@@ -199,7 +199,7 @@ describe('learner whose state differs', () => {
     return learner
   }
 
-  it('reports its last mark with its pongs', () => {
+  it('reports its last digest with its pongs', () => {
     const w = world()
     const learner = serving(w)
     w.marks.applied(zxid(1, 4), () => right)
@@ -209,11 +209,11 @@ describe('learner whose state differs', () => {
     ])
   })
 
-  it('Z31: is suspended at once, says so at its next ackEpoch only if it was judged, and goes on to acknowledge', () => {
+  it('Z31: is suspended at once, reports it in ackEpoch only if it was quarantined, and keeps acknowledging', () => {
     const w = world()
     const learner = serving(w)
     learner.onMessage({ kind: 'diverged', zxid: zxid(1, 4), judged: false }, 1)
-    expect([learner.suspended, w.marks.diverged, w.told.at(-1)]).to.deep.equal([true, false, 'diverged'])
+    expect([learner.suspended, w.marks.diverged, w.reported.at(-1)]).to.deep.equal([true, false, 'diverged'])
     learner.onMessage({ kind: 'diverged', zxid: zxid(1, 4), judged: true }, 1)
     expect(w.marks.diverged).to.equal(true)
     const again = w.learner()

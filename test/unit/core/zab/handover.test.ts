@@ -49,10 +49,10 @@ class Race {
 
   /** Advances the time. Returns the events that occurred. */
   pass(ms: number, writeEveryMs = 100): string[] {
-    const { log, told } = this.zab
-    told.length = 0
+    const { log, reported } = this.zab
+    reported.length = 0
     for (const end = this.now + ms; this.now < end; this.now += 10) {
-      if (this.now % writeEveryMs === 0 && !told.includes('handsOver')) {
+      if (this.now % writeEveryMs === 0 && !reported.includes('handsOver')) {
         const place = zxid(1, log.last.counter + 1)
         log.append(proposal(place, log.last))
         for (const [voter, delay] of this.delays) this.#due.push({ at: this.now + delay, voter, zxid: place })
@@ -64,9 +64,9 @@ class Race {
         else this.learners.get(voter)!.acked = logged
       }
       this.handover.tick(this.now)
-      if (told.some(each => each.startsWith('roleEnded'))) break
+      if (reported.some(each => each.startsWith('roleEnded'))) break
     }
-    return [...told]
+    return [...reported]
   }
 }
 
@@ -84,7 +84,7 @@ describe('a leader whose log is slow', () => {
     expect(race.learners.get(2)!.acked).to.deep.equal(race.zab.log.last)
   })
 
-  it('hands over when its log stands still altogether', () => {
+  it('hands over when its log is stalled', () => {
     const race = new Race([Number.POSITIVE_INFINITY, 10, 20])
     expect(race.pass(12_000)[0]).to.equal('handsOver')
   })
@@ -113,7 +113,7 @@ describe('a leader whose log is slow', () => {
     expect(disputed.pass(30_000)).to.deep.equal([])
   })
 
-  it('does not for a short while of it, nor for few writes', () => {
+  it('does not for a short slowdown, nor for few writes', () => {
     const race = new Race([500, 10, 10])
     race.delays.set(1, 10)
     expect(race.pass(20_000)).to.deep.equal([])
@@ -153,14 +153,14 @@ describe('the pause between two handovers of a peer', () => {
     }
   })
 
-  it('keeps a leader that is slow again in office', () => {
+  it('keeps a leader that is slow again from stepping down', () => {
     const pause = new HandoverPause(TICK)
     pause.begin(0)
     expect(new Race([500, 10, 20], { pause }).pass(59_000)).to.deep.equal([])
     expect(new Race([500, 10, 20], { pause }).pass(62_000)[0]).to.equal('handsOver')
   })
 
-  it('L1: does not keep it from standing when nobody else could lead', () => {
+  it('L1: does not keep it ineligible when no other peer could lead', () => {
     const pause = new HandoverPause(TICK)
     pause.begin(0)
     expect(pause.standsAside(1000)).to.equal(true)

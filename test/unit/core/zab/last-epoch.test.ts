@@ -14,7 +14,7 @@ describe('the last epoch', () => {
   }
   const accepted = (bench: Bench): number[] => [...bench.peers.values()].map(peer => peer.epochs.accepted)
 
-  it('Z3: is the last: the one who has accepted it is left out, and the others go on', () => {
+  it('Z3: has no successor: a peer that has accepted it is excluded, and the others continue', () => {
     const bench = new Bench(3)
     bench.start(2)
     bench.start(3)
@@ -29,7 +29,7 @@ describe('the last epoch', () => {
     expect(accepted(bench)).to.deep.equal([1, 1, MAX_EPOCH])
   })
 
-  it('Z3: is not counted beyond by a candidate that has accepted it, nor by its followers', () => {
+  it('Z3: is not exceeded by a candidate that has accepted it, nor by its followers', () => {
     const bench = new Bench(3)
     bench.start(2)
     bench.start(3, last)

@@ -32,7 +32,7 @@ describe('leader election and discovery: nobody waits for initLimit', () => {
       expect(bench.pass(30_000, () => bench.serving(1, 3))).to.be.below(1000)
     })
 
-  it('L1: one that has chosen a peer that follows another is told so', () => {
+  it('L1: a peer that has elected a follower gets a notification from it', () => {
     const bench = new Bench(3)
     bench.startAll()
     bench.pass(1000, () => bench.serving(1, 2, 3))
@@ -86,7 +86,7 @@ describe('accepted epochs above the leader’s', () => {
     expect(bench.serving(2, 3, 4)).to.equal(true)
   })
 
-  it('E5: an observer with an epoch from elsewhere is turned away, and the others go on', () => {
+  it('E5: an observer with a higher epoch is disconnected, and the others continue', () => {
     const bench = new Bench(3, 1)
     for (const id of [2, 3]) bench.start(id, BEFORE)
     bench.link(2, 3)

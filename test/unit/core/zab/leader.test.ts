@@ -27,7 +27,7 @@ function establish(world: ZabWorld): Leader {
 }
 
 describe('leader', () => {
-  it('Z4: proposes an epoch only when a quorum has told its accepted ones, and its own promise is durable', () => {
+  it('Z4: proposes an epoch only when a quorum has sent its accepted epochs, and its own promise is durable', () => {
     const world = new ZabWorld([], { accepted: 4, current: 4 })
     const leader = world.leader()
     leader.start()
@@ -38,7 +38,7 @@ describe('leader', () => {
     expect(world.effects()).to.deep.equal([{ kind: 'send', link: 12, message: { kind: 'leaderInfo', epoch: 7 } }])
   })
 
-  it('Z4: makes way for the highest epoch that voters have accepted meanwhile, of however many', () => {
+  it('Z4: steps down and accepts the highest epoch that any voter has accepted meanwhile', () => {
     const world = new ZabWorld(logOf(1, 2), { accepted: 1, current: 1 })
     const leader = world.leader([1, 2, 3, 4, 5, 6])
     leader.start()
@@ -46,10 +46,10 @@ describe('leader', () => {
     leader.onEpochsSaved(op(1))
     const saved = world.effects().flatMap(each => (each.kind === 'saveEpochs' ? each.epochs.accepted : []))
     expect(saved).to.deep.equal([2, 5])
-    expect(world.told[0]).to.equal('roleEnded: peer 5 has accepted epoch 5')
+    expect(world.reported[0]).to.equal('roleEnded: peer 5 has accepted epoch 5')
   })
 
-  it('keeps a long tail while a learner reads from the disk, so that one reading is enough', () => {
+  it('keeps a long tail while a learner syncs from the disk, so that one pass is enough', () => {
     const world = new ZabWorld(logOf(1, 100), { accepted: 1, current: 1 })
     const leader = establish(world)
     const write = (count: number): void => {
@@ -74,7 +74,7 @@ describe('leader', () => {
     expect(world.log.after(zxid(2, 1000))).to.equal(undefined)
   })
 
-  describe('with a learner whose disk is fresh', () => {
+  describe('with a learner whose disk is empty', () => {
     const fresh = { kind: 'ackEpoch', currentEpoch: 0, lastZxid: ZERO, counted: true } as const
     const whole = { kind: 'ackEpoch', currentEpoch: 1, lastZxid: zxid(1, 2), counted: true } as const
     function discover(world: ZabWorld): Leader {
@@ -86,7 +86,7 @@ describe('leader', () => {
       return leader
     }
 
-    it('Z29: counts neither its promise nor its answers, and hands it nothing before it is established', () => {
+    it('Z29: counts neither its promise nor its pongs, and does not sync it before being established', () => {
       const world = new ZabWorld(logOf(1, 2), { accepted: 1, current: 1 })
       const leader = discover(world)
       expect(leader.phase).to.equal('discovery')
@@ -98,7 +98,7 @@ describe('leader', () => {
       expect(world.sent().map(([to]) => to)).to.deep.equal([13, 13])
     })
 
-    it('Z29: takes it in once the others have said, after it came, that they still follow', () => {
+    it('Z29: syncs it once the others have answered a ping sent after it connected', () => {
       const world = new ZabWorld(logOf(1, 2), { accepted: 1, current: 1 })
       const leader = discover(world)
       leader.join(peer(3), link(13), info(1), 0)
@@ -122,7 +122,7 @@ describe('leader', () => {
     })
   })
 
-  it('L1: takes its time to send its history to those it needs, and has initLimit once more behind that (ZOOKEEPER-2678)', () => {
+  it('L1: extends initLimit during a transfer to its quorum, and restarts it afterwards (ZOOKEEPER-2678)', () => {
     const world = new ZabWorld(logOf(1, 4), { accepted: 1, current: 1 })
     world.log.trim(zxid(1, 3))
     const leader = world.leader()
@@ -140,12 +140,12 @@ describe('leader', () => {
     }
     let now = 0
     until(60_000)
-    expect(world.told).to.deep.equal([])
+    expect(world.reported).to.deep.equal([])
     leader.onSyncStreamEnded(link(12), zxid(1, 4))
     until(79_000)
-    expect(world.told).to.deep.equal([])
+    expect(world.reported).to.deep.equal([])
     until(81_000)
-    expect(world.told).to.deep.equal(['roleEnded: no quorum was synchronised within initLimit'])
+    expect(world.reported).to.deep.equal(['roleEnded: no quorum was synchronised within initLimit'])
   })
 
   it('Z29: a promise is gone with its link, and all must hold at one moment', () => {
@@ -172,7 +172,11 @@ describe('leader', () => {
   })
 
   for (const [what, ackEpoch, reason] of [
-    ['knows more', { currentEpoch: 1, lastZxid: zxid(1, 3), counted: true }, 'peer 3 knows more: epoch 1, 0x100000003'],
+    [
+      'knows more',
+      { currentEpoch: 1, lastZxid: zxid(1, 3), counted: true },
+      'peer 3 has a newer log: epoch 1, 0x100000003',
+    ],
     [
       'has promised the same epoch, maybe to another',
       { currentEpoch: 1, lastZxid: zxid(1, 2), counted: false },
@@ -189,10 +193,10 @@ describe('leader', () => {
       expect(leader.phase).to.equal('synchronization')
       leader.join(peer(3), link(13), info(1), 0)
       leader.onMessage(peer(3), { kind: 'ackEpoch', ...ackEpoch }, 0)
-      expect(world.told).to.deep.equal([`roleEnded: ${reason}`])
+      expect(world.reported).to.deep.equal([`roleEnded: ${reason}`])
     })
 
-  it('L6: goes on at the first start when somebody comes who has heard of others that it has taken in already, and counts it for nothing', () => {
+  it('L6: continues the bootstrap when a late voter has already seen synced ones, and does not count it', () => {
     const world = new ZabWorld([], { accepted: 0, current: 0 })
     const leader = world.leader([1, 2, 3, 4, 5], true)
     const blank = { kind: 'ackEpoch', currentEpoch: 0, lastZxid: ZERO } as const
@@ -204,11 +208,11 @@ describe('leader', () => {
     leader.onMessage(peer(2), { kind: 'pong', number: 2, touched: [] }, 0)
     expect(leader.phase).to.equal('synchronization')
     leader.onMessage(peer(4), { ...blank, counted: false }, 0)
-    expect(world.told).to.deep.equal([])
+    expect(world.reported).to.deep.equal([])
     expect(leader.learners.get(peer(4))).to.include({ fresh: true, stage: 'accepted' })
   })
 
-  it('Z2: is established only when a quorum holds its history, itself included', () => {
+  it('Z2: is established only when a quorum has persisted its log, itself included', () => {
     const world = new ZabWorld(logOf(1, 2), { accepted: 1, current: 1 })
     const leader = world.leader()
     leader.start()
@@ -232,7 +236,7 @@ describe('leader', () => {
     expect(world.sent()).to.deep.equal([[12, { kind: 'upToDate', committed: zxid(1, 2) }]])
   })
 
-  describe('that has its history still to apply', () => {
+  describe('that has not yet applied its log', () => {
     /** Peer 1 leads epoch 2 with peer 2, over a log of two. */
     function lead(): { world: ZabWorld; leader: Leader } {
       const world = new ZabWorld(logOf(1, 2), { accepted: 1, current: 1 })
@@ -249,18 +253,18 @@ describe('leader', () => {
     }
     const upToDate = { kind: 'upToDate', committed: zxid(1, 2) }
 
-    it('lets nobody serve before it can take requests', () => {
+    it('sends no UPTODATE before it can accept requests', () => {
       const { world, leader } = lead()
       expect([leader.established, leader.caughtUp]).to.deep.equal([true, false])
       expect(world.sent()).to.deep.equal([])
       world.applies = true
       world.events.advanced()
       leader.tick(1)
-      expect(world.told).to.deep.equal(['caughtUp'])
+      expect(world.reported).to.deep.equal(['caughtUp'])
       expect(world.sent()).to.deep.equal([[12, upToDate]])
     })
 
-    it('L1: goes on when a voter comes that knows more: that was never committed', () => {
+    it('L1: continues when a voter with a longer log connects, since those entries were never committed', () => {
       const { world, leader } = lead()
       leader.join(peer(3), link(13), info(1), 1)
       leader.onMessage(peer(3), { kind: 'ackEpoch', currentEpoch: 1, lastZxid: zxid(1, 9), counted: true }, 1)
@@ -268,30 +272,30 @@ describe('leader', () => {
         [13, { kind: 'leaderInfo', epoch: 2 }],
         [13, { kind: 'truncate', after: zxid(1, 2) }],
       ])
-      expect(world.told).to.deep.equal([])
+      expect(world.reported).to.deep.equal([])
     })
 
-    it('C14, Z24: serves nobody after a standstill: there may be another leader', () => {
+    it('C14, Z24: does not serve after a process pause, since there may be another leader', () => {
       const { world, leader } = lead()
       world.applies = true
       world.events.advanced()
       leader.tick(600_000)
-      expect(world.told).to.deep.equal(['roleEnded: a quorum is silent'])
+      expect(world.reported).to.deep.equal(['roleEnded: a quorum is silent'])
       expect(world.sent()).to.deep.equal([])
     })
   })
 
-  it('gives up when a voter of its quorum knows more', () => {
+  it('steps down when a voter of its quorum has a newer log', () => {
     const world = new ZabWorld(logOf(1, 2), { accepted: 1, current: 1 })
     const leader = world.leader()
     leader.start()
     leader.join(peer(2), link(12), info(1), 0)
     leader.onEpochsSaved(op(1))
     leader.onMessage(peer(2), { kind: 'ackEpoch', currentEpoch: 1, lastZxid: zxid(1, 3), counted: true }, 0)
-    expect(world.told).to.deep.equal(['roleEnded: peer 2 knows more: epoch 1, 0x100000003'])
+    expect(world.reported).to.deep.equal(['roleEnded: peer 2 has a newer log: epoch 1, 0x100000003'])
   })
 
-  it('Z4: a promise that was made before, to whomever, counts in no quorum', () => {
+  it('Z4: a repeated promise counts in no quorum, whichever leader got the first', () => {
     const world = new ZabWorld()
     const leader = world.leader()
     leader.start()
@@ -337,7 +341,7 @@ describe('leader', () => {
     expect(leader.nextZxid()).to.equal(undefined)
   })
 
-  it('C1: lets an observer serve only when all that was proposed before it came is decided', () => {
+  it('C1: lets an observer serve only when all earlier proposals are committed', () => {
     const world = new ZabWorld()
     const leader = establish(world)
     leader.propose(zxid(1, 1), session, 1, 0, { kind: 'error', code: 'NO_NODE' })
@@ -362,24 +366,24 @@ describe('leader', () => {
     const world = new ZabWorld()
     const leader = establish(world)
     leader.tick(1000)
-    world.told.length = 0
+    world.reported.length = 0
     leader.onMessage(peer(2), { kind: 'pong', number: 2, touched: [] }, 50_000)
     leader.tick(50_000)
-    expect(world.told).to.deep.equal(['roleEnded: a quorum is silent'])
+    expect(world.reported).to.deep.equal(['roleEnded: a quorum is silent'])
   })
 
-  it('Z24: is not kept in office by the pings that syncs ask for', () => {
+  it('Z24: does not postpone its quorum timeout by the pings for syncs', () => {
     const world = new ZabWorld()
     const leader = establish(world)
     leader.tick(0)
     leader.onMessage(peer(2), { kind: 'pong', number: 1, touched: [] }, 1)
-    world.told.length = 0
+    world.reported.length = 0
     leader.proof(50_000)
     leader.tick(50_000)
-    expect(world.told).to.deep.equal(['roleEnded: a quorum is silent'])
+    expect(world.reported).to.deep.equal(['roleEnded: a quorum is silent'])
   })
 
-  it('S2: reads what waits before it calls a learner silent, when it has itself stood still', () => {
+  it('S2: reads queued messages before it times out a learner, after its own process was paused', () => {
     const world = new ZabWorld()
     const leader = establish(world)
     leader.tick(100)

@@ -7,7 +7,7 @@ import { ELECTORATE, logOf, op, proposal, ZabWorld } from './zab-world.js'
 const one = proposal(zxid(1, 1), ZERO)
 const two = proposal(zxid(1, 2), zxid(1, 1))
 
-/** Brings the learner to where it has promised epoch 1 and waits for history. */
+/** Brings the learner to where it has promised epoch 1 and waits for entries. */
 function promised(world: ZabWorld, learner: Learner): void {
   learner.start()
   learner.onMessage({ kind: 'leaderInfo', epoch: world.epochs.accepted + 1 }, 0)
@@ -15,7 +15,7 @@ function promised(world: ZabWorld, learner: Learner): void {
   world.effects()
 }
 
-/** Brings the learner to where it has its leader's empty history and serves. */
+/** Brings the learner to where it has its leader's empty log and serves. */
 function broadcasting(world: ZabWorld, learner: Learner): void {
   promised(world, learner)
   learner.onMessage({ kind: 'diff', after: ZERO }, 0)
@@ -46,10 +46,10 @@ describe('learner', () => {
     const world = new ZabWorld([], { accepted: 5, current: 5 })
     const learner = world.learner()
     learner.onMessage({ kind: 'leaderInfo', epoch: 4 }, 0)
-    expect(world.told).to.deep.equal(['roleEnded: unexpected leaderInfo from the leader while joined'])
+    expect(world.reported).to.deep.equal(['roleEnded: unexpected leaderInfo from the leader while joined'])
   })
 
-  it('Z18: history durable, then epoch durable, then ACK; and only then later proposals', () => {
+  it('Z18: log durable, then epoch durable, then ACK; and only then later proposals', () => {
     const world = new ZabWorld()
     const learner = world.learner()
     promised(world, learner)
@@ -89,17 +89,17 @@ describe('learner', () => {
     expect(world.effects()).to.deep.equal([{ kind: 'send', link: 1, message: { kind: 'ack', zxid: zxid(1, 1) } }])
   })
 
-  it('Z14: leaves a leader whose history has a gap', () => {
+  it('Z14: leaves a leader whose entries have a gap', () => {
     const world = new ZabWorld()
     const learner = world.learner()
     promised(world, learner)
     learner.onMessage({ kind: 'diff', after: ZERO }, 0)
     learner.onMessage({ kind: 'proposal', proposal: two }, 0)
     expect(world.effects()).to.deep.equal([])
-    expect(world.told).to.deep.equal(['roleEnded: unexpected proposal from the leader while syncing'])
+    expect(world.reported).to.deep.equal(['roleEnded: unexpected proposal from the leader while syncing'])
   })
 
-  it('Z19: cuts its log where told, or before, and says where it ends now', () => {
+  it('Z19: truncates its log at or before the requested zxid, and reports the new end', () => {
     const world = new ZabWorld(logOf(1, 3), { accepted: 1, current: 1 })
     const learner = world.learner()
     promised(world, learner)
@@ -110,7 +110,7 @@ describe('learner', () => {
     ])
   })
 
-  it('Z20: stops with HISTORY_CONFLICT rather than cut what it has applied, and keeps its data', () => {
+  it('Z20: stops with HISTORY_CONFLICT instead of truncating applied entries, and keeps its data', () => {
     const world = new ZabWorld(logOf(1, 3), { accepted: 1, current: 1 })
     world.log.commit(zxid(1, 3))
     for (let next = world.log.nextToApply(); next !== undefined; next = world.log.nextToApply())
@@ -118,10 +118,10 @@ describe('learner', () => {
     const learner = world.learner()
     promised(world, learner)
     learner.onMessage({ kind: 'truncate', after: zxid(1, 2) }, 0)
-    expect(world.told).to.deep.equal(['fatal: HISTORY_CONFLICT'])
+    expect(world.reported).to.deep.equal(['fatal: HISTORY_CONFLICT'])
     expect(world.effects()).to.deep.equal([])
     learner.onMessage({ kind: 'snapshotBegin', zxid: zxid(1, 1), time: 0, digest: EMPTY_DIGEST }, 0)
-    expect(world.told).to.deep.equal(['fatal: HISTORY_CONFLICT', 'fatal: HISTORY_CONFLICT'])
+    expect(world.reported).to.deep.equal(['fatal: HISTORY_CONFLICT', 'fatal: HISTORY_CONFLICT'])
     expect(world.effects()).to.deep.equal([])
   })
 
@@ -139,12 +139,15 @@ describe('learner', () => {
     ])
   })
 
-  it('Z16: a commit beyond what it was sent ends the relationship', () => {
+  it('Z16: a commit beyond what it was sent ends the role', () => {
     const world = new ZabWorld()
     const learner = world.learner()
     broadcasting(world, learner)
     learner.onMessage({ kind: 'commit', zxid: zxid(1, 1) }, 0)
-    expect(world.told).to.deep.equal(['established', 'roleEnded: unexpected commit from the leader while broadcast'])
+    expect(world.reported).to.deep.equal([
+      'established',
+      'roleEnded: unexpected commit from the leader while broadcast',
+    ])
     expect(world.log.committed).to.deep.equal(ZERO)
   })
 })

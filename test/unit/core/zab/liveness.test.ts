@@ -16,7 +16,7 @@ describe('a peer that has stood still', () => {
     [3, 'leading'],
     [1, 'following'],
   ] as const) {
-    it(`C14, Z24: answers no read on the word of what has lapsed meanwhile, ${role}`, () => {
+    it(`C14, Z24: answers no read on the basis of a role that has timed out meanwhile, ${role}`, () => {
       const bench = ensemble()
       const peer = bench.peer(id)
       expect(peer.core.status.role).to.equal(role)

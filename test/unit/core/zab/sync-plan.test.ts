@@ -4,7 +4,7 @@ import type { HistorySummary } from '../../../../lib/model/messages/log-summary.
 import { zxid } from '../../../../lib/model/zxid.js'
 
 describe('sync plan', () => {
-  /** The leader has epoch 1 from counter 5 on, and the whole of epochs 2 and 4. Older history was purged. */
+  /** The leader has epoch 1 from counter 5 on, and the whole of epochs 2 and 4. The older log was purged. */
   const leader: HistorySummary = {
     base: zxid(1, 4),
     ranges: [
@@ -25,12 +25,12 @@ describe('sync plan', () => {
     ['continues from within an older epoch', [1, 7], 'diff', [1, 7]],
     ['continues from the end of an older epoch', [2, 3], 'diff', [2, 3]],
     ['continues from the base', [1, 4], 'diff', [1, 4]],
-    ['sends the tree to a learner behind the base', [1, 3], 'snapshot'],
-    ['sends the tree to an empty learner', [0, 0], 'snapshot'],
-    ['cuts what the leader of that epoch proposed and nobody kept', [2, 5], 'truncate', [2, 3]],
-    ['cuts a whole epoch that the leader has nothing of', [3, 1], 'truncate', [2, 3]],
-    ['cuts the end of an epoch that was longer there', [1, 12], 'truncate', [1, 9]],
-    ['cuts an epoch after its own', [5, 1], 'truncate', [4, 2]],
+    ['sends a snapshot to a learner behind the base', [1, 3], 'snapshot'],
+    ['sends a snapshot to an empty learner', [0, 0], 'snapshot'],
+    ['truncates proposals that no later leader kept', [2, 5], 'truncate', [2, 3]],
+    ['truncates a whole epoch that the leader lacks', [3, 1], 'truncate', [2, 3]],
+    ['truncates an epoch that is longer on the learner', [1, 12], 'truncate', [1, 9]],
+    ['truncates an epoch after its own', [5, 1], 'truncate', [4, 2]],
   ]
 
   for (const [what, last, kind, after] of table) {

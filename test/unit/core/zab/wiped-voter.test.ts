@@ -139,7 +139,7 @@ describe('a voter that loses its disk', () => {
     script.lead(Y)
     for (const id of [L, B, X, Z]) script.follow(id, Y)
     const leader = script.lead(L)
-    // X has told L its accepted epoch, and returns to the older leader before it promises anything.
+    // X has sent L its accepted epoch, and returns to the older leader before it promises anything.
     script.follow(X, L)
     script.follow(X, Y)
     script.follow(B, L)
@@ -165,11 +165,13 @@ describe('a voter that loses its disk', () => {
       expect(leader.phase).to.equal('discovery')
       expect(newButWithout(script, written)).to.deep.equal([])
       script.follow(Z, L)
-      expect(script.voters.get(L)!.zab.told.at(-1)).to.equal('roleEnded: peer 5 knows more: epoch 2, 0x200000001')
+      expect(script.voters.get(L)!.zab.reported.at(-1)).to.equal(
+        'roleEnded: peer 5 has a newer log: epoch 2, 0x200000001',
+      )
       expect(newButWithout(script, written)).to.deep.equal([])
     })
 
-    it(`this would be seen: a leader counts a promise that was lost ${how}`, () => {
+    it(`the check fails if a leader counts a promise that was lost ${how}`, () => {
       bugs.push(askNobody())
       if (!unnoticed) bugs.push(forgetNothing())
       const { script, written } = forgottenPromise(unnoticed)
@@ -200,7 +202,7 @@ describe('a voter that loses its disk', () => {
     return { script, written }
   }
 
-  it('Z29, Z21: is not counted for what it acknowledged before, nor taken in while no quorum of others follows', () => {
+  it('Z29, Z21: is not counted for what it acknowledged before, nor synced while no quorum of others follows', () => {
     const { script, written } = forgottenAck()
     expect(sameZxid(script.committed(L), written)).to.equal(false)
     expect(script.current(B)).to.equal(0)
@@ -211,7 +213,7 @@ describe('a voter that loses its disk', () => {
     expect(script.current(B)).to.equal(2)
   })
 
-  it('this would be seen: an acknowledgement outlives the link and the disk', () => {
+  it('the check fails if an acknowledgement outlives the link and the disk', () => {
     bugs.push(replaceMethod(Leader.prototype, 'onUnlinked', () => () => {}))
     const { script, written } = forgottenAck()
     expect(script.committed(L)).to.deep.equal(written)

@@ -30,7 +30,7 @@ function applyAll(log: History): number {
 }
 
 describe('history of a peer', () => {
-  it('Z14: takes only the entry that continues it', () => {
+  it('Z14: appends only the entry that continues it', () => {
     const log = logWith(3)
     expect(() => log.append(proposal(zxid(1, 5), zxid(1, 4)))).to.throw('Z14')
     log.append(proposal(zxid(2, 1), zxid(1, 3)))
@@ -40,7 +40,7 @@ describe('history of a peer', () => {
     ])
   })
 
-  it('Z22: lets everything be applied that is committed, on its disk or not, and nothing else', () => {
+  it('Z22: offers exactly the committed entries for applying, durable or not', () => {
     const log = logWith(1)
     log.append(proposal(zxid(1, 2), zxid(1, 1)))
     log.append(proposal(zxid(1, 3), zxid(1, 2)))
@@ -66,7 +66,7 @@ describe('history of a peer', () => {
     expect(ahead(1024 * 1024)).to.equal(16)
   })
 
-  it('Z20: refuses to cut what is applied', () => {
+  it('Z20: refuses to truncate applied entries', () => {
     const log = logWith(3)
     log.commit(zxid(1, 2))
     applyAll(log)
@@ -75,7 +75,7 @@ describe('history of a peer', () => {
     expect(log.last).to.deep.equal(zxid(1, 2))
   })
 
-  it('Z19: cut behind an entry it has not, ends at the one before', () => {
+  it('Z19: truncated at an entry it lacks, ends at the one before', () => {
     const log = new History(
       {
         base: zxid(1, 4),
@@ -99,7 +99,7 @@ describe('history of a peer', () => {
     expect(log.summary.ranges).to.deep.equal([{ epoch: 1, first: 5, last: 6 }])
   })
 
-  it('a completion of an append that was cut away since makes nothing durable that is not there', () => {
+  it('the completion of an append that was truncated since does not move the durable zxid past the end', () => {
     const log = logWith(1)
     log.append(proposal(zxid(1, 2), zxid(1, 1)))
     log.truncate(zxid(1, 1))
@@ -107,7 +107,7 @@ describe('history of a peer', () => {
     expect(log.durable).to.deep.equal(zxid(1, 1))
   })
 
-  it('R2: keeps of what is applied so many entries and so many bytes, and every entry that is not', () => {
+  it('R2: keeps a bounded tail of applied entries, and every unapplied entry', () => {
     const keeps = (count: number, bytes: number, keepsLongTail = true) => {
       const log = written(count, bytes)
       log.keepsLongTail = keepsLongTail

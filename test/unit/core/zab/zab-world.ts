@@ -48,7 +48,7 @@ const BY = { leader: 3, link: 1 }
 
 export class ZabWorld {
   readonly outbox = new Outbox()
-  readonly told: string[] = []
+  readonly reported: string[] = []
   readonly log: History
   readonly epochs: EpochKeeper
   readonly marks = new StateMarks(4)
@@ -58,7 +58,7 @@ export class ZabWorld {
   readonly events: ZabEvents
 
   constructor(log: readonly Proposal[] = [], epochs = { accepted: 0, current: 0 }) {
-    const { outbox, told } = this
+    const { outbox, reported } = this
     const ranges = new Map<number, { epoch: number; first: number; last: number }>()
     for (const { zxid: at } of log) {
       ranges.set(at.epoch, { epoch: at.epoch, first: ranges.get(at.epoch)?.first ?? at.counter, last: at.counter })
@@ -66,12 +66,12 @@ export class ZabWorld {
     this.log = new History({ base: ZERO, ranges: [...ranges.values()] }, ZERO, log)
     this.epochs = new EpochKeeper(this.outbox, epochs, ELECTORATE)
     this.events = {
-      roleEnded: reason => void told.push(`roleEnded: ${reason}`),
+      roleEnded: reason => void reported.push(`roleEnded: ${reason}`),
       established: () => {
-        told.push('established')
+        reported.push('established')
         this.events.advanced()
       },
-      caughtUp: () => void told.push('caughtUp'),
+      caughtUp: () => void reported.push('caughtUp'),
       advanced: () => {
         if (!this.applies) return
         for (let next = this.log.nextToApply(); next !== undefined; next = this.log.nextToApply()) {
@@ -79,24 +79,24 @@ export class ZabWorld {
           this.marks.applied(next.zxid, () => DIGEST)
         }
       },
-      stateReplaced: () => void told.push('stateReplaced'),
-      diverged: () => void told.push('diverged'),
+      stateReplaced: () => void reported.push('stateReplaced'),
+      diverged: () => void reported.push('diverged'),
       needsCheckpoint: () => {
         const op = outbox.checkpointNumber()
         const { applied } = this.log
         outbox.checkpoint(op, { zxid: applied, time: 0, digest: EMPTY_DIGEST, nodes: new Map(), sessions: new Map() })
         return op
       },
-      handsOver: () => void told.push('handsOver'),
-      forwarded: () => void told.push('forwarded'),
-      revalidate: () => void told.push('revalidate'),
+      handsOver: () => void reported.push('handsOver'),
+      forwarded: () => void reported.push('forwarded'),
+      revalidate: () => void reported.push('revalidate'),
       touched: () => {},
       pinged: () => {},
       takeTouches: () => [],
-      refused: () => void told.push('refused'),
-      synced: () => void told.push('synced'),
-      revalidated: () => void told.push('revalidated'),
-      fatal: code => void told.push(`fatal: ${code}`),
+      refused: () => void reported.push('refused'),
+      synced: () => void reported.push('synced'),
+      revalidated: () => void reported.push('revalidated'),
+      fatal: code => void reported.push(`fatal: ${code}`),
     }
   }
 

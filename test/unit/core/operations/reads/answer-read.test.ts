@@ -40,7 +40,7 @@ describe('reads', () => {
     })
   }
 
-  it('set no watch unless asked to', () => {
+  it('set no watch unless one is requested', () => {
     const watches = new RecordedWatches()
     for (const kind of reads) prepared().read({ kind, path: '/a', watch: false }, NOBODY, watches)
     prepared().read({ kind: 'exists', path: '/none', watch: false }, NOBODY, watches)
@@ -63,7 +63,7 @@ describe('reads', () => {
     expect(bench.read({ kind: 'exists', path: '/a', watch: false })).to.deep.equal({ kind: 'stat', stat })
   })
 
-  it('let in whoever the ACL names', () => {
+  it('admit the identities that the ACL names', () => {
     for (const kind of reads)
       expect(codeOf(prepared().read({ kind, path: '/his', watch: false }, ALICE))).to.equal('OK')
   })
@@ -82,7 +82,7 @@ describe('reads', () => {
     expect(bench.replica.tree.get('/readable')!.acl[0]!.id, 'the stored one is whole').to.equal('alice:hash')
   })
 
-  it('addWatch, removeWatches and setWatches go to the registry unchecked, but for what setWatches may tell (W7)', () => {
+  it('addWatch, removeWatches and setWatches check no ACL, except for the events of setWatches (W7)', () => {
     const bench = prepared()
     const watches = new RecordedWatches()
     const nobody = (request: Parameters<Bench['read']>[0]) => codeOf(bench.read(request, NOBODY, watches))
@@ -99,11 +99,11 @@ describe('reads', () => {
       'remove data /none',
       'restore /a there',
       'restore /none gone',
-      'restore /his there, not to be told',
+      'restore /his there, not readable',
     ])
   })
 
-  it("countDescendants counts all below, the system's too, and needs READ on the znode alone", () => {
+  it('countDescendants includes system znodes, and needs READ only on the znode itself', () => {
     const bench = prepared()
     bench.run(create('/a/c/d'))
     bench.run(create('/ab'))
@@ -123,7 +123,7 @@ describe('reads', () => {
     expect(count('/his', ALICE)).to.equal(0)
   })
 
-  it("getEphemerals: the asking session's, whose path begins with the text", () => {
+  it('getEphemerals returns those of the requesting session that have the prefix', () => {
     const bench = prepared()
     bench.openSession(OTHER)
     for (const path of ['/a/e', '/ae', '/f']) bench.run(create(path, { mode: EPHEMERAL }))
@@ -161,7 +161,7 @@ describe('reads', () => {
     expect(bench.read({ kind: 'multiRead', steps: [] })).to.deep.equal({ kind: 'multiRead', results: [] })
   })
 
-  it('checkWatches asks, and removes nothing', () => {
+  it('checkWatches removes nothing', () => {
     const watches = new RecordedWatches()
     const ask = () => codeOf(prepared().read({ kind: 'checkWatches', path: '/none', type: 'data' }, NOBODY, watches))
     expect(ask()).to.equal('OK')
@@ -170,7 +170,7 @@ describe('reads', () => {
     expect(watches.calls).to.deep.equal(['has data /none', 'has data /none'])
   })
 
-  it('whoAmI tells names, in order, without what proves them', () => {
+  it('whoAmI returns user names in order, without credentials', () => {
     const known = [
       { scheme: 'ip', id: '127.0.0.1' },
       { scheme: 'digest', id: 'alice:hash' },

@@ -20,13 +20,13 @@ describe('an answer that would be too long', () => {
     for (let n = 0; n < 100; n++) bench.run(create(`/many/${String(n).padStart(6, '0')}`, { mode }))
   })
 
-  it('R2: is not made: of many steps that read one large znode', () => {
+  it('R2: is not built for many steps that read one large znode', () => {
     const steps = Array.from({ length: 100 }, () => getData)
     expect(tooLarge({ kind: 'multiRead', steps }, 100 * KIB)).to.equal(true)
     expect(tooLarge({ kind: 'multiRead', steps }, 120 * KIB)).to.equal(false)
   })
 
-  it('is not made: of names and paths, alone or in steps', () => {
+  it('is not built for names and paths, alone or in steps', () => {
     const ephemerals = { kind: 'getEphemerals', prefix: '/' } as const
     for (const [request, bytes] of [
       [list, 1000],
@@ -38,7 +38,7 @@ describe('an answer that would be too long', () => {
     }
   })
 
-  it('makes no names of children that are too many by their number', () => {
+  it('builds no child names if their number alone exceeds the limit', () => {
     bench.replica.tree.childrenOf = () => expect.fail('the names were made')
     expect(tooLarge(list, 499)).to.equal(true)
   })

@@ -16,7 +16,7 @@ describe('the size of what `auth` stands for', () => {
     expect(codeOf(bench.run(set, { identities: many }))).to.equal('INVALID_ACL')
   })
 
-  it('R2: is bounded in a multi as a whole, and room for a thousand znodes of their creator', () => {
+  it('R2: is bounded across a multi, with room for a thousand znodes with the creator ACL', () => {
     const steps = (count: number): MultiStep[] =>
       Array.from({ length: count }, (_, at) => create(`/m${at}`, { acl: auth(1) }))
     const failed = (count: number, identities: Identities): boolean => {

@@ -90,7 +90,7 @@ describe('multi', () => {
     expect([...bench.replica.tree.childrenOf('/')]).to.deep.equal(['zookeeper', 'n-0000000000', 'n-0000000001'])
   })
 
-  it('C9: after a failed one the state-to-be is exactly what it was', () => {
+  it('C9: a failed one leaves the pending state unchanged', () => {
     fc.assert(
       fc.property(
         fc.array(writes, { maxLength: 15, size: 'max' }),

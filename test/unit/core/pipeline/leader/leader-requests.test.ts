@@ -114,7 +114,7 @@ class World {
 const remove = { kind: 'delete', path: '/a', version: -1 } satisfies WriteRequest
 
 describe("leader's requests", () => {
-  it('D7: refuses what needs room while its disk is low, whoever asks, and gives it no zxid', () => {
+  it('D7: refuses writes that need space from any peer while its disk is low, and gives them no zxid', () => {
     const world = new World()
     world.createSession()
     world.apply()
@@ -203,7 +203,7 @@ describe("leader's requests", () => {
     expect(world.proposals).to.have.length(2)
   })
 
-  it('C8: a sync of a session that attaches anew is answered as moved: its number may be used again', () => {
+  it('C8: refuses the sync of a session that reattaches as moved, since its cxid may be reused', () => {
     const world = new World()
     world.createSession()
     world.apply()
@@ -245,7 +245,7 @@ describe("leader's requests", () => {
     expect(world.proposals).to.have.length(2)
   })
 
-  it('C16: begins no session of which it has said that there is none, whatever its former peer still asks', () => {
+  it('C16: does not create a session that it has reported as unknown, whatever its former peer submits', () => {
     const world = new World()
     world.revalidate(here)
     const create = {
@@ -264,21 +264,21 @@ describe("leader's requests", () => {
     )
   })
 
-  it('S7: begins a session that somebody with a wrong password has asked about', () => {
+  it('S7: creates a session that a client tried to resume with a wrong password', () => {
     const world = new World()
     world.revalidate(here, new Uint8Array(16))
     world.createSession()
     expect(world.proposals).to.have.length(1)
   })
 
-  it('S2: knows a session that others have and its own slow disk has not', () => {
+  it('S2: knows a session that its own slow disk has not yet let it apply', () => {
     const world = new World()
     world.createSession()
     world.revalidate(here)
     expect(world.answers).to.deep.equal([[here, { kind: 'revalidated', session, valid: true, proposed: zxid(1, 1) }]])
   })
 
-  it('S3: ends a silent session that it has not applied itself, for its own disk stands still', () => {
+  it('S3: expires a silent session that it has not applied because its own disk is stalled', () => {
     const world = new World()
     world.createSession()
     world.requests.expire({ monotonic: 4000, wall: 0 })
@@ -291,7 +291,7 @@ describe("leader's requests", () => {
     })
   })
 
-  it('C16: lets no session go on before it has proved that it still leads: its successor may have ended it', () => {
+  it('C16: resumes no session before it has proved that it still leads, since a successor may have closed it', () => {
     const world = new World()
     world.createSession()
     world.apply()
@@ -303,7 +303,7 @@ describe("leader's requests", () => {
     expect(world.answers).to.deep.equal([[here, { kind: 'revalidated', session, valid: true, proposed: zxid(1, 2) }]])
   })
 
-  it('S2: calls no session unknown before it has proved that it still leads', () => {
+  it('S2: reports no session as unknown before it has proved that it still leads', () => {
     const world = new World()
     world.requests.revalidateFor(there, { kind: 'revalidate', session, password }, now)
     expect(world.answers).to.deep.equal([])
@@ -311,7 +311,7 @@ describe("leader's requests", () => {
     expect(world.answers).to.deep.equal([[there, { kind: 'revalidated', session, valid: false, proposed: ZERO }]])
   })
 
-  it('C16: says nothing of a session whose end is proposed until that is committed', () => {
+  it('C16: does not answer for a session whose close is proposed until that is committed', () => {
     const world = new World()
     world.createSession()
     world.apply()

@@ -57,7 +57,7 @@ class World {
 }
 
 describe('reaper', () => {
-  it('takes a container away when its last child is gone, and an unused one never', () => {
+  it('deletes a container when its last child is gone, and never one that had no child', () => {
     const world = new World()
     world.lead()
     for (const path of ['/used', '/unused', '/full']) world.create(path, CONTAINER_MARK)
@@ -69,7 +69,7 @@ describe('reaper', () => {
     expect(world.until(100_000)).to.deep.equal([])
   })
 
-  it('takes an unused container away after containerNeverUsedMs, counted from its last data', () => {
+  it('deletes an unused container containerNeverUsedMs after its last change of data', () => {
     const world = new World()
     world.lead({ containerNeverUsedMs: 2500 })
     world.create('/unused', CONTAINER_MARK)
@@ -81,7 +81,7 @@ describe('reaper', () => {
     expect(world.until(5000)).to.deep.equal(['/set'])
   })
 
-  it('takes a TTL znode away when it has no children and its data are older than its TTL', () => {
+  it('deletes a TTL znode when it has no children and its data are older than its TTL', () => {
     const world = new World()
     world.lead()
     for (const path of ['/short', '/set', '/full']) world.create(path, ttlMark(2500))
@@ -97,7 +97,7 @@ describe('reaper', () => {
     expect(world.ages.size).to.equal(0)
   })
 
-  it('a new leader counts from when it first had the data itself, and from its start those it began with', () => {
+  it('a new leader counts from when it first saw the data, or from its own start', () => {
     const world = new World()
     world.create('/before', ttlMark(10_000))
     world.now = 8000
@@ -109,7 +109,7 @@ describe('reaper', () => {
     expect(restarted.ageOf('/restarted', world.tree.get('/restarted')!, 55_000)).to.equal(5000)
   })
 
-  it('with a snapshot goes on ageing what it had, and begins anew with what is new to it', () => {
+  it('keeps the ages of known znodes across a snapshot, and starts new ones at zero', () => {
     const world = new World()
     world.create('/same', ttlMark(5))
     world.create('/set', ttlMark(5))
@@ -120,7 +120,7 @@ describe('reaper', () => {
     expect([age('/same'), age('/set')]).to.deep.equal([1500, 500])
   })
 
-  it('keeps to its pace, and looks at a large number in slices', () => {
+  it('limits its rate, and scans many znodes in slices', () => {
     const world = new World()
     world.lead({ containerMaxPerMinute: 600 })
     for (let n = 0; n < 5000; n++) world.create(`/${n}`, ttlMark(1))

@@ -12,14 +12,14 @@ const sync = (cxid: number, counter: number, proof: number) => ({
 })
 
 describe('sync barrier', () => {
-  it('C8: lets nobody pass before what was proposed is committed', () => {
+  it('C8: releases no sync before the earlier proposals are committed', () => {
     const barrier = new SyncBarrier()
     barrier.add(sync(1, 5, 1))
     expect(barrier.take(zxid(1, 4), 9)).to.deep.equal([])
     expect(barrier.take(zxid(1, 5), 9)).to.deep.equal([sync(1, 5, 1)])
   })
 
-  it('C8: lets nobody pass before a heartbeat sent after the question has proved the leadership', () => {
+  it('C8: releases no sync before a later heartbeat has proved the leadership', () => {
     const barrier = new SyncBarrier()
     barrier.add(sync(1, 0, 3))
     expect(barrier.take(zxid(9, 9), 2)).to.deep.equal([])

@@ -26,7 +26,7 @@ describe('txn clock', () => {
     expect(reports).to.deep.equal([])
   })
 
-  it('does not follow a step far ahead, says so once, and is right again when the clock is', () => {
+  it('ignores a large forward jump, warns once, and recovers when the clock does', () => {
     const times = clock()
     const far = start.wall + 365 * 86_400_000
     expect(times.next({ monotonic: 1500, wall: far })).to.equal(start.wall + 1000)
@@ -35,7 +35,7 @@ describe('txn clock', () => {
     expect(reports).to.deep.equal(['warn'])
   })
 
-  it('believes a clock that stays ahead: the machine has slept', () => {
+  it('accepts a clock that stays ahead, as after the machine has slept', () => {
     const times = clock()
     const ahead = 8 * AHEAD_MS
     times.next({ monotonic: 1500, wall: start.wall + 1000 + ahead })
