@@ -10,22 +10,22 @@ import type { MemberRole } from '../model/members/ensemble-config.js'
 import { FOUNDERS_SINCE, LOGGED_LISTS_SINCE } from '../model/messages/peer-protocol.js'
 import { MAX_EPOCH, sameZxid, ZERO } from '../model/zxid.js'
 import { Founding } from './election/bootstrap.js'
-import type { Standing } from './election/fast-leader-election.js'
-import { type DiskStanding, describeWait, isFirstStart, standingOf } from './election/first-start.js'
-import type { HeardNotifications, VoterStandings } from './election/heard-notifications.js'
+import type { VoterState } from './election/fast-leader-election.js'
+import { type DiskState, describeWait, diskStateOf, isFirstStart } from './election/first-start.js'
+import type { HeardNotifications, VoterStates } from './election/heard-notifications.js'
 import type { Vote } from './election/vote.js'
 import type { LinkTable } from './link-table.js'
 import type { Outbox } from './outbox.js'
 import type { FirstStartWait, ListChangeWait } from './peer-status.js'
 import type { ProtocolOptions } from './protocol-options.js'
 import { describeListChange, waitsForFormer } from './quorum/list-change.js'
-import { electoratesOf, type MemberLists } from './quorum/member-lists.js'
+import { type MemberLists, voterSetsOf } from './quorum/member-lists.js'
 import type { Quorum } from './quorum/quorum.js'
 import type { EpochKeeper } from './zab/epochs.js'
 import type { StateMarks } from './zab/state-marks.js'
 import type { History } from './zab/zab-log.js'
 
-export interface CandidacySetup {
+export interface CandidacyDependencies {
   readonly self: PeerId
   readonly members: MemberLists
   readonly options: ProtocolOptions
@@ -33,13 +33,13 @@ export interface CandidacySetup {
   readonly outbox: Outbox
   readonly epochs: EpochKeeper
   readonly log: History
-  readonly marks: StateMarks
+  readonly checksums: StateMarks
   /** This peer's log was damaged. Its vote does not count until it has synced with a leader. */
   readonly damaged: boolean
 }
 
-export class Candidacy implements Standing {
-  readonly #setup: CandidacySetup
+export class Candidacy implements VoterState {
+  readonly #deps: CandidacyDependencies
   readonly #heard: HeardNotifications
   readonly #isLooking: () => boolean
   readonly #bootstrap: Founding
@@ -49,16 +49,16 @@ export class Candidacy implements Standing {
   /** The last blocking cause that was logged. */
   #reportedWait: string | undefined
 
-  constructor(setup: CandidacySetup, heard: HeardNotifications, isLooking: () => boolean) {
-    this.#setup = setup
+  constructor(deps: CandidacyDependencies, heard: HeardNotifications, isLooking: () => boolean) {
+    this.#deps = deps
     this.#heard = heard
     this.#isLooking = isLooking
-    this.#bootstrap = new Founding(setup.epochs)
-    this.#damaged = setup.damaged
+    this.#bootstrap = new Founding(deps.epochs)
+    this.#damaged = deps.damaged
   }
 
   get #quorum(): Quorum {
-    return this.#setup.members.quorum
+    return this.#deps.members.quorum
   }
 
   /** This peer's log is damaged and not yet repaired. */
@@ -66,102 +66,102 @@ export class Candidacy implements Standing {
     return this.#damaged
   }
   /** The disk state that each voter has announced, this peer included. */
-  get voterStandings(): VoterStandings {
+  get voterStates(): VoterStates {
     return this.#heard.standings(this.own, this.#damaged)
   }
 
   onEpochsSaved(op: OperationNumber): void {
-    if (!this.#damaged || op !== this.#setup.epochs.repairEnds) return
+    if (!this.#damaged || op !== this.#deps.epochs.repairEnds) return
     this.#damaged = false
-    this.#setup.outbox.report('info', 'repaired: this peer has synced with the leader, and its vote counts again')
+    this.#deps.outbox.report('info', 'repaired: this peer has synced with the leader, and its vote counts again')
   }
 
   /** Records that another peer has a configuration in its log. Returns true if that changes this peer's vote. */
   hearOfList(): boolean {
     const isNews = !this.#heardOfList
     this.#heardOfList = true
-    return isNews && this.#setup.members.isFixed && !this.#quorum.voters.has(this.#setup.self)
+    return isNews && this.#deps.members.isFixed && !this.#quorum.voters.has(this.#deps.self)
   }
 
   ownVote(standsAside: boolean): Vote {
-    const { self, log, epochs, marks, members } = this.#setup
+    const { self, log, epochs, checksums, members } = this.#deps
     const isVoter = this.#quorum.voters.has(self)
     const isStatic = members.isFixed && (isVoter || !this.#heardOfList)
     const votes = (isVoter || !isStatic) && !this.#damaged
     // A peer whose state has diverged could not serve clients (Z31), and one with a slow log would slow all writes.
     // Both vote with zxid zero, so that any other candidate beats them.
     const ownVote: Vote =
-      votes && !marks.diverged && !standsAside
+      votes && !checksums.diverged && !standsAside
         ? { leader: self, zxid: log.last, epoch: epochs.current }
         : { leader: self, zxid: ZERO, epoch: 0 }
     if (isStatic) return ownVote
     const isCandidate = votes && !epochs.fresh && members.mayLead(self)
-    return { ...ownVote, electorates: isCandidate ? electoratesOf(members.inForce) : [] }
+    return { ...ownVote, electorates: isCandidate ? voterSetsOf(members.inForce) : [] }
   }
 
   /** A peer that may be promoted to voter acknowledges proposals like a follower. */
   roleUnder(leader: PeerId): MemberRole {
-    const { self, links } = this.#setup
+    const { self, links } = this.#deps
     const mayGetVote = this.reconfigurable && links.protocolWith(leader) >= LOGGED_LISTS_SINCE
     return this.#damaged || !(this.#quorum.voters.has(self) || mayGetVote) ? 'observer' : 'participant'
   }
 
   /** What blocks the bootstrap, as far as this peer knows. Undefined once it has synced with a leader (Z29). */
   get firstStartWait(): FirstStartWait | undefined {
-    const { self, members } = this.#setup
+    const { self, members } = this.#deps
     return this.#isUnsynced && members.isFixed && this.#quorum.voters.has(self)
-      ? this.voterStandings.firstStart
+      ? this.voterStates.firstStart
       : undefined
   }
 
   /** What blocks a changed static configuration, as far as this peer knows. */
   get listChangeWait(): ListChangeWait | undefined {
-    const { self, epochs, links, members } = this.#setup
+    const { self, epochs, links, members } = this.#deps
     if (!this.#isLooking() || !members.isFixed || epochs.former.length === 0) return undefined
     return waitsForFormer(epochs.former, this.#quorum.voters, new Set([self, ...links.peers()]))
   }
 
   get #isUnsynced(): boolean {
-    return this.#setup.epochs.fresh && (this.#quorum.voters.has(this.#setup.self) || this.reconfigurable)
+    return this.#deps.epochs.fresh && (this.#quorum.voters.has(this.#deps.self) || this.reconfigurable)
   }
 
   get reconfigurable(): boolean {
-    return this.#setup.options.reconfigEnabled || this.#heardOfList || !this.#setup.members.isFixed
+    return this.#deps.options.reconfigEnabled || this.#heardOfList || !this.#deps.members.isFixed
   }
 
   isFirstStart(): boolean {
-    return this.#setup.members.isFixed && isFirstStart(this.voterStandings.firstStart)
+    return this.#deps.members.isFixed && isFirstStart(this.voterStates.firstStart)
   }
 
   /** True while the voters persist the bootstrap marker. A single voter needs none: no other voter counts on it. */
-  isFounding(now: number): boolean {
+  isBootstrapping(now: number): boolean {
     const { voters } = this.#quorum
-    const { self, links, members } = this.#setup
+    const { self, links, members } = this.#deps
     if (!this.#isLooking() || !members.isFixed || voters.size === 1 || !voters.has(self)) return false
     const notifications = [...this.#heard.all()].map(([, notification]) => notification)
     const epoch = Math.max(0, ...notifications.map(each => each.epoch))
     // No epoch follows MAX_EPOCH, so a promise of it must not spread to other peers.
     const promised = Math.max(epoch, ...notifications.map(each => each.promised ?? 0).filter(each => each < MAX_EPOCH))
-    const { firstStart, fresh } = this.voterStandings
+    const { firstStart, fresh } = this.voterStates
     // Earlier releases never write the marker, so the election does not wait for them.
     const late = fresh.filter(id => id === self || links.protocolWith(id) >= FOUNDERS_SINCE)
     return this.#bootstrap.lasts({ firstStart, fresh: late }, { epoch, promised }, now)
   }
 
-  get own(): DiskStanding {
-    const { self, epochs, log } = this.#setup
+  get own(): DiskState {
+    const { self, epochs, log } = this.#deps
     const votes = this.#quorum.voters.has(self)
-    const own = standingOf(this.#isUnsynced, votes && sameZxid(log.last, ZERO), votes && epochs.origin)
+    const own = diskStateOf(this.#isUnsynced, votes && sameZxid(log.last, ZERO), votes && epochs.origin)
     return own.blank && epochs.accepted > epochs.current ? { ...own, promised: epochs.accepted } : own
   }
 
   /** Logs why the election is blocked: once, and again when the cause changes. */
-  tellWait(): void {
+  reportWait(): void {
     const wait = this.#isLooking() ? this.firstStartWait : undefined
     const change = this.listChangeWait
-    const first = wait === undefined || isFirstStart(wait) ? undefined : describeWait(this.#setup.self, wait)
+    const first = wait === undefined || isFirstStart(wait) ? undefined : describeWait(this.#deps.self, wait)
     const message = change === undefined ? first : describeListChange(this.#quorum.voters, change)
-    if (message !== undefined && message !== this.#reportedWait) this.#setup.outbox.report('info', message)
+    if (message !== undefined && message !== this.#reportedWait) this.#deps.outbox.report('info', message)
     this.#reportedWait = message
   }
 }

@@ -106,7 +106,7 @@ export interface ListChangeWait {
 }
 
 /** Ignores the zxids and `standsAside`, which the host polls. */
-export function saysTheSame(a: PeerStatus, b: PeerStatus): boolean {
+export function sameStatus(a: PeerStatus, b: PeerStatus): boolean {
   return (
     a.role === b.role &&
     a.phase === b.phase &&

@@ -22,14 +22,14 @@ import type { Effect } from './effect.js'
 import type { Input, Now } from './input.js'
 import { LinkTable } from './link-table.js'
 import { Outbox } from './outbox.js'
-import { type LeadershipStatus, type PeerStatus, saysTheSame } from './peer-status.js'
+import { type LeadershipStatus, type PeerStatus, sameStatus } from './peer-status.js'
 import type { ClientSummary } from './pipeline/request-pipeline.js'
 import type { ProtocolOptions } from './protocol-options.js'
 import { MemberLists } from './quorum/member-lists.js'
 import type { Replica } from './replica.js'
 import { Roles } from './roles.js'
 import { Service } from './service.js'
-import { NOT_WHOLE, StateMachine } from './state-machine.js'
+import { DIGEST_MISMATCH, StateMachine } from './state-machine.js'
 import type { Access } from './tree/access.js'
 import { TreeReports } from './tree-reports.js'
 import { EpochKeeper } from './zab/epochs.js'
@@ -102,7 +102,7 @@ export class PeerCore {
     this.#roles = new Roles({
       events: this.#events(),
       epochs: new EpochKeeper(outbox, recovered.epochs, electorateOf(config)),
-      marks: this.#state.marks,
+      checksums: this.#state.checksums,
       damaged: recovered.damage !== undefined,
       ...parts,
     })
@@ -142,7 +142,7 @@ export class PeerCore {
 
   #makeStatus(): PeerStatus {
     const { shownName, phase, leaderId, epoch, serving, diverged, candidacy } = this.#roles
-    const { repairing, voterStandings } = candidacy
+    const { repairing, voterStates } = candidacy
     const { last, committed, applied } = this.#log
     const confirming = this.#service.clients.attachments.confirmation.open
     return {
@@ -156,9 +156,9 @@ export class PeerCore {
       readOnly: this.#service.clients.attachments.local.readOnly,
       diverged,
       repairing,
-      damagedVoters: voterStandings.damaged,
+      damagedVoters: voterStates.damaged,
       standsAside: this.#roles.standsAside(this.#now.monotonic),
-      freshVoters: voterStandings.fresh,
+      freshVoters: voterStates.fresh,
       firstStartWait: serving ? undefined : candidacy.firstStartWait,
       listChangeWait: candidacy.listChangeWait,
       list: this.#members.inForce,
@@ -195,9 +195,9 @@ export class PeerCore {
    */
   lookUp(id: ClientId, request: LookUpRequest, now: number): ResponseAt | undefined {
     if (this.#stopped || this.#stepping || now >= this.#wakeAt) return undefined
-    const { table, stations } = this.#service.clients
+    const { table, stages } = this.#service.clients
     const client = table.get(id)
-    const response = client && stations.lookUp(client, request)
+    const response = client && stages.lookUp(client, request)
     return response && { zxid: this.replica.zxid, response }
   }
 
@@ -221,7 +221,7 @@ export class PeerCore {
 
   /** This peer's recent state digests, taken at the zxids at which all peers compare. */
   get marks(): readonly StateMark[] {
-    return this.#state.marks.all
+    return this.#state.checksums.all
   }
 
   #route(input: Input): void {
@@ -277,7 +277,7 @@ export class PeerCore {
         this.#outbox.completed(input.op)
         if (!this.#log.snapshotInstalled(input.op)) return
         if (!this.#state.replace(input.image, now.monotonic))
-          return this.#stop({ code: 'DATA_CORRUPT', message: NOT_WHOLE })
+          return this.#stop({ code: 'DATA_CORRUPT', message: DIGEST_MISMATCH })
         this.#reports.snapshotInstalled()
         this.#roles.onSnapshotInstalled()
         return
@@ -439,7 +439,7 @@ export class PeerCore {
   #reportStatus(): void {
     const status = this.#makeStatus()
     this.#statusNow = status
-    if (this.#status !== undefined && saysTheSame(status, this.#status)) return
+    if (this.#status !== undefined && sameStatus(status, this.#status)) return
     this.#status = status
     this.#outbox.put({ kind: 'statusChanged', status })
   }
@@ -483,8 +483,8 @@ export class PeerCore {
       },
       pinged: number => service.pinged(number),
       takeTouches: ping => service.clients.attachments.takeTouches(ping, this.#now.monotonic),
-      refused: message => service.clients.stations.refused(message, this.#now),
-      synced: message => service.clients.stations.synced(message, this.#now),
+      refused: message => service.clients.stages.refused(message, this.#now),
+      synced: message => service.clients.stages.synced(message, this.#now),
       revalidated: message => service.revalidated(message),
       fatal: (code, message) => this.#stop({ code, message }),
     }

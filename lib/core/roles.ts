@@ -7,21 +7,21 @@
 import type { LinkId, OperationNumber, PeerId } from '../model/ids.js'
 import type { LearnerInfo, Notification, PeerMessage, RoleName } from '../model/messages/messages.js'
 import { ZERO, type Zxid } from '../model/zxid.js'
-import { Candidacy, type CandidacySetup } from './candidacy.js'
+import { Candidacy, type CandidacyDependencies } from './candidacy.js'
 import { isDamaged } from './election/damaged-voter.js'
 import { type Decision, FastLeaderElection } from './election/fast-leader-election.js'
 import { HeardNotifications } from './election/heard-notifications.js'
 import type { Vote } from './election/vote.js'
 import type { PeerPhase } from './peer-status.js'
 import { jointQuorum } from './quorum/list-change.js'
-import { electoratesOf } from './quorum/member-lists.js'
+import { voterSetsOf } from './quorum/member-lists.js'
 import { type Quorum, quorumOf } from './quorum/quorum.js'
 import { HandoverPause } from './zab/handover-pause.js'
 import { Leader } from './zab/leader.js'
 import { Learner } from './zab/learner.js'
 import type { ZabEvents } from './zab/zab-events.js'
 
-export interface RolesSetup extends CandidacySetup {
+export interface RolesDependencies extends CandidacyDependencies {
   readonly events: ZabEvents
 }
 
@@ -33,7 +33,7 @@ type Role =
 
 export class Roles {
   readonly candidacy: Candidacy
-  readonly #setup: RolesSetup
+  readonly #deps: RolesDependencies
   /** The quorum system of the active configuration, as last announced. */
   #quorum: Quorum
   /** When a peer that is ineligible because of its slow log restarts the election. */
@@ -47,12 +47,12 @@ export class Roles {
   /** LEARNERINFO of members that elected this peer before it finished its own election. */
   readonly #earlyLearners = new Map<PeerId, { link: LinkId; info: LearnerInfo }>()
 
-  constructor(setup: RolesSetup) {
-    this.#setup = setup
-    this.#quorum = setup.members.quorum
-    this.#heard = new HeardNotifications(setup.self, this.#quorum.voters)
-    this.#handoverPause = new HandoverPause(setup.options.tickMs)
-    this.candidacy = new Candidacy(setup, this.#heard, () => this.#role.kind === 'looking')
+  constructor(deps: RolesDependencies) {
+    this.#deps = deps
+    this.#quorum = deps.members.quorum
+    this.#heard = new HeardNotifications(deps.self, this.#quorum.voters)
+    this.#handoverPause = new HandoverPause(deps.options.tickMs)
+    this.candidacy = new Candidacy(deps, this.#heard, () => this.#role.kind === 'looking')
   }
 
   get leader(): Leader | undefined {
@@ -68,7 +68,7 @@ export class Roles {
   }
   /** Status shows a non-voting follower as `observing`. On the wire that role means damaged. */
   get shownName(): RoleName {
-    return this.learner === undefined || this.#quorum.voters.has(this.#setup.self) ? this.name : 'observing'
+    return this.learner === undefined || this.#quorum.voters.has(this.#deps.self) ? this.name : 'observing'
   }
   get phase(): PeerPhase {
     if (this.#role.kind === 'leading') return this.#role.leader.phase
@@ -79,7 +79,7 @@ export class Roles {
   }
   /** The state of this peer differs from the ensemble's, as far as is known (Z31). */
   get diverged(): boolean {
-    return this.#setup.marks.diverged || (this.learner?.suspended ?? false)
+    return this.#deps.checksums.diverged || (this.learner?.suspended ?? false)
   }
   /** This peer has applied everything that was committed when it joined the ensemble. */
   get caughtUp(): boolean {
@@ -89,10 +89,10 @@ export class Roles {
     return this.leader?.established ?? this.learner?.established ?? false
   }
   get leaderId(): PeerId | undefined {
-    return this.#role.kind === 'leading' ? this.#setup.self : this.learner?.leader
+    return this.#role.kind === 'leading' ? this.#deps.self : this.learner?.leader
   }
   get epoch(): number {
-    return this.leader?.epoch || this.learner?.epoch || this.#setup.epochs.current
+    return this.leader?.epoch || this.learner?.epoch || this.#deps.epochs.current
   }
 
   /**
@@ -100,8 +100,8 @@ export class Roles {
    * sync. Empty if the others have a quorum without this peer, or would have none even then.
    */
   get neededBy(): readonly PeerId[] {
-    const { damaged, fresh } = this.candidacy.voterStandings
-    const { self } = this.#setup
+    const { damaged, fresh } = this.candidacy.voterStates
+    const { self } = this.#deps
     const uncounted = new Set([...damaged, ...fresh])
     const helps = this.#established
       ? this.#quorum.voters.has(self) && !uncounted.has(self)
@@ -120,12 +120,12 @@ export class Roles {
   onLinked(peer: PeerId, link: LinkId, now: number): void {
     const role = this.#role
     if (role.kind === 'looking') this.#decided(role.election?.onLinked(peer, now), now)
-    else this.#setup.outbox.send(link, this.#notification())
+    else this.#deps.outbox.send(link, this.#notification())
   }
 
   /** Ends an election or an unestablished role that is based on the static configuration: it cannot succeed. */
   onListCommitted(): void {
-    const { members, events } = this.#setup
+    const { members, events } = this.#deps
     const wasFixed = members.isFixed
     members.hearOfCommit()
     if (!wasFixed || this.#established) return
@@ -155,7 +155,7 @@ export class Roles {
       if (role.kind === 'looking') this.#earlyLearners.set(peer, { link, info: message })
       else if (role.kind === 'leading') this.#join(role.leader, peer, link, message, now)
       // The learner elected this peer from a stale vote. The notification saves it from waiting for its timeout.
-      else this.#setup.outbox.send(link, this.#notification())
+      else this.#deps.outbox.send(link, this.#notification())
       return
     }
     if (role.kind === 'leading') role.leader.onMessage(peer, message, now)
@@ -169,14 +169,14 @@ export class Roles {
   }
   onEpochsSaved(op: OperationNumber, now: number): void {
     this.candidacy.onEpochsSaved(op)
-    if (this.#setup.epochs.founded(op)) this.#onVoterStateChanged(now)
+    if (this.#deps.epochs.bootstrapMarkerSaved(op)) this.#onVoterStateChanged(now)
     this.leader?.onEpochsSaved(op)
     this.learner?.onEpochsSaved(op)
   }
   /** This peer's disk state has changed. */
   #onVoterStateChanged(now: number): void {
     const role = this.#role
-    if (role.kind === 'looking') this.#decided(role.election?.onStanding(now), now)
+    if (role.kind === 'looking') this.#decided(role.election?.onVoterStateChanged(now), now)
     else this.announce()
   }
   onSnapshotInstalled(): void {
@@ -191,7 +191,7 @@ export class Roles {
 
   /** Time has passed, or an operation has completed. */
   tick(now: number): void {
-    if (this.#quorum !== this.#setup.members.quorum) this.#onConfigurationChanged()
+    if (this.#quorum !== this.#deps.members.quorum) this.#onConfigurationChanged()
     if (now >= this.#ineligibleUntil) this.#lookAgain()
     const role = this.#role
     if (role.kind === 'leading') {
@@ -199,12 +199,12 @@ export class Roles {
       role.leader.tick(now)
     } else if (role.kind === 'learning') role.learner.tick(now)
     else if (role.election !== undefined) this.#decided(role.election.tick(now), now)
-    else if (this.#setup.outbox.drained) this.#elect(now)
+    else if (this.#deps.outbox.drained) this.#elect(now)
   }
 
   /** The active configuration has changed. */
   #onConfigurationChanged(): void {
-    this.#quorum = this.#setup.members.quorum
+    this.#quorum = this.#deps.members.quorum
     this.#heard.changeVoters(this.#quorum.voters)
     if (this.learner?.role === 'observer' && !this.candidacy.repairing)
       this.learner.leave('this observer may become a voter')
@@ -227,8 +227,8 @@ export class Roles {
 
   /** Ends any role. The election begins when the storage queue is empty. */
   look(reason: string): void {
-    if (this.#established) this.#handoverPause.somebodyLed()
-    else this.#handoverPause.nobodyElseLeads()
+    if (this.#established) this.#handoverPause.leaderEstablished()
+    else this.#handoverPause.noLeaderEstablished()
     this.leader?.end(reason)
     this.learner?.end(reason)
     this.#role = { kind: 'looking', election: undefined }
@@ -239,11 +239,11 @@ export class Roles {
   /** Sends this peer's role to every linked member. */
   announce(): void {
     if (this.#role.kind === 'looking') return
-    for (const [, link] of this.#setup.links.entries()) this.#setup.outbox.send(link, this.#notification())
+    for (const [, link] of this.#deps.links.entries()) this.#deps.outbox.send(link, this.#notification())
   }
 
   #elect(now: number): void {
-    const { self, links, outbox, options, members } = this.#setup
+    const { self, links, outbox, options, members } = this.#deps
     // The best other candidate may have a configuration whose voters are gone, so the wait for it is limited.
     if (!members.isFixed && this.#handoverPause.standsAside(now)) this.#ineligibleUntil = now + options.tickMs
     const reply = (to: PeerId, notification: Notification) => {
@@ -257,8 +257,8 @@ export class Roles {
         listCommitted: members.isCommitted,
         options,
         repairing: this.candidacy.repairing,
-        standing: this.candidacy,
-        lists: () => this.#setup.epochs.lists,
+        voterState: this.candidacy,
+        lists: () => this.#deps.epochs.lists,
         peers: {
           announce: notification => {
             for (const [, link] of links.entries()) outbox.send(link, notification)
@@ -272,7 +272,7 @@ export class Roles {
       now,
     )
     this.#role = { kind: 'looking', election }
-    this.candidacy.tellWait()
+    this.candidacy.reportWait()
     let decision = election.start(now)
     for (const [peer, heard] of this.#heard.all()) decision ??= election.onNotification(peer, heard, now)
     this.#decided(decision, now)
@@ -281,15 +281,15 @@ export class Roles {
   #onNotification(peer: PeerId, link: LinkId, heard: Notification, now: number): void {
     this.#heard.hear(peer, heard)
     if (heard.electorates !== undefined && this.candidacy.hearOfList()) this.#lookAgain()
-    this.candidacy.isFounding(now)
-    if (heard.lists !== undefined) this.#setup.epochs.hear(heard.lists)
-    this.candidacy.tellWait()
+    this.candidacy.isBootstrapping(now)
+    if (heard.lists !== undefined) this.#deps.epochs.hear(heard.lists)
+    this.candidacy.reportWait()
     const role = this.#role
     if (role.kind === 'looking') {
       this.#decided(role.election?.onNotification(peer, heard, now), now)
       return
     }
-    if (heard.role === 'looking' || heard.role === 'repairing') this.#setup.outbox.send(link, this.#notification())
+    if (heard.role === 'looking' || heard.role === 'repairing') this.#deps.outbox.send(link, this.#notification())
     if (
       role.kind === 'learning' &&
       peer === role.learner.leader &&
@@ -308,7 +308,7 @@ export class Roles {
 
   #decided(decision: Decision | undefined, now: number): void {
     if (decision === undefined) return
-    const { self, outbox, events, epochs, log, marks, options, links, members } = this.#setup
+    const { self, outbox, events, epochs, log, checksums, options, links, members } = this.#deps
     const firstStart = this.candidacy.isFirstStart()
     this.#round = decision.round
     this.#vote = decision.vote
@@ -326,7 +326,7 @@ export class Roles {
           events,
           epochs,
           log,
-          marks,
+          checksums,
           handoverPause: this.#handoverPause,
           options,
           firstStart,
@@ -348,10 +348,10 @@ export class Roles {
           outbox,
           events,
           epochs,
-          marks,
+          checksums,
           options,
           repairing: this.candidacy.repairing,
-          firstStart: firstStart && this.candidacy.voterStandings.firstStart.origins.length > 0,
+          firstStart: firstStart && this.candidacy.voterStates.firstStart.origins.length > 0,
         },
         log,
         link,
@@ -367,7 +367,7 @@ export class Roles {
   /** True when this unestablished leader has no quorum among its followers and the voters that still back it. */
   #hasLostItsVoters(leader: Leader): boolean {
     if (leader.established) return false
-    const { self } = this.#setup
+    const { self } = this.#deps
     const coming = [...this.#heard.all()].filter(
       ([, heard]) =>
         heard.leader === self && !isDamaged(heard) && (heard.role !== 'looking' || heard.round === this.#round),
@@ -379,20 +379,20 @@ export class Roles {
   #join(leader: Leader, peer: PeerId, link: LinkId, info: LearnerInfo, now: number): void {
     // A learner syncs once per link. It must reconnect to start over.
     if (leader.learners.has(peer)) {
-      this.#setup.outbox.disconnect(link, `peer ${peer} sent LEARNERINFO twice on one link; closing the link`)
+      this.#deps.outbox.disconnect(link, `peer ${peer} sent LEARNERINFO twice on one link; closing the link`)
       leader.onUnlinked(peer)
     } else leader.join(peer, link, info, now)
   }
 
   #notification(): Notification {
-    const { lists } = this.#setup.epochs
-    const { logged } = this.#setup.members
-    const vote: Vote = this.#vote ?? { leader: this.#setup.self, zxid: ZERO, epoch: 0 }
+    const { lists } = this.#deps.epochs
+    const { logged } = this.#deps.members
+    const vote: Vote = this.#vote ?? { leader: this.#deps.self, zxid: ZERO, epoch: 0 }
     // A joining peer follows a leader only if a quorum names it with the same epoch. So the leader and its learners
     // all switch to the new epoch at UPTODATE.
     const isKnown = this.leader?.caughtUp ?? this.learner?.established ?? false
     const epoch = isKnown ? this.epoch : vote.epoch
-    const electorates = logged === undefined ? vote.electorates : electoratesOf(logged)
+    const electorates = logged === undefined ? vote.electorates : voterSetsOf(logged)
     return {
       kind: 'notification',
       role: this.name,

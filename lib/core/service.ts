@@ -29,7 +29,7 @@ import type { Access } from './tree/access.js'
 import type { Leader } from './zab/leader.js'
 import type { History } from './zab/zab-log.js'
 
-export interface ServiceSetup {
+export interface ServiceDependencies {
   readonly self: PeerId
   readonly options: ProtocolOptions
   readonly random: Random
@@ -49,15 +49,15 @@ export class Service {
   storageLow = false
   /** Set while this peer leads and serves. */
   leaderRequests: LeaderRequests | undefined
-  readonly #setup: ServiceSetup
+  readonly #deps: ServiceDependencies
   #leader: Leader | undefined
 
-  constructor(setup: ServiceSetup) {
-    this.#setup = setup
-    const { self, options, random, access, outbox, state } = setup
+  constructor(deps: ServiceDependencies) {
+    this.#deps = deps
+    const { self, options, random, access, outbox, state } = deps
     const storageLow = () => this.storageLow
     const replica = () => state.replica
-    this.clients = new RequestPipeline({ self, options, random, access, outbox, replica, storageLow }, setup.now())
+    this.clients = new RequestPipeline({ self, options, random, access, outbox, replica, storageLow }, deps.now())
   }
 
   /** This peer leads and is a quorum by itself: no other peer can have ended a session. */
@@ -67,7 +67,7 @@ export class Service {
 
   /** This peer is the established leader and has applied its whole log. */
   lead(leader: Leader): void {
-    const { self, options, access, outbox, links, log, state, members, random, now } = this.#setup
+    const { self, options, access, outbox, links, log, state, members, random, now } = this.#deps
     invariant(sameZxid(log.applied, log.last), 'a leader applies its whole log before it serves')
     this.leaderRequests = new LeaderRequests(
       {
@@ -92,9 +92,9 @@ export class Service {
 
   /** This learner has caught up with the leader at the other end of `link`. */
   follow(link: LinkId): void {
-    const { outbox, links, log, now } = this.#setup
-    const station = new ForwardStation(outbox, link, links.protocolOf(link), this.clients.attachments.touches)
-    this.clients.resume(station, log.unapplied(), now())
+    const { outbox, links, log, now } = this.#deps
+    const stage = new ForwardStation(outbox, link, links.protocolOf(link), this.clients.attachments.touches)
+    this.clients.resume(stage, log.unapplied(), now())
   }
 
   /** The role has ended: there is no leader. */
@@ -102,40 +102,40 @@ export class Service {
     this.leaderRequests?.end()
     this.leaderRequests = undefined
     this.#leader = undefined
-    this.clients.attachments.alone(this.#setup.now().monotonic)
+    this.clients.attachments.alone(this.#deps.now().monotonic)
   }
 
   /** Routes the leader's answers to the requesting peer, which may be this one. */
   #answers(leader: Leader): LeaderAnswers {
-    const { self, outbox, now } = this.#setup
+    const { self, outbox, now } = this.#deps
     return {
       answer: (to, message) => {
         if (to !== self) {
           // A learner that has reconnected resends its requests once it is active.
           const learner = leader.learners.get(to)
           if (learner?.stage === 'active') outbox.send(learner.link, message)
-        } else if (message.kind === 'synced') this.clients.stations.synced(message, now())
-        else if (message.kind === 'refused') this.clients.stations.refused(message, now())
+        } else if (message.kind === 'synced') this.clients.stages.synced(message, now())
+        else if (message.kind === 'refused') this.clients.stages.refused(message, now())
         else this.revalidated(message)
       },
     }
   }
 
   revalidated(message: Revalidated): void {
-    const { log, now } = this.#setup
+    const { log, now } = this.#deps
     const isOfPeer = this.clients.attachments.confirmation.answered(message, log.committed)
     if (!isOfPeer) this.clients.revalidated(message, now())
   }
 
   applied(proposal: Proposal, applied: Applied): void {
     this.leaderRequests?.applied(proposal, applied.closedSession)
-    if (proposal.txn.kind === 'reconfig') this.leaderRequests?.endChange(this.#setup.now())
-    this.clients.stations.applied(proposal, applied, this.#setup.now())
+    if (proposal.txn.kind === 'reconfig') this.leaderRequests?.endChange(this.#deps.now())
+    this.clients.stages.applied(proposal, applied, this.#deps.now())
   }
 
   /** A quorum has answered this ping, which renews leases and may complete syncs. */
   pinged(number: number): void {
-    this.clients.attachments.confirmed(number, this.#setup.now().monotonic, this.#isAlone)
+    this.clients.attachments.confirmed(number, this.#deps.now().monotonic, this.#isAlone)
     this.leaderRequests?.advanced()
   }
 
@@ -167,6 +167,6 @@ function leaderMembers(leader: Leader, lists: MemberLists, links: LinkTable, ran
       const staying = present.filter(({ id }) => id !== leader.self && members.some(each => each.id === id))
       return staying.every(({ id }) => links.linkTo(id) !== undefined)
     },
-    newFounding: () => Array.from(random.bytes(8), byte => byte.toString(16).padStart(2, '0')).join(''),
+    newBootstrapId: () => Array.from(random.bytes(8), byte => byte.toString(16).padStart(2, '0')).join(''),
   }
 }

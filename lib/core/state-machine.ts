@@ -18,10 +18,10 @@ import { Replica } from './replica.js'
 import { LifetimeAges } from './tree/lifetime-ages.js'
 import { StateMarks } from './zab/state-marks.js'
 
-export const NOT_WHOLE = 'the tree does not match its digest: znodes or sessions are missing, stale or corrupt'
+export const DIGEST_MISMATCH = 'the tree does not match its digest: znodes or sessions are missing, stale or corrupt'
 
 export class StateMachine {
-  readonly marks: StateMarks
+  readonly checksums: StateMarks
   readonly ages: LifetimeAges
   readonly #config: EnsembleConfig
   #replica: Replica
@@ -30,12 +30,12 @@ export class StateMachine {
   /** @param image the last checkpoint. */
   constructor(image: ReplicaImage, config: EnsembleConfig, digestEvery: number, now: number) {
     const replica = verified(image)
-    if (replica === undefined) throw new ZooKeeperError('DATA_CORRUPT', NOT_WHOLE)
+    if (replica === undefined) throw new ZooKeeperError('DATA_CORRUPT', DIGEST_MISMATCH)
     this.#config = { version: ZERO, members: config.members }
     this.#replica = replica
     this.#showConfig()
     this.ages = new LifetimeAges(replica.tree, now)
-    this.marks = new StateMarks(digestEvery)
+    this.checksums = new StateMarks(digestEvery)
   }
 
   /** Installing a snapshot replaces the object. */
@@ -52,7 +52,7 @@ export class StateMachine {
     const applied = applyTxn(this.#replica, proposal)
     if (proposal.txn.kind === 'reconfig') this.#list = proposal.txn.list
     this.ages.applied(applied.changes, this.#replica.tree, now)
-    this.marks.applied(proposal.zxid, () => this.#replica.digest)
+    this.checksums.applied(proposal.zxid, () => this.#replica.digest)
     return applied
   }
 
@@ -63,7 +63,7 @@ export class StateMachine {
     this.#replica = replica
     this.#showConfig()
     this.ages.replaced(replica.tree, now)
-    this.marks.replaced()
+    this.checksums.replaced()
     return true
   }
 

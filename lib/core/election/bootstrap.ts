@@ -6,16 +6,16 @@
  * - A wiped disk has lost the marker. It cannot get a new one once another voter has a log entry or a leader.
  */
 import { isFirstStart } from './first-start.js'
-import type { VoterStandings } from './heard-notifications.js'
+import type { VoterStates } from './heard-notifications.js'
 
 /** This voter's persistent state, kept by zab/epochs.ts. */
-export interface FoundingDisk {
+export interface BootstrapDisk {
   readonly current: number
   /** The voter has never synced with a leader and has no durable marker. */
   readonly fresh: boolean
   /** As above, and no marker is being written. */
-  readonly mayFound: boolean
-  found(epoch: number): void
+  readonly mayBootstrap: boolean
+  saveBootstrapMarker(epoch: number): void
 }
 
 /** The highest epoch that the other members have voted with, and the highest that they have voted with or promised. */
@@ -28,11 +28,11 @@ interface Highest {
 const WAIT_MS = 5000
 
 export class Founding {
-  readonly #epochs: FoundingDisk
+  readonly #epochs: BootstrapDisk
   /** Set once: a voter that has timed out, or has seen every marker, does not wait again. */
   #waitsUntil: number | undefined
 
-  constructor(epochs: FoundingDisk) {
+  constructor(epochs: BootstrapDisk) {
     this.#epochs = epochs
   }
 
@@ -54,15 +54,15 @@ export class Founding {
    *
    * An ensemble that starts from an origin's data writes no markers: their holders could elect a leader without it.
    *
-   * @param standings `fresh` lists only voters whose release can write the marker.
+   * @param states `fresh` lists only voters whose release can write the marker.
    */
-  lasts(standings: Pick<VoterStandings, 'firstStart' | 'fresh'>, { epoch, promised }: Highest, now: number): boolean {
-    const { firstStart, fresh } = standings
-    const { current, mayFound } = this.#epochs
+  lasts(states: Pick<VoterStates, 'firstStart' | 'fresh'>, { epoch, promised }: Highest, now: number): boolean {
+    const { firstStart, fresh } = states
+    const { current, mayBootstrap } = this.#epochs
     if (current > 0 || firstStart.origins.length > 0) return false
-    if (mayFound && isFirstStart(firstStart)) this.#epochs.found(promised)
+    if (mayBootstrap && isFirstStart(firstStart)) this.#epochs.saveBootstrapMarker(promised)
     // Without the marker, follow only an established leader. Until there is one, the missing voters may still connect.
-    if (this.#epochs.mayFound) return epoch === 0
+    if (this.#epochs.mayBootstrap) return epoch === 0
     // An unreachable voter may lack the marker.
     const isComplete = fresh.length + firstStart.unheard.length === 0
     if (isComplete) this.#waitsUntil = now

@@ -15,7 +15,7 @@ import type { ProtocolOptions } from '../protocol-options.js'
 import { isQuorumInEach } from '../quorum/list-change.js'
 import type { Quorum } from '../quorum/quorum.js'
 import { BallotBox } from './ballot-box.js'
-import type { DiskStanding } from './first-start.js'
+import type { DiskState } from './first-start.js'
 import { hasCandidate, isBetter, sameVote, type Vote, voteOf } from './vote.js'
 import { VotingRules } from './voting-rules.js'
 
@@ -33,16 +33,16 @@ export interface Decision {
 }
 
 /** This voter's disk state, and whether the ensemble is bootstrapping. Implemented by candidacy.ts. */
-export interface Standing {
-  readonly own: DiskStanding
+export interface VoterState {
+  readonly own: DiskState
   isFirstStart(): boolean
   /** The voters are persisting the bootstrap marker (bootstrap.ts). The election is not decided meanwhile. */
-  isFounding?(now: number): boolean
+  isBootstrapping?(now: number): boolean
 }
 
 const NO_LISTS = (): undefined => undefined
 
-const ALWAYS_COUNTS: Standing = { own: {}, isFirstStart: () => false }
+const ALWAYS_COUNTS: VoterState = { own: {}, isFirstStart: () => false }
 
 export class FastLeaderElection {
   readonly #self: PeerId
@@ -50,7 +50,7 @@ export class FastLeaderElection {
   readonly #peers: ElectionPeers
   readonly #options: ProtocolOptions
   readonly #repairing: boolean
-  readonly #standing: Standing
+  readonly #voterState: VoterState
   readonly #lists: () => FormerLists | undefined
   readonly #ownVote: Vote
   /** Votes of this round, looking or not. */
@@ -73,7 +73,7 @@ export class FastLeaderElection {
       peers: ElectionPeers
       options: ProtocolOptions
       repairing?: boolean
-      standing?: Standing
+      voterState?: VoterState
       /** The former voter sets that this peer knows (quorum/list-change.ts). */
       lists?: () => FormerLists | undefined
       /** A configuration is committed, so a candidate whose log has none cannot win. */
@@ -88,7 +88,7 @@ export class FastLeaderElection {
     this.#peers = setup.peers
     this.#options = setup.options
     this.#repairing = setup.repairing ?? false
-    this.#standing = setup.standing ?? ALWAYS_COUNTS
+    this.#voterState = setup.voterState ?? ALWAYS_COUNTS
     this.#lists = setup.lists ?? NO_LISTS
     this.#ownVote = ownVote
     this.#vote = ownVote
@@ -100,7 +100,7 @@ export class FastLeaderElection {
 
   /** Whether this peer's vote counts. Can change during an election, when the last voter joins a bootstrap. */
   get #votes(): boolean {
-    return this.#rules.takesPart(this.#self, this.#vote) && !this.#repairing && this.#counts(this.#standing.own)
+    return this.#rules.takesPart(this.#self, this.#vote) && !this.#repairing && this.#counts(this.#voterState.own)
   }
 
   get round(): number {
@@ -115,7 +115,13 @@ export class FastLeaderElection {
   notification(): Notification {
     const role = this.#repairing ? 'repairing' : 'looking'
     const lists = this.#vote.electorates ? undefined : this.#lists()
-    const announced = { kind: 'notification', role, ...this.#vote, round: this.#round, ...this.#standing.own } as const
+    const announced = {
+      kind: 'notification',
+      role,
+      ...this.#vote,
+      round: this.#round,
+      ...this.#voterState.own,
+    } as const
     return lists === undefined ? announced : { ...announced, lists }
   }
 
@@ -150,7 +156,7 @@ export class FastLeaderElection {
   }
 
   /** This voter's disk state has changed. */
-  onStanding(now: number): Decision | undefined {
+  onVoterStateChanged(now: number): Decision | undefined {
     this.#announce()
     return this.#decide(now)
   }
@@ -167,7 +173,7 @@ export class FastLeaderElection {
   #candidateIsAbsent(): boolean {
     const { leader } = this.#vote
     if (leader === this.#self || (this.#candidateHeard() && !this.#isStranded())) return false
-    const isUnsynced = this.#unsynced.has(leader) && !this.#standing.isFirstStart()
+    const isUnsynced = this.#unsynced.has(leader) && !this.#voterState.isFirstStart()
     if ([...this.#peers.linked()].includes(leader) && !this.#withdrawn.has(leader) && !isUnsynced) return false
     return [this.#vote, this.#ownVote].some(vote => this.#rules.quorumFor(vote).isQuorum(this.#backers()))
   }
@@ -246,7 +252,7 @@ export class FastLeaderElection {
    */
   #decide(now: number): Decision | undefined {
     this.#preferOwnVote()
-    if (this.#standing.isFounding?.(now)) return undefined
+    if (this.#voterState.isBootstrapping?.(now)) return undefined
     const backers = this.#backers()
     const quorum = this.#rules.quorumFor(this.#vote)
     const heard = this.#ballots.agreeing(() => true).map(peer => this.#ballots.get(peer)?.lists)
@@ -278,8 +284,8 @@ export class FastLeaderElection {
     return true
   }
 
-  #counts({ fresh }: DiskStanding): boolean {
-    return !fresh || this.#standing.isFirstStart()
+  #counts({ fresh }: DiskState): boolean {
+    return !fresh || this.#voterState.isFirstStart()
   }
 
   #announce(): void {

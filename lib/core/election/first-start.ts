@@ -11,17 +11,17 @@ import type { FirstStartWait } from '../peer-status.js'
 import { isDamaged } from './damaged-voter.js'
 
 /** The disk state that a voter announces. */
-export type DiskStanding = Pick<Notification, 'fresh' | 'blank' | 'origin' | 'promised'>
+export type DiskState = Pick<Notification, 'fresh' | 'blank' | 'origin' | 'promised'>
 
 /** All combinations, allocated once, because every step reads the disk state. */
-const STANDINGS: readonly DiskStanding[] = Array.from({ length: 8 }, (_, announced) => ({
+const DISK_STATES: readonly DiskState[] = Array.from({ length: 8 }, (_, announced) => ({
   ...(announced & 1 ? { fresh: true } : {}),
   ...(announced & 2 ? { blank: true } : {}),
   ...(announced & 4 ? { origin: true } : {}),
 }))
 
-export function standingOf(fresh: boolean, blank: boolean, origin: boolean): DiskStanding {
-  return STANDINGS[(fresh ? 1 : 0) + (blank ? 2 : 0) + (origin ? 4 : 0)]!
+export function diskStateOf(fresh: boolean, blank: boolean, origin: boolean): DiskState {
+  return DISK_STATES[(fresh ? 1 : 0) + (blank ? 2 : 0) + (origin ? 4 : 0)]!
 }
 
 type Announced = Pick<Notification, 'role' | 'fresh' | 'blank' | 'origin'>

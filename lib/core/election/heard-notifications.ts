@@ -7,10 +7,10 @@ import type { PeerId } from '../../model/ids.js'
 import type { Notification } from '../../model/messages/messages.js'
 import type { FirstStartWait } from '../peer-status.js'
 import { isDamaged } from './damaged-voter.js'
-import { type DiskStanding, waitsForFirstStart } from './first-start.js'
+import { type DiskState, waitsForFirstStart } from './first-start.js'
 
 /** Ids in ascending order. */
-export interface VoterStandings {
+export interface VoterStates {
   /** They count in no quorum. */
   readonly damaged: readonly PeerId[]
   /** They have never synced with a leader. */
@@ -22,9 +22,9 @@ export class HeardNotifications {
   readonly #self: PeerId
   #voters: ReadonlySet<PeerId>
   readonly #latest = new Map<PeerId, Notification>()
-  #cached: VoterStandings | undefined
+  #cached: VoterStates | undefined
   /** This peer's own disk state when the cache was filled. */
-  #cachedFor: DiskStanding = {}
+  #cachedFor: DiskState = {}
   #cachedForDamaged = false
 
   constructor(self: PeerId, voters: ReadonlySet<PeerId>) {
@@ -55,7 +55,7 @@ export class HeardNotifications {
   }
 
   /** `own` and `damaged` describe the disk of this peer. They matter only if it is a voter. */
-  standings(own: DiskStanding, damaged: boolean): VoterStandings {
+  standings(own: DiskState, damaged: boolean): VoterStates {
     const before = this.#cachedFor
     const same = own.fresh === before.fresh && own.blank === before.blank && own.origin === before.origin
     if (this.#cached === undefined || !same || damaged !== this.#cachedForDamaged) {
@@ -66,7 +66,7 @@ export class HeardNotifications {
     return this.#cached
   }
 
-  #derive(own: Pick<Notification, 'role'> & DiskStanding): VoterStandings {
+  #derive(own: Pick<Notification, 'role'> & DiskState): VoterStates {
     const announced = (voter: PeerId) => (voter === this.#self ? own : this.#latest.get(voter))
     const voters = [...this.#voters].sort((a, b) => a - b)
     return {

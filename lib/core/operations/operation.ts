@@ -64,7 +64,7 @@ export interface LeaderMembers {
    * still run an earlier release. So that txn must remove the member or wait for it.
    */
   mayLog(members: readonly Member[]): boolean
-  newFounding(): string
+  newBootstrapId(): string
 }
 
 export interface PrepareContext {

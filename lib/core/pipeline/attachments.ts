@@ -24,10 +24,10 @@ import type { WatchRegistry } from '../watch/watch-registry.js'
 import { AttachedClient, type ClientTable } from './clients.js'
 import { Confirmation, isOfNoPeer } from './confirmation.js'
 import { EmbeddedSessions } from './embedded-sessions.js'
-import { type AttachmentLife, LocalAttachments } from './local-attachments.js'
+import { type AttachmentHooks, LocalAttachments } from './local-attachments.js'
 import type { Submission } from './submission.js'
 
-export interface AttachmentsSetup {
+export interface AttachmentDependencies {
   readonly self: PeerId
   readonly options: ProtocolOptions
   readonly random: Random
@@ -45,8 +45,8 @@ export interface AttachmentsSetup {
  * | resumed | the leader confirms id and password (`revalidate`) | the same                                          |
  * | local   | at once (local-attachments.ts)                     | it is closed, or its client is silent             |
  */
-export class Attachments implements AttachmentLife {
-  readonly #setup: AttachmentsSetup
+export class Attachments implements AttachmentHooks {
+  readonly #deps: AttachmentDependencies
   readonly #clients: ClientTable
   readonly #watches: WatchRegistry
   readonly #ids: SessionIds
@@ -56,13 +56,13 @@ export class Attachments implements AttachmentLife {
   readonly confirmation = new Confirmation()
   #submission: Submission | undefined
 
-  constructor(setup: AttachmentsSetup, clients: ClientTable, watches: WatchRegistry, now: Now) {
-    this.#setup = setup
+  constructor(deps: AttachmentDependencies, clients: ClientTable, watches: WatchRegistry, now: Now) {
+    this.#deps = deps
     this.#clients = clients
     this.#watches = watches
-    this.#ids = new SessionIds(setup.self, now.wall, setup.random)
-    this.#embedded = new EmbeddedSessions(setup.options.ownThread)
-    this.local = new LocalAttachments(setup.options, clients, this, now.monotonic)
+    this.#ids = new SessionIds(deps.self, now.wall, deps.random)
+    this.#embedded = new EmbeddedSessions(deps.options.ownThread)
+    this.local = new LocalAttachments(deps.options, clients, this, now.monotonic)
   }
 
   // --- leader changes
@@ -94,7 +94,7 @@ export class Attachments implements AttachmentLife {
    * Called for each client under a new leader. Returns true if its requests can continue at once. Otherwise its
    * session is attached or revalidated first, or the client is detached.
    */
-  goesOn(client: AttachedClient, now: Now): boolean {
+  continues(client: AttachedClient, now: Now): boolean {
     if (client.readOnly) this.local.endReadOnly(client)
     else if (!client.attached && client.local) this.local.attach(client, true, now.monotonic)
     else if (!client.attached && client.attachment.resume !== undefined) this.#revalidate(client, now)
@@ -109,8 +109,8 @@ export class Attachments implements AttachmentLife {
    * Undefined for a client that is refused.
    */
   attach(id: ClientId, attachment: Attachment, now: Now): AttachedClient | undefined {
-    const { options, random, outbox } = this.#setup
-    const replica = this.#setup.replica()
+    const { options, random, outbox } = this.#deps
+    const replica = this.#deps.replica()
     if (isAfter(attachment.lastZxidSeen, replica.zxid)) {
       // C3: this replica is behind what the client has seen.
       outbox.put({ kind: 'detachClient', client: id, code: 'CONNECTION_LOSS' })
@@ -144,7 +144,7 @@ export class Attachments implements AttachmentLife {
    * The createSession is submitted. The leader may count the session's timeout from here on, so the lease starts here.
    * A session that is being upgraded is attached already.
    */
-  sessionAsked(client: AttachedClient, { monotonic }: Now): void {
+  sessionRequested(client: AttachedClient, { monotonic }: Now): void {
     client.since = monotonic
     if (client.attached) this.#embedded.attached(client)
   }
@@ -158,8 +158,8 @@ export class Attachments implements AttachmentLife {
   }
 
   /** True while another attachment is revalidating this client's session. */
-  isAskedAbout(client: AttachedClient): boolean {
-    return this.#revalidations.isAskedAbout(client)
+  isBeingResumed(client: AttachedClient): boolean {
+    return this.#revalidations.isBeingResumed(client)
   }
 
   /**
@@ -176,8 +176,8 @@ export class Attachments implements AttachmentLife {
       this.#clients.bind(client)
       client.after = proposed
       // The requested timeout, capped at the one that the leader uses: the lease must end before its deadline (C16).
-      const { sessionTimeoutMinMs } = this.#setup.options
-      const counted = this.#setup.replica().sessions.get(session)?.timeoutMs ?? sessionTimeoutMinMs
+      const { sessionTimeoutMinMs } = this.#deps.options
+      const counted = this.#deps.replica().sessions.get(session)?.timeoutMs ?? sessionTimeoutMinMs
       client.timeoutMs = Math.min(client.timeoutMs, counted)
       this.attached(client, now.monotonic)
     }
@@ -194,7 +194,7 @@ export class Attachments implements AttachmentLife {
     client.attached = true
     if (!client.local) this.#embedded.attached(client)
     const only = readOnly ? { readOnly } : {}
-    this.#setup.outbox.put({ kind: 'attached', client: client.client, session, password, timeoutMs, ...only })
+    this.#deps.outbox.put({ kind: 'attached', client: client.client, session, password, timeoutMs, ...only })
   }
 
   // --- keep-alive
@@ -230,7 +230,7 @@ export class Attachments implements AttachmentLife {
     const client = this.#clients.ofSession(session)
     const leased = this.#embedded.heldUntil(session)
     // The session is local, or only this peer could expire it and would touch it first.
-    const renewsFirst = isAlone && !this.#setup.options.ownThread
+    const renewsFirst = isAlone && !this.#deps.options.ownThread
     const isOurs = client?.attached === true && (client.local || renewsFirst || leased === undefined)
     return isOurs ? now + leaseMs(client.timeoutMs) : leased
   }
@@ -262,12 +262,12 @@ export class Attachments implements AttachmentLife {
   /** Audits the end of a local session, for which there is no txn. */
   ended(session: SessionId, identities: Identities, result: 'OK' | 'SESSION_EXPIRED'): void {
     const nowhere = { path: undefined, zxid: undefined }
-    this.#setup.outbox.audit({ operation: 'closeSession', result, session, identities, ...nowhere })
+    this.#deps.outbox.audit({ operation: 'closeSession', result, session, identities, ...nowhere })
   }
 
   /** Ends the attachment. Its outstanding requests fail, each with what is known of its outcome. */
   detach(client: AttachedClient, code: ErrorCode, outcome?: 'not-applied'): void {
-    const { outbox } = this.#setup
+    const { outbox } = this.#deps
     const lost = code === 'CLOSED' ? 'SESSION_EXPIRED' : code
     for (const { cxid, submitted, refusal } of client.outstanding()) {
       if (cxid === 0) continue
@@ -313,7 +313,7 @@ class Revalidations {
    * True if another client is resuming this client's session, with the right password. Requests submitted after that
    * `revalidate` could be confused with the new client's.
    */
-  isAskedAbout({ session, password }: AttachedClient): boolean {
+  isBeingResumed({ session, password }: AttachedClient): boolean {
     return this.#waiting.some(each => each.session === session && samePassword(each.password, password))
   }
 

@@ -20,7 +20,7 @@ export interface Outstanding {
   /** Submitted to the leader, so it can take effect. */
   submitted: boolean
   /** Its share of the bytes in flight. */
-  bytesUnderWay: number
+  bytesInFlight: number
   /** For a sync: it is answered once this zxid is applied here. */
   syncedAt: Zxid | undefined
   /** Why the leader or this peer refused the request. The refusal is sent in order, and the request has no effect. */
@@ -142,7 +142,7 @@ export class ClientTable {
   readonly syncing = new Set<AttachedClient>()
   /** Outstanding requests of all clients, bounded by `outstandingMax`. */
   outstanding = 0
-  readonly underWay = new UnderWay()
+  readonly inFlight = new InFlightBytes()
 
   add(client: AttachedClient): void {
     this.#byClient.set(client.client, client)
@@ -170,7 +170,7 @@ export class ClientTable {
       identities,
       local,
       submitted: false,
-      bytesUnderWay: 0,
+      bytesInFlight: 0,
       syncedAt: undefined,
       refusal: undefined,
       refusedEagerly: false,
@@ -182,7 +182,7 @@ export class ClientTable {
 
   /** Removes the client's first request, which is complete. */
   shift(client: AttachedClient): void {
-    if (client.first !== undefined) this.underWay.ended(client.first)
+    if (client.first !== undefined) this.inFlight.ended(client.first)
     client.shift()
     this.outstanding -= 1
   }
@@ -193,7 +193,7 @@ export class ClientTable {
     client.gone = true
     if (this.#bySession.get(client.session) === client) this.#bySession.delete(client.session)
     this.outstanding -= client.outstandingCount
-    this.underWay.left(client)
+    this.inFlight.left(client)
   }
 
   all(): AttachedClient[] {
@@ -214,7 +214,7 @@ const SMALL_PART = 1 / 8192
  *   peer closes a full link, which would cost it its leader, or a leader its quorum.
  * - A waiting client submits nothing else meanwhile (C2). Waiting clients resume in FIFO order.
  */
-export class UnderWay {
+export class InFlightBytes {
   #bytes = 0
   readonly #waiting = new Set<AttachedClient>()
 
@@ -226,14 +226,14 @@ export class UnderWay {
       this.#waiting.add(client)
       return false
     }
-    entry.bytesUnderWay = bytes
+    entry.bytesInFlight = bytes
     this.#bytes += bytes
     return true
   }
 
   ended(entry: Outstanding): void {
-    this.#bytes -= entry.bytesUnderWay
-    entry.bytesUnderWay = 0
+    this.#bytes -= entry.bytesInFlight
+    entry.bytesInFlight = 0
   }
 
   left(client: AttachedClient): void {

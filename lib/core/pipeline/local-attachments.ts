@@ -16,7 +16,7 @@ import type { AttachedClient, ClientTable, Outstanding } from './clients.js'
 import { ReadOnlyMode } from './read-only.js'
 
 /** The operations that all attachments share, implemented by attachments.ts. */
-export interface AttachmentLife {
+export interface AttachmentHooks {
   attached(client: AttachedClient, now: number): void
   detach(client: AttachedClient, code: ErrorCode, outcome?: 'not-applied'): void
   /** A local session has ended. */
@@ -26,14 +26,14 @@ export interface AttachmentLife {
 export class LocalAttachments {
   readonly #options: ProtocolOptions
   readonly #clients: ClientTable
-  readonly #life: AttachmentLife
+  readonly #hooks: AttachmentHooks
   readonly #sessions = new LocalSessions()
   readonly #readOnly: ReadOnlyMode
 
-  constructor(options: ProtocolOptions, clients: ClientTable, life: AttachmentLife, now: number) {
+  constructor(options: ProtocolOptions, clients: ClientTable, hooks: AttachmentHooks, now: number) {
     this.#options = options
     this.#clients = clients
-    this.#life = life
+    this.#hooks = hooks
     this.#readOnly = new ReadOnlyMode(options, now)
   }
 
@@ -62,19 +62,19 @@ export class LocalAttachments {
   attach(client: AttachedClient, led: boolean, now: number): void {
     const { session, password, timeoutMs, attachment } = client
     if (!led && !(this.readOnly && attachment.readOnly)) {
-      if (this.readOnly && !attachment.embedded) this.#life.detach(client, 'CONNECTION_LOSS')
+      if (this.readOnly && !attachment.embedded) this.#hooks.detach(client, 'CONNECTION_LOSS')
       return
     }
     if (attachment.resume === undefined) this.#sessions.open(session, password, timeoutMs, now)
     else if (!this.#sessions.resume(session, password, timeoutMs, now))
-      return this.#life.detach(client, 'SESSION_EXPIRED')
+      return this.#hooks.detach(client, 'SESSION_EXPIRED')
     const former = this.#clients.ofSession(session)
-    if (former !== undefined && former !== client) this.#life.detach(former, 'SESSION_MOVED')
+    if (former !== undefined && former !== client) this.#hooks.detach(former, 'SESSION_MOVED')
     // Detaching the former client ends the session if that client had requests in flight (`left`).
-    if (!this.#sessions.has(session)) return this.#life.detach(client, 'SESSION_EXPIRED')
+    if (!this.#sessions.has(session)) return this.#hooks.detach(client, 'SESSION_EXPIRED')
     this.#clients.bind(client)
     client.readOnly = !led
-    this.#life.attached(client, now)
+    this.#hooks.attached(client, now)
   }
 
   /**
@@ -94,7 +94,7 @@ export class LocalAttachments {
   #end(session: SessionId): void {
     if (!this.#sessions.has(session)) return
     this.#sessions.end(session)
-    this.#life.ended(session, [], 'SESSION_EXPIRED')
+    this.#hooks.ended(session, [], 'SESSION_EXPIRED')
   }
 
   get sessionCount(): number {
@@ -121,7 +121,7 @@ export class LocalAttachments {
       if (client !== undefined && (runsWithPeer || !client.idle)) this.#sessions.touch(session, now)
       else {
         this.#end(session)
-        if (client !== undefined) this.#life.detach(client, 'SESSION_EXPIRED')
+        if (client !== undefined) this.#hooks.detach(client, 'SESSION_EXPIRED')
       }
     }
   }
@@ -133,14 +133,14 @@ export class LocalAttachments {
   /** The client closes its local session. No other peer is involved. */
   close(client: AttachedClient): void {
     this.#sessions.end(client.session)
-    this.#life.ended(client.session, client.identities, 'OK')
-    this.#life.detach(client, 'CLOSED', 'not-applied')
+    this.#hooks.ended(client.session, client.identities, 'OK')
+    this.#hooks.detach(client, 'CLOSED', 'not-applied')
   }
 
   /** There is a leader again. The client reconnects, with a new session, and can write. */
   endReadOnly(client: AttachedClient): void {
     this.#end(client.session)
-    this.#life.detach(client, 'CONNECTION_LOSS')
+    this.#hooks.detach(client, 'CONNECTION_LOSS')
   }
 
   /**

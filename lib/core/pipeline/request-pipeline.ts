@@ -14,9 +14,9 @@ import type { Identities } from '../../model/tree/acl.js'
 import { isAfter, type Zxid } from '../../model/zxid.js'
 import type { Attachment, Now } from '../input.js'
 import { WatchRegistry } from '../watch/watch-registry.js'
-import { Attachments, type AttachmentsSetup } from './attachments.js'
+import { type AttachmentDependencies, Attachments } from './attachments.js'
 import { type AttachedClient, ClientTable } from './clients.js'
-import { RequestStations, type StationsSetup } from './request-stages.js'
+import { RequestStations, type StagesDependencies } from './request-stages.js'
 import type { Submission } from './submission.js'
 
 /** An attached client, as an operator sees it. */
@@ -33,26 +33,26 @@ export class RequestPipeline {
   readonly table = new ClientTable()
   readonly watches: WatchRegistry
   readonly attachments: Attachments
-  readonly stations: RequestStations
+  readonly stages: RequestStations
 
-  constructor(setup: AttachmentsSetup & StationsSetup, now: Now) {
-    this.watches = new WatchRegistry((client, event) => setup.outbox.put({ kind: 'notify', client, event }))
-    this.attachments = new Attachments(setup, this.table, this.watches, now)
-    this.stations = new RequestStations(setup, this.table, this.watches, this.attachments)
+  constructor(deps: AttachmentDependencies & StagesDependencies, now: Now) {
+    this.watches = new WatchRegistry((client, event) => deps.outbox.put({ kind: 'notify', client, event }))
+    this.attachments = new Attachments(deps, this.table, this.watches, now)
+    this.stages = new RequestStations(deps, this.table, this.watches, this.attachments)
   }
 
   // --- clients
 
   attach(id: ClientId, attachment: Attachment, now: Now): void {
     const client = this.attachments.attach(id, attachment, now)
-    if (client !== undefined) this.stations.submitAll(client, now)
+    if (client !== undefined) this.stages.submitAll(client, now)
   }
 
   request(id: ClientId, cxid: number, request: Request, now: Now): void {
     const client = this.table.get(id)
     if (client === undefined) return
     client.taken = cxid
-    this.stations.admit(client, cxid, request, now)
+    this.stages.admit(client, cxid, request, now)
   }
 
   /** The client left without closing its session, which lives on until it expires. */
@@ -68,13 +68,13 @@ export class RequestPipeline {
     this.attachments.led(submission)
     const inDoubt = new RequestsInDoubt(unapplied)
     for (const client of this.table.all()) {
-      if (!this.attachments.goesOn(client, now)) continue
+      if (!this.attachments.continues(client, now)) continue
       const isHere = inDoubt.reconcile(client)
-      for (const entry of client.outstanding()) if (!entry.submitted) this.table.underWay.ended(entry)
+      for (const entry of client.outstanding()) if (!entry.submitted) this.table.inFlight.ended(entry)
       if (isHere) this.#proceed(client, now)
       else this.attachments.detach(client, 'SESSION_MOVED')
     }
-    this.stations.goOn(now)
+    this.stages.resumeWaiting(now)
     this.attachments.confirmation.ask(submission, now)
   }
 
@@ -104,8 +104,8 @@ export class RequestPipeline {
   }
 
   #proceed(client: AttachedClient, now: Now): void {
-    this.stations.submitAll(client, now)
-    this.stations.answerTurn(client, now)
+    this.stages.submitAll(client, now)
+    this.stages.answerReady(client, now)
   }
 
   *attached(): Iterable<ClientSummary> {

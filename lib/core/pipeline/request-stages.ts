@@ -30,7 +30,7 @@ import type { AttachedClient, ClientTable, Outstanding } from './clients.js'
 import { refusedEagerly } from './eager-acl-check.js'
 import { isRefusedReadOnly } from './read-only.js'
 
-export interface StationsSetup {
+export interface StagesDependencies {
   readonly options: ProtocolOptions
   readonly access: Access
   readonly outbox: Outbox
@@ -50,13 +50,13 @@ export interface StationsSetup {
  * | looking   | admit, and wait                                           | admit, and wait        |
  */
 export class RequestStations {
-  readonly #setup: StationsSetup
+  readonly #deps: StagesDependencies
   readonly #clients: ClientTable
   readonly #watches: WatchRegistry
   readonly #attachments: Attachments
 
-  constructor(setup: StationsSetup, clients: ClientTable, watches: WatchRegistry, attachments: Attachments) {
-    this.#setup = setup
+  constructor(deps: StagesDependencies, clients: ClientTable, watches: WatchRegistry, attachments: Attachments) {
+    this.#deps = deps
     this.#clients = clients
     this.#watches = watches
     this.#attachments = attachments
@@ -74,15 +74,15 @@ export class RequestStations {
     const upgrade = this.#attachments.local.upgrade(client, request)
     const entry = this.#clients.push(client, cxid, request)
     if (client.readOnly && isRefusedReadOnly(request, isRead(request))) entry.refusal = 'NOT_READ_ONLY'
-    if (this.#setup.storageLow() && needsSpace(request)) entry.refusal = 'STORAGE_LOW'
+    if (this.#deps.storageLow() && needsSpace(request)) entry.refusal = 'STORAGE_LOW'
     // Both are queued first, since a leader may detach its client inside `submit`.
     if (upgrade !== undefined) this.#submit(client, upgrade, now)
     if (client.attached && !isRead(request)) this.#submit(client, entry, now)
-    this.answerTurn(client, now)
+    this.answerReady(client, now)
   }
 
   #isOverloaded({ attachment }: AttachedClient, request: Request): boolean {
-    return this.#clients.outstanding >= this.#setup.options.outstandingMax && !keepsSession(request, attachment)
+    return this.#clients.outstanding >= this.#deps.options.outstandingMax && !keepsSession(request, attachment)
   }
 
   /**
@@ -92,7 +92,7 @@ export class RequestStations {
   #refuseOverload(client: AttachedClient, cxid: number, now: Now): void {
     if (client.attachment.embedded) return this.#fail(client, cxid, 'OVERLOADED')
     this.#clients.push(client, cxid, { kind: 'ping' }).refusal = 'THROTTLED_OP'
-    this.answerTurn(client, now)
+    this.answerReady(client, now)
   }
 
   // --- submit
@@ -105,10 +105,10 @@ export class RequestStations {
   }
 
   /** Resumes the clients that waited for the bytes in flight to drop. */
-  goOn(now: Now): void {
-    const { underWay } = this.#clients
-    const { underWayBytesMax } = this.#setup.options
-    for (let next = underWay.next(underWayBytesMax); next !== undefined; next = underWay.next(underWayBytesMax))
+  resumeWaiting(now: Now): void {
+    const { inFlight } = this.#clients
+    const { underWayBytesMax } = this.#deps.options
+    for (let next = inFlight.next(underWayBytesMax); next !== undefined; next = inFlight.next(underWayBytesMax))
       this.submitAll(next, now)
   }
 
@@ -125,10 +125,10 @@ export class RequestStations {
       entry.refusal = 'UNIMPLEMENTED'
       return
     }
-    if (this.#attachments.isAskedAbout(client) || this.#refuseEagerly(client, entry)) return
-    if (!this.#clients.underWay.begins(client, entry, this.#setup.options.underWayBytesMax)) return
+    if (this.#attachments.isBeingResumed(client) || this.#refuseEagerly(client, entry)) return
+    if (!this.#clients.inFlight.begins(client, entry, this.#deps.options.underWayBytesMax)) return
     entry.submitted = true
-    if (entry.cxid === 0) this.#attachments.sessionAsked(client, now)
+    if (entry.cxid === 0) this.#attachments.sessionRequested(client, now)
     if (entry.request.kind === 'sync') client.syncSubmitted(entry)
     const { session } = client
     const { cxid, identities } = entry
@@ -140,7 +140,7 @@ export class RequestStations {
 
   /** True if this peer refuses the request. The reply is sent in order, with zxid 0, since there is no txn. */
   #refuseEagerly({ session }: AttachedClient, entry: Outstanding): boolean {
-    const { options, access, replica, outbox } = this.#setup
+    const { options, access, replica, outbox } = this.#deps
     if (!options.eagerAclCheck) return false
     const { request, identities } = entry
     const refusal = refusedEagerly(request, identities, replica().tree, access)
@@ -164,7 +164,7 @@ export class RequestStations {
           this.#clients.shift(client)
           this.#reply(client, first.cxid, response)
         } else if (proposal.txn.kind === 'createSession') this.#sessionCreated(client, now)
-        this.answerTurn(client, now, true)
+        this.answerReady(client, now, true)
       } else if (client.attached && proposal.cxid !== 0 && closedSession === undefined) {
         // The session is in use at another peer (S6), so this client is detached. A new leader does not know of the
         // move, and could accept a request from here after later ones of the same client (C2).
@@ -173,12 +173,12 @@ export class RequestStations {
     }
     if (closedSession !== undefined)
       this.#attachments.sessionClosed(closedSession, proposal.cxid === 0 ? 'SESSION_EXPIRED' : 'CLOSED')
-    for (const waiting of this.#clients.syncing) this.answerTurn(waiting, now)
-    this.goOn(now)
+    for (const waiting of this.#clients.syncing) this.answerReady(waiting, now)
+    this.resumeWaiting(now)
   }
 
   #notify(changes: readonly TreeChange[], zxid: Zxid): void {
-    const { access, replica } = this.#setup
+    const { access, replica } = this.#deps
     const mayRead = eventReaders(access, replica().tree, changes, id => this.#clients.get(id)?.identities)
     this.#watches.fire(changes, zxid, mayRead)
   }
@@ -196,13 +196,13 @@ export class RequestStations {
     if (client === undefined || entry === undefined) return
     client.syncAnswered(entry, zxid)
     this.#clients.syncing.add(client)
-    this.answerTurn(client, now)
-    this.goOn(now)
+    this.answerReady(client, now)
+    this.resumeWaiting(now)
   }
 
   refused(message: Refused, now: Now): void {
     this.#refuse(message, now)
-    this.goOn(now)
+    this.resumeWaiting(now)
   }
 
   #refuse({ session, cxid, code }: Refused, now: Now): void {
@@ -212,7 +212,7 @@ export class RequestStations {
     const entry = client.outstanding().find(each => each.cxid === cxid)
     if (entry === undefined || !entry.submitted) return
     entry.refusal = code
-    this.answerTurn(client, now)
+    this.answerReady(client, now)
   }
 
   // --- answer
@@ -224,7 +224,7 @@ export class RequestStations {
    * leader, since they must not see their session's next write. That write must head the queue when its txn is applied,
    * or it would seem lost and be submitted twice.
    */
-  answerTurn(client: AttachedClient, now: Now, behindApplied = false): void {
+  answerReady(client: AttachedClient, now: Now, behindApplied = false): void {
     for (let first = client.first; first !== undefined && !client.gone; first = client.first) {
       const { request, identities, syncedAt, refusal, refusedEagerly, cxid } = first
       if (refusal !== undefined) {
@@ -238,7 +238,7 @@ export class RequestStations {
         if ((!this.#attachments.serves(client) && !behindApplied) || !client.attached) return
         this.#clients.shift(client)
         this.#read(client, cxid, request, identities)
-      } else if (request.kind === 'sync' && syncedAt !== undefined && isAtMost(syncedAt, this.#setup.replica().zxid)) {
+      } else if (request.kind === 'sync' && syncedAt !== undefined && isAtMost(syncedAt, this.#deps.replica().zxid)) {
         this.#clients.shift(client)
         this.#reply(client, cxid, DONE)
         if (client.syncEnds(first)) this.submitAll(client, now)
@@ -264,24 +264,24 @@ export class RequestStations {
     const response = this.#answer(client, request, identities)
     if (response === 'ANSWER_TOO_LARGE') return this.#fail(client, cxid, response)
     const { session } = client
-    for (const event of auditedRead(request, { session, identities }, response)) this.#setup.outbox.audit(event)
+    for (const event of auditedRead(request, { session, identities }, response)) this.#deps.outbox.audit(event)
     this.#reply(client, cxid, response)
   }
 
   #answer({ client, session }: AttachedClient, request: ReadRequest, identities: Identities): Answer {
     const watches = this.#watches.forClient(client)
-    const { access, replica, options } = this.#setup
+    const { access, replica, options } = this.#deps
     const { answerBytesMax } = options
     return answerRead(request, { replica: replica(), access, session, identities, watches, answerBytesMax })
   }
 
-  #reply({ client }: AttachedClient, cxid: number, response: Response, zxid = this.#setup.replica().zxid): void {
-    this.#setup.outbox.put({ kind: 'reply', client, cxid, zxid, response })
+  #reply({ client }: AttachedClient, cxid: number, response: Response, zxid = this.#deps.replica().zxid): void {
+    this.#deps.outbox.put({ kind: 'reply', client, cxid, zxid, response })
   }
 
   /** This peer refuses the request, so it is not applied. */
   #fail({ client }: AttachedClient, cxid: number, code: ErrorCode): void {
-    this.#setup.outbox.put({ kind: 'fail', client, cxid, code, outcome: 'not-applied' })
+    this.#deps.outbox.put({ kind: 'fail', client, cxid, code, outcome: 'not-applied' })
   }
 }
 

@@ -45,7 +45,7 @@ export class MemberLists {
   /** The quorum system of the active configuration. It is the same object until that changes. */
   get quorum(): Quorum {
     const list = this.inForce
-    if (this.#cached?.list !== list) this.#cached = { list, quorum: quorumInEach(electoratesOf(list)) }
+    if (this.#cached?.list !== list) this.#cached = { list, quorum: quorumInEach(voterSetsOf(list)) }
     return this.#cached.quorum
   }
 
@@ -68,11 +68,11 @@ export class MemberLists {
    */
   mayLead(peer: PeerId): boolean {
     const lists = [this.#source.applied() ?? [], this.#source.unapplied()].flat()
-    return lists.flatMap(electoratesOf).some(voters => voters.some(({ id }) => id === peer))
+    return lists.flatMap(voterSetsOf).some(voters => voters.some(({ id }) => id === peer))
   }
 }
 
 /** The voter sets of a configuration: two if it is joint. A decision needs a quorum in each. */
-export function electoratesOf({ members, former }: LoggedList): readonly Electorate[] {
+export function voterSetsOf({ members, former }: LoggedList): readonly Electorate[] {
   return (former === undefined ? [members] : [former, members]).map(each => electorateOf({ members: each }))
 }

@@ -188,8 +188,8 @@ export class DataTree {
   }
 
   /** A live view of the paths of containers and TTL znodes. */
-  get mortal(): ReadonlySet<string> {
-    return this.#contents.mortal
+  get reapable(): ReadonlySet<string> {
+    return this.#contents.reapable
   }
 
   /** Each znode that has children, with their number; in no promised order, not to be held across changes. */

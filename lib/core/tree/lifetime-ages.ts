@@ -3,7 +3,7 @@
  * tracks it, and the leader's reaper reads it.
  * - The times in a Stat are not used: they come from wall clocks, and setting a clock must not end a lifetime.
  * - A lifetime is never cut short. It starts again if the leader's process is younger than the data.
- * - There is at most one entry per path of `tree.mortal`.
+ * - There is at most one entry per path of `tree.reapable`.
  */
 import type { TreeChange } from '../../model/tree/tree-change.js'
 import type { Znode } from '../../model/tree/znode.js'
@@ -26,7 +26,7 @@ export class LifetimeAges {
   replaced(tree: DataTree, now: number): void {
     const before = this.#known
     this.#known = new Map()
-    for (const path of tree.mortal) {
+    for (const path of tree.reapable) {
       const { mzxid } = tree.get(path)!
       const known = before.get(path)
       this.#known.set(path, known !== undefined && sameZxid(known.mzxid, mzxid) ? known : { mzxid, since: now })
@@ -34,9 +34,9 @@ export class LifetimeAges {
   }
 
   applied(changes: readonly TreeChange[], tree: DataTree, now: number): void {
-    if (tree.mortal.size === 0 && this.#known.size === 0) return
+    if (tree.reapable.size === 0 && this.#known.size === 0) return
     for (const { path } of changes) {
-      if (tree.mortal.has(path)) this.#known.set(path, { mzxid: tree.get(path)!.mzxid, since: now })
+      if (tree.reapable.has(path)) this.#known.set(path, { mzxid: tree.get(path)!.mzxid, since: now })
       else this.#known.delete(path)
     }
   }

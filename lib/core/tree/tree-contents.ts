@@ -20,7 +20,7 @@ export class TreeContents {
   readonly digest = new TreeDigest()
   readonly ephemerals = new Ephemerals()
   /** Containers and TTL znodes. */
-  readonly mortal = new Set<string>()
+  readonly reapable = new Set<string>()
   /** The size of all paths and data. */
   bytes = 0
 
@@ -33,7 +33,7 @@ export class TreeContents {
     if (path !== '/') this.children.add(path, row)
     this.digest.add(path, znode)
     this.bytes += sizeOf(path, znode)
-    if (isMark(znode.owner)) this.mortal.add(path)
+    if (isMark(znode.owner)) this.reapable.add(path)
     else if (znode.owner !== undefined) this.ephemerals.add(znode.owner, path)
     return true
   }
@@ -50,7 +50,7 @@ export class TreeContents {
     this.children.remove(path, this.znodes.remove(path))
     this.digest.subtract(path, znode)
     this.bytes -= sizeOf(path, znode)
-    if (isMark(znode.owner)) this.mortal.delete(path)
+    if (isMark(znode.owner)) this.reapable.delete(path)
     else if (znode.owner !== undefined) this.ephemerals.remove(znode.owner, path)
   }
 }

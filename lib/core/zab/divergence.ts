@@ -24,21 +24,21 @@ export class Divergence {
    * Compares the digest in a learner's pong. Ignores a zxid that this leader has not reached or has no digest for. The
    * digest of an earlier release omits the znodes below `/zookeeper/`, so only the rest is compared.
    */
-  onMark(learner: LearnerProgress, mark: StateMark): void {
-    const { marks, established } = this.#leadership
-    const own = marks.at(mark.zxid)
+  onMark(learner: LearnerProgress, checksum: StateMark): void {
+    const { checksums, established } = this.#leadership
+    const own = checksums.at(checksum.zxid)
     // A quarantined learner is already known to be wrong.
     if (!established || own === undefined || learner.stage !== 'active' || learner.setAside) return
-    if (sameDigest(own, mark.digest)) {
-      learner.agreedAt = mark.zxid
+    if (sameDigest(own, checksum.digest)) {
+      learner.agreedAt = checksum.zxid
       if (learner.differsAt !== undefined) {
         this.#leadership.drop(learner, 'its digest matches the leader again')
         return
       }
     } else if (learner.differsAt === undefined) {
-      learner.differsAt = mark.zxid
+      learner.differsAt = checksum.zxid
       learner.agreedAt = undefined
-      this.#notify(learner, mark.zxid, false)
+      this.#notify(learner, checksum.zxid, false)
     }
     this.#decide()
   }
@@ -68,7 +68,7 @@ export class Divergence {
    * - One against one decides nothing. Only the leader serves until a third voter reports.
    */
   #decide(): void {
-    const { learners, outbox, marks, events, quorum, self } = this.#leadership
+    const { learners, outbox, checksums, events, quorum, self } = this.#leadership
     const voters = [...learners.values()].filter(each => each.votes && quorum.voters.has(each.peer) && !each.setAside)
     const against = voters.filter(each => each.differsAt !== undefined)
     const agreeing = (from: Zxid): PeerId[] => {
@@ -82,7 +82,7 @@ export class Divergence {
         'error',
         `the state of this leader differs from that of peers ${peers}; it steps down and needs a snapshot`,
       )
-      marks.setAside()
+      checksums.setAside()
       events.diverged()
       this.#leadership.stepDown('its state differs from the majority')
       return

@@ -50,7 +50,7 @@ export class EpochKeeper {
     return current === 0 && (electorates === undefined || this.#savingMarker !== undefined)
   }
   /** This peer is unsynced, and no bootstrap marker is being written. */
-  get mayFound(): boolean {
+  get mayBootstrap(): boolean {
     return this.fresh && this.#savingMarker === undefined
   }
 
@@ -58,13 +58,13 @@ export class EpochKeeper {
    * Writes the bootstrap marker (election/bootstrap.ts).
    * @param epoch saved as the accepted epoch, unless a higher one is accepted.
    */
-  found(epoch: number): void {
+  saveBootstrapMarker(epoch: number): void {
     const accepted = Math.max(epoch, this.accepted)
     this.#savingMarker = this.#save({ accepted, current: 0, electorates: [this.#present] })
   }
 
   /** True when this operation has made the bootstrap marker durable. */
-  founded(op: OperationNumber): boolean {
+  bootstrapMarkerSaved(op: OperationNumber): boolean {
     if (op !== this.#savingMarker) return false
     this.#savingMarker = undefined
     return true

@@ -36,12 +36,12 @@ export class HandoverPause {
   }
 
   /** The last role ended before a leader was established. */
-  nobodyElseLeads(): void {
+  noLeaderEstablished(): void {
     this.#needed = true
   }
 
   /** A leader was established, so an earlier failure to join one does not matter. */
-  somebodyLed(): void {
+  leaderEstablished(): void {
     this.#needed = false
   }
 }

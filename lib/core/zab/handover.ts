@@ -33,7 +33,7 @@ export class Handover {
   }
 
   /** True when all proposals are committed and acknowledged by every active voter. A closing leader waits for this. */
-  get everybodyHasAll(): boolean {
+  get isFullyReplicated(): boolean {
     const { log, learners, quorum } = this.#leadership
     if (!sameZxid(log.committed, log.last)) return false
     const voters = [...learners.values()].filter(each => each.votes && each.stage === 'active')
@@ -56,7 +56,7 @@ export class Handover {
   #retire(now: number): void {
     const { log } = this.#leadership
     this.#retireBy ??= now + this.#tickMs
-    if (log.lists.length === 0 && (this.everybodyHasAll || now >= this.#retireBy))
+    if (log.lists.length === 0 && (this.isFullyReplicated || now >= this.#retireBy))
       this.#leadership.stepDown('it hands over because it is no longer a voter')
   }
 

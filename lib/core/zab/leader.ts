@@ -21,7 +21,7 @@ import type { HandoverPause } from './handover-pause.js'
 import { LeaderBroadcast } from './leader-broadcast.js'
 import { LeaderDiscovery } from './leader-discovery.js'
 import { LeaderSynchronization } from './leader-synchronization.js'
-import type { Leadership, LeadershipSetup } from './leadership.js'
+import type { Leadership, LeadershipDependencies } from './leadership.js'
 import { LearnerProgress } from './learner-progress.js'
 import { Liveness } from './liveness.js'
 import { Silence } from './silence.js'
@@ -29,7 +29,7 @@ import type { StateMarks } from './state-marks.js'
 import type { ZabEvents } from './zab-events.js'
 import type { History } from './zab-log.js'
 
-export interface LeaderSetup extends LeadershipSetup {
+export interface LeaderDependencies extends LeadershipDependencies {
   readonly handoverPause: HandoverPause
   readonly options: ProtocolOptions
 }
@@ -40,7 +40,7 @@ export class Leader implements Leadership {
   readonly events: ZabEvents
   readonly epochs: EpochKeeper
   readonly log: History
-  readonly marks: StateMarks
+  readonly checksums: StateMarks
   readonly firstStart: boolean
   readonly reconfigurable: boolean
   readonly isFresh: (voter: PeerId) => boolean
@@ -52,7 +52,7 @@ export class Leader implements Leadership {
   /** Monotonic time of the step in which this leader was established. */
   establishedAt: number | undefined
 
-  readonly #setup: LeaderSetup
+  readonly #deps: LeaderDependencies
   readonly #discovery: LeaderDiscovery
   readonly #synchronization: LeaderSynchronization
   readonly #broadcast: LeaderBroadcast
@@ -67,29 +67,29 @@ export class Leader implements Leadership {
   #establishBy: number
   #ended = false
 
-  constructor(setup: LeaderSetup, now: number) {
-    this.self = setup.self
-    this.#setup = setup
-    this.outbox = setup.outbox
-    this.events = setup.events
-    this.epochs = setup.epochs
-    this.log = setup.log
-    this.marks = setup.marks
-    this.firstStart = setup.firstStart
-    this.reconfigurable = setup.reconfigurable
-    this.isFresh = setup.isFresh
-    this.#establishBy = now + setup.options.initLimitTicks * setup.options.tickMs
-    this.#liveness = new Liveness(this, setup.options.tickMs, now)
-    this.#silence = new Silence(this, setup.options, now)
-    this.#handover = new Handover(this, setup.handoverPause, setup.options)
+  constructor(deps: LeaderDependencies, now: number) {
+    this.self = deps.self
+    this.#deps = deps
+    this.outbox = deps.outbox
+    this.events = deps.events
+    this.epochs = deps.epochs
+    this.log = deps.log
+    this.checksums = deps.checksums
+    this.firstStart = deps.firstStart
+    this.reconfigurable = deps.reconfigurable
+    this.isFresh = deps.isFresh
+    this.#establishBy = now + deps.options.initLimitTicks * deps.options.tickMs
+    this.#liveness = new Liveness(this, deps.options.tickMs, now)
+    this.#silence = new Silence(this, deps.options, now)
+    this.#handover = new Handover(this, deps.handoverPause, deps.options)
     this.#discovery = new LeaderDiscovery(this, this.#liveness)
     this.#divergence = new Divergence(this)
-    this.#synchronization = new LeaderSynchronization(this, this.#liveness, this.#divergence, setup.options)
+    this.#synchronization = new LeaderSynchronization(this, this.#liveness, this.#divergence, deps.options)
     this.#broadcast = new LeaderBroadcast(this)
   }
 
   get quorum(): Quorum {
-    return this.#setup.quorum
+    return this.#deps.quorum
   }
   get port(): Outbox {
     return this.outbox
@@ -218,11 +218,11 @@ export class Leader implements Leadership {
 
   /** True when a leader that is closing can leave. */
   get handedOver(): boolean {
-    return this.#handover.everybodyHasAll
+    return this.#handover.isFullyReplicated
   }
 
   tick(now: number): void {
-    const { tickMs, syncLimitTicks, initLimitTicks } = this.#setup.options
+    const { tickMs, syncLimitTicks, initLimitTicks } = this.#deps.options
     this.#silence.step(now)
     // Checked in every step, because the pings for syncs keep postponing the next heartbeat (Z24).
     if (this.established && this.#liveness.silentMs(now) > syncLimitTicks * tickMs)
@@ -294,7 +294,7 @@ export class Leader implements Leadership {
     if (this.#ended || this.established || this.phase !== 'synchronization' || !this.#synchronization.quorumSynced)
       return
     // This peer won because no other was a candidate. It has the best log, but its state has diverged.
-    if (this.marks.diverged) return this.stepDown('its state has diverged')
+    if (this.checksums.diverged) return this.stepDown('its state has diverged')
     this.established = true
     this.epochs.settle()
     this.establishedAt = this.#silence.steppedAt

@@ -8,7 +8,7 @@ import type { StateMarks } from './state-marks.js'
 import type { ZabEvents } from './zab-events.js'
 import type { History } from './zab-log.js'
 
-export interface LeadershipSetup {
+export interface LeadershipDependencies {
   readonly self: PeerId
   /** Changes with each configuration that this leader proposes, so it must not be cached. */
   readonly quorum: Quorum
@@ -16,7 +16,7 @@ export interface LeadershipSetup {
   readonly events: ZabEvents
   readonly epochs: EpochKeeper
   readonly log: History
-  readonly marks: StateMarks
+  readonly checksums: StateMarks
   /** The ensemble is bootstrapping, so unsynced voters count. Otherwise they count only once synced (Z29). */
   readonly firstStart: boolean
   /** The configuration is dynamic, so a non-voting learner may have been a voter. */
@@ -25,7 +25,7 @@ export interface LeadershipSetup {
   isFresh(voter: PeerId): boolean
 }
 
-export interface Leadership extends LeadershipSetup {
+export interface Leadership extends LeadershipDependencies {
   readonly learners: Map<PeerId, LearnerProgress>
   /** The new epoch; zero until discovery has chosen it. */
   epoch: number

@@ -35,13 +35,13 @@ type Stage =
   | 'acknowledged'
   | 'broadcast'
 
-export interface LearnerSetup {
+export interface LearnerDependencies {
   readonly leader: PeerId
   readonly role: MemberRole
   readonly outbox: Outbox
   readonly events: ZabEvents
   readonly epochs: EpochKeeper
-  readonly marks: StateMarks
+  readonly checksums: StateMarks
   readonly options: ProtocolOptions
   /** This peer's log is damaged. It syncs as an observer, then rejoins in its own role (election/damaged-voter.ts). */
   readonly repairing?: boolean
@@ -55,7 +55,7 @@ export class Learner {
   readonly #outbox: Outbox
   readonly #events: ZabEvents
   readonly #epochs: EpochKeeper
-  readonly #marks: StateMarks
+  readonly #checksums: StateMarks
   readonly #options: ProtocolOptions
   readonly #repairing: boolean
   readonly #firstStart: boolean
@@ -73,16 +73,16 @@ export class Learner {
   #suspended = false
   #ended = false
 
-  constructor(setup: LearnerSetup, log: History, link: LinkId, now: number) {
-    this.leader = setup.leader
-    this.role = setup.role
-    this.#outbox = setup.outbox
-    this.#events = setup.events
-    this.#epochs = setup.epochs
-    this.#marks = setup.marks
-    this.#options = setup.options
-    this.#repairing = setup.repairing ?? false
-    this.#firstStart = setup.firstStart
+  constructor(deps: LearnerDependencies, log: History, link: LinkId, now: number) {
+    this.leader = deps.leader
+    this.role = deps.role
+    this.#outbox = deps.outbox
+    this.#events = deps.events
+    this.#epochs = deps.epochs
+    this.#checksums = deps.checksums
+    this.#options = deps.options
+    this.#repairing = deps.repairing ?? false
+    this.#firstStart = deps.firstStart
     this.#log = log
     this.#link = link
     this.#heardAt = now
@@ -237,7 +237,7 @@ export class Learner {
       currentEpoch: this.#epochs.current,
       lastZxid: this.#log.last,
       counted: counted && (!this.#epochs.fresh || this.#firstStart),
-      ...(this.#marks.diverged ? { setAside: true } : {}),
+      ...(this.#checksums.diverged ? { setAside: true } : {}),
     })
   }
 
@@ -336,7 +336,7 @@ export class Learner {
   #onPing(number: number, heard: number): void {
     this.#events.pinged(heard)
     const touched = this.#events.takeTouches(number)
-    const mark = this.established ? this.#marks.newest : undefined
+    const mark = this.established ? this.#checksums.newest : undefined
     this.#outbox.send(this.#link!, { kind: 'pong', number, touched, ...(mark === undefined ? {} : { mark }) })
   }
 
@@ -344,7 +344,7 @@ export class Learner {
   #onDiverged(judged: boolean): boolean {
     if (!this.established) return false
     this.#suspended = true
-    if (judged) this.#marks.setAside()
+    if (judged) this.#checksums.setAside()
     this.#events.diverged()
     return true
   }

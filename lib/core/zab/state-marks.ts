@@ -8,11 +8,11 @@ import type { StateDigest, StateMark } from '../../model/tree/digest.js'
 import { sameZxid, type Zxid } from '../../model/zxid.js'
 
 /** A learner that lags behind the oldest digest is not compared. */
-const MARKS_MAX = 256
+const CHECKSUMS_MAX = 256
 
 export class StateMarks {
   readonly #every: number
-  #marks: StateMark[] = []
+  #checksums: StateMark[] = []
   #diverged = false
 
   /** @param every a digest is recorded when the counter of a zxid is a multiple of this. */
@@ -23,22 +23,22 @@ export class StateMarks {
   /** The txn `zxid` has been applied. `digest` is called only if one is recorded at this zxid. */
   applied(zxid: Zxid, digest: () => StateDigest): void {
     if (zxid.counter !== 1 && zxid.counter % this.#every !== 0) return
-    this.#marks.push({ zxid, digest: digest() })
-    if (this.#marks.length > MARKS_MAX) this.#marks = this.#marks.slice(MARKS_MAX / 2)
+    this.#checksums.push({ zxid, digest: digest() })
+    if (this.#checksums.length > CHECKSUMS_MAX) this.#checksums = this.#checksums.slice(CHECKSUMS_MAX / 2)
   }
 
   get newest(): StateMark | undefined {
-    return this.#marks.at(-1)
+    return this.#checksums.at(-1)
   }
 
   /** In ascending order. */
   get all(): readonly StateMark[] {
-    return this.#marks
+    return this.#checksums
   }
 
   at(zxid: Zxid): StateDigest | undefined {
-    for (let index = this.#marks.length - 1; index >= 0; index--)
-      if (sameZxid(this.#marks[index]!.zxid, zxid)) return this.#marks[index]!.digest
+    for (let index = this.#checksums.length - 1; index >= 0; index--)
+      if (sameZxid(this.#checksums[index]!.zxid, zxid)) return this.#checksums[index]!.digest
     return undefined
   }
 
@@ -53,7 +53,7 @@ export class StateMarks {
 
   /** A snapshot has replaced the state. */
   replaced(): void {
-    this.#marks = []
+    this.#checksums = []
     this.#diverged = false
   }
 }

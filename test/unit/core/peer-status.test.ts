@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { type PeerStatus, saysTheSame } from '../../../lib/core/peer-status.js'
+import { type PeerStatus, sameStatus } from '../../../lib/core/peer-status.js'
 import { lookingStatus, otherStatus } from '../../support/peer-statuses.js'
 
 /** These fields are read on request. A change of these alone is not reported. */
@@ -15,12 +15,12 @@ describe('the status of a peer', () => {
   for (const [name, value] of Object.entries(otherStatus)) {
     const isReported = !asked.includes(name)
     it(`is ${isReported ? 'reported' : 'not reported'} when only ${name} changes`, () => {
-      expect(saysTheSame(lookingStatus, { ...lookingStatus, [name]: value })).to.equal(!isReported)
+      expect(sameStatus(lookingStatus, { ...lookingStatus, [name]: value })).to.equal(!isReported)
     })
   }
 
   it('is not reported when the lists of voters are equal', () => {
     const damagedVoters = [...otherStatus.damagedVoters]
-    expect(saysTheSame(otherStatus, { ...otherStatus, damagedVoters })).to.equal(true)
+    expect(sameStatus(otherStatus, { ...otherStatus, damagedVoters })).to.equal(true)
   })
 })

@@ -28,7 +28,7 @@ describe('state machine', () => {
     const state = begin()
     for (let counter = 1; counter <= 9; counter++) state.apply(created(counter), 0)
     expect(state.replica.zxid).to.deep.equal(zxid(1, 9))
-    expect(state.marks.all.map(each => each.zxid.counter)).to.deep.equal([1, 4, 8])
+    expect(state.checksums.all.map(each => each.zxid.counter)).to.deep.equal([1, 4, 8])
   })
 
   it('is replaced by a snapshot, with the same digest and no recorded ones', () => {
@@ -37,7 +37,7 @@ describe('state machine', () => {
     for (let counter = 1; counter <= 3; counter++) other.apply(created(counter), 0)
     expect(state.replace(other.replica.image(), 0)).to.equal(true)
     expect(state.replica.digest).to.deep.equal(other.replica.digest)
-    expect(state.marks.all).to.deep.equal([])
+    expect(state.checksums.all).to.deep.equal([])
     expect(state.replica.tree.has('/zookeeper/config')).to.equal(true)
   })
 

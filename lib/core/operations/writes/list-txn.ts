@@ -37,7 +37,7 @@ export function beginChange(leader: LeaderMembers, members: readonly Member[], c
     members,
     ...(sameElectorate(electorateOf(before), electorateOf({ members })) ? {} : { former: before.members }),
     lastId: added.map(({ id }) => id).reduce(laterId, before.lastId ?? before.members.at(-1)!.id),
-    founding: before.founding ?? leader.newFounding(),
+    founding: before.founding ?? leader.newBootstrapId(),
   }
   context.overlay.dataSet(CONFIG_PATH, configData(list).length, CONFIG_VERSION, context.zxid)
   return listTxn(list, before.version, context)

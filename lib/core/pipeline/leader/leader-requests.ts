@@ -16,7 +16,7 @@ import { ExpiryQueue } from '../../session/expiry-queue.js'
 import { samePassword } from '../../session/session-table.js'
 import type { LifetimeAges } from '../../tree/lifetime-ages.js'
 import type { Submission } from '../submission.js'
-import { type ForwardedWrite, type PrepareSetup, PrepareStation, type Proposer } from './prepare.js'
+import { type ForwardedWrite, type PrepareDependencies, PrepareStation, type Proposer } from './prepare.js'
 import { Reaper } from './reaper.js'
 import { SyncBarrier } from './sync-barrier.js'
 import type { TracedRequests } from './traced-requests.js'
@@ -38,7 +38,7 @@ interface LeaderHandle extends Proposer {
   readonly committed: Zxid
 }
 
-interface LeaderRequestsDependencies extends Omit<PrepareSetup, 'proposer'> {
+interface LeaderRequestsDependencies extends Omit<PrepareDependencies, 'proposer'> {
   readonly self: PeerId
   readonly leader: LeaderHandle
   readonly answers: LeaderAnswers
@@ -66,20 +66,20 @@ export class LeaderRequests implements Submission {
   readonly #reaper: Reaper
   #draining = false
 
-  constructor(setup: LeaderRequestsDependencies, now: Now) {
-    this.#self = setup.self
-    this.#leader = setup.leader
-    this.#answers = setup.answers
-    this.#spans = setup.spans
-    this.#prepare = new PrepareStation({ ...setup, proposer: setup.leader }, now)
-    this.#expiry = new ExpiryQueue(setup.options.tickMs)
-    for (const { session, timeoutMs } of setup.replica.sessions.all())
+  constructor(deps: LeaderRequestsDependencies, now: Now) {
+    this.#self = deps.self
+    this.#leader = deps.leader
+    this.#answers = deps.answers
+    this.#spans = deps.spans
+    this.#prepare = new PrepareStation({ ...deps, proposer: deps.leader }, now)
+    this.#expiry = new ExpiryQueue(deps.options.tickMs)
+    for (const { session, timeoutMs } of deps.replica.sessions.all())
       this.#expiry.track(session, timeoutMs, now.monotonic)
-    this.#reaper = new Reaper(setup.replica.tree, setup.ages, setup.options, now.monotonic)
-    this.#members = setup.members
+    this.#reaper = new Reaper(deps.replica.tree, deps.ages, deps.options, now.monotonic)
+    this.#members = deps.members
     // An ensemble with data waits for its operator, because no earlier release can read a log with a configuration.
-    const isNew = sameZxid(setup.leader.lastProposed, ZERO) && setup.lowestProtocol() >= LOGGED_LISTS_SINCE
-    if (isNew && setup.options.reconfigEnabled) this.#prepare.logList(setup.members, now)
+    const isNew = sameZxid(deps.leader.lastProposed, ZERO) && deps.lowestProtocol() >= LOGGED_LISTS_SINCE
+    if (isNew && deps.options.reconfigEnabled) this.#prepare.logList(deps.members, now)
     this.endChange(now)
   }
 

@@ -35,7 +35,7 @@ export interface Proposer {
   stepDown(reason: string): void
 }
 
-export interface PrepareSetup {
+export interface PrepareDependencies {
   readonly proposer: Proposer
   readonly outbox: Outbox
   readonly replica: Replica
@@ -65,18 +65,18 @@ export class PrepareStation {
   readonly #storageLow: () => boolean
   readonly #auditWrites: boolean
 
-  constructor(setup: PrepareSetup, now: Now) {
-    const { proposer, outbox, replica, options, access, lowestProtocol } = setup
+  constructor(deps: PrepareDependencies, now: Now) {
+    const { proposer, outbox, replica, options, access, lowestProtocol } = deps
     this.#proposer = proposer
     this.#outbox = outbox
     this.#replica = replica
-    this.#storageLow = setup.storageLow
+    this.#storageLow = deps.storageLow
     this.#auditWrites = options.auditWrites
     const { dataBytesMax, extendedTypesEnabled, enforceQuota, standaloneEnabled } = options
     // A reconfig may remove the older member, so it has a rule of its own: `mayLog`.
     const isReadable = (txn: Txn) =>
       txnSince(txn) <= PROTOCOL_LOWEST || txn.kind === 'reconfig' || txnSince(txn) <= lowestProtocol()
-    const members = options.reconfigEnabled ? setup.members : undefined
+    const members = options.reconfigEnabled ? deps.members : undefined
     const limits = { dataBytesMax, extendedTypesEnabled, isReadable, enforceQuota, members, standaloneEnabled }
     this.#preparation = new Preparation(replica, access, limits)
     this.#clock = new TxnClock(replica.time, now, outbox.report.bind(outbox))

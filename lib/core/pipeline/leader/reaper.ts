@@ -1,6 +1,6 @@
 /**
  * Finds unused containers and TTL znodes for the leader to delete.
- * - It scans the paths of `tree.mortal` once per interval, in slices, and limits the deletions per minute.
+ * - It scans the paths of `tree.reapable` once per interval, in slices, and limits the deletions per minute.
  * - A container is unused when it had children and has none, or never had any for `containerNeverUsedMs`.
  * - A TTL znode is unused when it has no children and its data are older than its TTL, by this peer's monotonic clock
  *   (tree/lifetime-ages.ts).
@@ -51,7 +51,7 @@ export class Reaper {
   due(now: number): readonly ReapRequest[] {
     if (now < this.nextAt) return []
     if (this.#ahead === undefined) {
-      this.#ahead = this.#tree.mortal.values()
+      this.#ahead = this.#tree.reapable.values()
       this.#scannedAt = now
     }
     const found: ReapRequest[] = []
@@ -70,7 +70,7 @@ export class Reaper {
   }
 
   get nextAt(): number {
-    return this.#tree.mortal.size === 0 && this.#ahead === undefined ? Number.POSITIVE_INFINITY : this.#nextAt
+    return this.#tree.reapable.size === 0 && this.#ahead === undefined ? Number.POSITIVE_INFINITY : this.#nextAt
   }
 
   #outOfUse(path: string, now: number): ReapRequest['mzxid'] | undefined {

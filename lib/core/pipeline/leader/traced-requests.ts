@@ -13,7 +13,7 @@ import type { Txn } from '../../../model/messages/txn.js'
 import type { Zxid } from '../../../model/zxid.js'
 import type { Now } from '../../input.js'
 
-export interface SpanPorts {
+export interface SpanDependencies {
   readonly self: PeerId
   readonly put: (effect: SpanBegan | SpanEnded) => void
   /** The time of the current step. */
@@ -21,20 +21,20 @@ export interface SpanPorts {
 }
 
 export class TracedRequests {
-  readonly #ports: SpanPorts
+  readonly #deps: SpanDependencies
   readonly #open = new Set<number>()
   /** The spans of writes, by the counter of their zxid. A leadership has one epoch. */
   readonly #proposed = new Map<number, number>()
   #last = 0
 
-  constructor(ports: SpanPorts) {
-    this.#ports = ports
+  constructor(deps: SpanDependencies) {
+    this.#deps = deps
   }
 
   /** Returns the number of the span. Undefined for a request without a trace context. */
   begin(from: PeerId, { session, request }: ForwardedRequest): number | undefined {
     if (!isTraceable(request) || request.trace === undefined) return undefined
-    const { self, put, now } = this.#ports
+    const { self, put, now } = this.#deps
     const span = ++this.#last
     const { kind: operation, trace } = request
     const path = 'path' in request ? request.path : undefined
@@ -57,7 +57,7 @@ export class TracedRequests {
 
   end(span: number | undefined, result: SpanResult): void {
     if (span === undefined || !this.#open.delete(span)) return
-    this.#ports.put({ kind: 'spanEnded', span, at: this.#ports.now().monotonic, ...result })
+    this.#deps.put({ kind: 'spanEnded', span, at: this.#deps.now().monotonic, ...result })
   }
 
   /** The leadership has ended. The next leader may commit what this one has proposed. */

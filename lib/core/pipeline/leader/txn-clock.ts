@@ -2,7 +2,7 @@
  * The time that a leader writes into its txns: wall-clock milliseconds, never less than in the txn before (C12).
  * - A forward jump of more than AHEAD_MS against the monotonic clock is logged and ignored, since txn times could not
  *   follow a later correction back.
- * - If the jump persists for BELIEVED_MS, it is accepted: the machine slept, or the clock was corrected.
+ * - If the jump persists for TRUSTED_AFTER_MS, it is accepted: the machine slept, or the clock was corrected.
  * - The wall clock at the start of a leadership is trusted, since there is nothing to compare it with.
  * Leases and expiry never use the wall clock.
  */
@@ -11,7 +11,7 @@ import type { Now } from '../../input.js'
 /** @internal */
 export const AHEAD_MS = 3_600_000
 /** @internal */
-export const BELIEVED_MS = 600_000
+export const TRUSTED_AFTER_MS = 600_000
 
 export class TxnClock {
   readonly #report: (level: 'info' | 'warn', message: string) => void
@@ -40,10 +40,10 @@ export class TxnClock {
         this.#aheadSince = now.monotonic
         this.#report(
           'warn',
-          `the wall clock is ${ahead} ms ahead of where it was; transaction times ignore the jump for ${BELIEVED_MS} ms`,
+          `the wall clock is ${ahead} ms ahead of where it was; transaction times ignore the jump for ${TRUSTED_AFTER_MS} ms`,
         )
       }
-      if (now.monotonic - this.#aheadSince < BELIEVED_MS) return expected
+      if (now.monotonic - this.#aheadSince < TRUSTED_AFTER_MS) return expected
       this.#report('info', `the wall clock is still ${ahead} ms ahead; transaction times use it from here on`)
     }
     this.#aheadSince = undefined

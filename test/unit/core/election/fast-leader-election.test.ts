@@ -166,8 +166,8 @@ describe('fast leader election', () => {
         linked: () => [peer(2)],
       }
       const setup = { self: peer(self), quorum: majority([1, 2, 3].map(peer)), peers, options: defaultProtocolOptions }
-      const standing = { own: { fresh: true, blank: true } as const, isFirstStart }
-      return { elect: new FastLeaderElection({ ...setup, standing }, vote(self, 0, 0), 1, 0), said }
+      const voterState = { own: { fresh: true, blank: true } as const, isFirstStart }
+      return { elect: new FastLeaderElection({ ...setup, voterState }, vote(self, 0, 0), 1, 0), said }
     }
     const freshly = (heard: Notification): Notification => ({ ...heard, fresh: true, blank: true })
 

@@ -31,7 +31,7 @@ describe('containers and TTL znodes', () => {
       expect(bench.replica.tree.get(path)!.owner).to.equal(mark)
       expect(bench.replica.tree.stat(path)!.ephemeralOwner).to.equal(undefined)
     }
-    expect([...bench.replica.tree.mortal]).to.deep.equal(rows.map(([path]) => path))
+    expect([...bench.replica.tree.reapable]).to.deep.equal(rows.map(([path]) => path))
     expect(bench.replica.tree.ephemerals.size).to.equal(0)
   })
 
@@ -77,7 +77,7 @@ describe('reap', () => {
     expect(applied!.changes).to.have.lengthOf(1)
     expect(applied!.changes[0]).to.include({ type: 'deleted', path: '/container' })
     expect(bench.replica.tree.get('/')!.pzxid).to.deep.equal(bench.replica.zxid)
-    expect(bench.replica.tree.mortal.size).to.equal(0)
+    expect(bench.replica.tree.reapable.size).to.equal(0)
   })
 
   it('spares one that has a child, or gets one', () => {

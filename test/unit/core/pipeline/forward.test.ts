@@ -21,14 +21,14 @@ const newer: readonly ForwardableRequest[] = [
 
 describe('forwarding to an older leader', () => {
   it('sends only requests that the leader understands', () => {
-    const station = (protocol: number) => new ForwardStation(new Outbox(), 1 as LinkId, protocol, new Touches())
+    const stage = (protocol: number) => new ForwardStation(new Outbox(), 1 as LinkId, protocol, new Touches())
     for (const request of newer) {
-      expect(station(1).understands(request, false), JSON.stringify(request)).to.equal(false)
-      expect(station(PROTOCOL_HIGHEST).understands(request, false)).to.equal(true)
+      expect(stage(1).understands(request, false), JSON.stringify(request)).to.equal(false)
+      expect(stage(PROTOCOL_HIGHEST).understands(request, false)).to.equal(true)
     }
-    expect(station(1).understands(create, true)).to.equal(false)
-    expect(station(PROTOCOL_HIGHEST).understands(create, true)).to.equal(true)
-    expect(station(1).understands({ kind: 'multi', steps: [create] }, false)).to.equal(true)
+    expect(stage(1).understands(create, true)).to.equal(false)
+    expect(stage(PROTOCOL_HIGHEST).understands(create, true)).to.equal(true)
+    expect(stage(1).understands({ kind: 'multi', steps: [create] }, false)).to.equal(true)
   })
 
   it('C2: answers the rest with UNIMPLEMENTED, in order', () => {

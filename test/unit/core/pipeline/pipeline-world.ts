@@ -85,7 +85,7 @@ export class PipelineWorld {
   }
 
   applyProposal(proposal: Proposal): void {
-    this.pipeline.stations.applied(proposal, applyTxn(this.replica, proposal), this.now)
+    this.pipeline.stages.applied(proposal, applyTxn(this.replica, proposal), this.now)
   }
 
   apply(session: SessionId, cxid: number, txn: Txn): void {

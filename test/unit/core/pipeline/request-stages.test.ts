@@ -65,7 +65,7 @@ describe('the stations of a request', () => {
     world.ask(1, 2, b.request)
     expect(cxids()).to.deep.equal([1])
     const elsewhere = world.propose('0900000000000009' as SessionId, 1, a.txn)
-    world.pipeline.stations.synced({ kind: 'synced', session, cxid: 1, zxid: elsewhere.zxid }, world.now)
+    world.pipeline.stages.synced({ kind: 'synced', session, cxid: 1, zxid: elsewhere.zxid }, world.now)
     expect(world.said()).to.deep.equal([])
     world.applyProposal(elsewhere)
     expect(world.said()).to.deep.equal(['1: 1 done'])
@@ -74,7 +74,7 @@ describe('the stations of a request', () => {
 
   it('C8, C21: syncs that wait at the same time take one round, and a later one takes the next', () => {
     const synced = (cxid: number) =>
-      world.pipeline.stations.synced({ kind: 'synced', session, cxid, zxid: world.replica.zxid }, world.now)
+      world.pipeline.stages.synced({ kind: 'synced', session, cxid, zxid: world.replica.zxid }, world.now)
     world.ask(1, 1, sync)
     world.ask(1, 2, sync)
     world.ask(1, 3, exists)
@@ -94,7 +94,7 @@ describe('the stations of a request', () => {
   it('C2: a sync behind a write does not share the round of one before it', () => {
     for (const [cxid, request] of [sync, sync, create('/a').request, sync].entries()) world.ask(1, cxid + 1, request)
     const synced = (cxid: number) =>
-      world.pipeline.stations.synced({ kind: 'synced', session, cxid, zxid: world.replica.zxid }, world.now)
+      world.pipeline.stages.synced({ kind: 'synced', session, cxid, zxid: world.replica.zxid }, world.now)
     synced(1)
     synced(2)
     expect(world.said()).to.deep.equal(['1: 1 done', '1: 2 done'])
@@ -111,10 +111,10 @@ describe('the stations of a request', () => {
     leader.submit = (request, now) => {
       submit(request, now)
       const { cxid } = request
-      if (cxid > 1) world.pipeline.stations.synced({ kind: 'synced', session, cxid, zxid: world.replica.zxid }, now)
+      if (cxid > 1) world.pipeline.stages.synced({ kind: 'synced', session, cxid, zxid: world.replica.zxid }, now)
     }
     for (const cxid of [1, 2, 3]) world.ask(1, cxid, sync)
-    world.pipeline.stations.synced({ kind: 'synced', session, cxid: 1, zxid: world.replica.zxid }, world.now)
+    world.pipeline.stages.synced({ kind: 'synced', session, cxid: 1, zxid: world.replica.zxid }, world.now)
     expect(world.said()).to.deep.equal(['1: 1 done', '1: 2 done', '1: 3 done'])
     world.ask(1, 4, create('/a').request)
     expect(cxids()).to.deep.equal([1, 2, 4])

@@ -39,7 +39,7 @@ describe('a peer whose disk is low', () => {
     const [first, second] = ['/a', '/b'].map(path => create(path))
     world.ask(2, 1, first!.request)
     world.ask(2, 2, second!.request)
-    world.pipeline.stations.refused({ kind: 'refused', session, cxid: 2, code: 'STORAGE_LOW' }, world.now)
+    world.pipeline.stages.refused({ kind: 'refused', session, cxid: 2, code: 'STORAGE_LOW' }, world.now)
     expect(world.said()).to.deep.equal([])
     world.apply(session, 1, first!.txn)
     expect(world.said()).to.deep.equal(['2: 1 created', '2: 2 STORAGE_LOW not-applied'])
@@ -49,7 +49,7 @@ describe('a peer whose disk is low', () => {
     const [first, second] = ['/a', '/b'].map(path => create(path))
     world.ask(2, 1, first!.request)
     world.ask(2, 2, second!.request)
-    world.pipeline.stations.refused({ kind: 'refused', session, cxid: 2, code: 'STORAGE_LOW' }, world.now)
+    world.pipeline.stages.refused({ kind: 'refused', session, cxid: 2, code: 'STORAGE_LOW' }, world.now)
     world.pipeline.attachments.alone(0)
     world.submitted = []
     world.lead()

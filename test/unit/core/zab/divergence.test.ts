@@ -92,7 +92,7 @@ describe('divergence', () => {
     pong(leader, 2, wrong)
     pong(leader, 3, wrong)
     expect(w.reported.slice(-2)).to.deep.equal(['diverged', 'roleEnded: its state differs from the majority'])
-    expect(w.marks.diverged).to.equal(true)
+    expect(w.checksums.diverged).to.equal(true)
   })
 
   it('Z31: keeps a learner that differs while the quorum needs its log', () => {
@@ -202,7 +202,7 @@ describe('learner whose state differs', () => {
   it('reports its last digest with its pongs', () => {
     const w = world()
     const learner = serving(w)
-    w.marks.applied(zxid(1, 4), () => right)
+    w.checksums.applied(zxid(1, 4), () => right)
     learner.onMessage({ kind: 'ping', number: 7, heard: 0 }, 1)
     expect(w.sent()).to.deep.equal([
       [1, { kind: 'pong', number: 7, touched: [], mark: { zxid: zxid(1, 4), digest: right } }],
@@ -213,9 +213,9 @@ describe('learner whose state differs', () => {
     const w = world()
     const learner = serving(w)
     learner.onMessage({ kind: 'diverged', zxid: zxid(1, 4), judged: false }, 1)
-    expect([learner.suspended, w.marks.diverged, w.reported.at(-1)]).to.deep.equal([true, false, 'diverged'])
+    expect([learner.suspended, w.checksums.diverged, w.reported.at(-1)]).to.deep.equal([true, false, 'diverged'])
     learner.onMessage({ kind: 'diverged', zxid: zxid(1, 4), judged: true }, 1)
-    expect(w.marks.diverged).to.equal(true)
+    expect(w.checksums.diverged).to.equal(true)
     const again = w.learner()
     again.start()
     again.onMessage({ kind: 'leaderInfo', epoch: 2 }, 2)
@@ -226,28 +226,28 @@ describe('learner whose state differs', () => {
       counted: false,
       setAside: true,
     })
-    w.marks.replaced()
-    expect(w.marks.diverged).to.equal(false)
+    w.checksums.replaced()
+    expect(w.checksums.diverged).to.equal(false)
   })
 })
 
 describe('state marks', () => {
   it('are made after the first txn of an epoch and at the multiples, and are bounded', () => {
-    const marks = new StateMarks(4)
+    const checksums = new StateMarks(4)
     const asked: number[] = []
     for (let counter = 1; counter <= 9; counter++)
-      marks.applied(zxid(3, counter), () => {
+      checksums.applied(zxid(3, counter), () => {
         asked.push(counter)
         return { high: 0, low: counter }
       })
     expect(asked).to.deep.equal([1, 4, 8])
-    expect(marks.newest).to.deep.equal({ zxid: zxid(3, 8), digest: { high: 0, low: 8 } })
-    expect(marks.at(zxid(3, 4))).to.deep.equal({ high: 0, low: 4 })
-    expect(marks.at(zxid(3, 5))).to.equal(undefined)
-    for (let counter = 12; counter <= 40_000; counter += 4) marks.applied(zxid(3, counter), () => EMPTY_DIGEST)
-    expect(marks.at(zxid(3, 4))).to.equal(undefined)
-    expect(marks.at(zxid(3, 40_000))).to.deep.equal(EMPTY_DIGEST)
-    marks.replaced()
-    expect(marks.newest).to.equal(undefined)
+    expect(checksums.newest).to.deep.equal({ zxid: zxid(3, 8), digest: { high: 0, low: 8 } })
+    expect(checksums.at(zxid(3, 4))).to.deep.equal({ high: 0, low: 4 })
+    expect(checksums.at(zxid(3, 5))).to.equal(undefined)
+    for (let counter = 12; counter <= 40_000; counter += 4) checksums.applied(zxid(3, counter), () => EMPTY_DIGEST)
+    expect(checksums.at(zxid(3, 4))).to.equal(undefined)
+    expect(checksums.at(zxid(3, 40_000))).to.deep.equal(EMPTY_DIGEST)
+    checksums.replaced()
+    expect(checksums.newest).to.equal(undefined)
   })
 })

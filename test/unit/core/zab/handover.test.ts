@@ -23,14 +23,14 @@ class Race {
   constructor(delays: readonly number[], options: { slowLeaderMs?: number; pause?: HandoverPause } = {}) {
     this.delays = new Map(delays.map((ms, index) => [index + 1, ms]))
     const voters = [...this.delays.keys()].map(peer)
-    const { outbox, events, epochs, log, marks } = this.zab
+    const { outbox, events, epochs, log, checksums } = this.zab
     const learners = new Map(voters.slice(1).map(id => [id, new LearnerProgress(id, link(id), 'participant', 1, 0)]))
     for (const [id, learner] of learners) {
       learner.stage = 'active'
       this.learners.set(id, learner)
     }
     const leadership: Leadership = {
-      ...{ self: peer(1), quorum: majority(voters), outbox, events, epochs, log, marks, learners },
+      ...{ self: peer(1), quorum: majority(voters), outbox, events, epochs, log, checksums, learners },
       ...{
         firstStart: false,
         isAlone: false,
@@ -164,11 +164,11 @@ describe('the pause between two handovers of a peer', () => {
     const pause = new HandoverPause(TICK)
     pause.begin(0)
     expect(pause.standsAside(1000)).to.equal(true)
-    pause.nobodyElseLeads()
+    pause.noLeaderEstablished()
     expect(pause.standsAside(1000)).to.equal(false)
     expect(pause.lasts(1000)).to.equal(true)
     // An attempt to join had failed, and the next one has found a leader.
-    pause.somebodyLed()
+    pause.leaderEstablished()
     expect(pause.standsAside(1000)).to.equal(true)
     pause.begin(100_000)
     expect(pause.standsAside(101_000)).to.equal(true)

@@ -3,7 +3,7 @@ import type { Leader } from '../../../../lib/core/zab/leader.js'
 import type { SessionId } from '../../../../lib/model/ids.js'
 import type { PeerMessage } from '../../../../lib/model/messages/messages.js'
 import { MAX_COUNTER, ZERO, zxid } from '../../../../lib/model/zxid.js'
-import { ELECTORATE, link, logOf, op, peer, proposal, ZabWorld } from './zab-world.js'
+import { link, logOf, op, peer, proposal, VOTERS, ZabWorld } from './zab-world.js'
 
 const session = '0000000000000001' as SessionId
 const info = (acceptedEpoch: number): Extract<PeerMessage, { kind: 'learnerInfo' }> => ({
@@ -222,7 +222,7 @@ describe('leader', () => {
     world.promises(leader, 2, { kind: 'ackEpoch', currentEpoch: 1, lastZxid: zxid(1, 1), counted: true })
     const [first] = logOf(1, 2).slice(1)
     expect(world.effects()).to.deep.equal([
-      { kind: 'saveEpochs', op: 2, epochs: { accepted: 2, current: 2, electorates: [ELECTORATE] } },
+      { kind: 'saveEpochs', op: 2, epochs: { accepted: 2, current: 2, electorates: [VOTERS] } },
       { kind: 'send', link: 12, message: { kind: 'diff', after: zxid(1, 1) } },
       { kind: 'send', link: 12, message: { kind: 'proposal', proposal: first } },
       { kind: 'send', link: 12, message: { kind: 'newLeader', epoch: 2, zxid: zxid(1, 2) } },

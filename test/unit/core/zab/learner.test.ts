@@ -2,7 +2,7 @@ import { expect } from 'chai'
 import type { Learner } from '../../../../lib/core/zab/learner.js'
 import { EMPTY_DIGEST } from '../../../../lib/model/tree/digest.js'
 import { ZERO, zxid } from '../../../../lib/model/zxid.js'
-import { ELECTORATE, logOf, op, proposal, ZabWorld } from './zab-world.js'
+import { logOf, op, proposal, VOTERS, ZabWorld } from './zab-world.js'
 
 const one = proposal(zxid(1, 1), ZERO)
 const two = proposal(zxid(1, 2), zxid(1, 1))
@@ -64,7 +64,7 @@ describe('learner', () => {
     world.log.logged(zxid(1, 1))
     learner.onLogged()
     expect(world.effects()).to.deep.equal([
-      { kind: 'saveEpochs', op: 4, epochs: { accepted: 1, current: 1, electorates: [ELECTORATE] } },
+      { kind: 'saveEpochs', op: 4, epochs: { accepted: 1, current: 1, electorates: [VOTERS] } },
     ])
     world.log.logged(zxid(1, 2))
     learner.onLogged()
@@ -135,7 +135,7 @@ describe('learner', () => {
     world.log.snapshotInstalled(op(2))
     learner.onSnapshotInstalled()
     expect(world.effects()).to.deep.equal([
-      { kind: 'saveEpochs', op: 3, epochs: { accepted: 1, current: 1, electorates: [ELECTORATE] } },
+      { kind: 'saveEpochs', op: 3, epochs: { accepted: 1, current: 1, electorates: [VOTERS] } },
     ])
   })
 

@@ -24,7 +24,7 @@ describe('an ensemble whose leader has used up the zxids of its epoch', () => {
     bench.pass(1000, () => bench.serving(1, 2, 3))
     for (const id of [1, 2, 3]) bench.peer(id).attach(7)
     bench.settle()
-    const goOn = (): void => {
+    const resumeWaiting = (): void => {
       bench.settle()
       bench.relink()
       bench.pass(300, () => bench.serving(1, 2, 3))
@@ -32,9 +32,9 @@ describe('an ensemble whose leader has used up the zxids of its epoch', () => {
     const writes = Array.from({ length: 40 }, (_, n) => n + 1)
     for (const cxid of writes) {
       for (const id of [1, 2, 3]) bench.peer(id).ask(7, cxid, create(`/n${cxid}-${id}`).request)
-      goOn()
+      resumeWaiting()
     }
-    for (let n = 0; n < 10; n += 1) goOn()
+    for (let n = 0; n < 10; n += 1) resumeWaiting()
 
     for (const id of [1, 2, 3]) {
       const { core, said } = bench.peer(id)

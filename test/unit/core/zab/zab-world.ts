@@ -42,7 +42,7 @@ export function logOf(epoch: number, count: number): Proposal[] {
 export const DIGEST: StateDigest = { high: 1, low: 1, system: { high: 3, low: 3 } }
 
 /** Three voters of equal weight. */
-export const ELECTORATE = [1, 2, 3].map(id => ({ id: id as PeerId, weight: 1 }))
+export const VOTERS = [1, 2, 3].map(id => ({ id: id as PeerId, weight: 1 }))
 
 const BY = { leader: 3, link: 1 }
 
@@ -51,7 +51,7 @@ export class ZabWorld {
   readonly reported: string[] = []
   readonly log: History
   readonly epochs: EpochKeeper
-  readonly marks = new StateMarks(4)
+  readonly checksums = new StateMarks(4)
   /** If false, the log is too long to be applied at once. */
   applies = true
   readonly handoverPause = new HandoverPause(defaultProtocolOptions.tickMs)
@@ -64,7 +64,7 @@ export class ZabWorld {
       ranges.set(at.epoch, { epoch: at.epoch, first: ranges.get(at.epoch)?.first ?? at.counter, last: at.counter })
     }
     this.log = new History({ base: ZERO, ranges: [...ranges.values()] }, ZERO, log)
-    this.epochs = new EpochKeeper(this.outbox, epochs, ELECTORATE)
+    this.epochs = new EpochKeeper(this.outbox, epochs, VOTERS)
     this.events = {
       roleEnded: reason => void reported.push(`roleEnded: ${reason}`),
       established: () => {
@@ -76,7 +76,7 @@ export class ZabWorld {
         if (!this.applies) return
         for (let next = this.log.nextToApply(); next !== undefined; next = this.log.nextToApply()) {
           this.log.markApplied(next)
-          this.marks.applied(next.zxid, () => DIGEST)
+          this.checksums.applied(next.zxid, () => DIGEST)
         }
       },
       stateReplaced: () => void reported.push('stateReplaced'),
@@ -107,7 +107,7 @@ export class ZabWorld {
       outbox: this.outbox,
       events: this.events,
       epochs: this.epochs,
-      marks: this.marks,
+      checksums: this.checksums,
       options: defaultProtocolOptions,
       firstStart: of.firstStart ?? true,
     }
@@ -120,7 +120,7 @@ export class ZabWorld {
     self = 1,
     quorum = majority(voters.map(peer)),
   ): Leader {
-    const { outbox, events, epochs, log, marks } = this
+    const { outbox, events, epochs, log, checksums } = this
     const { handoverPause } = this
     return new Leader(
       {
@@ -130,7 +130,7 @@ export class ZabWorld {
         events,
         epochs,
         log,
-        marks,
+        checksums,
         handoverPause,
         options: defaultProtocolOptions,
         firstStart,

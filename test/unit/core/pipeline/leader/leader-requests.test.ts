@@ -24,6 +24,7 @@ const [here, there] = [1 as PeerId, 2 as PeerId]
 
 class World {
   readonly replica = Replica.empty()
+  readonly outbox = new Outbox()
   readonly proposals: Proposal[] = []
   readonly answers: [to: PeerId, answer: unknown][] = []
   readonly spans: (SpanBegan | SpanEnded)[] = []
@@ -58,7 +59,7 @@ class World {
     const setup = {
       self: here,
       leader,
-      outbox: new Outbox(),
+      outbox: this.outbox,
       replica,
       access,
       options: defaultProtocolOptions,
@@ -72,7 +73,7 @@ class World {
         isVoter: true,
         hasQuorumOf: () => true,
         mayLog: () => true,
-        newFounding: () => 'f',
+        newBootstrapId: () => 'f',
       },
     }
     this.requests = new LeaderRequests(
@@ -327,6 +328,29 @@ describe("leader's requests", () => {
     world.createSession()
     world.ask(there, 1, remove)
     expect(world.proposals[1]).to.deep.include({ zxid: zxid(1, 2), txn: { kind: 'error', code: 'NO_NODE' } })
+  })
+
+  it('warns of a quota at once, then once a minute with the number of suppressed warnings', () => {
+    const world = new World()
+    world.createSession()
+    const mode = { ephemeral: false, sequential: false }
+    const create = (path: string, text = '') =>
+      ({ kind: 'create', path, data: new TextEncoder().encode(text), acl: OPEN_ACL_UNSAFE, mode }) as const
+    const quota = '/zookeeper/quota/a'
+    const limits = create(`${quota}/zookeeper_limits`, 'count=1,bytes=-1')
+    for (const request of [create('/a'), create(quota), limits, create(`${quota}/zookeeper_stats`)])
+      world.ask(there, 1, request)
+    world.apply()
+    const warnings = [0, 1, 59_999, 60_000, 60_001, 200_000].flatMap(at => {
+      const request = { kind: 'request', session, cxid: 1, identities: TRUSTED, request: create(`/a/${at}`) } as const
+      world.requests.take(there, request, { monotonic: at, wall: at })
+      return world.outbox.take().flatMap(effect => (effect.kind === 'report' ? `${at}: ${effect.message}` : []))
+    })
+    expect(warnings).to.deep.equal([
+      '0: quota of /a: 2 znodes, soft limit 1',
+      '60000: quota of /a: 2 znodes, soft limit 1 (and 2 more reports like this since the last)',
+      '200000: quota of /a: 2 znodes, soft limit 1 (and 1 more reports like this since the last)',
+    ])
   })
 
   it('Z5: proposes nothing when the zxids of the epoch are used up', () => {

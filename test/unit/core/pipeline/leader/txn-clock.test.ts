@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { AHEAD_MS, BELIEVED_MS, TxnClock } from '../../../../../lib/core/pipeline/leader/txn-clock.js'
+import { AHEAD_MS, TRUSTED_AFTER_MS, TxnClock } from '../../../../../lib/core/pipeline/leader/txn-clock.js'
 
 describe('txn clock', () => {
   const start = { monotonic: 500, wall: 1_000_000 }
@@ -39,7 +39,7 @@ describe('txn clock', () => {
     const times = clock()
     const ahead = 8 * AHEAD_MS
     times.next({ monotonic: 1500, wall: start.wall + 1000 + ahead })
-    const later = { monotonic: 1500 + BELIEVED_MS, wall: start.wall + 1000 + ahead + BELIEVED_MS }
+    const later = { monotonic: 1500 + TRUSTED_AFTER_MS, wall: start.wall + 1000 + ahead + TRUSTED_AFTER_MS }
     expect(times.next(later)).to.equal(later.wall)
     expect(reports).to.deep.equal(['warn', 'info'])
   })
