@@ -91,7 +91,7 @@ export interface SchemaIssue {
   readonly message: string
 }
 
-export interface ErrorDetails {
+interface ErrorDetails {
   readonly path?: string | undefined
   /** The step of a multi that failed. */
   readonly index?: number | undefined

@@ -10,7 +10,7 @@ import { FAILED, type Health, healthOf, obstacle } from '../model/health-causes.
 export const healthPaths = Object.freeze(['/livez', '/readyz', '/startupz'] as const)
 export type HealthPath = (typeof healthPaths)[number]
 
-export interface Probed {
+interface Probed {
   readonly health: Health
   /** `Peer.open` has resolved. */
   readonly isOpen: boolean

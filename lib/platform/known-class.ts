@@ -6,7 +6,7 @@
  * - Their prototypes have every member from the start, so test libraries can stub or wrap them.
  */
 
-export type MemberKind = 'method' | 'getter'
+type MemberKind = 'method' | 'getter'
 type Key = string | symbol
 interface Prototyped {
   readonly prototype: object

@@ -8,7 +8,7 @@
  */
 
 /** The clocks and timers of the operating system. All times are in milliseconds. */
-export interface ClockSources {
+interface ClockSources {
   /** May pause while the machine sleeps. */
   monotonic(): number
   wall(): number

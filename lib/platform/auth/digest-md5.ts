@@ -16,7 +16,7 @@ export const NONCE_COUNT = '00000001'
 const TOKEN_BYTES_MAX = 4096
 
 /** The inputs of the proofs, as binary strings. */
-export interface Exchange {
+interface Exchange {
   readonly username: string
   readonly password: string
   readonly realm: string

@@ -10,7 +10,7 @@ import { Der, Tag, unusable } from './der.js'
 import { type Pkcs12Entry, readPkcs12 } from './pkcs12.js'
 import { WRONG_PASSWORD } from './pkcs12-ciphers.js'
 
-export interface KeyAndChain {
+interface KeyAndChain {
   readonly key: string
   /** The certificate of the key, then those of its issuers. */
   readonly cert: string

@@ -44,8 +44,8 @@ export class Barrier {
   }
 
   /**
-   * Resolves when the barrier is removed, or at once if it is not set. A removal counts even if the barrier is set again
-   * just afterwards. Rejects with OPERATION_TIMEOUT after `timeout` ms, with ABORTED by its signal, and with
+   * Resolves when the barrier is removed, or at once if it is not set. A removal counts even if the barrier is set
+   * again just afterwards. Rejects with OPERATION_TIMEOUT after `timeout` ms, with ABORTED by its signal, and with
    * SESSION_EXPIRED or CLOSED when the client has ended.
    *
    * @example await barrier.wait({ signal, timeout: 60_000 })

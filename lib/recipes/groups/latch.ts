@@ -80,8 +80,8 @@ export class Latch {
   }
 
   /**
-   * Resolves when all parts are done. Rejects with OPERATION_TIMEOUT after `timeout` ms, with ABORTED by its signal, and
-   * with SESSION_EXPIRED or CLOSED when the client has ended.
+   * Resolves when all parts are done. Rejects with OPERATION_TIMEOUT after `timeout` ms, with ABORTED by its signal,
+   * and with SESSION_EXPIRED or CLOSED when the client has ended.
    *
    * @example await latch.wait({ signal })
    */

@@ -20,7 +20,7 @@ import {
   sharePath,
 } from './partition-view.js'
 
-export interface RunContext {
+interface RunContext {
   readonly zk: AnyClient
   readonly path: string
   /** The name that other members see. */

@@ -7,7 +7,7 @@ import type { AnyClient } from './znodes.js'
 export const READING_MS_MAX = 10_000
 
 /** Bounds of the current time, in ms since 1970. They are one round trip apart. */
-export interface TimeBounds {
+interface TimeBounds {
   readonly earliest: number
   readonly latest: number
 }

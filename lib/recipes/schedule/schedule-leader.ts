@@ -28,7 +28,7 @@ export interface DueRun {
 
 export type ScheduledJob = (run: DueRun) => unknown
 
-export interface ScheduleContext {
+interface ScheduleContext {
   readonly zk: AnyClient
   readonly path: string
   readonly name: string

@@ -38,7 +38,7 @@ export interface SavedRun {
   readonly by: string
 }
 
-export interface SavedEnd extends SavedRun, Pick<EndedRun, 'outcome' | 'error'> {
+interface SavedEnd extends SavedRun, Pick<EndedRun, 'outcome' | 'error'> {
   readonly ended: number
 }
 

@@ -13,7 +13,7 @@ import { count, failureNote, note, soft } from './widgets.js'
 
 const LINES_SHOWN_MAX = 5000
 
-export interface EditorEvents {
+interface EditorEvents {
   reviewing(): void
   ended(isSaved: boolean): void
 }

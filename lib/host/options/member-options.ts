@@ -1,1 +1,0 @@
-export type { MemberOptions } from '../../model/members/member-entries.js'

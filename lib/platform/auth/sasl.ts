@@ -1,1 +1,0 @@
-export { saslScheme } from './authenticator.js'

@@ -1,1 +1,0 @@
-export { x509Scheme } from './authenticator.js'
