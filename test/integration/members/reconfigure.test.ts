@@ -56,7 +56,7 @@ describe('reconfigure', function () {
     const { address } = first.members[4]!
     for (const [change, message, code = 'BAD_ARGUMENTS'] of [
       [undefined, 'takes an object'],
-      [{ add: {} }, 'no option add'],
+      [{ add: {} }, 'add is not an option'],
       [{ join: new Map([[7, address]]) }, 'join must be an object by id'],
       [{ join: { 255: address } }, 'join.255: the id'],
       [{ join: { 4: { address, zone: 'a\nb' } } }, 'zone must be'],
