@@ -11,7 +11,7 @@ export interface Outcome<Fault extends string = string> {
   readonly commits: number
   /** The number of committed changes of voters. */
   readonly changes?: number
-  /** A new list had no quorum of whole disks, so the run could not converge (run.ts). */
+  /** A new list had no quorum of intact disks, so the run could not converge (run.ts). */
   readonly stranded?: boolean
   readonly answered: number
   readonly faults: ReadonlyMap<Fault, number>

@@ -126,7 +126,7 @@ function protocolOf({
     }),
     ...(lifetimes && REAPS),
     enforceQuota: quotas === true,
-    // A false state may forbid a request that no committed state forbids, so the checker could not justify the refusal.
+    // A corrupted state may forbid a request that no committed state forbids, so the checker would reject the refusal.
     eagerAclCheck: acl && eagerAclCheck === true && !faults.includes('falseState'),
   }
 }
@@ -149,7 +149,7 @@ function play(world: World, scenario: Scenario, faults: Faults, workload: Worklo
     // The slow leader and its successor, until the successor crashes.
     world.run(slowLeaderAtMs + SUCCESSOR_CRASHES_MS)
     calm(2)
-    // Messages under way still arrive.
+    // Messages in flight still arrive.
     world.run(world.now + 20)
     // The next leadership follows the successor's crash. There is one more if only the slow peer has the whole log: it
     // leads and hands over again.
@@ -194,7 +194,7 @@ function play(world: World, scenario: Scenario, faults: Faults, workload: Worklo
       'Z31',
       `peers ${[...falseStates]} still have a false state after ${patienceMs} ms: ${states(world)}`,
     )
-  // Two lists may belong to a change that was under way.
+  // Two lists may belong to a change that was in flight.
   const changes = () => world.lists.committed.length > listsBefore + 2 || scenario.clientsStopAtMs !== undefined
   if (scenario.members !== undefined && !world.run(world.now + patienceMs, changes))
     throw new Violation('L2', `the list cannot be changed within ${patienceMs} ms: ${states(world)}`)
@@ -240,7 +240,7 @@ export function converged(world: World): void {
     }
     if (counts.clients + counts.outstanding + counts.watches > 0)
       throw new Violation('W9', `peer ${peer.id} still holds ${JSON.stringify(counts)}`)
-    // The state of the majority counts as the truth, so a false session may remain.
+    // The state of the majority counts as the truth, so a corrupted session may remain.
     const left = [...replica.sessions.all()].filter(({ session }) => !isFalseSession(session))
     if (left.length > 0) throw new Violation('S3', `peer ${peer.id} still has ${replica.sessions.size} sessions`)
   }

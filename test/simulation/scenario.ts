@@ -78,7 +78,7 @@ export interface Scenario {
   readonly faultEveryMs: number | undefined
   readonly faults: readonly FaultKind[]
   readonly families?: Families | undefined
-  /** How long faults go on, in virtual time. */
+  /** How long faults continue, in virtual time. */
   readonly durationMs: number
   /** Mean time between two faults of a disk. Undefined for none. */
   readonly diskFaultEveryMs: number | undefined
@@ -198,7 +198,7 @@ function familiesOf(seed: number): Families {
  */
 export type ScenarioChange = Partial<Omit<Scenario, 'world'>> & { readonly world?: Partial<WorldOptions> }
 
-/** Turns off the features that older planted bugs and recorded runs do not have. */
+/** Turns off the features that older mutants and recorded runs do not have. */
 export const asBefore: ScenarioChange = { lifetimes: false, quotas: false, eagerAclCheck: false }
 
 export function changeScenario(scenario: Scenario, change: ScenarioChange = {}): Scenario {

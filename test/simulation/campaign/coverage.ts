@@ -41,7 +41,7 @@ export function cellName(fault: string, phase: PeerPhase, role: Role): string {
   return `${fault} ${phase} ${role}`
 }
 
-/** The cells and named points that a whole campaign must have hit. */
+/** The cells and named points that a full campaign must have hit. */
 export function requiredCells(): string[] {
   const cells = coveredFaults.flatMap(fault =>
     roles.flatMap(role =>

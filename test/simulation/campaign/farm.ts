@@ -1,5 +1,5 @@
 /**
- * Runs jobs on all cores. Each worker is a process with its own copy of the code, so a planted bug stays in its run.
+ * Runs jobs on all cores. Each worker is a process with its own copy of the code, so a mutant stays in its run.
  * - A worker has one job at a time.
  * - A worker runs jobs of one depth only. Code compiled for the objects of both depths is slow.
  * - A worker that dies ends the whole farm with its error.

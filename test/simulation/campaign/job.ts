@@ -23,13 +23,15 @@ import { seek } from './seek.js'
 export interface Job {
   readonly seed: number
   readonly depth?: Depth
-  /** The name of a scenario in scenario.ts or host/host-scenario.ts, for a run with one purpose. Or that of a recipe. */
+  /**
+   * The name of a scenario in scenario.ts or host/host-scenario.ts, for a run with one purpose. Or that of a recipe.
+   */
   readonly mode?: string | undefined
   /** How the applications reach the peers, with hosts or recipes. */
   readonly channel?: ChannelKind | undefined
   /** The cell of coverage.ts that the run looks for (seek.ts). */
   readonly sought?: string | undefined
-  /** The name of a planted bug. */
+  /** The name of a mutant. */
   readonly mutant?: string | undefined
   /** Changes to the scenario of seed and mode, such as fewer faults or clients. */
   readonly change?: ScenarioChange | HostScenarioChange | RecipeScenarioChange | undefined
@@ -112,6 +114,6 @@ const recipeMutant = ({ mutant }: Job) => named(recipeMutants, mutant)
 
 function named<T extends { readonly name: string }>(all: readonly T[], name: string | undefined): T | undefined {
   const found = all.find(each => each.name === name)
-  if (name !== undefined && found === undefined) throw new Error(`no planted bug is called ${name}`)
+  if (name !== undefined && found === undefined) throw new Error(`no mutant is called ${name}`)
   return found
 }

@@ -89,11 +89,11 @@ describe('shrinking', function () {
     }
   })
 
-  const planted: readonly Pick<Job, 'mutant' | 'depth'>[] = [
+  const mutants: readonly Pick<Job, 'mutant' | 'depth'>[] = [
     { mutant: 'recovery passes a gap in the log' },
     { mutant: 'observers are not told that the ensemble is gone', depth: 'host' },
   ]
-  for (const { mutant, depth } of planted) {
+  for (const { mutant, depth } of mutants) {
     it(`kills the mutant with a smaller run, and again from a file: ${mutant}`, async () => {
       let shrunk: Shrunk | undefined
       // The recorded seeds come first. After a change of the core, another seed may kill the mutant.

@@ -1,4 +1,4 @@
-/** A few seeds over each channel. The tests of hosts and of recipes run the planted bugs. */
+/** A few seeds over each channel. The tests of hosts and of recipes run the mutants. */
 import { expect } from 'chai'
 import { runJob } from '../campaign/job.js'
 import { channelKinds } from '../host/host-scenario.js'

@@ -1,7 +1,7 @@
 /**
  * The machine of a network client: its sockets and its name server. `connect` runs the real client on it.
  * - Peer 2 has the name `zk2` and the address 10.0.0.2. The name `zk` has the addresses of all peers.
- * - A dial is refused where no peer runs. It gets no answer over a route that is cut, or from a machine that has failed.
+ * - A dial is refused where no peer runs. It gets no answer over a cut route, or from a failed machine.
  */
 import type { Client } from '../../../lib/client/client.js'
 import type { PeerId } from '../../../lib/model/ids.js'

@@ -67,7 +67,7 @@ export class VirtualSocket extends Duplex {
     this.emit('connect')
   }
 
-  /** This end loses the connection. The other end gets the bytes under way, and then the end, after `lateMs`. */
+  /** This end loses the connection. The other end gets the bytes in flight, and then the end, after `lateMs`. */
   fail(code: string, lateMs = 0): void {
     this.#heldUntil = this.#route.timeline.now() + lateMs
     this.#process.enter(() => this.destroy(Object.assign(new Error(code), { code })))

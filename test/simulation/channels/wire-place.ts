@@ -59,7 +59,7 @@ export class WirePlace implements Place {
     const proofs = identities === undefined && this.#hasSasl ? { sasl } : { auth }
     const client = await this.machine.connect(this.#servers, { ...options, ...proofs, readOnly })
     client.state$.subscribe(state => {
-      // The answer to close() may come together with earlier answers, which the checkers judge a microtask later.
+      // The answer to close() may come together with earlier answers, which the checkers check a microtask later.
       if (state !== 'closed') service?.served(state === 'suspended')
     })
     return client

@@ -17,7 +17,7 @@ import type { WorldObserver } from '../world/world.js'
 import type { Ledger } from './ledger.js'
 import { Violation } from './violation.js'
 
-/** A promise on a disk with a history, or with the mark of the first start. It ends when the disk is lost. */
+/** A promise on a disk with a history, or with the bootstrap marker. It ends when the disk is lost. */
 interface Promised {
   readonly voter: PeerId
   readonly from: number
@@ -103,7 +103,7 @@ export class FreshDiskChecker implements WorldObserver {
   }
 }
 
-/** The disk has the mark of the first start, and no history yet. */
+/** The disk has the bootstrap marker, and no history yet. */
 function isFounder({ current, electorates }: Epochs): boolean {
   return current === 0 && electorates !== undefined
 }

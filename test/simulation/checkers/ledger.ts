@@ -123,7 +123,7 @@ export class Ledger implements WorldObserver {
 
   /**
    * Whether a quorum of voters has everything up to `zxid` on disk. Entries lost by a planned fault count as held.
-   * The voters are those of the last list up to `zxid`. A joint list itself also needs its former voters (Z28).
+   * The voters are those of the last list up to `zxid`. A joint configuration also needs its former voters (Z28).
    * `without` leaves one voter out.
    */
   isDurableAtQuorum(zxid: Zxid, without?: PeerId): boolean {

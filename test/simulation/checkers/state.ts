@@ -21,7 +21,7 @@ const isVote = (effect: Effect): boolean =>
 
 export class StateChecker implements WorldObserver, LedgerListener {
   readonly #ledger: Ledger
-  /** Whether the checkpoint that is being written has a false state. */
+  /** Whether the checkpoint that is being written has a corrupted state. */
   readonly #captured = new Map<PeerId, boolean>()
 
   constructor(ledger: Ledger) {

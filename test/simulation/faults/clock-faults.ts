@@ -2,7 +2,7 @@
  * Faults of clocks: monotonic clocks at half or twice the rate, timers that are all late at once, wall clocks that are
  * a year off or all equal.
  * - Monotonic time never goes back.
- * - Checkers judge a duration that a peer measured by that peer's own clock.
+ * - Checkers check a duration that a peer measured by that peer's own clock.
  */
 import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import type { SimulatedPeer } from '../world/simulated-peer.js'

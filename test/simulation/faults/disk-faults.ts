@@ -149,7 +149,7 @@ export class DiskFaults {
 
   #mayDamage(peer: SimulatedPeer): boolean {
     const all = [...this.#world.peers.values()]
-    // A peer with a false state cannot replace a peer whose data are damaged.
+    // A peer with a corrupted state cannot replace a peer whose data are damaged.
     if (this.#ledger.falseStates.size + this.#ledger.falseDisks.size > 0) return false
     const voters = this.#world.voterIds()
     const others = voters.filter(id => id !== peer.id)

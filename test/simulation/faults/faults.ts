@@ -72,7 +72,7 @@ export class Faults {
     this.#strikes.series('clock fault', families?.clock, causeClockFault)
     if (scenario.members !== undefined) {
       new MemberFaults(this.#strikes, schedule, scenario.members.aimed)
-      // A change that was under way when the faults ended may need the peers that stay down.
+      // A change that was in flight when the faults ended may need the peers that stay down.
       world.observe({
         listProposed: (_peer, { former }) => {
           if (former !== undefined && this.#keptDown.size > 0) world.after(0, () => this.healAll())
@@ -191,7 +191,7 @@ export class Faults {
         break
       }
       case 'flapLearner': {
-        // The learner comes back and leaves again while its requests are still under way.
+        // The learner comes back and leaves again while its requests are still in flight.
         const learner = random.chance(0.5) ? ([...world.peers.values()].at(-1) ?? other) : other
         if (learner === leader) return
         for (let times = 1 + random.below(4); times > 0; times--)
@@ -260,7 +260,7 @@ export class Faults {
         target.clock.wallOffsetMs += Math.floor(random.between(-1, 1) * 10 ** random.between(1, 10))
         break
       case 'falseState':
-        // One false state at a time: the other peers must be able to outvote it.
+        // One corrupted state at a time: the other peers must be able to outvote it.
         if (!target.isUp || target.isPaused || target.disk.isInstalling || this.#somebodyIsFalse) return
         if (![...world.peers.values()].every(each => isWhole(world, each))) return
         hit(target)

@@ -14,7 +14,7 @@ export function isQuorum({ lists }: World, ids: Iterable<PeerId>): boolean {
   return lists.possible.every(list => isQuorumOf(list, present))
 }
 
-/** A joint list needs a quorum of its former members, too. */
+/** A joint configuration needs a quorum of its former members, too. */
 export function isQuorumOf({ members, former }: LoggedList, present: readonly PeerId[]): boolean {
   return isQuorumAmong(members, present) && (former === undefined || isQuorumAmong(former, present))
 }
@@ -38,7 +38,7 @@ export function votes({ role, weight }: Member): boolean {
   return role === 'participant' && weight !== 0
 }
 
-/** The voters of both halves of a joint list. An id may occur twice. */
+/** The voters of both halves of a joint configuration. An id may occur twice. */
 export function votersIn({ members, former = [] }: LoggedList): PeerId[] {
   return [...members, ...former].filter(votes).map(({ id }) => id)
 }

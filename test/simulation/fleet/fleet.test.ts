@@ -1,10 +1,10 @@
-/** A few seeds of whole fleets, and a planted bug for each checker. `npm run simulate:fleet` runs more seeds. */
+/** A few seeds of whole fleets, and a mutant for each checker. `npm run simulate:fleet` runs more seeds. */
 import { expect } from 'chai'
 import { fleetMutants } from './fleet-mutants.js'
 import { fleetRun } from './fleet-run.js'
 import { fleetScenarioOf } from './fleet-scenario.js'
 
-/** Any change of the code changes what a seed does, so the seeds after a planted bug's own count too. */
+/** Any change of the code changes what a seed does, so the seeds after a mutant's own count too. */
 const SEEDS_TRIED = 30
 
 describe('a simulated fleet', function () {

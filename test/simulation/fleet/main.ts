@@ -17,7 +17,7 @@ const count = Number(values.seeds ?? (values.seed === undefined ? 100 : 1))
 if (![first, count].every(number => Number.isInteger(number) && number > 0))
   throw new Error('--seed and --seeds must be whole numbers above 0')
 const mutant = fleetMutants.find(({ name }) => values.mutant !== undefined && name.includes(values.mutant))
-if (values.mutant !== undefined && mutant === undefined) throw new Error(`no planted bug is named "${values.mutant}"`)
+if (values.mutant !== undefined && mutant === undefined) throw new Error(`no mutant is named "${values.mutant}"`)
 
 const totals = new Map([['failed', 0]])
 for (let seed = first; seed < first + count; seed++) {

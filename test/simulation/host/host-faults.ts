@@ -1,6 +1,6 @@
 /**
- * Injects faults into a world of real peers, one after another, until it is stopped. Then it heals the world. Each fault
- * draws from its own random stream (../faults/schedule.ts).
+ * Injects faults into a world of real peers, one after another, until it is stopped. Then it heals the world. Each
+ * fault draws from its own random stream (../faults/schedule.ts).
  */
 import type { PeerId } from '../../../lib/model/ids.js'
 import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
@@ -236,7 +236,7 @@ export class HostFaults {
         )
         break
       case 'sleep': {
-        // One machine at a time: the others must go on without it and end its sessions.
+        // One machine at a time: the others must continue without it and end its sessions.
         if (target.process === undefined || this.#peers.some(({ process }) => process?.paused)) return
         const sleepMs = random.between(500, 10_000)
         target.process.sleep()

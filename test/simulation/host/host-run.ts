@@ -54,10 +54,10 @@ export interface HostRunResult extends Outcome<HostFaultKind> {
 
 export interface HostRunOptions {
   readonly trace?: (line: string) => void
-  /** Plants a bug. Returns a function that removes it. */
+  /** Applies a mutant. Returns a function that removes it. */
   readonly mutant?: { plant(): () => void; readonly scenario?: HostScenarioChange } | undefined
   readonly scenario?: HostScenarioChange | undefined
-  /** The run is aborted after so many events. */
+  /** The run is aborted after this many events. */
   readonly eventsMax?: number | undefined
 }
 

@@ -115,7 +115,7 @@ export interface HostScenario {
 
 export type HostScenarioChange = Partial<HostScenario>
 
-/** Turns off the features that are newer than the recorded seeds of planted bugs and old runs. */
+/** Turns off the features that are newer than the recorded seeds of mutants and old runs. */
 export const asBefore = {
   access: false,
   lifetimes: false,

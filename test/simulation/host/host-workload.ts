@@ -283,7 +283,7 @@ export class HostActor {
     this.mirrors = ['/a', '/b'].map(path => new MirrorHistory(path, client, plain, session, chain, verdict, channel))
   }
 
-  /** The client goes on with another session whenever one has expired. */
+  /** The client continues with another session whenever one has expired. */
   #follow(client: Client<string>, history: SessionHistory): void {
     const { ensemble, verdict, now } = this.#ports
     let endedAt: number | undefined

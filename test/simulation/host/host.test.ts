@@ -73,7 +73,7 @@ describe('simulation of hosts and clients', function () {
   const kills = readKills()
   for (const mutant of hostMutants) {
     it(`${mutant.rows.join(' or ')}: notices that ${mutant.name}`, async () => {
-      // The recorded seeds come first. After a change of the code, another seed may find the bug.
+      // The recorded seeds come first. After a change of the code, another seed may kill the mutant.
       const seeds = [
         ...(kills.get(mutant.name)?.seeds ?? []),
         ...Array.from({ length: OTHER_SEEDS_MAX }, (_, index) => index + 1),
@@ -88,7 +88,7 @@ describe('simulation of hosts and clients', function () {
     })
   }
 
-  it('leaves nothing of a planted bug behind', async () => {
+  it('leaves nothing of a mutant behind', async () => {
     expect(await violationsOf(1, 1)).to.deep.equal([])
   })
 })

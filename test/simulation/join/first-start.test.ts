@@ -1,7 +1,7 @@
 /** The simulation of the first start. `JOIN_SEEDS=1000` runs more seeds. */
 import { expect } from 'chai'
 import { simulateFirstStart } from './first-start.js'
-import { planted } from './mutants.js'
+import { bootstrapMutants } from './mutants.js'
 
 const { JOIN_SEEDS = '16' } = process.env
 /** After a change of the host, another seed may kill a mutant. This many are tried. */
@@ -17,7 +17,7 @@ describe('the first start without a list, simulated', function () {
     expect(await simulateFirstStart(2)).to.equal(await simulateFirstStart(2))
   })
 
-  for (const { name, rows, seed: first, plant } of planted) {
+  for (const { name, rows, seed: first, plant } of bootstrapMutants) {
     it(`kills the mutant: ${name}`, async () => {
       const remove = plant()
       try {

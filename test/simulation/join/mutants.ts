@@ -14,7 +14,7 @@ function changeViews(change: (view: View) => Partial<View>): () => void {
   })
 }
 
-export const planted: readonly (Mutant & { readonly seed: number })[] = [
+export const bootstrapMutants: readonly (Mutant & { readonly seed: number })[] = [
   {
     name: 'an address that does not answer is taken for empty',
     rows: ['J1'],

@@ -62,7 +62,7 @@ export function changingMembersOf(seed: number): ScenarioChange {
       aimed: random.pick([0.1, 0.2, 0.4]),
     },
     pipelining: random.pick([1, 1, 2]),
-    // Lists of one or two voters have no majority that could outvote a false state.
+    // Lists of one or two voters have no majority that could outvote a corrupted state.
     faults: ['wipe', ...some(faultKinds).filter(kind => kind !== 'falseState')],
     faultEveryMs: random.pick([200, 500]),
     families: { aimed: random.chance(0.5), [family]: { ...everyFamily[family], everyMs: 800 } },

@@ -30,7 +30,7 @@ const believe = (facts: Partial<LeaderMembers>): Undo =>
     return prepare(request, { ...context, limits: { ...limits, members: { ...limits.members!, ...facts } } })
   })
 
-/** Under a joint list, a quorum of one half is enough. */
+/** Under a joint configuration, a quorum of one half is enough. */
 const countOnly = (half: (list: LoggedList) => readonly Member[]): Undo =>
   replaceGetter(Leader.prototype, 'quorum', quorum => {
     return function (this: Leader): Quorum {
@@ -87,7 +87,7 @@ function endOwnChangesOnly(): Undo {
   )
 }
 
-const planted: readonly Mutant[] = [
+const all: readonly Mutant[] = [
   {
     name: 'two changes of members overlap',
     rows: ['Z28'],
@@ -213,4 +213,4 @@ const planted: readonly Mutant[] = [
   },
 ]
 
-export const memberMutants: readonly Mutant[] = planted.map(each => ({ scenario: changingMembers, ...each }))
+export const memberMutants: readonly Mutant[] = all.map(each => ({ scenario: changingMembers, ...each }))

@@ -1,5 +1,5 @@
 /**
- * An application in the process of a peer. Answers under way can be lost: the client then attaches again, while its
+ * An application in the process of a peer. Answers in flight can be lost: the client then attaches again, while its
  * requests may still take effect.
  */
 import type { Channel, ChannelReceiver } from '../../../lib/client/channel/channel.js'
@@ -28,7 +28,7 @@ export class LossyPlace extends PeerPlace {
     return client
   }
 
-  /** Loses the answers under way. */
+  /** Loses the answers in flight. */
   move(): boolean {
     return this.#loseAnswers?.() ?? false
   }

@@ -41,10 +41,10 @@ export interface RecipeRunResult extends Outcome<HostFaultKind> {
 
 export interface RecipeRunOptions {
   readonly trace?: ((line: string) => void) | undefined
-  /** Plants a bug. Returns a function that removes it. */
+  /** Applies a mutant. Returns a function that removes it. */
   readonly mutant?: { plant(): () => void; readonly scenario?: RecipeScenarioChange } | undefined
   readonly scenario?: RecipeScenarioChange | undefined
-  /** The run is aborted after so many events. */
+  /** The run is aborted after this many events. */
   readonly eventsMax?: number | undefined
 }
 

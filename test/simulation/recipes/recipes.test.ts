@@ -1,6 +1,6 @@
 /**
  * The simulation of leases and recipes. `npm test` runs a few seeds, `npm run simulate` more.
- * Each planted bug is found by the row that it breaks.
+ * Each mutant is found by the row that it breaks.
  */
 import { expect } from 'chai'
 import { readKills } from '../mutants/run/kills.js'
@@ -35,7 +35,7 @@ describe('simulation of leases and recipes', function () {
   const kills = readKills()
   for (const mutant of recipeMutants) {
     it(`${mutant.rows.join(' or ')}: notices that ${mutant.name}`, async () => {
-      // The recorded seeds come first. After a change of the code, another seed may find the bug.
+      // The recorded seeds come first. After a change of the code, another seed may kill the mutant.
       const seeds = [
         ...(kills.get(mutant.name)?.seeds ?? []),
         ...Array.from({ length: OTHER_SEEDS_MAX }, (_, index) => index + 1),

@@ -1,7 +1,4 @@
-/**
- * Bugs in synchronisation for the stories here. Each is the bug that the system of the ticket had. The bugs of the random runs
- * are in ../mutants.
- */
+/** Mutants of synchronisation that only scripts use. Each reproduces the bug of a ticket. */
 import type { Effect } from '../../../lib/core/effect.js'
 import type { PeerCore } from '../../../lib/core/peer.js'
 import { Leader } from '../../../lib/core/zab/leader.js'

@@ -1,7 +1,4 @@
-/**
- * Bugs in elections and epochs for the stories here. Each is the bug that the system of the ticket had. The bugs of the random
- * runs are in ../mutants.
- */
+/** Mutants of elections and epochs that only scripts use. Each reproduces the bug of a ticket. */
 import { FastLeaderElection } from '../../../lib/core/election/fast-leader-election.js'
 import type { PeerCore } from '../../../lib/core/peer.js'
 import { Attachments } from '../../../lib/core/pipeline/attachments.js'

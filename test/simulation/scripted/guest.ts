@@ -1,7 +1,7 @@
 /**
- * A client for stories about sessions. It records the events that it is told.
+ * A client for scripts about sessions. It records the events that it receives.
  * - It can be silent, leave without closing its session, or take the session to another peer.
- * - A story uses teller.ts for writes, and a guest for what happens to a session.
+ * - A script uses teller.ts for writes, and this client for what happens to a session.
  */
 
 import type { ErrorCode } from '../../../lib/model/errors.js'
@@ -58,12 +58,12 @@ export class Guest {
   /** Attaches with the present session, if there is one. */
   attach(at: number): void {
     this.client.attach(this.#script.peer(at))
-    this.#script.until(`a guest is attached to ${at}`, () => this.client.attached)
+    this.#script.until(`a client is attached to ${at}`, () => this.client.attached)
   }
 
   ask(request: Request): Call {
     const call = this.client.call(request)
-    if (call === undefined) throw new Error(`${this.client.name} is attached to nobody`)
+    if (call === undefined) throw new Error(`${this.client.name} is not attached`)
     return call
   }
   create(path: string, mode: CreateMode = EPHEMERAL): Call {

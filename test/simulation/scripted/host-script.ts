@@ -1,5 +1,5 @@
 /**
- * A story at the depth of hosts, codec, clients and observables: real peers on virtual time.
+ * A script at the depth of hosts, codec, clients and observables: real peers on virtual time.
  * - Each step waits for its condition.
  * - chain.ts checks that the cores deliver one sequence, which contains all that a disk has acknowledged.
  * - `end()` closes all peers and checks that nothing is left (R3).
@@ -107,24 +107,24 @@ export class HostScript {
     return promise
   }
 
-  /** Lets time pass until the story has reached this point. An Error if it does not. */
+  /** Lets time pass until the script has reached this point. An Error if it does not. */
   async until(what: string, condition: () => boolean): Promise<void> {
     this.reached(what, await this.#run(condition, PATIENCE_MS))
   }
-  /** Demands in time what the row promises. */
+  /** Like `demand`, but the condition may take time. */
   async soon(row: string, what: string, condition: () => boolean, limitMs = PATIENCE_MS): Promise<void> {
     this.demand(row, `${what} within ${limitMs} ms`, await this.#run(condition, limitMs))
   }
 
-  /** Requires that the story has reached this point. An Error if not. */
+  /** Requires that the script has reached this point. An Error if not. */
   reached(what: string, is: boolean): void {
-    if (!is) throw new Error(`the story does not come about: ${what}`)
+    if (!is) throw new Error(`the script did not reach its state: ${what}`)
   }
-  /** Demands what the row promises. A Violation if it does not hold. */
+  /** Asserts what the row promises. A Violation if it does not hold. */
   demand(row: string, what: string, is: boolean): void {
-    if (!is) throw new Violation(row, `not so: ${what}`)
+    if (!is) throw new Violation(row, `does not hold: ${what}`)
   }
-  /** Demands that plain data is equal. */
+  /** Asserts that plain data is equal. */
   equal(row: string, what: string, found: unknown, expected: unknown): void {
     const [a, b] = [JSON.stringify(found), JSON.stringify(expected)]
     this.demand(row, `${what}: ${a?.slice(0, 300)}, not ${b?.slice(0, 300)}`, a === b)

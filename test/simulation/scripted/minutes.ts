@@ -1,4 +1,4 @@
-/** The record of a story: every message as sent and as heard, every change of a disk, and every effect. */
+/** The record of a script: every message as sent and as received, every change of a disk, and every effect. */
 import type { Effect } from '../../../lib/core/effect.js'
 import type { Input } from '../../../lib/core/input.js'
 import type { LinkId } from '../../../lib/model/ids.js'
@@ -13,7 +13,7 @@ export interface Said<M extends PeerMessage = PeerMessage> {
   readonly from: number
   readonly to: number
   readonly message: M
-  /** The link's number at the sender for a sent message, and at the receiver for a heard one. */
+  /** The link's number at the sender for a sent message, and at the receiver for a received one. */
   readonly link: LinkId
   /** The number of the event. */
   readonly event: number

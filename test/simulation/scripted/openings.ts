@@ -1,4 +1,4 @@
-/** The beginnings that many stories share. Peer 3 of three leads, unless there are more peers. */
+/** The beginnings that many scripts share. Peer 3 of three leads, unless there are more peers. */
 
 import { isAfter } from '../../../lib/model/zxid.js'
 import type { WorldOptions } from '../world/world.js'

@@ -1,7 +1,7 @@
 /**
- * Makes tests of a story. It must end well, and fail with each planted bug by one of the rows that the bug breaks.
- * - With a bug planted, a story that does not reach its point proves nothing, so the test fails.
- * - The same holds for a story that fails by another row.
+ * Makes tests of a script. It must pass, and fail with each mutant by one of the rows that the mutant breaks.
+ * - A script that does not reach its state under a mutant proves nothing, so the test fails.
+ * - The same holds for a script that fails by another row.
  */
 
 import { Violation } from '../checkers/violation.js'
@@ -10,13 +10,13 @@ import { mutants } from '../mutants/mutants.js'
 
 export interface Bug {
   readonly name: string
-  /** The story must fail by one of these. */
+  /** The script must fail by one of these. */
   readonly rows: readonly string[]
-  /** Returns a function that removes the bug. */
+  /** Returns a function that removes the mutant. */
   plant(): () => void
 }
 
-/** A bug of the random runs, of either depth. */
+/** A mutant of the random runs, of either depth. */
 export function mutant(name: string, ...rows: readonly string[]): Bug {
   const found: Bug | undefined = [...mutants, ...hostMutants].find(each => each.name === name)
   if (found === undefined) throw new Error(`no mutant is called "${name}"`)
@@ -28,10 +28,10 @@ type Story = () => void | Promise<void>
 export function plays(title: string, story: Story, ...bugs: readonly Bug[]): void {
   it(title, async () => story())
   for (const bug of bugs) {
-    it(`… and is seen to fail (${bug.rows.join(' or ')}): ${bug.name}`, async () => {
+    it(`… and kills the mutant (${bug.rows.join(' or ')}): ${bug.name}`, async () => {
       const row = await rowOf(story, bug)
-      if (row === undefined) throw new Error('it ends well')
-      if (!bug.rows.includes(row.row)) throw new Error(`it ends by ${row.row}: ${row.message}`)
+      if (row === undefined) throw new Error('the mutant survives')
+      if (!bug.rows.includes(row.row)) throw new Error(`the script fails by ${row.row}: ${row.message}`)
     })
   }
 }

@@ -8,13 +8,13 @@ describe('the scenarios from known bugs', () => {
     expect(rows.filter(row => !known.has(row))).to.deep.equal([])
   })
 
-  it('are rows of the list, and each stands in one place', () => {
+  it('are all in the list, and each has either a test or a reason', () => {
     const all = [...titled().keys(), ...excused().keys()]
     expect(all.filter(row => !rows.includes(row))).to.deep.equal([])
     expect([...excused().keys()].filter(row => titled().has(row))).to.deep.equal([])
   })
 
-  it('are played where the table says that others play them', () => {
+  it('name only files that exist in their reasons', () => {
     const named = [...excused().values()].flatMap(reason => reason.match(/`test\/[^`]+`/g) ?? [])
     const missing = named.filter(name => !existsSync(new URL(`../../../${name.slice(1, -1)}`, import.meta.url)))
     expect(named.length).to.be.greaterThan(0)

@@ -1,7 +1,6 @@
 /**
- * The scenarios from known bugs of ZooKeeper and similar systems, by ticket, and the place of each. A ticket is one of
- * these:
- * - the start of a title in a `*.test.ts` of this folder: `'ZOOKEEPER-962, ZOOKEEPER-508: …'`
+ * The known bugs of ZooKeeper and similar systems, by ticket. Each ticket appears in one of these:
+ * - the start of a title in cases/: `'ZOOKEEPER-962, ZOOKEEPER-508: …'`
  * - a row in the table of README.md, with the reason why it has no script
  */
 import { readdirSync, readFileSync } from 'node:fs'

@@ -1,7 +1,6 @@
 /**
- * A story on the simulated world, told step by step in virtual time. Only the faults of the story occur, and every
- * checker watches.
- * - A step that is not reached is an Error. A broken promise is a Violation. So a story fails only for the right
+ * Drives the simulated world step by step in virtual time. Only the scripted faults occur, and every checker watches.
+ * - A step that is not reached is an Error. A broken promise is a Violation. So a script fails only for the right
  *   reason.
  * - Messages or writes that are held back wait until they are released. Messages behind them on the link wait, too.
  */
@@ -36,14 +35,14 @@ const PATIENCE_MS = 20_000
 export class Script {
   readonly world: World
   readonly ledger: Ledger
-  /** All that was sent, heard and written. */
+  /** All that was sent, received and written. */
   readonly minutes: Minutes
   readonly #checks: readonly Check[]
   readonly #tellers: Teller[] = []
   readonly #holding = new Set<() => void>()
 
   constructor(voters: number, options: Partial<WorldOptions> = {}) {
-    // Only stories that ask for checkpoints have them.
+    // Only scripts that ask for checkpoints have them.
     const plain = { observers: 0, checkpointEntries: 1_000_000, entriesKept: 1_000_000, networkMs: 0.5, diskMs: 0.5 }
     this.world = new World({ seed: 1, ...plain, ...options, voters })
     const { all, ledger } = makeCheckers(this.world)
@@ -61,7 +60,7 @@ export class Script {
     return script
   }
 
-  // --- who is who
+  // --- peers
 
   peer(id: number): SimulatedPeer {
     return this.world.peer(id as PeerId)
@@ -110,20 +109,20 @@ export class Script {
     return this.leader!
   }
 
-  /** Requires that the story has reached this point. An Error if not. */
+  /** Requires that the script has reached this point. An Error if not. */
   reached(what: string, is: boolean): void {
-    if (!is) throw new Error(`the story does not come about: ${what}; ${states(this.world)}`)
+    if (!is) throw new Error(`the script did not reach its state: ${what}; ${states(this.world)}`)
   }
-  /** Demands what the row promises. A Violation if it does not hold. */
+  /** Asserts what the row promises. A Violation if it does not hold. */
   demand(row: string, what: string, is: boolean): void {
-    if (!is) throw new Violation(row, `not so: ${what}; ${states(this.world)}`)
+    if (!is) throw new Violation(row, `does not hold: ${what}; ${states(this.world)}`)
   }
-  /** Demands it in time. */
+  /** Like `demand`, but the condition may take time. */
   soon(row: string, what: string, condition: () => boolean, ms = PATIENCE_MS): void {
     if (!this.world.run(this.world.now + ms, condition)) this.demand(row, what, false)
   }
 
-  // --- what goes wrong
+  // --- faults
 
   /**
    * From now on, messages of these kinds wait in this direction, with all behind them. `which` can select some of them.
@@ -170,7 +169,7 @@ export class Script {
     }
   }
 
-  /** Neither side hears the other, and both know that the link is gone. */
+  /** Blocks both directions and resets the link, so both sides notice. */
   cut(a: number, ...others: number[]): void {
     const { network } = this.world
     for (const b of others) {
@@ -251,7 +250,7 @@ export class Script {
     for (let left = count; left > 0; left--) teller.write()
     this.until('the leader has logged them', () => this.lastOn(leader!).counter === before.counter + count)
     const last = this.lastOn(leader!)
-    this.reached('nobody else has', !this.isCommitted(last))
+    this.reached('no other peer has them', !this.isCommitted(last))
     return last
   }
   releaseAll(): void {
@@ -272,7 +271,7 @@ export class Script {
   end(): void {
     this.releaseAll()
     const { world } = this
-    // Removes the value that a story may have set.
+    // Removes the value that a script may have set.
     Reflect.deleteProperty(world, 'streamDelayMs')
     world.network.heal()
     for (const peer of world.peers.values()) {
@@ -282,14 +281,14 @@ export class Script {
       peer.disk.full = false
       if (!peer.isUp) peer.start()
     }
-    this.soon('L1', 'everybody serves at the end', () =>
+    this.soon('L1', 'every peer serves at the end', () =>
       [...world.peers.values()].every(({ core }) => core?.status.serving),
     )
     const last = this.client(this.leader!)
     const call = last.write()
     this.soon('L2', 'a write is answered at the end', () => call.outcome?.kind === 'answered')
     for (const teller of this.#tellers) teller.leave()
-    this.soon('L2', 'every client comes to its end', () => this.#tellers.every(each => each.gone))
+    this.soon('L2', 'every client ends', () => this.#tellers.every(each => each.gone))
     world.run(world.now + 2 * world.protocol.sessionTimeoutMaxMs)
     converged(world)
     close(world, { stopRestarting: () => {} })

@@ -1,7 +1,4 @@
-/**
- * Bugs in the content of a checkpoint, and in the handling of a missing one. The bugs of the random runs are in
- * ../mutants.
- */
+/** Mutants that only scripts use: of the content of a checkpoint, and of the handling of a missing one. */
 import { Replica } from '../../../lib/core/replica.js'
 import type { SessionRecord } from '../../../lib/model/tree/session-record.js'
 import { sameZxid } from '../../../lib/model/zxid.js'

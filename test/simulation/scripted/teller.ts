@@ -1,6 +1,6 @@
 /**
- * A client for stories. It sends the requests of the story and keeps its session alive by pings. It moves to another
- * peer only if the story says so.
+ * A client for scripts. It sends the requests of the script and keeps its session alive by pings. It moves to another
+ * peer only if the script says so.
  */
 
 import type { ErrorCode } from '../../../lib/model/errors.js'
@@ -47,7 +47,7 @@ export class Teller {
   }
   call(request: Request): Call {
     const call = this.#client.call(request)
-    if (call === undefined) throw new Error(`${this.#client.name} is attached to nobody`)
+    if (call === undefined) throw new Error(`${this.#client.name} is not attached`)
     return call
   }
 

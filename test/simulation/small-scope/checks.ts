@@ -33,7 +33,7 @@ export function check(state: State): void {
   for (const [index, { epoch, session }] of asked.entries()) {
     if (session === undefined) continue
     const place = chain.find(({ txn }) => txn.kind === 'createSession' && txn.session === session)
-    if (place === undefined) throw new Violation('Z20', `client ${index + 1} has a session that nobody has applied`)
+    if (place === undefined) throw new Violation('Z20', `client ${index + 1} has a session that no peer has applied`)
     if (place.zxid.epoch < epoch)
       throw new Violation('Z24', `client ${index + 1} asked in epoch ${epoch} and was answered in ${place.zxid.epoch}`)
   }

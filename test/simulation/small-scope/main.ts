@@ -5,7 +5,7 @@
  * - It exits with code 1 after a violation, and prints the events that lead to it.
  * - --changes N adds a fourth peer and N requests: from three voters to four, and back to any three.
  * - --all searches one state after the other instead of random parts. It ends only if the scope is small enough.
- * - --mutant plants a bug of test/simulation/mutants.
+ * - --mutant runs with a mutant of test/simulation/mutants.
  */
 import { parseArgs } from 'node:util'
 import { mutants } from '../mutants/mutants.js'
@@ -43,7 +43,7 @@ const found = search({ scope, states, seed, all: values.all })
 const { user, system } = process.cpuUsage(cpu)
 const { seen } = found
 console.log(
-  `small scope ${JSON.stringify(scope)}, seed ${seed}${mutant === undefined ? '' : `, planted: ${mutant.name}`}: ` +
+  `small scope ${JSON.stringify(scope)}, seed ${seed}${mutant === undefined ? '' : `, mutant: ${mutant.name}`}: ` +
     `${found.states} states${found.complete ? ', all there are' : ''} by ${found.steps} steps, ${found.localStates} states of single peers (${found.checkedSteps} steps taken by two ways), ` +
     `up to ${found.deepest} events deep; acknowledged in ${seen.acknowledged}, a second epoch in ${seen.epochs}, ` +
     `a crash in ${seen.crashed}, cut in ${seen.cut}; ` +

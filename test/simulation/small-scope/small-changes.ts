@@ -9,13 +9,13 @@ import { memberOf } from '../world/member-lists.js'
 
 export const JOINER = 4 as PeerId
 export const FIRST_LIST: EnsembleConfig = { version: ZERO, members: [1, 2, 3].map(id => memberOf(id)) }
-/** A joiner knows that the ensemble has committed a list. */
+/** A joining peer knows that the ensemble has committed a list. */
 export const JOINERS_LIST: EnsembleConfig = {
   version: zxid(1, 1),
   members: [...FIRST_LIST.members, memberOf(JOINER, 'observer')],
 }
 
-/** What an operator may ask of this leader, by name. A change may still be under way. */
+/** The changes that an operator may request from this leader, by name. Another change may still be in flight. */
 export function changesAt({ list }: PeerStatus, chain: readonly Proposal[]): [string, MemberChange][] {
   if (list.members.length === 4) return list.members.map(({ id }) => [`removes ${id}`, { leave: [id] }])
   return completedIn(chain) === 0 ? [[`adds ${JOINER}`, { join: [memberOf(JOINER)] }]] : []

@@ -20,7 +20,7 @@ describe('small scope', () => {
     for (const count of counts.slice(1)) expect(Number(count)).to.be.greaterThan(20)
   })
 
-  it('sees all there is of a smaller scope', function () {
+  it('exhausts a smaller scope', function () {
     this.timeout(120_000)
     const { status, said } = search('--all', '--txns', '1', '--crashes', '0', '--partitions', '0', '--timers', '0')
     expect(said).to.include('all there are')
@@ -40,7 +40,7 @@ describe('small scope', () => {
     ['a log is cut in memory only', 'Z14', '0'],
     ['a joint list is committed by the old voters alone', 'Z15', '3'],
   ] as const) {
-    it(`finds a planted bug: ${bug}`, function () {
+    it(`kills the mutant: ${bug}`, function () {
       this.timeout(120_000)
       const { status, said } = search('--states', '60000', '--changes', changes, '--mutant', bug)
       expect(said).to.include(`VIOLATION: ${row}`)

@@ -1,9 +1,9 @@
 /**
- * Three or four peers as an immutable state, from which each event makes the next one. Time stands still, so a timer
+ * Three or four peers as an immutable state, from which each event makes the next one. Time does not pass, so a timer
  * is an event.
  * - Free events: a message arrives, one side learns that a link has ended, two peers connect, a disk completes an
  *   operation, a stream of history is sent, a peer restarts.
- * - Limited by the scope: a client asks for a session (a transaction), a peer crashes, a peer is cut off, a timer goes
+ * - Limited by the scope: a client requests a session (a transaction), a peer crashes, a peer is cut off, a timer goes
  *   off, an operator changes the members.
  * - After a crash, the disk has done either none or all of its outstanding operations.
  */
@@ -334,7 +334,7 @@ export class SmallWorld {
     return { ...next, left: { ...next.left, crashes: next.left.crashes - 1 } }
   }
 
-  /** Messages under way are lost. Each side learns of the end in an event of its own. */
+  /** Messages in flight are lost. Each side learns of the end in an event of its own. */
   #cutOff(state: State, id: PeerId): State {
     const links = state.links.map((link, index): Link => {
       if (link === undefined || !PAIRS[index]!.includes(id)) return link

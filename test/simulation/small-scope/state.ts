@@ -46,7 +46,7 @@ export interface End {
   readonly open: boolean
   /** This end receives nothing more, and its messages are lost. It still has to notice that the link has ended. */
   readonly broken: boolean
-  /** Messages under way to this end. If the other end is closed, the end of the link follows them. */
+  /** Messages in flight to this end. If the other end is closed, the end of the link follows them. */
   readonly coming: readonly PeerMessage[]
 }
 

@@ -1,7 +1,7 @@
 /**
  * The transcripts as a page, README.md beside this file.
  *
- *   npm run transcripts     writes it anew
+ *   npm run transcripts     writes it again
  */
 import { writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
@@ -11,11 +11,11 @@ export const PAGE = fileURLToPath(new URL('README.md', import.meta.url))
 
 const HEAD = `# Transcripts
 
-What peers say to each other and what reaches their disks, as the [simulation](../README.md) prints it.
+The messages between peers and the writes to their disks, as the [simulation](../README.md) prints it.
 [How vivarium is built](../../../lib/README.md) has the files behind each step, and
 [Formats](../../../docs/format.md#messages) the fields of each message.
 
-\`npm run transcripts\` writes this page anew, and a test compares it: a change of the protocol shows here.
+\`npm run transcripts\` writes this page again, and a test compares it: a change of the protocol shows here.
 
 \`1, 2 → 3\` is a message that peers 1 and 2 send to peer 3. A zxid is an epoch and a counter: 0x100000004 is the fourth
 transaction of epoch 1.

@@ -1,5 +1,5 @@
 /**
- * Writes down what the peers of a simulated world say to each other and to clients, and what is on their disks.
+ * Records the messages between the peers and clients of a simulated world, and the writes to their disks.
  *
  * Always holds: no line has a time, a session or a number of an operation. What several peers do at one moment is one
  * line. So the text changes with the protocol, and with nothing else.
@@ -26,7 +26,7 @@ interface Line {
 export class Recorder implements WorldObserver {
   readonly #world: World
   readonly #remote = new Map<LinkId, number>()
-  /** What a peer has asked of its disk, by the number of the operation. */
+  /** The outstanding writes of each peer, by the number of the operation. */
   readonly #writing = new Map<string, string>()
   readonly #serving = new Set<number>()
   #lines: Line[] = []

@@ -1,6 +1,6 @@
 /**
- * What the transcripts tell: a write, an election, a synchronisation and a reconfiguration.
- * All messages take equally long, and so do all writes to a disk: chance decides nothing but sessions.
+ * The scripts of the transcripts: a write, an election, a synchronisation and a reconfiguration.
+ * All messages take equally long, and so do all writes to a disk. Only session ids are random.
  */
 import type { PeerId } from '../../../lib/model/ids.js'
 import { Script } from '../scripted/script.js'
@@ -50,7 +50,7 @@ export const stories: readonly Story[] = [
 - A looking peer votes for the \`leader\` in its notification. The later epoch wins, then
   the longer log, then the larger id.
 - A peer that has accepted epoch 2 follows no leader of epoch 1 any more.
-- With the ping, peer 2 asks whether all who accepted its epoch still follow it.
+- With the ping, peer 2 confirms that the peers that accepted its epoch still follow it.
 - Peer 2 serves when a majority has its history and its epoch on disk.`,
     play() {
       const { script, recorder } = begin()
@@ -66,7 +66,7 @@ export const stories: readonly Story[] = [
     about: `Peer 3 led epoch 1 and crashed with a proposal that no other peer had. Peer 2 leads epoch 2, and \`/b\` was written
 meanwhile. Now peer 3 is back. Notifications are left out.
 
-- Peer 2 does not have the last entry of peer 3, so peer 3 cuts it off its log.
+- Peer 2 does not have the last entry of peer 3, so peer 3 truncates its log.
 - Peer 3 then gets what it has missed. It acknowledges when all of that, and the epoch, is on its disk.`,
     play() {
       const { script, recorder, client, another } = begin()
@@ -82,7 +82,7 @@ meanwhile. Now peer 3 is back. Notifications are left out.
     title: 'A reconfiguration',
     about: `Peer 3 leads and peer 4 observes. One request gives peer 4 a vote and removes peer 3. Notifications are left out.
 
-- The first transaction has both lists. It needs a majority of 1, 2, 3 and a majority of 1, 2, 4.
+- The first transaction is a joint configuration. It needs a majority of 1, 2, 3 and a majority of 1, 2, 4.
 - The leader proposes the second one when the first is committed. It does not count itself for that one.
 - Peer 3 then hands over, and the new voters elect a leader as above.`,
     play() {

@@ -3,7 +3,7 @@ import { expect } from 'chai'
 import { PAGE, pageOfStories } from './page.js'
 
 describe('the transcripts', () => {
-  it('are what peers say; if that has changed on purpose, npm run transcripts writes them anew', () => {
+  it('match the messages of peers; after an intended change, npm run transcripts writes them again', () => {
     expect(readFileSync(PAGE, 'utf8')).to.equal(pageOfStories())
   })
 })

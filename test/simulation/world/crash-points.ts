@@ -1,7 +1,7 @@
 /**
- * The named points in a peer's life at which a test can ask for a crash:
+ * The named points at which a test can crash a peer:
  * - before and after each message it sends, each write, and each role it takes
- * - between a write and the news that it is durable
+ * - between a write and its completion
  */
 import type { Effect } from '../../../lib/core/effect.js'
 import type { Input } from '../../../lib/core/input.js'
@@ -32,7 +32,7 @@ const messages = [
 ].map(kind => `send ${kind}`)
 /**
  * A write counts when it begins, `sendHistory` and `sendSnapshot` when sending is about to begin, and `attached` and
- * `reply` when the client is told.
+ * `reply` when they are sent to the client.
  */
 const acts = [
   'append',
@@ -45,7 +45,7 @@ const acts = [
   'attached',
   'reply',
 ]
-/** The write is done, and the core has not heard of it. */
+/** The write is done, and the core has not been notified. */
 const news = ['logged', 'truncated', 'epochsSaved', 'snapshotInstalled', 'checkpointed']
 const learning: readonly PeerPhase[] = ['discovery', 'synchronization', 'broadcast']
 const roles = [

@@ -1,6 +1,6 @@
 /**
  * Every member list that a leader has proposed, as an observer that sees everything knows them.
- * It reads only proposals, so it does not depend on the list that a peer believes in.
+ * It reads only proposals, so it does not depend on the list that a peer uses.
  */
 
 import type { PeerId } from '../../../lib/model/ids.js'

@@ -18,7 +18,7 @@ export class SimulatedAlarm {
     this.#world = world
   }
 
-  /** The alarm is due, and the peer has not been told. */
+  /** The alarm is due, and has not been delivered to the peer. */
   get isLate(): boolean {
     return this.#peer.now().monotonic >= this.#at
   }
@@ -40,7 +40,7 @@ export class SimulatedAlarm {
     if (this.#at !== Number.POSITIVE_INFINITY) this.set(this.#at)
   }
 
-  /** The peer starts another life: an alarm of an earlier life does not wake it. */
+  /** The peer restarts: an alarm from before the restart does not wake it. */
   forget(): void {
     this.#at = Number.POSITIVE_INFINITY
   }

@@ -71,7 +71,7 @@ interface Connection {
   readonly since: number
   /** Open on the client's side. */
   open: boolean
-  /** Requests under way still arrive. */
+  /** Requests in flight still arrive. */
   delivering: boolean
   lastOut: number
   lastIn: number
@@ -180,7 +180,7 @@ export class SimulatedClient {
     return call
   }
 
-  /** Ends the attachment; the session lives on. The peer hears of it sooner or later. */
+  /** Ends the attachment; the session lives on. The peer notices sooner or later. */
   disconnect(halfOpenMs = 0): void {
     const connection = this.#connection
     if (connection === undefined) return
@@ -193,7 +193,7 @@ export class SimulatedClient {
     })
   }
 
-  /** Starts a new life, which knows nothing of the session. */
+  /** Simulates a restart of the client, which loses its session. */
   forgetSession(): void {
     this.session = undefined
     this.lastZxidSeen = ZERO

@@ -2,7 +2,7 @@ import { expect } from 'chai'
 import { SimulatedClock } from './simulated-clock.js'
 
 describe('simulated clock', () => {
-  it('runs with the world, at a distance', () => {
+  it('runs with the world, at an offset', () => {
     const clock = new SimulatedClock(1000)
     expect(clock.now(12.7)).to.deep.equal({ monotonic: 1012, wall: 1_700_000_000_012 })
     expect(clock.msUntil(1020, 12.5)).to.equal(7.5)
@@ -40,7 +40,7 @@ describe('simulated clock', () => {
     expect(50 + clocks[0]!.msUntil(53, 50)).to.equal(50)
   })
 
-  it('shows the same wall time as long as that stands still', () => {
+  it('shows the same wall time while the wall clock is frozen', () => {
     const clock = new SimulatedClock(0)
     clock.wallStandsAt = 5
     expect([clock.now(1).wall, clock.now(900).wall]).to.deep.equal([5, 5])

@@ -1,7 +1,7 @@
 /**
  * The clocks of one simulated peer, derived from the world's time.
  * - The monotonic clock may run at another rate, but never goes back.
- * - The wall clock may show any time, or stand still.
+ * - The wall clock may show any time, or be frozen.
  * - Timers may be coarse, but never go off early.
  */
 import type { Now } from '../../../lib/core/input.js'
@@ -9,7 +9,7 @@ import type { Now } from '../../../lib/core/input.js'
 export class SimulatedClock {
   /** Wall clock minus the world's time; faults move it. */
   wallOffsetMs = 1_700_000_000_000
-  /** The time that the wall clock shows while it stands still. */
+  /** The time that the wall clock shows while it is frozen. */
   wallStandsAt: number | undefined
   /** Timers go off only at whole multiples of this, so those of all peers coincide. */
   timersEveryMs = 0

@@ -45,7 +45,7 @@ function makeNetwork() {
 }
 
 describe('simulated network', () => {
-  it('keeps what is said over a clogged link, and lets it go in order', () => {
+  it('holds the messages of a clogged link, and releases them in order', () => {
     const { network, heard, run, say } = makeNetwork()
     const release = network.clog(one, two)!
     expect(network.clog(one, two)).to.equal(undefined)

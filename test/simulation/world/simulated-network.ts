@@ -1,8 +1,8 @@
 /**
  * The links between the peers of a simulated world.
  * - Of each pair, the peer with the larger id dials. A link number is never reused.
- * - Each end hears `linked`, then messages in the order sent, then `unlinked`, and nothing after it.
- * - Only the rest of what was sent can be lost. The two ends open and close at different times.
+ * - Each end receives `linked`, then messages in the order sent, then `unlinked`, and nothing after it.
+ * - Only a suffix of what was sent can be lost. The two ends open and close at different times.
  * - Messages into a blocked direction wait, as with TCP. A link may outlive a partition, or be half-open after it.
  * Mirrors host/links/links.ts and the transports.
  */
@@ -42,7 +42,7 @@ interface End {
   state: 'pending' | 'open' | 'closed'
   /** Messages do not arrive here until the end is released. */
   clogged: boolean
-  /** Reads one message in so many milliseconds. 0: reads each as it arrives. */
+  /** Reads one message in this many milliseconds. 0: reads each as it arrives. */
   readEveryMs: number
   readableAt: number
   incoming: { readonly due: number; readonly parcel: Parcel }[]
@@ -63,7 +63,7 @@ export class SimulatedNetwork {
   readonly #current = new Map<number, End>()
   readonly #dialling = new Set<number>()
   readonly #blocked = new Set<number>()
-  /** Whether the next message must wait, with all behind it. Asked again after `release`. For scripts. */
+  /** Whether the next message must wait, with all behind it. Called again after `release`. For scripts. */
   holds: (from: PeerId, to: PeerId, parcel: Parcel) => boolean = () => false
   /** Whether two peers that reach each other get a link. */
   shakesHands: (dialler: PeerId, remote: PeerId) => boolean = () => true
@@ -101,8 +101,7 @@ export class SimulatedNetwork {
   }
 
   /**
-   * The core closes this end at once. The other end hears of it after the messages under way, of which it may lose
-   * some.
+   * The core closes this end at once. The other end notices after the messages in flight, of which it may lose some.
    */
   disconnect(link: LinkId): void {
     const end = this.#ends.get(link)
@@ -253,7 +252,7 @@ export class SimulatedNetwork {
     }
   }
 
-  /** The other end will notice, after the messages under way or without them. */
+  /** The other end will notice, after the messages in flight or without them. */
   #closeOther({ other }: End, abruptly: boolean): void {
     const { now, after } = this.#ports
     const wait = abruptly ? this.#options.delayMs() : Math.max(other.lastDue - now(), 0) + this.#options.delayMs()

@@ -45,14 +45,14 @@ export class SimulatedPeer {
   /** Its machine is switched off, so it does not start. */
   isOff = false
   core: PeerCore | undefined
-  /** Counts the starts. Events for an earlier life do not reach a later one. */
+  /** Counts the starts. Events from before a restart are dropped. */
   life = 0
   readonly clock: SimulatedClock
   /** The factor by which its disk is slower than usual. */
   diskSlowness = 1
-  /** Asked before each effect: whether the peer crashes now. */
+  /** Called before each effect: whether the peer crashes now. */
   crashesMidStep: (() => boolean) | undefined
-  /** Asked at each named point that the peer passes (crash-points.ts): whether it crashes there. */
+  /** Called at each named point that the peer passes (crash-points.ts): whether it crashes there. */
   crashesAtPoint: ((point: string, peer: SimulatedPeer) => boolean) | undefined
   /** Whether the peer crashes right before, or right after, this effect. For scripts. */
   crashesAt: ((effect: Effect, where: 'before' | 'behind') => boolean) | undefined
@@ -185,7 +185,7 @@ export class SimulatedPeer {
     })
   }
 
-  /** @param silently the machine fails too: the other ends are not told. */
+  /** @param silently the machine fails too: the other ends are not notified. */
   crash(silently: boolean): void {
     if (this.core === undefined) return
     this.#fall(silently, observer => observer.crashed?.(this))

@@ -85,7 +85,7 @@ export interface WorldOptions {
   readonly trace?: (line: string) => void
 }
 
-/** Freezing costs time, so only one seed in so many does it. */
+/** Freezing costs time, so only one seed in this many does it. */
 const FROZEN_EVERY = 4
 
 /** A tenth of the defaults: elections and timeouts then take less virtual time and fewer events. */
@@ -114,7 +114,7 @@ export class World {
   readonly clients = new SimulatedClients(this)
   readonly clientRandom: SeededRandom
   now = 0
-  /** The number of events so far. Messages use it to name a moment. */
+  /** The number of events so far. Violations use it to name a moment. */
   eventNumber = 0
   readonly #queue = new EventQueue()
   readonly #observers: WorldObserver[] = []

@@ -98,7 +98,7 @@ export class SessionHistory {
     this.beganAt = now
   }
 
-  /** A network client has moved to or from a read-only server. Its waiting calls go on with the new session. */
+  /** A network client has moved to or from a read-only server. Its waiting calls continue with the new session. */
   swapped(): void {
     for (const call of this.#open) call.session = this.#former
   }
@@ -162,7 +162,7 @@ export class SessionHistory {
     call.outcome = { ok: result }
     this.#open.delete(call)
     this.#knowledge.answered += 1
-    // An identity belongs to the client, so its call goes on with the next session.
+    // An identity belongs to the client, so its call continues with the next session.
     const isOfEnded = this.expired || (call.session !== this.#former && call.kind !== 'addAuth')
     // A call of several steps settles some microtasks after its last answer. The expiry may be reported in between.
     if (isOfEnded && !(call.composite && call.session === this.#justEnded))

@@ -51,7 +51,7 @@ export const instrumentMutants: readonly HostMutant[] = [
     plant: () =>
       replaceMethod(TracedCall.prototype, 'failed', failed => {
         return function (this: TracedCall, error) {
-          failed.call(this, error instanceof ZooKeeperError ? new ZooKeeperError(error.code, 'planted') : error)
+          failed.call(this, error instanceof ZooKeeperError ? new ZooKeeperError(error.code, 'mutant') : error)
         }
       }),
   },

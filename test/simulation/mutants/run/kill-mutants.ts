@@ -31,13 +31,13 @@ const { values } = parseArgs({
 /** Runs of hosts take longer, and their mutants are killed sooner. */
 const SLOW_SEEDS_MAX = 60
 
-interface Planted {
+interface AnyMutant {
   readonly name: string
   readonly rows: readonly string[]
   readonly depth?: Depth
 }
 
-const all: readonly Planted[] = [
+const all: readonly AnyMutant[] = [
   ...mutants,
   ...hostMutants.map(each => ({ ...each, depth: 'host' as const })),
   ...recipeMutants.map(each => ({ ...each, depth: 'recipes' as const })),
@@ -104,6 +104,6 @@ const firsts = [...found.values()]
   .map(each => each[0]!.seed)
   .sort((a, b) => a - b)
 console.log(
-  `\n${chosen.length - alive.length} of ${chosen.length} planted bugs are caught; median first seed ${firsts[Math.floor(firsts.length / 2)]}`,
+  `\n${chosen.length - alive.length} of ${chosen.length} mutants are caught; median first seed ${firsts[Math.floor(firsts.length / 2)]}`,
 )
 process.exitCode = alive.length === 0 ? 0 : 1

@@ -1,5 +1,5 @@
 /**
- * Reads and writes kills.json: the seeds that kill each planted bug, and the row that each violates.
+ * Reads and writes kills.json: the seeds that kill each mutant, and the row that each violates.
  * Run `npm run test:mutants -- --discover` to write it again. A change of the core or of the world moves kills to other
  * seeds.
  */

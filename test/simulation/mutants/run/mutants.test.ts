@@ -1,4 +1,4 @@
-/** The checkers find each planted bug and name the right row. This proves that the checkers can fail. */
+/** The checkers find each mutant and name the right row. This proves that the checkers can fail. */
 import { expect } from 'chai'
 import { hostMutants } from '../../host/mutants/host-mutants.js'
 import { recipeMutants } from '../../recipes/recipe-mutants.js'
@@ -9,7 +9,7 @@ import { readKills } from './kills.js'
 
 const SEEDS_MAX = 30
 
-describe('simulation with a planted bug', function () {
+describe('simulation with a mutant', function () {
   this.timeout(60_000)
   const kills = readKills()
 
@@ -31,8 +31,8 @@ describe('simulation with a planted bug', function () {
   }
 
   it('has recorded seeds for every mutant, and for nothing else', () => {
-    const planted = [...mutants, ...hostMutants, ...recipeMutants]
-    expect([...kills.keys()].sort()).to.deep.equal(planted.map(each => each.name).sort())
+    const all = [...mutants, ...hostMutants, ...recipeMutants]
+    expect([...kills.keys()].sort()).to.deep.equal(all.map(each => each.name).sort())
   })
 
   it('counts a lack of progress (L1, L2) as a kill only for mutants of liveness', () => {
@@ -43,7 +43,7 @@ describe('simulation with a planted bug', function () {
     expect(killedByStall.map(each => each.name)).to.deep.equal(all.filter(each => each.liveness).map(each => each.name))
   })
 
-  it('leaves nothing of a planted bug behind', () => {
+  it('leaves nothing of a mutant behind', () => {
     expect(run(3).violation).to.equal(undefined)
   })
 })

@@ -30,7 +30,9 @@ export interface Trial {
    */
   work(life: Life): Promise<void>
   committed?(entry: Committed): void
-  /** All faults are over, the callers are idle, and the clients are open. Returns a condition that does not hold yet. */
+  /**
+   * All faults are over, the callers are idle, and the clients are open. Returns a condition that does not hold yet.
+   */
   unsettled?(): Unsettled | undefined
   /** Gives up what callers have kept. Afterwards nothing may be left. */
   end?(): Promise<unknown>

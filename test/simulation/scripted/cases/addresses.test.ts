@@ -21,7 +21,7 @@ describe('a member that has moved', () => {
   after(() => undo())
 
   plays(
-    'ZOOKEEPER-2982, ZOOKEEPER-2184: is found at its new address by the next dial, for its name is asked for anew',
+    'ZOOKEEPER-2982, ZOOKEEPER-2184: is found at its new address by the next dial, which resolves its name again',
     async () => {
       const [here, there] = [tcp({ port: 0 }), tcp({ port: 0 })]
       const accepted: Connection[] = []
@@ -36,10 +36,10 @@ describe('a member that has moved', () => {
           () => false,
           () => true,
         )
-        if (!failed) throw new Error('the story does not come about: somebody is at the old address')
+        if (!failed) throw new Error('the script did not reach its state: a peer listens at the old address')
         address = '127.0.0.1'
         const link = await dial().catch((error: unknown) => {
-          throw new Violation('L1', `not so: it is found at its new address: ${error}`)
+          throw new Violation('L1', `does not hold: it is found at its new address: ${error}`)
         })
         link.destroy()
       } finally {

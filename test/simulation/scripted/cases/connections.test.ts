@@ -13,7 +13,7 @@ const LONG_MS = 30_000
 
 describe('connections', () => {
   plays(
-    'ZOOKEEPER-4736: a network that is down while the peers start costs nothing that grows (R3)',
+    'ZOOKEEPER-4736: a network that is down while the peers start leaks nothing (R3)',
     async () => {
       const script = new HostScript()
       for (const peer of script.peers) script.isolate(peer)
@@ -21,7 +21,7 @@ describe('connections', () => {
       await script.pass(LONG_MS)
       const held = () => script.peers.map(({ process }) => process!.timers)
       const early = held()
-      script.reached('nobody leads', script.leader === undefined)
+      script.reached('no peer leads', script.leader === undefined)
       script.reached('there are no links', script.ensemble.network.liveEnds === 0)
       await script.pass(10 * LONG_MS)
       for (const [index, timers] of held().entries())
@@ -81,7 +81,7 @@ describe('connections', () => {
       const lone = script.peer(1)
       await script.of(lone.start())
       await script.pass(LONG_MS)
-      script.reached('it serves nobody', !lone.opened!.status.serving)
+      script.reached('it is not serving', !lone.opened!.status.serving)
       const began = script.time.now()
       let code: string | undefined
       lone.client({ timeout: 3000 }).catch((error: { code: string }) => {

@@ -5,7 +5,7 @@ import { late, withWrites } from '../openings.js'
 import { mutant, plays } from '../played.js'
 import { Script } from '../script.js'
 
-/** Whether the history that a peer heard over one link has no gap. */
+/** Whether the history that a peer received over one link has no gap. */
 function heardInOrder(script: Script, to: number, from: number, since: number): boolean {
   const heard = script.minutes.heard.filter(each => each.to === to && each.from === from && each.event >= since)
   let end: Zxid | undefined
@@ -51,7 +51,7 @@ describe('DIFF', () => {
   )
 
   plays(
-    'ZOOKEEPER-962, ZOOKEEPER-508: writes that are made meanwhile come behind the history, whether it is cut first or not',
+    'ZOOKEEPER-962, ZOOKEEPER-508: concurrent writes follow the history, with or without a TRUNC before it',
     () => {
       const script = Script.begin(3)
       const first = script.client(3)
@@ -63,7 +63,7 @@ describe('DIFF', () => {
       const teller = script.client(2)
       script.writes(teller, 3)
       const since = script.minutes.event
-      // A write is made while TRUNC, DIFF and NEWLEADER are each under way.
+      // A write is made while TRUNC, DIFF and NEWLEADER are each in flight.
       const links = [script.holdLink(3, 2, ['ackEpoch']), script.holdLink(2, 3, ['truncate', 'diff', 'newLeader'])]
       script.start(3)
       for (let step = 0; step < 8; step++) {
@@ -87,7 +87,7 @@ describe('DIFF', () => {
       const newLeader = script.minutes.sends(2, 3, 'newLeader', since).at(-1)!
       script.reached('it was cut', script.minutes.hears(3, 2, 'truncate', since).length > 0)
       script.reached(
-        'writes came before and behind NEWLEADER',
+        'writes came before and after NEWLEADER',
         proposals.some(each => each.event > newLeader.event),
       )
       script.demand('Z25', 'all in order', heardInOrder(script, 3, 2, since))
@@ -97,7 +97,7 @@ describe('DIFF', () => {
   )
 
   plays(
-    'ZOOKEEPER-4925: who was given entries as it came leads later, and hands them on without a hole',
+    'ZOOKEEPER-4925: a peer that received entries while it synchronised leads later, and sends them without a gap',
     () => {
       const { script, teller } = withWrites(2, { voters: 5 })
       script.crash(1, 4)
@@ -127,7 +127,7 @@ describe('DIFF', () => {
   )
 
   plays(
-    'ZOOKEEPER-3526: a leader whose memory holds nothing of the history orders no TRUNC of what is committed',
+    'ZOOKEEPER-3526: a leader with no history in memory sends no TRUNC of committed entries',
     () => {
       const { script, teller } = withWrites(4, { checkpointEntries: 8 })
       script.crash(1)
@@ -145,7 +145,7 @@ describe('DIFF', () => {
   )
 
   plays(
-    'ZOOKEEPER-3500: nobody is served until the learner has all that was committed when it came',
+    'ZOOKEEPER-3500: a learner serves no client until it has all that was committed when it connected',
     () => {
       const { script, teller, since } = late(20)
       const link = script.holdLink(3, 1, ['proposal'])
@@ -154,7 +154,7 @@ describe('DIFF', () => {
       script.writes(teller, 5)
       const place = script.lastOn(3)
       script.run(300)
-      script.demand('C14', 'it serves nobody', !script.status(1).serving)
+      script.demand('C14', 'it serves no client', !script.status(1).serving)
       link.release()
       script.until('it serves', () => script.status(1).serving)
       const [upToDate] = script.minutes.hears(1, 3, 'upToDate', since)
@@ -177,7 +177,7 @@ describe('between NEWLEADER and UPTODATE', () => {
   }
 
   plays(
-    'Zab-spec-1: proposals reach the learner though the leader has not heard its acknowledgement yet',
+    'Zab-spec-1: proposals reach the learner although the leader has not received its acknowledgement yet',
     () => {
       const { script, teller, since, link } = acknowledging()
       script.writes(teller, 3)
@@ -197,7 +197,7 @@ describe('between NEWLEADER and UPTODATE', () => {
   )
 
   plays(
-    'Zab-spec-2: a proposal that comes twice is logged once, and nobody minds',
+    'Zab-spec-2: a proposal that arrives twice is logged once, and the link stays open',
     () => {
       const { script, teller, since, link } = acknowledging()
       script.writes(teller, 2)
@@ -205,7 +205,7 @@ describe('between NEWLEADER and UPTODATE', () => {
       const again = script.minutes.heard.filter(
         each => each.to === 1 && each.from === 3 && each.event >= since && each.message.kind === 'proposal',
       )
-      script.reached('some came by DIFF, some behind NEWLEADER', again.length === 5)
+      script.reached('some came by DIFF, some after NEWLEADER', again.length === 5)
       const log = script.log(1).length
       const { life } = script.peer(1)
       for (const { message, link: over } of again) script.peer(1).receive({ kind: 'message', link: over, message })

@@ -6,7 +6,7 @@ import { Script } from '../script.js'
 
 describe('an election', () => {
   plays(
-    'ZOOKEEPER-1732, ZOOKEEPER-1818: a newcomer joins members whose rounds have come to differ',
+    'ZOOKEEPER-1732, ZOOKEEPER-1818: a restarted peer joins members whose rounds differ',
     () => {
       const script = Script.begin(3)
       script.serving(1, 2, 3)
@@ -32,7 +32,7 @@ describe('an election', () => {
   )
 
   plays(
-    'a leader that still applies its history is found by newcomers, and outlives the loss of a link',
+    'a leader that still applies its history is found by looking peers, and survives the loss of a link',
     () => {
       const script = Script.begin(3)
       script.writes(script.client(3), 600)
@@ -47,14 +47,14 @@ describe('an election', () => {
       const { size } = script.ledger.leaderships
       script.reset(1, 2)
       script.serving(1, 2, 3)
-      script.demand('L6', 'nobody else was elected', script.leader === 2 && script.ledger.leaderships.size === size)
+      script.demand('L6', 'no other peer was elected', script.leader === 2 && script.ledger.leaderships.size === size)
       script.end()
     },
     toldTooEarly,
   )
 
   plays(
-    'ZOOKEEPER-3109: who has decided does not change his mind for a better vote that comes late',
+    'ZOOKEEPER-3109: a peer that has decided ignores a better vote that arrives late',
     () => {
       const { script } = withWrites(2)
       script.allHaveAll()
@@ -77,25 +77,22 @@ describe('an election', () => {
     mindChanged,
   )
 
-  plays(
-    'ZOOKEEPER-3109: nor are there more than two rounds when the one who comes late must lead, for it has more',
-    () => {
-      const { script, teller } = withWrites(2)
-      script.allHaveAll()
-      const own = script.writeAlone(teller, 1)
-      script.crash(1, 2, 3)
-      script.releaseAll()
-      const held = script.holdLink(2, 1, ['newLeader'])
-      script.start(1, 2)
-      script.until('2 leads, and is not established', () => held.waiting && !script.status(2).serving)
-      script.start(3)
-      script.soon('L5', 'all serve', () => [1, 2, 3].every(id => script.status(id).serving), 3000)
-      const epochs = [...script.ledger.leaderships.keys()]
-      script.demand('L5', 'after one more election at most', Math.max(...epochs) <= 3)
-      script.demand('Z13', 'nothing is lost of what is committed', script.leader !== 3 || script.has(1, own))
-      script.end()
-    },
-  )
+  plays('ZOOKEEPER-3109: there are at most two rounds when a late peer must lead because its log is longer', () => {
+    const { script, teller } = withWrites(2)
+    script.allHaveAll()
+    const own = script.writeAlone(teller, 1)
+    script.crash(1, 2, 3)
+    script.releaseAll()
+    const held = script.holdLink(2, 1, ['newLeader'])
+    script.start(1, 2)
+    script.until('2 leads, and is not established', () => held.waiting && !script.status(2).serving)
+    script.start(3)
+    script.soon('L5', 'all serve', () => [1, 2, 3].every(id => script.status(id).serving), 3000)
+    const epochs = [...script.ledger.leaderships.keys()]
+    script.demand('L5', 'after one more election at most', Math.max(...epochs) <= 3)
+    script.demand('Z13', 'nothing is lost of what is committed', script.leader !== 3 || script.has(1, own))
+    script.end()
+  })
 
   plays(
     'ZOOKEEPER-2959, ZOOKEEPER-764: observers make no quorum, whatever they have accepted and hold, and are not elected',
@@ -111,7 +108,7 @@ describe('an election', () => {
       script.demand('Z15', 'nothing is committed by observers', !script.isCommitted(place))
       script.demand(
         'E5',
-        'nobody leads',
+        'no peer leads',
         [3, 4, 5].every(id => script.status(id).role === 'looking'),
       )
       // One observer has left and one voter is back, which makes a quorum. The observers' epochs did not count.

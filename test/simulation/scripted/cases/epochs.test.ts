@@ -31,7 +31,7 @@ function writing(which: 'the promise' | 'the current epoch') {
 
 describe('an epoch', () => {
   plays(
-    'ZOOKEEPER-335, ZOOKEEPER-1081, ZOOKEEPER-1082: its start is on the disk: a longer log of the epoch before loses against it, though nothing was written in it',
+    'ZOOKEEPER-335, ZOOKEEPER-1081, ZOOKEEPER-1082: its start is durable, so it beats a longer log of the previous epoch even without a write',
     () => {
       const { script, teller } = withWrites(2)
       script.allHaveAll()
@@ -54,7 +54,7 @@ describe('an epoch', () => {
   for (const fault of ['writeFails', 'syncFails'] as const)
     for (const which of ['the promise', 'the current epoch'] as const)
       plays(
-        `ZOOKEEPER-2307: when writing ${which} fails (${fault}) the peer stops without a word, and begins again with what is there`,
+        `ZOOKEEPER-2307: when writing ${which} fails (${fault}) the peer stops without acknowledging, and restarts from its disk`,
         () => {
           const { script, since, write } = writing(which)
           script.peer(1).disk.failNext(fault)
@@ -76,7 +76,7 @@ describe('an epoch', () => {
   for (const which of ['the promise', 'the current epoch'] as const)
     for (const keeps of [0, 1, 2])
       plays(
-        `ZOOKEEPER-4269: when the power goes after ${keeps} of the two writes of ${which}, the next start finds the old epochs or the new`,
+        `ZOOKEEPER-4269: when the power fails after ${keeps} of the two writes of ${which}, the next start finds the old epochs or the new`,
         () => {
           const { script, since, write } = writing(which)
           const before = script.peer(1).disk.epochs
@@ -87,7 +87,7 @@ describe('an epoch', () => {
           script.demand('D5', 'it begins', script.peer(1).isUp && !script.peer(1).disk.damaged)
           script.serving(1, 2)
           const expected = keeps === 0 ? before : { accepted: 2, current: which === 'the promise' ? 1 : 2 }
-          script.reached('it was where it is said', accepted === expected.accepted && current === expected.current)
+          script.reached('the crash point is reached', accepted === expected.accepted && current === expected.current)
           script.reached('it is asked once more', script.minutes.sends(1, 2, 'learnerInfo', since).length >= 1)
           script.end()
         },
@@ -97,7 +97,7 @@ describe('an epoch', () => {
       )
 
   plays(
-    'ZOOKEEPER-1277: when the numbers of an epoch are used up the service goes on in the next one, and none comes twice',
+    'ZOOKEEPER-1277: when the zxid counter is exhausted the service continues in the next epoch, and no zxid repeats',
     () => {
       // Writing 2³² txns would take too long, so an epoch ends after eight. The effect is the same.
       const undo = replaceMethod(LeaderBroadcast.prototype, 'nextZxid', nextZxid => {

@@ -1,4 +1,6 @@
-/** Members leave or lose their disks right after the first start. The others go on (Z29), or the leader stays (L7). */
+/**
+ * Members leave or lose their disks right after the first start. The others continue (Z29), or the leader stays (L7).
+ */
 import { Roles } from '../../../../lib/core/roles.js'
 import { replaceGetter } from '../../mutants/mutant.js'
 import { type Bug, mutant, plays } from '../played.js'
@@ -28,7 +30,7 @@ function closes(script: Script, id: number): void {
 
 describe('the first start', () => {
   plays(
-    'two leaders close one after the other, and the three that are left go on',
+    'two leaders close one after the other, and the remaining three peers continue',
     () => {
       const script = ledByThree()
       closes(script, 5)
@@ -42,7 +44,7 @@ describe('the first start', () => {
   )
 
   plays(
-    'one that was there and has lost its disk does not outvote what was written since',
+    'an initial voter that has lost its disk does not outvote later writes',
     () => {
       const script = ledByThree()
       const write = script.client(4).write()
@@ -53,7 +55,7 @@ describe('the first start', () => {
       script.world.tell(observer => observer.wiped?.(script.peer(1)))
       script.start(1, 3)
       script.run(20_000)
-      script.demand('Z29', 'nobody leads', script.leader === undefined)
+      script.demand('Z29', 'no peer leads', script.leader === undefined)
       script.start(4)
       script.soon('L1', 'with another that has it they go on', () => script.leader !== undefined)
       script.demand('Z13', 'with what was written', script.has(script.leader!, script.placeOf(write)))

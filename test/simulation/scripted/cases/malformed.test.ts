@@ -21,10 +21,10 @@ const notAgain: Bug = {
 describe('a word of an election', () => {
   for (const [how, what] of [
     ['cut', 'whose end is missing'],
-    ['flipped', 'whose length is another'],
+    ['flipped', 'whose length is wrong'],
   ] as const)
     plays(
-      `ZOOKEEPER-3769, ZOOKEEPER-4787: ${what}, costs its link and nothing else, and the election goes on (E8)`,
+      `ZOOKEEPER-3769, ZOOKEEPER-4787: a message ${what} closes only its link, and the election continues (E8)`,
       async () => {
         const script = await HostScript.begin()
         const { leader } = script
@@ -41,8 +41,8 @@ describe('a word of an election', () => {
           if (script.ensemble.network.damage(one!.id, two!.id, how)) damaged += 1
         })
         leader.crash(false)
-        await script.soon('L1', 'each word has cost a link', () => damaged === TIMES && lost >= TIMES)
-        script.demand('E8', 'its hearer runs', two!.opened!.status.state !== 'closed' && two!.host !== undefined)
+        await script.soon('L1', 'each message has cost a link', () => damaged === TIMES && lost >= TIMES)
+        script.demand('E8', 'its receiver runs', two!.opened!.status.state !== 'closed' && two!.host !== undefined)
         await script.soon('L1', 'one of the two leads', () => [one!, two!].every(each => each.opened!.status.serving))
         await script.of(leader.start())
         await script.serving()

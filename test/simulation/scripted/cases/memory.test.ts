@@ -9,13 +9,13 @@ import { Script } from '../script.js'
 
 describe('what is on its way to the disk', () => {
   plays(
-    'ZOOKEEPER-4712: a learner that has lost its leader does not vote before its log writer has come to rest',
+    'ZOOKEEPER-4712: a learner that has lost its leader does not vote before its log writer is idle',
     () => {
       const { script, teller } = withWrites(2)
       const disk = script.holdDisk(1, 'append')
       script.writes(teller, 3)
       const place = script.lastOn(3)
-      script.until('1 has them in its hands', () => disk.waiting && sameZxid(script.status(1).logged, place))
+      script.until('the log writer of 1 holds them', () => disk.waiting && sameZxid(script.status(1).logged, place))
       const since = script.minutes.event
       script.reset(3, 1)
       script.until('1 looks', () => script.status(1).role === 'looking')
@@ -37,7 +37,7 @@ describe('what is on its way to the disk', () => {
   )
 
   plays(
-    'ZOOKEEPER-3598: what is applied and not on the disk when a role ends is applied once, and gets there',
+    'ZOOKEEPER-3598: an entry that is applied but not durable when a role ends is applied once, and becomes durable',
     () => {
       const { script, teller } = withWrites(2)
       const disk = script.holdDisk(1, 'append')
@@ -58,7 +58,7 @@ describe('what is on its way to the disk', () => {
   )
 
   plays(
-    'what only the memory of a peer had after a power cut comes back from the leader, before any client reads there',
+    'entries lost from memory in a power failure come back from the leader, before any client reads at that peer',
     () => {
       const { script, teller } = withWrites(2)
       const reader = script.client(1)
@@ -113,10 +113,10 @@ describe('what is on its way to the disk', () => {
       script.releaseAll()
       const held = script.holdLink(1, 3, ['ackNewLeader'])
       script.start(3, 1)
-      script.until('3 leads, and nobody confirms it', () => held.waiting)
+      script.until('3 leads, and no peer confirms it', () => held.waiting)
       script.reached('it leads', script.status(3).role === 'leading' && sameZxid(script.status(3).logged, own))
       script.demand('Z22', 'it applies nothing', sameZxid(script.status(3).applied, ZERO) && !script.isCommitted(own))
-      script.demand('Z2', 'and serves nobody', !script.status(3).serving)
+      script.demand('Z2', 'and serves no client', !script.status(3).serving)
       const since = script.minutes.event
       script.until('it gives up', () => script.status(3).role !== 'leading')
       held.release()
@@ -124,24 +124,28 @@ describe('what is on its way to the disk', () => {
       const vote = script.minutes.sends(3, 1, 'notification', since).at(-1)!.message
       script.demand('E6', 'with what is on its disk', sameZxid(vote.zxid, own))
       script.serving(1, 3)
-      script.demand('Z13', 'who has most leads', script.leader === 3 && script.isCommitted(own))
+      script.demand('Z13', 'the longest log leads', script.leader === 3 && script.isCommitted(own))
       script.end()
     },
     mutant('a leader serves as soon as it is elected'),
   )
 
   plays(
-    'etcd-14370: one member alone answers nobody before its own disk has the write',
+    'etcd-14370: a single member answers no client before its own disk has the write',
     () => {
       const { script, teller } = withWrites(2, { voters: 1 })
       const disk = script.holdDisk(1, 'append')
       const call = teller.write()
-      script.until('the write is in its hands', () => disk.waiting)
+      script.until('the log writer holds the write', () => disk.waiting)
       script.run(500)
-      script.demand('Z15', 'nobody is answered', call.outcome === undefined && script.status(1).applied.counter === 3)
+      script.demand(
+        'Z15',
+        'no client is answered',
+        call.outcome === undefined && script.status(1).applied.counter === 3,
+      )
       script.crash(1)
       script.run(50)
-      script.demand('C6', 'nobody was told', call.outcome?.kind === 'lost')
+      script.demand('C6', 'no client got an answer', call.outcome?.kind === 'lost')
       disk.release()
       script.comeBack(1)
       script.demand('C6', 'and it is not there', script.ledger.ref.zxid.counter < 5)
@@ -152,19 +156,19 @@ describe('what is on its way to the disk', () => {
 
   for (const keeps of [0, 1, 2])
     plays(
-      `etcd-13766, etcd-14685, etcd-17780: a crash during a checkpoint, with ${keeps} of its writes done, gives the state of one moment`,
+      `etcd-13766, etcd-14685, etcd-17780: a crash during a checkpoint, with ${keeps} of its writes done, leaves a consistent state`,
       () => {
         const script = Script.begin(3, { checkpointEntries: 12, entriesKept: 0 })
         const teller = script.client(3)
         const disk = script.holdDisk(2, 'checkpoint')
         for (let times = 0; times < 15; times++) script.answered(teller.write())
-        script.reached('a checkpoint is under way', disk.waiting)
+        script.reached('a checkpoint is in flight', disk.waiting)
         const before = script.peer(2).disk.checkpointZxid
         const { base } = script.peer(2).disk
         script.cutPower(2, keeps)
         const { checkpointZxid } = script.peer(2).disk
         script.reached(
-          'it is where it is said',
+          'the crash point is reached',
           isAfter(checkpointZxid, before) === keeps > 0 && isAfter(script.peer(2).disk.base, base) === keeps > 1,
         )
         disk.release()

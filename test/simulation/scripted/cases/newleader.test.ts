@@ -5,18 +5,18 @@ import { mutant, plays } from '../played.js'
 
 describe('NEWLEADER', () => {
   plays(
-    'ZOOKEEPER-3023: it is not acknowledged while DIFF entries are on their way to the disk, and nobody is served',
+    'ZOOKEEPER-3023: it is not acknowledged while DIFF entries are being written, and no client is served',
     () => {
       const { script, place, since } = late(4)
       const disk = script.holdDisk(1, 'append')
       script.start(1)
-      script.until('NEWLEADER is heard, and the disk does nothing', () => {
+      script.until('NEWLEADER is received, and the disk does nothing', () => {
         return disk.waiting && script.minutes.hears(1, 3, 'newLeader', since).length === 1
       })
       script.reached('it came by DIFF', script.minutes.hears(1, 3, 'diff', since).length === 1)
       script.run(300)
       script.demand('Z18', 'it is not acknowledged', script.minutes.sends(1, 3, 'ackNewLeader', since).length === 0)
-      script.demand('C14', 'nobody is served', !script.status(1).serving)
+      script.demand('C14', 'no client is served', !script.status(1).serving)
       disk.release()
       script.serving(1)
       script.demand('Z18', 'it has the history', script.has(1, place))
@@ -26,7 +26,7 @@ describe('NEWLEADER', () => {
   )
 
   plays(
-    'ZOOKEEPER-3104: it comes behind every entry that the leader had, however long those take',
+    'ZOOKEEPER-3104: it follows every entry that the leader had, however long those take',
     () => {
       const { script, place, since } = late(4)
       const link = script.holdLink(3, 1, ['proposal'])
@@ -37,7 +37,7 @@ describe('NEWLEADER', () => {
       link.release()
       script.until('it is acknowledged', () => script.minutes.sends(1, 3, 'ackNewLeader', since).length === 1)
       script.crash(1)
-      script.demand('Z18', 'who acknowledged it has the history', script.has(1, place))
+      script.demand('Z18', 'the peer that acknowledged it has the history', script.has(1, place))
       script.end()
     },
     newLeaderFirst,
@@ -54,7 +54,7 @@ describe('NEWLEADER', () => {
       const since = script.minutes.event
       const disk = script.holdDisk(1, 'append')
       script.start(3, 1)
-      script.until('NEWLEADER is heard, and the disk does nothing', () => {
+      script.until('NEWLEADER is received, and the disk does nothing', () => {
         return disk.waiting && script.minutes.hears(1, 3, 'newLeader', since).length > 0
       })
       script.reached('it came by DIFF', script.minutes.hears(1, 3, 'diff', since).length === 1)
@@ -74,7 +74,7 @@ describe('NEWLEADER', () => {
   )
 
   plays(
-    'ZOOKEEPER-4643: the epoch follows the history to the disk; who crashes between has the old one, and loses the next election',
+    'ZOOKEEPER-4643: the epoch is written after the history; a peer that crashes in between has the old one, and loses the next election',
     () => {
       const { script, place } = late(4)
       script.crash(3)
@@ -88,7 +88,7 @@ describe('NEWLEADER', () => {
       script.crash(2)
       script.releaseAll()
       script.start(3, 1)
-      script.demand('Z13', 'who has the longer log leads', script.led(1, 3) === 3)
+      script.demand('Z13', 'the peer that has the longer log leads', script.led(1, 3) === 3)
       script.demand('Z20', 'nothing is lost', script.has(1, place) && script.has(3, place))
       script.end()
     },
@@ -97,10 +97,10 @@ describe('NEWLEADER', () => {
 
   for (const [moment, current] of [
     ['before the epoch is written', 1],
-    ['behind the acknowledgement', 2],
+    ['after the acknowledgement', 2],
   ] as const)
     plays(
-      `ZOOKEEPER-4643: who crashes right ${moment} has the history, and epoch ${current}`,
+      `ZOOKEEPER-4643: a peer that crashes right ${moment} has the history, and epoch ${current}`,
       () => {
         const { script, place } = late(4)
         script.crash(3)
@@ -121,7 +121,7 @@ describe('NEWLEADER', () => {
     )
 
   plays(
-    'ZOOKEEPER-4646: it is not acknowledged while the log writer has the entries in its hands; a crash then costs nothing',
+    'ZOOKEEPER-4646: it is not acknowledged while the log writer holds the entries; a crash then loses nothing',
     () => {
       const { script, place, since } = late(4)
       const disk = script.holdDisk(1, 'append')
@@ -142,15 +142,15 @@ describe('NEWLEADER', () => {
   )
 
   plays(
-    'ZOOKEEPER-4685: an entry logged earlier than NEWLEADER is adopted is acknowledged behind it, and the leader stays',
+    'ZOOKEEPER-4685: an entry logged before NEWLEADER is adopted is acknowledged after it, and the leader stays',
     () => {
       const { script, teller, since } = late(4)
       const disk = script.holdDisk(1, 'append')
       script.start(1)
-      script.until('NEWLEADER is heard', () => script.minutes.hears(1, 3, 'newLeader', since).length === 1)
+      script.until('NEWLEADER is received', () => script.minutes.hears(1, 3, 'newLeader', since).length === 1)
       script.answered(teller.write())
       const place = script.lastOn(3)
-      script.until('1 has a new entry in its hands', () => {
+      script.until('the log writer of 1 holds a new entry', () => {
         return script.minutes.hears(1, 3, 'proposal', since).at(-1)?.message.proposal.zxid === place || disk.waiting
       })
       script.run(20)
@@ -168,7 +168,7 @@ describe('NEWLEADER', () => {
   )
 
   plays(
-    'ZOOKEEPER-4394: what is committed between it and UPTODATE comes as UPTODATE, not as a COMMIT that nobody expects',
+    'ZOOKEEPER-4394: commits between it and UPTODATE arrive as UPTODATE, not as an unexpected COMMIT',
     () => {
       const { script, teller, since } = late(4)
       script.start(1)
@@ -194,7 +194,7 @@ describe('NEWLEADER', () => {
   )
 
   plays(
-    'ZOOKEEPER-4785: an entry that comes behind it counts for nothing until it is logged, though NEWLEADER is acknowledged',
+    'ZOOKEEPER-4785: an entry that follows it does not count until it is logged, although NEWLEADER is acknowledged',
     () => {
       const { script, teller, since } = late(4)
       script.start(1)
@@ -203,7 +203,7 @@ describe('NEWLEADER', () => {
       script.until('NEWLEADER is being adopted', () => epochs.waiting)
       script.holdLink(3, 2, ['proposal'])
       const call = teller.write()
-      script.until('1 has the entry in its hands', () => {
+      script.until('the log writer of 1 holds the entry', () => {
         return script.minutes
           .hears(1, 3, 'proposal', since)
           .some(

@@ -11,7 +11,7 @@ import { attachRaw } from '../raw-client.js'
 
 describe('replicas', () => {
   plays(
-    'ZOOKEEPER-2623: a check outside a multi is refused by everybody, leaves no mark, and everybody starts again',
+    'ZOOKEEPER-2623: every member refuses a check outside a multi, logs nothing, and can restart',
     async () => {
       const script = await HostScript.begin()
       const zk = await script.client(script.leader)
@@ -48,7 +48,7 @@ describe('replicas', () => {
   )
 
   plays(
-    'ZOOKEEPER-3306: lists of ACLs that come, change and go are the same on every member, also on one that was given a snapshot',
+    'ZOOKEEPER-3306: ACLs that are added, changed and removed are the same on every member, also after a snapshot',
     async () => {
       const script = await HostScript.begin({ peer: { checkpointLogBytes: 1024, logBytesKept: 0, logEntriesKept: 0 } })
       const [late, other] = script.followers
@@ -109,7 +109,7 @@ describe('replicas', () => {
   )
 
   plays(
-    'etcd-14571: who may do what is decided by the leader, by its own options, and applied alike by members that have others',
+    'etcd-14571: the leader decides permissions by its own options, and members with other options apply the same result',
     async () => {
       const script = await HostScript.begin({ own: id => (id === 2 ? { skipAcl: true } : {}) })
       script.reached('3 leads, and looks at ACLs', script.leader.id === 3)
@@ -118,10 +118,10 @@ describe('replicas', () => {
       await script.of(zk.create('/secret', '0', { acl }))
       await script.of(zk.sync('/'))
       let writes = 0
-      const nobody = (id: number) => attachRaw(script.peer(id), () => undefined, undefined, [])
+      const anonymous = (id: number) => attachRaw(script.peer(id), () => undefined, undefined, [])
       const attempt = async (id: number): Promise<string> => {
         writes += 1
-        const client = nobody(id)
+        const client = anonymous(id)
         const data = new TextEncoder().encode(`write ${writes}`)
         const response = await script.of(client.ask({ kind: 'setData', path: '/secret', data, version: -1 }))
         await script.of(client.ask({ kind: 'closeSession' }))
@@ -139,7 +139,7 @@ describe('replicas', () => {
       // Each member decides alone which reads it allows.
       const reads = []
       for (const { id } of script.peers) {
-        const client = nobody(id)
+        const client = anonymous(id)
         await script.of(client.ask({ kind: 'sync', path: '/' }))
         const response = await script.of(client.ask({ kind: 'getData', path: '/secret', watch: false }))
         reads.push(response.kind === 'error' ? response.code : response.kind)

@@ -24,7 +24,7 @@ const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)
 
 describe('requests', () => {
   plays(
-    'ZOOKEEPER-1046: sequence numbers go on behind those that were deleted, over a restart from a checkpoint and another leader',
+    'ZOOKEEPER-1046: sequence numbers continue after deleted ones, across a restart from a checkpoint and a new leader',
     () => {
       const script = Script.begin(3, { checkpointEntries: 10, entriesKept: 0 })
       let guest = new Guest(script, 1)
@@ -56,7 +56,7 @@ describe('requests', () => {
       const place = script.lastOn(3)
       script.writes(script.client(3), 12)
       const isBehind = (id: number): boolean => script.peer(id).disk.base.counter >= place.counter
-      script.until('nobody has a log of it any more', () => [1, 2, 3].every(isBehind))
+      script.until('no peer has a log of it any more', () => [1, 2, 3].every(isBehind))
       guest.leave()
       script.crash(1, 2, 3)
       script.start(1, 2, 3)
@@ -128,7 +128,7 @@ describe('requests', () => {
   )
 
   plays(
-    'ZOOKEEPER-1412: watches set again at another peer are told at once what they missed, and only that; the others stand',
+    'ZOOKEEPER-1412: watches set again at another peer fire at once for missed changes only; the others stay set',
     () => {
       const script = Script.begin(3)
       const [guest, writer] = [new Guest(script, 1), new Guest(script, 3)]
@@ -170,7 +170,7 @@ describe('requests', () => {
   )
 
   plays(
-    'ZOOKEEPER-1382: watches go with their attachment, however that ends',
+    'ZOOKEEPER-1382: watches are removed with their attachment, however that ends',
     () => {
       const script = Script.begin(3)
       const guests = Array.from({ length: 5 }, () => new Guest(script, 1, { timeoutMs: 600 }))
@@ -181,24 +181,24 @@ describe('requests', () => {
       guests[4]!.leave()
       const all = [closing!, leaving!, silent!, moving!, embedded!]
       for (const guest of all) {
-        const call = guest.ask({ kind: 'exists', path: '/nobody', watch: true })
+        const call = guest.ask({ kind: 'exists', path: '/no peer', watch: true })
         script.until('it is missing', () => answerOf(call) === 'NO_NODE')
         guest.did({ kind: 'getChildren', path: '/', watch: true })
       }
       const watches = (id: number): number => script.peer(id).core!.counts.watches
       script.reached('peer 1 has two of each', watches(1) === 10)
       closing!.close()
-      script.soon('W9', 'those of who closes go', () => watches(1) === 8)
+      script.soon('W9', 'those of a client that closes are removed', () => watches(1) === 8)
       leaving!.leave()
-      script.soon('W9', 'those of who leaves go', () => watches(1) === 6)
+      script.soon('W9', 'those of a client that leaves are removed', () => watches(1) === 6)
       moving!.attach(2)
-      script.soon('W9', 'those of who moves go with him', () => watches(1) === 4 && watches(2) === 2)
+      script.soon('W9', 'those of a client that moves follow it', () => watches(1) === 4 && watches(2) === 2)
       silent!.silent = true
-      script.soon('W9', 'those of who expires go', () => watches(1) === 2)
+      script.soon('W9', 'those of a client that expires are removed', () => watches(1) === 2)
       silent!.leave()
       script.cut(1, 2, 3)
       script.until(
-        'peer 1 is out, for longer than its guest may live',
+        'peer 1 is out, for longer than its client may live',
         () => embedded!.detachedBy === 'SESSION_EXPIRED',
       )
       script.demand('W9', 'none is left', watches(1) === 0)

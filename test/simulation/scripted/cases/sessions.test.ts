@@ -1,5 +1,5 @@
 /**
- * Sessions that end while their requests are under way, and the ephemerals that end with them. Peer 3 of three leads at
+ * Sessions that end while their requests are in flight, and the ephemerals that end with them. Peer 3 of three leads at
  * first.
  */
 import { Ephemerals } from '../../../../lib/core/tree/ephemerals.js'
@@ -30,7 +30,7 @@ describe('sessions', () => {
     ['a snapshot', 0],
   ] as const)
     plays(
-      `ZOOKEEPER-2355: a follower that fails while it hears of a closed session has it closed when it is given ${how}`,
+      `ZOOKEEPER-2355: a follower that fails while it receives a closeSession has the session closed after ${how}`,
       () => {
         const script = Script.begin(3, { checkpointEntries: entriesKept === 0 ? 8 : 1_000_000, entriesKept })
         const guest = new Guest(script, 2)
@@ -39,7 +39,7 @@ describe('sessions', () => {
         script.all('all have the ephemeral', ({ core }) => core!.replica.tree.has('/mine'))
         const held = script.holdLink(3, 1, ['proposal'])
         guest.close()
-        script.until('the close is under way to 1', () => held.waiting)
+        script.until('the close is in flight to 1', () => held.waiting)
         script.crash(1)
         held.release()
         script.reached('the others have closed it', where(script, '/mine').length === 0)
@@ -59,7 +59,7 @@ describe('sessions', () => {
     )
 
   plays(
-    'ZOOKEEPER-1208: an ephemeral created behind the close of its session is refused, and leaves no orphan',
+    'ZOOKEEPER-1208: an ephemeral created after the close of its session is refused, and leaves no orphan',
     () => {
       const script = Script.begin(3)
       const guest = new Guest(script, 1)
@@ -75,7 +75,7 @@ describe('sessions', () => {
       script.run(50)
       script.reached('neither is answered', answerOf(closing) === 'none' && answerOf(late) === 'none')
       for (const each of held) each.release()
-      script.until('both have come to an end', () => closing.outcome !== undefined && late.outcome !== undefined)
+      script.until('both have ended', () => closing.outcome !== undefined && late.outcome !== undefined)
       script.demand('S4', `the close is done, the create is not: ${answerOf(late)}`, answerOf(late) !== 'created')
       script.all('1 and 2 hear of it', ({ core }) => !core!.replica.sessions.has(closing.session))
       script.demand('S4', 'no orphan', [...where(script, '/late'), ...where(script, '/before')].length === 0)
@@ -87,7 +87,7 @@ describe('sessions', () => {
   )
 
   plays(
-    'ZOOKEEPER-1496: an ephemeral whose creation reaches the leader behind the end of its session leaves no orphan',
+    'ZOOKEEPER-1496: an ephemeral whose creation reaches the leader after the end of its session leaves no orphan',
     () => {
       const script = Script.begin(3)
       const guest = new Guest(script, 1, { timeoutMs: 400 })
@@ -97,10 +97,10 @@ describe('sessions', () => {
       guest.silent = true
       // Peer 1 is silent on the link, but for less time than the leader tolerates.
       script.until('the leader has ended the session', () => !script.peer(3).core!.replica.sessions.has(session), 900)
-      script.reached('the creation is under way', held.waiting && answerOf(call) === 'none')
+      script.reached('the creation is in flight', held.waiting && answerOf(call) === 'none')
       script.reached('1 is still a follower', script.status(1).role === 'following')
       held.release()
-      script.until('it comes to its end', () => call.outcome !== undefined)
+      script.until('it ends', () => call.outcome !== undefined)
       script.demand('S4', `it is refused: ${answerOf(call)}`, answerOf(call) !== 'created')
       script.run(500)
       script.demand('S4', 'no orphan', where(script, '/late').length === 0)
@@ -127,7 +127,7 @@ describe('sessions', () => {
       script.crash(1, 2, 3)
       script.start(1, 2, 3)
       script.led(1, 2, 3)
-      script.demand('S5', 'who had closed has nothing', where(script, '/closed').length === 0)
+      script.demand('S5', 'a session that had closed has nothing', where(script, '/closed').length === 0)
       script.demand(
         'S5',
         'the others have theirs',
@@ -137,14 +137,14 @@ describe('sessions', () => {
       // The new leader gives each session its whole timeout, and hears from only one of them.
       script.soon(
         'S3',
-        'who does not come back ends in time',
+        'a session that does not come back ends in time',
         () => where(script, '/gone').length === 0,
         4000 + 200 + 1000,
       )
       script.run(4000)
-      script.demand('S2', 'who came back keeps his', where(script, '/back').length === 3)
+      script.demand('S2', 'a session that returned keeps its ephemeral', where(script, '/back').length === 3)
       back.close()
-      script.demand('S4', 'until he closes', script.peer(script.leader!).core!.replica.tree.has('/back') === false)
+      script.demand('S4', 'until it closes', script.peer(script.leader!).core!.replica.tree.has('/back') === false)
       script.end()
     },
     mutant('sessions never expire'),
@@ -153,7 +153,7 @@ describe('sessions', () => {
   )
 
   plays(
-    'ZOOKEEPER-1049: a flood of closing sessions expires no healthy one, and nobody is given up for it (S2, L4)',
+    'ZOOKEEPER-1049: a flood of closing sessions expires no healthy one, and the leader drops no follower (S2, L4)',
     () => {
       const script = Script.begin(3)
       const healthy = [1, 2, 3].map(id => new Guest(script, id, { timeoutMs: 600 }))
@@ -186,7 +186,7 @@ describe('sessions', () => {
         script.demand('S2', `guest ${index} is attached`, guest.client.attached)
         script.demand('S2', 'with its ephemeral', where(script, `/healthy-${index}`).length === 3)
       }
-      script.demand('L6', 'nobody else leads', script.ledger.leaderships.size === elections)
+      script.demand('L6', 'no other peer leads', script.ledger.leaderships.size === elections)
       for (const guest of crowd) guest.leave()
       for (const guest of healthy) guest.close()
       script.end()

@@ -40,7 +40,7 @@ describe('one that is stuck', () => {
         else script.reached('it is stuck', link.waiting && (checkpoint?.waiting ?? true))
         const pings = script.minutes.sends(3, 2, 'ping', since).length
         script.demand('L4', 'heartbeats go on', pings >= (2 * 20 * syncLimitTicks) / 4 - 2)
-        script.demand('L6', 'nobody was elected', script.ledger.leaderships.size === elected)
+        script.demand('L6', 'no peer was elected', script.ledger.leaderships.size === elected)
         script.end()
       },
       waitsForStreams,
@@ -50,7 +50,7 @@ describe('one that is stuck', () => {
 describe('a leader that was stopped', () => {
   const deposed = mutant('a leader does not notice that its quorum has left')
   plays(
-    'etcd-20418: gives no old answer when it goes on, though it believes that it leads',
+    'etcd-20418: gives no stale answer when it resumes, although it still considers itself the leader',
     () => {
       const script = Script.begin(3)
       const [one, another] = [script.client(3), script.client(3)]
@@ -71,10 +71,10 @@ describe('a leader that was stopped', () => {
       script.peer(3).resume()
       script.run(5)
       script.demand('Z24', '3 leads no more', script.status(3).role !== 'leading')
-      script.soon('L2', 'each comes to its end', () => calls.every(call => call.outcome !== undefined), 2000)
+      script.soon('L2', 'each ends', () => calls.every(call => call.outcome !== undefined), 2000)
       // Calls that were not lost have waited for the new leader.
       const old = calls.filter(({ outcome }) => outcome?.kind === 'answered' && outcome.response.kind === 'error')
-      script.demand('C14', 'no old answer', old.length === 0)
+      script.demand('C14', 'no stale answer', old.length === 0)
       script.serving(1, 2, 3)
       script.end()
     },
@@ -83,12 +83,12 @@ describe('a leader that was stopped', () => {
 
   const unasked = mutant('a peer that stood still does not ask its leader')
   for (const [what, message, sender, stopped, awayMs, bugs] of [
-    ['by the last word that it waited for to lead', 'ackNewLeader', 1, 2, 500, [unasked, deposed]],
-    ['by the word that lets it serve', 'upToDate', 2, 1, 500, [unasked]],
-    ['by that word when the session of its client is over', 'upToDate', 2, 1, 10_000, [leasesForGood]],
+    ['by the last message that it needed to lead', 'ackNewLeader', 1, 2, 500, [unasked, deposed]],
+    ['by the message that lets it serve', 'upToDate', 2, 1, 500, [unasked]],
+    ['by that message when the session of its client has expired', 'upToDate', 2, 1, 10_000, [leasesForGood]],
   ] as const)
     plays(
-      `gives no old answer when it is woken ${what}`,
+      `gives no stale answer when it is woken ${what}`,
       () => {
         const script = Script.begin(3)
         script.writes(script.client(3), 2)
@@ -98,7 +98,7 @@ describe('a leader that was stopped', () => {
         script.until('attached', () => client.attached)
         const held = script.holdLink(sender, stopped, [message])
         script.crash(3)
-        script.until('the word is under way', () => held.waiting)
+        script.until('the message is in flight', () => held.waiting)
         const call = client.call({ kind: 'exists', path: '/new', watch: false })!
         script.peer(stopped).pause()
         held.release()
@@ -109,10 +109,10 @@ describe('a leader that was stopped', () => {
         script.answered(script.client(3).write('/new'))
         script.run(awayMs)
         script.peer(stopped).resume()
-        script.soon('L2', 'it comes to its end', () => call.outcome !== undefined, 2000)
+        script.soon('L2', 'it ends', () => call.outcome !== undefined, 2000)
         const { outcome } = call
         const old = outcome?.kind === 'answered' && outcome.response.kind === 'error'
-        script.demand('C14', 'no old answer', !old)
+        script.demand('C14', 'no stale answer', !old)
         if (client.attached) client.call({ kind: 'closeSession' })
         script.serving(1, 2, 3)
         script.end()

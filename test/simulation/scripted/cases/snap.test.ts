@@ -48,7 +48,7 @@ describe('SNAP', () => {
   )
 
   plays(
-    'ZOOKEEPER-2678: a snapshot that takes far longer than initLimit disturbs nobody, and is finished',
+    'ZOOKEEPER-2678: a snapshot that takes far longer than initLimit completes, and does not disturb the others',
     () => {
       const { script, teller, since } = farBehind()
       const disk = script.holdDisk(1, 'installSnapshot')
@@ -70,7 +70,7 @@ describe('SNAP', () => {
   )
 
   plays(
-    'ZOOKEEPER-2678: nor is there one election after the other when the leader needs for its quorum who takes so long',
+    'ZOOKEEPER-2678: elections do not repeat when the leader needs the slow learner for its quorum',
     () => {
       const { script, since } = farBehind()
       script.crash(2, 3)

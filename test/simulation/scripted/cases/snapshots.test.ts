@@ -26,7 +26,7 @@ function untilCheckpoint(script: Script, teller: Teller) {
 
 describe('checkpoints and snapshots', () => {
   plays(
-    'ZOOKEEPER-2325, ZOOKEEPER-3056, ZOOKEEPER-3644, ZOOKEEPER-3781: a log whose tree is missing is no history: refused alone, repaired by the others',
+    'ZOOKEEPER-2325, ZOOKEEPER-3056, ZOOKEEPER-3644, ZOOKEEPER-3781: a log without its tree is refused on a single peer, and repaired in an ensemble',
     () => {
       const alone = Script.begin(1, { checkpointEntries: 10, entriesKept: 2 })
       const only = alone.client(1)
@@ -52,14 +52,14 @@ describe('checkpoints and snapshots', () => {
       script.demand('D8', 'and nothing of its log is applied', sameZxid(script.status(1).applied, ZERO))
       script.serving(1)
       script.demand('D3', 'it is whole again, by the others', script.peer(1).disk.lost === undefined)
-      script.reached('it was given everything anew', script.minutes.changes(1, 'repaired', since).length === 1)
+      script.reached('it was given everything again', script.minutes.changes(1, 'repaired', since).length === 1)
       script.end()
     },
     treeTakenForEmpty,
   )
 
   plays(
-    'ZOOKEEPER-2872, ZOOKEEPER-3231: a checkpoint counts when it is whole; nothing it needs is let go before that',
+    'ZOOKEEPER-2872, ZOOKEEPER-3231: a checkpoint counts when it is complete; the log is not purged before that',
     () => {
       for (const keeps of [0, 1, 2]) {
         const { script, teller } = withWrites(12, { checkpointEntries: 10, entriesKept: 0 })
@@ -89,7 +89,7 @@ describe('checkpoints and snapshots', () => {
   )
 
   plays(
-    'ZOOKEEPER-2872: a snapshot that is being received counts when it is whole; until then what was there does',
+    'ZOOKEEPER-2872: a received snapshot counts when it is complete; until then the old state does',
     () => {
       for (const keeps of [0, 1, 2]) {
         const { script } = farBehind()
@@ -202,12 +202,24 @@ describe('checkpoints and snapshots', () => {
       held.release()
       const { nodes, sessions } = disk.store.content.checkpoint
       script.reached('the checkpoint is there, and the log of before it', isAfter(disk.checkpointZxid, disk.base))
-      script.demand('Z27', 'it has who closed since', nodes.has('/closing') && sessions.has(session))
-      script.demand('Z27', 'and not who came since', !nodes.has('/opening') && !sessions.has(opening.session))
+      script.demand('Z27', 'it has the session that closed since', nodes.has('/closing') && sessions.has(session))
+      script.demand(
+        'Z27',
+        'and not the one that opened since',
+        !nodes.has('/opening') && !sessions.has(opening.session),
+      )
       script.comeBack(1)
       const { replica } = script.peer(1).core!
-      script.demand('S5', 'who closed has nothing', !replica.sessions.has(session) && !replica.tree.has('/closing'))
-      script.demand('S5', 'who came is there', replica.sessions.has(opening.session) && replica.tree.has('/opening'))
+      script.demand(
+        'S5',
+        'a session that closed has nothing',
+        !replica.sessions.has(session) && !replica.tree.has('/closing'),
+      )
+      script.demand(
+        'S5',
+        'a session that came is there',
+        replica.sessions.has(opening.session) && replica.tree.has('/opening'),
+      )
       opening.close()
       script.end()
     },
@@ -215,7 +227,7 @@ describe('checkpoints and snapshots', () => {
   )
 
   plays(
-    'etcd-14685, etcd-17780: when all crash under load while history is let go, data and applied zxid are of one moment',
+    'etcd-14685, etcd-17780: when all crash under load while the log is purged, data and applied zxid agree',
     () => {
       for (const keeps of [
         [0, 1, 2],
@@ -235,7 +247,7 @@ describe('checkpoints and snapshots', () => {
         script.led(1, 2, 3)
         for (const place of done)
           for (const id of [1, 2, 3]) script.soon('C6', 'what was answered is there', () => script.has(id, place))
-        script.demand('D6', 'nobody was given a snapshot', script.minutes.changes(1, 'install').length === 0)
+        script.demand('D6', 'no peer was given a snapshot', script.minutes.changes(1, 'install').length === 0)
         script.end()
       }
     },

@@ -135,7 +135,7 @@ describe('what LevelDB would let pass', () => {
     await storage.close()
   }
 
-  it('store-5: behind a write that failed nothing is written, so there is no hole (D2)', async () => {
+  it('store-5: nothing is written after a failed write, so there is no gap (D2)', async () => {
     await failOnce(false)
     await data.with(async (storage, { suffix }) => {
       expect(plain(suffix)).to.deep.equal(plain(all.slice(0, 4)))

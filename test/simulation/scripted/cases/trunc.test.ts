@@ -1,5 +1,5 @@
 /**
- * TRUNC: entries that only a deposed leader had are cut from its log, exactly, on the disk and in memory. Peer 3 of
+ * TRUNC: exactly the entries that only a deposed leader had are removed, on the disk and in memory. Peer 3 of
  * three leads at first, then peer 2.
  */
 import { appendedBehind, cutForgotten } from '../bugs.js'
@@ -31,7 +31,7 @@ function same(script: Script): boolean {
 
 describe('TRUNC', () => {
   plays(
-    'ZOOKEEPER-2845: who was leader and never went down comes back without the write that was not committed, in memory and on the disk',
+    'ZOOKEEPER-2845: a deposed leader that never went down drops its uncommitted write, in memory and on the disk',
     () => {
       const { script, common, own } = deposed(cutOff)
       script.writes(script.client(2), 1)
@@ -51,7 +51,7 @@ describe('TRUNC', () => {
 
   for (const where of ['before it is done', 'when it is done'] as const)
     plays(
-      `ZOOKEEPER-5094: a synchronisation that is broken off behind TRUNC, ${where}, leaves no gap`,
+      `ZOOKEEPER-5094: a synchronisation that is interrupted after TRUNC, ${where}, leaves no gap`,
       () => {
         const { script, own } = deposed(crashed)
         const teller = script.client(2)
@@ -80,7 +80,7 @@ describe('TRUNC', () => {
     )
 
   plays(
-    'ZOOKEEPER-1154, ZOOKEEPER-1156: who has the longest log and missed the election loses what only it has, no more and no less',
+    'ZOOKEEPER-1154, ZOOKEEPER-1156: a peer with the longest log that missed the election loses exactly the entries that only it has',
     () => {
       const { script, common, own } = deposed(crashed)
       script.writes(script.client(2), 1)
@@ -95,7 +95,7 @@ describe('TRUNC', () => {
   )
 
   plays(
-    'ZOOKEEPER-1489: what is logged behind TRUNC is there at the next start',
+    'ZOOKEEPER-1489: entries logged after TRUNC are there at the next start',
     () => {
       const { script } = deposed(crashed)
       const teller = script.client(2)
@@ -115,7 +115,7 @@ describe('TRUNC', () => {
   )
 
   plays(
-    'ZOOKEEPER-3701: when the disk is full at TRUNC the peer stops, and is brought in line when there is room again',
+    'ZOOKEEPER-3701: when the disk is full at TRUNC the peer stops, and is synchronised when there is room again',
     () => {
       const { script, own } = deposed(crashed)
       script.writes(script.client(2), 1)

@@ -54,7 +54,7 @@ describe('events', () => {
         ])
         if (round % 2 === 1) {
           await script.pass(20)
-          // The process pauses while the others continue, and then hears all events at once.
+          // The process pauses while the others continue, and then receives all events at once.
           starving.process!.pause()
           await script.pass(300)
           starving.process!.resume()
@@ -67,7 +67,7 @@ describe('events', () => {
       const changes = script.chain.entries.flatMap(entry => entry.changes).filter(change => isBelow([change]))
       script.reached('they are many', changes.length === rounds * 80)
       const all = changes.map(({ type, path }) => `${type} ${path}`)
-      script.equal('W4', 'each is told once', [...heard].sort(), [...all].sort())
+      script.equal('W4', 'each is reported once', [...heard].sort(), [...all].sort())
       script.equal('W2', 'in order', heard, all)
       await script.end()
     },

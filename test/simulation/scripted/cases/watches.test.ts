@@ -10,7 +10,7 @@ import { HostScript } from '../host-script.js'
 import { mutant, plays } from '../played.js'
 import { attachRaw } from '../raw-client.js'
 
-/** Logs are dropped at once. A member that was away returns by snapshot, and its clients attach anew. */
+/** Logs are dropped at once. A member that was away returns by snapshot, and its clients attach again. */
 const shortLogs = { checkpointLogBytes: 1024, logBytesKept: 0, logEntriesKept: 0 }
 
 interface Away {
@@ -20,7 +20,7 @@ interface Away {
   readonly watcher: Client<string>
   /** A client of the other follower. */
   readonly writer: Client<string>
-  /** The watches that the watcher set again when it attached anew. */
+  /** The watches that the watcher set again when it attached again. */
   readonly greetings: SetWatchesRequest[]
 }
 
@@ -70,7 +70,7 @@ async function end({ script, watcher, writer }: Away): Promise<void> {
 
 describe('watches', () => {
   plays(
-    'ZOOKEEPER-706: watches too many for one message are told again in several, and all stand (W4)',
+    'ZOOKEEPER-706: watches that exceed one message are set again in several, and all stay set (W4)',
     async () => {
       const story = await begin()
       const { script, watcher, writer, greetings } = story
@@ -90,14 +90,14 @@ describe('watches', () => {
       const some = paths.filter((_, n) => n % 50 === 0)
       for (const path of some) await script.of(writer.create(path, path))
       const heard = () => some.every(path => told.get(path)!.at(-1)?.type === 'created')
-      await script.soon('W4', 'each is told', heard, 1000)
+      await script.soon('W4', 'each is reported', heard, 1000)
       await end(story)
     },
     mutant('watches are lost when a client attaches again', 'W4'),
   )
 
   plays(
-    'ZOOKEEPER-1667: with a chroot, too, watches stand again after a reconnect, and tell what is theirs (W4, W5)',
+    'ZOOKEEPER-1667: with a chroot, too, watches are set again after a reconnect, and report their own paths (W4, W5)',
     async () => {
       const story = await begin('/app')
       const { script, watcher, writer, greetings } = story
@@ -118,13 +118,13 @@ describe('watches', () => {
       await away(story, async () => {
         await writer.set('/app/n', '2')
         await writer.create('/app/m', '')
-        await writer.set('/n', 'nobody asked')
+        await writer.set('/n', 'no peer asked')
       })
       script.equal('W4', 'paths', greetings.flatMap(({ persistent }) => persistent).sort(), ['/app', '/app/n'])
       await script.soon('W10', 'what was missed is seen', () => values.at(-1) === '2' && children.length > 1)
       await script.of(writer.set('/n', 'nor here'))
       await script.of(writer.set('/app/n', '3'))
-      await script.soon('W10', 'it is told', () => values.at(-1) === '3')
+      await script.soon('W10', 'it is reported', () => values.at(-1) === '3')
       const different = values.filter((value, index) => value !== values[index - 1])
       script.equal('W10', 'values', different, ['1', '2', '3'])
       script.equal('W10', 'children', children.at(-1), ['m', 'n'])
@@ -158,10 +158,10 @@ describe('watches', () => {
       const lists = { exist: [], child: [], persistent: [], persistentRecursive: [] }
       await script.of(again.ask({ kind: 'setWatches', since, data: ['/x'], ...lists }))
       const what = told.map(({ type, path }) => `${type} ${path}`)
-      script.equal('W4', 'what a one-shot watch is told', what, ['deleted /x'])
+      script.equal('W4', 'what a one-shot watch reports', what, ['deleted /x'])
       // The stream hears of the next creation, too.
       await script.of(writer.create('/x', 'again'))
-      await script.soon('W4', 'it is told', () => exists.at(-1) === true && events.at(-1) === 'created')
+      await script.soon('W4', 'it is reported', () => exists.at(-1) === true && events.at(-1) === 'created')
       await script.of(again.ask({ kind: 'closeSession' }))
       await end(story)
     },
@@ -170,7 +170,7 @@ describe('watches', () => {
   )
 
   plays(
-    'etcd-15271: what a watch says never goes back in time when a partition heals (W2)',
+    'etcd-15271: a watch never goes back in time when a partition heals (W2)',
     async () => {
       const script = await HostScript.begin()
       const { leader } = script

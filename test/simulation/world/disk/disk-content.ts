@@ -1,5 +1,5 @@
 /**
- * What a simulated disk should contain: the log, the epochs, the tree of the last checkpoint and the durable mark.
+ * What a simulated disk should contain: the log, the epochs, the tree of the last checkpoint and the durable watermark.
  * - Entries are one chain from `base`, and base ≤ checkpoint ≤ last (Z30).
  * - A change is complete when its method returns.
  * - Flaws are not here but in disk-flaws.ts.
@@ -72,7 +72,7 @@ export class DiskContent {
     for (const entry of entries) this.entries.push(entry)
   }
 
-  /** The mark is written first: see `truncated`. */
+  /** The watermark is written first: see `truncated`. */
   truncate(after: Zxid): readonly Proposal[] {
     invariant(this.covers(after), 'Z19: a log is cut only at an entry it has')
     requireBehind(this.checkpoint.zxid, after)

@@ -88,7 +88,7 @@ export function loseEntries(written: readonly Proposal[], flaws: DiskFlaws): voi
   for (const { zxid } of written) flaws.log.set(keyOf(zxid), undefined)
 }
 
-/** The entry is stored in another entry's place, and its own place is empty. */
+/** The entry is stored under another entry's key, and its own key is empty. */
 export function misdirectEntry(
   written: Proposal,
   content: DiskContent,
@@ -102,7 +102,7 @@ export function misdirectEntry(
   return true
 }
 
-/** Leaves what a checkpoint leaves that is not stored, or only in part. Call it before the checkpoint takes effect. */
+/** Simulates a checkpoint that is not stored, or only in part. Call it before the checkpoint takes effect. */
 export function loseCheckpoint(
   changes: ReplicaChanges,
   content: DiskContent,

@@ -1,6 +1,6 @@
 /**
  * The flaws of a simulated disk, an overlay on its content: what a read returns instead of what was written.
- * - A place without a flaw reads as written. Writing to a place heals it.
+ * - A record without a flaw reads as written. Writing a record removes its flaw.
  * - Flaws are bit rot, lost and misdirected writes, lost names, old copies, and torn writes (the tail).
  * - The consequences are not decided here. The reader finds them (disk-opening.ts, simulated-disk.ts), and a checker
  *   compares them with the content.
@@ -42,7 +42,7 @@ export class DiskFlaws {
   oldTree: Checkpoint | undefined
   identity: 'broken' | undefined
   readonly missing = new Set<'log' | 'tree' | 'mark'>()
-  /** A write was under way when the power failed: the bytes after the last entry are garbage. */
+  /** A write was in flight when the power failed: the bytes after the last entry are garbage. */
   tornTail = false
 
   /** Whether promised data may be lost or read wrong. */
@@ -60,7 +60,7 @@ export class DiskFlaws {
     return this.log.has(key) ? this.log.get(key) : new StoredValue(entry, true)
   }
 
-  /** Heals every place of the log after `behind`, or the whole log if it is undefined. */
+  /** Removes every flaw of the log after `behind`, or of the whole log if it is undefined. */
   healLog(behind: Zxid | undefined): void {
     for (const key of this.log.keys()) if (behind === undefined || key > keyOf(behind)) this.log.delete(key)
   }

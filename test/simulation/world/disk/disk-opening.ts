@@ -1,10 +1,10 @@
 /**
- * Opens a simulated disk as a store does, in the order of storage/level/level-parts.ts: identity, mark, epochs, tree,
- * log.
+ * Opens a simulated disk as a store does, in the order of storage/level/level-parts.ts: identity, watermark, epochs,
+ * tree, log.
  * - It returns only reliable data, or throws.
  * - DATA_CORRUPT is `repairable` if identity and epochs are certain: then other members can restore what is lost.
  * - It only reads. simulated-disk.ts acts on the result.
- * - storage/log-validator.ts judges the log, as in the product.
+ * - storage/log-validator.ts validates the log, as in the product.
  */
 import { ZooKeeperError } from '../../../../lib/model/errors.js'
 import type { Epochs, HistorySummary } from '../../../../lib/model/messages/log-summary.js'
@@ -60,7 +60,7 @@ export class DiskOpening {
     return this.#flaws.identity === undefined
   }
 
-  /** D8: a part that existed once is never created anew. */
+  /** D8: a part that existed once is never created again. */
   #requireThere(name: 'mark' | 'log' | 'tree'): void {
     if (this.#flaws.missing.has(name)) throw corrupt(`${name}: it is missing, though this directory has been in use`)
   }

@@ -42,7 +42,7 @@ const FITS: Readonly<Record<WriteFault, readonly (DiskOperation['kind'] | 'check
 }
 
 export interface DiskOptions {
-  /** A checkpoint is due after so many appended entries. */
+  /** A checkpoint is due after this many appended entries. */
   readonly checkpointEntries: number
   /** Entries kept that are older than a checkpoint. */
   readonly entriesKept: number
@@ -67,11 +67,13 @@ export class SimulatedDisk {
   failRead = false
   /** Whether enough other peers hold this entry, so that losing it here unnoticed does no harm. */
   mayLose: (zxid: Zxid) => boolean = () => false
-  /** Whether data on this disk may be damaged now. Asked when a write is about to go astray. */
+  /** Whether data on this disk may be damaged now. Called when a write is about to be lost or misdirected. */
   mayDamage: () => boolean = () => false
-  /** Whether such a write must wait. Asked again after `release`. For scripts. */
+  /** Whether such a write must wait. Called again after `release`. For scripts. */
   holds: (write: DiskOperation['kind'] | 'checkpoint') => boolean = () => false
-  /** A power failure keeps so many of the outstanding log writes and tree writes. Random if undefined. For scripts. */
+  /**
+   * A power failure keeps this many of the outstanding log writes and tree writes. Random if undefined. For scripts.
+   */
   keeps: number | undefined
   #held: (() => void)[] = []
   #queue: DiskOperation[] = []
@@ -81,7 +83,7 @@ export class SimulatedDisk {
   #snapshots = new Map<LinkId, ArrivingSnapshot>()
   #askedAt = 0
   #life = 0
-  /** What failed first. A write that was under way elsewhere is then in doubt until the peer has stopped. */
+  /** What failed first. A write that was in flight elsewhere is then in doubt until the peer has stopped. */
   #failed: 'log' | 'tree' | 'read' | undefined
   #stallMs = 0
   #fault: WriteFault | undefined
@@ -122,7 +124,7 @@ export class SimulatedDisk {
     return this.#failed !== undefined
   }
 
-  /** Nothing waits and nothing is under way. */
+  /** Nothing waits and nothing is in flight. */
   get idle(): boolean {
     return this.#queue.length === 0 && this.#underWay === undefined
   }
@@ -207,7 +209,7 @@ export class SimulatedDisk {
     throw new ZooKeeperError('STORAGE_FAILED', 'the simulated disk cannot be read')
   }
 
-  /** The peer was told of a failed read. As after a failed write, nothing more is written (D2). */
+  /** A failed read was reported to the peer. As after a failed write, nothing more is written (D2). */
   failedRead(): void {
     this.#failed ??= 'read'
   }
@@ -278,7 +280,7 @@ export class SimulatedDisk {
       happened('tornWrite')
     }
     if (kept.includes('tree')) this.#some(this.#checkpointSteps(this.#checkpoints[0]!, false))
-    // On a damaged disk, a torn mark would put both log and mark in doubt. Only one thing may be wrong at a time.
+    // On a damaged disk, a torn watermark would put both log and watermark in doubt. Only one fault may occur at a time.
     const torn = kept.includes('mark') && !flaws.any && random.chance(0.5)
     content.mark.crash(now(), torn ? 'torn' : kept.includes('mark') ? 'kept' : 'absent')
     if (torn) happened('tornWrite')

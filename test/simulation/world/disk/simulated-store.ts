@@ -78,7 +78,7 @@ export class SimulatedStore {
     return this.lost !== undefined || this.flaws.any || !mark.intact
   }
 
-  // --- what becomes of the disk
+  // --- faults and operator actions
 
   damage(kind: DamageKind): boolean {
     return damage(kind, this.content, this.flaws, this.#ports.random, this.#backup)
@@ -109,7 +109,7 @@ export class SimulatedStore {
     this.flaws.identity = undefined
   }
 
-  /** Reports the operation done but stores something else. False if there is no other place to store it in. */
+  /** Reports the operation done but stores something else. False if there is no other key to store it under. */
   mislead(
     fault: 'lostWrite' | 'misdirectedWrite',
     operation: DiskOperation,
@@ -123,7 +123,7 @@ export class SimulatedStore {
   }
 
   /**
-   * Call this after a crash. Flaws above the durable mark look like a torn tail (D3). If cutting there would lose
+   * Call this after a crash. Flaws above the durable watermark look like a torn tail (D3). If cutting there would lose
    * entries that too few other peers hold (`mayLose`), the flaws are removed.
    */
   settleFlaws(mayLose: (zxid: Zxid) => boolean): void {
@@ -212,18 +212,18 @@ export class SimulatedStore {
     this.#ports.changed({ kind: 'append', entries })
   }
 
-  /** The mark is written first: it may be behind, never ahead. */
+  /** The watermark is written first: it may be behind, never ahead. */
   truncateSteps(after: Zxid): (() => void)[] {
     return [() => this.content.mark.write({ zxid: after }), () => this.#truncate(after)]
   }
 
-  /** A promise must outlive the log that contains it. It is written to the mark, too, before it is given. */
+  /** A promise must outlive the log that contains it. It is written to the watermark, too, before it is given. */
   epochSteps(epochs: Epochs, endsRepair: boolean): (() => void)[] {
     const steps = [() => this.#saveEpochs(epochs), () => this.content.mark.write({ epochs })]
     return endsRepair ? [...steps, () => this.#endRepair()] : steps
   }
 
-  /** One switch. Until the mark follows, the mark is void by its generation. */
+  /** One switch. Until the watermark follows, the watermark is void by its generation. */
   installSteps(image: ReplicaImage): (() => void)[] {
     return [() => this.#install(image), () => this.#markInstalled()]
   }

@@ -1,7 +1,7 @@
 /**
- * The durable mark of a simulated disk: two slots, written in turn some time after the writes that they describe.
+ * The durable watermark of a simulated disk: two slots, written in turn some time after the writes that they describe.
  * - A slot is never ahead of the log and epochs that it describes.
- * - Due writes take effect when the mark is next used, so a write costs no event.
+ * - Due writes take effect when the watermark is next used, so a write costs no event.
  * Mirrors storage/level/log/durable-watermark.ts.
  */
 import type { Epochs } from '../../../../lib/model/messages/log-summary.js'
@@ -59,7 +59,7 @@ export class SimulatedMark {
     return this.#writeAt !== undefined
   }
 
-  /** The mark as it would be read, or undefined if neither slot is readable. */
+  /** The watermark as it would be read, or undefined if neither slot is readable. */
   read(): Mark | undefined {
     return this.#slots[this.#newest] ?? this.#slots[1 - this.#newest]
   }
@@ -73,7 +73,7 @@ export class SimulatedMark {
     if (which !== 'newest') this.#slots[1 - this.#newest] = undefined
   }
 
-  /** After a start, the mark continues from what was readable. */
+  /** After a start, the watermark continues from what was readable. */
   reopen(): void {
     if (this.#slots[this.#newest] === undefined) this.#newest = this.#newest === 0 ? 1 : 0
     this.#truth = this.#slots[this.#newest]!
