@@ -2,8 +2,8 @@
 import { Violation } from '../checkers/violation.js'
 import type { SessionHistory } from '../host/checkers/session-history.js'
 import type { StreamHistory } from '../host/checkers/stream-history.js'
-import type { Place } from '../host/place.js'
-import { WirePlace } from './wire-place.js'
+import type { Place } from '../host/site.js'
+import { WirePlace } from './wire-site.js'
 
 /** R3, when all clients are closed. */
 export function leftAt(place: Place): void {

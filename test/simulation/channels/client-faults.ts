@@ -3,9 +3,9 @@ import type { PeerId } from '../../../lib/model/ids.js'
 import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import type { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.js'
 import { type ClientFaultKind, clientFaultKinds } from '../host/host-scenario.js'
-import type { Place } from '../host/place.js'
+import type { Place } from '../host/site.js'
 import type { Way } from './client-machine.js'
-import { WirePlace } from './wire-place.js'
+import { WirePlace } from './wire-site.js'
 
 const threadFaultKinds = ['stallClient', 'stallClient', 'isolateItsPeer'] as const
 

@@ -2,7 +2,7 @@
 import { sameZxid } from '../../../lib/model/zxid.js'
 import type { Verdict } from '../host/checkers/verdict.js'
 import { watchForUncaught } from '../host/uncaught.js'
-import { AutopilotJudge } from './autopilot-judge.js'
+import { AutopilotJudge } from './autopilot-checker.js'
 import { unsettled } from './convergence.js'
 import { Fleet } from './fleet.js'
 import { FleetFaults } from './fleet-faults.js'

@@ -10,7 +10,7 @@ import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
 import { ClientFaults } from '../channels/client-faults.js'
 import type { Schedule } from '../faults/schedule.js'
 import type { HostFaultKind, HostScenario } from './host-scenario.js'
-import type { Place } from './place.js'
+import type { Place } from './site.js'
 
 const PLENTY = 1024 ** 4
 /** Mean time between two sleeps of machines. */

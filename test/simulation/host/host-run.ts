@@ -14,7 +14,7 @@ import { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import { VirtualTime } from '../../../lib/testing/virtual/timeline.js'
 import { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.js'
 import { AFTERMATH_MS, leftAt, mayGiveUp, noticesSilence } from '../channels/channel-checks.js'
-import { channelOptions, channelPlaces } from '../channels/channel-places.js'
+import { channelOptions, channelPlaces } from '../channels/channel-sites.js'
 import { GIVEN_UP, Violation } from '../checkers/violation.js'
 import { Schedule } from '../faults/schedule.js'
 import type { Outcome } from '../outcome.js'
@@ -27,7 +27,7 @@ import { SpanHistory } from './checkers/span-history.js'
 import { Verdict } from './checkers/verdict.js'
 import { Knowledge } from './host-call.js'
 import { HostFaults } from './host-faults.js'
-import { hostPlaces } from './host-places.js'
+import { hostPlaces } from './host-sites.js'
 import {
   asBefore,
   type HostFaultKind,
@@ -36,7 +36,7 @@ import {
   hostScenarioOf,
 } from './host-scenario.js'
 import { CALL_MS, HostWorkload } from './host-workload.js'
-import type { Place } from './place.js'
+import type { Place } from './site.js'
 import { SessionMoves } from './session-moves.js'
 import { Transfers } from './transfers.js'
 import { watchForUncaught } from './uncaught.js'

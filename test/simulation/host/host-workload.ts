@@ -30,7 +30,7 @@ import type { HostCall, Knowledge, Standing } from './host-call.js'
 import { type Asked, type CallPorts, makeCall } from './host-calls.js'
 import type { HostScenario } from './host-scenario.js'
 import { OccasionalCalls, somebody } from './occasional-calls.js'
-import type { Place } from './place.js'
+import type { Place } from './site.js'
 
 const WATCHED = ['/', '/a', '/b', '/a/x']
 /** The time limit of every call, on the clock of its process. */

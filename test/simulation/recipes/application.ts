@@ -7,7 +7,7 @@ import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import type { Timeline } from '../../../lib/testing/virtual/timeline.js'
 import type { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.js'
 import type { Verdict } from '../host/checkers/verdict.js'
-import type { Place } from '../host/place.js'
+import type { Place } from '../host/site.js'
 import { Life } from './life.js'
 import type { Trial } from './trials/trial.js'
 

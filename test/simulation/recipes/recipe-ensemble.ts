@@ -5,7 +5,7 @@ import type { Logger } from '../../../lib/platform/logger.js'
 import type { VirtualTime } from '../../../lib/testing/virtual/timeline.js'
 import { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.js'
 import type { PeerObserver } from '../../../lib/testing/virtual/virtual-peer.js'
-import { channelOptions } from '../channels/channel-places.js'
+import { channelOptions } from '../channels/channel-sites.js'
 import { REAPS } from '../host/checkers/reaped.js'
 import type { RecipeScenario } from './recipe-scenario.js'
 

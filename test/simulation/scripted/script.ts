@@ -17,8 +17,8 @@ import type { DiskOperation } from '../world/disk/simulated-disk.js'
 import type { Call } from '../world/simulated-client.js'
 import type { SimulatedPeer } from '../world/simulated-peer.js'
 import { World, type WorldOptions } from '../world/world.js'
-import { Minutes } from './minutes.js'
-import { Teller } from './teller.js'
+import { Minutes } from './recording.js'
+import { Teller } from './writer.js'
 
 export interface Held {
   /** Something is held back at the moment. */

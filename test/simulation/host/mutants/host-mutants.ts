@@ -26,7 +26,7 @@ import { feedMutants } from './feed-mutants.js'
 import { every, type HostMutant } from './host-mutant.js'
 import { instrumentMutants } from './instrument-mutants.js'
 import { renewalMutants } from './renewal-mutants.js'
-import { standingMutants } from './standing-mutants.js'
+import { standingMutants } from './access-mutants.js'
 import { pastMutants } from './znode-history-mutants.js'
 
 /** All mutants at this depth, with those of the other files. */

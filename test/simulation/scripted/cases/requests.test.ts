@@ -13,7 +13,7 @@ import {
 } from '../../../../lib/model/tree/create-mode.js'
 import { replaceGetter } from '../../mutants/mutant.js'
 import type { Call } from '../../world/simulated-client.js'
-import { answerOf, Guest } from '../guest.js'
+import { answerOf, Guest } from '../session-client.js'
 import { mutant, plays } from '../played.js'
 import { Script } from '../script.js'
 

@@ -5,7 +5,7 @@
 import { Ephemerals } from '../../../../lib/core/tree/ephemerals.js'
 import type { SessionId } from '../../../../lib/model/ids.js'
 import { changeEffects, replaceMethod } from '../../mutants/mutant.js'
-import { answerOf, Guest } from '../guest.js'
+import { answerOf, Guest } from '../session-client.js'
 import { type Bug, mutant, plays } from '../played.js'
 import { Script } from '../script.js'
 

@@ -7,12 +7,12 @@ import { ANY_VERSION } from '../../../../lib/model/messages/request.js'
 import { OPEN_ACL_UNSAFE } from '../../../../lib/model/tree/acl.js'
 import { PERSISTENT } from '../../../../lib/model/tree/create-mode.js'
 import { isAfter, sameZxid, ZERO } from '../../../../lib/model/zxid.js'
-import { Guest } from '../guest.js'
+import { Guest } from '../session-client.js'
 import { farBehind, withWrites } from '../openings.js'
 import { mutant, plays } from '../played.js'
 import { Script } from '../script.js'
 import { laterSessions, midMulti, treeTakenForEmpty } from '../snapshot-bugs.js'
-import type { Teller } from '../teller.js'
+import type { Teller } from '../writer.js'
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)
 

@@ -1,7 +1,7 @@
 /**
  * A client for scripts about sessions. It records the events that it receives.
  * - It can be silent, leave without closing its session, or take the session to another peer.
- * - A script uses teller.ts for writes, and this client for what happens to a session.
+ * - A script uses writer.ts for writes, and this client for what happens to a session.
  */
 
 import type { ErrorCode } from '../../../lib/model/errors.js'

@@ -1,4 +1,4 @@
-/** Where an application of a run lives, and how it gets a client. Made by host-places.ts and ../channels/. */
+/** Where an application of a run lives, and how it gets a client. Made by host-sites.ts and ../channels/. */
 import type { Client } from '../../../lib/client/client.js'
 import type { ClientOptions } from '../../../lib/client/values/client-options.js'
 import type { Identities } from '../../../lib/model/tree/acl.js'

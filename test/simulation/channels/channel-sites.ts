@@ -3,10 +3,10 @@ import type { PeerOptions } from '../../../lib/host/options/peer-options.js'
 import { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import type { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.js'
 import type { HostScenario } from '../host/host-scenario.js'
-import type { Place } from '../host/place.js'
+import type { Place } from '../host/site.js'
 import { clientPort } from './client-ports.js'
-import { ThreadPlace } from './thread-place.js'
-import { WirePlace } from './wire-place.js'
+import { ThreadPlace } from './thread-site.js'
+import { WirePlace } from './wire-site.js'
 
 type Scenario = Pick<HostScenario, 'seed' | 'channel' | 'clients' | 'drift' | 'networkMs'>
 

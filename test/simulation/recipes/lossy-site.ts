@@ -8,7 +8,7 @@ import type { ClientOptions } from '../../../lib/client/values/client-options.js
 import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
 import type { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.js'
-import { PeerPlace } from '../host/host-places.js'
+import { PeerPlace } from '../host/host-sites.js'
 
 export class LossyPlace extends PeerPlace {
   readonly #random: SeededRandom

@@ -5,7 +5,7 @@ import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import type { Timeline } from '../../../lib/testing/virtual/timeline.js'
 import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
 import type { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.js'
-import type { Place } from '../host/place.js'
+import type { Place } from '../host/site.js'
 import { ApplicationThread } from './application-thread.js'
 
 export class ThreadPlace implements Place {

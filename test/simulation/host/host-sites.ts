@@ -11,7 +11,7 @@ import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
 import { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.js'
 import type { Chain } from './checkers/chain.js'
 import type { HostScenario } from './host-scenario.js'
-import type { Place, Service } from './place.js'
+import type { Place, Service } from './site.js'
 import { RoamingChannel } from './roaming-channel.js'
 import type { SessionMoves } from './session-moves.js'
 
