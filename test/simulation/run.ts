@@ -138,7 +138,7 @@ function changeOf({ scenario, mutant }: RunOptions): ScenarioChange | undefined 
 /** Plays the run. Returns false if it reached a state from which the ensemble cannot be expected to converge. */
 function play(world: World, scenario: Scenario, faults: Faults, workload: Workload, ledger: Ledger): boolean {
   const { tickMs, initLimitTicks, syncLimitTicks } = world.protocol
-  const patienceMs = 10 * (initLimitTicks + syncLimitTicks) * tickMs
+  const waitMaxMs = 10 * (initLimitTicks + syncLimitTicks) * tickMs
   const calm = (leaderships: number) => {
     if (scenario.faultEveryMs === undefined && ledger.leaderships.size > leaderships)
       throw new Violation('L6', `${ledger.leaderships.size} leaderships without any fault`)
@@ -171,41 +171,41 @@ function play(world: World, scenario: Scenario, faults: Faults, workload: Worklo
     serving() ||
     (world.livePeers.some(peer => peer.core!.status.serving) &&
       world.livePeers.every(({ core }) => core!.status.serving || core!.status.diverged))
-  if (!world.run(world.now + patienceMs, working))
-    throw new Violation('L1', `no leader with all live peers after ${patienceMs} ms: ${states(world)}`)
+  if (!world.run(world.now + waitMaxMs, working))
+    throw new Violation('L1', `no leader with all live peers after ${waitMaxMs} ms: ${states(world)}`)
   const before = workload.answered
   const progress = () => workload.answered > before + 20 || scenario.clientsStopAtMs !== undefined
-  if (!world.run(world.now + patienceMs, progress)) {
-    throw new Violation('L2', `a healthy quorum answers nothing within ${patienceMs} ms: ${workload}; ${states(world)}`)
+  if (!world.run(world.now + waitMaxMs, progress)) {
+    throw new Violation('L2', `a healthy quorum answers nothing within ${waitMaxMs} ms: ${workload}; ${states(world)}`)
   }
   world.note('heal everything')
   faults.healAll()
   const { falseStates } = ledger
-  if (!world.run(world.now + patienceMs, serving)) {
+  if (!world.run(world.now + waitMaxMs, serving)) {
     // Peers that contradict the leader stay out of service, and so do their clients. Nothing more can be expected.
     if (working() && isUndecided(world, falseStates)) return false
-    throw new Violation('L1', `not all peers are back after ${patienceMs} ms: ${states(world)}`)
+    throw new Violation('L1', `not all peers are back after ${waitMaxMs} ms: ${states(world)}`)
   }
   const voters = world.voterIds()
   const whole = () =>
     serving() && (falseStates.size === 0 || voters.filter(id => falseStates.has(id)).length * 2 > voters.length)
-  if (!world.run(world.now + patienceMs, whole))
+  if (!world.run(world.now + waitMaxMs, whole))
     throw new Violation(
       'Z31',
-      `peers ${[...falseStates]} still have a false state after ${patienceMs} ms: ${states(world)}`,
+      `peers ${[...falseStates]} still have a false state after ${waitMaxMs} ms: ${states(world)}`,
     )
   // Two lists may belong to a change that was in flight.
   const changes = () => world.lists.committed.length > listsBefore + 2 || scenario.clientsStopAtMs !== undefined
-  if (scenario.members !== undefined && !world.run(world.now + patienceMs, changes))
-    throw new Violation('L2', `the list cannot be changed within ${patienceMs} ms: ${states(world)}`)
+  if (scenario.members !== undefined && !world.run(world.now + waitMaxMs, changes))
+    throw new Violation('L2', `the list cannot be changed within ${waitMaxMs} ms: ${states(world)}`)
   workload.stop()
-  if (!world.run(world.now + patienceMs, () => workload.idle))
+  if (!world.run(world.now + waitMaxMs, () => workload.idle))
     throw new Violation('L2', `calls hang: ${workload}; ${states(world)}`)
   world.run(world.now + 2 * world.protocol.sessionTimeoutMaxMs)
   // A slow disk finishes the operation that was running when everything was healed. A leader may have handed over
   // because of it.
-  if (!world.run(world.now + patienceMs, serving))
-    throw new Violation('L1', `not all peers are back for good after ${patienceMs} ms: ${states(world)}`)
+  if (!world.run(world.now + waitMaxMs, serving))
+    throw new Violation('L1', `not all peers are back for good after ${waitMaxMs} ms: ${states(world)}`)
   converged(world)
   close(world, faults)
   return true

@@ -24,7 +24,7 @@ export interface Shrunk {
 /** How many other random draws of networks and disks are tried for the same faults. */
 const LUCK = 4
 /** A run without a violation is given up after this many times the events of the best one, or those of the first. */
-const PATIENCE = 1.2
+const EVENTS_FACTOR = 1.2
 
 /** @returns undefined if the job violates nothing. */
 export async function shrink(job: Job, runJobs: RunJobs, limitMs: number): Promise<Shrunk | undefined> {
@@ -117,7 +117,7 @@ class Shrinker {
 
   #with(scenario: AnyScenario, kept: readonly string[] | undefined): Job {
     const { seed, depth, mutant } = this.#best.job
-    const eventsMax = Math.min(Math.ceil(this.#best.events * PATIENCE), this.#eventsMax)
+    const eventsMax = Math.min(Math.ceil(this.#best.events * EVENTS_FACTOR), this.#eventsMax)
     return { seed, depth, mutant, change: { ...scenario, kept }, eventsMax }
   }
 

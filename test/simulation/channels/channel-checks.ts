@@ -2,21 +2,21 @@
 import { Violation } from '../checkers/violation.js'
 import type { SessionHistory } from '../host/checkers/session-history.js'
 import type { StreamHistory } from '../host/checkers/stream-history.js'
-import type { Place } from '../host/site.js'
-import { WirePlace } from './wire-site.js'
+import type { Site } from '../host/site.js'
+import { WireSite } from './wire-site.js'
 
 /** R3, when all clients are closed. */
-export function leftAt(place: Place): void {
-  const { name, process, home } = place
+export function leftAt(site: Site): void {
+  const { name, process, home } = site
   if (process === undefined || process === home?.process) return
   if (process.timers > 0) throw new Violation('R3', `${process.timers} timers are left at ${name}`)
-  socketsLeftAt(place)
+  socketsLeftAt(site)
 }
 
 /** R3, in the moment in which `close()` resolves. Later the server would close them. */
-export function socketsLeftAt(place: Place): void {
-  if (place instanceof WirePlace && place.machine.sockets.size > 0)
-    throw new Violation('R3', `${place.machine.sockets.size} sockets are left at ${place.name}`)
+export function socketsLeftAt(site: Site): void {
+  if (site instanceof WireSite && site.machine.sockets.size > 0)
+    throw new Violation('R3', `${site.machine.sockets.size} sockets are left at ${site.name}`)
 }
 
 /** The slowest clock of a run takes almost this many times as long. */
@@ -24,13 +24,13 @@ const SLOWEST = 1.5
 
 /** C14: no stream of a network client claims to be current after a session timeout without a byte from any server. */
 export function noticesSilence(
-  place: Place,
+  site: Site,
   session: SessionHistory,
   streams: readonly StreamHistory[],
   now: number,
 ): void {
-  if (!(place instanceof WirePlace)) return
-  const silentMs = now - place.machine.heardAt
+  if (!(site instanceof WireSite)) return
+  const silentMs = now - site.machine.heardAt
   if (silentMs <= SLOWEST * session.timeoutMs) return
   const current = streams.find(({ end, stale }) => end === undefined && stale === false)
   if (current !== undefined)
@@ -44,7 +44,7 @@ export const AFTERMATH_MS = 3000
 
 /** S9: a client gives its session up only after a fault. @param wellSince undefined while there are faults */
 export function mayGiveUp(
-  { process }: Place,
+  { process }: Site,
   session: SessionHistory,
   wellSince: number | undefined,
   now: number,

@@ -3,10 +3,10 @@ import type { PeerOptions } from '../../../lib/host/options/peer-options.js'
 import { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import type { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.js'
 import type { HostScenario } from '../host/host-scenario.js'
-import type { Place } from '../host/site.js'
+import type { Site } from '../host/site.js'
 import { clientPort } from './client-ports.js'
-import { ThreadPlace } from './thread-site.js'
-import { WirePlace } from './wire-site.js'
+import { ThreadSite } from './thread-site.js'
+import { WireSite } from './wire-site.js'
 
 type Scenario = Pick<HostScenario, 'seed' | 'channel' | 'clients' | 'drift' | 'networkMs'>
 
@@ -15,15 +15,15 @@ export function channelOptions({ channel }: Scenario): Partial<PeerOptions> {
   return channel === 'wire' ? { clientPort } : { thread: true }
 }
 
-/** One place for each client of the run. Undefined for a run without `channel`. */
-export function channelPlaces(scenario: Scenario, ensemble: VirtualEnsemble): Place[] | undefined {
+/** One site for each client of the run. Undefined for a run without `channel`. */
+export function channelSites(scenario: Scenario, ensemble: VirtualEnsemble): Site[] | undefined {
   const { seed, channel, clients } = scenario
   if (channel === undefined) return undefined
   return Array.from({ length: clients }, (_, index) => {
     const name = `machine ${index + 1}`
     const random = new SeededRandom(seed, name)
     return channel === 'wire'
-      ? new WirePlace(name, scenario, ensemble, random)
-      : new ThreadPlace(random.pick([...ensemble.peers.values()]), ensemble.timeline, random)
+      ? new WireSite(name, scenario, ensemble, random)
+      : new ThreadSite(random.pick([...ensemble.peers.values()]), ensemble.timeline, random)
   })
 }

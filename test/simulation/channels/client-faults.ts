@@ -3,9 +3,9 @@ import type { PeerId } from '../../../lib/model/ids.js'
 import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import type { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.js'
 import { type ClientFaultKind, clientFaultKinds } from '../host/host-scenario.js'
-import type { Place } from '../host/site.js'
+import type { Site } from '../host/site.js'
 import type { Way } from './client-machine.js'
-import { WirePlace } from './wire-site.js'
+import { WireSite } from './wire-site.js'
 
 const threadFaultKinds = ['stallClient', 'stallClient', 'isolateItsPeer'] as const
 
@@ -19,19 +19,19 @@ export class ClientFaults {
   }
 
   /** Undefined if the fault had no effect. */
-  cause(place: Place, random: SeededRandom): ClientFaultKind | undefined {
-    const { process } = place
+  cause(site: Site, random: SeededRandom): ClientFaultKind | undefined {
+    const { process } = site
     if (process === undefined || process.paused) return undefined
-    const kind = random.pick(place instanceof WirePlace ? clientFaultKinds : threadFaultKinds)
+    const kind = random.pick(site instanceof WireSite ? clientFaultKinds : threadFaultKinds)
     if (kind === 'stallClient' || kind === 'sleepClient') {
       if (kind === 'stallClient') process.pause()
       else process.sleep()
       this.#later(random, () => process.resume('block'))
     } else if (kind === 'isolateItsPeer') {
-      const peer = place instanceof WirePlace ? place.machine.peer : place.home
+      const peer = site instanceof WireSite ? site.machine.peer : site.home
       if (peer === undefined) return undefined
       this.#isolate(peer.id, random)
-    } else if (place instanceof WirePlace) this.#disconnect(kind, place, random)
+    } else if (site instanceof WireSite) this.#disconnect(kind, site, random)
     return kind
   }
 
@@ -49,18 +49,18 @@ export class ClientFaults {
     })
   }
 
-  #disconnect(kind: 'cutClient' | 'resetClient' | 'noNameServer', place: WirePlace, random: SeededRandom): void {
+  #disconnect(kind: 'cutClient' | 'resetClient' | 'noNameServer', site: WireSite, random: SeededRandom): void {
     if (kind === 'cutClient') {
       const ways = random.pick([['to'], ['from'], ['to', 'from']])
       const peers = [...this.#ensemble.peers.keys()].filter(() => random.chance(0.7))
       const cuts = (way: Way, peer: PeerId): boolean => ways.includes(way) && peers.includes(peer)
-      place.cuts.add(cuts)
-      return this.#later(random, () => place.cuts.delete(cuts))
+      site.cuts.add(cuts)
+      return this.#later(random, () => site.cuts.delete(cuts))
     }
-    place.move(random.chance(0.5) ? 0 : random.between(0, 3000))
+    site.move(random.chance(0.5) ? 0 : random.between(0, 3000))
     if (kind === 'resetClient') return
-    place.machine.hasNameServer = false
-    this.#later(random, () => (place.machine.hasNameServer = true))
+    site.machine.hasNameServer = false
+    this.#later(random, () => (site.machine.hasNameServer = true))
   }
 
   /** Mostly within a session timeout, and now and then after the longest. */

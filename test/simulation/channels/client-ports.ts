@@ -12,14 +12,14 @@ export const sasl = { username: 'carol', password: 'c' }
 /** The option that the peers need. */
 export const clientPort = { port: 2181, sasl: { users: { [sasl.username]: sasl.password } } }
 
-const ports = new WeakMap<PeerHost, ClientPort>()
+const dependencies = new WeakMap<PeerHost, ClientPort>()
 
 /** Undefined while the peer accepts no connections. */
 export function clientPortOf({ host, options }: VirtualPeer): ClientPort | undefined {
   if (host?.lifecycle.state !== 'running' || options?.clientPort === undefined) return undefined
-  if (ports.has(host)) return ports.get(host)
+  if (dependencies.has(host)) return dependencies.get(host)
   const port = new ClientPort(clientPortPorts(host, options))
-  ports.set(host, port)
+  dependencies.set(host, port)
   void host.openEndpoint({ open: () => Promise.resolve(), close: () => port.close() })
   return port
 }

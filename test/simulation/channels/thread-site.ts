@@ -5,10 +5,10 @@ import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import type { Timeline } from '../../../lib/testing/virtual/timeline.js'
 import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
 import type { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.js'
-import type { Place } from '../host/site.js'
+import type { Site } from '../host/site.js'
 import { ApplicationThread } from './application-thread.js'
 
-export class ThreadPlace implements Place {
+export class ThreadSite implements Site {
   readonly name: string
   readonly home: VirtualPeer
   readonly #thread: () => ApplicationThread | undefined

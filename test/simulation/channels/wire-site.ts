@@ -10,11 +10,11 @@ import type { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensem
 import { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.js'
 import type { HostScenario } from '../host/host-scenario.js'
 import { PEOPLE } from '../host/occasional-calls.js'
-import type { Place, Service } from '../host/site.js'
+import type { Service, Site } from '../host/site.js'
 import { CLIENT_ADDRESS, ClientMachine, type Way } from './client-machine.js'
 import { sasl } from './client-ports.js'
 
-export class WirePlace implements Place {
+export class WireSite implements Site {
   readonly name: string
   readonly home = undefined
   readonly ready = true

@@ -29,7 +29,7 @@ export class EpochChecker implements WorldObserver, LedgerListener {
    * Peers that were ineligible at some time since their election began. A vote is valid for its round, even if the
    * peer has become eligible since.
    */
-  readonly #aside = new Set<PeerId>()
+  readonly #ineligible = new Set<PeerId>()
 
   constructor(ledger: Ledger) {
     this.#ledger = ledger
@@ -66,7 +66,7 @@ export class EpochChecker implements WorldObserver, LedgerListener {
   started(peer: SimulatedPeer): void {
     this.#told.set(peer.id, new Map())
     this.#rounds.delete(peer.id)
-    this.#aside.delete(peer.id)
+    this.#ineligible.delete(peer.id)
     this.#heard.set(peer.id, new Map())
   }
 
@@ -74,8 +74,8 @@ export class EpochChecker implements WorldObserver, LedgerListener {
     const { former, status } = this.#ledger.record(peer.id)
     // A peer is ineligible if its state has diverged (Z31) or its log was too slow to lead. Both statuses count,
     // because an election may begin and end within one step.
-    if (former.diverged || status.diverged || former.standsAside || status.standsAside) this.#aside.add(peer.id)
-    else if (former.role !== 'looking' && status.role !== 'looking') this.#aside.delete(peer.id)
+    if (former.diverged || status.diverged || former.standsAside || status.standsAside) this.#ineligible.add(peer.id)
+    else if (former.role !== 'looking' && status.role !== 'looking') this.#ineligible.delete(peer.id)
     if (input.kind === 'linked') this.#links.set(input.link, input.peer)
     if (input.kind === 'message' && input.message.kind === 'leaderInfo')
       this.#offered.set(input.link, input.message.epoch)
@@ -125,7 +125,7 @@ export class EpochChecker implements WorldObserver, LedgerListener {
       const isVoter = votersIn(sameZxid(logged.version, ZERO) ? peer.options.config : logged).includes(peer.id)
       if (!isVoter || message.leader !== peer.id || message.round === 0) return
       // An ineligible peer votes with the lowest possible history.
-      if (this.#aside.has(peer.id) && sameZxid(message.zxid, ZERO) && message.epoch === 0) return
+      if (this.#ineligible.has(peer.id) && sameZxid(message.zxid, ZERO) && message.epoch === 0) return
       if (!sameZxid(message.zxid, last) || message.epoch !== epochs.current) {
         const own = `${formatZxid(message.zxid)} of epoch ${message.epoch}`
         throw new Violation(

@@ -46,11 +46,11 @@ export class FreshDiskChecker implements WorldObserver {
   diskChanged({ id }: SimulatedPeer, change: DiskChange): void {
     if (change.kind !== 'epochs') return
     const { epochs, before } = change
-    if (isFounder(epochs) && !isFounder(before) && this.#latecomers.has(id))
+    if (isInitialVoter(epochs) && !isInitialVoter(before) && this.#latecomers.has(id))
       throw new Violation('Z29', `the wiped disk of peer ${id} got the mark of the first start`)
-    if (epochs.accepted > before.accepted && (before.current > 0 || isFounder(before)))
+    if (epochs.accepted > before.accepted && (before.current > 0 || isInitialVoter(before)))
       this.#of(epochs.accepted).push({ voter: id, from: this.#moment++, until: Number.POSITIVE_INFINITY })
-    const isFirst = before.current === 0 && !isFounder(before) && epochs.current > 0
+    const isFirst = before.current === 0 && !isInitialVoter(before) && epochs.current > 0
     if (!isFirst || this.#isFirstStart) return
     if (this.#firstStarts.has(epochs.current)) return
     const leadership = this.#ledger.leaderships.get(epochs.current)
@@ -104,6 +104,6 @@ export class FreshDiskChecker implements WorldObserver {
 }
 
 /** The disk has the bootstrap marker, and no history yet. */
-function isFounder({ current, electorates }: Epochs): boolean {
+function isInitialVoter({ current, electorates }: Epochs): boolean {
   return current === 0 && electorates !== undefined
 }

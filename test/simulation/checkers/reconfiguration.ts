@@ -51,7 +51,7 @@ export class ReconfigurationChecker implements WorldObserver, LedgerListener {
     if (!isDecided && !ledger.isDurableAtQuorum(before.version)) return 'that change is not committed'
     if (before.former !== undefined)
       return former === undefined && same(members, before.members) ? undefined : 'that change is not complete'
-    if (electorate(former ?? members) !== electorate(before.members)) return 'their quorums need not meet'
+    if (voterSet(former ?? members) !== voterSet(before.members)) return 'their quorums need not meet'
     const adopted = [...(ledger.leaderships.get(zxid.epoch)?.adopted ?? [])]
     if (former !== undefined && !isQuorumAmong(members, [...adopted, ledger.leaderships.get(zxid.epoch)!.leader]))
       return `only ${adopted} have followed it`
@@ -106,7 +106,7 @@ function changed(list: LoggedList, { members = list.members, join = [], leave = 
   return [...kept, ...join].sort((a, b) => a.id - b.id)
 }
 
-function electorate(members: readonly Member[]): string {
+function voterSet(members: readonly Member[]): string {
   return describeMembers(members.filter(votes))
 }
 

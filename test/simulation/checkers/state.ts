@@ -66,7 +66,7 @@ export class StateChecker implements WorldObserver, LedgerListener {
   }
 
   stepped(peer: SimulatedPeer, input: Input, _now: Now, effects: readonly Effect[]): void {
-    this.#aside(peer, input, effects)
+    this.#ineligible(peer, input, effects)
     const record = this.#ledger.record(peer.id)
     if (record.installing !== undefined) return
     const { replica } = peer.core!
@@ -88,7 +88,7 @@ export class StateChecker implements WorldObserver, LedgerListener {
   }
 
   /** Z31: a peer whose state is known to differ answers no client. */
-  #aside(peer: SimulatedPeer, input: Input, effects: readonly Effect[]): void {
+  #ineligible(peer: SimulatedPeer, input: Input, effects: readonly Effect[]): void {
     const { former, status } = this.#ledger.record(peer.id)
     const told = input.kind === 'message' && input.message.kind === 'diverged'
     if (told && status.serving) throw new Violation('Z31', `peer ${peer.id} goes on to serve a state that differs`)

@@ -261,7 +261,7 @@ export class Faults {
         break
       case 'falseState':
         // One corrupted state at a time: the other peers must be able to outvote it.
-        if (!target.isUp || target.isPaused || target.disk.isInstalling || this.#somebodyIsFalse) return
+        if (!target.isUp || target.isPaused || target.disk.isInstalling || this.#isAnyStateCorrupted) return
         if (![...world.peers.values()].every(each => isWhole(world, each))) return
         hit(target)
         target.falsify(makeFalse)
@@ -301,7 +301,7 @@ export class Faults {
     if (random.chance(0.5)) network.reset(a, b, random.between(0, 500))
   }
 
-  get #somebodyIsFalse(): boolean {
+  get #isAnyStateCorrupted(): boolean {
     return this.#ledger.falseStates.size + this.#ledger.falseDisks.size > 0
   }
 

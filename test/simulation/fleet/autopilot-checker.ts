@@ -15,7 +15,7 @@ import { REPLACE_AFTER_MS, TICK_MS } from './fleet-scenario.js'
 const LATELY_MS = 8 * TICK_MS
 const NEVER = Number.NEGATIVE_INFINITY
 
-export class AutopilotJudge {
+export class AutopilotChecker {
   readonly #fleet: Fleet
   readonly #ranAt = new Map<PeerId, number>()
   /** When each member had last been healthy for LATELY_MS. */
@@ -25,7 +25,7 @@ export class AutopilotJudge {
 
   constructor(fleet: Fleet) {
     this.#fleet = fleet
-    if (fleet.scenario.kind !== 'listed') fleet.history.onProposed = (before, next) => this.#judge(before, next)
+    if (fleet.scenario.kind !== 'listed') fleet.history.onProposed = (before, next) => this.#verify(before, next)
   }
 
   look(): void {
@@ -45,7 +45,7 @@ export class AutopilotJudge {
     }
   }
 
-  #judge(before: LoggedList, next: LoggedList): void {
+  #verify(before: LoggedList, next: LoggedList): void {
     const { verdict, time } = this.#fleet
     const ago = (times: Map<PeerId, number>, id: PeerId) => time.now() - (times.get(id) ?? NEVER)
     const staying = before.members.filter(({ leaving }) => !leaving).map(({ id }) => id)

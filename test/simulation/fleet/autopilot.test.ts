@@ -128,7 +128,7 @@ describe('a fleet with autopilot', function () {
     await fleet.leave(...range(1, 5))
     await fleet.join(...range(1, 5))
     await fleet.pass(6000)
-    expect([fleet.voters.length, fleet.foundings.size]).to.deep.equal([3, 1])
+    expect([fleet.voters.length, fleet.bootstraps.size]).to.deep.equal([3, 1])
   })
 
   it('keeps a quorum when a voter leaves just after another has crashed', async () => {

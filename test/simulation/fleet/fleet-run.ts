@@ -2,7 +2,7 @@
 import { sameZxid } from '../../../lib/model/zxid.js'
 import type { Verdict } from '../host/checkers/verdict.js'
 import { watchForUncaught } from '../host/uncaught.js'
-import { AutopilotJudge } from './autopilot-checker.js'
+import { AutopilotChecker } from './autopilot-checker.js'
 import { unsettled } from './convergence.js'
 import { Fleet } from './fleet.js'
 import { FleetFaults } from './fleet-faults.js'
@@ -22,7 +22,7 @@ export interface FleetRunOptions {
 }
 
 const LOOK_MS = 25
-const PATIENCE_MS = 60_000
+const WAIT_MAX_MS = 60_000
 
 export async function fleetRun(seed: number, { plant, trace }: FleetRunOptions = {}): Promise<FleetResult> {
   const fleet = new Fleet(fleetScenarioOf(seed), trace)
@@ -36,13 +36,13 @@ export async function fleetRun(seed: number, { plant, trace }: FleetRunOptions =
 
 class FleetRun {
   readonly #fleet: Fleet
-  readonly #judge: AutopilotJudge
+  readonly #checker: AutopilotChecker
   readonly #workload: FleetWorkload
   readonly #faults: FleetFaults
 
   constructor(fleet: Fleet) {
     this.#fleet = fleet
-    this.#judge = new AutopilotJudge(fleet)
+    this.#checker = new AutopilotChecker(fleet)
     this.#workload = new FleetWorkload(fleet)
     this.#faults = new FleetFaults(fleet)
   }
@@ -96,13 +96,13 @@ class FleetRun {
   }
 
   /** Runs until the check passes, or a violation occurs. */
-  async #until(row: string, complaint: () => string | false | undefined): Promise<void> {
+  async #until(row: string, problem: () => string | false | undefined): Promise<void> {
     const { time, verdict } = this.#fleet
-    const limit = time.now() + PATIENCE_MS
-    while (verdict.violation === undefined && complaint()) {
-      if (time.now() > limit) verdict.report(row, `${complaint()}`)
+    const limit = time.now() + WAIT_MAX_MS
+    while (verdict.violation === undefined && problem()) {
+      if (time.now() > limit) verdict.report(row, `${problem()}`)
       this.#fleet.supervise()
-      this.#judge.look()
+      this.#checker.look()
       await time.run(time.now() + LOOK_MS).catch(error => verdict.report('R1', error.stack))
     }
   }

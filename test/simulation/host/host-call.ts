@@ -101,7 +101,7 @@ export const READS: ReadonlySet<HostCall['kind']> = new Set([
 ])
 
 /** What the peers that serve a session know of it. */
-export interface Standing {
+export interface SessionFacts {
   readonly proved: Proved
   /** The application has sent wrong credentials, so its client must end. */
   lied: boolean
@@ -111,6 +111,6 @@ export interface Standing {
   readonly local: 'upgraded' | 'never upgraded' | undefined
 }
 
-export function trustedStanding(): Standing {
+export function trustedFacts(): SessionFacts {
   return { proved: new Proved([{ scheme: 'super', id: '' }]), lied: false, readOnly: false, local: undefined }
 }

@@ -31,7 +31,7 @@ export type Asked = Pick<HostCall, 'kind' | 'path'> &
     >
   >
 
-export interface CallPorts {
+export interface CallDependencies {
   readonly random: SeededRandom
   readonly client: Client<string>
   /** Returns a value that was never written. */
@@ -66,56 +66,59 @@ const SHARES: Readonly<Record<Kind, number>> = {
   sync: 8,
 }
 
-export function makeCall(ports: CallPorts): void {
-  const { random } = ports
+export function makeCall(dependencies: CallDependencies): void {
+  const { random } = dependencies
   let roll = random.below(100)
   for (const kind of Object.keys(SHARES) as Kind[]) {
     roll -= SHARES[kind]
-    if (roll < 0) return calls[kind](ports, random.pick(PATHS), bounds(ports))
+    if (roll < 0) return calls[kind](dependencies, random.pick(PATHS), bounds(dependencies))
   }
 }
 
-function bounds({ random, abortLater }: CallPorts): CallOptions {
+function bounds({ random, abortLater }: CallDependencies): CallOptions {
   if (random.chance(0.05)) return { signal: abortLater() }
   return random.chance(0.03) ? { timeout: random.between(1, 200) } : {}
 }
 
 /** The client, or sometimes a view with another root, and the path relative to it. */
-function view({ random, client }: CallPorts, path: string): { zk: Client<string>; at: string; root: string } {
+function view({ random, client }: CallDependencies, path: string): { zk: Client<string>; at: string; root: string } {
   if (!path.startsWith('/a/') || !random.chance(0.2)) return { zk: client, at: path, root: '' }
   return { zk: client.chroot('/a'), at: path.slice(2), root: '/a' }
 }
 
-const calls: Readonly<Record<Kind, (ports: CallPorts, path: string, options: CallOptions) => void>> = {
-  create(ports, path, options) {
-    const { random, ask } = ports
-    const token = ports.token()
+const calls: Readonly<Record<Kind, (dependencies: CallDependencies, path: string, options: CallOptions) => void>> = {
+  create(dependencies, path, options) {
+    const { random, ask } = dependencies
+    const token = dependencies.token()
     const sequential = random.chance(0.3)
-    const { zk, at, root } = view(ports, path)
+    const { zk, at, root } = view(dependencies, path)
     const made = { ...options, ephemeral: random.chance(0.35), sequential }
     const needs = [{ path: sequential ? path : parentOf(path), wanted: CREATE }]
     ask({ kind: 'create', path, tokens: [token], root, needs }, zk.create(sequential ? `${at}/s-` : at, token, made))
   },
 
-  set(ports, path, options) {
-    const { random, ask } = ports
-    const token = ports.token()
+  set(dependencies, path, options) {
+    const { random, ask } = dependencies
+    const token = dependencies.token()
     const version = random.chance(0.4) ? random.below(4) : undefined
-    const { zk, at } = view(ports, path)
+    const { zk, at } = view(dependencies, path)
     const set = random.chance(0.2)
       ? zk.at(at).set(token, { ...options, version })
       : zk.set(at, token, { ...options, version })
     ask({ kind: 'set', path, tokens: [token], version, needs: [{ path, wanted: WRITE }] }, set)
   },
 
-  delete(ports, path, options) {
-    const { zk, at } = view(ports, path)
-    ports.ask({ kind: 'delete', path, needs: [{ path: parentOf(path), wanted: DELETE }] }, zk.delete(at, options))
+  delete(dependencies, path, options) {
+    const { zk, at } = view(dependencies, path)
+    dependencies.ask(
+      { kind: 'delete', path, needs: [{ path: parentOf(path), wanted: DELETE }] },
+      zk.delete(at, options),
+    )
   },
 
-  multi(ports, path, options) {
-    const { random, client, ask } = ports
-    const tokens = [ports.token(), ports.token()] as const
+  multi(dependencies, path, options) {
+    const { random, client, ask } = dependencies
+    const tokens = [dependencies.token(), dependencies.token()] as const
     const other = random.pick(PATHS)
     const steps = [
       op.set(path, tokens[0]),
@@ -126,10 +129,10 @@ const calls: Readonly<Record<Kind, (ports: CallPorts, path: string, options: Cal
     ask({ kind: 'multi', path, tokens, needs: steps.map(needOf) }, client.multi(steps, options))
   },
 
-  update(ports, path, options) {
-    const { random, ask } = ports
-    const token = ports.token()
-    const { zk, at } = view(ports, path)
+  update(dependencies, path, options) {
+    const { random, ask } = dependencies
+    const token = dependencies.token()
+    const { zk, at } = view(dependencies, path)
     const change = (): string | Promise<string> => {
       if (random.chance(0.2)) throw new Error('of the application')
       if (random.chance(0.1)) return new Promise(() => undefined)
@@ -140,9 +143,9 @@ const calls: Readonly<Record<Kind, (ports: CallPorts, path: string, options: Cal
   },
 
   /** Calls that take several requests and are not atomic. */
-  whole(ports, path, options) {
-    const { random, client, ask } = ports
-    const token = ports.token()
+  whole(dependencies, path, options) {
+    const { random, client, ask } = dependencies
+    const token = dependencies.token()
     const roll = random.below(5)
     if (roll === 0) {
       const deep = random.pick(DEEP)
@@ -161,26 +164,29 @@ const calls: Readonly<Record<Kind, (ports: CallPorts, path: string, options: Cal
     }
   },
 
-  get(ports, path, options) {
-    const { zk, at } = view(ports, path)
-    const got = ports.random.chance(0.2) ? zk.at(at).get(options) : zk.get(at, options)
-    ports.ask({ kind: 'get', path, needs: [{ path, wanted: READ }] }, got)
+  get(dependencies, path, options) {
+    const { zk, at } = view(dependencies, path)
+    const got = dependencies.random.chance(0.2) ? zk.at(at).get(options) : zk.get(at, options)
+    dependencies.ask({ kind: 'get', path, needs: [{ path, wanted: READ }] }, got)
   },
 
-  exists(ports, path, options) {
-    const { zk, at } = view(ports, path)
-    ports.ask({ kind: 'exists', path, needs: [{ path, wanted: READ }] }, zk.exists(at, options))
+  exists(dependencies, path, options) {
+    const { zk, at } = view(dependencies, path)
+    dependencies.ask({ kind: 'exists', path, needs: [{ path, wanted: READ }] }, zk.exists(at, options))
   },
 
-  children(ports, path, options) {
-    const of = ports.random.chance(0.1) ? '/' : path
-    const { zk, at } = view(ports, of)
-    ports.ask({ kind: 'getChildren', path: of, needs: [{ path: of, wanted: READ }] }, zk.getChildren(at, options))
+  children(dependencies, path, options) {
+    const of = dependencies.random.chance(0.1) ? '/' : path
+    const { zk, at } = view(dependencies, of)
+    dependencies.ask(
+      { kind: 'getChildren', path: of, needs: [{ path: of, wanted: READ }] },
+      zk.getChildren(at, options),
+    )
   },
 
   /** Calls that read many znodes. */
-  many(ports, _, options) {
-    const { random, client, ask } = ports
+  many(dependencies, _, options) {
+    const { random, client, ask } = dependencies
     const root = random.pick(['/a', '/b', '/c'])
     const kind = random.pick(['walk', 'walk', 'countDescendants', 'getEphemerals'] as const)
     if (kind === 'walk') ask({ kind, path: root, composite: true }, gathered(client.walk(root, options)))
@@ -190,8 +196,8 @@ const calls: Readonly<Record<Kind, (ports: CallPorts, path: string, options: Cal
     }
   },
 
-  sync(ports, path, options) {
-    ports.ask({ kind: 'sync', path }, ports.client.sync('/', options))
+  sync(dependencies, path, options) {
+    dependencies.ask({ kind: 'sync', path }, dependencies.client.sync('/', options))
   },
 }
 

@@ -10,7 +10,7 @@ import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
 import { ClientFaults } from '../channels/client-faults.js'
 import type { Schedule } from '../faults/schedule.js'
 import type { HostFaultKind, HostScenario } from './host-scenario.js'
-import type { Place } from './site.js'
+import type { Site } from './site.js'
 
 const PLENTY = 1024 ** 4
 /** Mean time between two sleeps of machines. */
@@ -19,11 +19,11 @@ const CLIENT_FAULT_EVERY_MS = 600
 
 export class HostFaults {
   readonly counts = new Map<HostFaultKind, number>()
-  /** Faults of applications mostly hit these locations, if there are any. */
-  aimsAt: (place: Place) => boolean = () => false
+  /** Faults of applications mostly hit these sites, if there are any. */
+  aimsAt: (site: Site) => boolean = () => false
   readonly #ofClients: ClientFaults
   readonly #ensemble: VirtualEnsemble
-  readonly #roaming: readonly Place[]
+  readonly #roaming: readonly Site[]
   readonly #time: VirtualTime
   readonly #schedule: Schedule
   readonly #calm: boolean
@@ -32,13 +32,13 @@ export class HostFaults {
 
   constructor(
     ensemble: VirtualEnsemble,
-    places: readonly Place[],
+    sites: readonly Site[],
     time: VirtualTime,
     scenario: Pick<HostScenario, 'faultEveryMs' | 'faults' | 'sleeps' | 'channel'>,
     schedule: Schedule,
   ) {
     this.#ensemble = ensemble
-    this.#roaming = places.filter(place => place.move !== undefined)
+    this.#roaming = sites.filter(site => site.move !== undefined)
     this.#ofClients = new ClientFaults(ensemble)
     this.#time = time
     this.#schedule = schedule
@@ -49,7 +49,7 @@ export class HostFaults {
     if (faultEveryMs !== undefined && faults.length > 0)
       series('fault', faultEveryMs, random => this.#cause(random.pick(faults), random))
     if (faultEveryMs !== undefined && channel !== undefined)
-      series('client fault', CLIENT_FAULT_EVERY_MS, random => this.#hit(places, random))
+      series('client fault', CLIENT_FAULT_EVERY_MS, random => this.#hit(sites, random))
     if (sleeps) series('sleep', SLEEP_EVERY_MS, random => this.#cause('sleep', random))
     this.#lookForTheDead(1)
   }
@@ -101,11 +101,11 @@ export class HostFaults {
     })
   }
 
-  #hit(places: readonly Place[], random: SeededRandom): string | undefined {
-    const aimed = places.filter(this.aimsAt)
-    const place = random.pick(aimed.length > 0 && random.chance(0.8) ? aimed : places)
-    const kind = this.#ofClients.cause(place, random)
-    return kind && this.#caused(kind, place.name)
+  #hit(sites: readonly Site[], random: SeededRandom): string | undefined {
+    const aimed = sites.filter(this.aimsAt)
+    const site = random.pick(aimed.length > 0 && random.chance(0.8) ? aimed : sites)
+    const kind = this.#ofClients.cause(site, random)
+    return kind && this.#caused(kind, site.name)
   }
 
   #caused(kind: HostFaultKind, where: string): string {

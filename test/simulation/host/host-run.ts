@@ -14,7 +14,7 @@ import { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import { VirtualTime } from '../../../lib/testing/virtual/timeline.js'
 import { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.js'
 import { AFTERMATH_MS, leftAt, mayGiveUp, noticesSilence } from '../channels/channel-checks.js'
-import { channelOptions, channelPlaces } from '../channels/channel-sites.js'
+import { channelOptions, channelSites } from '../channels/channel-sites.js'
 import { GIVEN_UP, Violation } from '../checkers/violation.js'
 import { Schedule } from '../faults/schedule.js'
 import type { Outcome } from '../outcome.js'
@@ -27,7 +27,6 @@ import { SpanHistory } from './checkers/span-history.js'
 import { Verdict } from './checkers/verdict.js'
 import { Knowledge } from './host-call.js'
 import { HostFaults } from './host-faults.js'
-import { hostPlaces } from './host-sites.js'
 import {
   asBefore,
   type HostFaultKind,
@@ -35,9 +34,10 @@ import {
   type HostScenarioChange,
   hostScenarioOf,
 } from './host-scenario.js'
+import { hostSites } from './host-sites.js'
 import { CALL_MS, HostWorkload } from './host-workload.js'
-import type { Place } from './site.js'
 import { SessionMoves } from './session-moves.js'
+import type { Site } from './site.js'
 import { Transfers } from './transfers.js'
 import { watchForUncaught } from './uncaught.js'
 
@@ -106,7 +106,7 @@ class HostRun {
   readonly #past: PastStates
   readonly #counted: Counted
   readonly #spans: SpanHistory | undefined
-  readonly #places: readonly Place[]
+  readonly #sites: readonly Site[]
   readonly #faults: HostFaults
   readonly #workload: HostWorkload
   readonly #undo: (() => void)[] = []
@@ -189,19 +189,19 @@ class HostRun {
       after: (delayMs, run) => this.#time.after(delayMs, run),
       note: text => this.#note(text),
     })
-    this.#places =
-      channelPlaces(scenario, this.#ensemble) ?? hostPlaces(scenario, this.#ensemble, this.#moves, this.#chain)
-    this.#faults = new HostFaults(this.#ensemble, this.#places, this.#time, scenario, this.#schedule)
-    this.#workload = new HostWorkload(this.#places, scenario, {
+    this.#sites =
+      channelSites(scenario, this.#ensemble) ?? hostSites(scenario, this.#ensemble, this.#moves, this.#chain)
+    this.#faults = new HostFaults(this.#ensemble, this.#sites, this.#time, scenario, this.#schedule)
+    this.#workload = new HostWorkload(this.#sites, scenario, {
       ensemble: this.#ensemble,
       chain: this.#chain,
       knowledge: this.#knowledge,
       verdict,
       spans: this.#spans,
       now: () => this.#time.now(),
-      expired: (place, session) => {
+      expired: (site, session) => {
         if (scenario.channel !== undefined)
-          verdict.guard(() => mayGiveUp(place, session, this.#wellSince, this.#time.now()))
+          verdict.guard(() => mayGiveUp(site, session, this.#wellSince, this.#time.now()))
       },
     })
     this.#chain.rules.mayNotExpire = session => this.#mayNotExpire(session)
@@ -247,7 +247,7 @@ class HostRun {
 
   async #phases(): Promise<void> {
     const { durationMs, tickMs } = this.#scenario
-    const patienceMs = 10 * 15 * tickMs
+    const waitMaxMs = 10 * 15 * tickMs
     for (const peer of this.#ensemble.peers.values()) this.#faults.start(peer)
     this.#look()
     await this.#pass(durationMs)
@@ -255,7 +255,7 @@ class HostRun {
     this.#faults.heal()
     const healedAt = this.#time.now()
     await this.#until(
-      patienceMs,
+      waitMaxMs,
       () => this.#serving,
       'L1',
       () => `not all peers serve: ${this.#states()}`,
@@ -263,11 +263,11 @@ class HostRun {
     const { answered } = this.#knowledge
     const progress = (): boolean =>
       this.#knowledge.answered > answered + 20 && this.#workload.actors.every(actor => actor.attached)
-    await this.#until(patienceMs, progress, 'L2', () => `a healthy ensemble answers nothing: ${this.#states()}`)
+    await this.#until(waitMaxMs, progress, 'L2', () => `a healthy ensemble answers nothing: ${this.#states()}`)
     this.#note('quiet')
     this.#workload.quiet()
     await this.#until(
-      patienceMs + this.#walkingMs(),
+      waitMaxMs + this.#walkingMs(),
       () => this.#workload.idle,
       'L2',
       () => `calls hang: ${this.#hanging()}`,
@@ -293,7 +293,7 @@ class HostRun {
     this.#note('stop')
     this.#workload.stop()
     await this.#until(
-      patienceMs,
+      waitMaxMs,
       () => this.#workload.stopped,
       'L2',
       () => `sessions do not close: ${this.#states()}`,
@@ -301,42 +301,42 @@ class HostRun {
     if (this.#scenario.channel !== undefined) {
       // The timers of the workload run out first, and the peers notice all closed sockets.
       await this.#pass(LATE_MS + Math.max(0, healedAt + AFTERMATH_MS - this.#time.now()))
-      for (const place of this.#places) leftAt(place)
+      for (const site of this.#sites) leftAt(site)
     }
     const gone = (): boolean => this.#chain.ref.sessions.size === 0
     await this.#until(4 * 4000, gone, 'S3', () => `${this.#chain.ref.sessions.size} sessions are left`)
     await this.#until(
-      patienceMs,
+      waitMaxMs,
       () => this.#reaped.left === undefined,
       'L2',
       () => `${this.#reaped.left} has expired and still exists`,
     )
     await this.#until(
-      patienceMs,
+      waitMaxMs,
       () => this.#differing() === undefined,
       'L3',
       () => `${this.#differing()}`,
     )
     this.#nothingOfClients()
-    await this.#instrumentsAtRest(patienceMs)
+    await this.#instrumentsAtRest(waitMaxMs)
     await this.#close()
   }
 
   /** S3: a stalled application loses its session, though its peer runs and its socket is open. */
   async #standStill(): Promise<void> {
-    const attached = this.#workload.actors.flatMap(({ place, session }) => (session ? { place, session } : []))
+    const attached = this.#workload.actors.flatMap(({ site, session }) => (session ? { site, session } : []))
     const [first] = attached.sort((a, b) => a.session.timeoutMs - b.session.timeoutMs)
     if (first === undefined) return
-    const { place, session } = first
+    const { site, session } = first
     this.#note(`${session.name} stands still`)
-    place.process!.pause()
+    site.process!.pause()
     await this.#until(
       2 * session.timeoutMs + 10 * this.#scenario.tickMs,
-      () => session.standing.local !== undefined || this.#chain.closedSessions.has(session.id),
+      () => session.facts.local !== undefined || this.#chain.closedSessions.has(session.id),
       'S3',
       () => `${session.name} is stalled, and its session stays alive`,
     )
-    place.process!.resume('block')
+    site.process!.resume('block')
     await this.#pass(2 * WAKES_MS)
   }
 
@@ -349,17 +349,17 @@ class HostRun {
   }
 
   /** O4, O5: no client is left. The cores may still have to detach the last ones, and to commit their requests. */
-  async #instrumentsAtRest(patienceMs: number): Promise<void> {
+  async #instrumentsAtRest(waitMaxMs: number): Promise<void> {
     const unsettled = () => this.#ensemble.running.flatMap(({ id, host }) => this.#counted.unsettled(id, host!) ?? [])
     await this.#until(
-      patienceMs,
+      waitMaxMs,
       () => unsettled().length === 0,
       'O4',
       () => unsettled().join('; '),
     )
     for (const { id, host } of this.#ensemble.running) await this.#counted.atRest(id, host!)
     await this.#until(
-      patienceMs,
+      waitMaxMs,
       () => this.#spans?.open === undefined,
       'O5',
       () => `${this.#spans?.open} has not ended`,
@@ -394,7 +394,7 @@ class HostRun {
       if (process.timers > 0) throw new Violation('R3', `peer ${peer.id} leaves ${process.timers} timers`)
       peer.crash(false)
     }
-    for (const place of this.#places) leftAt(place)
+    for (const site of this.#sites) leftAt(site)
     await this.#pass(60_000)
     const { pending } = this.#time
     const { liveEnds } = this.#ensemble.network
@@ -407,16 +407,16 @@ class HostRun {
   #look(): void {
     this.#verdict.guard(() => {
       const now = this.#time.now()
-      for (const { place, open, streams, session, holds } of this.#workload.actors) {
-        const { home, process } = place
+      for (const { site, open, streams, session, holds } of this.#workload.actors) {
+        const { home, process } = site
         if (process === undefined || process.paused) continue
-        if (this.#knowsLease(place) && session !== undefined && holds)
+        if (this.#knowsLease(site) && session !== undefined && holds)
           mayHold(session, now, this.#chain, this.#scenario.drift)
         if ((home !== undefined && home.opened === undefined) || now - process.resumedAt < this.#wakesMs) continue
         for (const call of open)
           if (now - call.invokedAt > CALL_MS * (1.05 + 1.5 * this.#scenario.drift) + LATE_MS && !call.composite)
             throw new Violation('L2', `${call.kind} ${call.path} has no answer after ${now - call.invokedAt} ms`)
-        if (session !== undefined) noticesSilence(place, session, streams, now)
+        if (session !== undefined) noticesSilence(site, session, streams, now)
         // A roaming application notices late.
         if (home?.opened === undefined) continue
         if (session !== undefined)
@@ -445,7 +445,7 @@ class HostRun {
   #looks = 0
 
   /** The channel of roaming-channel.ts does not report the lease of its session. */
-  #knowsLease({ home }: Place): boolean {
+  #knowsLease({ home }: Site): boolean {
     return home !== undefined || this.#scenario.channel !== undefined
   }
 
@@ -472,7 +472,7 @@ class HostRun {
     for (const { mirrors } of this.#workload.actors)
       for (const mirror of mirrors) if (mirror.behind !== undefined) return `${mirror}: ${mirror.behind}`
     for (const { name, session } of this.#workload.actors)
-      if (session?.standing.readOnly) return `${name} is served as if there were no leader`
+      if (session?.facts.readOnly) return `${name} is served as if there were no leader`
     for (const { events } of this.#workload.actors)
       for (const each of events) if (each.missing !== undefined) return `${each}: it has not received ${each.missing}`
     return undefined
@@ -494,10 +494,10 @@ class HostRun {
   /** S9: the application has run, and the ensemble has been healthy for more than two session timeouts. */
   #mayNotExpire(id: bigint): boolean {
     const since = this.#wellSince
-    const found = this.#workload.actors.find(({ place, session }) => this.#knowsLease(place) && session?.id === id)
+    const found = this.#workload.actors.find(({ site, session }) => this.#knowsLease(site) && session?.id === id)
     if (found === undefined || since === undefined) return false
     const { beganAt, timeoutMs } = found.session!
-    const { process } = found.place
+    const { process } = found.site
     if (process === undefined || process.paused) return false
     return this.#time.now() - Math.max(since, beganAt, process.resumedAt) > 2 * timeoutMs
   }

@@ -11,27 +11,27 @@ import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
 import { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.js'
 import type { Chain } from './checkers/chain.js'
 import type { HostScenario } from './host-scenario.js'
-import type { Place, Service } from './site.js'
 import { RoamingChannel } from './roaming-channel.js'
 import type { SessionMoves } from './session-moves.js'
+import type { Service, Site } from './site.js'
 
-/** One place for each client of the run. The last ones roam. */
-export function hostPlaces(
+/** One site for each client of the run. The last ones roam. */
+export function hostSites(
   scenario: HostScenario,
   ensemble: VirtualEnsemble,
   moves: SessionMoves,
   chain: Chain,
-): readonly Place[] {
+): readonly Site[] {
   const random = new SeededRandom(scenario.seed, 'host places')
   const { clients, roaming } = scenario
   return Array.from({ length: clients }, (_, index) =>
     index < clients - roaming
-      ? new PeerPlace(random.pick([...ensemble.peers.values()]))
-      : new RoamingPlace(`c${index + 1}`, scenario, ensemble, moves, chain),
+      ? new PeerSite(random.pick([...ensemble.peers.values()]))
+      : new RoamingSite(`c${index + 1}`, scenario, ensemble, moves, chain),
   )
 }
 
-export class PeerPlace implements Place {
+export class PeerSite implements Site {
   readonly home: VirtualPeer
 
   constructor(home: VirtualPeer) {
@@ -52,7 +52,7 @@ export class PeerPlace implements Place {
   }
 }
 
-class RoamingPlace implements Place {
+class RoamingSite implements Site {
   readonly name = 'large'
   readonly home = undefined
   readonly ready = true
@@ -84,7 +84,7 @@ class RoamingPlace implements Place {
       process: this.process,
       pick: () => random.pick(peers),
       delayMs: () => 0.05 + random.waiting(this.#wayMs),
-      patienceMs: random.between(100, 1000),
+      waitMaxMs: random.between(100, 1000),
       identities: options.identities,
       contentWithReads: service?.contentWithReads === true,
       sent: (attachment, request) => session.sent(attachment, request),

@@ -26,11 +26,11 @@ import { SessionHistory } from './checkers/session-history.js'
 import type { SpanHistory } from './checkers/span-history.js'
 import { StreamHistory } from './checkers/stream-history.js'
 import type { Verdict } from './checkers/verdict.js'
-import type { HostCall, Knowledge, Standing } from './host-call.js'
-import { type Asked, type CallPorts, makeCall } from './host-calls.js'
+import type { HostCall, Knowledge, SessionFacts } from './host-call.js'
+import { type Asked, type CallDependencies, makeCall } from './host-calls.js'
 import type { HostScenario } from './host-scenario.js'
-import { OccasionalCalls, somebody } from './occasional-calls.js'
-import type { Place } from './site.js'
+import { initialIdentities, OccasionalCalls } from './occasional-calls.js'
+import type { Site } from './site.js'
 
 const WATCHED = ['/', '/a', '/b', '/a/x']
 /** The time limit of every call, on the clock of its process. */
@@ -49,7 +49,7 @@ const plain = makeCodec(
   bytes => decoder.decode(bytes),
 )
 
-export interface WorkloadPorts {
+export interface WorkloadDependencies {
   readonly ensemble: VirtualEnsemble
   readonly chain: Chain
   readonly knowledge: Knowledge
@@ -58,14 +58,14 @@ export interface WorkloadPorts {
   readonly spans: SpanHistory | undefined
   readonly now: () => number
   /** The client has reported that this session has expired. */
-  readonly expired: (place: Place, session: SessionHistory) => void
+  readonly expired: (site: Site, session: SessionHistory) => void
 }
 
 export class HostWorkload {
   readonly actors: readonly HostActor[]
 
-  constructor(places: readonly Place[], scenario: HostScenario, ports: WorkloadPorts) {
-    this.actors = places.map((place, index) => new HostActor(`c${index + 1}`, place, scenario, ports))
+  constructor(sites: readonly Site[], scenario: HostScenario, dependencies: WorkloadDependencies) {
+    this.actors = sites.map((site, index) => new HostActor(`c${index + 1}`, site, scenario, dependencies))
   }
 
   quiet(): void {
@@ -84,7 +84,7 @@ export class HostWorkload {
 
 export class HostActor {
   readonly name: string
-  readonly place: Place
+  readonly site: Site
   readonly sessions: SessionHistory[] = []
   streams: StreamHistory[] = []
   readonly events: EventHistory[] = []
@@ -97,7 +97,7 @@ export class HostActor {
   quiet = false
   stopped = false
   readonly #scenario: HostScenario
-  readonly #ports: WorkloadPorts
+  readonly #dependencies: WorkloadDependencies
   readonly #random: SeededRandom
   /** For the features that only some seeds have. */
   readonly #other: SeededRandom
@@ -114,24 +114,29 @@ export class HostActor {
   #stopping = false
   #serial = 0
 
-  constructor(name: string, place: Place, scenario: HostScenario, ports: WorkloadPorts) {
+  constructor(name: string, site: Site, scenario: HostScenario, dependencies: WorkloadDependencies) {
     this.name = name
-    this.place = place
+    this.site = site
     this.#scenario = scenario
-    this.#ports = ports
+    this.#dependencies = dependencies
     this.#random = new SeededRandom(scenario.seed, `host actor ${name}`)
     this.#other = new SeededRandom(scenario.seed, `host actor ${name} otherwise`)
     this.#occasional = new OccasionalCalls(this.#other, scenario)
     this.#late = new SeededRandom(scenario.seed, `host late subscriber ${name}`)
     // Only a feed that may read everything receives every change.
-    if (scenario.feeds && place.home !== undefined && !scenario.access)
-      this.feed = new FeedHistory(name, this.#other.pick(['/a', '/b', '/a/x']), ports.chain, ports.verdict)
+    if (scenario.feeds && site.home !== undefined && !scenario.access)
+      this.feed = new FeedHistory(
+        name,
+        this.#other.pick(['/a', '/b', '/a/x']),
+        dependencies.chain,
+        dependencies.verdict,
+      )
     this.#lookForWork()
   }
 
   /** Calls without an answer. Calls of a process that has ended do not count. */
   get open(): HostCall[] {
-    if (this.place.process !== this.#process) return []
+    if (this.site.process !== this.#process) return []
     return this.sessions.slice(this.#sessionsBefore).flatMap(({ open }) => [...open])
   }
   /** The number of watches of its session: one for each observed path and mode. */
@@ -165,10 +170,10 @@ export class HostActor {
 
   /** Called at each start of the process. */
   #lookForWork(): void {
-    const { timeline } = this.#ports.ensemble
+    const { timeline } = this.#dependencies.ensemble
     timeline.after(this.#random.between(5, 60), () => {
       if (this.stopped) return
-      const { process, ready } = this.place
+      const { process, ready } = this.site
       if (process !== this.#process && process !== undefined && ready) {
         this.#process = process
         this.#sessionsBefore = this.sessions.length
@@ -184,7 +189,7 @@ export class HostActor {
   #turn(process: VirtualProcess): void {
     process.after(this.#random.waiting(20), () => {
       if (process !== this.#process || this.stopped) return
-      this.#ports.verdict.guard(() => this.#work())
+      this.#dependencies.verdict.guard(() => this.#work())
       this.#turn(process)
     })
   }
@@ -204,60 +209,60 @@ export class HostActor {
   }
 
   #open(): void {
-    if (!this.place.ready) return
+    if (!this.site.ready) return
     this.#opening = true
     const process = this.#process
     const timeouts = [400, 1000, 2500, 4000]
     const { inFlightMax, access, localSessions, renewals } = this.#scenario
     const sessionTimeoutMs = this.#random.pick(timeouts)
-    const standing = this.#standing()
+    const facts = this.#initialFacts()
     const service = {
       contentWithReads: localSessions !== undefined && this.#other.chance(0.8),
       served: (readOnly: boolean): void => {
-        standing.readOnly = readOnly
+        facts.readOnly = readOnly
       },
     }
-    const identities = access ? standing.proved.certain() : undefined
+    const identities = access ? facts.proved.certain() : undefined
     const onExpiry = renewals && this.#other.chance(0.5) ? 'renew' : 'end'
     const options = { codec: plain, sessionTimeoutMs, timeout: CALL_MS, inFlightMax, identities, onExpiry } as const
-    this.place.open(options, service).then(
+    this.site.open(options, service).then(
       client => {
         if (process !== this.#process) return
         this.#opening = false
-        this.#begin(client, standing, onExpiry === 'renew')
+        this.#begin(client, facts, onExpiry === 'renew')
       },
       (error: { code: string; message: string }) => {
         if (process !== this.#process) return
         this.#opening = false
         if (!['CONNECTION_LOSS', 'CLOSED', 'SESSION_EXPIRED', 'STORAGE_LOW', 'OVERLOADED'].includes(error.code))
-          this.#ports.verdict.report('R1', `${this.name} cannot open: ${error.message}`)
+          this.#dependencies.verdict.report('R1', `${this.name} cannot open: ${error.message}`)
       },
     )
   }
 
   /** The session facts of an application that has just started. */
-  #standing(): Standing {
+  #initialFacts(): SessionFacts {
     const { access, localSessions } = this.#scenario
-    const wanted = access ? this.#other.pick(somebody) : undefined
-    const began = wanted === undefined ? TRUSTED : (this.place.identities?.(wanted) ?? wanted)
+    const wanted = access ? this.#other.pick(initialIdentities) : undefined
+    const began = wanted === undefined ? TRUSTED : (this.site.identities?.(wanted) ?? wanted)
     return { proved: new Proved(began), lied: false, readOnly: false, local: localSessions }
   }
 
-  #begin(client: Client<string>, standing: Standing, renews: boolean): void {
-    const { chain, knowledge, verdict, now } = this.#ports
+  #begin(client: Client<string>, facts: SessionFacts, renews: boolean): void {
+    const { chain, knowledge, verdict, now } = this.#dependencies
     const session = new SessionHistory(
       `${this.name}.${this.sessions.length + 1}`,
       client.session,
       now(),
       chain,
       knowledge,
-      standing,
+      facts,
       renews,
     )
     this.#client = client
     this.#session = session
     this.sessions.push(session)
-    this.#ports.ensemble.note(`${session.name} is ${sessionIdFromBigint(session.id)} at ${this.place.name}`)
+    this.#dependencies.ensemble.note(`${session.name} is ${sessionIdFromBigint(session.id)} at ${this.site.name}`)
     client.state$.subscribe(state => {
       if (state === 'expired') session.expired = true
       if ((state === 'expired' || state === 'closed') && this.#client === client) this.#ended()
@@ -278,14 +283,14 @@ export class HostActor {
   /** Only an application that may read everything has the whole subtree. */
   #openMirrors(client: Client<string>, session: SessionHistory): void {
     const { mirrors, access, channel } = this.#scenario
-    if (!mirrors || access || (this.place.home === undefined && channel === undefined)) return
-    const { chain, verdict } = this.#ports
+    if (!mirrors || access || (this.site.home === undefined && channel === undefined)) return
+    const { chain, verdict } = this.#dependencies
     this.mirrors = ['/a', '/b'].map(path => new MirrorHistory(path, client, plain, session, chain, verdict, channel))
   }
 
   /** The client continues with another session whenever one has expired. */
   #follow(client: Client<string>, history: SessionHistory): void {
-    const { ensemble, verdict, now } = this.#ports
+    const { ensemble, verdict, now } = this.#dependencies
     let endedAt: number | undefined
     client.session$.subscribe({
       next: info => {
@@ -308,7 +313,7 @@ export class HostActor {
 
   /** A peer that closes closes its clients first. */
   #leaves(client: Client<string>, code: string): void {
-    if (code === 'SESSION_EXPIRED') this.#ports.expired(this.place, this.sessions.at(-1)!)
+    if (code === 'SESSION_EXPIRED') this.#dependencies.expired(this.site, this.sessions.at(-1)!)
     if (code === 'CLOSED' && this.#client === client) this.#closing = true
   }
 
@@ -329,22 +334,22 @@ export class HostActor {
     const client = this.#client!
     const process = this.#process
     this.#closing = true
-    const began = this.#ports.now()
+    const began = this.#dependencies.now()
     client.close().then(
       () => {
         if (this.#client === client) this.#ended()
-        this.#ports.verdict.guard(() => socketsLeftAt(this.place))
-        const ms = this.#ports.now() - began
+        this.#dependencies.verdict.guard(() => socketsLeftAt(this.site))
+        const ms = this.#dependencies.now() - began
         if (ms > CLOSE_MS && process?.alive && process.resumedAt < began)
-          this.#ports.verdict.report('L2', `${this.name} takes ${ms} ms to close`)
+          this.#dependencies.verdict.report('L2', `${this.name} takes ${ms} ms to close`)
       },
-      error => this.#ports.verdict.report('R1', `${this.name}: close rejects with ${error}`),
+      error => this.#dependencies.verdict.report('R1', `${this.name}: close rejects with ${error}`),
     )
   }
 
   #streams(): void {
     const random = this.#random
-    const { chain, verdict } = this.#ports
+    const { chain, verdict } = this.#dependencies
     this.streams = this.streams.filter(stream => stream.end === undefined)
     if (this.streams.length > 5) {
       this.streams[random.below(this.streams.length)]!.stop()
@@ -361,7 +366,7 @@ export class HostActor {
   /** Observes something a second time, right after the session has seen something new. */
   #subscribeLate(session: SessionHistory): void {
     if (!this.#scenario.lateSubscribers || session !== this.session || !this.#late.chance(0.1)) return
-    const { chain, verdict } = this.#ports
+    const { chain, verdict } = this.#dependencies
     const live = this.streams.filter(({ end }) => end === undefined)
     if (live.length === 0 || live.length >= STREAMS_MAX) return
     const earlier = this.#late.pick(live)
@@ -386,10 +391,10 @@ export class HostActor {
         error: ({ code }) => {
           thrower.unsubscribe()
           this.throwers.delete(thrower)
-          const { lied, proved } = session.standing
+          const { lied, proved } = session.facts
           const expected = ['CODEC_ERROR', 'SESSION_EXPIRED', lied && 'AUTH_FAILED', !proved.trusted && 'NO_AUTH']
           if (!expected.includes(code))
-            this.#ports.verdict.report('W10', `${this.name}: a stream of ${path} ends with ${code}`)
+            this.#dependencies.verdict.report('W10', `${this.name}: a stream of ${path} ends with ${code}`)
         },
       }),
     )
@@ -403,27 +408,27 @@ export class HostActor {
   }
 
   #call(): void {
-    const { standing } = this.#session!
-    const ports: CallPorts = {
+    const { facts } = this.#session!
+    const dependencies: CallDependencies = {
       random: this.#random,
       client: this.#client!,
       token: () => this.#token(),
-      returned: () => this.#ports.knowledge.returned,
+      returned: () => this.#dependencies.knowledge.returned,
       abortLater: () => this.#abortLater(),
       ask: (asked, work) => this.#ask(asked, work),
-      proves: identity => standing.proved.asked(identity),
+      proves: identity => facts.proved.asked(identity),
       lies: () => {
-        standing.lied = true
+        facts.lied = true
       },
     }
-    this.#ports.spans?.calling()
-    if (!this.#occasional.make(ports)) makeCall(ports)
+    this.#dependencies.spans?.calling()
+    if (!this.#occasional.make(dependencies)) makeCall(dependencies)
   }
 
   #ask(asked: Asked, work: Promise<unknown>): void {
     const session = this.#session!
     const client = this.#client!
-    const { chain, verdict, now } = this.#ports
+    const { chain, verdict, now } = this.#dependencies
     const call = session.called({
       tokens: [],
       version: undefined,
@@ -440,7 +445,7 @@ export class HostActor {
     })
     let checkSpan: ReturnType<SpanHistory['called']> | undefined
     verdict.guard(() => {
-      checkSpan = this.#ports.spans?.called(call)
+      checkSpan = this.#dependencies.spans?.called(call)
     })
     work.then(
       result =>
@@ -450,7 +455,7 @@ export class HostActor {
           session.answered(call, result)
           checkSpan?.({ result })
           for (const mirror of this.mirrors) mirror.answered()
-          if (this.place.home !== undefined)
+          if (this.site.home !== undefined)
             mayBelieve(session, call.invokedAt, chain, this.#scenario.drift, `gets an answer to a ${call.kind} sent`)
           this.#subscribeLate(session)
         }),

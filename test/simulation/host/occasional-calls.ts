@@ -21,7 +21,7 @@ import {
 import { parentOf } from '../../../lib/model/tree/path.js'
 import { digestOf } from '../../../lib/platform/auth/digest.js'
 import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
-import { type CallPorts, PATHS } from './host-calls.js'
+import { type CallDependencies, PATHS } from './host-calls.js'
 import type { HostScenario } from './host-scenario.js'
 import { BANK, transfer } from './transfers.js'
 
@@ -30,7 +30,7 @@ const [ALICE, BOB] = PEOPLE.map(each => ({ scheme: 'digest', id: digestOf(each) 
 type AclIdentity = Pick<AclEntry, 'scheme' | 'id'>
 
 /** The identities with which an application may start. */
-export const somebody: readonly Identities[] = [TRUSTED, TRUSTED, [], [], [ALICE], [BOB]]
+export const initialIdentities: readonly Identities[] = [TRUSTED, TRUSTED, [], [], [ALICE], [BOB]]
 
 export class OccasionalCalls {
   readonly #random: SeededRandom
@@ -50,55 +50,55 @@ export class OccasionalCalls {
   }
 
   /** Makes a call, or returns false. */
-  make(ports: CallPorts): boolean {
+  make(dependencies: CallDependencies): boolean {
     const random = this.#random
     if (this.#access && random.chance(0.25)) {
-      this.#accessCall(ports, random.pick(PATHS))
+      this.#accessCall(dependencies, random.pick(PATHS))
       return true
     }
     if (this.#lifetimes && random.chance(0.15)) {
-      this.#mortal(ports, random.pick(PATHS))
+      this.#mortal(dependencies, random.pick(PATHS))
       return true
     }
     if (this.#transfers && random.chance(0.2)) {
       const tokens: string[] = []
-      const made = ports.client.transact(transfer(random, ports.token, tokens))
-      ports.ask({ kind: 'transact', path: BANK, tokens, composite: true }, made)
+      const made = dependencies.client.transact(transfer(random, dependencies.token, tokens))
+      dependencies.ask({ kind: 'transact', path: BANK, tokens, composite: true }, made)
       return true
     }
     if (this.#freshReads && random.chance(0.2)) {
-      this.#fresh(ports, random.pick(PATHS))
+      this.#fresh(dependencies, random.pick(PATHS))
       return true
     }
     if (!this.#multiReads || !random.chance(0.08)) return false
-    this.#multiRead(ports)
+    this.#multiRead(dependencies)
     return true
   }
 
-  #accessCall(ports: CallPorts, path: string): void {
-    const { client, ask } = ports
+  #accessCall(dependencies: CallDependencies, path: string): void {
+    const { client, ask } = dependencies
     const roll = this.#random.below(100)
-    if (roll < 25) this.#setAcl(ports, path, this.#acl())
+    if (roll < 25) this.#setAcl(dependencies, path, this.#acl())
     // Without open ACLs now and then, no application could do anything after a while.
-    else if (roll < 40) this.#setAcl(ports, path, OPEN_ACL_UNSAFE)
-    else if (roll < 65) this.#create(ports, path)
+    else if (roll < 40) this.#setAcl(dependencies, path, OPEN_ACL_UNSAFE)
+    else if (roll < 65) this.#create(dependencies, path)
     else if (roll < 75)
       ask({ kind: 'getAcl', path, needs: [{ path, wanted: Permission.READ | Permission.ADMIN }] }, client.getAcl(path))
     else if (roll < 85) ask({ kind: 'whoAmI', path: '/' }, client.whoAmI())
-    else if (roll < 98) this.#prove(ports)
+    else if (roll < 98) this.#prove(dependencies)
     else {
-      ports.lies()
+      dependencies.lies()
       ask({ kind: 'addAuth', path: '/', composite: true, needs: [] }, client.addAuth('kerberos', 'of nobody'))
     }
-    if (this.#random.chance(0.5)) this.#behind(ports, path)
+    if (this.#random.chance(0.5)) this.#behind(dependencies, path)
   }
 
-  #setAcl({ client, ask }: CallPorts, path: string, acl: Acl): void {
+  #setAcl({ client, ask }: CallDependencies, path: string, acl: Acl): void {
     const needs = [{ path, wanted: Permission.ADMIN }]
     ask({ kind: 'setAcl', path, needs, ownAcl: isOwn(acl) }, client.setAcl(path, acl))
   }
 
-  #create({ client, ask, token }: CallPorts, path: string): void {
+  #create({ client, ask, token }: CallDependencies, path: string): void {
     const acl = this.#acl()
     const value = token()
     const sequential = this.#random.chance(0.5)
@@ -108,15 +108,15 @@ export class OccasionalCalls {
   }
 
   /** Proves an identity. It must count for the next request. */
-  #prove(ports: CallPorts): void {
-    const { client, ask } = ports
+  #prove(dependencies: CallDependencies): void {
+    const { client, ask } = dependencies
     const name = this.#random.pick(PEOPLE)
-    const proof = ports.proves({ scheme: 'digest', id: digestOf(name) })
+    const proof = dependencies.proves({ scheme: 'digest', id: digestOf(name) })
     // If the attachment is lost, the client authenticates again on the next one. The answer then comes out of order.
     ask({ kind: 'addAuth', path: '/', composite: true, needs: [], proof }, client.addAuth('digest', name))
   }
 
-  #behind({ client, ask, token }: CallPorts, path: string): void {
+  #behind({ client, ask, token }: CallDependencies, path: string): void {
     const value = token()
     if (this.#random.chance(0.5))
       ask({ kind: 'get', path, needs: [{ path, wanted: Permission.READ }] }, client.get(path))
@@ -127,7 +127,7 @@ export class OccasionalCalls {
   }
 
   /** Creates a container, a znode in it or a TTL znode, or deletes the container. */
-  #mortal({ client, ask, token }: CallPorts, path: string): void {
+  #mortal({ client, ask, token }: CallDependencies, path: string): void {
     const random = this.#random
     const value = token()
     const box = `${path}/box`
@@ -145,7 +145,7 @@ export class OccasionalCalls {
     }
   }
 
-  #fresh({ client, ask, returned }: CallPorts, path: string): void {
+  #fresh({ client, ask, returned }: CallDependencies, path: string): void {
     const needs = [{ path, wanted: Permission.READ }]
     const atLeast = returned()
     if (this.#random.chance(0.6)) ask({ kind: 'get', path, fresh: true, needs }, client.get(path, { fresh: true }))
@@ -153,7 +153,7 @@ export class OccasionalCalls {
     else ask({ kind: 'get', path, atLeast, composite: true }, client.get(path, { atLeast }))
   }
 
-  #multiRead({ client, ask }: CallPorts): void {
+  #multiRead({ client, ask }: CallDependencies): void {
     const random = this.#random
     const steps = Array.from({ length: 1 + random.below(4) }, () => {
       const path = random.pick(['/', ...PATHS])

@@ -13,7 +13,7 @@ import type { Timeline } from '../../../lib/testing/virtual/timeline.js'
 import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
 import type { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.js'
 
-export interface RoamingPorts {
+export interface RoamingDependencies {
   readonly timeline: Timeline
   /** The process of the application. */
   readonly process: VirtualProcess
@@ -21,7 +21,7 @@ export interface RoamingPorts {
   /** The one-way delay, drawn again for each message. */
   readonly delayMs: () => number
   /** How long a peer may be without service before the application tries another. */
-  readonly patienceMs: number
+  readonly waitMaxMs: number
   /** The identities with which the application starts at every peer. */
   readonly identities: Identities | undefined
   /** Accepts a peer without a leader, which serves reads only. */
@@ -43,17 +43,17 @@ const DATA_BYTES_MAX = 1024 * 1024
 export class RoamingChannel implements Channel {
   readonly dataBytesMax = DATA_BYTES_MAX
   readonly clock: ClientClock
-  readonly #ports: RoamingPorts
+  readonly #dependencies: RoamingDependencies
   #road: Road | undefined
   #count = 0
 
-  constructor(ports: RoamingPorts) {
-    this.clock = ports.process.clock
-    this.#ports = ports
+  constructor(dependencies: RoamingDependencies) {
+    this.clock = dependencies.process.clock
+    this.#dependencies = dependencies
   }
 
   attach(options: AttachOptions, receiver: ChannelReceiver): ChannelAttachment {
-    this.#road = new Road(++this.#count, this.#ports, options, receiver)
+    this.#road = new Road(++this.#count, this.#dependencies, options, receiver)
     return this.#road
   }
 
@@ -69,7 +69,7 @@ export class RoamingChannel implements Channel {
 /** One attachment, with both directions. */
 class Road implements ChannelAttachment {
   readonly #number: number
-  readonly #ports: RoamingPorts
+  readonly #dependencies: RoamingDependencies
   readonly #receiver: ChannelReceiver
   readonly #peer: VirtualPeer
   /** The peer's process. After a restart the peer knows nothing of this attachment. */
@@ -96,24 +96,24 @@ class Road implements ChannelAttachment {
   #heardAt: number
   #uselessSince: number | undefined
 
-  constructor(number: number, ports: RoamingPorts, options: AttachOptions, receiver: ChannelReceiver) {
+  constructor(number: number, dependencies: RoamingDependencies, options: AttachOptions, receiver: ChannelReceiver) {
     this.#number = number
-    this.#ports = ports
+    this.#dependencies = dependencies
     this.#receiver = receiver
-    this.#peer = ports.pick()
+    this.#peer = dependencies.pick()
     this.#process = this.#peer.process
-    this.#heardAt = ports.timeline.now()
+    this.#heardAt = dependencies.timeline.now()
     this.#there(() => this.#arrive(options))
     this.#look()
   }
 
   send(cxid: number, request: ClientRequest): void {
-    this.#ports.sent(this.#number, request)
+    this.#dependencies.sent(this.#number, request)
     this.#there(() => this.#attachment?.send(cxid, request))
   }
 
   detach(): void {
-    if (this.#live) this.#ports.lost()
+    if (this.#live) this.#dependencies.lost()
     this.#live = false
     this.#there(() => this.#leave())
   }
@@ -121,7 +121,7 @@ class Road implements ChannelAttachment {
   break(peerHearsMs: number): boolean {
     if (!this.#live) return false
     this.#lose()
-    this.#heldUntil = this.#ports.timeline.now() + peerHearsMs
+    this.#heldUntil = this.#dependencies.timeline.now() + peerHearsMs
     this.#there(() => this.#leave())
     return true
   }
@@ -130,13 +130,13 @@ class Road implements ChannelAttachment {
     const { host } = this.#peer
     if (host === undefined || this.#left) return this.#back(() => this.#lose())
     // A closed peer does not end the session: the application continues at another.
-    const { identities, contentWithReads } = this.#ports
+    const { identities, contentWithReads } = this.#dependencies
     const asked = contentWithReads ? { ...options, readOnly: true } : options
     this.#attachment = host.parts.channels.channel({ embedded: false, identities }).attach(asked, {
       attached: session =>
         this.#back(() => {
           this.#timeoutMs = session.timeoutMs
-          this.#ports.attached(this.#number, this.#peer, session.readOnly === true)
+          this.#dependencies.attached(this.#number, this.#peer, session.readOnly === true)
           this.#receiver.attached(session)
         }),
       reply: (cxid, zxid, response) =>
@@ -147,7 +147,7 @@ class Road implements ChannelAttachment {
       event: event => this.#back(() => this.#receiver.event(event)),
       serving: serving =>
         this.#back(() => {
-          this.#uselessSince = serving ? undefined : (this.#uselessSince ?? this.#ports.timeline.now())
+          this.#uselessSince = serving ? undefined : (this.#uselessSince ?? this.#dependencies.timeline.now())
           this.#receiver.serving(serving)
         }),
       detached: code => {
@@ -166,13 +166,13 @@ class Road implements ChannelAttachment {
   #lose(code: Parameters<ChannelReceiver['detached']>[0] = 'CONNECTION_LOSS'): void {
     if (!this.#live) return
     this.#live = false
-    this.#ports.lost()
+    this.#dependencies.lost()
     this.#receiver.detached(code)
   }
 
   /** Sends pings, and leaves a peer that is silent or has been without service for too long. */
   #look(): void {
-    const { timeline, patienceMs } = this.#ports
+    const { timeline, waitMaxMs } = this.#dependencies
     timeline.after(LOOK_MS, () => {
       if (!this.#live) return
       if (this.#process?.alive !== true) return this.#lose()
@@ -182,14 +182,14 @@ class Road implements ChannelAttachment {
         this.#pingedAt = now
         this.#there(() => this.#attachment?.send(PING, { kind: 'ping' }))
       }
-      const useless = now - (this.#uselessSince ?? now) > patienceMs
+      const useless = now - (this.#uselessSince ?? now) > waitMaxMs
       if (useless || now - this.#heardAt > (timeoutMs * 2) / 3) this.break(0)
       else this.#look()
     })
   }
 
   #there(what: () => void): void {
-    const { timeline, delayMs } = this.#ports
+    const { timeline, delayMs } = this.#dependencies
     this.#thereAt = Math.max(this.#thereAt, timeline.now() + delayMs())
     this.#goingThere.push(what)
     const arrive = (): void => {
@@ -204,7 +204,7 @@ class Road implements ChannelAttachment {
   }
 
   #back(what: () => void): void {
-    const { timeline, process, delayMs } = this.#ports
+    const { timeline, process, delayMs } = this.#dependencies
     this.#backAt = Math.max(this.#backAt, timeline.now() + delayMs())
     this.#comingBack.push(what)
     timeline.after(this.#backAt - timeline.now(), () => {

@@ -12,7 +12,7 @@ export interface Service {
   readonly served: (readOnly: boolean) => void
 }
 
-export interface Place {
+export interface Site {
   readonly name: string
   /** The process or thread of the application. Undefined while it is down. */
   readonly process: VirtualProcess | undefined

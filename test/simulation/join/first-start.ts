@@ -24,7 +24,7 @@ class FirstStart {
   readonly #all: readonly number[]
   /** Even and odd machines do not discover each other. */
   readonly #hasIslands: boolean
-  readonly #firstFounds: boolean
+  readonly #firstBootstraps: boolean
   #isCalm = false
 
   constructor(seed: number, aim: Aim | undefined) {
@@ -32,13 +32,13 @@ class FirstStart {
     const expect = aim === undefined ? random.pick([1, 3, 3, 3, 5]) : 3
     this.#random = random
     this.#hasIslands = aim === undefined ? expect < 5 && random.chance(0.5) : aim === 'islands'
-    this.#firstFounds = random.chance(0.5)
+    this.#firstBootstraps = random.chance(0.5)
     const length = 1 + expect + (this.#hasIslands ? expect : random.below(3))
     this.#all = Array.from({ length }, (_, index) => index + 1)
     const bootstrap = expect === 1 ? ('single' as const) : { expect }
     const own = (machine: number) => ({
       join: () => this.#discover(machine),
-      ...((machine > 1 || this.#firstFounds) && { bootstrap }),
+      ...((machine > 1 || this.#firstBootstraps) && { bootstrap }),
     })
     this.#machines = new Machines(length, own, seed)
   }
@@ -47,7 +47,7 @@ class FirstStart {
     const machines = this.#machines
     if (aim === 'islands' || (this.#hasIslands && this.#random.chance(0.6))) this.#oneIslandAfterTheOther()
     else this.#faultsAtRandom()
-    await machines.time.run(FAULTS_MS, () => machines.foundings.size > 1)
+    await machines.time.run(FAULTS_MS, () => machines.bootstraps.size > 1)
     this.#checkFounding()
     if (aim === 'islands') return machines.world.traceHash
     this.#isCalm = true
@@ -121,7 +121,7 @@ class FirstStart {
   }
 
   #checkFounding(): void {
-    const { size } = this.#machines.foundings
+    const { size } = this.#machines.bootstraps
     if (size > 1) throw new Error(`J1: ${size} ensembles were bootstrapped`)
   }
 
@@ -133,6 +133,6 @@ class FirstStart {
     const running = this.#all.map(machine => `${at(machine)}=${machines.machine(machine).opened!.id}`)
     if (`${listed}` !== `${running}`) throw new Error(`J2: the list has ${listed}, and the peers are ${running}`)
     const votes = members.some(({ address, role }) => address === at(1)[0] && role === 'participant')
-    if (votes && !this.#firstFounds) throw new Error('J1: a peer without bootstrap is an initial voter')
+    if (votes && !this.#firstBootstraps) throw new Error('J1: a peer without bootstrap is an initial voter')
   }
 }

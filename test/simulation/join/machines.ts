@@ -15,7 +15,7 @@ export class Machines {
   readonly time = new VirtualTime()
   readonly world: VirtualEnsemble
   /** The incarnations of each first list with which a core has started. */
-  readonly foundings = new Set<string>()
+  readonly bootstraps = new Set<string>()
   /** The last reason for waiting that each machine has logged. */
   readonly waits = new Map<number, string>()
   /** Why starts have failed, crashes aside. */
@@ -38,7 +38,7 @@ export class Machines {
       },
       observer: {
         started: (_, { config: { version, members } }) => {
-          if (sameZxid(version, ZERO)) this.foundings.add(members.map(({ incarnation }) => incarnation).join())
+          if (sameZxid(version, ZERO)) this.bootstraps.add(members.map(({ incarnation }) => incarnation).join())
         },
       },
       trace: line => line.endsWith(' saveNote') && this.onNoteSaved(Number(line.split(' ').at(-2))),

@@ -5,14 +5,14 @@ import type { PeerId } from '../../../lib/model/ids.js'
 import { at, Machines } from './machines.js'
 import { scriptedBugs } from './mutants.js'
 
-const FOUNDING = { join: at(1, 2, 3), bootstrap: { expect: 3 } }
+const BOOTSTRAPPING = { join: at(1, 2, 3), bootstrap: { expect: 3 } }
 const idOf = (machines: Machines, number: number) => machines.machine(number).opened!.id
 const listOf = (machines: Machines) => machines.machine(1).host!.core.status.appliedList.members
 const change = (machines: Machines, what: object) => machines.settled(machines.machine(1).opened!.reconfigure(what))
 
 /** Three initial voters and an observer. Machine 5 has not started. */
 async function four(options: Partial<PeerOptions> = {}): Promise<Machines> {
-  const machines = new Machines(5, number => ({ ...FOUNDING, zone: `zone ${number}`, ...options }))
+  const machines = new Machines(5, number => ({ ...BOOTSTRAPPING, zone: `zone ${number}`, ...options }))
   await machines.join(1, 2, 3)
   await machines.join(4)
   return machines
@@ -24,11 +24,14 @@ describe('the first start without a list', function () {
   const fails = () => Promise.reject(new Error('registry down'))
   const waits: Record<string, (machine: number) => Partial<PeerOptions>> = {
     'without bootstrap this peer starts no ensemble': () => ({ join: at(1, 2, 3) }),
-    'no answer from memory://4': () => ({ ...FOUNDING, join: at(1, 2, 3, 4) }),
-    'no answer from memory://9': number => ({ ...FOUNDING, join: at(1, 2, number === 3 ? 9 : 3) }),
-    'bootstrap expects 5 peers, and has found memory://1, ': () => ({ ...FOUNDING, bootstrap: { expect: 5 } }),
-    'expects 3 here, but 1 at memory://2': number => ({ ...FOUNDING, ...(number === 2 && { bootstrap: 'single' }) }),
-    "belongs to the ensemble 'other'": number => ({ ...FOUNDING, ...(number === 2 && { ensemble: 'other' }) }),
+    'no answer from memory://4': () => ({ ...BOOTSTRAPPING, join: at(1, 2, 3, 4) }),
+    'no answer from memory://9': number => ({ ...BOOTSTRAPPING, join: at(1, 2, number === 3 ? 9 : 3) }),
+    'bootstrap expects 5 peers, and has found memory://1, ': () => ({ ...BOOTSTRAPPING, bootstrap: { expect: 5 } }),
+    'expects 3 here, but 1 at memory://2': number => ({
+      ...BOOTSTRAPPING,
+      ...(number === 2 && { bootstrap: 'single' }),
+    }),
+    "belongs to the ensemble 'other'": number => ({ ...BOOTSTRAPPING, ...(number === 2 && { ensemble: 'other' }) }),
     'join has failed: registry down': () => ({ bootstrap: 'single', join: fails }),
     'it has found no address': () => ({ bootstrap: 'single', join: () => [] }),
     'no answer within 10000 ms': () => ({ bootstrap: 'single', join: () => new Promise(() => undefined) }),
@@ -39,7 +42,7 @@ describe('the first start without a list', function () {
       const machines = new Machines(3, number => ({ ...own(number), joinTimeoutMs: 11_000 + 1000 * number }))
       machines.start(1, 2, 3)
       await machines.until('the timeout', () => machines.errors.has(1))
-      expect(machines.foundings.size).to.equal(0)
+      expect(machines.bootstraps.size).to.equal(0)
       expect(machines.waits.get(1)).to.include(why)
       expect(String(machines.errors.get(1)))
         .to.include('OPERATION_TIMEOUT')
@@ -48,7 +51,7 @@ describe('the first start without a list', function () {
   }
 
   it('J1: takes three of six, from three zones', async () => {
-    const machines = new Machines(6, number => ({ ...FOUNDING, zone: 'aaaabc'[number - 1]! }))
+    const machines = new Machines(6, number => ({ ...BOOTSTRAPPING, zone: 'aaaabc'[number - 1]! }))
     await machines.join(1, 2, 3, 4, 5, 6)
     const voters = listOf(machines).filter(({ role }) => role === 'participant')
     expect(voters.map(({ zone }) => zone)).to.have.members(['a', 'b', 'c'])
@@ -56,7 +59,7 @@ describe('the first start without a list', function () {
 
   it('forgets a dead address 30 s after discovery has dropped it', async () => {
     let seeds = at(1, 2, 3, 4)
-    const machines = new Machines(3, () => ({ ...FOUNDING, join: () => seeds }))
+    const machines = new Machines(3, () => ({ ...BOOTSTRAPPING, join: () => seeds }))
     machines.start(1, 2, 3)
     await machines.pass(1000)
     seeds = at(1, 2, 3)
@@ -66,7 +69,9 @@ describe('the first start without a list', function () {
 
   async function meetsMemberWithoutQuorum(): Promise<void> {
     let seeds = at(1)
-    const machines = new Machines(5, number => (number <= 3 ? FOUNDING : { bootstrap: 'single', join: () => seeds }))
+    const machines = new Machines(5, number =>
+      number <= 3 ? BOOTSTRAPPING : { bootstrap: 'single', join: () => seeds },
+    )
     await machines.join(1, 2, 3)
     machines.crash(2, 3)
     await machines.pass(15_000)
@@ -80,7 +85,7 @@ describe('the first start without a list', function () {
     expect(machines.waits.get(5)).to.include('the ensemble exists, as memory://4 has seen')
     seeds = at(1)
     await machines.join(1, 2, 4, 5)
-    expect(machines.foundings.size).to.equal(1)
+    expect(machines.bootstraps.size).to.equal(1)
   }
 
   it('J1: never bootstraps after it has met a member without a quorum, even if restarted', meetsMemberWithoutQuorum)
@@ -94,20 +99,20 @@ describe('the first start without a list', function () {
 
   for (const lost of [[1], [2], [3], [1, 2]]) {
     it(`continues if initial voters without a disk restart before the first election: ${lost}`, async () => {
-      const machines = new Machines(3, () => ({ ...FOUNDING, dataDir: ':memory:' }))
+      const machines = new Machines(3, () => ({ ...BOOTSTRAPPING, dataDir: ':memory:' }))
       machines.start(1, 2, 3)
-      await machines.until('the first seat', () => machines.foundings.size > 0)
+      await machines.until('the first seat', () => machines.bootstraps.size > 0)
       machines.crash(...lost)
       await machines.join(1, 2, 3)
-      expect([machines.foundings.size, listOf(machines).length]).to.deep.equal([1, 3])
+      expect([machines.bootstraps.size, listOf(machines).length]).to.deep.equal([1, 3])
     })
   }
 
   it('continues if all initial voters move before the first election', async () => {
     let seeds = at(1, 2, 3)
-    const machines = new Machines(3, () => ({ ...FOUNDING, join: () => seeds }))
+    const machines = new Machines(3, () => ({ ...BOOTSTRAPPING, join: () => seeds }))
     machines.start(1, 2, 3)
-    await machines.until('the first seat', () => machines.foundings.size > 0)
+    await machines.until('the first seat', () => machines.bootstraps.size > 0)
     machines.crash(1, 2, 3)
     for (const number of [1, 2, 3]) machines.machine(number).place = (number + 10) as PeerId
     seeds = at(11, 12, 13)
@@ -202,12 +207,12 @@ describe('a peer that joins', function () {
   })
 
   it('fails if its disk cannot save a vote', async () => {
-    const machines = new Machines(3, () => FOUNDING)
+    const machines = new Machines(3, () => BOOTSTRAPPING)
     machines.machine(2).disk.full = true
     machines.start(1, 2, 3)
     await machines.until('the failure', () => machines.errors.has(2))
     expect(machines.errors.get(2)).to.have.property('code', 'STORAGE_FAILED')
-    expect(machines.foundings.size).to.equal(0)
+    expect(machines.bootstraps.size).to.equal(0)
   })
 
   it('leaves no timer behind when it closes without a quorum', async () => {

@@ -60,7 +60,7 @@ const foundAnyTime = (): (() => void) =>
   })
 
 /** After the first leader, a leader counts only voters with a history. */
-const forgetFounders = (): (() => void) =>
+const forgetInitialVoters = (): (() => void) =>
   replaceMethod(HeardNotifications.prototype, 'get', get => {
     return function (this: HeardNotifications, peer) {
       const said = get.call(this, peer)
@@ -135,6 +135,6 @@ export const freshDiskMutants: readonly Mutant[] = [
     rows: ['L1'],
     liveness: true,
     scenario: firstSecond,
-    plant: forgetFounders,
+    plant: forgetInitialVoters,
   },
 ]

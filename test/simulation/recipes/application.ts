@@ -7,13 +7,13 @@ import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import type { Timeline } from '../../../lib/testing/virtual/timeline.js'
 import type { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.js'
 import type { Verdict } from '../host/checkers/verdict.js'
-import type { Place } from '../host/site.js'
+import type { Site } from '../host/site.js'
 import { Life } from './life.js'
 import type { Trial } from './trials/trial.js'
 
-export interface ApplicationPorts {
+export interface ApplicationDependencies {
   readonly name: string
-  readonly place: Place
+  readonly site: Site
   readonly timeline: Timeline
   readonly random: SeededRandom
   readonly verdict: Verdict
@@ -27,7 +27,7 @@ export interface ApplicationPorts {
 const LOOK_MS = 25
 
 export class Application {
-  readonly #ports: ApplicationPorts
+  readonly #dependencies: ApplicationDependencies
   readonly #options: ClientOptions
   #life: Life | undefined
   /** The process in which it has begun. */
@@ -36,9 +36,9 @@ export class Application {
   #doneIn: VirtualProcess | undefined
   #closed = false
 
-  constructor(ports: ApplicationPorts) {
-    this.#ports = ports
-    const { random } = ports
+  constructor(dependencies: ApplicationDependencies) {
+    this.#dependencies = dependencies
+    const { random } = dependencies
     this.#options = {
       sessionTimeoutMs: random.pick([400, 1000, 2000]),
       timeout: 1000,
@@ -58,7 +58,7 @@ export class Application {
   }
 
   get name(): string {
-    return this.#ports.name
+    return this.#dependencies.name
   }
 
   /** Closes the client. Resolves when it is closed. */
@@ -69,10 +69,10 @@ export class Application {
 
   /** Starts in each new process, as soon as it can open a client. */
   #look(): void {
-    const { place, timeline } = this.#ports
+    const { site, timeline } = this.#dependencies
     timeline.after(LOOK_MS, () => {
       if (this.#closed) return
-      const { ready, process } = place
+      const { ready, process } = site
       if (ready && process !== undefined && process !== this.#process) {
         this.#process = process
         process.enter(() => void this.#live(process))
@@ -82,9 +82,9 @@ export class Application {
   }
 
   async #live(process: VirtualProcess): Promise<void> {
-    const { name, place, random, verdict, trials, callers, working, timeline, note } = this.#ports
+    const { name, site, random, verdict, trials, callers, working, timeline, note } = this.#dependencies
     while (process.alive && working()) {
-      const zk = await place.open(this.#options).catch(() => undefined)
+      const zk = await site.open(this.#options).catch(() => undefined)
       if (!process.alive) return
       if (zk === undefined) {
         await new Promise<void>(resolve => void process.after(LOOK_MS, resolve))

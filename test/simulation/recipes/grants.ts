@@ -19,7 +19,7 @@ export interface Held {
   readonly life: Life
 }
 
-export interface GrantsPorts {
+export interface GrantsDependencies {
   readonly chain: Chain
   /** Whether the process may not have run its late timers yet: it was stalled until a moment ago. */
   readonly wakes: (life: Life) => boolean
@@ -27,7 +27,7 @@ export interface GrantsPorts {
 }
 
 export class Grants {
-  readonly #ports: GrantsPorts
+  readonly #dependencies: GrantsDependencies
   /** The leases whose znode exists, by its path. */
   readonly #held = new Map<string, Held & { aborted: boolean }>()
   /** Znodes that an operator deletes. Their holders' signals cannot abort in time. */
@@ -35,8 +35,8 @@ export class Grants {
   /** The number of leases so far. */
   count = 0
 
-  constructor(ports: GrantsPorts) {
-    this.#ports = ports
+  constructor(dependencies: GrantsDependencies) {
+    this.#dependencies = dependencies
   }
 
   /**
@@ -46,7 +46,7 @@ export class Grants {
   granted(held: Held, clashes: (other: readonly Held[]) => boolean): void {
     const { what, lease, life } = held
     this.count += 1
-    this.#ports.note(`${life.name} gets ${what} with fence ${lease.fence}`)
+    this.#dependencies.note(`${life.name} gets ${what} with fence ${lease.fence}`)
     if (!this.isValid(held)) {
       this.asked(held)
       return
@@ -60,14 +60,14 @@ export class Grants {
     const entry = { ...held, aborted: lease.signal.aborted }
     lease.signal.addEventListener('abort', () => {
       entry.aborted = true
-      this.#ports.note(`${life.name} loses ${what} with fence ${lease.fence}`)
+      this.#dependencies.note(`${life.name} loses ${what} with fence ${lease.fence}`)
     })
     this.#held.set(lease.path, entry)
   }
 
   /** K4: no earlier contender is still queued. @param counts by the name of a contender's znode. @default all count */
   inOrder({ what, lease, life }: Held, parent: string, counts: (name: string) => boolean = () => true): void {
-    const mine = this.#ports.chain.now(lease.path)
+    const mine = this.#dependencies.chain.now(lease.path)
     if (mine === undefined) return
     const earlier = this.#contenders(parent, counts).filter(({ stat }) => stat.czxid < mine.stat.czxid)
     if (earlier.length > 0)
@@ -88,16 +88,16 @@ export class Grants {
 
   /** The ensemble still has the grant, so no other contender can hold it. */
   isValid({ lease }: Pick<Held, 'lease'>): boolean {
-    return this.#ports.chain.now(lease.path) !== undefined
+    return this.#dependencies.chain.now(lease.path) !== undefined
   }
 
   /** An operator deletes the znode of a contender. */
   async seize(life: Life, parent: string, random: SeededRandom): Promise<void> {
-    const names = this.#ports.chain.now(parent)?.children ?? []
+    const names = this.#dependencies.chain.now(parent)?.children ?? []
     if (names.length === 0) return
     const path = `${parent}/${random.pick(names)}`
     this.#seized.add(path)
-    this.#ports.note(`an operator deletes ${path}`)
+    this.#dependencies.note(`an operator deletes ${path}`)
     await life.call('delete', () => life.zk.delete(path, { ifExists: true }), ['CONNECTION_LOSS', 'SESSION_EXPIRED'])
   }
 
@@ -107,14 +107,14 @@ export class Grants {
       if (held === undefined) continue
       this.#held.delete(path)
       const { life, what, lease } = held
-      const couldTell = life.process.alive && !life.process.paused && !this.#ports.wakes(life)
+      const couldTell = life.process.alive && !life.process.paused && !this.#dependencies.wakes(life)
       if (!held.aborted && couldTell && !this.#seized.has(path))
         throw new Violation('K2', `${life.name} is not notified that it has lost ${what} with fence ${lease.fence}`)
     }
   }
 
   #contenders(parent: string, counts: (name: string) => boolean): ZnodeState[] {
-    const { chain } = this.#ports
+    const { chain } = this.#dependencies
     const names = (chain.now(parent)?.children ?? []).filter(counts)
     return names.flatMap(name => chain.now(`${parent}/${name}`) ?? [])
   }

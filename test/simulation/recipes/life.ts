@@ -10,7 +10,7 @@ import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import type { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.js'
 import { Violation } from '../checkers/violation.js'
 
-export interface LifePorts {
+export interface LifeDependencies {
   readonly name: string
   readonly process: VirtualProcess
   readonly random: SeededRandom
@@ -34,14 +34,14 @@ export class Life {
   readonly name: string
   readonly process: VirtualProcess
   readonly zk: Client
-  readonly #ports: LifePorts
+  readonly #dependencies: LifeDependencies
   #ended = false
 
-  constructor(zk: Client, ports: LifePorts) {
+  constructor(zk: Client, dependencies: LifeDependencies) {
     this.zk = zk
-    this.name = ports.name
-    this.process = ports.process
-    this.#ports = ports
+    this.name = dependencies.name
+    this.process = dependencies.process
+    this.#dependencies = dependencies
     const end = (): void => {
       this.#ended = true
     }
@@ -50,7 +50,7 @@ export class Life {
 
   /** Whether a caller may begin something new. */
   get goesOn(): boolean {
-    return this.lives && this.#ports.working()
+    return this.lives && this.#dependencies.working()
   }
 
   get lives(): boolean {
@@ -77,7 +77,7 @@ export class Life {
     } catch (error) {
       if (!this.process.alive) return never()
       if (!(error instanceof ZooKeeperError)) throw error
-      const ends = this.#ports.renews ? ['CLOSED'] : ['CLOSED', 'SESSION_EXPIRED']
+      const ends = this.#dependencies.renews ? ['CLOSED'] : ['CLOSED', 'SESSION_EXPIRED']
       if (![...ends, ...codes].includes(error.code))
         throw new Violation('K5', `${what} of ${this.name} fails with ${error.stack ?? error}`)
       failed?.(error)
@@ -94,7 +94,7 @@ export class Life {
     work: (limits: WaitOptions) => Promise<R>,
     enough: () => boolean = () => false,
   ): Promise<R | undefined> {
-    const { random, now } = this.#ports
+    const { random, now } = this.#dependencies
     const timeout = random.chance(0.3) ? Math.ceil(random.between(0, 2000)) : undefined
     const { signal, abortedAt, cancel } = this.givingUp(enough)
     const codes = ['ABORTED', ...(timeout === undefined ? [] : ['OPERATION_TIMEOUT'])]
@@ -106,7 +106,7 @@ export class Life {
 
   /** A signal that aborts when `enough` is true, and sometimes earlier. */
   givingUp(enough: () => boolean): Giving {
-    const { random, now } = this.#ports
+    const { random, now } = this.#dependencies
     const giving = new AbortController()
     const early = random.chance(0.2)
     let abortedAt = Number.POSITIVE_INFINITY

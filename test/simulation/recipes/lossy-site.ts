@@ -8,9 +8,9 @@ import type { ClientOptions } from '../../../lib/client/values/client-options.js
 import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
 import type { VirtualProcess } from '../../../lib/testing/virtual/virtual-process.js'
-import { PeerPlace } from '../host/host-sites.js'
+import { PeerSite } from '../host/host-sites.js'
 
-export class LossyPlace extends PeerPlace {
+export class LossySite extends PeerSite {
   readonly #random: SeededRandom
   #loseAnswers: (() => boolean) | undefined
   /** The process of the last client that has opened. */

@@ -11,20 +11,20 @@ import { VirtualTime } from '../../../lib/testing/virtual/timeline.js'
 import type { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.js'
 import type { PeerObserver } from '../../../lib/testing/virtual/virtual-peer.js'
 import { leftAt } from '../channels/channel-checks.js'
-import { channelPlaces } from '../channels/channel-sites.js'
+import { channelSites } from '../channels/channel-sites.js'
 import { GIVEN_UP, Violation } from '../checkers/violation.js'
 import { Schedule } from '../faults/schedule.js'
 import { Chain } from '../host/checkers/chain.js'
 import { Verdict } from '../host/checkers/verdict.js'
 import { HostFaults } from '../host/host-faults.js'
 import type { HostFaultKind } from '../host/host-scenario.js'
-import type { Place } from '../host/site.js'
+import type { Site } from '../host/site.js'
 import { watchForUncaught } from '../host/uncaught.js'
 import type { Outcome } from '../outcome.js'
 import { Application } from './application.js'
 import { Grants } from './grants.js'
 import type { Life } from './life.js'
-import { LossyPlace } from './lossy-site.js'
+import { LossySite } from './lossy-site.js'
 import { recipeEnsemble } from './recipe-ensemble.js'
 import { type RecipeScenario, type RecipeScenarioChange, recipeScenarioOf } from './recipe-scenario.js'
 import { Store } from './store.js'
@@ -51,7 +51,7 @@ export interface RecipeRunOptions {
 /** How long a machine that slept may take to check its clock (LOOK_MS in lib/platform/suspend-aware-clock.ts). */
 const WAKES_MS = 250
 /** Enough for an election, and for every session of a former client to expire. */
-const PATIENCE_MS = 15_000
+const WAIT_MAX_MS = 15_000
 
 export async function recipeRun(seed: number, options: RecipeRunOptions = {}): Promise<RecipeRunResult> {
   const scenario = recipeScenarioOf(seed, { ...options.mutant?.scenario, ...options.scenario })
@@ -76,7 +76,7 @@ class RecipeRun {
   readonly #grants: Grants
   readonly #trials: readonly Trial[]
   readonly #applications: readonly Application[]
-  readonly #places: readonly Place[]
+  readonly #sites: readonly Site[]
   readonly #faults: HostFaults
   readonly #cores = new Map<PeerId, PeerCore>()
   readonly #forget: () => void
@@ -123,16 +123,16 @@ class RecipeRun {
         }
         return make({ chain: this.#chain, grants, random, store, noting, now: () => time.now() })
       })
-    const seeds = new SeededRandom(seed, 'places')
+    const seeds = new SeededRandom(seed, 'sites')
     const randoms = Array.from({ length: clients }, (_, index) => new SeededRandom(seeds.uint32(), `a${index + 1}`))
-    this.#places =
-      channelPlaces(scenario, this.#ensemble) ??
-      randoms.map((random, index) => new LossyPlace(this.#ensemble.peer(((index % voters) + 1) as PeerId), random))
-    this.#applications = this.#places.map((place, index) => {
+    this.#sites =
+      channelSites(scenario, this.#ensemble) ??
+      randoms.map((random, index) => new LossySite(this.#ensemble.peer(((index % voters) + 1) as PeerId), random))
+    this.#applications = this.#sites.map((site, index) => {
       const name = `a${index + 1}`
       return new Application({
         name,
-        place,
+        site,
         timeline: this.#time,
         random: randoms[index]!,
         verdict,
@@ -142,7 +142,7 @@ class RecipeRun {
         note,
       })
     })
-    this.#faults = new HostFaults(this.#ensemble, this.#places, this.#time, scenario, this.#schedule)
+    this.#faults = new HostFaults(this.#ensemble, this.#sites, this.#time, scenario, this.#schedule)
     this.#faults.aimsAt = ({ process }) => grants.isHeldIn(process)
   }
 
@@ -184,18 +184,18 @@ class RecipeRun {
     this.#ensemble.note('heal')
     this.#faults.heal()
     const serving = (): boolean => [...peers.values()].every(({ opened }) => opened?.status.serving === true)
-    await this.#until(PATIENCE_MS, serving, 'L1', () => 'not all peers serve')
+    await this.#until(WAIT_MAX_MS, serving, 'L1', () => 'not all peers serve')
     await this.#pass(1000)
     this.#ensemble.note('quiet')
     this.#working = false
     await this.#until(
-      PATIENCE_MS,
+      WAIT_MAX_MS,
       () => this.#applications.every(each => each.idle),
       'K5',
       () => `callers of ${this.#applications.filter(each => !each.idle).map(each => each.name)} wait for ever`,
     )
     const unsettled = () => this.#trials.map(trial => trial.unsettled?.()).find(each => each !== undefined)
-    const settled = await this.#time.run(this.#time.now() + PATIENCE_MS, () => this.#isViolated || !unsettled())
+    const settled = await this.#time.run(this.#time.now() + WAIT_MAX_MS, () => this.#isViolated || !unsettled())
     const left = unsettled()
     this.#stopIfViolated()
     if (!settled && left !== undefined) throw new Violation(left.row, left.what)
@@ -209,13 +209,13 @@ class RecipeRun {
       }),
     )
     await this.#until(
-      PATIENCE_MS,
+      WAIT_MAX_MS,
       () => ended,
       'K5',
       () => 'callers do not end',
     )
     await this.#until(
-      PATIENCE_MS,
+      WAIT_MAX_MS,
       () => this.#watches === 0,
       'K6',
       () => `${this.#watches} watches are left`,
@@ -231,12 +231,12 @@ class RecipeRun {
       closed = true
     })
     await this.#until(
-      PATIENCE_MS,
+      WAIT_MAX_MS,
       () => closed,
       'L2',
       () => 'a client does not close',
     )
-    for (const place of this.#places) leftAt(place)
+    for (const site of this.#sites) leftAt(site)
     for (const peer of this.#ensemble.running) {
       const process = peer.process!
       let ended = false
@@ -244,7 +244,7 @@ class RecipeRun {
         ended = true
       })
       await this.#until(
-        PATIENCE_MS,
+        WAIT_MAX_MS,
         () => ended,
         'R3',
         () => `peer ${peer.id} does not close`,

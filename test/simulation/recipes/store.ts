@@ -9,7 +9,7 @@ import { Violation } from '../checkers/violation.js'
 import type { Verdict } from '../host/checkers/verdict.js'
 import type { Grants, Held } from './grants.js'
 
-export interface StorePorts {
+export interface StoreDependencies {
   readonly timeline: Timeline
   readonly random: SeededRandom
   readonly verdict: Verdict
@@ -18,19 +18,19 @@ export interface StorePorts {
 }
 
 export class Store {
-  readonly #ports: StorePorts
+  readonly #dependencies: StoreDependencies
   /** The highest fence so far. */
   #fence = 0
   /** Every holder whose write was accepted, in order. */
   readonly #writers: Held['lease'][] = []
   #last = 0
 
-  constructor(ports: StorePorts) {
-    this.#ports = ports
+  constructor(dependencies: StoreDependencies) {
+    this.#dependencies = dependencies
   }
 
   write(held: Held): void {
-    const { random, timeline, verdict } = this.#ports
+    const { random, timeline, verdict } = this.#dependencies
     const lateMs = random.chance(0.2) ? random.between(0, 2000) : random.waiting(1)
     timeline.after(lateMs, () => verdict.guard(() => this.#arrive(held)))
   }
@@ -42,10 +42,10 @@ export class Store {
 
   #arrive({ what, lease, life }: Held): void {
     const { fence } = lease
-    if (fence < this.#last) this.#ports.overtaken()
+    if (fence < this.#last) this.#dependencies.overtaken()
     this.#last = fence
     if (this.refuses(fence)) {
-      if (!this.#ports.grants.isValid({ lease })) return
+      if (!this.#dependencies.grants.isValid({ lease })) return
       throw new Violation('K1', `the store refuses fence ${fence} of ${life.name}, which holds ${what}`)
     }
     this.#fence = Math.max(fence, this.#fence)

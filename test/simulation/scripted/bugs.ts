@@ -263,8 +263,8 @@ export const ownVoteAtOnce: Bug = {
   plant: () => {
     const undoDurable = mutant('the end of the log passes for durable').plant()
     const undoPropose = replaceMethod(LeaderBroadcast.prototype, 'propose', propose => {
-      return function (this: LeaderBroadcast, place, session, cxid, time, txn) {
-        propose.call(this, place, session, cxid, time, txn)
+      return function (this: LeaderBroadcast, at, session, cxid, time, txn) {
+        propose.call(this, at, session, cxid, time, txn)
         this.onLogged()
       }
     })

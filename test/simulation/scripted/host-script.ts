@@ -21,7 +21,7 @@ import { Verdict } from '../host/checkers/verdict.js'
 
 type StepListener = (peer: PeerId, input: Input, effects: readonly Effect[]) => void
 
-const PATIENCE_MS = 60_000
+const WAIT_MAX_MS = 60_000
 
 export class HostScript {
   readonly time = new VirtualTime()
@@ -109,10 +109,10 @@ export class HostScript {
 
   /** Lets time pass until the script has reached this point. An Error if it does not. */
   async until(what: string, condition: () => boolean): Promise<void> {
-    this.reached(what, await this.#run(condition, PATIENCE_MS))
+    this.reached(what, await this.#run(condition, WAIT_MAX_MS))
   }
   /** Like `demand`, but the condition may take time. */
-  async soon(row: string, what: string, condition: () => boolean, limitMs = PATIENCE_MS): Promise<void> {
+  async soon(row: string, what: string, condition: () => boolean, limitMs = WAIT_MAX_MS): Promise<void> {
     this.demand(row, `${what} within ${limitMs} ms`, await this.#run(condition, limitMs))
   }
 
@@ -132,7 +132,7 @@ export class HostScript {
 
   async pass(ms: number): Promise<void> {
     await this.time.run(this.time.now() + ms)
-    this.#judge()
+    this.#verify()
   }
 
   /** Cuts a peer off from all others, in both directions. */
@@ -164,7 +164,7 @@ export class HostScript {
   }
 
   async nothingLeft(): Promise<void> {
-    await this.pass(PATIENCE_MS)
+    await this.pass(WAIT_MAX_MS)
     const { pending } = this.time
     const { liveEnds } = this.ensemble.network
     if (pending + liveEnds > 0) throw new Violation('R3', `${pending} events, ${liveEnds} ends of links are left`)
@@ -173,11 +173,11 @@ export class HostScript {
   async #run(condition: () => boolean, limitMs: number): Promise<boolean> {
     const verdict = this.#verdict
     const held = await this.time.run(this.time.now() + limitMs, () => verdict.violation !== undefined || condition())
-    this.#judge()
+    this.#verify()
     return held
   }
 
-  #judge(): void {
+  #verify(): void {
     const { violation } = this.#verdict
     if (violation !== undefined) throw new Violation(violation.row, violation.message)
   }

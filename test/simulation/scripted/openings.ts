@@ -9,23 +9,23 @@ type Options = Partial<WorldOptions>
 /** A client of the leader, or of peer `at`, has made `count` writes. */
 export function withWrites(count: number, { at, voters = 3, ...rest }: Options & { readonly at?: number } = {}) {
   const script = Script.begin(voters, rest)
-  const teller = script.client(at ?? voters)
-  script.writes(teller, count)
-  return { script, teller }
+  const writer = script.client(at ?? voters)
+  script.writes(writer, count)
+  return { script, writer }
 }
 
-/** Peer 1 is down and has missed the last writes. They end at `place` and were made before event `since`. */
+/** Peer 1 is down and has missed the last writes. They end at `lastZxid` and were made before event `since`. */
 export function late(missed: number, options: Options = {}) {
-  const { script, teller } = withWrites(2, options)
+  const { script, writer } = withWrites(2, options)
   script.crash(1)
-  script.writes(teller, missed)
-  return { script, teller, place: script.lastOn(3), since: script.minutes.event }
+  script.writes(writer, missed)
+  return { script, writer, lastZxid: script.lastOn(3), since: script.recording.event }
 }
 
 /** Peer 1 is down, and the other logs no longer reach back to its history. */
 export function farBehind() {
-  const { script, teller } = late(10, { checkpointEntries: 8, entriesKept: 0 })
+  const { script, writer } = late(10, { checkpointEntries: 8, entriesKept: 0 })
   for (const id of [3, 2])
     script.until('its log begins behind what 1 has', () => isAfter(script.peer(id).disk.base, script.lastOn(1)))
-  return { script, teller, since: script.minutes.event }
+  return { script, writer, since: script.recording.event }
 }

@@ -19,7 +19,7 @@ export interface Said<M extends PeerMessage = PeerMessage> {
   readonly event: number
 }
 
-export class Minutes implements WorldObserver {
+export class Recording implements WorldObserver {
   readonly sent: Said[] = []
   readonly heard: Said[] = []
   readonly written: { readonly peer: number; readonly change: DiskChange; readonly event: number }[] = []
@@ -40,10 +40,10 @@ export class Minutes implements WorldObserver {
   sends<K extends PeerMessage['kind']>(from: number, to: number, kind: K, since = 0): Said<Message<K>>[] {
     return pick(this.sent, from, to, kind, since)
   }
-  hears<K extends PeerMessage['kind']>(to: number, from: number, kind: K, since = 0): Said<Message<K>>[] {
+  receives<K extends PeerMessage['kind']>(to: number, from: number, kind: K, since = 0): Said<Message<K>>[] {
     return pick(this.heard, from, to, kind, since)
   }
-  asks<K extends Effect['kind']>(peer: number, kind: K, since = 0): Extract<Effect, { readonly kind: K }>[] {
+  effectsOf<K extends Effect['kind']>(peer: number, kind: K, since = 0): Extract<Effect, { readonly kind: K }>[] {
     return this.effects
       .filter(each => each.peer === peer && each.effect.kind === kind && each.event >= since)
       .map(each => each.effect as Extract<Effect, { readonly kind: K }>)

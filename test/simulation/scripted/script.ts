@@ -17,8 +17,8 @@ import type { DiskOperation } from '../world/disk/simulated-disk.js'
 import type { Call } from '../world/simulated-client.js'
 import type { SimulatedPeer } from '../world/simulated-peer.js'
 import { World, type WorldOptions } from '../world/world.js'
-import { Minutes } from './recording.js'
-import { Teller } from './writer.js'
+import { Recording } from './recording.js'
+import { Writer } from './writer.js'
 
 export interface Held {
   /** Something is held back at the moment. */
@@ -30,15 +30,15 @@ type MessageKind = PeerMessage['kind'] | 'snapshotImage'
 type WriteKind = DiskOperation['kind'] | 'checkpoint'
 
 /** Virtual milliseconds. A tick takes 200. */
-const PATIENCE_MS = 20_000
+const WAIT_MAX_MS = 20_000
 
 export class Script {
   readonly world: World
   readonly ledger: Ledger
   /** All that was sent, received and written. */
-  readonly minutes: Minutes
+  readonly recording: Recording
   readonly #checks: readonly Check[]
-  readonly #tellers: Teller[] = []
+  readonly #writers: Writer[] = []
   readonly #holding = new Set<() => void>()
 
   constructor(voters: number, options: Partial<WorldOptions> = {}) {
@@ -48,7 +48,7 @@ export class Script {
     const { all, ledger } = makeCheckers(this.world)
     this.#checks = all
     this.ledger = ledger
-    this.minutes = new Minutes(this.world)
+    this.recording = new Recording(this.world)
   }
 
   /** Starts all peers for the first time. The one with the largest id leads. */
@@ -89,10 +89,10 @@ export class Script {
     this.world.run(this.world.now + ms)
   }
   /** Lets time pass until the condition holds. An Error if it does not. */
-  until(what: string, condition: () => boolean, ms = PATIENCE_MS): void {
+  until(what: string, condition: () => boolean, ms = WAIT_MAX_MS): void {
     if (!this.world.run(this.world.now + ms, condition)) this.reached(what, false)
   }
-  all(what: string, condition: (peer: SimulatedPeer) => boolean, ms = PATIENCE_MS): void {
+  all(what: string, condition: (peer: SimulatedPeer) => boolean, ms = WAIT_MAX_MS): void {
     this.until(what, () => this.world.livePeers.every(condition), ms)
   }
   serving(...ids: number[]): void {
@@ -118,7 +118,7 @@ export class Script {
     if (!is) throw new Violation(row, `does not hold: ${what}; ${states(this.world)}`)
   }
   /** Like `demand`, but the condition may take time. */
-  soon(row: string, what: string, condition: () => boolean, ms = PATIENCE_MS): void {
+  soon(row: string, what: string, condition: () => boolean, ms = WAIT_MAX_MS): void {
     if (!this.world.run(this.world.now + ms, condition)) this.demand(row, what, false)
   }
 
@@ -178,7 +178,7 @@ export class Script {
       network.reset(a as PeerId, b as PeerId, 0)
     }
   }
-  mend(a: number, ...others: number[]): void {
+  heal(a: number, ...others: number[]): void {
     for (const b of others) {
       this.world.network.unblock(a as PeerId, b as PeerId)
       this.world.network.unblock(b as PeerId, a as PeerId)
@@ -218,36 +218,36 @@ export class Script {
 
   // --- clients
 
-  client(at: number): Teller {
-    const teller = new Teller(this.world, () => this.leader)
-    this.#tellers.push(teller)
-    this.attach(teller, at)
-    return teller
+  client(at: number): Writer {
+    const writer = new Writer(this.world, () => this.leader)
+    this.#writers.push(writer)
+    this.attach(writer, at)
+    return writer
   }
-  attach(teller: Teller, at: number): void {
+  attach(writer: Writer, at: number): void {
     this.serving(at)
-    teller.attach(this.peer(at))
-    this.until(`a client is attached to ${at}`, () => teller.attached)
+    writer.attach(this.peer(at))
+    this.until(`a client is attached to ${at}`, () => writer.attached)
   }
   /** Makes writes one after another and waits for each answer. */
-  writes(teller: Teller, count: number): void {
-    for (let left = count; left > 0; left--) this.answered(teller.write())
+  writes(writer: Writer, count: number): void {
+    for (let left = count; left > 0; left--) this.answered(writer.write())
   }
   answered(call: Call): void {
     this.until(`${call.request.kind} is answered`, () => call.outcome?.kind === 'answered')
   }
   /** The zxid of a write that was answered. */
-  placeOf(call: Call): Zxid {
+  zxidOf(call: Call): Zxid {
     if (call.outcome?.kind !== 'answered') throw new Error('it was not answered')
     return call.outcome.zxid
   }
   /** Makes writes that only the leader has: its proposals are held back, or lost if it fails. Returns the last zxid. */
-  writeAlone(teller: Teller, count: number): Zxid {
+  writeAlone(writer: Writer, count: number): Zxid {
     const { leader } = this
     const before = this.lastOn(leader!)
     for (const { id, isUp } of this.world.peers.values())
       if (isUp && id !== leader) this.holdLink(leader!, id, ['proposal'])
-    for (let left = count; left > 0; left--) teller.write()
+    for (let left = count; left > 0; left--) writer.write()
     this.until('the leader has logged them', () => this.lastOn(leader!).counter === before.counter + count)
     const last = this.lastOn(leader!)
     this.reached('no other peer has them', !this.isCommitted(last))
@@ -287,8 +287,8 @@ export class Script {
     const last = this.client(this.leader!)
     const call = last.write()
     this.soon('L2', 'a write is answered at the end', () => call.outcome?.kind === 'answered')
-    for (const teller of this.#tellers) teller.leave()
-    this.soon('L2', 'every client ends', () => this.#tellers.every(each => each.gone))
+    for (const writer of this.#writers) writer.leave()
+    this.soon('L2', 'every client ends', () => this.#writers.every(each => each.gone))
     world.run(world.now + 2 * world.protocol.sessionTimeoutMaxMs)
     converged(world)
     close(world, { stopRestarting: () => {} })

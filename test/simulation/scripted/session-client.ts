@@ -14,12 +14,12 @@ import type { Script } from './script.js'
 
 const PING_MS = 100
 
-export interface GuestOptions {
+export interface SessionClientOptions {
   readonly embedded?: boolean
   readonly timeoutMs?: number
 }
 
-export class Guest {
+export class SessionClient {
   readonly events: string[] = []
   readonly client: SimulatedClient
   /** The error code of the last detachment. */
@@ -30,7 +30,7 @@ export class Guest {
   #left = false
   #serial = 0
 
-  constructor(script: Script, at: number, { embedded = false, timeoutMs = 4000 }: GuestOptions = {}) {
+  constructor(script: Script, at: number, { embedded = false, timeoutMs = 4000 }: SessionClientOptions = {}) {
     this.#script = script
     const { world } = script
     this.client = world.client({ embedded, timeoutMs, keepsCounting: true })

@@ -13,7 +13,7 @@ import type { World } from '../world/world.js'
 
 const PING_MS = 150
 
-export class Teller {
+export class Writer {
   readonly #world: World
   readonly #client: SimulatedClient
   readonly #leader: () => number | undefined

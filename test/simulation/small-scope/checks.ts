@@ -32,10 +32,10 @@ export function check(state: State): void {
   }
   for (const [index, { epoch, session }] of asked.entries()) {
     if (session === undefined) continue
-    const place = chain.find(({ txn }) => txn.kind === 'createSession' && txn.session === session)
-    if (place === undefined) throw new Violation('Z20', `client ${index + 1} has a session that no peer has applied`)
-    if (place.zxid.epoch < epoch)
-      throw new Violation('Z24', `client ${index + 1} asked in epoch ${epoch} and was answered in ${place.zxid.epoch}`)
+    const entry = chain.find(({ txn }) => txn.kind === 'createSession' && txn.session === session)
+    if (entry === undefined) throw new Violation('Z20', `client ${index + 1} has a session that no peer has applied`)
+    if (entry.zxid.epoch < epoch)
+      throw new Violation('Z24', `client ${index + 1} asked in epoch ${epoch} and was answered in ${entry.zxid.epoch}`)
   }
 }
 

@@ -55,7 +55,7 @@ interface Frame {
 }
 
 /** The number of new states before the search restarts elsewhere. */
-const PATIENCE = 500
+const RESTART_AFTER_STATES = 500
 /** Without this limit, peers that connect and disconnect forever would make an endless path. */
 const DEPTH_MAX = 400
 /**
@@ -127,7 +127,9 @@ export function search({ scope, states: wanted, seed, all = false }: SearchOptio
         push(state, last)
       }
       last = ''
-      const until = all ? Number.POSITIVE_INFINITY : known.size + (scope.changes === 0 ? PATIENCE : PATIENCE / 5)
+      const until = all
+        ? Number.POSITIVE_INFINITY
+        : known.size + (scope.changes === 0 ? RESTART_AFTER_STATES : RESTART_AFTER_STATES / 5)
       const depthMax = all || scope.changes === 0 ? DEPTH_MAX : stack.length + 1 + random.below(CHANGE_DEPTH)
       while (stack.length > 0 && known.size < until) {
         if (known.size >= wanted) return result()

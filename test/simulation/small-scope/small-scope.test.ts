@@ -4,8 +4,8 @@ import { expect } from 'chai'
 
 /** Runs the search in a separate process, because open-fields.mjs changes the cores there. */
 function search(...args: readonly string[]): { readonly status: number | null; readonly said: string } {
-  const place = (name: string) => fileURLToPath(new URL(name, import.meta.url))
-  const command = ['--import', 'tsx', '--import', place('./open-fields.mjs'), place('./main.ts'), ...args]
+  const pathOf = (name: string) => fileURLToPath(new URL(name, import.meta.url))
+  const command = ['--import', 'tsx', '--import', pathOf('./open-fields.mjs'), pathOf('./main.ts'), ...args]
   const { status, stdout, stderr } = spawnSync(process.execPath, command, { encoding: 'utf8' })
   return { status, said: `${stdout}${stderr}` }
 }

@@ -30,12 +30,12 @@ import {
   type DiskOperation,
   type End,
   type Event,
+  endOf,
   idsOf,
   keyOf,
   type Link,
   PAIRS,
   type PeerState,
-  placeOf,
   type Scope,
   type State,
   type Stream,
@@ -201,20 +201,20 @@ export class SmallWorld {
     const peer = state.peers[id - 1]!
     switch (effect.kind) {
       case 'send': {
-        const place = placeOf(state, id, effect.link)
-        if (place === undefined) return state
-        const other = state.links[place.index]![1 - place.side]!
+        const end = endOf(state, id, effect.link)
+        if (end === undefined) return state
+        const other = state.links[end.index]![1 - end.side]!
         if (!other.open || other.broken) return state
-        return changeEnd(state, place.index, 1 - place.side, { coming: [...other.coming, effect.message] })
+        return changeEnd(state, end.index, 1 - end.side, { coming: [...other.coming, effect.message] })
       }
       case 'disconnect': {
-        const place = placeOf(state, id, effect.link)
-        if (place === undefined) return state
-        const closed = changeEnd(state, place.index, place.side, { open: false, coming: [] })
-        const other = PAIRS[place.index]![1 - place.side]!
+        const end = endOf(state, id, effect.link)
+        if (end === undefined) return state
+        const closed = changeEnd(state, end.index, end.side, { open: false, coming: [] })
+        const other = PAIRS[end.index]![1 - end.side]!
         const rest = closed.peers[id - 1]!.streams.filter(each => each.link !== effect.link)
         const quiet = change(closed, id, { streams: rest })
-        return this.#input(tidy(quiet, place.index), id, `unlinked ${effect.link}`, {
+        return this.#input(tidy(quiet, end.index), id, `unlinked ${effect.link}`, {
           kind: 'unlinked',
           peer: other,
           link: effect.link,

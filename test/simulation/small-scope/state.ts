@@ -115,7 +115,7 @@ export function tidy(state: State, index: number): State {
 }
 
 /** Where this peer's end of a link is. Undefined once it is closed. */
-export function placeOf(
+export function endOf(
   state: State,
   id: PeerId,
   link: LinkId,

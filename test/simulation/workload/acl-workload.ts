@@ -16,7 +16,7 @@ const NEAR = { scheme: 'ip', id: '10.0.0.7' }
 const FAR = { scheme: 'ip', id: '10.128.0.7' }
 
 /** The identities that a client may begin with. */
-export const somebody: readonly Identities[] = [TRUSTED, [], [ALICE], [BOB], [NEAR], [FAR], [FAR, BOB]]
+export const initialIdentities: readonly Identities[] = [TRUSTED, [], [ALICE], [BOB], [NEAR], [FAR], [FAR, BOB]]
 
 export class AclRequests {
   readonly #random: SeededRandom

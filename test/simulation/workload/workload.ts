@@ -20,7 +20,7 @@ import type { Scenario } from '../scenario.js'
 import type { Call, ClientOwner, SimulatedClient } from '../world/simulated-client.js'
 import type { SimulatedPeer } from '../world/simulated-peer.js'
 import type { World } from '../world/world.js'
-import { AclRequests, somebody } from './acl-workload.js'
+import { AclRequests, initialIdentities } from './acl-workload.js'
 import { LifetimeRequests, QuotaRequests, type Requests } from './requests.js'
 
 const PATHS = ['/a', '/b', '/a/x', '/a/y', '/b/z', '/a/x/deep']
@@ -42,7 +42,7 @@ export class Workload {
       // of the client.
       const keepsCounting = random.chance(0.5) || scenario.acl || scenario.localSessions !== undefined
       const acl = scenario.acl ? new SeededRandom(scenario.world.seed, `acl of actor ${index}`) : undefined
-      const identities = acl === undefined || index === 0 ? TRUSTED : acl.pick(somebody)
+      const identities = acl === undefined || index === 0 ? TRUSTED : acl.pick(initialIdentities)
       const readOnly = scenario.localSessions !== undefined && index % 2 === 0
       const client = world.client({ embedded, timeoutMs, keepsCounting, identities, readOnly })
       const home = random.pick([...world.peers.values()])

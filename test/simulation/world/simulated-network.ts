@@ -20,7 +20,7 @@ export interface NetworkOptions {
   readonly redialMs: () => number
 }
 
-export interface NetworkPorts {
+export interface NetworkDependencies {
   readonly random: SeededRandom
   readonly now: () => number
   readonly after: (delayMs: number, run: () => void) => void
@@ -56,7 +56,7 @@ const OPEN = { clogged: false, readEveryMs: 0, readableAt: 0 }
 
 export class SimulatedNetwork {
   readonly #options: NetworkOptions
-  readonly #ports: NetworkPorts
+  readonly #dependencies: NetworkDependencies
   readonly #peers: readonly PeerId[]
   readonly #ends = new Map<LinkId, End>()
   /** The end that a peer uses towards another. */
@@ -70,10 +70,10 @@ export class SimulatedNetwork {
   #lastLink = 0
   #closed = false
 
-  constructor(peers: readonly PeerId[], options: NetworkOptions, ports: NetworkPorts) {
+  constructor(peers: readonly PeerId[], options: NetworkOptions, dependencies: NetworkDependencies) {
     this.#peers = peers
     this.#options = options
-    this.#ports = ports
+    this.#dependencies = dependencies
   }
 
   // --- what the peers do
@@ -91,12 +91,15 @@ export class SimulatedNetwork {
     const { other } = end
     if (other.state === 'closed') {
       // The other side answers with a reset.
-      if (!this.#isBlocked(end)) this.#ports.after(this.#options.delayMs(), () => this.#close(end))
+      if (!this.#isBlocked(end)) this.#dependencies.after(this.#options.delayMs(), () => this.#close(end))
       return
     }
-    const due = Math.max(other.lastDue, this.#ports.now() + this.#options.delayMs())
+    const due = Math.max(other.lastDue, this.#dependencies.now() + this.#options.delayMs())
     other.lastDue = due
-    other.incoming.push({ due, parcel: parcel.kind === 'snapshotImage' ? parcel : this.#ports.handedOver(parcel) })
+    other.incoming.push({
+      due,
+      parcel: parcel.kind === 'snapshotImage' ? parcel : this.#dependencies.handedOver(parcel),
+    })
     if (other.incoming.length === 1) this.#pumpAt(other, due)
   }
 
@@ -106,7 +109,7 @@ export class SimulatedNetwork {
   disconnect(link: LinkId): void {
     const end = this.#ends.get(link)
     if (end === undefined) return
-    this.#closeOther(end, this.#ports.random.chance(0.2))
+    this.#closeOther(end, this.#dependencies.random.chance(0.2))
     this.#close(end)
   }
 
@@ -116,8 +119,8 @@ export class SimulatedNetwork {
   reset(a: PeerId, b: PeerId, halfOpenMs: number): boolean {
     const end = this.#current.get(key(a, b))
     if (end === undefined || end.state !== 'open') return false
-    this.#ports.after(this.#options.delayMs(), () => this.#close(end))
-    this.#ports.after(this.#options.delayMs() + halfOpenMs, () => this.#close(end.other))
+    this.#dependencies.after(this.#options.delayMs(), () => this.#close(end))
+    this.#dependencies.after(this.#options.delayMs() + halfOpenMs, () => this.#close(end.other))
     return true
   }
 
@@ -174,7 +177,7 @@ export class SimulatedNetwork {
     for (const end of [...this.#ends.values()]) {
       if (end.peer !== peer) continue
       if (!silently) this.#closeOther(end, true)
-      else this.#ports.after(this.#ports.random.between(0, KEEPALIVE_MS), () => this.#close(end.other))
+      else this.#dependencies.after(this.#dependencies.random.between(0, KEEPALIVE_MS), () => this.#close(end.other))
       this.#forget(end)
       if (this.#current.get(key(end.peer, end.remote)) === end) this.#current.delete(key(end.peer, end.remote))
     }
@@ -195,11 +198,16 @@ export class SimulatedNetwork {
     const name = key(dialler, remote)
     if (this.#closed || this.#dialling.has(name)) return
     this.#dialling.add(name)
-    this.#ports.after(this.#options.redialMs(), () => {
+    this.#dependencies.after(this.#options.redialMs(), () => {
       this.#dialling.delete(name)
-      if (!this.#ports.isUp(dialler) || this.#ports.isOff?.(remote) || this.#current.get(name) !== undefined) return
+      if (
+        !this.#dependencies.isUp(dialler) ||
+        this.#dependencies.isOff?.(remote) ||
+        this.#current.get(name) !== undefined
+      )
+        return
       const isCut = this.#blocked.has(name) || this.#blocked.has(key(remote, dialler))
-      if (this.#ports.isUp(remote) && !isCut && this.shakesHands(dialler, remote)) this.#connect(dialler, remote)
+      if (this.#dependencies.isUp(remote) && !isCut && this.shakesHands(dialler, remote)) this.#connect(dialler, remote)
       else this.#dialLater(dialler, remote)
     })
   }
@@ -210,7 +218,7 @@ export class SimulatedNetwork {
     end.other = other
     other.other = end
     this.#current.set(key(dialler, remote), end)
-    for (const each of [end, other]) this.#ports.after(this.#options.delayMs(), () => this.#open(each))
+    for (const each of [end, other]) this.#dependencies.after(this.#options.delayMs(), () => this.#open(each))
   }
 
   #end(peer: PeerId, remote: PeerId): End {
@@ -229,12 +237,12 @@ export class SimulatedNetwork {
     this.#current.set(name, end)
     if (end.state !== 'pending') return
     end.state = 'open'
-    this.#ports.deliver(end.peer, { kind: 'linked', peer: end.remote, link: end.link })
+    this.#dependencies.deliver(end.peer, { kind: 'linked', peer: end.remote, link: end.link })
     this.#pump(end)
   }
 
   #pumpAt(end: End, at: number): void {
-    this.#ports.after(Math.max(0, at - this.#ports.now()), () => this.#pump(end))
+    this.#dependencies.after(Math.max(0, at - this.#dependencies.now()), () => this.#pump(end))
   }
 
   #pump(end: End): void {
@@ -242,19 +250,19 @@ export class SimulatedNetwork {
       const next = end.incoming[0]
       if (next === undefined || end.clogged || this.#blocked.has(key(end.remote, end.peer))) return
       const due = Math.max(next.due, end.readableAt)
-      if (due > this.#ports.now()) return this.#pumpAt(end, due)
+      if (due > this.#dependencies.now()) return this.#pumpAt(end, due)
       if (this.holds(end.remote, end.peer, next.parcel)) return
       end.incoming.shift()
       end.readableAt = end.readEveryMs === 0 ? 0 : due + end.readEveryMs
       const { parcel } = next
-      if (parcel.kind === 'snapshotImage') this.#ports.deliverImage(end.peer, end.link, parcel.image)
-      else this.#ports.deliver(end.peer, { kind: 'message', link: end.link, message: parcel })
+      if (parcel.kind === 'snapshotImage') this.#dependencies.deliverImage(end.peer, end.link, parcel.image)
+      else this.#dependencies.deliver(end.peer, { kind: 'message', link: end.link, message: parcel })
     }
   }
 
   /** The other end will notice, after the messages in flight or without them. */
   #closeOther({ other }: End, abruptly: boolean): void {
-    const { now, after } = this.#ports
+    const { now, after } = this.#dependencies
     const wait = abruptly ? this.#options.delayMs() : Math.max(other.lastDue - now(), 0) + this.#options.delayMs()
     const patience = now() + KEEPALIVE_MS
     const attempt = (): void => {
@@ -273,8 +281,8 @@ export class SimulatedNetwork {
     this.#forget(end)
     const name = key(end.peer, end.remote)
     if (this.#current.get(name) === end) this.#current.delete(name)
-    this.#ports.linkClosed(end.peer, end.link)
-    if (opened) this.#ports.deliver(end.peer, { kind: 'unlinked', peer: end.remote, link: end.link })
+    this.#dependencies.linkClosed(end.peer, end.link)
+    if (opened) this.#dependencies.deliver(end.peer, { kind: 'unlinked', peer: end.remote, link: end.link })
     if (end.peer > end.remote) this.#dialLater(end.peer, end.remote)
   }
 

@@ -11,7 +11,7 @@ import { OPEN_ACL_UNSAFE } from '../../../../lib/model/tree/acl.js'
 import type { Call, ClientEvent } from '../../world/simulated-client.js'
 import type { World, WorldObserver } from '../../world/world.js'
 import { Violation } from '../violation.js'
-import { type HistoryCall, type Judgement, judge } from './linearizability.js'
+import { checkLinearizable, type HistoryCall, type SearchResult } from './linearizability.js'
 
 const CALLS_MAX = 150
 const STATES_MAX = 5000
@@ -31,7 +31,7 @@ export class CallHistory implements WorldObserver {
   readonly #calls = new Map<Call, { -readonly [K in keyof HistoryCall]: HistoryCall[K] }>()
   #moment = 0
   #open = true
-  judgement: Judgement | undefined
+  judgement: SearchResult | undefined
 
   constructor(world: World) {
     world.observe(this)
@@ -49,17 +49,17 @@ export class CallHistory implements WorldObserver {
   }
 
   atEnd(): void {
-    if (this.#open) this.#judge()
+    if (this.#open) this.#verify()
   }
 
   #called(call: Call): void {
     const { request, session } = call
     if (!isKnown(request)) {
-      if (!changesNothing(request)) this.#judge()
+      if (!changesNothing(request)) this.#verify()
       return
     }
     this.#calls.set(call, { session, request, invoked: this.#moment, returned: undefined, response: undefined })
-    if (this.#calls.size === CALLS_MAX) this.#judge()
+    if (this.#calls.size === CALLS_MAX) this.#verify()
   }
 
   #returned(call: Call): void {
@@ -73,9 +73,9 @@ export class CallHistory implements WorldObserver {
       this.#calls.delete(call)
   }
 
-  #judge(): void {
+  #verify(): void {
     this.#open = false
-    this.judgement = judge(this.calls, STATES_MAX)
+    this.judgement = checkLinearizable(this.calls, STATES_MAX)
     if (this.judgement === 'not linearizable')
       throw new Violation('C1', `no order of the first ${this.#calls.size} calls explains their answers`)
   }

@@ -16,7 +16,7 @@ import type { WorldObserver } from '../../world/world.js'
 import { type Committed, type Ledger, type LedgerListener, zxidKey } from '../ledger.js'
 import { LifetimeChecker, NO_SESSION } from '../lifetimes.js'
 import { Violation } from '../violation.js'
-import { isRefusedEagerly, judgeEagerRefusal } from './eager-refusals.js'
+import { checkEagerRefusal, isRefusedEagerly } from './eager-refusals.js'
 import { mayDo, shown } from './model-access.js'
 import { isMortal, type ModelOutcome, ModelTree } from './model-tree.js'
 
@@ -81,12 +81,12 @@ export class CallChecker implements WorldObserver, LedgerListener {
     if (txn.kind === 'closeSession') {
       this.#closed.set(session, zxid)
       this.model.close(session, zxidKey(zxid))
-    } else this.#judge(entry, session, cxid)
+    } else this.#checkDecision(entry, session, cxid)
     this.#compareTrees(entry)
   }
 
   /** C1, C9 to C11: the leader decides as the model does. */
-  #judge({ proposal }: Committed, session: SessionId, cxid: number): void {
+  #checkDecision({ proposal }: Committed, session: SessionId, cxid: number): void {
     const { zxid, txn } = proposal
     const candidates = (this.#calls.get(session)?.get(cxid) ?? []).filter(call => fits(call.request, txn))
     const call = candidates.find(each => this.#versionsMatch(each.request)) ?? candidates[0]
@@ -247,7 +247,7 @@ export class CallChecker implements WorldObserver, LedgerListener {
     const { zxid, response } = outcome
     if (this.#expired.has(session)) throw new Violation('C16', `a call of ${session} succeeds after it expired`)
     if (isRefusedEagerly(this.#ledger, request, zxid, response)) {
-      judgeEagerRefusal(call, response, this.#ledger, this.model)
+      checkEagerRefusal(call, response, this.#ledger, this.model)
       this.#refused.push(call)
       return
     }

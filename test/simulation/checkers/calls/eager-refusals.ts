@@ -20,7 +20,7 @@ export function isRefusedEagerly(ledger: Ledger, request: Request, zxid: Zxid, r
   return ['NO_AUTH', 'INVALID_ACL'].includes(response.code) && wishOf(request) !== undefined
 }
 
-export function judgeEagerRefusal(
+export function checkEagerRefusal(
   { request, identities, seen, session, cxid }: Call,
   response: Response,
   ledger: Ledger,

@@ -11,7 +11,7 @@ import { changeScenario, scenarioOf } from '../../scenario.js'
 import { Workload } from '../../workload/workload.js'
 import { World } from '../../world/world.js'
 import { CallHistory } from './call-history.js'
-import { type HistoryCall, judge } from './linearizability.js'
+import { checkLinearizable, type HistoryCall } from './linearizability.js'
 
 type Part = Pick<HistoryCall, 'request' | 'response'>
 
@@ -97,7 +97,7 @@ describe('search for an order of calls', () => {
   }
   for (const [what, history] of Object.entries(orders)) {
     it(`finds one: ${what}`, () => {
-      expect(judge(history)).to.equal('linearizable')
+      expect(checkLinearizable(history)).to.equal('linearizable')
     })
   }
 
@@ -160,7 +160,7 @@ describe('search for an order of calls', () => {
   }
   for (const [what, history] of Object.entries(disorders)) {
     it(`C1: finds none when ${what}`, () => {
-      expect(judge(history)).to.equal('not linearizable')
+      expect(checkLinearizable(history)).to.equal('not linearizable')
     })
   }
 
@@ -169,7 +169,7 @@ describe('search for an order of calls', () => {
       call('a', index + 10, undefined, set('/x', `${index}`, -1, 0)),
     )
     const history = [...inTurn(['a', create('/x', '1')]), ...lost, call('b', 30, 31, get('/x', 'nobody wrote', 3))]
-    expect(judge(history, 200)).to.equal('undecided')
+    expect(checkLinearizable(history, 200)).to.equal('undecided')
   })
 
   describe('in a run, as the only checker', function () {

@@ -21,11 +21,11 @@ export interface HistoryCall {
   readonly response: Response | undefined
 }
 
-export type Judgement = 'linearizable' | 'not linearizable' | 'undecided'
+export type SearchResult = 'linearizable' | 'not linearizable' | 'undecided'
 
 /** @param statesMax the search gives up as undecided after this many states. */
-export function judge(history: readonly HistoryCall[], statesMax = 20_000): Judgement {
-  return new Search(history, statesMax).judge()
+export function checkLinearizable(history: readonly HistoryCall[], statesMax = 20_000): SearchResult {
+  return new Search(history, statesMax).checkLinearizable()
 }
 
 /** The number of calls done in each session, the unanswered writes that were used, and the resulting tree. */
@@ -60,7 +60,7 @@ class Search {
    * The first choice at each state is usually right, and a wrong one may show only much later. So the search follows
    * first choices to their end, then takes one other choice on the way, then two (limited discrepancy search).
    */
-  judge(): Judgement {
+  checkLinearizable(): SearchResult {
     const begin: State = {
       done: this.#queues.map(() => 0),
       used: this.#unknown.map(() => false),

@@ -47,7 +47,7 @@ export interface ZnodeState {
   readonly mark: LifetimeMark | undefined
 }
 
-export interface ChainPorts {
+export interface ChainDependencies {
   /** The last zxid that is durable on the peer's disk. */
   readonly durable: (peer: PeerId) => Zxid
   /** A value takes effect. */
@@ -76,13 +76,13 @@ export class Chain implements PeerObserver {
   /** The last proposal of any peer, committed or not. */
   proposed = 0n
   readonly closedSessions = new Map<bigint, bigint>()
-  readonly #ports: ChainPorts
+  readonly #dependencies: ChainDependencies
   readonly #index = new Map<bigint, number>()
   readonly #records = new Map<PeerId, PeerRecord>()
   readonly #past = new Map<string, { readonly at: bigint; readonly state: ZnodeState | undefined }[]>()
 
-  constructor(ports: ChainPorts) {
-    this.#ports = ports
+  constructor(dependencies: ChainDependencies) {
+    this.#dependencies = dependencies
     for (const [path] of this.ref.tree.entries()) this.#remember(path, 0n)
   }
 
@@ -137,8 +137,8 @@ export class Chain implements PeerObserver {
 
   stepped(peer: PeerId, core: SteppedCore, input: Input, _now: Now, effects: readonly Effect[]): void {
     const record = this.#records.get(peer)!
-    if (input.kind === 'logged' && isAfter(input.zxid, this.#ports.durable(peer))) {
-      const where = `its disk ends at ${formatZxid(this.#ports.durable(peer))}`
+    if (input.kind === 'logged' && isAfter(input.zxid, this.#dependencies.durable(peer))) {
+      const where = `its disk ends at ${formatZxid(this.#dependencies.durable(peer))}`
       throw new Violation('Z17', `peer ${peer} counts ${formatZxid(input.zxid)} as durable, ${where}`)
     }
     if (input.kind === 'snapshotInstalled') {
@@ -190,18 +190,18 @@ export class Chain implements PeerObserver {
       const where = `the committed sequence ends at ${formatZxid(this.last)}`
       throw new Violation('Z8', `peer ${peer} delivers ${formatZxid(proposal.zxid)}, but ${where}`)
     }
-    for (const token of this.#ports.valuesRepeat ? [] : tokensOf(proposal.txn)) {
+    for (const token of this.#dependencies.valuesRepeat ? [] : tokensOf(proposal.txn)) {
       const before = this.tokens.get(token)
       if (before !== undefined)
         throw new Violation('C1', `the write of ${token} takes effect at ${before} and at ${zxid}`)
       this.tokens.set(token, zxid)
-      this.#ports.wrote?.(token, zxid)
+      this.#dependencies.wrote?.(token, zxid)
     }
     const { changes, closedSession } = applyTxn(this.ref, proposal)
     const session = sessionIdToBigint(proposal.session)
     if (closedSession !== undefined) this.closedSessions.set(sessionIdToBigint(closedSession), zxid)
     this.#index.set(zxid, this.entries.length)
-    const entry = { proposal, zxid, session, changes, atMs: this.#ports.now?.() ?? 0 }
+    const entry = { proposal, zxid, session, changes, atMs: this.#dependencies.now?.() ?? 0 }
     this.entries.push(entry)
     const touched = new Set<string>()
     for (const { path, type } of changes) {
@@ -213,7 +213,7 @@ export class Chain implements PeerObserver {
     for (const path of touched) this.#remember(path, zxid)
     const closed = closedSession && sessionIdToBigint(closedSession)
     this.rules.committed({ zxid, session, cxid: proposal.cxid, changes, closed }, this.ref)
-    this.#ports.committed?.(entry)
+    this.#dependencies.committed?.(entry)
   }
 
   #remember(path: string, at: bigint): void {

@@ -142,7 +142,7 @@ export class EventHistory {
    */
   #happened({ changes, zxid }: Committed): { readonly what: string; readonly may: boolean | undefined }[] {
     const { path: root, recursive } = this.observed
-    const { proved } = this.#session.standing
+    const { proved } = this.#session.facts
     const lastOf = (gone: string) => changes.find(({ type, path }) => type === 'deleted' && path === gone)?.acl
     return changes.flatMap(({ type, path, acl }) => {
       const self = path === root || (recursive && path.startsWith(`${root}/`))

@@ -25,7 +25,7 @@ const FIRST_VOTERS = 5
 const MACHINES = 6
 const CHANGES = 6
 /** Enough for an election, if one is possible. */
-const PATIENCE_MS = 3000
+const WAIT_MAX_MS = 3000
 
 export async function changeLists(seed: number): Promise<ListChanges> {
   const driver = new VirtualDriver(new VirtualTime())
@@ -124,7 +124,7 @@ class Changes {
       const serving = running.filter(({ opened }) => opened!.status.serving)
       return serving.length > 0 && (!all || serving.length === running.length)
     }
-    return this.#ensemble.until(serves, PATIENCE_MS).then(
+    return this.#ensemble.until(serves, WAIT_MAX_MS).then(
       () => true,
       error => {
         if (hasCode(error, 'OPERATION_TIMEOUT')) return false

@@ -44,20 +44,25 @@ export class PastStates {
     const history = past.of(TRUSTED)
     const path = this.#random.pick(this.#paths)
     const [one, other] = [this.#random.pick(applied).zxid, this.#random.pick(applied).zxid]
-    this.#judge(parts, one, history.at(path, zxidFromBigint(one)), found => {
+    this.#verify(parts, one, history.at(path, zxidFromBigint(one)), found => {
       const wrong = differs(this.#chain.before(path, one), found)
       if (found !== undefined) this.compared += 1
       return wrong && `${path} after ${one}: ${wrong}`
     })
     const [from, to] = one < other ? [one, other] : [other, one]
-    this.#judge(parts, from, history.differences('/', zxidFromBigint(from), zxidFromBigint(to)), found => {
+    this.#verify(parts, from, history.differences('/', zxidFromBigint(from), zxidFromBigint(to)), found => {
       const told = found.map(each => each.path).join()
       const wanted = this.#differences(from, to).join()
       return told === wanted ? undefined : `from ${from} to ${to} ${told} differ, not ${wanted}`
     })
   }
 
-  #judge<R>(parts: PeerHost['parts'], from: bigint, answer: Promise<R>, wrong: (found: R) => string | undefined): void {
+  #verify<R>(
+    parts: PeerHost['parts'],
+    from: bigint,
+    answer: Promise<R>,
+    wrong: (found: R) => string | undefined,
+  ): void {
     const report = (what: string): void => this.#verdict.report('C23', what)
     const count = (more: number): void => void this.#open.set(parts, (this.#open.get(parts) ?? 0) + more)
     count(1)

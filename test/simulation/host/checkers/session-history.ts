@@ -18,8 +18,8 @@ import {
   type Knowledge,
   READS,
   type ReadResults,
-  type Standing,
-  trustedStanding,
+  type SessionFacts,
+  trustedFacts,
 } from '../host-call.js'
 import { AccessHistory } from './access-history.js'
 import type { Chain, ZnodeState } from './chain.js'
@@ -35,7 +35,7 @@ export class SessionHistory {
   readonly calls: HostCall[] = []
   /** The client has reported SESSION_EXPIRED or CLOSED. */
   expired = false
-  readonly standing: Standing
+  readonly facts: SessionFacts
   readonly #chain: Chain
   readonly #knowledge: Knowledge
   readonly #access: AccessHistory
@@ -55,13 +55,13 @@ export class SessionHistory {
     beganAt: number,
     chain: Chain,
     knowledge: Knowledge,
-    standing: Standing = trustedStanding(),
+    facts: SessionFacts = trustedFacts(),
     renews = false,
   ) {
     this.name = name
-    this.standing = standing
+    this.facts = facts
     this.renews = renews
-    this.#access = new AccessHistory(chain, standing.proved)
+    this.#access = new AccessHistory(chain, facts.proved)
     this.id = id
     this.timeoutMs = timeoutMs
     this.beganAt = beganAt
@@ -89,7 +89,7 @@ export class SessionHistory {
   /** S11: the former session is over for the whole ensemble. */
   renewed({ id, timeoutMs }: SessionInfo, now: number): void {
     // The ensemble does not know of local sessions.
-    const isOver = this.standing.local !== undefined || this.#chain.closedSessions.has(this.id)
+    const isOver = this.facts.local !== undefined || this.#chain.closedSessions.has(this.id)
     if (!this.#isBetween || id === this.id || !isOver)
       throw new Violation('S11', `${this.name} has session ${id}, and ${this.id} has not ended`)
     this.#isBetween = false
@@ -142,7 +142,7 @@ export class SessionHistory {
     }
     if (code === 'NO_AUTH')
       return this.#access.refused(this.#what(call), READS.has(call.kind) ? 'C5' : 'C1', call.needs, this.#lastSeen)
-    if (code === 'NOT_READ_ONLY' && !this.standing.readOnly)
+    if (code === 'NOT_READ_ONLY' && !this.facts.readOnly)
       throw new Violation('C15', `${this.#what(call)} is refused: ${code}, though a peer with a leader serves it`)
     const own = code === 'none' && error.message === 'of the application'
     if (!EXPECTED.has(code) && !own && !this.#isToBeExpected(code, call))
@@ -150,7 +150,7 @@ export class SessionHistory {
   }
 
   #isToBeExpected(code: string, { kind, ownAcl, fresh, atLeast }: HostCall): boolean {
-    const { proved, lied, local } = this.standing
+    const { proved, lied, local } = this.facts
     if (code === 'AUTH_FAILED') return lied
     if (code === 'INVALID_ACL') return ownAcl && proved.certain().every(({ scheme }) => scheme !== 'digest')
     if (code === 'EPHEMERAL_ON_LOCAL_SESSION') return local === 'never upgraded'
@@ -167,7 +167,7 @@ export class SessionHistory {
     // A call of several steps settles some microtasks after its last answer. The expiry may be reported in between.
     if (isOfEnded && !(call.composite && call.session === this.#justEnded))
       throw new Violation('C16', `${this.#what(call)} succeeds after the session has expired`)
-    if (this.standing.readOnly && !READS.has(call.kind))
+    if (this.facts.readOnly && !READS.has(call.kind))
       throw new Violation('C15', `${this.#what(call)} succeeds at a peer without a leader`)
     if (!call.composite)
       for (const earlier of this.#open)
@@ -205,7 +205,7 @@ export class SessionHistory {
         return this.#changedAcl(call, result as Stat)
       case 'addAuth':
         if (call.proof === undefined) throw new Violation('C5', `${this.#what(call)} is believed`)
-        this.standing.proved.accepted(call.proof, this.#chain.entries.at(-1)?.zxid ?? 0n)
+        this.facts.proved.accepted(call.proof, this.#chain.entries.at(-1)?.zxid ?? 0n)
         return
       case 'whoAmI':
         return this.#isKnownAs(call, result as readonly ClientIdentity[])
@@ -364,7 +364,7 @@ export class SessionHistory {
 
   /** The answer names all identities that the session has proved, and no others. */
   #isKnownAs(call: HostCall, known: readonly ClientIdentity[]): void {
-    const { proved } = this.standing
+    const { proved } = this.facts
     const names = (of: readonly { scheme: string; id: string }[]): string[] =>
       of.map(({ scheme, id }) => `${scheme} ${scheme === 'digest' ? id.split(':', 1)[0] : id}`)
     const found = known.map(({ scheme, user }) => `${scheme} ${user}`)
@@ -390,7 +390,7 @@ export class SessionHistory {
       const state = this.#chain.before(path, at)
       if (hasCode(result, 'NO_NODE')) return state === undefined
       if (state === undefined) return false
-      if (hasCode(result, 'NO_AUTH')) return this.standing.proved.may(state.acl, Permission.READ) !== true
+      if (hasCode(result, 'NO_AUTH')) return this.facts.proved.may(state.acl, Permission.READ) !== true
       if (result instanceof Error || !this.#mayRead(state)) return false
       if ('children' in result)
         return result.children.join() === state.children.join() && differing(state.stat, result.stat) === undefined

@@ -70,7 +70,7 @@ export class StreamHistory {
         this.end = error.code
         if (
           (error.code === 'SESSION_EXPIRED' && !session.renews) ||
-          (error.code === 'AUTH_FAILED' && session.standing.lied)
+          (error.code === 'AUTH_FAILED' && session.facts.lied)
         )
           return
         if (error.code === 'NO_AUTH' && this.#mayBeRefused) return
@@ -142,7 +142,7 @@ export class StreamHistory {
       if (!state.stale)
         throw new Violation('C5', `${this} begins with the state at ${state.zxid}, when its session had seen ${since}`)
     }
-    if (!this.#session.standing.proved.trusted) return
+    if (!this.#session.facts.proved.trusted) return
     const said = 'znodes' in state ? [...state.znodes].map(([path, znode]) => this.#saidOf(path, znode)) : undefined
     if (said === undefined) {
       const then = this.#inChain(path => this.#chain.before(path, since))
@@ -165,7 +165,7 @@ export class StreamHistory {
 
   /** Also true if the permission is uncertain. */
   #mayRead(acl: Acl): boolean {
-    return this.#session.standing.proved.may(acl, Permission.READ) !== false
+    return this.#session.facts.proved.may(acl, Permission.READ) !== false
   }
 
   /**
@@ -173,17 +173,17 @@ export class StreamHistory {
    * subtree, one part is enough.
    */
   get #mayBeRefused(): boolean {
-    const { standing, lastSeen } = this.#session
-    if (standing.proved.trusted) return false
+    const { facts, lastSeen } = this.#session
+    if (facts.proved.trusted) return false
     if (this.kind === 'subtree$') return true
     const refuses = (acl: Acl | undefined): boolean =>
-      acl !== undefined && standing.proved.may(acl, Permission.READ) !== true
+      acl !== undefined && facts.proved.may(acl, Permission.READ) !== true
     return this.#chain.wasSince(this.path, lastSeen, state => refuses(state?.acl))
   }
 
   /** Whether a change after `zxid` may have been hidden from the session. */
   #mayHaveMissed(zxid: bigint): boolean {
-    const { proved } = this.#session.standing
+    const { proved } = this.#session.facts
     if (proved.trusted) return false
     const { path: root, kind } = this
     return this.#chain.behind(zxid).some(entry =>

@@ -14,7 +14,7 @@ import type { HostMutant } from './host-mutant.js'
 
 const movingSomebodies = { ...somebodies, roaming: 5, faults: ['moveSession', 'crash', 'resetLink'] } as const
 
-export const standingMutants: readonly HostMutant[] = [
+export const clientAccessMutants: readonly HostMutant[] = [
   {
     name: 'who attaches again does not say again who it is',
     rows: ['C1', 'C5'],

@@ -21,12 +21,12 @@ import { VirtualDisk } from '../../../../lib/testing/virtual/virtual-disk.js'
 import { channelMutants } from '../../channels/channel-mutants.js'
 import { replaceMethod } from '../../mutants/mutant.js'
 import { moving, sleeping, snapshots } from '../host-scenario.js'
+import { clientAccessMutants } from './access-mutants.js'
 import { clientMutants } from './client-mutants.js'
 import { feedMutants } from './feed-mutants.js'
 import { every, type HostMutant } from './host-mutant.js'
 import { instrumentMutants } from './instrument-mutants.js'
 import { renewalMutants } from './renewal-mutants.js'
-import { standingMutants } from './access-mutants.js'
 import { pastMutants } from './znode-history-mutants.js'
 
 /** All mutants at this depth, with those of the other files. */
@@ -37,7 +37,7 @@ export const hostMutants: readonly HostMutant[] = [
   ...instrumentMutants,
   ...pastMutants,
   ...renewalMutants,
-  ...standingMutants,
+  ...clientAccessMutants,
   {
     name: 'the time that a machine slept is not counted',
     rows: ['C16', 'S12'],

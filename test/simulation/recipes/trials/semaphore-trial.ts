@@ -39,10 +39,10 @@ export const semaphoreTrial: MakeTrial = world => {
       if (!created) return
       const taken = chain.now(PERMITS)?.children.length ?? 0
       if (taken > TOTAL) throw new Violation('K3', `${taken} permits are taken, and there are ${TOTAL}`)
-      const place = changes.find(({ type, path }) => type === 'deleted' && parentOf(path) === LINE)
+      const contender = changes.find(({ type, path }) => type === 'deleted' && parentOf(path) === LINE)
       const waiting = (chain.now(LINE)?.children ?? []).map(name => name.slice(-10))
-      if (place !== undefined && waiting.some(number => number < place.path.slice(-10)))
-        throw new Violation('K4', `${place.path} gets permits before ${waiting}`)
+      if (contender !== undefined && waiting.some(number => number < contender.path.slice(-10)))
+        throw new Violation('K4', `${contender.path} gets permits before ${waiting}`)
     },
     unsettled: () => leftIn(chain, LINE, PERMITS),
   }

@@ -7,7 +7,7 @@ import { Script } from '../script.js'
 
 /** Whether the history that a peer received over one link has no gap. */
 function heardInOrder(script: Script, to: number, from: number, since: number): boolean {
-  const heard = script.minutes.heard.filter(each => each.to === to && each.from === from && each.event >= since)
+  const heard = script.recording.heard.filter(each => each.to === to && each.from === from && each.event >= since)
   let end: Zxid | undefined
   return heard.every(({ message }) => {
     if (message.kind === 'diff') end = message.after
@@ -23,23 +23,23 @@ describe('DIFF', () => {
     'ZOOKEEPER-2418: what streams from the log and what is only in memory join without a gap',
     () => {
       const script = Script.begin(5, { checkpointEntries: 32 })
-      const teller = script.client(5)
+      const writer = script.client(5)
       script.crash(1)
-      script.writes(teller, 50)
+      script.writes(writer, 50)
       // After its start, a leader has in memory only what is newer than its checkpoint.
       script.crash(2, 3, 4, 5)
       script.start(2, 3, 4, 5)
       script.reached('5 leads', script.led(2, 3, 4, 5) === 5)
-      script.attach(teller, 5)
-      const since = script.minutes.event
+      script.attach(writer, 5)
+      const since = script.recording.event
       script.start(1)
-      script.until('1 is sent the log', () => script.minutes.asks(5, 'sendHistory', since).length > 0)
+      script.until('1 is sent the log', () => script.recording.effectsOf(5, 'sendHistory', since).length > 0)
       // The stream reads only what is durable, so it does not contain these writes.
       const disk = script.holdDisk(5, 'append')
-      const calls = [1, 2, 3, 4].map(() => teller.write())
-      script.until('1 has NEWLEADER', () => script.minutes.hears(1, 5, 'newLeader', since).length === 1)
-      const [newLeader] = script.minutes.sends(5, 1, 'newLeader', since)
-      const last = script.minutes.sends(5, 1, 'proposal', since).filter(each => each.event === newLeader!.event)
+      const calls = [1, 2, 3, 4].map(() => writer.write())
+      script.until('1 has NEWLEADER', () => script.recording.receives(1, 5, 'newLeader', since).length === 1)
+      const [newLeader] = script.recording.sends(5, 1, 'newLeader', since)
+      const last = script.recording.sends(5, 1, 'proposal', since).filter(each => each.event === newLeader!.event)
       script.reached('the rest comes out of memory', disk.waiting && last.length > 1)
       script.demand('Z14', 'there is no gap', heardInOrder(script, 1, 5, since))
       disk.release()
@@ -60,15 +60,15 @@ describe('DIFF', () => {
       script.crash(3)
       script.until('2 leads', () => script.leader === 2)
       script.releaseAll()
-      const teller = script.client(2)
-      script.writes(teller, 3)
-      const since = script.minutes.event
+      const writer = script.client(2)
+      script.writes(writer, 3)
+      const since = script.recording.event
       // A write is made while TRUNC, DIFF and NEWLEADER are each in flight.
       const links = [script.holdLink(3, 2, ['ackEpoch']), script.holdLink(2, 3, ['truncate', 'diff', 'newLeader'])]
       script.start(3)
       for (let step = 0; step < 8; step++) {
         script.run(30)
-        script.answered(teller.write())
+        script.answered(writer.write())
         for (const link of links) {
           if (!link.waiting) continue
           link.release()
@@ -83,9 +83,9 @@ describe('DIFF', () => {
       }
       script.releaseAll()
       script.serving(3)
-      const proposals = script.minutes.sends(2, 3, 'proposal', since)
-      const newLeader = script.minutes.sends(2, 3, 'newLeader', since).at(-1)!
-      script.reached('it was cut', script.minutes.hears(3, 2, 'truncate', since).length > 0)
+      const proposals = script.recording.sends(2, 3, 'proposal', since)
+      const newLeader = script.recording.sends(2, 3, 'newLeader', since).at(-1)!
+      script.reached('it was cut', script.recording.receives(3, 2, 'truncate', since).length > 0)
       script.reached(
         'writes came before and after NEWLEADER',
         proposals.some(each => each.event > newLeader.event),
@@ -99,27 +99,30 @@ describe('DIFF', () => {
   plays(
     'ZOOKEEPER-4925: a peer that received entries while it synchronised leads later, and sends them without a gap',
     () => {
-      const { script, teller } = withWrites(2, { voters: 5 })
+      const { script, writer } = withWrites(2, { voters: 5 })
       script.crash(1, 4)
-      script.writes(teller, 2)
-      const since = script.minutes.event
+      script.writes(writer, 2)
+      const since = script.recording.event
       script.start(4)
-      script.until('4 has promised', () => script.minutes.sends(4, 5, 'ackEpoch', since).length === 1)
+      script.until('4 has promised', () => script.recording.sends(4, 5, 'ackEpoch', since).length === 1)
       const adopting = script.holdDisk(4, 'saveEpochs')
       script.until('NEWLEADER is being adopted', () => adopting.waiting)
-      script.writes(teller, 4)
-      const place = script.lastOn(5)
-      script.reached('they are committed while 4 is on its way', script.isCommitted(place) && !script.status(4).serving)
+      script.writes(writer, 4)
+      const lastZxid = script.lastOn(5)
+      script.reached(
+        'they are committed while 4 is on its way',
+        script.isCommitted(lastZxid) && !script.status(4).serving,
+      )
       adopting.release()
       script.serving(4)
-      script.until('4 has them', () => script.has(4, place))
+      script.until('4 has them', () => script.has(4, lastZxid))
       script.crash(5)
       script.until('4 leads', () => script.leader === 4)
-      const later = script.minutes.event
+      const later = script.recording.event
       script.comeBack(1)
-      const sent = script.minutes.sends(4, 1, 'proposal', later).map(each => formatZxid(each.message.proposal.zxid))
-      script.reached('they came out of memory', sent.includes(formatZxid(place)))
-      script.demand('Z14', 'there is no hole', heardInOrder(script, 1, 4, later) && script.has(1, place))
+      const sent = script.recording.sends(4, 1, 'proposal', later).map(each => formatZxid(each.message.proposal.zxid))
+      script.reached('they came out of memory', sent.includes(formatZxid(lastZxid)))
+      script.demand('Z14', 'there is no hole', heardInOrder(script, 1, 4, later) && script.has(1, lastZxid))
       script.end()
     },
     mutant('a learner takes an entry that does not follow its last one'),
@@ -129,16 +132,16 @@ describe('DIFF', () => {
   plays(
     'ZOOKEEPER-3526: a leader with no history in memory sends no TRUNC of committed entries',
     () => {
-      const { script, teller } = withWrites(4, { checkpointEntries: 8 })
+      const { script, writer } = withWrites(4, { checkpointEntries: 8 })
       script.crash(1)
-      script.writes(teller, 3)
+      script.writes(writer, 3)
       script.until('there is a checkpoint', () => isAfter(script.peer(3).disk.checkpointZxid, script.lastOn(1)))
       script.crash(3, 2)
-      const since = script.minutes.event
+      const since = script.recording.event
       script.start(3, 1)
       script.reached('3 leads', script.led(1, 3) === 3)
-      script.reached('it read its log for 1', script.minutes.asks(3, 'sendHistory', since).length === 1)
-      script.demand('Z20', 'nothing is cut', script.minutes.sends(3, 1, 'truncate', since).length === 0)
+      script.reached('it read its log for 1', script.recording.effectsOf(3, 'sendHistory', since).length === 1)
+      script.demand('Z20', 'nothing is cut', script.recording.sends(3, 1, 'truncate', since).length === 0)
       script.end()
     },
     plansFromMemory,
@@ -147,18 +150,18 @@ describe('DIFF', () => {
   plays(
     'ZOOKEEPER-3500: a learner serves no client until it has all that was committed when it connected',
     () => {
-      const { script, teller, since } = late(20)
+      const { script, writer, since } = late(20)
       const link = script.holdLink(3, 1, ['proposal'])
       script.start(1)
       script.until('the history is on its way', () => link.waiting)
-      script.writes(teller, 5)
-      const place = script.lastOn(3)
+      script.writes(writer, 5)
+      const lastZxid = script.lastOn(3)
       script.run(300)
       script.demand('C14', 'it serves no client', !script.status(1).serving)
       link.release()
       script.until('it serves', () => script.status(1).serving)
-      const [upToDate] = script.minutes.hears(1, 3, 'upToDate', since)
-      script.demand('C5', 'from what is committed', !isAfter(place, upToDate!.message.committed))
+      const [upToDate] = script.recording.receives(1, 3, 'upToDate', since)
+      script.demand('C5', 'from what is committed', !isAfter(lastZxid, upToDate!.message.committed))
       script.demand('C14', 'with all of it applied', !isAfter(upToDate!.message.committed, script.status(1).applied))
       script.end()
     },
@@ -169,28 +172,28 @@ describe('DIFF', () => {
 describe('between NEWLEADER and UPTODATE', () => {
   /** Peer 1 returns, and its acknowledgement of NEWLEADER is held back. */
   function acknowledging() {
-    const { script, teller, since } = late(3)
+    const { script, writer, since } = late(3)
     const link = script.holdLink(1, 3, ['ackNewLeader'])
     script.start(1)
     script.until('1 has acknowledged NEWLEADER', () => link.waiting)
-    return { script, teller, since, link }
+    return { script, writer, since, link }
   }
 
   plays(
     'Zab-spec-1: proposals reach the learner although the leader has not received its acknowledgement yet',
     () => {
-      const { script, teller, since, link } = acknowledging()
-      script.writes(teller, 3)
-      const place = script.lastOn(3)
+      const { script, writer, since, link } = acknowledging()
+      script.writes(writer, 3)
+      const lastZxid = script.lastOn(3)
       script.run(50)
       script.demand(
         'Z25',
         'it has them',
-        script.minutes.hears(1, 3, 'proposal', since).some(each => sameZxid(each.message.proposal.zxid, place)),
+        script.recording.receives(1, 3, 'proposal', since).some(each => sameZxid(each.message.proposal.zxid, lastZxid)),
       )
       link.release()
       script.serving(1)
-      script.soon('Z25', 'and applies them', () => !isAfter(place, script.status(1).applied))
+      script.soon('Z25', 'and applies them', () => !isAfter(lastZxid, script.status(1).applied))
       script.end()
     },
     mutant('proposals go only to learners that serve'),
@@ -199,10 +202,10 @@ describe('between NEWLEADER and UPTODATE', () => {
   plays(
     'Zab-spec-2: a proposal that arrives twice is logged once, and the link stays open',
     () => {
-      const { script, teller, since, link } = acknowledging()
-      script.writes(teller, 2)
+      const { script, writer, since, link } = acknowledging()
+      script.writes(writer, 2)
       script.run(50)
-      const again = script.minutes.heard.filter(
+      const again = script.recording.heard.filter(
         each => each.to === 1 && each.from === 3 && each.event >= since && each.message.kind === 'proposal',
       )
       script.reached('some came by DIFF, some after NEWLEADER', again.length === 5)
@@ -214,7 +217,7 @@ describe('between NEWLEADER and UPTODATE', () => {
       for (const { message, link: over } of again) script.peer(1).receive({ kind: 'message', link: over, message })
       script.run(100)
       script.demand('Z7', 'each is there once', script.log(1).length === log && script.peer(1).life === life)
-      script.demand('L6', 'it came once', script.minutes.sends(1, 3, 'learnerInfo', since).length === 1)
+      script.demand('L6', 'it came once', script.recording.sends(1, 3, 'learnerInfo', since).length === 1)
       script.end()
     },
     refusesTwice,
@@ -223,16 +226,16 @@ describe('between NEWLEADER and UPTODATE', () => {
   plays(
     'Zab-spec-3: UPTODATE has the commits of that moment, so that the next COMMIT skips none',
     () => {
-      const { script, teller, since, link } = acknowledging()
-      script.writes(teller, 3)
-      const place = script.lastOn(3)
-      script.reached('they are committed', script.isCommitted(place))
-      script.demand('Z16', '1 has no COMMIT of them', script.minutes.sends(3, 1, 'commit', since).length === 0)
+      const { script, writer, since, link } = acknowledging()
+      script.writes(writer, 3)
+      const lastZxid = script.lastOn(3)
+      script.reached('they are committed', script.isCommitted(lastZxid))
+      script.demand('Z16', '1 has no COMMIT of them', script.recording.sends(3, 1, 'commit', since).length === 0)
       link.release()
       script.until('1 serves', () => script.status(1).serving)
-      const [upToDate] = script.minutes.hears(1, 3, 'upToDate', since)
-      script.demand('Z25', 'UPTODATE has them', !isAfter(place, upToDate!.message.committed))
-      script.writes(teller, 1)
+      const [upToDate] = script.recording.receives(1, 3, 'upToDate', since)
+      script.demand('Z25', 'UPTODATE has them', !isAfter(lastZxid, upToDate!.message.committed))
+      script.writes(writer, 1)
       const next = script.lastOn(3)
       script.soon('Z16', '1 applies the next', () => sameZxid(script.status(1).applied, next))
       script.end()

@@ -16,12 +16,12 @@ describe('an election', () => {
         script.serving(1)
       }
       script.crash(2)
-      const since = script.minutes.event
+      const since = script.recording.event
       script.start(2)
       script.until('2 hears both', () =>
-        [1, 3].every(id => script.minutes.hears(2, id, 'notification', since).length > 0),
+        [1, 3].every(id => script.recording.receives(2, id, 'notification', since).length > 0),
       )
-      const [a, b] = [1, 3].map(id => script.minutes.hears(2, id, 'notification', since)[0]!.message)
+      const [a, b] = [1, 3].map(id => script.recording.receives(2, id, 'notification', since)[0]!.message)
       script.reached('their rounds differ', a!.round !== b!.round && a!.role === 'following' && b!.role === 'leading')
       const { notificationMaxMs } = script.world.protocol
       script.soon('L1', '2 joins', () => script.status(2).serving, notificationMaxMs)
@@ -62,14 +62,14 @@ describe('an election', () => {
       const held = script.holdLink(2, 1, ['newLeader'])
       script.start(1, 2)
       script.until('2 leads, and is not established', () => held.waiting && !script.status(2).serving)
-      const since = script.minutes.event
+      const since = script.recording.event
       script.start(3)
       script.run(200)
       held.release()
       script.soon('L1', 'all serve', () => [1, 2, 3].every(id => script.status(id).serving), 1000)
       const { size } = script.ledger.leaderships
       script.demand('L6', 'under the first that was elected', script.leader === 2 && size === 2)
-      const votes = [1, 2].map(id => script.minutes.hears(id, 3, 'notification', since))
+      const votes = [1, 2].map(id => script.recording.receives(id, 3, 'notification', since))
       const better = votes.every(each => each.some(({ message }) => message.leader === 3))
       script.reached('both have heard the better vote', better)
       script.end()
@@ -78,9 +78,9 @@ describe('an election', () => {
   )
 
   plays('ZOOKEEPER-3109: there are at most two rounds when a late peer must lead because its log is longer', () => {
-    const { script, teller } = withWrites(2)
+    const { script, writer } = withWrites(2)
     script.allHaveAll()
-    const own = script.writeAlone(teller, 1)
+    const own = script.writeAlone(writer, 1)
     script.crash(1, 2, 3)
     script.releaseAll()
     const held = script.holdLink(2, 1, ['newLeader'])
@@ -97,15 +97,15 @@ describe('an election', () => {
   plays(
     'ZOOKEEPER-2959, ZOOKEEPER-764: observers make no quorum, whatever they have accepted and hold, and are not elected',
     () => {
-      const { script, teller } = withWrites(3, { at: 4, observers: 2 })
+      const { script, writer } = withWrites(3, { at: 4, observers: 2 })
       script.serving(1, 2, 3, 4, 5)
       script.crash(1, 2)
-      teller.write()
+      writer.write()
       script.until('3 has proposed it', () => script.lastOn(3).counter === 5)
-      const place = script.lastOn(3)
+      const lastZxid = script.lastOn(3)
       script.soon('C14', 'the leader stops', () => script.leader === undefined, 1000)
       script.run(5000)
-      script.demand('Z15', 'nothing is committed by observers', !script.isCommitted(place))
+      script.demand('Z15', 'nothing is committed by observers', !script.isCommitted(lastZxid))
       script.demand(
         'E5',
         'no peer leads',

@@ -17,13 +17,13 @@ import { Script } from '../script.js'
 function writing(which: 'the promise' | 'the current epoch') {
   const { script } = withWrites(3)
   script.allHaveAll()
-  const since = script.minutes.event
+  const since = script.recording.event
   const promise = script.holdDisk(1, 'saveEpochs')
   script.crash(3)
   script.until('1 is asked to promise epoch 2', () => promise.waiting && script.status(1).epoch === 2)
   if (which === 'the promise') return { script, since, write: promise }
   promise.release()
-  script.until('it has promised', () => script.minutes.sends(1, 2, 'ackEpoch', since).length === 1)
+  script.until('it has promised', () => script.recording.sends(1, 2, 'ackEpoch', since).length === 1)
   const write = script.holdDisk(1, 'saveEpochs')
   script.until('it makes the epoch current', () => write.waiting)
   return { script, since, write }
@@ -33,9 +33,9 @@ describe('an epoch', () => {
   plays(
     'ZOOKEEPER-335, ZOOKEEPER-1081, ZOOKEEPER-1082: its start is durable, so it beats a longer log of the previous epoch even without a write',
     () => {
-      const { script, teller } = withWrites(2)
+      const { script, writer } = withWrites(2)
       script.allHaveAll()
-      const own = script.writeAlone(teller, 2)
+      const own = script.writeAlone(writer, 2)
       script.crash(3)
       script.until('2 leads epoch 2', () => script.leader === 2)
       script.serving(1, 2)
@@ -61,7 +61,7 @@ describe('an epoch', () => {
           write.release()
           script.demand('D2', 'it stops', !script.peer(1).isUp && script.peer(1).stoppedBy !== 'closed')
           const word = which === 'the promise' ? 'ackEpoch' : 'ackNewLeader'
-          script.demand('Z4', 'it says nothing', script.minutes.sends(1, 2, word, since).length === 0)
+          script.demand('Z4', 'it says nothing', script.recording.sends(1, 2, word, since).length === 0)
           const { accepted, current } = script.peer(1).disk.epochs
           script.demand('Z3', 'what it has is in order', current <= accepted)
           script.start(1)
@@ -88,7 +88,7 @@ describe('an epoch', () => {
           script.serving(1, 2)
           const expected = keeps === 0 ? before : { accepted: 2, current: which === 'the promise' ? 1 : 2 }
           script.reached('the crash point is reached', accepted === expected.accepted && current === expected.current)
-          script.reached('it is asked once more', script.minutes.sends(1, 2, 'learnerInfo', since).length >= 1)
+          script.reached('it is asked once more', script.recording.sends(1, 2, 'learnerInfo', since).length >= 1)
           script.end()
         },
         ...(keeps === 1 && which === 'the promise'
@@ -102,15 +102,15 @@ describe('an epoch', () => {
       // Writing 2³² txns would take too long, so an epoch ends after eight. The effect is the same.
       const undo = replaceMethod(LeaderBroadcast.prototype, 'nextZxid', nextZxid => {
         return function (this: LeaderBroadcast) {
-          const place = nextZxid.call(this)
-          return place === undefined || place.counter > 8 ? undefined : place
+          const next = nextZxid.call(this)
+          return next === undefined || next.counter > 8 ? undefined : next
         }
       })
       try {
         const script = Script.begin(3)
-        const teller = script.client(1)
+        const writer = script.client(1)
         const calls = Array.from({ length: 30 }, () => {
-          const call = teller.write()
+          const call = writer.write()
           script.run(5)
           return call
         })

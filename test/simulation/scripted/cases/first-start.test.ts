@@ -58,7 +58,7 @@ describe('the first start', () => {
       script.demand('Z29', 'no peer leads', script.leader === undefined)
       script.start(4)
       script.soon('L1', 'with another that has it they go on', () => script.leader !== undefined)
-      script.demand('Z13', 'with what was written', script.has(script.leader!, script.placeOf(write)))
+      script.demand('Z13', 'with what was written', script.has(script.leader!, script.zxidOf(write)))
       script.end()
     },
     mutant('a wiped disk gets the mark of the first start'),

@@ -11,26 +11,26 @@ describe('what is on its way to the disk', () => {
   plays(
     'ZOOKEEPER-4712: a learner that has lost its leader does not vote before its log writer is idle',
     () => {
-      const { script, teller } = withWrites(2)
+      const { script, writer } = withWrites(2)
       const disk = script.holdDisk(1, 'append')
-      script.writes(teller, 3)
-      const place = script.lastOn(3)
-      script.until('the log writer of 1 holds them', () => disk.waiting && sameZxid(script.status(1).logged, place))
-      const since = script.minutes.event
+      script.writes(writer, 3)
+      const lastZxid = script.lastOn(3)
+      script.until('the log writer of 1 holds them', () => disk.waiting && sameZxid(script.status(1).logged, lastZxid))
+      const since = script.recording.event
       script.reset(3, 1)
       script.until('1 looks', () => script.status(1).role === 'looking')
       script.run(400)
       script.demand(
         'E6',
         'it says nothing yet',
-        [2, 3].every(id => script.minutes.sends(1, id, 'notification', since).length === 0),
+        [2, 3].every(id => script.recording.sends(1, id, 'notification', since).length === 0),
       )
       disk.release()
-      script.until('it votes', () => script.minutes.sends(1, 3, 'notification', since).length > 0)
-      const [vote] = script.minutes.sends(1, 3, 'notification', since)
-      script.demand('E6', 'with what is on its disk', sameZxid(vote!.message.zxid, place) && script.has(1, place))
+      script.until('it votes', () => script.recording.sends(1, 3, 'notification', since).length > 0)
+      const [vote] = script.recording.sends(1, 3, 'notification', since)
+      script.demand('E6', 'with what is on its disk', sameZxid(vote!.message.zxid, lastZxid) && script.has(1, lastZxid))
       script.serving(1)
-      script.demand('Z22', 'the log is as it was', sameZxid(script.lastOn(1), place))
+      script.demand('Z22', 'the log is as it was', sameZxid(script.lastOn(1), lastZxid))
       script.end()
     },
     mutant('a peer votes while its log is still being written'),
@@ -39,15 +39,15 @@ describe('what is on its way to the disk', () => {
   plays(
     'ZOOKEEPER-3598: an entry that is applied but not durable when a role ends is applied once, and becomes durable',
     () => {
-      const { script, teller } = withWrites(2)
+      const { script, writer } = withWrites(2)
       const disk = script.holdDisk(1, 'append')
-      script.writes(teller, 3)
-      const place = script.lastOn(3)
-      script.soon('Z22', '1 applies what a quorum has', () => sameZxid(script.status(1).applied, place))
-      script.reached('its own disk has none of it', disk.waiting && isAfter(place, script.lastOn(1)))
+      script.writes(writer, 3)
+      const lastZxid = script.lastOn(3)
+      script.soon('Z22', '1 applies what a quorum has', () => sameZxid(script.status(1).applied, lastZxid))
+      script.reached('its own disk has none of it', disk.waiting && isAfter(lastZxid, script.lastOn(1)))
       script.reset(3, 1)
       script.until('1 looks', () => script.status(1).role === 'looking')
-      script.writes(teller, 2)
+      script.writes(writer, 2)
       disk.release()
       script.serving(1)
       const last = script.lastOn(3)
@@ -60,25 +60,25 @@ describe('what is on its way to the disk', () => {
   plays(
     'entries lost from memory in a power failure come back from the leader, before any client reads at that peer',
     () => {
-      const { script, teller } = withWrites(2)
+      const { script, writer } = withWrites(2)
       const reader = script.client(1)
       script.holdDisk(1, 'append')
-      script.writes(teller, 3)
-      const place = script.lastOn(3)
-      script.until('1 has applied them', () => sameZxid(script.status(1).applied, place))
+      script.writes(writer, 3)
+      const lastZxid = script.lastOn(3)
+      script.until('1 has applied them', () => sameZxid(script.status(1).applied, lastZxid))
       script.answered(reader.call({ kind: 'getData', path: '/', watch: false }))
       script.crash(1)
       script.releaseAll()
       const diff = script.holdLink(3, 1, ['diff'])
       script.start(1)
       script.until('1 is to get the rest', () => diff.waiting)
-      script.demand('Z27', 'it has what its disk had', isAfter(place, script.status(1).logged))
+      script.demand('Z27', 'it has what its disk had', isAfter(lastZxid, script.status(1).logged))
       reader.attach(script.peer(1))
       script.run(50)
       script.demand('C3', 'no client is let in yet', !reader.attached)
       diff.release()
       script.attach(reader, 1)
-      script.demand('C3', 'it has all again', isAtMost(place, script.status(1).applied))
+      script.demand('C3', 'it has all again', isAtMost(lastZxid, script.status(1).applied))
       script.end()
     },
     mutant('UPTODATE carries an old commit point'),
@@ -87,17 +87,17 @@ describe('what is on its way to the disk', () => {
   plays(
     'a checkpoint waits for the log while the tree is ahead of it',
     () => {
-      const { script, teller } = withWrites(2, { checkpointEntries: 4 })
+      const { script, writer } = withWrites(2, { checkpointEntries: 4 })
       const disk = script.holdDisk(1, 'append')
-      script.writes(teller, 4)
-      const place = script.lastOn(3)
-      script.until('1 has applied them', () => sameZxid(script.status(1).applied, place))
+      script.writes(writer, 4)
+      const lastZxid = script.lastOn(3)
+      script.until('1 has applied them', () => sameZxid(script.status(1).applied, lastZxid))
       script.reached(
         'its disk has no checkpoint yet',
         disk.waiting && sameZxid(script.peer(1).disk.checkpointZxid, ZERO),
       )
       disk.release()
-      script.soon('Z30', 'it takes one', () => sameZxid(script.peer(1).disk.checkpointZxid, place))
+      script.soon('Z30', 'it takes one', () => sameZxid(script.peer(1).disk.checkpointZxid, lastZxid))
       script.restart(1)
       script.end()
     },
@@ -107,8 +107,8 @@ describe('what is on its way to the disk', () => {
   plays(
     'ZOOKEEPER-790: a leader applies nothing before a quorum has confirmed it, and stands for election with what it has logged',
     () => {
-      const { script, teller } = withWrites(2)
-      const own = script.writeAlone(teller, 2)
+      const { script, writer } = withWrites(2)
+      const own = script.writeAlone(writer, 2)
       script.crash(1, 2, 3)
       script.releaseAll()
       const held = script.holdLink(1, 3, ['ackNewLeader'])
@@ -117,11 +117,11 @@ describe('what is on its way to the disk', () => {
       script.reached('it leads', script.status(3).role === 'leading' && sameZxid(script.status(3).logged, own))
       script.demand('Z22', 'it applies nothing', sameZxid(script.status(3).applied, ZERO) && !script.isCommitted(own))
       script.demand('Z2', 'and serves no client', !script.status(3).serving)
-      const since = script.minutes.event
+      const since = script.recording.event
       script.until('it gives up', () => script.status(3).role !== 'leading')
       held.release()
-      script.until('it votes', () => script.minutes.sends(3, 1, 'notification', since).length > 0)
-      const vote = script.minutes.sends(3, 1, 'notification', since).at(-1)!.message
+      script.until('it votes', () => script.recording.sends(3, 1, 'notification', since).length > 0)
+      const vote = script.recording.sends(3, 1, 'notification', since).at(-1)!.message
       script.demand('E6', 'with what is on its disk', sameZxid(vote.zxid, own))
       script.serving(1, 3)
       script.demand('Z13', 'the longest log leads', script.leader === 3 && script.isCommitted(own))
@@ -133,9 +133,9 @@ describe('what is on its way to the disk', () => {
   plays(
     'etcd-14370: a single member answers no client before its own disk has the write',
     () => {
-      const { script, teller } = withWrites(2, { voters: 1 })
+      const { script, writer } = withWrites(2, { voters: 1 })
       const disk = script.holdDisk(1, 'append')
-      const call = teller.write()
+      const call = writer.write()
       script.until('the log writer holds the write', () => disk.waiting)
       script.run(500)
       script.demand(
@@ -159,9 +159,9 @@ describe('what is on its way to the disk', () => {
       `etcd-13766, etcd-14685, etcd-17780: a crash during a checkpoint, with ${keeps} of its writes done, leaves a consistent state`,
       () => {
         const script = Script.begin(3, { checkpointEntries: 12, entriesKept: 0 })
-        const teller = script.client(3)
+        const writer = script.client(3)
         const disk = script.holdDisk(2, 'checkpoint')
-        for (let times = 0; times < 15; times++) script.answered(teller.write())
+        for (let times = 0; times < 15; times++) script.answered(writer.write())
         script.reached('a checkpoint is in flight', disk.waiting)
         const before = script.peer(2).disk.checkpointZxid
         const { base } = script.peer(2).disk
@@ -175,7 +175,7 @@ describe('what is on its way to the disk', () => {
         script.start(2)
         script.demand('Z27', 'it begins with that state', sameZxid(script.status(2).applied, checkpointZxid))
         script.serving(2)
-        script.writes(teller, 2)
+        script.writes(writer, 2)
         script.end()
       },
       ...(keeps === 0

@@ -13,9 +13,9 @@ import {
 } from '../../../../lib/model/tree/create-mode.js'
 import { replaceGetter } from '../../mutants/mutant.js'
 import type { Call } from '../../world/simulated-client.js'
-import { answerOf, Guest } from '../session-client.js'
 import { mutant, plays } from '../played.js'
 import { Script } from '../script.js'
+import { answerOf, SessionClient } from '../session-client.js'
 
 function pathOf({ outcome }: Call): string {
   return outcome?.kind === 'answered' && outcome.response.kind === 'created' ? outcome.response.path : ''
@@ -27,15 +27,15 @@ describe('requests', () => {
     'ZOOKEEPER-1046: sequence numbers continue after deleted ones, across a restart from a checkpoint and a new leader',
     () => {
       const script = Script.begin(3, { checkpointEntries: 10, entriesKept: 0 })
-      let guest = new Guest(script, 1)
-      script.answered(guest.create('/q', PERSISTENT))
+      let sessionClient = new SessionClient(script, 1)
+      script.answered(sessionClient.create('/q', PERSISTENT))
       const numbers: number[] = []
       const next = (...modes: readonly CreateMode[]): void => {
-        const calls = modes.map(mode => guest.create('/q/n-', mode))
+        const calls = modes.map(mode => sessionClient.create('/q/n-', mode))
         for (const call of calls) script.answered(call)
         for (const path of calls.map(pathOf)) {
           numbers.push(Number(path.slice('/q/n-'.length)))
-          guest.did({ kind: 'delete', path, version: ANY_VERSION })
+          sessionClient.did({ kind: 'delete', path, version: ANY_VERSION })
         }
       }
       for (let count = 0; count < 4; count++) next(PERSISTENT_SEQUENTIAL, EPHEMERAL_SEQUENTIAL)
@@ -47,35 +47,35 @@ describe('requests', () => {
         acl: OPEN_ACL_UNSAFE,
         mode: PERSISTENT_SEQUENTIAL,
       } as const
-      const failing = guest.ask({
+      const failing = sessionClient.ask({
         kind: 'multi',
         steps: [step, { kind: 'check', path: '/not there', version: ANY_VERSION }],
       })
       script.until('the multi fails', () => failing.outcome !== undefined)
       next(PERSISTENT_SEQUENTIAL, PERSISTENT_SEQUENTIAL)
-      const place = script.lastOn(3)
+      const lastZxid = script.lastOn(3)
       script.writes(script.client(3), 12)
-      const isBehind = (id: number): boolean => script.peer(id).disk.base.counter >= place.counter
+      const isBehind = (id: number): boolean => script.peer(id).disk.base.counter >= lastZxid.counter
       script.until('no peer has a log of it any more', () => [1, 2, 3].every(isBehind))
-      guest.leave()
+      sessionClient.leave()
       script.crash(1, 2, 3)
       script.start(1, 2, 3)
       script.led(1, 2, 3)
-      guest = new Guest(script, 2)
+      sessionClient = new SessionClient(script, 2)
       next(PERSISTENT_SEQUENTIAL, PERSISTENT_SEQUENTIAL)
       const { leader } = script
       script.crash(leader!)
       const others = [1, 2, 3].filter(id => id !== leader)
       script.led(...others)
-      guest.leave()
-      guest = new Guest(script, others[0]!)
+      sessionClient.leave()
+      sessionClient = new SessionClient(script, others[0]!)
       next(PERSISTENT_SEQUENTIAL, PERSISTENT_SEQUENTIAL)
       script.demand(
         'C11',
         `each is one more than the last: ${numbers}`,
         numbers.every((each, index) => each === index),
       )
-      guest.close()
+      sessionClient.close()
       script.end()
     },
     mutant('a sequence number is given twice'),
@@ -85,15 +85,15 @@ describe('requests', () => {
     'ZOOKEEPER-1863: reads and writes that one session pipelines are answered in its order, each read seeing the writes before it',
     () => {
       const script = Script.begin(3)
-      const guest = new Guest(script, 1)
-      script.answered(guest.create('/n', PERSISTENT))
+      const sessionClient = new SessionClient(script, 1)
+      script.answered(sessionClient.create('/n', PERSISTENT))
       // Nothing is committed for a while, so reads queue behind writes.
       const held = [1, 2].map(id => script.holdLink(id, 3, ['ack']))
       const order: number[] = []
       const calls: Call[] = []
       for (let n = 1; n <= 6; n++) {
-        calls.push(guest.ask({ kind: 'setData', path: '/n', data: bytes(`value ${n}`), version: ANY_VERSION }))
-        calls.push(guest.ask({ kind: 'getData', path: '/n', watch: false }))
+        calls.push(sessionClient.ask({ kind: 'setData', path: '/n', data: bytes(`value ${n}`), version: ANY_VERSION }))
+        calls.push(sessionClient.ask({ kind: 'getData', path: '/n', watch: false }))
       }
       script.world.observe({
         client: event => {
@@ -116,7 +116,7 @@ describe('requests', () => {
         const value = new TextDecoder().decode(outcome.response.data ?? undefined)
         script.demand('C4', `read ${index} is ${value}`, value === `value ${(index + 1) / 2}`)
       }
-      guest.close()
+      sessionClient.close()
       script.end()
     },
     mutant('requests of one session overtake each other on the way to the leader'),
@@ -131,16 +131,16 @@ describe('requests', () => {
     'ZOOKEEPER-1412: watches set again at another peer fire at once for missed changes only; the others stay set',
     () => {
       const script = Script.begin(3)
-      const [guest, writer] = [new Guest(script, 1), new Guest(script, 3)]
+      const [sessionClient, writer] = [new SessionClient(script, 1), new SessionClient(script, 3)]
       for (const path of ['/changed', '/same', '/gone', '/parent', '/calm'])
         script.answered(writer.create(path, PERSISTENT))
-      for (const path of ['/changed', '/same', '/gone']) guest.did({ kind: 'getData', path, watch: true })
+      for (const path of ['/changed', '/same', '/gone']) sessionClient.did({ kind: 'getData', path, watch: true })
       for (const path of ['/made', '/missing']) {
-        const call = guest.ask({ kind: 'exists', path, watch: true })
+        const call = sessionClient.ask({ kind: 'exists', path, watch: true })
         script.until('it is missing', () => answerOf(call) === 'NO_NODE')
       }
-      for (const path of ['/parent', '/calm']) guest.did({ kind: 'getChildren', path, watch: true })
-      guest.client.disconnect()
+      for (const path of ['/parent', '/calm']) sessionClient.did({ kind: 'getChildren', path, watch: true })
+      sessionClient.client.disconnect()
       const set = (path: string, value: string) =>
         writer.did({ kind: 'setData', path, data: bytes(value), version: ANY_VERSION })
       set('/changed', 'twice')
@@ -150,19 +150,23 @@ describe('requests', () => {
       script.answered(writer.create('/parent/child', PERSISTENT))
       set('/calm', 'its data, not its children')
       script.run(50)
-      guest.attach(2)
-      script.until('its watches are set again', () => guest.client.outstanding.length === 0)
+      sessionClient.attach(2)
+      script.until('its watches are set again', () => sessionClient.client.outstanding.length === 0)
       const missed = ['childrenChanged /parent', 'created /made', 'dataChanged /changed', 'deleted /gone']
-      script.demand('W4', `what it missed: ${guest.events}`, [...guest.events].sort().join() === missed.join())
-      guest.events.length = 0
+      script.demand(
+        'W4',
+        `what it missed: ${sessionClient.events}`,
+        [...sessionClient.events].sort().join() === missed.join(),
+      )
+      sessionClient.events.length = 0
       set('/changed', 'nobody watches any more')
       set('/same', 'now')
       script.answered(writer.create('/missing', PERSISTENT))
       script.answered(writer.create('/calm/child', PERSISTENT))
-      guest.did({ kind: 'sync', path: '/' })
+      sessionClient.did({ kind: 'sync', path: '/' })
       const stood = 'dataChanged /same,created /missing,childrenChanged /calm'
-      script.demand('W4', `those that stood: ${guest.events}`, guest.events.join() === stood)
-      guest.close()
+      script.demand('W4', `those that stood: ${sessionClient.events}`, sessionClient.events.join() === stood)
+      sessionClient.close()
       writer.close()
       script.end()
     },
@@ -173,17 +177,17 @@ describe('requests', () => {
     'ZOOKEEPER-1382: watches are removed with their attachment, however that ends',
     () => {
       const script = Script.begin(3)
-      const guests = Array.from({ length: 5 }, () => new Guest(script, 1, { timeoutMs: 600 }))
+      const sessionClients = Array.from({ length: 5 }, () => new SessionClient(script, 1, { timeoutMs: 600 }))
       const [closing, leaving, silent, moving, embedded] = [
-        ...guests.slice(0, 4),
-        new Guest(script, 1, { embedded: true }),
+        ...sessionClients.slice(0, 4),
+        new SessionClient(script, 1, { embedded: true }),
       ]
-      guests[4]!.leave()
+      sessionClients[4]!.leave()
       const all = [closing!, leaving!, silent!, moving!, embedded!]
-      for (const guest of all) {
-        const call = guest.ask({ kind: 'exists', path: '/no peer', watch: true })
+      for (const sessionClient of all) {
+        const call = sessionClient.ask({ kind: 'exists', path: '/no peer', watch: true })
         script.until('it is missing', () => answerOf(call) === 'NO_NODE')
-        guest.did({ kind: 'getChildren', path: '/', watch: true })
+        sessionClient.did({ kind: 'getChildren', path: '/', watch: true })
       }
       const watches = (id: number): number => script.peer(id).core!.counts.watches
       script.reached('peer 1 has two of each', watches(1) === 10)
@@ -202,7 +206,7 @@ describe('requests', () => {
         () => embedded!.detachedBy === 'SESSION_EXPIRED',
       )
       script.demand('W9', 'none is left', watches(1) === 0)
-      script.mend(1, 2, 3)
+      script.heal(1, 2, 3)
       script.serving(1)
       moving!.close()
       script.soon('W9', 'nor there', () => watches(2) === 0)

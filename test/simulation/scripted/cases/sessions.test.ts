@@ -5,9 +5,9 @@
 import { Ephemerals } from '../../../../lib/core/tree/ephemerals.js'
 import type { SessionId } from '../../../../lib/model/ids.js'
 import { changeEffects, replaceMethod } from '../../mutants/mutant.js'
-import { answerOf, Guest } from '../session-client.js'
 import { type Bug, mutant, plays } from '../played.js'
 import { Script } from '../script.js'
+import { answerOf, SessionClient } from '../session-client.js'
 
 /** The peers that have this znode now. */
 function where(script: Script, path: string): number[] {
@@ -33,21 +33,21 @@ describe('sessions', () => {
       `ZOOKEEPER-2355: a follower that fails while it receives a closeSession has the session closed after ${how}`,
       () => {
         const script = Script.begin(3, { checkpointEntries: entriesKept === 0 ? 8 : 1_000_000, entriesKept })
-        const guest = new Guest(script, 2)
-        const { session } = guest
-        script.answered(guest.create('/mine'))
+        const sessionClient = new SessionClient(script, 2)
+        const { session } = sessionClient
+        script.answered(sessionClient.create('/mine'))
         script.all('all have the ephemeral', ({ core }) => core!.replica.tree.has('/mine'))
         const held = script.holdLink(3, 1, ['proposal'])
-        guest.close()
+        sessionClient.close()
         script.until('the close is in flight to 1', () => held.waiting)
         script.crash(1)
         held.release()
         script.reached('the others have closed it', where(script, '/mine').length === 0)
-        const teller = script.client(2)
-        script.writes(teller, 12)
-        const since = script.minutes.event
+        const writer = script.client(2)
+        script.writes(writer, 12)
+        const since = script.recording.event
         script.comeBack(1)
-        const installs = script.minutes.changes(1, 'install', since).length
+        const installs = script.recording.changes(1, 'install', since).length
         script.reached(`it was given ${how}`, installs === (entriesKept === 0 ? 1 : 0))
         script.demand('S5', 'the ephemeral is nowhere', where(script, '/mine').length === 0)
         script.demand('S4', 'nor is its session', livesOn(script, session).length === 0)
@@ -62,15 +62,15 @@ describe('sessions', () => {
     'ZOOKEEPER-1208: an ephemeral created after the close of its session is refused, and leaves no orphan',
     () => {
       const script = Script.begin(3)
-      const guest = new Guest(script, 1)
-      script.answered(guest.create('/before'))
+      const sessionClient = new SessionClient(script, 1)
+      script.answered(sessionClient.create('/before'))
       // Nothing is committed meanwhile, so the leader must take pending requests into account.
       const held = [1, 2].map(id => script.holdLink(id, 3, ['ack']))
-      const closing = guest.ask({ kind: 'closeSession' })
-      const late = guest.create('/late')
+      const closing = sessionClient.ask({ kind: 'closeSession' })
+      const late = sessionClient.create('/late')
       script.until(
         'the close is proposed',
-        () => script.minutes.sends(3, 2, 'proposal').at(-1)?.message.proposal.txn.kind !== 'create',
+        () => script.recording.sends(3, 2, 'proposal').at(-1)?.message.proposal.txn.kind !== 'create',
       )
       script.run(50)
       script.reached('neither is answered', answerOf(closing) === 'none' && answerOf(late) === 'none')
@@ -79,7 +79,7 @@ describe('sessions', () => {
       script.demand('S4', `the close is done, the create is not: ${answerOf(late)}`, answerOf(late) !== 'created')
       script.all('1 and 2 hear of it', ({ core }) => !core!.replica.sessions.has(closing.session))
       script.demand('S4', 'no orphan', [...where(script, '/late'), ...where(script, '/before')].length === 0)
-      guest.leave()
+      sessionClient.leave()
       script.end()
     },
     mutant('a create behind the close of its session is taken', 'C16', 'S4'),
@@ -90,11 +90,11 @@ describe('sessions', () => {
     'ZOOKEEPER-1496: an ephemeral whose creation reaches the leader after the end of its session leaves no orphan',
     () => {
       const script = Script.begin(3)
-      const guest = new Guest(script, 1, { timeoutMs: 400 })
-      const { session } = guest
+      const sessionClient = new SessionClient(script, 1, { timeoutMs: 400 })
+      const { session } = sessionClient
       const held = script.holdLink(1, 3, ['request'])
-      const call = guest.create('/late')
-      guest.silent = true
+      const call = sessionClient.create('/late')
+      sessionClient.silent = true
       // Peer 1 is silent on the link, but for less time than the leader tolerates.
       script.until('the leader has ended the session', () => !script.peer(3).core!.replica.sessions.has(session), 900)
       script.reached('the creation is in flight', held.waiting && answerOf(call) === 'none')
@@ -104,7 +104,7 @@ describe('sessions', () => {
       script.demand('S4', `it is refused: ${answerOf(call)}`, answerOf(call) !== 'created')
       script.run(500)
       script.demand('S4', 'no orphan', where(script, '/late').length === 0)
-      guest.leave()
+      sessionClient.leave()
       script.end()
     },
     mutant('a create behind the close of its session is taken', 'C16', 'S4'),
@@ -114,13 +114,17 @@ describe('sessions', () => {
     'ZOOKEEPER-1367: after a restart of the whole ensemble ephemerals are there exactly while their session lives',
     () => {
       const script = Script.begin(3, { checkpointEntries: 6, entriesKept: 2 })
-      const [closed, gone, back] = [new Guest(script, 1), new Guest(script, 2), new Guest(script, 2)]
-      for (const [guest, path] of [
+      const [closed, gone, back] = [
+        new SessionClient(script, 1),
+        new SessionClient(script, 2),
+        new SessionClient(script, 2),
+      ]
+      for (const [sessionClient, path] of [
         [closed, '/closed'],
         [gone, '/gone'],
         [back, '/back'],
       ] as const)
-        script.answered(guest.create(path))
+        script.answered(sessionClient.create(path))
       closed.close()
       script.writes(script.client(3), 8)
       gone.leave()
@@ -156,12 +160,12 @@ describe('sessions', () => {
     'ZOOKEEPER-1049: a flood of closing sessions expires no healthy one, and the leader drops no follower (S2, L4)',
     () => {
       const script = Script.begin(3)
-      const healthy = [1, 2, 3].map(id => new Guest(script, id, { timeoutMs: 600 }))
-      for (const [index, guest] of healthy.entries()) script.answered(guest.create(`/healthy-${index}`))
-      const crowd = Array.from({ length: 60 }, (_, n) => new Guest(script, 1 + (n % 3)))
-      for (const guest of crowd) {
-        guest.silent = true
-        for (let n = 0; n < 5; n++) guest.create(`/${guest.client.name}-${n}`)
+      const healthy = [1, 2, 3].map(id => new SessionClient(script, id, { timeoutMs: 600 }))
+      for (const [index, sessionClient] of healthy.entries()) script.answered(sessionClient.create(`/healthy-${index}`))
+      const crowd = Array.from({ length: 60 }, (_, n) => new SessionClient(script, 1 + (n % 3)))
+      for (const sessionClient of crowd) {
+        sessionClient.silent = true
+        for (let n = 0; n < 5; n++) sessionClient.create(`/${sessionClient.client.name}-${n}`)
       }
       script.until('they have their znodes', () => crowd.every(each => each.client.outstanding.length === 0))
       script.all('their disks are idle', ({ disk }) => disk.idle)
@@ -169,8 +173,8 @@ describe('sessions', () => {
       const elections = script.ledger.leaderships.size
       for (const peer of script.world.peers.values()) peer.diskSlowness = 250
       // The closes are written one by one, which takes the disks seconds.
-      for (const guest of crowd) {
-        guest.ask({ kind: 'closeSession' })
+      for (const sessionClient of crowd) {
+        sessionClient.ask({ kind: 'closeSession' })
         script.run(25)
       }
       script.reached(
@@ -182,13 +186,13 @@ describe('sessions', () => {
       )
       for (const peer of script.world.peers.values()) peer.diskSlowness = 1
       script.reached('it took longer than a session may be silent', script.world.now - began > 1200)
-      for (const [index, guest] of healthy.entries()) {
-        script.demand('S2', `guest ${index} is attached`, guest.client.attached)
+      for (const [index, sessionClient] of healthy.entries()) {
+        script.demand('S2', `client ${index} is attached`, sessionClient.client.attached)
         script.demand('S2', 'with its ephemeral', where(script, `/healthy-${index}`).length === 3)
       }
       script.demand('L6', 'no other peer leads', script.ledger.leaderships.size === elections)
-      for (const guest of crowd) guest.leave()
-      for (const guest of healthy) guest.close()
+      for (const sessionClient of crowd) sessionClient.leave()
+      for (const sessionClient of healthy) sessionClient.close()
       script.end()
     },
     mutant('hearing of a session does not prolong it'),

@@ -13,32 +13,32 @@ describe('one that is stuck', () => {
     plays(
       `ZOOKEEPER-2201, ZOOKEEPER-3531: ${what} stops neither heartbeats nor commits of the others`,
       () => {
-        const { script, teller } = withWrites(2, { checkpointEntries: 8, entriesKept: 1000 })
+        const { script, writer } = withWrites(2, { checkpointEntries: 8, entriesKept: 1000 })
         script.crash(1)
         const checkpoint = what === 'a checkpoint that does not end' ? script.holdDisk(3, 'checkpoint') : undefined
-        script.writes(teller, 20)
+        script.writes(writer, 20)
         if (what === 'a log that is slow to read') {
           // After its start, a leader must read its log from disk.
           script.crash(2, 3)
           script.start(2, 3)
           script.led(2, 3)
-          script.attach(teller, 3)
+          script.attach(writer, 3)
           script.world.streamDelayMs = () => 5000
         }
         const link = script.holdLink(3, 1, ['diff', 'proposal'])
         const elected = script.ledger.leaderships.size
-        const since = script.minutes.event
+        const since = script.recording.event
         script.start(1)
         const { tickMs, syncLimitTicks } = script.world.protocol
         for (let times = 0; times < 20; times++) {
           script.run((syncLimitTicks * tickMs) / 4)
-          const call = teller.write()
+          const call = writer.write()
           script.soon('L4', 'a write is answered', () => call.outcome?.kind === 'answered', 100)
         }
         if (what === 'a log that is slow to read')
-          script.reached('it reads', script.minutes.asks(3, 'sendHistory', since).length > 0)
+          script.reached('it reads', script.recording.effectsOf(3, 'sendHistory', since).length > 0)
         else script.reached('it is stuck', link.waiting && (checkpoint?.waiting ?? true))
-        const pings = script.minutes.sends(3, 2, 'ping', since).length
+        const pings = script.recording.sends(3, 2, 'ping', since).length
         script.demand('L4', 'heartbeats go on', pings >= (2 * 20 * syncLimitTicks) / 4 - 2)
         script.demand('L6', 'no peer was elected', script.ledger.leaderships.size === elected)
         script.end()

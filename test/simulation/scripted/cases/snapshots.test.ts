@@ -7,19 +7,19 @@ import { ANY_VERSION } from '../../../../lib/model/messages/request.js'
 import { OPEN_ACL_UNSAFE } from '../../../../lib/model/tree/acl.js'
 import { PERSISTENT } from '../../../../lib/model/tree/create-mode.js'
 import { isAfter, sameZxid, ZERO } from '../../../../lib/model/zxid.js'
-import { Guest } from '../session-client.js'
 import { farBehind, withWrites } from '../openings.js'
 import { mutant, plays } from '../played.js'
 import { Script } from '../script.js'
+import { SessionClient } from '../session-client.js'
 import { laterSessions, midMulti, treeTakenForEmpty } from '../snapshot-bugs.js'
-import type { Teller } from '../writer.js'
+import type { Writer } from '../writer.js'
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)
 
 /** Writes until peer 1 starts a checkpoint, which is held back. */
-function untilCheckpoint(script: Script, teller: Teller) {
+function untilCheckpoint(script: Script, writer: Writer) {
   const held = script.holdDisk(1, 'checkpoint')
-  for (let count = 0; count < 50 && !held.waiting; count++) script.writes(teller, 1)
+  for (let count = 0; count < 50 && !held.waiting; count++) script.writes(writer, 1)
   script.reached('a checkpoint is being written', held.waiting)
   return held
 }
@@ -46,13 +46,13 @@ describe('checkpoints and snapshots', () => {
       const { script } = withWrites(15, { at: 2, checkpointEntries: 10, entriesKept: 2 })
       script.crash(1)
       script.peer(1).disk.store.flaws.missing.add('tree')
-      const since = script.minutes.event
+      const since = script.recording.event
       script.start(1)
       script.demand('D8', 'it is known to be damaged', script.peer(1).disk.lost !== undefined)
       script.demand('D8', 'and nothing of its log is applied', sameZxid(script.status(1).applied, ZERO))
       script.serving(1)
       script.demand('D3', 'it is whole again, by the others', script.peer(1).disk.lost === undefined)
-      script.reached('it was given everything again', script.minutes.changes(1, 'repaired', since).length === 1)
+      script.reached('it was given everything again', script.recording.changes(1, 'repaired', since).length === 1)
       script.end()
     },
     treeTakenForEmpty,
@@ -62,12 +62,12 @@ describe('checkpoints and snapshots', () => {
     'ZOOKEEPER-2872, ZOOKEEPER-3231: a checkpoint counts when it is complete; the log is not purged before that',
     () => {
       for (const keeps of [0, 1, 2]) {
-        const { script, teller } = withWrites(12, { checkpointEntries: 10, entriesKept: 0 })
+        const { script, writer } = withWrites(12, { checkpointEntries: 10, entriesKept: 0 })
         script.until('there is a first one', () => script.peer(1).disk.checkpointZxid.counter > 0)
         const { disk } = script.peer(1)
         const [first, base] = [disk.checkpointZxid, disk.base]
-        const held = untilCheckpoint(script, teller)
-        script.writes(teller, 2)
+        const held = untilCheckpoint(script, writer)
+        script.writes(writer, 2)
         const last = script.lastOn(1)
         script.cutPower(1, keeps)
         held.release()
@@ -78,9 +78,9 @@ describe('checkpoints and snapshots', () => {
         )
         script.demand('D6', 'the log is as long as it must be', sameZxid(disk.base, base) === keeps < 2)
         script.demand('D6', 'and is whole', sameZxid(disk.last, last))
-        const since = script.minutes.event
+        const since = script.recording.event
         script.comeBack(1)
-        script.demand('D6', 'it needed no snapshot', script.minutes.changes(1, 'install', since).length === 0)
+        script.demand('D6', 'it needed no snapshot', script.recording.changes(1, 'install', since).length === 0)
         script.end()
       }
     },
@@ -116,10 +116,10 @@ describe('checkpoints and snapshots', () => {
     () => {
       for (let due = 4; due <= 10; due++) {
         const script = Script.begin(3, { checkpointEntries: due, entriesKept: 0 })
-        const guest = new Guest(script, 2)
+        const sessionClient = new SessionClient(script, 2)
         const pathsOf = (n: number): string[] => ['', '/a', '/b', '/b/c'].map(rest => `/multi-${n}${rest}`)
         const calls = Array.from({ length: 9 }, (_, n) =>
-          guest.ask({
+          sessionClient.ask({
             kind: 'multi',
             steps: pathsOf(n).map(path => ({
               kind: 'create',
@@ -141,7 +141,7 @@ describe('checkpoints and snapshots', () => {
         for (const call of calls) script.answered(call)
         script.comeBack(1)
         script.all('all have all of it', ({ core }) => pathsOf(8).every(path => core!.replica.tree.has(path)))
-        guest.close()
+        sessionClient.close()
         script.end()
       }
     },
@@ -153,16 +153,16 @@ describe('checkpoints and snapshots', () => {
     'ZOOKEEPER-3125, ZOOKEEPER-3249, ZOOKEEPER-3145: what follows a checkpoint is replayed to the same counters, and no watch misses it',
     () => {
       const script = Script.begin(3, { checkpointEntries: 12, entriesKept: 0 })
-      const teller = script.client(3)
-      const [watcher, owner] = [new Guest(script, 1), new Guest(script, 2)]
-      for (const path of ['/p', '/p/kept', '/p/deleted']) script.answered(teller.write(path))
+      const writer = script.client(3)
+      const [watcher, owner] = [new SessionClient(script, 1), new SessionClient(script, 2)]
+      for (const path of ['/p', '/p/kept', '/p/deleted']) script.answered(writer.write(path))
       script.answered(owner.create('/p/mine'))
-      const held = untilCheckpoint(script, teller)
+      const held = untilCheckpoint(script, writer)
       watcher.did({ kind: 'getChildren', path: '/p', watch: true })
       // All of this happens after the checkpoint was captured, and is on the disk before the checkpoint is.
-      script.answered(teller.write('/p/created'))
-      script.answered(teller.call({ kind: 'delete', path: '/p/deleted', version: ANY_VERSION }))
-      script.answered(teller.call({ kind: 'delete', path: '/p/created', version: ANY_VERSION }))
+      script.answered(writer.write('/p/created'))
+      script.answered(writer.call({ kind: 'delete', path: '/p/deleted', version: ANY_VERSION }))
+      script.answered(writer.call({ kind: 'delete', path: '/p/created', version: ANY_VERSION }))
       owner.close()
       const { disk } = script.peer(1)
       script.until('1 has logged it', () => sameZxid(disk.last, script.lastOn(3)))
@@ -188,13 +188,13 @@ describe('checkpoints and snapshots', () => {
     'ZOOKEEPER-3144: sessions and ephemerals of a checkpoint are of its zxid, also when they change while it is written',
     () => {
       const script = Script.begin(3, { checkpointEntries: 10, entriesKept: 0 })
-      const teller = script.client(3)
-      const closing = new Guest(script, 2)
+      const writer = script.client(3)
+      const closing = new SessionClient(script, 2)
       script.answered(closing.create('/closing'))
-      const held = untilCheckpoint(script, teller)
+      const held = untilCheckpoint(script, writer)
       const { session } = closing
       closing.close()
-      const opening = new Guest(script, 2)
+      const opening = new SessionClient(script, 2)
       script.answered(opening.create('/opening'))
       const { disk } = script.peer(1)
       script.until('1 has logged it', () => sameZxid(disk.last, script.lastOn(3)))
@@ -235,19 +235,19 @@ describe('checkpoints and snapshots', () => {
         [2, 2, 2],
         [0, 0, 0],
       ]) {
-        const { script, teller } = withWrites(6, { checkpointEntries: 8, entriesKept: 0 })
+        const { script, writer } = withWrites(6, { checkpointEntries: 8, entriesKept: 0 })
         const held = [1, 2, 3].map(id => script.holdDisk(id, 'checkpoint'))
-        const calls = Array.from({ length: 40 }, () => teller.write())
+        const calls = Array.from({ length: 40 }, () => writer.write())
         script.until('all write checkpoints', () => held.every(({ waiting }) => waiting))
         script.run(1)
         for (const [index, count] of keeps.entries()) script.cutPower(index + 1, count)
-        const done = calls.filter(({ outcome }) => outcome?.kind === 'answered').map(call => script.placeOf(call))
+        const done = calls.filter(({ outcome }) => outcome?.kind === 'answered').map(call => script.zxidOf(call))
         script.releaseAll()
         script.start(1, 2, 3)
         script.led(1, 2, 3)
-        for (const place of done)
-          for (const id of [1, 2, 3]) script.soon('C6', 'what was answered is there', () => script.has(id, place))
-        script.demand('D6', 'no peer was given a snapshot', script.minutes.changes(1, 'install').length === 0)
+        for (const at of done)
+          for (const id of [1, 2, 3]) script.soon('C6', 'what was answered is there', () => script.has(id, at))
+        script.demand('D6', 'no peer was given a snapshot', script.recording.changes(1, 'install').length === 0)
         script.end()
       }
     },

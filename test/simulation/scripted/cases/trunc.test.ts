@@ -9,10 +9,10 @@ import type { Script } from '../script.js'
 
 /** Peer 3 is away with two writes that no other peer has, and peer 2 leads. `common` is the last shared entry. */
 function deposed(leave: (script: Script) => void) {
-  const { script, teller } = withWrites(3)
+  const { script, writer } = withWrites(3)
   script.allHaveAll()
   const common = script.lastOn(3)
-  const own = script.writeAlone(teller, 2)
+  const own = script.writeAlone(writer, 2)
   leave(script)
   script.until('2 leads', () => script.leader === 2)
   script.serving(1, 2)
@@ -37,9 +37,9 @@ describe('TRUNC', () => {
       script.writes(script.client(2), 1)
       const { life } = script.peer(3)
       script.until('3 looks, with its own write', () => script.status(3).role === 'looking' && script.has(3, own))
-      script.mend(3, 1, 2)
+      script.heal(3, 1, 2)
       script.serving(3)
-      const [truncate] = script.minutes.hears(3, 2, 'truncate')
+      const [truncate] = script.recording.receives(3, 2, 'truncate')
       script.reached('its log was cut, and it never went down', truncate !== undefined && script.peer(3).life === life)
       script.demand('Z19', 'where the two part', truncate!.message.after.counter === common.counter && same(script))
       script.restart(3)
@@ -54,9 +54,9 @@ describe('TRUNC', () => {
       `ZOOKEEPER-5094: a synchronisation that is interrupted after TRUNC, ${where}, leaves no gap`,
       () => {
         const { script, own } = deposed(crashed)
-        const teller = script.client(2)
-        script.writes(teller, 2)
-        const since = script.minutes.event
+        const writer = script.client(2)
+        script.writes(writer, 2)
+        const since = script.recording.event
         const disk = script.holdDisk(3, 'truncate')
         const link = script.holdLink(2, 3, ['diff'])
         script.start(3)
@@ -67,11 +67,11 @@ describe('TRUNC', () => {
         }
         script.reached('where it is said', script.has(3, own) === (where === 'before it is done'))
         script.reset(2, 3)
-        script.writes(teller, 2)
+        script.writes(writer, 2)
         disk.release()
         link.release()
         script.serving(3)
-        script.reached('it came again', script.minutes.hears(3, 2, 'newLeader', since).length === 1)
+        script.reached('it came again', script.recording.receives(3, 2, 'newLeader', since).length === 1)
         script.demand('Z14', 'there is no gap', same(script))
         script.restart(3)
         script.end()
@@ -85,7 +85,7 @@ describe('TRUNC', () => {
       const { script, common, own } = deposed(crashed)
       script.writes(script.client(2), 1)
       script.comeBack(3)
-      script.reached('its log was cut', script.minutes.hears(3, 2, 'truncate').length === 1)
+      script.reached('its log was cut', script.recording.receives(3, 2, 'truncate').length === 1)
       script.demand('Z20', 'not too much', script.has(3, common))
       script.demand('Z19', 'not too little', !script.has(3, own) && same(script))
       script.end()
@@ -98,17 +98,17 @@ describe('TRUNC', () => {
     'ZOOKEEPER-1489: entries logged after TRUNC are there at the next start',
     () => {
       const { script } = deposed(crashed)
-      const teller = script.client(2)
+      const writer = script.client(2)
       script.comeBack(3)
-      script.reached('its log was cut', script.minutes.hears(3, 2, 'truncate').length === 1)
-      script.writes(teller, 3)
-      const place = script.lastOn(2)
-      script.until('3 has them', () => script.has(3, place))
+      script.reached('its log was cut', script.recording.receives(3, 2, 'truncate').length === 1)
+      script.writes(writer, 3)
+      const lastZxid = script.lastOn(2)
+      script.until('3 has them', () => script.has(3, lastZxid))
       script.crash(1, 2, 3)
       script.start(3)
-      script.demand('Z14', 'it begins with what it wrote', script.has(3, place) && same(script))
+      script.demand('Z14', 'it begins with what it wrote', script.has(3, lastZxid) && same(script))
       script.start(1)
-      script.demand('Z21', 'and leads with it', script.led(1, 3) === 3 && script.has(1, place))
+      script.demand('Z21', 'and leads with it', script.led(1, 3) === 3 && script.has(1, lastZxid))
       script.end()
     },
     appendedBehind,

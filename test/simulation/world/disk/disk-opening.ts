@@ -44,10 +44,14 @@ export class DiskOpening {
     if (isAfter(base, checkpoint.zxid))
       throw corrupt(`log: it begins only behind ${formatZxid(base)}: a checkpoint is lost`)
     const counts = mark.generation === checkpoint.generation && isAfter(mark.zxid, checkpoint.zxid)
-    const judge = new LogJudge({ base, checkpoint: checkpoint.zxid, required: counts ? mark.zxid : checkpoint.zxid })
-    this.#readLog(judge)
-    if (judge.damage !== undefined) throw corrupt(`log: ${judge.damage}`)
-    const { suffix, history, last } = judge
+    const validator = new LogJudge({
+      base,
+      checkpoint: checkpoint.zxid,
+      required: counts ? mark.zxid : checkpoint.zxid,
+    })
+    this.#readLog(validator)
+    if (validator.damage !== undefined) throw corrupt(`log: ${validator.damage}`)
+    const { suffix, history, last } = validator
     return { epochs, checkpoint, suffix, history, last }
   }
 
@@ -75,13 +79,13 @@ export class DiskOpening {
   }
 
   /** Reads the entries in the order of their keys, as LevelDB lists them. */
-  #readLog(judge: LogJudge): void {
+  #readLog(validator: LogJudge): void {
     for (const entry of this.#content.entries) {
       const found = this.#flaws.entry(entry)
       if (found === undefined) continue
-      judge.take(entry.zxid, this.#group(found))
+      validator.take(entry.zxid, this.#group(found))
     }
-    if (this.#flaws.tornTail) judge.take(this.#content.last, 'torn')
+    if (this.#flaws.tornTail) validator.take(this.#content.last, 'torn')
   }
 
   #group(found: { read(): Proposal }): readonly Proposal[] | string {

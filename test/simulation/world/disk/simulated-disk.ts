@@ -17,7 +17,13 @@ import type { Proposal } from '../../../../lib/model/messages/proposal.js'
 import type { ReplicaImage } from '../../../../lib/model/tree/replica-image.js'
 import type { Zxid } from '../../../../lib/model/zxid.js'
 import type { DamageKind } from './disk-damage.js'
-import { type DiskOperation, imageOf, type LostHistory, SimulatedStore, type StorePorts } from './simulated-store.js'
+import {
+  type DiskOperation,
+  imageOf,
+  type LostHistory,
+  SimulatedStore,
+  type StoreDependencies,
+} from './simulated-store.js'
 
 export type { DiskChange, DiskOperation, LostHistory } from './simulated-store.js'
 
@@ -49,7 +55,7 @@ export interface DiskOptions {
   readonly latencyMs: () => number
 }
 
-export interface DiskPorts extends StorePorts {
+export interface DiskDependencies extends StoreDependencies {
   readonly after: (delayMs: number, run: () => void) => void
   readonly complete: (input: Input) => void
   /** A fault has taken effect. */
@@ -58,7 +64,7 @@ export interface DiskPorts extends StorePorts {
 
 export class SimulatedDisk {
   readonly #options: DiskOptions
-  readonly #ports: DiskPorts
+  readonly #dependencies: DiskDependencies
   /** What survives a crash. */
   readonly store: SimulatedStore
   /** The disk is full: every write fails until space is freed. */
@@ -77,7 +83,7 @@ export class SimulatedDisk {
   keeps: number | undefined
   #held: (() => void)[] = []
   #queue: DiskOperation[] = []
-  #underWay: DiskOperation[] | undefined
+  #inFlight: DiskOperation[] | undefined
   #checkpoints: CheckpointEffect[] = []
   #checkpointing = false
   #snapshots = new Map<LinkId, ArrivingSnapshot>()
@@ -88,10 +94,10 @@ export class SimulatedDisk {
   #stallMs = 0
   #fault: WriteFault | undefined
 
-  constructor(options: DiskOptions, ports: DiskPorts) {
+  constructor(options: DiskOptions, dependencies: DiskDependencies) {
     this.#options = options
-    this.#ports = ports
-    this.store = new SimulatedStore(ports)
+    this.#dependencies = dependencies
+    this.store = new SimulatedStore(dependencies)
   }
 
   get epochs(): Epochs {
@@ -126,12 +132,12 @@ export class SimulatedDisk {
 
   /** Nothing waits and nothing is in flight. */
   get idle(): boolean {
-    return this.#queue.length === 0 && this.#underWay === undefined
+    return this.#queue.length === 0 && this.#inFlight === undefined
   }
 
   /** A snapshot is about to replace the content of this disk. */
   get isInstalling(): boolean {
-    return [...this.#queue, ...(this.#underWay ?? [])].some(each => each.kind === 'installSnapshot')
+    return [...this.#queue, ...(this.#inFlight ?? [])].some(each => each.kind === 'installSnapshot')
   }
 
   /** Whether this disk has been given the entry, in its log or below. */
@@ -142,13 +148,13 @@ export class SimulatedDisk {
   /** Whether a crash could tear a write now. */
   get mayTear(): boolean {
     const { mark } = this.store.content
-    mark.settle(this.#ports.now())
-    return this.#underWay?.[0]?.kind === 'append' || mark.pending
+    mark.settle(this.#dependencies.now())
+    return this.#inFlight?.[0]?.kind === 'append' || mark.pending
   }
 
   /** Whether a write that this fault fits has been requested and is not done. */
   awaits(fault: WriteFault): boolean {
-    const kinds = [...this.#queue, ...(this.#underWay ?? []), ...this.#checkpoints].map(each => each.kind)
+    const kinds = [...this.#queue, ...(this.#inFlight ?? []), ...this.#checkpoints].map(each => each.kind)
     return kinds.some(kind => FITS[fault].includes(kind))
   }
 
@@ -174,7 +180,7 @@ export class SimulatedDisk {
   open(): PeerInitial['recovered'] {
     this.#read()
     if (this.full) {
-      this.#ports.happened('fullDisk')
+      this.#dependencies.happened('fullDisk')
       throw new ZooKeeperError('STORAGE_FAILED', 'the simulated disk is full')
     }
     return this.store.open()
@@ -192,7 +198,7 @@ export class SimulatedDisk {
     } catch (error) {
       const base = hasCode(error, 'DATA_CORRUPT') ? this.store.leaveBehind() : undefined
       if (base === undefined) throw error
-      this.#ports.complete({ kind: 'historyLost', base })
+      this.#dependencies.complete({ kind: 'historyLost', base })
       return undefined
     }
   }
@@ -205,7 +211,7 @@ export class SimulatedDisk {
   #read(): void {
     if (!this.failRead) return
     this.failRead = false
-    this.#ports.happened('readError')
+    this.#dependencies.happened('readError')
     throw new ZooKeeperError('STORAGE_FAILED', 'the simulated disk cannot be read')
   }
 
@@ -249,7 +255,7 @@ export class SimulatedDisk {
     this.store.settleFlaws(this.mayLose)
     this.#life += 1
     this.#queue = []
-    this.#underWay = undefined
+    this.#inFlight = undefined
     this.#checkpoints = []
     this.#checkpointing = false
     this.#snapshots.clear()
@@ -263,19 +269,19 @@ export class SimulatedDisk {
 
   /** Keeps a prefix or any subset of the outstanding writes. The last of them may be torn. */
   #losePower(): void {
-    const { random, now, happened } = this.#ports
+    const { random, now, happened } = this.#dependencies
     const { content, flaws } = this.store
     content.mark.settle(now())
     if (this.keeps !== undefined) return this.#keepExactly(this.keeps)
     const outstanding: ('log' | 'tree' | 'mark')[] = []
-    if (this.#underWay !== undefined && this.#failed !== 'log') outstanding.push('log')
+    if (this.#inFlight !== undefined && this.#failed !== 'log') outstanding.push('log')
     if (this.#checkpointing && this.#failed !== 'tree') outstanding.push('tree')
     if (content.mark.pending) outstanding.push('mark')
     if (outstanding.length === 0) return
     const prefix = random.below(outstanding.length + 1)
     const kept = random.chance(0.5) ? outstanding.slice(0, prefix) : outstanding.filter(() => random.chance(0.5))
-    if (kept.includes('log')) this.#keepPart(this.#underWay!)
-    else if (outstanding.includes('log') && this.#underWay![0]!.kind === 'append' && random.chance(0.3)) {
+    if (kept.includes('log')) this.#keepPart(this.#inFlight!)
+    else if (outstanding.includes('log') && this.#inFlight![0]!.kind === 'append' && random.chance(0.3)) {
       flaws.tornTail = true
       happened('tornWrite')
     }
@@ -288,27 +294,27 @@ export class SimulatedDisk {
   }
 
   #keepExactly(count: number): void {
-    const log = this.#underWay === undefined || this.#failed === 'log' ? [] : this.#stepsOf(this.#underWay)
+    const log = this.#inFlight === undefined || this.#failed === 'log' ? [] : this.#stepsOf(this.#inFlight)
     const tree =
       this.#checkpointing && this.#failed !== 'tree' ? this.#checkpointSteps(this.#checkpoints[0]!, false) : []
     for (const steps of [log, tree]) for (const step of steps.slice(0, count)) step()
-    this.store.content.mark.crash(this.#ports.now(), 'absent')
+    this.store.content.mark.crash(this.#dependencies.now(), 'absent')
   }
 
   #keepPart(operations: readonly DiskOperation[]): void {
     const entries = entriesOf(operations)
-    if (entries.length > 0) this.store.append(entries.slice(0, 1 + this.#ports.random.below(entries.length)))
+    if (entries.length > 0) this.store.append(entries.slice(0, 1 + this.#dependencies.random.below(entries.length)))
     else this.#some(this.#stepsOf(operations))
   }
 
   /** Performs at least the first step. */
   #some(steps: readonly (() => void)[]): void {
-    for (const step of steps.slice(0, 1 + this.#ports.random.below(steps.length))) step()
+    for (const step of steps.slice(0, 1 + this.#dependencies.random.below(steps.length))) step()
   }
 
   #begin(): void {
     const first = this.#queue[0]
-    if (this.#underWay !== undefined || first === undefined || this.failed) return
+    if (this.#inFlight !== undefined || first === undefined || this.failed) return
     let operations: DiskOperation[]
     if (first.kind === 'append') {
       const end = this.#queue.findIndex(each => each.kind !== 'append')
@@ -321,7 +327,7 @@ export class SimulatedDisk {
         return
       operations = this.#queue.splice(0, 1)
     }
-    this.#underWay = operations
+    this.#inFlight = operations
     this.#later(() => this.#end(operations))
   }
 
@@ -330,27 +336,27 @@ export class SimulatedDisk {
     const last = operations.at(-1)!
     if (this.holds(last.kind)) return this.#hold(() => this.#end(operations))
     if (last.kind === 'installSnapshot' && this.#snapshots.get(last.link)?.state !== 'ended') {
-      this.#underWay = undefined
+      this.#inFlight = undefined
       this.#snapshots.delete(last.link)
       this.#begin()
-      return this.#ports.complete({ kind: 'snapshotAborted', op: last.op })
+      return this.#dependencies.complete({ kind: 'snapshotAborted', op: last.op })
     }
     const fault = this.#takeFault(last.kind)
     const before = this.epochs
     const steps = this.#stepsOf(operations)
     if (fault === 'syncFails' || fault === 'writeFails' || fault === 'fullDisk') {
-      if (fault !== 'syncFails' && last.kind === 'append' && this.#ports.random.chance(0.3))
+      if (fault !== 'syncFails' && last.kind === 'append' && this.#dependencies.random.chance(0.3))
         this.store.flaws.tornTail = true
       return this.#breakOff('log', steps, fault)
     }
     if (fault === 'rotSnapshot') return this.#tell('log', 'DATA_CORRUPT', fault)
-    this.#underWay = undefined
+    this.#inFlight = undefined
     for (const step of steps) step()
     if (fault !== undefined && this.store.mislead(fault, last, entriesOf(operations), before))
-      this.#ports.happened(fault)
+      this.#dependencies.happened(fault)
     if (last.kind === 'installSnapshot') this.#snapshots.delete(last.link)
     this.#begin()
-    this.#ports.complete(this.#completion(last))
+    this.#dependencies.complete(this.#completion(last))
     if (last.kind === 'append') this.#askForCheckpoint()
   }
 
@@ -401,22 +407,22 @@ export class SimulatedDisk {
     steps: readonly (() => void)[],
     fault: 'syncFails' | 'writeFails' | 'fullDisk',
   ): void {
-    const done = this.#ports.random.below(steps.length + (fault === 'syncFails' ? 1 : 0))
+    const done = this.#dependencies.random.below(steps.length + (fault === 'syncFails' ? 1 : 0))
     for (const step of steps.slice(0, done)) step()
     this.#tell(where, 'STORAGE_FAILED', fault)
   }
 
   #tell(where: 'log' | 'tree', code: 'STORAGE_FAILED' | 'DATA_CORRUPT', fault: DiskFault): void {
     this.#failed = where
-    this.#ports.happened(fault)
-    this.#ports.complete({ kind: 'storageFailed', code, reason: `the simulated disk failed: ${fault}` })
+    this.#dependencies.happened(fault)
+    this.#dependencies.complete({ kind: 'storageFailed', code, reason: `the simulated disk failed: ${fault}` })
   }
 
   #askForCheckpoint(): void {
     const { sinceCheckpoint } = this.store
     if (this.#checkpointing || sinceCheckpoint < this.#askedAt + this.#options.checkpointEntries) return
     this.#askedAt = sinceCheckpoint
-    this.#ports.complete({ kind: 'checkpointDue' })
+    this.#dependencies.complete({ kind: 'checkpointDue' })
   }
 
   #beginCheckpoint(): void {
@@ -435,13 +441,13 @@ export class SimulatedDisk {
     if (fault === 'syncFails' || fault === 'writeFails' || fault === 'fullDisk')
       return this.#breakOff('tree', steps, fault)
     for (const step of steps) step()
-    if (fault !== undefined) this.#ports.happened(fault)
+    if (fault !== undefined) this.#dependencies.happened(fault)
     this.#checkpoints.shift()
     this.#checkpointing = false
     this.#askedAt = 0
     this.#beginCheckpoint()
     this.#begin()
-    this.#ports.complete({ kind: 'checkpointed', op, zxid: changes.zxid, base: this.base })
+    this.#dependencies.complete({ kind: 'checkpointed', op, zxid: changes.zxid, base: this.base })
   }
 
   #checkpointSteps({ changes }: CheckpointEffect, isLost: boolean): (() => void)[] {
@@ -455,9 +461,9 @@ export class SimulatedDisk {
   #later(run: () => void): void {
     const life = this.#life
     const delayMs = this.#options.latencyMs() + this.#stallMs
-    if (this.#stallMs > 0) this.#ports.happened('stuckDisk')
+    if (this.#stallMs > 0) this.#dependencies.happened('stuckDisk')
     this.#stallMs = 0
-    this.#ports.after(delayMs, () => {
+    this.#dependencies.after(delayMs, () => {
       if (life === this.#life) run()
     })
   }

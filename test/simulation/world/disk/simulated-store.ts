@@ -47,7 +47,7 @@ export interface LostHistory {
   readonly entries: readonly Proposal[]
 }
 
-export interface StorePorts {
+export interface StoreDependencies {
   readonly random: SeededRandom
   readonly now: () => number
   /** This operation has changed the durable state. An append reports its `entries`. */
@@ -64,24 +64,24 @@ export class SimulatedStore {
   #reason = ''
   /** The number of log entries after the last checkpoint. */
   sinceCheckpoint = 0
-  readonly #ports: StorePorts
+  readonly #dependencies: StoreDependencies
   #backup: Backup | undefined
 
-  constructor(ports: StorePorts) {
-    this.#ports = ports
+  constructor(dependencies: StoreDependencies) {
+    this.#dependencies = dependencies
   }
 
   /** The disk has a flaw, or was found to be damaged and is not repaired yet. */
   get damaged(): boolean {
     const { mark } = this.content
-    mark.settle(this.#ports.now())
+    mark.settle(this.#dependencies.now())
     return this.lost !== undefined || this.flaws.any || !mark.intact
   }
 
   // --- faults and operator actions
 
   damage(kind: DamageKind): boolean {
-    return damage(kind, this.content, this.flaws, this.#ports.random, this.#backup)
+    return damage(kind, this.content, this.flaws, this.#dependencies.random, this.#backup)
   }
 
   /** Replaces the disk by an empty one while the peer is down. */
@@ -118,7 +118,7 @@ export class SimulatedStore {
   ): boolean {
     if (operation.kind === 'saveEpochs') this.flaws.epochs = { found: new StoredValue(before, true) }
     else if (fault === 'lostWrite') loseEntries(entries, this.flaws)
-    else return misdirectEntry(entries.at(-1)!, this.content, this.flaws, this.#ports.random)
+    else return misdirectEntry(entries.at(-1)!, this.content, this.flaws, this.#dependencies.random)
     return true
   }
 
@@ -152,7 +152,7 @@ export class SimulatedStore {
     if (next === undefined || isAfter(next.previous, content.checkpoint.zxid)) return undefined
     content.dropUpTo(next.previous)
     flaws.purged(content.base)
-    this.#ports.changed({ kind: 'checkpoint', zxid: content.checkpoint.zxid })
+    this.#dependencies.changed({ kind: 'checkpoint', zxid: content.checkpoint.zxid })
     return content.base
   }
 
@@ -183,7 +183,7 @@ export class SimulatedStore {
     content.epochs = epochs
     content.mark.reopen()
     const { generation } = checkpoint
-    content.mark.advance({ generation, zxid: content.last, epochs }, this.#ports.now())
+    content.mark.advance({ generation, zxid: content.last, epochs }, this.#dependencies.now())
     this.flaws.heal()
     this.sinceCheckpoint = suffix.length
     const damage = this.lost === undefined ? undefined : { reason: this.#reason }
@@ -199,7 +199,7 @@ export class SimulatedStore {
     this.lost ??= this.#history()
     this.content = new DiskContent(epochs)
     this.flaws.heal()
-    this.#ports.changed({ kind: 'damaged' })
+    this.#dependencies.changed({ kind: 'damaged' })
     return this.open()
   }
 
@@ -207,9 +207,9 @@ export class SimulatedStore {
 
   append(entries: readonly Proposal[]): void {
     this.content.append(entries)
-    this.content.mark.advance({ zxid: this.content.last }, this.#ports.now())
+    this.content.mark.advance({ zxid: this.content.last }, this.#dependencies.now())
     this.sinceCheckpoint += entries.length
-    this.#ports.changed({ kind: 'append', entries })
+    this.#dependencies.changed({ kind: 'append', entries })
   }
 
   /** The watermark is written first: it may be behind, never ahead. */
@@ -238,20 +238,20 @@ export class SimulatedStore {
   #truncate(after: Zxid): void {
     const dropped = this.content.truncate(after)
     this.flaws.healLog(after)
-    this.#ports.changed({ kind: 'truncate', after, dropped })
+    this.#dependencies.changed({ kind: 'truncate', after, dropped })
   }
 
   #saveEpochs(epochs: Epochs): void {
     const before = this.content.saveEpochs(epochs)
     this.flaws.epochs = undefined
-    this.#ports.changed({ kind: 'epochs', epochs: this.content.epochs, before })
+    this.#dependencies.changed({ kind: 'epochs', epochs: this.content.epochs, before })
   }
 
   #endRepair(): void {
     const { lost } = this
     if (lost === undefined) return
     this.lost = undefined
-    this.#ports.changed({ kind: 'repaired', lost })
+    this.#dependencies.changed({ kind: 'repaired', lost })
   }
 
   #install(image: ReplicaImage): void {
@@ -260,7 +260,7 @@ export class SimulatedStore {
     this.flaws.healLog(undefined)
     this.flaws.oldTree = undefined
     this.sinceCheckpoint = 0
-    this.#ports.changed({ kind: 'install', zxid: image.zxid, dropped })
+    this.#dependencies.changed({ kind: 'install', zxid: image.zxid, dropped })
   }
 
   #markInstalled(): void {
@@ -269,17 +269,17 @@ export class SimulatedStore {
   }
 
   #checkpoint(changes: ReplicaChanges, isLost: boolean): void {
-    if (isLost) loseCheckpoint(changes, this.content, this.flaws, this.#ports.random)
+    if (isLost) loseCheckpoint(changes, this.content, this.flaws, this.#dependencies.random)
     else mixTrees(changes, this.content, this.flaws)
     this.content.writeCheckpoint(changes)
     this.sinceCheckpoint = 0
-    this.#ports.changed({ kind: 'checkpoint', zxid: changes.zxid })
+    this.#dependencies.changed({ kind: 'checkpoint', zxid: changes.zxid })
   }
 
   #purge(entriesKept: number): void {
     this.content.purge(entriesKept)
     this.flaws.purged(this.content.base)
-    this.#ports.changed({ kind: 'checkpoint', zxid: this.content.checkpoint.zxid })
+    this.#dependencies.changed({ kind: 'checkpoint', zxid: this.content.checkpoint.zxid })
   }
 }
 
