@@ -123,7 +123,7 @@ class RecipeRun {
         }
         return make({ chain: this.#chain, grants, random, store, noting, now: () => time.now() })
       })
-    const seeds = new SeededRandom(seed, 'sites')
+    const seeds = new SeededRandom(seed, 'places')
     const randoms = Array.from({ length: clients }, (_, index) => new SeededRandom(seeds.uint32(), `a${index + 1}`))
     this.#sites =
       channelSites(scenario, this.#ensemble) ??
