@@ -32,7 +32,7 @@ import {
   ZnodeHistoryReader,
 } from './calls/history.js'
 import { observeList, readList } from './calls/member-reads.js'
-import { multi, multiRead } from './calls/multi.js'
+import { createStepNames, multi, multiRead } from './calls/multi.js'
 import { changeMembers, type ReconfigureOptions, readChange } from './calls/reconfigure.js'
 import { type Bytes, encodeFor, Requests } from './calls/requests.js'
 import { type Transaction, type TransactOptions, transact } from './calls/transact.js'
@@ -74,22 +74,11 @@ import { type Codec, decodeOwnValue, decodeValue } from './values/codec.js'
 import type { Stat } from './values/stat.js'
 import { ZnodeHandle } from './znode-handle.js'
 
-export type { CreateOptions, Data, DeleteOptions, SetOptions, VersionOptions, WalkedZnode }
-
 type Act<R> = (scope: CallScope) => Promise<R>
 
 const AUTH_BYTES_MAX = 64 * 1024
 const versionNames = new Set([...callNames, 'version'])
-const createNames = new Set([
-  ...callNames,
-  'ephemeral',
-  'sequential',
-  'container',
-  'ttl',
-  'acl',
-  'parents',
-  'ifMissing',
-])
+const createNames = new Set([...callNames, ...createStepNames, 'parents', 'ifMissing'])
 const setNames = new Set([...versionNames, 'upsert'])
 const deleteNames = new Set([...versionNames, 'recursive', 'ifExists'])
 const transactNames = new Set([...callNames, 'attemptsMax'])

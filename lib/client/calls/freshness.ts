@@ -29,7 +29,7 @@ export interface ReadOptions extends CallOptions {
   readonly fresh?: boolean | undefined
 }
 
-export interface Freshness {
+interface Freshness {
   readonly atLeast: Zxid | undefined
   readonly fresh: boolean
 }

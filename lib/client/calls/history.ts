@@ -13,7 +13,7 @@ import type { ChannelHistory, PastZnode, ZnodeDifference } from '../channel/znod
 import type { CallScope } from '../session/session-types.js'
 import type { Chroot } from '../values/chroot.js'
 import { badArguments, type CallOptions } from '../values/client-options.js'
-import { type Codec, decodeValue } from '../values/codec.js'
+import { type Codec, tryDecode } from '../values/codec.js'
 import type { Stat } from '../values/stat.js'
 import type { Requests } from './requests.js'
 import type { CreateStepOptions } from './transaction.js'
@@ -164,11 +164,7 @@ export class ZnodeHistoryReader<T> {
       ephemeralOwner: owner === undefined ? 0n : sessionIdToBigint(owner),
       dataLength: data?.length ?? 0,
     }
-    try {
-      return { value: decodeValue(this.#codec, data, path), stat }
-    } catch (error) {
-      return { value: undefined, stat, invalid: error as ZooKeeperError }
-    }
+    return { ...tryDecode(this.#codec, data, path), stat }
   }
 }
 

@@ -1,15 +1,16 @@
 /** `multi` and `multiRead`: validates the application's steps, and applies the codec to them and to their results. */
-import { ZooKeeperError } from '../../model/errors.js'
+import type { ZooKeeperError } from '../../model/errors.js'
 import type { MultiStep } from '../../model/messages/request.js'
 import type { CallScope } from '../session/session-types.js'
 import { badArguments, checkCallOptions } from '../values/client-options.js'
-import { type Codec, decodeValue } from '../values/codec.js'
+import { type Codec, tryDecode } from '../values/codec.js'
 import { toStat } from '../values/stat.js'
 import { encodeFor, type Requests } from './requests.js'
 import type { MultiOp, MultiReadResults, MultiResults, ReadChildren, ReadOp, ReadValue } from './transaction.js'
 
+export const createStepNames = ['ephemeral', 'sequential', 'container', 'ttl', 'acl']
 const stepNames: ReadonlyMap<string, ReadonlySet<string>> = new Map([
-  ['create', new Set(['ephemeral', 'sequential', 'container', 'ttl', 'acl'])],
+  ['create', new Set(createStepNames)],
   ['set', new Set(['version'])],
   ['delete', new Set(['version'])],
   ['check', new Set(['version'])],
@@ -42,12 +43,8 @@ export function multiRead<T, Ops extends readonly ReadOp[]>(
   return requests.multiRead(ops, scope, (path, found): ReadValue<T> | ReadChildren | ZooKeeperError => {
     const stat = toStat(found.stat)
     if (found.kind === 'children') return { children: [...found.children].sort(), stat }
-    try {
-      return { value: decodeValue(codec, found.data, path), stat }
-    } catch (error) {
-      if (error instanceof ZooKeeperError) return error
-      throw error
-    }
+    const { value, invalid } = tryDecode(codec, found.data, path)
+    return invalid ?? { value, stat }
   }) as Promise<MultiReadResults<T, Ops>>
 }
 

@@ -47,6 +47,11 @@ export interface Fallback<R> {
   readonly result: R
 }
 
+type Reply<Kind> = Extract<Response, { readonly kind: Kind }>
+
+const NO_STAT: Fallback<undefined> = { code: 'NO_NODE', result: undefined }
+const statOf = ({ stat }: Reply<'stat'>): Stat => toStat(stat)
+
 export class Requests {
   readonly #session: Session
   readonly #chroot: Chroot
@@ -64,41 +69,28 @@ export class Requests {
     read: (created: Created) => R,
     fallback?: Fallback<R>,
   ): Promise<R> {
-    const answered = (response: Response): R => {
-      if (response.kind !== 'created') return unexpected(response, 'create')
-      return read({ path: this.#chroot.toClient(response.path), stat: toStat(response.stat) })
-    }
-    return this.#send(this.createStep(path, data, options), path, scope, answered, fallback)
+    const answered = (reply: Reply<'created'>): R =>
+      read({ path: this.#chroot.toClient(reply.path), stat: toStat(reply.stat) })
+    return this.#send(this.createStep(path, data, options), path, scope, 'created', answered, fallback)
   }
 
   get<R>(path: string, scope: CallScope, read: (bytes: Bytes) => R): Promise<R> {
-    return this.#send({ kind: 'getData', path: this.path(path), watch: false }, path, scope, (response, zxid) => {
-      if (response.kind !== 'data') return unexpected(response, 'getData')
-      return read({ data: response.data, stat: toStat(response.stat), zxid: zxidToBigint(zxid) })
-    })
+    return this.#send({ kind: 'getData', path: this.path(path), watch: false }, path, scope, 'data', (reply, zxid) =>
+      read({ data: reply.data, stat: toStat(reply.stat), zxid: zxidToBigint(zxid) }),
+    )
   }
 
   exists(path: string, scope: CallScope): Promise<Stat | undefined> {
     const request: Request = { kind: 'exists', path: this.path(path), watch: false }
-    this.#checkWhole(request, path)
-    return this.#session.request(request, path, scope, ({ response }) => {
-      if (response.kind === 'stat') return toStat(response.stat)
-      if (response.kind === 'error' && response.code === 'NO_NODE') return undefined
-      if (response.kind === 'error') throw replyError(response, 'exists', path)
-      return unexpected(response, 'exists')
-    })
+    return this.#send<'stat', Stat | undefined>(request, path, scope, 'stat', statOf, NO_STAT)
   }
 
   set(path: string, data: Uint8Array | null, version: number | undefined, scope: CallScope): Promise<Stat> {
-    return this.#send(this.setStep(path, data, version), path, scope, response =>
-      response.kind === 'stat' ? toStat(response.stat) : unexpected(response, 'setData'),
-    )
+    return this.#send(this.setStep(path, data, version), path, scope, 'stat', statOf)
   }
 
   delete(path: string, version: number | undefined, scope: CallScope, fallback?: Fallback<void>): Promise<void> {
-    const answered = (response: Response): void =>
-      response.kind === 'done' ? undefined : unexpected(response, 'delete')
-    return this.#send(this.deleteStep(path, version), path, scope, answered, fallback)
+    return this.#send(this.deleteStep(path, version), path, scope, 'done', () => undefined, fallback)
   }
 
   children(path: string, scope: CallScope): Promise<string[]> {
@@ -106,19 +98,14 @@ export class Requests {
   }
 
   listing<R>(path: string, scope: CallScope, read: (children: string[], stat: Stat) => R): Promise<R> {
-    return this.#send({ kind: 'getChildren', path: this.path(path), watch: false }, path, scope, response =>
-      response.kind === 'children'
-        ? read([...response.children].sort(), toStat(response.stat))
-        : unexpected(response, 'getChildren'),
+    return this.#send({ kind: 'getChildren', path: this.path(path), watch: false }, path, scope, 'children', reply =>
+      read([...reply.children].sort(), toStat(reply.stat)),
     )
   }
 
   getAcl(path: string, scope: CallScope): Promise<{ acl: Acl; stat: Stat }> {
-    return this.#send({ kind: 'getAcl', path: this.path(path) }, path, scope, response =>
-      response.kind === 'acl'
-        ? { acl: copyAcl(response.acl), stat: toStat(response.stat) }
-        : unexpected(response, 'getAcl'),
-    )
+    const request: Request = { kind: 'getAcl', path: this.path(path) }
+    return this.#send(request, path, scope, 'acl', ({ acl, stat }) => ({ acl: copyAcl(acl), stat: toStat(stat) }))
   }
 
   /** The ephemerals of this session at and below `prefix`. */
@@ -126,24 +113,25 @@ export class Requests {
     const path = this.path(prefix)
     // The replica matches by string prefix, so `/a` also matches `/ab`.
     const inside = path === '/' ? '/' : `${path}/`
-    return this.#send({ kind: 'getEphemerals', prefix: path }, prefix, scope, response => {
-      if (response.kind !== 'paths') return unexpected(response, 'getEphemerals')
+    return this.#send({ kind: 'getEphemerals', prefix: path }, prefix, scope, 'paths', response => {
       const own = response.paths.filter(each => each === path || each.startsWith(inside))
       return own.map(each => this.#chroot.toClient(each)).sort()
     })
   }
 
   countDescendants(path: string, scope: CallScope): Promise<number> {
-    return this.#send({ kind: 'countDescendants', path: this.path(path) }, path, scope, response =>
-      response.kind === 'count' ? response.count : unexpected(response, 'countDescendants'),
+    return this.#send(
+      { kind: 'countDescendants', path: this.path(path) },
+      path,
+      scope,
+      'count',
+      response => response.count,
     )
   }
 
   whoAmI(scope: CallScope): Promise<ClientIdentity[]> {
-    return this.#send({ kind: 'whoAmI' }, undefined, scope, response =>
-      response.kind === 'identities'
-        ? response.identities.map(({ scheme, user }) => ({ scheme, user }))
-        : unexpected(response, 'whoAmI'),
+    return this.#send({ kind: 'whoAmI' }, undefined, scope, 'identities', response =>
+      response.identities.map(({ scheme, user }) => ({ scheme, user })),
     )
   }
 
@@ -156,8 +144,7 @@ export class Requests {
     const steps = ops.map(({ kind, path }): ReadStep => {
       return { kind: kind === 'get' ? 'getData' : 'getChildren', path: this.path(path), watch: false }
     })
-    return this.#send({ kind: 'multiRead', steps }, undefined, scope, response => {
-      if (response.kind !== 'multiRead') return unexpected(response, 'multiRead')
+    return this.#send({ kind: 'multiRead', steps }, undefined, scope, 'multiRead', response => {
       return response.results.map((result, at) => {
         const path = paths[at]!
         return result.kind === 'error' ? replyError(result, steps[at]!.kind, path) : read(path, result)
@@ -172,16 +159,12 @@ export class Requests {
       acl: checkedAcl(acl, path),
       version: version ?? ANY_VERSION,
     }
-    return this.#send(request, path, scope, response =>
-      response.kind === 'stat' ? toStat(response.stat) : unexpected(response, 'setAcl'),
-    )
+    return this.#send(request, path, scope, 'stat', statOf)
   }
 
   /** Resolves with the last zxid that the replica had applied when it answered. */
   sync(path: string, scope: CallScope): Promise<bigint> {
-    return this.#send({ kind: 'sync', path: this.path(path) }, path, scope, (response, zxid) =>
-      response.kind === 'done' ? zxidToBigint(zxid) : unexpected(response, 'sync'),
-    )
+    return this.#send({ kind: 'sync', path: this.path(path) }, path, scope, 'done', (_, zxid) => zxidToBigint(zxid))
   }
 
   multi(steps: readonly MultiStep[], paths: readonly string[], scope: CallScope): Promise<StepResult[]> {
@@ -189,8 +172,7 @@ export class Requests {
       steps.reduce((sum, step) => sum + ('data' in step ? (step.data?.length ?? 0) : 0), 0),
       undefined,
     )
-    return this.#send({ kind: 'multi', steps }, undefined, scope, response => {
-      if (response.kind !== 'multi') return unexpected(response, 'multi')
+    return this.#send({ kind: 'multi', steps }, undefined, scope, 'multi', response => {
       if (response.failed) throw failedStep(response.results, steps, paths)
       return response.results.map(result => {
         if (result.kind === 'created') return { path: this.#chroot.toClient(result.path), stat: toStat(result.stat) }
@@ -254,16 +236,18 @@ export class Requests {
     return new Requests(this.#session, new Chroot('/'))
   }
 
-  #send<R>(
+  #send<Kind extends Response['kind'], R>(
     request: Request,
     path: string | undefined,
     scope: CallScope,
-    read: (response: Response, zxid: Zxid) => R,
+    expected: Kind,
+    read: (reply: Reply<Kind>, zxid: Zxid) => R,
     fallback?: Fallback<R>,
   ): Promise<R> {
     this.#checkWhole(request, path)
     return this.#session.request(request, path, scope, ({ response, zxid }) => {
-      if (response.kind !== 'error') return read(response, zxid)
+      if (response.kind === expected) return read(response as Reply<Kind>, zxid)
+      if (response.kind !== 'error') throw unexpectedReply(response.kind, request.kind)
       if (fallback !== undefined && response.code === fallback.code) return fallback.result
       throw replyError(response, request.kind, path)
     })
@@ -291,10 +275,6 @@ export class Requests {
 export function encodeFor<T>(codec: Codec<T>, path: string, value: T | undefined): Uint8Array | null {
   if (typeof path !== 'string') throw badArguments('a path must be a string')
   return encodeValue(codec, value, path)
-}
-
-function unexpected(response: Response, what: string): never {
-  throw unexpectedReply(response.kind, what)
 }
 
 function checkedAcl(acl: Acl, path: string): Acl {

@@ -142,7 +142,7 @@ export class TransactionView<T> {
     this.#open().write(path, this.#recorded.requests.deleteStep(path), undefined)
   }
 
-  /** The same transaction with another codec. @example view.withCodec(withSchema(json, Limits)).set('/limits', limits) */
+  /** The same transaction with another codec. @example view.withCodec(json).set('/limits', limits) */
   withCodec<U>(codec: Codec<U>): TransactionView<U> {
     checkCodec('withCodec', codec)
     return new TransactionView(this.#recorded, codec)

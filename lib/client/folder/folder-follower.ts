@@ -5,13 +5,14 @@
  * - A failed pass is reported once and retried after a second. Only the end of the client ends the sync with an error.
  */
 
+import { type FSWatcher, watch } from 'node:fs'
+import { join } from 'node:path'
 import type { ClientClock } from '../../platform/clock.js'
 import { waitFor } from '../../platform/waits.js'
 import type { Client } from '../client.js'
 import { type FolderPass, problemOf } from './folder-pass.js'
 import type { FolderSide } from './folder-side.js'
 import type { FolderSync } from './folder-sync.js'
-import { FolderWatchers } from './folder-watchers.js'
 
 /** The folder is listed this often, even if no watcher reports a change. */
 const POLL_MS = 1000
@@ -111,4 +112,46 @@ function hasEnded(client: Client<unknown>): boolean {
   let isFinal = false
   client.state$.subscribe(state => (isFinal = state === 'closed' || state === 'expired')).unsubscribe()
   return isFinal
+}
+
+/**
+ * Reports changes in a set of folders at once. It only complements polling, because watchers miss changes:
+ * - A watch belongs to the inode of a folder.
+ * - Some file systems report nothing, such as NFS and folders shared with a virtual machine.
+ * - The system limits the number of watches.
+ */
+class FolderWatchers {
+  readonly #root: string
+  readonly #changed: () => void
+  readonly #watchers = new Map<string, FSWatcher>()
+
+  constructor(root: string, changed: () => void) {
+    this.#root = root
+    this.#changed = changed
+  }
+
+  /** Watches exactly these folders: path below the root → identity. A folder that was replaced has another identity. */
+  follow(folders: ReadonlyMap<string, string>): void {
+    const wanted = new Map([...folders].map(([path, inode]) => [`${path} ${inode}`, path]))
+    for (const [key, watcher] of this.#watchers) {
+      if (wanted.has(key)) continue
+      watcher.close()
+      this.#watchers.delete(key)
+    }
+    for (const [key, path] of wanted) if (!this.#watchers.has(key)) this.#add(key, path)
+  }
+
+  close(): void {
+    this.follow(new Map())
+  }
+
+  #add(key: string, path: string): void {
+    try {
+      const watcher = watch(join(this.#root, path), () => this.#changed())
+      watcher.on('error', () => watcher.close()) // the folder is gone or cannot be watched; polling covers it
+      this.#watchers.set(key, watcher)
+    } catch {
+      // The folder cannot be watched. Polling finds its changes.
+    }
+  }
 }

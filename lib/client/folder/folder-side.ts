@@ -140,14 +140,10 @@ export class FolderSide {
   /** Deletes a file, and the folders that this leaves empty. */
   async #delete(name: string): Promise<void> {
     await unlink(join(this.root, name))
-    for (let folder = dirname(name); folder !== '.'; folder = dirname(folder)) {
-      if (
-        !(await rmdir(join(this.root, folder)).then(
-          () => true,
-          () => false,
-        ))
-      )
-        return
+    try {
+      for (let folder = dirname(name); folder !== '.'; folder = dirname(folder)) await rmdir(join(this.root, folder))
+    } catch {
+      // The folder is not empty, or cannot be removed.
     }
   }
 }

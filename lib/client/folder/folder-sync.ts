@@ -24,7 +24,7 @@ const NO_FOLDER: FolderContent = {
   faults: new Map(),
 }
 
-export interface FolderSyncOptions {
+interface FolderSyncOptions {
   readonly direction: 'toTree' | 'toFolder'
   readonly dryRun: boolean
   readonly allowEmpty: boolean

@@ -5,7 +5,7 @@
  * - After that the latest change wins. Another program's change in the target stays until the source changes too.
  */
 
-/** JSON text by file name below the root, such as `gateway/limits.json`. Undefined: present, but its content is unknown. */
+/** JSON text by file name below the root, such as `gateway/limits.json`. Undefined: the content is unknown. */
 export type Contents = ReadonlyMap<string, string | undefined>
 
 export interface PlannedChange {

@@ -23,7 +23,7 @@ export interface MirrorOptions<T> extends CallOptions {
   readonly wait?: boolean | undefined
 }
 
-export interface MirrorDependencies {
+interface MirrorDependencies {
   readonly session: Session
   readonly streams: Streams
   readonly internals: ClientPorts

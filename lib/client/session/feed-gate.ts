@@ -19,7 +19,7 @@ export interface GatedFeed {
   suspended(lost: boolean): void
 }
 
-export type EarlyAnswer = (answer: ResponseAt | ErrorCode) => void
+type EarlyAnswer = (answer: ResponseAt | ErrorCode) => void
 
 interface Held {
   readonly deliver: () => void

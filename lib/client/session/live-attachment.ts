@@ -12,11 +12,16 @@ import type { AttachOptions, Channel, ChannelAttachment, ChannelReceiver } from 
 
 export class LiveAttachment {
   readonly #attachment: ChannelAttachment
-  readonly #answered: AnsweredRequests
+  readonly #clock: ClientClock
+  /** The one request in flight that is timed. At first it is the attach request. */
+  #timed: { readonly cxid: number; readonly sentAt: number } | undefined
+  /** The send time of the last timed request that got a reply. The replica renewed the session no earlier. */
+  #renewedAt = Number.NEGATIVE_INFINITY
   #live = true
 
   constructor(channel: Pick<Channel, 'attach' | 'clock'>, options: AttachOptions, receiver: ChannelReceiver) {
-    this.#answered = new AnsweredRequests(channel.clock)
+    this.#clock = channel.clock
+    this.#timed = { cxid: 0, sentAt: channel.clock.now() }
     const only =
       <A extends unknown[]>(act: (...args: A) => void) =>
       (...args: A): void => {
@@ -24,11 +29,11 @@ export class LiveAttachment {
       }
     this.#attachment = channel.attach(options, {
       attached: only(session => {
-        this.#answered.answered(0)
+        this.#answered(0)
         receiver.attached(session)
       }),
       reply: only((cxid, zxid, response) => {
-        this.#answered.answered(cxid)
+        this.#answered(cxid)
         receiver.reply(cxid, zxid, response)
       }),
       failed: only((cxid, code, outcome) => receiver.failed(cxid, code, outcome)),
@@ -43,7 +48,7 @@ export class LiveAttachment {
   }
 
   send(cxid: number, request: ClientRequest): void {
-    this.#answered.sent(cxid)
+    this.#timed ??= { cxid, sentAt: this.#clock.now() }
     // Copy the credentials, because the verifier zeroes the bytes.
     const sent = request.kind === 'auth' ? { ...request, auth: request.auth.slice() } : request
     this.#attachment.send(cxid, sent)
@@ -60,30 +65,12 @@ export class LiveAttachment {
 
   /** See `ChannelAttachment.heldUntil`. */
   heldUntil(timeoutMs: number): number {
-    return this.#attachment.heldUntil?.() ?? this.#answered.lastSentAt + leaseMs(timeoutMs)
-  }
-}
-
-/** A reply proves that the replica renewed the session no earlier than when the request was sent. */
-class AnsweredRequests {
-  readonly #clock: ClientClock
-  /** The one request in flight that is timed. At first it is the attach request. */
-  #timed: { readonly cxid: number; readonly sentAt: number } | undefined
-  /** The send time of the last timed request that got a reply. */
-  lastSentAt = Number.NEGATIVE_INFINITY
-
-  constructor(clock: ClientClock) {
-    this.#clock = clock
-    this.sent(0)
+    return this.#attachment.heldUntil?.() ?? this.#renewedAt + leaseMs(timeoutMs)
   }
 
-  sent(cxid: number): void {
-    this.#timed ??= { cxid, sentAt: this.#clock.now() }
-  }
-
-  answered(cxid: number): void {
+  #answered(cxid: number): void {
     if (this.#timed === undefined || cxid < this.#timed.cxid) return
-    this.lastSentAt = this.#timed.sentAt
+    this.#renewedAt = this.#timed.sentAt
     this.#timed = undefined
   }
 }

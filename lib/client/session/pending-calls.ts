@@ -29,7 +29,7 @@ export interface PendingCall {
   readonly repeat?: boolean
 }
 
-export interface PendingLimits {
+interface PendingLimits {
   /** The maximum number of calls, queued and in flight. */
   readonly calls: number
   /** The maximum in flight. The others queue here, so that one client cannot fill the queues of its peer. */

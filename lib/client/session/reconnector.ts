@@ -22,7 +22,7 @@ import { isFinal, whyEnded } from './session-end.js'
 import type { ClientState, SessionInfo, SessionListener, SessionOptions } from './session-types.js'
 
 /** The callbacks into the session. */
-export interface ReconnectorDependencies {
+interface ReconnectorDependencies {
   listener(): SessionListener | undefined
   retryLater(attempt: number, callback: () => void): () => void
   changed(state: ClientState): void

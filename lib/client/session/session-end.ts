@@ -7,7 +7,7 @@ const ends = {
   AUTH_FAILED: 'the ensemble refused an identity of the client',
   SESSION_CLOSED_REQUIRE_SASL_AUTH: 'the client must authenticate before it sends a request',
 } as const
-export type FinalCode = keyof typeof ends
+type FinalCode = keyof typeof ends
 
 export function isFinal(code: ErrorCode): code is FinalCode {
   return Object.hasOwn(ends, code)

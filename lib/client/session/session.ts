@@ -22,8 +22,6 @@ import { SessionTimers } from './session-timers.js'
 import type { CallScope, ClientState, SessionInfo, SessionListener, SessionOptions } from './session-types.js'
 import { withTraceContext } from './traced-calls.js'
 
-export type { CallScope, ClientState, SessionInfo }
-
 export class Session {
   readonly channel: Channel
   readonly #options: SessionOptions

@@ -15,7 +15,7 @@ export interface Origin {
 }
 
 /** A value that is not a plain object, or an empty object. */
-export class Leaf {
+class Leaf {
   value: unknown
   readonly origin: Origin
   #alternatives: readonly unknown[]

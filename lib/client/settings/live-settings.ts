@@ -22,7 +22,7 @@ import { withSameParts } from './plain-object.js'
 import type { Secrets } from './secrets.js'
 import { type Content, putTree } from './tree-source.js'
 
-export interface SettingsDependencies<T> {
+interface SettingsDependencies<T> {
   readonly path: string
   readonly schema: StandardSchema<T>
   readonly secrets: Secrets

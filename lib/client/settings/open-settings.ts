@@ -26,7 +26,7 @@ export interface SettingsOptions extends CallOptions {
   readonly env?: string | Readonly<Record<string, string>> | undefined
   /** The environment variables. They are read once. @default process.env */
   readonly variables?: Variables | undefined
-  /** Settings that `explain()`, errors and warnings never show, with all below them. @example ['password', 'tls.key'] */
+  /** Settings (and their children) that `explain()`, errors and warnings hide. @example ['password', 'tls.key'] */
   readonly secrets?: readonly string[] | undefined
   /** How the znodes are encoded. @default JSON, or plain text in the znodes below `path` */
   // biome-ignore lint/suspicious/noExplicitAny: the schema checks what it decodes

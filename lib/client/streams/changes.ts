@@ -6,7 +6,7 @@
  * - Data that do not decode are reported with their change, and do not end the feed.
  */
 
-import { ZooKeeperError } from '../../model/errors.js'
+import type { ZooKeeperError } from '../../model/errors.js'
 import { type SessionId, sessionIdToBigint } from '../../model/ids.js'
 import { isAfter, type Zxid, zxidToBigint } from '../../model/zxid.js'
 import type { Channel } from '../channel/channel.js'
@@ -14,7 +14,7 @@ import type { CommittedChange, CommittedTransaction, FollowedZnode } from '../ch
 import type { Session } from '../session/session.js'
 import type { Chroot } from '../values/chroot.js'
 import { badArguments } from '../values/client-options.js'
-import { type Codec, decodeValue, raw } from '../values/codec.js'
+import { type Codec, raw, tryDecode } from '../values/codec.js'
 import { type Stat, toStat } from '../values/stat.js'
 import type { StreamSink } from './observe.js'
 import { invalidToken, type Position, ResumeTokens } from './resume-token.js'
@@ -181,7 +181,7 @@ class FeedValues<T> {
     const shown = new Map<string, FeedZnode<T>>()
     for (const [serverPath, { data, stat }] of znodes) {
       const path = this.#chroot.toClient(serverPath)
-      shown.set(path, { ...this.#decoded(data, path), stat: toStat(stat) })
+      shown.set(path, { ...tryDecode(this.#codec, data, path), stat: toStat(stat) })
     }
     return shown
   }
@@ -201,20 +201,11 @@ class FeedValues<T> {
 
   #change({ kind, path: serverPath, data, previous }: CommittedChange): FeedChange<T> {
     const path = this.#chroot.toClient(serverPath)
-    const { value, invalid } = this.#decoded(data ?? null, path)
-    const before = previous === undefined ? undefined : this.#decoded(previous, path)
+    const { value, invalid } = tryDecode(this.#codec, data ?? null, path)
+    const before = previous === undefined ? undefined : tryDecode(this.#codec, previous, path)
     const isKnown = before !== undefined && before.invalid === undefined
     const change = isKnown ? { kind, path, value, previous: before.value } : { kind, path, value }
     return invalid === undefined ? change : { ...change, invalid }
-  }
-
-  #decoded(data: Uint8Array | null, path: string): { value: T | undefined; invalid?: ZooKeeperError } {
-    try {
-      return { value: decodeValue(this.#codec, data, path) }
-    } catch (error) {
-      if (!(error instanceof ZooKeeperError)) throw error
-      return { value: undefined, invalid: error }
-    }
   }
 }
 

@@ -10,7 +10,8 @@
 import { ZooKeeperError } from '../../model/errors.js'
 import type { Request } from '../../model/messages/request.js'
 import type { Response } from '../../model/messages/response.js'
-import { isAfter, type Zxid } from '../../model/zxid.js'
+import type { WatchEvent } from '../../model/messages/watch-event.js'
+import { compareZxid, isAfter, type Zxid } from '../../model/zxid.js'
 import { isTransient } from '../channel/retry.js'
 import { replyError } from '../session/reply-error.js'
 import type { Session } from '../session/session.js'
@@ -26,16 +27,16 @@ export interface Observed<S> {
   readonly stale: boolean
 }
 
-/** One observable part of a znode. */
-export interface Projection<S> {
-  readonly name: string
-  request(path: string): Request
-  /** The state in a reply, or undefined if it has none. NO_NODE is passed here too. */
-  read(response: Response): S | undefined
-  /** The age of `next` relative to `last`. */
-  compare(last: S, next: S): 'older' | 'same' | 'newer'
-  concerns(event: 'created' | 'deleted' | 'dataChanged' | 'childrenChanged'): boolean
-}
+/** The observable parts of a znode: the read, its reply, the zxid that orders two states, and the irrelevant event. */
+const projections = {
+  data$: { read: 'getData', reply: 'data', orderedBy: 'mzxid', ignores: 'childrenChanged' },
+  exists$: { read: 'exists', reply: 'stat', orderedBy: 'mzxid', ignores: 'childrenChanged' },
+  children$: { read: 'getChildren', reply: 'children', orderedBy: 'pzxid', ignores: 'dataChanged' },
+} as const
+
+export type Projection = keyof typeof projections
+/** The reply to a projection's read, with sorted children. Undefined for a missing znode. */
+export type ZnodeState<P extends Projection> = Extract<Response, { kind: (typeof projections)[P]['reply'] }> | undefined
 
 /** The receiver of a stream that is not shared. */
 export interface StreamSink<V> {
@@ -110,31 +111,31 @@ export class ConflatedRead {
   }
 }
 
-export class ZnodeStream<S> implements WatchObserver, StateSource<Observed<S>> {
+export class ZnodeStream<P extends Projection> implements WatchObserver, StateSource<Observed<ZnodeState<P>>> {
   readonly #session: Session
-  readonly #projection: Projection<S>
+  readonly #projection: P
   readonly #path: string
-  readonly #sink: StateSink<Observed<S>>
+  readonly #sink: StateSink<Observed<ZnodeState<P>>>
   readonly #read: ConflatedRead
-  #last: Observed<S> | undefined
+  #last: Observed<ZnodeState<P>> | undefined
   /** False while the peer refuses the watch, so changes are not reported. */
   #watched = true
 
-  constructor(session: Session, path: string, projection: Projection<S>, sink: StateSink<Observed<S>>) {
+  constructor(session: Session, path: string, projection: P, sink: StateSink<Observed<ZnodeState<P>>>) {
     this.#session = session
     this.#path = path
     this.#projection = projection
     this.#sink = sink
     this.#read = new ConflatedRead(
       session,
-      projection.request(path),
+      { kind: projections[projection].read, path, watch: false },
       (response, zxid) => this.#answered(response, zxid),
       error => sink.error(error),
     )
   }
 
-  event(event: { readonly type: 'created' | 'deleted' | 'dataChanged' | 'childrenChanged' }): void {
-    if (this.#projection.concerns(event.type)) this.#read.read()
+  event(event: WatchEvent): void {
+    if (event.type !== projections[this.#projection].ignores) this.#read.read()
   }
 
   resumed(): void {
@@ -155,7 +156,7 @@ export class ZnodeStream<S> implements WatchObserver, StateSource<Observed<S>> {
    * changes that the session may not read (W7).
    * While cut off: the last state is current if no event followed it (W1).
    */
-  current(): Observed<S> | undefined {
+  current(): Observed<ZnodeState<P>> | undefined {
     const last = this.#last
     if (last === undefined || this.#read.due) return undefined
     if (!isAfter(this.#session.lastZxidSeen, last.zxid)) return last
@@ -175,23 +176,32 @@ export class ZnodeStream<S> implements WatchObserver, StateSource<Observed<S>> {
   }
 
   #answered(response: Response, zxid: Zxid): void {
-    const state = this.#projection.read(response)
-    if (state === undefined) {
+    const isMissing = response.kind === 'error' && response.code === 'NO_NODE'
+    if (!isMissing && response.kind !== projections[this.#projection].reply) {
       this.#read.stop()
       this.#sink.error(
         response.kind === 'error'
-          ? replyError(response, this.#projection.name, this.#path)
-          : new ZooKeeperError('PROTOCOL_ERROR', `${this.#projection.name} was answered with ${response.kind}`),
+          ? replyError(response, this.#projection, this.#path)
+          : new ZooKeeperError('PROTOCOL_ERROR', `${this.#projection} was answered with ${response.kind}`),
       )
       return
     }
+    const sorted = response.kind === 'children' ? { ...response, children: [...response.children].sort() } : response
+    const state = (isMissing ? undefined : sorted) as ZnodeState<P>
     const stale = !this.#session.current
     const last = this.#last
-    const order = last === undefined ? 'newer' : this.#projection.compare(last.state, state)
-    if (order !== 'older') this.#last = { state, zxid, stale }
+    const order = last === undefined ? 1 : compare(this.#projection, state, last.state)
+    if (order >= 0) this.#last = { state, zxid, stale }
     // A reply is at least as new as anything the session saw before it (C3), so it covers all subscribers so far.
     const { subscriptions } = this.#sink
-    if (order === 'newer' || (order === 'same' && last?.stale !== stale)) this.#sink.next(this.#last!, subscriptions)
+    if (order > 0 || (order === 0 && last?.stale !== stale)) this.#sink.next(this.#last!, subscriptions)
     else this.#sink.confirm(this.#last!, subscriptions)
   }
+}
+
+/** Positive if `next` is newer than `last`. A creation or a deletion always counts as newer. */
+function compare(projection: Projection, next: ZnodeState<Projection>, last: ZnodeState<Projection>): number {
+  if (next === undefined || last === undefined) return next === last ? 0 : 1
+  const { orderedBy } = projections[projection]
+  return compareZxid(next.stat[orderedBy], last.stat[orderedBy])
 }

@@ -16,8 +16,7 @@ import { type Codec, decodeState } from '../values/codec.js'
 import { type Stat, toStat } from '../values/stat.js'
 import { AwaitableStream } from './awaitable-stream.js'
 import { type ChangeRecord, type ChangesOptions, type FeedTarget, followChanges } from './changes.js'
-import { type Observed, type Projection, type StreamSink, ZnodeStream } from './observe.js'
-import { childrenProjection, dataProjection, existsProjection } from './projections.js'
+import { type Observed, type Projection, type StreamSink, type ZnodeState, ZnodeStream } from './observe.js'
 import { Resubscriptions } from './resubscriptions.js'
 import { type StateSink, type StateSource, sharedState } from './shared-state.js'
 import { type SubtreeEntries, SubtreeStream } from './subtree.js'
@@ -86,9 +85,9 @@ export class Streams {
   }
 
   data<T>(path: string, codec: Codec<T>, shownPath: string): Observable<DataState<T>> {
-    const states = this.#observe(path, dataProjection).pipe(
+    const states = this.#observe(path, 'data$').pipe(
       map(({ state, zxid, stale }): DataState<T> => {
-        if (!state.exists) return { exists: false, value: undefined, stat: undefined, ...origin(zxid, stale) }
+        if (state === undefined) return { exists: false, value: undefined, stat: undefined, ...origin(zxid, stale) }
         return {
           exists: true,
           ...decodeState(codec, state.data, shownPath),
@@ -101,9 +100,9 @@ export class Streams {
   }
 
   exists(path: string): Observable<ExistsState> {
-    const states = this.#observe(path, existsProjection).pipe(
+    const states = this.#observe(path, 'exists$').pipe(
       map(({ state, zxid, stale }): ExistsState => {
-        if (!state.exists) return { exists: false, stat: undefined, ...origin(zxid, stale) }
+        if (state === undefined) return { exists: false, stat: undefined, ...origin(zxid, stale) }
         return { exists: true, stat: toStat(state.stat), ...origin(zxid, stale) }
       }),
     )
@@ -111,9 +110,9 @@ export class Streams {
   }
 
   children(path: string): Observable<ChildrenState> {
-    const states = this.#observe(path, childrenProjection).pipe(
+    const states = this.#observe(path, 'children$').pipe(
       map(({ state, zxid, stale }): ChildrenState => {
-        if (!state.exists) return { exists: false, children: [], stat: undefined, ...origin(zxid, stale) }
+        if (state === undefined) return { exists: false, children: [], stat: undefined, ...origin(zxid, stale) }
         return { exists: true, children: [...state.children], stat: toStat(state.stat), ...origin(zxid, stale) }
       }),
     )
@@ -184,13 +183,8 @@ export class Streams {
     return this.#shown(`changes$ ${target.path}`, records)
   }
 
-  #observe<S>(path: string, projection: Projection<S>): Observable<Observed<S>> {
-    return this.#shared(
-      projection.name,
-      path,
-      'persistent',
-      sink => new ZnodeStream(this.#session, path, projection, sink),
-    )
+  #observe<P extends Projection>(path: string, projection: P): Observable<Observed<ZnodeState<P>>> {
+    return this.#shared(projection, path, 'persistent', sink => new ZnodeStream(this.#session, path, projection, sink))
   }
 
   /** One stream and one watch for all subscribers to this name and path. It runs while it has subscribers. */

@@ -28,7 +28,7 @@ export interface Cut {
   readonly events: number
 }
 
-export interface CutDependencies {
+interface CutDependencies {
   /** A missing or unreadable znode gets an error reply. So does a `multiRead` that is too large. */
   read(request: Request, answered: (response: Response, zxid: Zxid) => void): void
   /**

@@ -57,11 +57,6 @@ export class Watches implements SessionListener {
     this.#session = session
   }
 
-  /** The number of watches that the session has registered. */
-  get count(): number {
-    return this.#watches.persistent.size + this.#watches.persistentRecursive.size
-  }
-
   /** Calls `resumed` at once if the session is attached. Returns a function that stops observing. */
   observe(path: string, mode: AddWatchMode, observer: WatchObserver): () => void {
     const watches = this.#watches[mode]

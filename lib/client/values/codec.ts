@@ -110,18 +110,24 @@ export function decodeValue<T>(codec: Codec<T>, data: Uint8Array | null, path: s
   }
 }
 
-/** Decodes a znode's data for a stream. Returns `invalid` if the codec has `reportsInvalid`, and throws otherwise. */
-export function decodeState<T>(
-  codec: Codec<T>,
-  data: Uint8Array | null,
-  path: string,
-): { readonly value: T | undefined; readonly invalid?: ZooKeeperError } {
+interface Decoded<T> {
+  readonly value: T | undefined
+  readonly invalid?: ZooKeeperError
+}
+
+/** Like `decodeValue`, but returns its error as `invalid`. */
+export function tryDecode<T>(codec: Codec<T>, data: Uint8Array | null, path: string): Decoded<T> {
   try {
     return { value: decodeValue(codec, data, path) }
   } catch (error) {
-    if (codec.reportsInvalid !== true || !(error instanceof ZooKeeperError)) throw error
+    if (!(error instanceof ZooKeeperError)) throw error
     return { value: undefined, invalid: error }
   }
+}
+
+/** Decodes a znode's data for a stream. Returns `invalid` if the codec has `reportsInvalid`, and throws otherwise. */
+export function decodeState<T>(codec: Codec<T>, data: Uint8Array | null, path: string): Decoded<T> {
+  return codec.reportsInvalid === true ? tryDecode(codec, data, path) : { value: decodeValue(codec, data, path) }
 }
 
 /** Like `decodeValue`, for data that the client owns. `raw` copies them only if they share a buffer. */

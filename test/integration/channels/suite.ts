@@ -1,5 +1,5 @@
 /**
- * Declares checks that run on any bench. A suite reads like Mocha's `describe`, with one difference: its body runs again
+ * Declares checks that run on any bench. A suite reads like Mocha's `describe`, except that its body runs again
  * for each check. Its variables therefore belong to one check, and checks can run side by side.
  */
 import type { Ensemble } from '../../../lib/testing/index.js'

@@ -1,4 +1,4 @@
-/** Compares a folder on disk with the subtree that follows it, and the other way round, on a peer in memory: F1 to F4. */
+/** Compares a folder on disk with the subtree that follows it, and the reverse, on a peer in memory: F1 to F4. */
 import {
   existsSync,
   mkdirSync,

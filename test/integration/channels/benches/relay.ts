@@ -1,4 +1,4 @@
-/** Forwards TCP connections on 127.0.0.1, each to the next of its targets. While it is cut, it holds back data and closes. */
+/** Forwards TCP connections on 127.0.0.1, each to the next of its targets. A cut delays both data and FINs. */
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 

@@ -233,7 +233,7 @@ describe('transact', () => {
     })
     await refused(kept!.get('/ann'), 'BAD_ARGUMENTS')
     for (const write of [() => kept!.set('/ann', ''), () => kept!.create('/a'), () => kept!.delete('/ann')])
-      expect(write).to.throw(ZooKeeperError, /^BAD_ARGUMENTS: .*an await may be missing/)
+      expect(write).to.throw(ZooKeeperError, /^BAD_ARGUMENTS: .*an await missing/)
   })
 
   it('takes the paths of its client, and other codecs', async () => {

@@ -1,1 +1,0 @@
-export type { MultiReadResults, ReadChildren, ReadOp, ReadValue } from './transaction.js'
