@@ -4,7 +4,7 @@ import { contentOf, linesOf } from './input.js'
 import { checkedValue } from './parse.js'
 import { connectionFlags, DEFAULT_SERVER, DEFAULT_TIMEOUT_MS, variableOf } from './server-flags.js'
 
-export type ConnectionFlags = FlagValues<typeof connectionFlags>
+type ConnectionFlags = FlagValues<typeof connectionFlags>
 
 /** @example const { server, options } = connectionOf(call.flags, call.env); await connect(server, options) */
 export function connectionOf(given: ConnectionFlags, env: NodeJS.ProcessEnv) {

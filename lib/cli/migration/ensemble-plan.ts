@@ -20,7 +20,7 @@ import {
 } from './tree-copy.js'
 import { sameAcl, sameData, showsAcl } from './znode-comparison.js'
 
-export interface PlanOptions extends ReadingOptions {
+interface PlanOptions extends ReadingOptions {
   /** Deletes the znodes below the root that the copy does not have. Ephemerals and `/zookeeper` stay. */
   readonly prune: boolean
   /** A sequence counter that lags by more than this is left alone. Each increment costs a create and a delete. */

@@ -2,12 +2,11 @@
 
 import { ZooKeeperError } from '../../model/errors.js'
 import { formatZxid } from '../../model/zxid.js'
-import { checkLimits, directoryTarget, unwritable } from './directory-target.js'
 import { type EnsemblePlan, planImport } from './ensemble-plan.js'
 import { performPlan } from './ensemble-writer.js'
 import { DEFAULT_COUNTER_GAP_MAX, type ImportCall } from './import-flags.js'
 import type { Source } from './import-source.js'
-import { writeNewDirectory } from './new-directory.js'
+import { checkLimits, directoryTarget, unwritable, writeNewDirectory } from './new-directory.js'
 import { preflightCheck } from './preflight-check.js'
 import { listed, type TreeCopy } from './tree-copy.js'
 

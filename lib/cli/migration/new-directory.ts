@@ -4,12 +4,13 @@
  * - It goes into `<dataDir>/vivarium`, where both `Peer.open` and `vivarium serve` find it.
  * - The member is the origin of its ensemble, so empty members sync from it (Z29). Its epochs follow the source's.
  */
-import { existsSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { mkdir, mkdtemp, readdir, rename, rm } from 'node:fs/promises'
-import path from 'node:path'
+import path, { join } from 'node:path'
 import { Replica } from '../../core/replica.js'
-import { ZooKeeperError } from '../../model/errors.js'
-import type { PeerId } from '../../model/ids.js'
+import { peerNumbers } from '../../host/options/peer-options.js'
+import { hasCode, ZooKeeperError } from '../../model/errors.js'
+import { isPeerId, MAX_PEER_ID, type PeerId } from '../../model/ids.js'
 import { EMPTY_DIGEST } from '../../model/tree/digest.js'
 import type { ReplicaImage } from '../../model/tree/replica-image.js'
 import type { Znode } from '../../model/tree/znode.js'
@@ -18,18 +19,21 @@ import { syncDirectory } from '../../storage/level/directory/durable-file.js'
 import { FIRST_START, RECOVERING } from '../../storage/level/directory/own-directory.js'
 import { LevelStorage } from '../../storage/level/level-storage.js'
 import { chunksOf } from '../../storage/memory/memory-snapshot.js'
+import { type FlagValues, refuse } from '../command.js'
+import type { directoryFlags } from './import-flags.js'
 import {
   ancestorsOf,
   BLANK_ZNODE,
   forgetMembers,
   isQuotaUsage,
   listed,
+  noteOn,
   type TreeCopy,
   type Znodes,
 } from './tree-copy.js'
 import { differingPaths } from './znode-comparison.js'
 
-export interface NewDirectory {
+interface NewDirectory {
   readonly dataDir: string
   readonly ensemble: string
   readonly peer: PeerId
@@ -40,7 +44,7 @@ const BELOW = 'vivarium'
 const NAMES_OF_A_PEER = ['identity', FIRST_START, RECOVERING, 'log', 'tree', 'mark']
 
 /** Rejects with BAD_ARGUMENTS if a peer has used `dataDir`. Other files may be there, such as ZooKeeper's own. */
-export async function requireUnused(dataDir: string): Promise<void> {
+async function requireUnused(dataDir: string): Promise<void> {
   const namesIn = async (folder: string) => (existsSync(folder) ? readdir(folder) : [])
   const used = (await namesIn(dataDir)).filter(name => NAMES_OF_A_PEER.includes(name))
   if ((await namesIn(path.join(dataDir, BELOW))).length > 0) used.push(BELOW)
@@ -118,4 +122,50 @@ async function check(storage: LevelStorage, znodes: Znodes): Promise<void> {
   } finally {
     await storage.close()
   }
+}
+
+type DirectoryFlags = FlagValues<typeof directoryFlags>
+
+const BUILT_IN_SCHEMES = ['world', 'digest', 'ip', 'sasl', 'x509']
+
+/** Validates the target of an import or restore. Rejects with BAD_ARGUMENTS or STORAGE_FAILED. */
+export async function directoryTarget(dataDir: string, flags: DirectoryFlags): Promise<NewDirectory> {
+  const { ensemble = 'vivarium' } = flags
+  if (dataDir === '' || dataDir === ':memory:') refuse(`--data-dir ${JSON.stringify(dataDir)} names no directory`)
+  if (ensemble === '' || Buffer.byteLength(ensemble) > 255) refuse('--ensemble: a name has 1 to 255 bytes')
+  await requireUnused(dataDir).catch(unwritable(dataDir))
+  return { dataDir, ensemble, peer: peerOf(flags, dataDir) }
+}
+
+export function unwritable(dataDir: string): (cause: Error) => never {
+  return cause => {
+    if (hasCode(cause, 'BAD_ARGUMENTS')) throw cause
+    throw new ZooKeeperError('STORAGE_FAILED', `${dataDir} cannot be written: ${cause.message}`, { cause })
+  }
+}
+
+function peerOf(flags: DirectoryFlags, dataDir: string): PeerId {
+  const myid = join(dataDir, 'myid')
+  const id = flags.id ?? (existsSync(myid) ? Number(readFileSync(myid, 'utf8')) : 1)
+  return isPeerId(id) ? id : refuse(`${myid} has no id from 1 to ${MAX_PEER_ID}. Name one with --id`)
+}
+
+/** Returns notes on the options that the peers will need. Throws DATA_TOO_LARGE for a znode over the hard limit. */
+export function checkLimits({ znodes }: TreeCopy): string[] {
+  const { byDefault, max } = peerNumbers.dataBytesMax
+  const large: string[] = []
+  const schemes = new Set<string>()
+  for (const [path, { data, acl }] of znodes) {
+    const bytes = data?.length ?? 0
+    if (bytes > max)
+      throw new ZooKeeperError('DATA_TOO_LARGE', `${path} has ${bytes} bytes, and a znode holds at most ${max}`, {
+        path,
+      })
+    if (bytes > byDefault) large.push(path)
+    for (const { scheme } of acl) if (!BUILT_IN_SCHEMES.includes(scheme)) schemes.add(JSON.stringify(scheme))
+  }
+  return [
+    ...noteOn(`raise dataBytesMax (jute.maxbuffer) for the znodes with more than ${byDefault} bytes`, large),
+    ...noteOn('ACL entries grant nothing until the peers have their schemes', [...schemes]),
+  ]
 }

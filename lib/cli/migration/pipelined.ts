@@ -4,7 +4,7 @@ const IN_FLIGHT_MAX = 256
 /** Well below the `pendingBytesMax` of a client. */
 const BYTES_MAX = 8 * 1024 * 1024
 
-export interface Pipelining<T> {
+interface Pipelining<T> {
   readonly signal: AbortSignal | undefined
   /** The payload size of an item's request. @default 0 */
   readonly bytesOf?: (item: T) => number

@@ -13,9 +13,8 @@ import type { Znode } from '../../model/tree/znode.js'
 import { formatZxid, ZERO, type Zxid, zxid, zxidFromBigint } from '../../model/zxid.js'
 import { type Call, refuse } from '../command.js'
 import { describe, readNamedBackup } from './backup.js'
-import { checkLimits, directoryTarget, unwritable } from './directory-target.js'
 import type { restoreFlags } from './import-flags.js'
-import { writeNewDirectory } from './new-directory.js'
+import { checkLimits, directoryTarget, unwritable, writeNewDirectory } from './new-directory.js'
 import type { TreeCopy, Znodes } from './tree-copy.js'
 
 export async function restore(call: Call<typeof restoreFlags>): Promise<void> {

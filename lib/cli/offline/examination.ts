@@ -34,7 +34,7 @@ export interface DataSet {
 }
 
 /** The last transaction whose state is provably complete. */
-export interface LastIntact {
+interface LastIntact {
   readonly zxid: Zxid
   /** What the log applies to: the checkpoint, or an empty tree if the log has the first transaction. */
   readonly from: 'checkpoint' | 'empty tree'

@@ -75,7 +75,7 @@ export function report(examination: Examination): FsckReport {
   if (firstStart) builder.find('mendable', 'a first start that was broken off: the next one begins it again')
   const { data, damaged } = examination
   const place = damaged?.ready === true ? 'mendable' : undefined
-  describeSet(examination, data, firstStart || damaged?.ready === false ? undefined : (place ?? 'judge'), builder)
+  describeSet(examination, data, firstStart || damaged?.ready === false ? undefined : (place ?? 'full'), builder)
   if (damaged !== undefined) {
     builder.say(
       `damaged/: ${damaged.ready ? 'being repaired' : 'setting aside was begun'}: ${damaged.reason ?? 'no reason is written down'}`,
@@ -131,13 +131,13 @@ const TOO_NEW = 'a later release wrote it: start that one'
 function describeSet(
   examination: Examination,
   set: DataSet,
-  weight: 'judge' | 'mendable' | undefined,
+  weight: 'full' | 'mendable' | undefined,
   builder: ReportBuilder,
 ): void {
   const { examinedLog: log, examinedTree: tree, lastIntact } = set
   const { mark } = examination
   const find = (verdict: 'mendable' | 'damaged', what: string): void => {
-    if (weight !== undefined) builder.find(weight === 'judge' ? verdict : 'mendable', what)
+    if (weight !== undefined) builder.find(weight === 'full' ? verdict : 'mendable', what)
   }
   /** The log or the tree is lost. The other members can restore it if the epochs are certain. */
   const lost = (what: string): void => {

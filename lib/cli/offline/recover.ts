@@ -22,7 +22,7 @@ import type { Examiner } from './examiner.js'
 import { report, takeOffline } from './fsck.js'
 import { build, finish } from './rebuild-directory.js'
 
-export interface RecoverOptions {
+interface RecoverOptions {
   /** As fsck prints it, after "last intact". @example '0x20000000c' */
   readonly acceptLossAfter: string
   /** The name of the new ensemble. */

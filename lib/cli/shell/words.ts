@@ -1,7 +1,7 @@
 /** Splits a line into words with the quotes, backslashes and comments of sh. Nothing is expanded. */
 import { refuse } from '../command.js'
 
-export interface Scanned {
+interface Scanned {
   /** The complete words. */
   readonly words: readonly string[]
   /** The word at the very end of the line, and where it begins. */

@@ -10,7 +10,7 @@ const UNIX = 'unix:'
 
 export type Server = { readonly host: string; readonly port: number } | { readonly path: string }
 
-export interface ConnectString {
+interface ConnectString {
   readonly servers: readonly Server[]
   /** `/` if the string has none. */
   readonly chroot: string

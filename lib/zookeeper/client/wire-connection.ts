@@ -34,7 +34,7 @@ export interface Refusal {
 export type Answer<R = Response> = R | ErrorResponse | Refusal
 export type Answered<R = Response> = (answer: Answer<R>, zxid: Zxid) => void
 
-export interface ConnectionListener {
+interface ConnectionListener {
   granted?(session: records.ConnectResponse): void
   /** Called when bytes arrive, before they are decoded. */
   heard?(): void

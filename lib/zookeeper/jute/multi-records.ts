@@ -19,7 +19,7 @@ import type { JuteReader } from './reader.js'
 import * as records from './records.js'
 import type { JuteWriter } from './writer.js'
 
-export interface WireMulti {
+interface WireMulti {
   readonly steps: readonly MultiStep[]
   /** The type of each step's result, if it succeeds. */
   readonly resultTypes: readonly number[]

@@ -103,7 +103,7 @@ export const stat = record<StatRecord>({
   pzxid: zxid,
 })
 
-export interface IdRecord {
+interface IdRecord {
   readonly scheme: string | null
   readonly id: string | null
 }
@@ -171,7 +171,7 @@ export const syncRequest = record<{ path: string | null }>({ path: ustring })
 export const addWatchRequest = record<{ path: string | null; mode: number }>({ path: ustring, mode: int })
 export const watchesOfType = record<{ path: string | null; type: number }>({ path: ustring, type: int })
 
-export interface SetWatchesRecord {
+interface SetWatchesRecord {
   readonly relativeZxid: Zxid
   readonly dataWatches: readonly string[]
   readonly existWatches: readonly string[]

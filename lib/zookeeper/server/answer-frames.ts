@@ -11,7 +11,7 @@ import * as records from '../jute/records.js'
 import type { JuteWriter } from '../jute/writer.js'
 import type { OutstandingRequest } from './outstanding-requests.js'
 
-export interface GrantedSession {
+interface GrantedSession {
   readonly session: SessionId
   readonly password: Uint8Array
   readonly timeoutMs: number

@@ -21,7 +21,7 @@ export interface ListenerOptions {
   readonly keepAlive: boolean
 }
 
-export interface ListenerDependencies {
+interface ListenerDependencies {
   readonly options: ListenerOptions
   readonly clock: ClientClock
   readonly warn: Warn

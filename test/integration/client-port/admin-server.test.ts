@@ -130,7 +130,7 @@ describe('the AdminServer', () => {
       )
     expect(await code({ port: -1, hosts: 1, path: 'commands' })).to.equal(
       'BAD_OPTIONS: clientPort.adminServer.port must be a whole number from 0 to 65535; ' +
-        'clientPort.adminServer.path must be a path such as /commands; clientPort.adminServer.hosts is not an option',
+        'clientPort.adminServer.hosts is not an option; clientPort.adminServer.path must be a path such as /commands',
     )
     expect(await code('8080')).to.include('clientPort.adminServer must be a port, or an object such as { port: 8080 }')
   })

@@ -15,7 +15,7 @@ import { contentOf } from '../../input.js'
 const CONNECTIONS_MAX = 256
 const REQUEST_TIMEOUT_MS = 30_000
 
-export interface AdminServing {
+interface AdminServing {
   readonly server: string
   readonly options: ConnectOptions
   readonly port: number

@@ -7,7 +7,7 @@ import { Peer } from '../../../peer.js'
 import { hostAndPort } from '../../../zookeeper/server/listening.js'
 import { refuse } from '../../command.js'
 
-export interface DevOptions {
+interface DevOptions {
   readonly size: number
   /** The client port of the first peer. 0 picks free ports. */
   readonly port: number

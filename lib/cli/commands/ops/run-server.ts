@@ -19,7 +19,7 @@ import { NO_TLS } from '../../zoo-cfg/cfg-tls.js'
 import { inFile, textOf } from '../../zoo-cfg/properties.js'
 import { MEMORY, readZooCfg, type ZooCfg } from '../../zoo-cfg/zoo-cfg.js'
 
-export interface ServeOptions {
+interface ServeOptions {
   readonly say: (line: string) => void
   readonly logger?: Logger
   /** Closes the peer. */

@@ -16,7 +16,7 @@ interface Znode {
 }
 type Znodes = ReadonlyMap<string, Znode>
 type Change = Znode & { readonly type: ZnodeEvent['type'] | 'present' | 'changed'; readonly path: string }
-export type WatchLine = Change | 'watching' | 'stale'
+type WatchLine = Change | 'watching' | 'stale'
 
 interface Reach {
   readonly recursive?: boolean

@@ -14,7 +14,7 @@ import { damageOf, lossAfter, type Replayed, replay } from './replay.js'
 import { readSnapshot, type Snapshot, UNLISTED_ACL } from './snapshot-reader.js'
 import { hasDigest } from './tree-digest.js'
 
-export interface DataDirOptions {
+interface DataDirOptions {
   /** ZooKeeper's `dataLogDir`. @default the data directory */
   readonly logDir?: string | undefined
   /** The last txn to keep. @default the last one in the logs */

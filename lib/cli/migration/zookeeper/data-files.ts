@@ -13,7 +13,7 @@ export interface DataFile {
   readonly zxid: Zxid
 }
 
-export interface DataFiles {
+interface DataFiles {
   /** Oldest first, like the logs. */
   readonly snapshots: readonly DataFile[]
   readonly logs: readonly DataFile[]

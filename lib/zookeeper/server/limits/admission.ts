@@ -22,7 +22,7 @@ export interface Sessionless {
   abort(): void
 }
 
-export type AdmissionLimits = Pick<
+type AdmissionLimits = Pick<
   ClientPortLimits,
   Extract<keyof ClientPortLimits, `connections${string}`> | 'sessionlessMax'
 >

@@ -10,7 +10,7 @@ import { OpCode } from '../../jute/op-codes.js'
 import type { WireRequest } from '../wire-request.js'
 import type { SharedLimits } from './shared-limits.js'
 
-export interface HeldRequest {
+interface HeldRequest {
   readonly request: WireRequest
   /** Length of its frame. */
   readonly bytes: number

@@ -16,7 +16,7 @@ import { remoteOf, type Warn } from '../listening.js'
 import { PinnedCertificates, type TlsSettings } from './tls-settings.js'
 
 /** @param x509 undefined without a certificate */
-export type Secured = (socket: TLSSocket, x509: Identities | undefined) => void
+type Secured = (socket: TLSSocket, x509: Identities | undefined) => void
 
 /** Separate messages have separate rate limits, so port scans do not hide certificate errors. */
 const FAILED = 'a TLS handshake has failed: its connection is closed'

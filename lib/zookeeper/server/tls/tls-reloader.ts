@@ -13,7 +13,7 @@ import type { ClientClock } from '../../../platform/clock.js'
 import type { Warn } from '../listening.js'
 import { type Contents, contentsOf, fileOf, isValidAt, settingsOf, type TlsSettings } from './tls-settings.js'
 
-export interface ReloaderDependencies {
+interface ReloaderDependencies {
   readonly clock: ClientClock & { wall(): number }
   readonly warn: Warn
   readonly info?: Warn

@@ -276,7 +276,7 @@ describe('connect', () => {
       }
       const message = await failure(servers.connect('a', options as never))
       for (const name of ['BAD_OPTIONS', 'tls.ca', 'tls.key', ...Object.keys(options)])
-        expect(message).to.include(`${name}:`)
+        expect(message).to.match(new RegExp(`(^|[:;] )${name}[: ]`))
       expect(message).to.not.include('hush')
       expect(await failure(servers.connect('a', null as never))).to.match(/^BAD_OPTIONS/)
       expect(await failure(servers.connect('a', { tls: { ca: Buffer.from('x') } }))).to.match(

@@ -1,1 +1,0 @@
-export { restoredZxid } from './restore.js'
