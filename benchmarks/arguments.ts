@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 
 export interface BenchArguments {
-  /** The questions to ask. Empty: the usual ones. */
+  /** The questions to run. Empty: the default ones. */
   readonly names: readonly string[]
   readonly seconds: number
   readonly rounds: number

@@ -1,7 +1,4 @@
-/**
- * Runs questions on vivarium and its peers. Prints the table of verdicts and figures, and writes the report as JSON and as
- * a page.
- */
+/** Runs questions on vivarium and its peers. Prints verdicts and figures, and writes the report as JSON and HTML. */
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Contest, type ContestOptions } from './contest.js'
@@ -42,7 +39,7 @@ export async function compare(questions: readonly Question[], options: Compariso
     await watchdog.over(warmUp(contest))
     for (const question of questions) {
       figures.push(...(await watchdog.over(question.ask(contest))))
-      // A run of an hour that is broken off keeps what it has measured.
+      // An interrupted run keeps what it has measured.
       await save(report, options.out)
     }
     // After an error they are killed at the exit: a server that hangs would not close.

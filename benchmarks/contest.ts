@@ -1,6 +1,6 @@
 /**
- * The contestants of a run, and the way they take turns.
- * All ensembles stay up for the whole run. A turn begins when they are idle.
+ * The contestants of a run, and the order in which they are measured.
+ * All ensembles stay up for the whole run. A measurement begins when they are idle.
  */
 import { type ChildProcess, fork } from 'node:child_process'
 import { mkdir } from 'node:fs/promises'
@@ -35,7 +35,7 @@ export interface ContestOptions {
   readonly etcd?: string | undefined
   /** Without the peers, only vivarium runs. */
   readonly alone?: boolean
-  /** Hears what is being measured. */
+  /** Called with the name of each measurement. */
   readonly progress: (text: string) => void
 }
 

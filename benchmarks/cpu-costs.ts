@@ -1,5 +1,5 @@
 /**
- * Compares the CPU time that two kinds of servers take for one operation. It is steadier than a rate on a shared machine.
+ * Compares the CPU time per operation of two kinds of servers. On a shared machine it is steadier than a rate.
  * Both run in turn, each time in new processes, under the same load.
  */
 import { type ChildProcess, fork } from 'node:child_process'
@@ -24,7 +24,7 @@ export interface CostRatio {
   /** Medians of all servers together, in ms. */
   readonly before: number
   readonly now: number
-  /** The ratio lies in here with 95 % certainty. */
+  /** The 95 % confidence interval of the ratio. */
   readonly low: number
   readonly high: number
 }
@@ -67,7 +67,7 @@ async function measure(ensemble: Ensemble, generator: ChildProcess): Promise<num
   return costs
 }
 
-/** @param heads of the two columns of times */
+/** @param heads the headings of the two columns of times */
 export function costTable(heads: readonly [string, string], ratios: readonly CostRatio[]): string {
   const rows = ratios.map(({ operation, before, now, low, high }) => [
     operation,

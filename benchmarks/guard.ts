@@ -18,7 +18,7 @@ import { type Landing, lastLanding } from './last-landing.js'
 import { endAllAtExit, removeFolder, temporaryFolder } from './processes.js'
 
 const RATIO_MAX = 1.15
-/** What a running peer is made of. */
+/** The sources that affect a running peer. */
 const SOURCES = ['lib', 'transports', 'package-lock.json']
 const MEMBER = 'dist/benchmarks/ensembles/vivarium-member.js'
 
@@ -34,7 +34,7 @@ else if (git('diff', '--name-only', landing.commit, '--', ...SOURCES) === '')
   console.log(`not compared: ${SOURCES.join(', ')} are the same at ${landing.commit} (${landing.why})`)
 else process.exitCode = (await compare(landing)) ? 0 : 1
 
-/** Resolves with false if an operation has become dearer. */
+/** Resolves with false if an operation has become more expensive. */
 async function compare({ commit, why }: Landing): Promise<boolean> {
   const name = git('log', '-1', '--format=%h of %cs: %s', commit).trim()
   console.log(`compared with ${name} (${why})`)
@@ -46,7 +46,7 @@ async function compare({ commit, why }: Landing): Promise<boolean> {
       now: (directory: string) => startVivarium(directory, THREE_VOTERS, { program: join(root, MEMBER) }),
     }
     const ratios = await costRatios(starts, scratch)
-    console.log(`CPU time of the servers for one operation, in ms; dearer is a ratio above ${RATIO_MAX}`)
+    console.log(`CPU time of the servers for one operation, in ms; a regression is a ratio above ${RATIO_MAX}`)
     console.log(costTable(['before', 'now'], ratios))
     const dearer = ratios.filter(({ low }) => low > RATIO_MAX).map(({ operation }) => operation)
     if (dearer.length > 0) console.log(`dearer: ${dearer.join(', ')}`)
@@ -66,7 +66,7 @@ async function build(commit: string, folder: string): Promise<string> {
   try {
     execFileSync('npx', ['tsc', '-p', 'tsconfig.build.json'], { cwd: folder, stdio: 'pipe' })
   } catch {
-    // This version's benchmarks may use what the former one lacks. The compiler complains, and writes what runs.
+    // This version's benchmarks may use what the former one lacks. The compiler reports errors, but still emits.
   }
   return folder
 }

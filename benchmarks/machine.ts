@@ -1,5 +1,5 @@
 /**
- * What the operating system tells: CPU time and memory of processes, the machine's other load, and its hardware.
+ * Figures from the operating system: CPU time and memory of processes, the machine's other load, and its hardware.
  * Read from /proc, as on Linux.
  */
 import { readdirSync, readFileSync } from 'node:fs'

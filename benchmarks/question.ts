@@ -1,4 +1,4 @@
-/** What a benchmark asks, and the form of its answers. Each file of questions/ exports one `Question`. */
+/** The types of a benchmark question and of its results. Each question is one file below questions/. */
 import type { Contest } from './contest.js'
 
 /** `vivarium` is its client port, loaded as ZooKeeper is. `embedded` is the same ensemble, loaded inside its members. */
@@ -10,7 +10,7 @@ export type Contestant = (typeof CONTESTANTS)[number]
 
 export type Unit = '/s' | 'µs' | 'ms' | 's' | 'MiB' | 'bytes' | '%' | 'handles'
 
-/** What one contestant reached. */
+/** The result of one contestant. */
 export interface Figure {
   /** The same for all contestants, such as `set-512`. A goal names it. */
   readonly id: string
@@ -27,13 +27,13 @@ export interface Figure {
   readonly loadCpuMs?: readonly number[]
   /** Latencies in ms at the quantiles of `QUANTILES`, the median of the rounds at each. */
   readonly latencies?: readonly number[]
-  /** The place on a horizontal axis that figures of one curve share, such as calls in flight. */
+  /** The position on a horizontal axis that figures of one curve share, such as calls in flight. */
   readonly at?: { readonly curve: string; readonly axis: string; readonly x: number }
-  /** How the value is made up, such as the CPU time by station of a write. In the figure's unit. */
+  /** The breakdown of the value, such as the CPU time by stage of a write. In the figure's unit. */
   readonly parts?: readonly { readonly name: string; readonly value: number }[]
   /** What happened around an event at 0, such as the writes a second around the death of a leader. */
   readonly timeline?: { readonly unit: string; readonly points: readonly (readonly [ms: number, value: number])[] }
-  /** What a reader has to know to compare. */
+  /** A caveat for comparing the figure. */
   readonly remark?: string
 }
 
@@ -45,7 +45,7 @@ export interface Question {
   readonly name: string
   /** The question, as a sentence. */
   readonly title: string
-  /** Only asked by name or with `--full`. */
+  /** Runs only by name or with `--full`. */
   readonly onlyFull?: boolean
   /** Why contestants of this question alone do not take part. */
   absent?(): readonly string[]

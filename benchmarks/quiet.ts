@@ -1,5 +1,5 @@
 /**
- * Waits until the servers have ended what the last load left behind. The JVM compiles for seconds after a load, and
+ * Waits until the servers are idle after the last load. The JVM compiles for seconds after a load, and
  * would take half of a small machine from the next contestant.
  */
 import { setTimeout } from 'node:timers/promises'

@@ -29,7 +29,7 @@ export function mergeDistributions(rounds: readonly (readonly number[])[]): numb
 const T95 = [Number.NaN, 12.71, 4.3, 3.18, 2.78, 2.57, 2.45, 2.36, 2.31, 2.26, 2.23]
 
 /**
- * The interval that holds the true ratio with 95 % certainty.
+ * The 95 % confidence interval of the true ratio.
  * @param ratios of pairs that were measured one after the other; two to eleven
  */
 export function ratioInterval(ratios: readonly number[]): { readonly low: number; readonly high: number } {

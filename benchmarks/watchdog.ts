@@ -9,7 +9,7 @@ export class Watchdog {
     this.#limitMs = limitMs
   }
 
-  /** The time begins again. */
+  /** Restarts the time limit. */
   begins(step: string): void {
     this.#step = step
     this.#timer?.refresh()

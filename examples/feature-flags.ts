@@ -1,4 +1,4 @@
-// Feature flags in a web service. An edit at one instance reaches all of them, and every open page, within milliseconds.
+// Feature flags in a web service. An edit at one instance reaches all of them, and every open page, in milliseconds.
 // Start three: node feature-flags.js 1, and 2, and 3. Usage: node feature-flags.js ID [base port].
 // Instance n has the ports base + n and base + 10 + n.
 //   GET  /             a page that shows the flags live, and changes them

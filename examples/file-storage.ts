@@ -166,10 +166,7 @@ export class FileStorage implements Storage {
     return log.at(-1)?.zxid ?? base
   }
 
-  /**
-   * Writes one change at a time. After a failed write every later call fails, because only reopening shows what is on
-   * disk.
-   */
+  /** Writes one change at a time. After a failed write every call fails: only reopening shows what is on disk. */
   #change(changed: Partial<State>): Promise<void> {
     this.#state = { ...(this.#state ?? this.#new), ...changed }
     const bytes = serialize(this.#state)

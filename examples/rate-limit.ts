@@ -28,7 +28,7 @@ async function allows(user = '') {
     return (await new Counter(zk, path, { ttl: 2 * Number(windowMs) }).add(1, { timeout: 5_000 })) <= LIMIT
   } catch (error) {
     console.error(error)
-    return true // a limit that cannot count should not stop the service
+    return true // fail open: a counter that is unavailable should not stop the service
   }
 }
 

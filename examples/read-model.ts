@@ -1,5 +1,5 @@
 // A read model: the stock of each warehouse, kept up to date from the feed of a subtree that has one znode per article.
-// Queries read a variable. The model can be thrown away at any time, because the feed begins with everything.
+// Queries read a variable. The model can be rebuilt at any time, because the feed begins with a snapshot.
 import { type ChangeRecord, json, op, Peer } from 'vivarium'
 
 interface Article {
@@ -16,7 +16,7 @@ class StockByWarehouse {
       for (const { path, value } of record.changes) this.#put(path, value)
       return
     }
-    // The first record, or one after a gap: what is not there has been deleted.
+    // The first record, or one after a gap: a znode that it lacks has been deleted.
     for (const path of [...this.#articles.keys()]) if (!record.znodes.has(path)) this.#put(path, undefined)
     for (const [path, { value }] of record.znodes) this.#put(path, value)
   }

@@ -1,5 +1,6 @@
-// A service whose instances know each other, and tell a load balancer by HTTP. Start three: node service-discovery.js 1,
-// and 2, and 3. Usage: node service-discovery.js ID [base port]. Instance n has the ports base + n and base + 10 + n.
+// A service whose instances know each other, and report the list to a load balancer by HTTP.
+// Start three: node service-discovery.js 1, and 2, and 3. Usage: node service-discovery.js ID [base port].
+// Instance n has the ports base + n and base + 10 + n.
 //   GET  /instances   the addresses of the instances that take requests
 //   POST /drain       this instance takes no more requests, such as before a deployment
 import { once } from 'node:events'

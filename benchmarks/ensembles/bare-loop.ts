@@ -1,4 +1,4 @@
-/** Three processes that do of replication only what the disk and the network need: the ceiling of this machine. */
+/** Three processes that do only the disk and network I/O of replication: the ceiling of this machine. */
 import { type ChildProcess, fork } from 'node:child_process'
 import { extname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -9,7 +9,7 @@ import { freePorts } from './free-ports.js'
 
 const extension = extname(import.meta.url)
 
-/** What a process is started with. The leader is number 0. */
+/** The arguments of a process. The leader is number 0. */
 export interface BareConfig {
   readonly server: number
   readonly port: number

@@ -1,8 +1,8 @@
 /**
  * One process of the bare loop.
- * - Each write is a frame, its number and its data, and a put of its own. Those of a turn are sent together.
+ * - Each write is a frame, its number and its data, and a put of its own. Those of an event-loop turn go out together.
  * - Group commit: all puts that wait for the disk share the next sync.
- * - An acknowledgement is the number of the last durable write. Two of three make a write done.
+ * - An acknowledgement is the number of the last durable write. Two of three commit a write.
  * Started by bare-loop.ts.
  */
 import { connect, createServer, type Socket } from 'node:net'
@@ -21,7 +21,7 @@ await database.open()
 if (server === 0) lead()
 else follow(connect({ port, host: '127.0.0.1', noDelay: true }))
 
-/** `durable` hears the number of the last frame of each group. */
+/** `durable` is called with the number of the last frame of each group. */
 function log(durable: (last: number) => void): (frame: Buffer) => void {
   let waiting: Buffer[] = []
   let writing = false

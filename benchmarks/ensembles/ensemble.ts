@@ -1,4 +1,4 @@
-/** What the benchmarks ask of an ensemble of servers on this machine, whoever made them. */
+/** The benchmarks' interface to an ensemble of servers on this machine, of any product. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { closeSync, openSync } from 'node:fs'
 import { join } from 'node:path'
@@ -30,11 +30,11 @@ export interface Ensemble {
   leader(): Promise<number>
   /** Sends SIGKILL. Resolves with the time of the kill, in ms of the monotonic clock. */
   kill(server: number): Promise<number>
-  /** Asks a server to end, as an operator does. Resolves when it has ended, with the time of the request. */
+  /** Stops a server gracefully. Resolves when it has exited, with the time of the request. */
   end(server: number): Promise<number>
   /** Starts a server again on its data, and does not wait. Returns the time, in ms of the monotonic clock. */
   start(server: number): number
-  /** Starts a server again. Resolves when the ensemble is whole. */
+  /** Starts a server again. Resolves when all servers serve. */
   restart(server: number): Promise<void>
   /** Removes the data of a server that does not run, if it can join again without them. */
   wipe?(server: number): Promise<void>
@@ -104,7 +104,7 @@ export async function ended(child: ChildProcess, how: () => void): Promise<numbe
   return at
 }
 
-/** Asks again every `everyMs` until there is an answer. Rejects after `timeoutMs`. */
+/** Retries every `everyMs` until there is an answer. Rejects after `timeoutMs`. */
 export async function eventually<T>(ask: () => Promise<T | undefined>, timeoutMs = 60_000, everyMs = 50): Promise<T> {
   const until = performance.now() + timeoutMs
   for (;;) {

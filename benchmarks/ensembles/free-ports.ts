@@ -1,4 +1,4 @@
-/** Ports of 127.0.0.1 that nobody uses. */
+/** Free ports of 127.0.0.1. */
 import { createServer } from 'node:net'
 
 /** They are below the kernel's range for outgoing connections, so a redial cannot take a server's port. */

@@ -16,7 +16,7 @@ import { freePorts } from './free-ports.js'
 
 const OWN_MEMBER = fileURLToPath(new URL(`./vivarium-member${extname(import.meta.url)}`, import.meta.url))
 
-/** What a member process is started with. */
+/** The arguments of a member process. */
 export interface MemberConfig {
   readonly id: number
   readonly dataDir: string
@@ -29,11 +29,11 @@ export interface MemberConfig {
 export interface VivariumOptions {
   /** The file that runs a member. Another version brings its own. */
   readonly program?: string
-  /** Of each peer. @default those of Peer.open */
+  /** The options of each peer. @default those of Peer.open */
   readonly options?: Partial<PeerOptions>
 }
 
-/** What a member tells without being asked. */
+/** The messages that a member sends unprompted. */
 export interface Standing {
   readonly kind: 'standing'
   readonly role: string

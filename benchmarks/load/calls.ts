@@ -83,7 +83,7 @@ function writer(
   return key => frames[key]!
 }
 
-/** The same keys in every run, in numbers from 0 to 1. */
+/** Pseudo-random numbers from 0 to 1, so that every run uses the same keys. */
 function pseudoRandom(): () => number {
   let state = 12345
   return () => {

@@ -30,7 +30,7 @@ export interface ClientCalls extends Window {
 }
 
 const KEYS = 100
-/** A slice takes so long, and one millisecond more for each call in flight. */
+/** A slice takes this long, plus one millisecond for each call in flight. */
 const SLICE_MS = 100
 /** The part of that time before a slice, in which the calls in flight spread out. */
 const RUN_UP = 0.25

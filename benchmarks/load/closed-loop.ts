@@ -22,7 +22,7 @@ export interface Load {
 
 /**
  * @param call starts one call; `done` is called once, with whether it succeeded
- * @example await closedLoop({ inFlight: 64, warmMs: 500, ms: 2000, pids }, (lane, done) => session.send(frame, e => done(e === 0)))
+ * @example await closedLoop({ inFlight: 64, warmMs: 500, ms: 2000, pids }, (lane, done) => send(lane, done))
  */
 export async function closedLoop(
   { inFlight, warmMs, ms, pids }: Window,

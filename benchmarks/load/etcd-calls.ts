@@ -35,7 +35,7 @@ async function run({ hosts, operation, bytes, inFlight, ms, pids }: EtcdCalls, f
   const body = join(folder, 'body')
   const key = field(1, Buffer.from('/bench/key'))
   const value = field(2, Buffer.alloc(bytes, 120))
-  // Field 7 of a RangeRequest asks for a serializable read.
+  // Field 7 of a RangeRequest selects a serializable read.
   const message = operation === 'set' ? Buffer.concat([key, value]) : Buffer.concat([key, Buffer.from([0x38, 1])])
   await writeFile(body, grpcMessage(message))
   const connections = Math.min(CONNECTIONS_MAX, inFlight)
@@ -85,7 +85,7 @@ async function run({ hosts, operation, bytes, inFlight, ms, pids }: EtcdCalls, f
   }
 }
 
-/** Resolves with the CPU time in ms, which the shell's `times` tells. */
+/** Resolves with the CPU time in ms, as the shell's `times` reports it. */
 function h2load(args: readonly string[]): Promise<number> {
   const command = ['-c', 'h2load "$@" > /dev/null && times', 'h2load', ...args]
   const child = owned(spawn('bash', command, { ...OWN_GROUP, stdio: ['ignore', 'pipe', 'inherit'] }))

@@ -19,7 +19,7 @@ export interface EtcdHolding extends Omit<Holding, 'kind'> {
 let held: readonly GrpcConnection[] = []
 let leases = 0
 
-/** Ends what the job before held. */
+/** First releases the sessions and watches of the previous job. */
 export async function etcdHolding({ hosts, sessions, watches }: EtcdHolding): Promise<void> {
   for (const connection of held) connection.close()
   const opened: GrpcConnection[] = []

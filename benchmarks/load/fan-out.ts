@@ -1,4 +1,4 @@
-/** One change to a znode that many sessions watch: how long until the last one has been told? */
+/** One change to a znode that many sessions watch: how long until the last one is notified? */
 import { cpuMs } from '../machine.js'
 import { openSessions } from './holding.js'
 import { create, get, NODE_EXISTS, set, sync } from './requests.js'

@@ -1,6 +1,6 @@
 /**
  * A process that loads servers, so that its CPU time is apart from theirs.
- * It stays for all rounds, and is warm like the servers. Started by contest.ts; one job at a time.
+ * It stays for all rounds, and is warm like the servers. Started by ../contest.ts; one job at a time.
  * Each kind of load has a file of its own in this folder.
  */
 import { type Calls, calls } from './calls.js'

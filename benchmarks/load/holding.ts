@@ -18,7 +18,7 @@ export interface Holding {
 
 let held: readonly Session[] = []
 
-/** Ends what the job before held. */
+/** First releases the sessions and watches of the previous job. */
 export async function holding({ hosts, sessions, watches }: Holding): Promise<void> {
   await Promise.all(held.map(session => session.close()))
   held = await openSessions(hosts, sessions)

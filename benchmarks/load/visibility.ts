@@ -1,4 +1,4 @@
-/** How soon is an acknowledged write seen on the other servers? A reader on each asks again until it sees the write. */
+/** How soon is an acknowledged write seen on the other servers? A reader on each polls until it sees the write. */
 import { distribution } from '../statistics.js'
 import { create, get, NODE_EXISTS, set, sync } from './requests.js'
 import { Session } from './session.js'

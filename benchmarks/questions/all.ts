@@ -1,4 +1,4 @@
-/** The questions, in the order in which they are asked. */
+/** The questions, in the order in which they run. */
 import type { Question } from '../question.js'
 import { clients } from './client/clients.js'
 import { feedReplay } from './client/feed-replay.js'

@@ -1,6 +1,6 @@
-/** What the times of acknowledgements tell about an event among them. */
+/** Pauses and rates around an event, from the times of acknowledgements. */
 
-/** The longest time without one between `from` and `to`. All are ms of one clock. `times` need not be in order. */
+/** The longest gap between `from` and `to`. All are ms of one clock. `times` need not be in order. */
 export function longestPause(times: readonly number[], from: number, to: number): number {
   let longest = 0
   let last = from
@@ -17,7 +17,7 @@ export interface Around {
   readonly stepMs: number
 }
 
-/** How many a second in each step around `event`, which is 0 on the result's axis. */
+/** The rate per second in each step around `event`, which is 0 on the result's axis. */
 export function perSecondAround(
   times: readonly number[],
   event: number,

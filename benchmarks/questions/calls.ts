@@ -8,7 +8,7 @@ import type { Contestant, Figure } from '../question.js'
 import { mergeDistributions } from '../statistics.js'
 
 export const WARM_MS = 500
-/** So much load that the compilers of the servers have little left to do. */
+/** Enough load that the JIT compilers of the servers have little left to do. */
 const FIRST_LOAD_MS = 4000
 
 export interface CallsOf {
@@ -20,9 +20,9 @@ export interface CallsOf {
   readonly reads?: number
   readonly connections?: number
   readonly curve?: string
-  /** The place on the curve. @default the calls in flight */
+  /** The position on the curve. @default the calls in flight */
   readonly place?: { readonly axis: string; readonly x: number }
-  /** Znodes of load/fill.ts, over which the calls are spread. Only for contestants that have them. */
+  /** Znodes of ../load/fill.ts, over which the calls are spread. Only for contestants that have them. */
   readonly filled?: number
 }
 
@@ -33,8 +33,8 @@ export async function measureCalls(contest: Contest, load: CallsOf): Promise<Fig
 }
 
 /**
- * Loads each contestant before the first measurement. Much code of a server that has just started is not compiled yet: a
- * write of vivarium then takes three times as long.
+ * Warms up each contestant before the first measurement. Until the JIT compiler has run, a write of vivarium takes
+ * three times as long.
  */
 export async function warmUp(contest: Contest): Promise<void> {
   const load = { id: 'warm-up', what: 'warming up', operation: 'set', bytes: 100, inFlight: 64 } as const

@@ -5,8 +5,8 @@ import type { Contestant, Question } from '../question.js'
 const COUNT = 2000
 const IN_FLIGHT = 64
 /**
- * Turns before the measured ones, for each contestant. A virtual machine compiles the code of a session start only after
- * some thousand of them. Until then a start costs vivarium twice the CPU, and ZooKeeper a tenth more.
+ * Warm-up rounds for each contestant. A JIT compiler optimises the code of a session start only after a few thousand
+ * of them. Until then a start costs vivarium twice the CPU, and ZooKeeper a tenth more.
  */
 const WARM_UP_TURNS = 3
 

@@ -1,4 +1,4 @@
-/** Question: how long until the last of many watchers has been told of a change? */
+/** Question: how long until the last of many watchers has been notified of a change? */
 import type { FanOutResult } from '../load/fan-out.js'
 import type { Contestant, Figure, Question } from '../question.js'
 import { median } from '../statistics.js'

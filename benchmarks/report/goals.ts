@@ -1,4 +1,4 @@
-/** What vivarium wants to reach, compared with the better of its peers in the same run, or as a plain figure. */
+/** The goals of vivarium: a factor to the better of its peers in the same run, or a plain figure. */
 import { rows } from '../clients/rows.js'
 import { type Contestant, type Figure, QUANTILES } from '../question.js'
 import { median } from '../statistics.js'

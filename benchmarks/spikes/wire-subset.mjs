@@ -7,10 +7,7 @@ export class Writer {
     this.pool = Buffer.allocUnsafeSlow(size)
     this.at = 0
   }
-  /**
-   * Messages are written one after another into a pool. A full pool is replaced, because callers may still hold views
-   * of it.
-   */
+  /** Messages are written one after another into a pool. A full pool is replaced: callers may still hold views. */
   begin() {
     if (this.pool.length - this.at < 8192) this.renew(this.pool.length)
     this.start = this.at

@@ -36,7 +36,7 @@ export class HttpApi {
     }
   }
 
-  /** Finishes the requests under way. Then it ends the session, so that its locks and ephemerals go at once. */
+  /** Finishes the requests in flight. Then it ends the session, which releases its locks and ephemerals at once. */
   async close(): Promise<void> {
     const limit = setTimeout(() => this.#server.closeAllConnections(), DRAIN_MS)
     await new Promise(resolve => this.#server.close(resolve))

@@ -1,10 +1,10 @@
 /**
  * One member of the ensemble, in a process of its own. It has:
  * - a peer with its data on disk
- * - a place in a group, which shows that the member is present
+ * - a group membership, which shows that the member is present
  * - the configuration as an observable
  *
- * One of the members keeps the configuration in step with the folder.
+ * One of the members keeps the configuration in sync with the folder.
  * Run by main.ts: `node member.js <id> <options as JSON>`.
  */
 import { join } from 'node:path'
@@ -25,7 +25,7 @@ const leaving = new AbortController()
 let peer: Peer | undefined
 let session: Promise<void> = Promise.resolve()
 
-// Ctrl-C reaches the whole process group, and the supervisor decides. Without a supervisor the member exits.
+// Ctrl-C reaches the whole process group, but only the supervisor acts on it. Without a supervisor the member exits.
 process.on('SIGINT', () => {})
 process.on('disconnect', () => void end())
 process.on('message', (message: ToMember) => {

@@ -1,4 +1,4 @@
-/** The tables of docs/zoo-cfg.md have every key, and say if ZooKeeper reads it from the file or a system property. */
+/** The tables of docs/zoo-cfg.md have every key, and say whether ZooKeeper reads it from the file or a property. */
 import { expect } from 'chai'
 import { type CfgSource, cfgKeys } from '../../lib/cli/zoo-cfg/cfg-keys.js'
 import { rowsUnder } from './tables.js'

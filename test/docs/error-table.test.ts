@@ -35,7 +35,7 @@ describe('the tables of docs/errors.md', () => {
     expect([...codesMade()].filter(code => !told.has(code))).to.deep.equal([])
   })
 
-  it('have no code that nothing makes, and none twice', () => {
+  it('have no unused code, and none twice', () => {
     const made = codesMade()
     expect(rows.map(({ code }) => code).filter(code => !made.has(code))).to.deep.equal([])
     expect(new Set(rows.map(({ code }) => code)).size).to.equal(rows.length)
@@ -47,7 +47,7 @@ describe('the tables of docs/errors.md', () => {
     )
   })
 
-  it('name an outcome, or none for what is no call', () => {
+  it('name an outcome, or none for errors that no call returns', () => {
     const named = new Set(rows.map(({ outcome }) => outcome))
     expect([...named].sort()).to.deep.equal(['', 'either', 'not-applied'])
   })

@@ -1,7 +1,4 @@
-/**
- * Runs each small program of examples/, as built, in a process of its own. Checks the printed lines and that it exits
- * by itself.
- */
+/** Runs each small program of examples/, as built, in its own process. Checks its output and that it exits. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
@@ -41,7 +38,7 @@ describe('examples', function () {
     expect(lines.sort()).to.deep.equal(['job 1: 1', 'job 2: 4', 'job 3: 9', 'job 4: 16', 'job 5: 25', 'job 6: 36'])
   })
 
-  it('config-subscription is told of every change', async () => {
+  it('config-subscription is notified of every change', async () => {
     expect(await run('config-subscription')).to.deep.equal([
       'retries: 2',
       '/config/gateway v0, /config/logging v0',
@@ -71,18 +68,18 @@ describe('examples', function () {
     ])
   })
 
-  it('leader-job-test passes: a job survives whoever does it', async () => {
+  it('leader-job-test passes: a job survives the loss of its leader', async () => {
     const lines = await run('leader-job-test')
     expect(lines.filter(line => /\bpass 1$/.test(line))).to.have.length(1)
     expect(lines.some(line => /\d+ steps, each once/.test(line))).to.equal(true)
   })
 
-  it('storage-test passes: the storage in a file is one', async () => {
+  it('storage-test passes: the storage in a file is compliant', async () => {
     const lines = await run('storage-test')
     expect(lines.filter(line => /\bfail 0$/.test(line))).to.have.length(1)
   })
 
-  it('read-model has the same totals when it is made anew', async () => {
+  it('read-model has the same totals when it is rebuilt', async () => {
     expect(await run('read-model')).to.deep.equal([
       '{ south: 5, north: 10 }',
       '{ south: 11, north: 4 }',

@@ -36,7 +36,7 @@ describe('the example feature-flags', function () {
     throw new Error(`the events end without ${text}: ${seen}`)
   }
 
-  it('an edit at one instance decides at all of them', async () => {
+  it('an edit at one instance takes effect at all of them', async () => {
     expect(await (await fetch(`${urls[0]}/checkout`)).text()).to.equal('the old checkout')
     const others = urls.map(url => told(url, '"new-checkout":true'))
     expect(await put(urls[1]!, 'new-checkout', 'true')).to.equal(200)
@@ -64,7 +64,7 @@ describe('the example feature-flags', function () {
     await Promise.all([other, page.shows('dark: off')])
   })
 
-  it('an instance ends in an orderly way, with its pages open', async () => {
+  it('an instance stops gracefully, with its pages open', async () => {
     const events = await fetch(`${urls[0]}/flags`)
     instances[0]!.signal('SIGTERM')
     expect(await instances[0]!.ended).to.deep.equal({ code: 0, signal: null })

@@ -76,7 +76,7 @@ describe('npm start', function () {
     expect(program.lines.at(-1)).to.match(/ended$/)
   })
 
-  it('survives a leader that stands still: another leads, every member opens a session again', async () => {
+  it('survives a paused leader: another leads, every member opens a session again', async () => {
     const program = start('--for', '110s')
     await everyMember(program, 'members: 1, 2, 3')
     const [, leader, pid] = await program.line(/leader (\d): kill -9 (\d+)/)

@@ -83,7 +83,7 @@ export const diagrams: Readonly<Record<string, Diagram>> = {
   },
 }
 
-/** Text, lines and marbles stand on a panel of their own, so they can be read on any page. */
+/** Text, lines and marbles have a background of their own, so they can be read on any page. */
 const style = `
     text { font: 12px ui-monospace, Menlo, Consolas, monospace; fill: #1f2933; text-anchor: middle }
     .name { font-weight: bold; text-anchor: start }

@@ -3,10 +3,7 @@
 /** A ```js block of a page. */
 export interface Program {
   readonly text: string
-  /**
-   * The words of the HTML comment just before the block, such as `<!-- run -->` or
-   * `<!-- file: examples/single-peer.ts -->`.
-   */
+  /** The words of the HTML comment just before the block, such as `<!-- run -->` or `<!-- file: PATH -->`. */
   readonly marks: ReadonlyMap<string, string>
   /** The lines of the ```text block that follows; undefined if there is none. */
   readonly output: readonly string[] | undefined
@@ -27,7 +24,7 @@ export function programsOf(page: string): Program[] {
   return programs
 }
 
-/** One program for each that does not only continue the one before it. */
+/** Joins each program with those that continue it. */
 export function joined(programs: readonly Program[]): Program[] {
   const whole: Program[] = []
   for (const program of programs) {
@@ -90,7 +87,7 @@ export function anchorsOf(page: string): Set<string> {
   )
 }
 
-/** The source files and folders that a page names in backticks, such as `lib/core/peer.ts` and `test/release/golden/`. */
+/** The source files and folders that a page names in backticks, such as `lib/index.ts` and `test/release/golden/`. */
 export function filesNamedIn(page: string): string[] {
   const quoted = [
     ...proseOf(page)

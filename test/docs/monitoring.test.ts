@@ -27,7 +27,7 @@ const SUFFIXES = { gauge: [''], counter: [''], summary: ['_sum', '_count'], hist
 const series = Object.entries(catalog).flatMap(([name, [type]]) => SUFFIXES[type].map(suffix => name + suffix))
 
 describe('the dashboard and the alert rules', () => {
-  it('ask only for series and labels that exist', () => {
+  it('query only series and labels that exist', () => {
     expect(queries.length).to.be.above(30)
     expect(series).to.include.members(namesIn(expressions.join(' ')))
     const matched = expressions.flatMap(each => [...each.matchAll(/(\w+)(?:=~?|!~)"/g)].map(([, label]) => label))

@@ -85,8 +85,8 @@ describe('the tables of docs/options.md: Peer.open', () => {
     if (bounds === undefined || row.name === 'ensemble') continue
     const [low, high] = bounds
     it(`${row.name} is from ${row.bounds}`, () => {
-      // Only complaints about the number itself count. Set alone, a session timeout or notification time may also
-      // conflict with the default of the other.
+      // Only validation errors about the number itself count. Set alone, a session timeout or notification time may
+      // also conflict with the default of the other.
       const wrong = (value: number) => complaintsOfPeer({ [row.name]: value })?.includes(`${row.name} must be`) ?? false
       expect([low - 1, low, high, high + 1].map(wrong)).to.deep.equal([true, false, false, true])
     })

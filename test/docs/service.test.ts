@@ -31,7 +31,7 @@ describe('the service of docs/getting-started.md', function () {
     rmSync(folder, { recursive: true, force: true })
   })
 
-  it('tells every process of a change, refuses what is no JSON, and goes on without one of three', async () => {
+  it('notifies every process of a change, refuses invalid JSON, and continues without one of three', async () => {
     const everyone = (line: string) => Promise.all(service.members.map(member => member.line(exactly(line))))
     await everyone("configuration: { text: 'hello' }")
     const change = await ask(2891, { method: 'PATCH', body: '{ "text": "good morning" }' })

@@ -3,10 +3,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { root } from '../support/built.js'
 
-/**
- * The cells of every row below a heading, up to the next heading of the same or a higher level. Header rows are left
- * out.
- */
+/** The cells of every row below a heading, up to the next heading of the same or a higher level. No header rows. */
 export function rowsUnder(page: string, heading: string): string[][] {
   const lines = readFileSync(join(root, page), 'utf8').split('\n')
   const at = lines.indexOf(heading)

@@ -29,7 +29,7 @@ interface Answer {
   readonly id?: number
   readonly result?: Record<string, unknown>
   readonly error?: { readonly message: string }
-  /** Of an event. */
+  /** Set for an event. */
   readonly method?: string
   readonly params?: Record<string, unknown>
   readonly sessionId?: string

@@ -1,6 +1,4 @@
-/**
- * The paths of the built package and its examples. `npm test` builds first. Before running mocha alone, run the build.
- */
+/** The paths of the built package and its examples. Before running mocha alone, run `npm run build`. */
 import { existsSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'

@@ -18,7 +18,7 @@ export interface Ended {
   readonly bytes: Buffer
   readonly stdout: string
   readonly stderr: string
-  /** Of both streams, in the order of their writing. */
+  /** The lines of both streams, in the order in which they were written. */
   readonly lines: readonly string[]
 }
 

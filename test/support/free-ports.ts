@@ -1,7 +1,6 @@
 /**
  * Free ports of this machine, for processes that are killed and restarted.
- * They are below the kernel's range for outgoing connections. A redial therefore cannot take the port of the peer it
- * waits for.
+ * They are below the kernel's range for outgoing connections, so a redial cannot take the port of the peer it dials.
  * A port is unbound while its process is down. So each of mocha's workers has its own range, and cycles through it.
  */
 import { createServer } from 'node:net'

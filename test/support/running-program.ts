@@ -14,7 +14,7 @@ export interface Ended {
 
 export interface ProgramOptions {
   readonly cwd: string
-  /** Variables beside those of this process. */
+  /** Environment variables in addition to those of this process. */
   readonly env?: NodeJS.ProcessEnv
   /** Keeps standard input open for `type`. */
   readonly input?: boolean
@@ -59,10 +59,7 @@ export class RunningProgram {
     })
   }
 
-  /**
-   * Resolves with the match of the first line that fits `pattern`, from line number `from` on. Rejects when the program
-   * exits.
-   */
+  /** Resolves with the first match of `pattern`, from line number `from` on. Rejects when the program exits. */
   line(pattern: RegExp, from = 0): Promise<RegExpExecArray> {
     let next = from
     return new Promise((resolve, reject) => {

@@ -1,8 +1,7 @@
 /**
  * Real peers in this process, over the memory transport or TCP, with data in memory or in LevelDB.
  * - Waits end by condition, not after a fixed time.
- * - `cut` is as close to a power failure as one process allows. It closes the network first, so the peer cannot hand
- *   over.
+ * - `cut` approximates a power failure. It closes the network first, so the peer cannot hand over.
  */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'

@@ -1,4 +1,4 @@
-/** Damage to the zeros with which a write-ahead file is padded harms nothing, so tests aim at what is before them. */
+/** Damage to the zero padding of a write-ahead file is harmless, so tests damage only the bytes before it. */
 
 /** How many bytes of a file of LevelDB are not padding. */
 export function writtenBytes(name: string, content: Uint8Array): number {

@@ -31,7 +31,7 @@ export type MemberJob =
   /** Contends for a lock. */
   | { readonly kind: 'turns'; readonly turns: Turns }
 
-/** What each kind of job results in. */
+/** The result of each kind of job. */
 export interface MemberResult {
   readonly calls: Load
   readonly 'local reads': LocalLoad

@@ -1,4 +1,4 @@
-/** A change feed inside a member that goes on from an old token: how fast does it read what it missed from the log? */
+/** A change feed inside a member that resumes from an old token: how fast does it catch up from the log? */
 import { filter, firstValueFrom } from 'rxjs'
 import type { Client, Peer } from '../../../lib/index.js'
 

@@ -2,7 +2,7 @@
  * Measures how much more CPU time a `set` takes with metrics, and with tracing.
  *
  * The cost is smaller than the difference between two processes of the same program. So all peers run in this process,
- * and the settings take many short turns. Each turn is compared with the turn of the same cycle that has all off.
+ * and the settings alternate in short slices. Each slice is compared with the one of the same cycle that has all off.
  */
 import { tracingChannel } from 'node:diagnostics_channel'
 import { join } from 'node:path'
@@ -57,7 +57,7 @@ export async function instrumentCosts(
     const cycles: Map<string, number>[] = []
     for (let cycle = -WARM_CYCLES; cycle < load.cycles; cycle++) {
       const costs = new Map<string, number>()
-      // A turn pays for the garbage of the one before, so the order changes.
+      // A slice pays for the garbage of the one before, so the order changes.
       const shuffled = turns.map(turn => ({ turn, at: Math.random() })).sort((a, b) => a.at - b.at)
       for (const { turn } of shuffled) costs.set(turn[0], await turn[1]())
       if (cycle >= 0) cycles.push(costs)

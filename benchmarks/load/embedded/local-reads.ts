@@ -3,7 +3,7 @@ import type { Client, Peer } from '../../../lib/index.js'
 import type { Window } from '../closed-loop.js'
 import { KEYS, prepare } from './embedded-calls.js'
 
-/** Local reads leave the event loop to the peer after so many ms. */
+/** Local reads yield to the event loop after this many ms. */
 const SLICE_MS = 10
 /** On a busy machine the warm-up takes longer than it was given: the compiler counts calls. */
 const WARM_PASSES = 200
@@ -11,7 +11,7 @@ const WARM_PASSES = 200
 /** Reads as fast as one loop of an application can make them. */
 export interface LocalReads extends Omit<Window, 'pids'> {
   readonly kind: 'local reads'
-  /** `view` reads synchronously; then `inFlight` says nothing. */
+  /** `view` reads synchronously, and ignores `inFlight`. */
   readonly by: 'Client.get' | 'view.get'
   readonly bytes: number
 }
@@ -50,7 +50,7 @@ async function getAll(client: Client, paths: readonly string[], inFlight: number
   await Promise.all(Array.from({ length: inFlight }, lane))
 }
 
-/** Works for `ms`, and at least `passes` times. Resolves with how often. */
+/** Runs for `ms`, and at least `passes` times. Resolves with the number of passes. */
 async function repeat(work: () => unknown, ms: number, passes = 1): Promise<number> {
   const until = performance.now() + ms
   let count = 0

@@ -4,9 +4,9 @@ import type { LocalLoad } from './local-reads.js'
 
 const ROOT = '/mirrored'
 const NAMES = Array.from({ length: 1000 }, (_, n) => `service-${n}`)
-/** The reader leaves the event loop to the peer after so many ms. */
+/** The reader yields to the event loop after this many ms. */
 const SLICE_MS = 10
-/** What a subscriber does with a value. */
+/** The simulated work of a subscriber for each value. */
 const WORK_MS = 0.01
 
 export interface MirrorReads {

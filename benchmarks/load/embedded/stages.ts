@@ -1,6 +1,6 @@
 /**
- * Profiles the main thread of a member, and counts the samples by station of a write.
- * A sample belongs to the innermost function whose file is a station's. So encoding counts for the station that encodes.
+ * Profiles the main thread of a member, and counts the samples by stage of a write.
+ * A sample belongs to the innermost function whose file is part of a stage. So encoding counts for the calling stage.
  */
 import type { Profiler } from 'node:inspector'
 import { Session } from 'node:inspector/promises'

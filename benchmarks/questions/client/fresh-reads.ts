@@ -1,6 +1,6 @@
 /**
  * Question: what does a linearizable read cost, alone and beside many others?
- * The reads are made inside a follower, which has to ask its leader.
+ * The reads are made inside a follower, which needs a round trip to its leader.
  */
 import type { Load } from '../../load/closed-loop.js'
 import type { Figure, Question } from '../../question.js'

@@ -2,7 +2,7 @@
 import type { Question } from '../../question.js'
 import { extraCosts } from '../extra-cost.js'
 
-/** Enough to fill the history, which then gives up as much as it takes. Until then, heaps, buffers and files grow. */
+/** Enough to fill the history, which then purges as much as it adds. Until then, heaps, buffers and files grow. */
 const WARM_CALLS = 550_000
 /** Long enough to have checkpoints in it. */
 const LENGTH = 30

@@ -1,5 +1,5 @@
 /**
- * Question: how many reads a second has an application of its own peer, without a socket?
+ * Question: how many reads a second can an application make from its own peer, without a socket?
  * `Client.get` keeps its session's order. `peer.view.get` is synchronous and has no order.
  */
 import type { Figure, Question } from '../../question.js'

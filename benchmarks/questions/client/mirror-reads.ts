@@ -1,4 +1,4 @@
-/** Question: how many reads a second has an application from a mirror, such as settings on every request? */
+/** Question: how many reads a second can an application make from a mirror, such as settings on every request? */
 import type { Question } from '../../question.js'
 
 const WARM_MS = 500

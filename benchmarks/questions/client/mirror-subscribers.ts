@@ -1,5 +1,5 @@
 /**
- * Question: how long until the last of many subscribers of a mirror has a change, and how long does telling them keep
+ * Question: how long until the last of many subscribers of a mirror has a change, and how long does notifying them keep
  * the event loop from other work, such as heartbeats?
  */
 import type { Figure, Question } from '../../question.js'

@@ -1,7 +1,7 @@
 /**
  * Question: how long does an ensemble take no write after `kill -9` of its leader?
- * Measured from the signal to the first acknowledged write of a new session on a survivor. The kernel frees the memory of
- * a killed process before it closes its connections, and only then can the others know. That part is shown apart.
+ * Measured from the signal to the first acknowledged write of a new session on a survivor. The kernel frees the memory
+ * of a killed process before it closes its connections, and only then can the others know. That part is shown apart.
  * The plot shows a steady load around one such death.
  */
 import { once } from 'node:events'

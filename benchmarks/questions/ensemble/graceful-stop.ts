@@ -1,5 +1,5 @@
 /**
- * Question: how long does an ensemble take no write when its leader is asked to end?
+ * Question: how long does an ensemble take no write when its leader stops gracefully?
  * A load on the other servers goes on meanwhile. The figure is its longest pause, from the request on.
  */
 import type { Contest } from '../../contest.js'
@@ -38,7 +38,7 @@ export const gracefulStop: Question = {
 }
 
 interface Stop {
-  /** When the leader was asked, in ms of the monotonic clock. */
+  /** When the stop was requested, in ms of the monotonic clock. */
   readonly at: number
   /** The times of the acknowledgements. */
   readonly writes: readonly number[]

@@ -9,7 +9,7 @@ import { type Ensemble, THREE_VOTERS } from '../../ensembles/ensemble.js'
 import type { Contestant, Figure, Question } from '../../question.js'
 
 const SESSIONS = 3000
-/** Of the largest tree. */
+/** A share of the largest tree. */
 const PART = 10
 /** For each 100,000 znodes. */
 const REST_MS = 4000

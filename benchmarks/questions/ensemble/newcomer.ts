@@ -1,6 +1,6 @@
 /**
  * Question: what do the others notice when a server without data joins?
- * Its leader sends it the whole tree while clients write. Etcd is left out: an empty member has to be removed and added.
+ * Its leader sends it the whole tree while clients write. Etcd is left out: an empty member must be removed and added.
  */
 import type { Contest } from '../../contest.js'
 import { type Ensemble, THREE_VOTERS } from '../../ensembles/ensemble.js'
@@ -19,7 +19,7 @@ interface Joined {
   /** The longest pause of the writes, and the same before. */
   readonly pauseMs: number
   readonly calmMs: number
-  /** The leader's most. Its growth alone does not compare: the JVM has its whole heap from the start. */
+  /** The leader's peak memory. Growth alone is not comparable: the JVM has its whole heap from the start. */
   readonly mostMiB: number
   readonly grownMiB: number
 }

@@ -11,7 +11,7 @@ export function nextWrite(contest: Contest, who: Contestant, hosts: readonly str
   return who === 'etcd' ? firstPut(hosts) : contest.generate({ kind: 'firstWrite', hosts })
 }
 
-/** As load/first-write.ts does, through etcd's JSON gateway. */
+/** As ../../load/first-write.ts does, through etcd's JSON gateway. */
 function firstPut(hosts: readonly string[]): Promise<number> {
   const body = { key: btoa('first write'), value: btoa('x'.repeat(100)) }
   return new Promise(resolve => {

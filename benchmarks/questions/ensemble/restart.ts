@@ -1,7 +1,7 @@
 /**
  * Question: how soon does a restarted server take writes?
  * From the start of its process to the first write that it acknowledges. It has missed nothing.
- * All have the same tree, whatever was asked before.
+ * All have the same tree, whichever questions ran before.
  */
 import type { Contest } from '../../contest.js'
 import { type Ensemble, THREE_VOTERS } from '../../ensembles/ensemble.js'
@@ -9,7 +9,7 @@ import type { Contestant, Figure, Question } from '../../question.js'
 import { filled } from './memory.js'
 import { nextWrite } from './next-write.js'
 
-/** Of the largest tree. */
+/** A share of the largest tree. */
 const PART = 10
 
 export const restart: Question = {

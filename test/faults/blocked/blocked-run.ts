@@ -1,7 +1,7 @@
 /**
- * Three member processes with default ticks and data on disk, whose applications compute in turn while they hold a lock.
+ * Three member processes with default ticks and data on disk. Each application in turn blocks while it holds a lock.
  * Each application writes, and so does one network client of each member, the blocked one included.
- * The verdicts here need no speed: a block goes on until the others have done what they must be able to do.
+ * The checks do not depend on speed: a block lasts until the others have written and taken the lock.
  */
 import { once } from 'node:events'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'

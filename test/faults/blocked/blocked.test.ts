@@ -1,4 +1,4 @@
-/** The short form of `npm run test:blocked`, without its verdict on latency. */
+/** The short form of `npm run test:blocked`, without its latency check. */
 import { expect } from 'chai'
 import { BlockedRun, HOLDER_TIMEOUT_MS } from './blocked-run.js'
 
@@ -12,7 +12,7 @@ describe('three members with peers in threads, under load', function () {
     for (const member of run.members) expect((await run.block(member, 1000)).violations).to.deep.equal([])
   })
 
-  it("S13: keep their leader while its application stands still, and end that application's lease first", async () => {
+  it("S13: keep their leader while its application is blocked, and end that application's lease first", async () => {
     const facts = await Promise.all(run.members.map(member => member.order('facts')))
     const leader = run.members[facts.findIndex(({ role }) => role === 'leading')]!
     const { violations, lease } = await run.block(leader, HOLDER_TIMEOUT_MS + 1)

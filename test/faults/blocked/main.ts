@@ -1,7 +1,7 @@
 /**
  * npm run test:blocked -- [--rounds 1] [--seconds 1,3,10] [--no-timing] [--no-thread]
  *
- * Blocks the application of each of three members in turn. Timing is judged too, which needs an idle machine.
+ * Blocks the application of each of three members in turn. Timing is checked too, which needs an idle machine.
  * `--no-thread` shows what the thread prevents. Exits with code 1 after a violation.
  */
 import { parseArgs } from 'node:util'

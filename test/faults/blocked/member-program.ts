@@ -1,4 +1,4 @@
-/** One member of the campaign: a peer, an application that writes and mirrors, and the orders of blocked-run.ts. */
+/** One member of the campaign: a peer, an application that writes and mirrors, and the commands of blocked-run.ts. */
 import { existsSync } from 'node:fs'
 import { type Client, Peer, text } from '../../../lib/index.js'
 import { type Lease, Lock } from '../../../lib/recipes/index.js'
@@ -22,7 +22,7 @@ const orders = {
     const zk = await peer.client({ sessionTimeoutMs })
     holder = { zk, lease: await new Lock(zk, '/lock').acquire() }
   },
-  /** Computes for `ms`, and on until the file exists or `limitMs` is over. Asks its lease all the time. */
+  /** Spins for `ms`, then until the file exists or `limitMs` has passed. Polls its lease throughout. */
   async block(ms: number, limitMs: number, file: string) {
     const began = machineNow()
     let trustedAt = began

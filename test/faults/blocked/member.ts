@@ -1,4 +1,4 @@
-/** A process that runs member-program.ts. It takes one order at a time. */
+/** A process that runs member-program.ts. It handles one command at a time. */
 import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'
 import type { PeerOptions } from '../../../lib/index.js'

@@ -28,9 +28,9 @@ export interface Breakdown {
   readonly witness?: (ensemble: Ensemble) => Member
   /** The ten seconds begin when this resolves. */
   readonly strike: (victim: Member, ensemble: Ensemble) => Promise<void> | void
-  /** The ensemble must be whole after it. */
+  /** The ensemble must be healthy afterwards. */
   readonly cure?: (victim: Member, ensemble: Ensemble) => Promise<void> | void
-  /** Both ends of a refused link log it, since each may be the one to mend. Other causes have one line in all. */
+  /** Both ends of a refused link log it, since either may need the fix. Other causes are logged by one member. */
   readonly isOfTwoEnds?: boolean
 }
 

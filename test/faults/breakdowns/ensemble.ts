@@ -84,7 +84,7 @@ export class Member {
     await once(child, 'exit')
   }
 
-  /** Has the process cause a fault of member.mjs. */
+  /** Makes the process inject one of the faults of member.mjs. */
   suffer(fault: 'block' | 'setClock' | 'fillDisk'): void {
     this.#child!.send(fault)
   }
@@ -126,7 +126,7 @@ export class Ensemble {
     return this.proxy?.listen(id) ?? { port: this.#ports[id - 1] }
   }
 
-  /** Resolves when all members are ready, and none misses another. */
+  /** Resolves when all members are ready and connected to each other. */
   async whole(): Promise<void> {
     const isWell = async (member: Member) => {
       const { ok, causes } = await member.health()
@@ -136,7 +136,7 @@ export class Ensemble {
     await eventually('all members are ready', SETTLES_MS, all)
   }
 
-  /** By the last line that says so. */
+  /** The member that most recently logged that it leads. */
   get leader(): Member {
     return this.members[this.log.findLast(({ line }) => line.includes('this peer leads'))!.member - 1]!
   }

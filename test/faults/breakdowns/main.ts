@@ -4,7 +4,7 @@
  * Starts three member processes for each of twelve breakdowns. Health, metrics, log and admin page must name its cause
  * within ten seconds, with the default timeouts (O1). Exits with 1 otherwise.
  * - The page is open in Chromium before the breakdown. Without a browser, the data of the page are read.
- * - With --no-timing, for a busy machine, each has a minute. The times are printed and not judged.
+ * - With --no-timing, for a busy machine, each has a minute. The times are printed and not checked.
  * - The logs are printed after a failure, and with --logs.
  */
 import { parseArgs } from 'node:util'
@@ -17,7 +17,7 @@ import { eventually } from './eventually.js'
 const flag = { type: 'boolean', default: false } as const
 const { values } = parseArgs({ options: { only: { type: 'string' }, 'no-timing': flag, logs: flag } })
 const withinMs = values['no-timing'] ? 60_000 : 10_000
-/** On a busy machine a cause may be there by itself, such as a blocked event loop. It goes after a minute. */
+/** A busy machine may raise a cause by itself, such as a blocked event loop. It clears after a minute. */
 const CLEAN_MS = 120_000
 const columns = ['health', 'metrics', 'log', 'page'] as const
 type Signs = Record<(typeof columns)[number], () => Promise<boolean>>
@@ -32,7 +32,7 @@ async function signsOf(
   { clients }: Ensemble,
 ): Promise<Signs> {
   const page = await browser?.open(`${witness.url}/#token=${TOKEN}`)
-  // A page that stayed open would keep asking a port that the member has given up.
+  // A page that stayed open would keep polling a port that the member has released.
   if (page !== undefined) clients.push({ close: async () => void (await page.evaluate('location = "about:blank"')) })
   await page?.shows(`Member ${witness.id}`)
   return {

@@ -1,7 +1,7 @@
 /**
- * An application with one client of `connect()`. It follows every kind of stream, makes calls and takes a lock.
+ * An application with one client of `connect()`. It subscribes to every kind of stream, makes calls and takes a lock.
  * - No stream fails, goes back, or ends before `close()` (W10).
- * - Calls fail only as a fault explains. A read shows every write that the application was acknowledged (C4).
+ * - Calls fail only with errors that a fault explains. A read shows all of the application's acknowledged writes (C4).
  * - No two applications hold the lock (K3).
  * - After `close()` every promise has settled, every stream has ended, and no timer or socket is left (R3).
  */

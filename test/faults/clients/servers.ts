@@ -1,6 +1,4 @@
-/**
- * Three server processes of vivarium or Apache ZooKeeper. Their links and client ports are behind ../network/proxy.ts.
- */
+/** Three servers of vivarium or Apache ZooKeeper, with their links and client ports behind ../network/proxy.ts. */
 import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync } from 'node:fs'

@@ -5,7 +5,7 @@ export class Tally {
   readonly violations: string[] = []
   readonly counts = new Map<string, number>()
   readonly unsettled = new Set<{ readonly what: string }>()
-  /** A fault is under way. */
+  /** A fault is active. */
   isFaulty = false
   #holder: { readonly name: string; readonly lease: Lease } | undefined
 

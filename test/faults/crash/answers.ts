@@ -8,16 +8,13 @@ import type { Established } from './cluster.js'
 import type { Ledger } from './ledger.js'
 import type { Written } from './protocol.js'
 
-/** An acknowledged write and its position in the history. */
+/** An acknowledged write and its position in the log. */
 export interface Placed {
   readonly write: Pick<Written, 'token' | 'session' | 'operation' | 'startedAt' | 'endedAt'>
   readonly zxid: bigint
 }
 
-/**
- * Checks the writes in zxid order. A write that ended before another began comes first. A session's writes keep their
- * order.
- */
+/** Checks the writes in zxid order: real-time order holds, and so does the order within each session. */
 export function checkOrder(placed: readonly Placed[], ledger: Ledger): void {
   let latest: Placed['write'] | undefined
   const lastOf = new Map<bigint, number>()
@@ -26,7 +23,7 @@ export function checkOrder(placed: readonly Placed[], ledger: Ledger): void {
       ledger.violation(`${write.token} was acknowledged before ${latest.token} began, but comes after it`)
     }
     if (latest === undefined || write.startedAt > latest.startedAt) latest = write
-    // A session is a FIFO. A cas or delete begins with a read and takes its place only after it.
+    // A session is a FIFO. A cas or delete begins with a read, and its write is queued only after that.
     if (write.operation === 'cas' || write.operation === 'delete') continue
     const count = Number(write.token.split('.')[2])
     if (count < (lastOf.get(write.session) ?? 0))

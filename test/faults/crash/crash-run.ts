@@ -1,9 +1,8 @@
 /**
  * One crash test: three processes, eight writers without pause, kills by a seeded schedule, then the checks.
- * - In the first half of the kills, members 2 and 3 keep little history. After a restart they are sent a snapshot.
+ * - In the first half of the kills, members 2 and 3 retain little log. After a restart they are sent a snapshot.
  * - In the second half all members keep everything, so the log has every write of that half.
- * - A seed fixes the kills and the writes, but not how the machine interleaves them. It finds the same bug often, not
- *   always.
+ * - A seed fixes the kills and the writes, but not their interleaving. It often reproduces a bug, but not always.
  */
 
 import { mkdtemp, rm } from 'node:fs/promises'
@@ -68,7 +67,7 @@ export async function runCrashTest({ kills, seed, plant, say }: CrashOptions): P
       // All members must forget the same entries. If only some did, the members would notice it themselves.
       planted = plant === 'lose-last-group' && kind !== 'all' ? undefined : plant
       if (chance.next() < 0.3 && victims.length === 1) {
-        // At the next kill this member is still away, or catching up.
+        // At the next kill this member is still down, or catching up.
         void pause(chance.between(0, 2000)).then(() => startMissing(cluster, planted))
         continue
       }

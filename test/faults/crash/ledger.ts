@@ -1,5 +1,5 @@
 /**
- * What the writers have reported, with the questions that need no replica: the counts, and which paths were deleted.
+ * The writers' reports, and the queries that need no replica: the counts, and which paths were deleted.
  * It lacks the calls that were in flight when a writer's process was killed, because their outcome is unknown.
  */
 import type { ConfirmedRead, Written } from './protocol.js'

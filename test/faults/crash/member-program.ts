@@ -1,7 +1,6 @@
 /**
- * Compiles a program of these tests into one file, with the compiler that `tsx` brings along.
- * A member is killed and started hundreds of times. Compiling the library at each start would take two thirds of its
- * CPU time.
+ * Bundles a program of these tests into one file, with the compiler of `tsx`. A member is restarted hundreds of
+ * times, and compiling the library at each start would take two thirds of its CPU time.
  */
 import { rmSync } from 'node:fs'
 import { createRequire } from 'node:module'
@@ -14,7 +13,7 @@ interface Compiler {
 
 const programs = new Map<string, string>()
 
-/** @param name the path of a file from this folder, without its ending */
+/** @param name the path of a file relative to this folder, without its extension */
 export function compiledProgram(name: string): string {
   const known = programs.get(name)
   if (known !== undefined) return known

@@ -1,7 +1,6 @@
 /**
- * One member of the ensemble under test, in a process of its own: a TCP peer with its data on disk, its writers and
- * observers.
- * It never exits by itself while the parent lives. The parent kills it.
+ * One member process of the ensemble under test: a TCP peer with its data on disk, its writers and its observers.
+ * It runs until the parent kills it or exits.
  * Run by cluster.ts: `member.ts <MemberConfig as JSON>`.
  */
 import type { PeerId } from '../../../lib/model/ids.js'

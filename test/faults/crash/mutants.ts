@@ -1,8 +1,7 @@
 /**
- * Members with a planted bug, which the crash test and the fault test must find:
+ * Mutants of a member, which the crash test and the fault test must detect:
  * - `ack-early`: the store reports a group as durable 100 ms before writing it. Found by kill -9 of all members.
- * - `lose-last-group`: the store drops the last log entries at every open, like a store without fsync. Found by the
- *   same kill.
+ * - `lose-last-group`: the store drops the last log entries at every open, as if without fsync. Found by the same kill.
  * - `epochs-in-memory`: the store forgets the epochs at every open. Found by kills.
  * - `solo-leader`: an established leader continues without a quorum. Found by partitions and pauses.
  * - `unknown-is-ok`: a client counts an unanswered call as done (in writer.ts). Found by the loss of a leader.
@@ -75,7 +74,7 @@ class EpochsInMemory extends TappedStorage {
   }
 }
 
-/** Plants the bugs that are not in the store. */
+/** Applies the mutants that are not in the store. */
 export function plantInProcess(plant: PlantedBug | undefined): void {
   if (plant === 'solo-leader') {
     const start = Leader.prototype.start

@@ -1,6 +1,6 @@
 /**
  * How the member processes of a test reach each other. `loopback` has no faults.
- * The networks of test/faults can be cut. One uses network namespaces, the other a proxy.
+ * The networks of test/faults/network can be partitioned. One uses network namespaces, the other a proxy.
  */
 import type { TcpOptions } from '../../../transports/tcp/index.js'
 import { freePorts } from '../../support/free-ports.js'

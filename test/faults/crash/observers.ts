@@ -1,6 +1,6 @@
 /**
- * The reading clients of a member. They report, and the parent judges.
- * - One reads behind a sync, again and again, and reports what it saw and when.
+ * The reading clients of a member. They report to the parent, which runs the checks.
+ * - One reads after a sync, in a loop, and reports what it saw and when.
  * - One watches every writer's counter and every member's beat. Its streams must show the last value in the end.
  * - A session that expires is followed by another with new streams. Nothing else may end a stream.
  */

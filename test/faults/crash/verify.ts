@@ -1,7 +1,7 @@
 /**
  * Compares the disks of the killed members with what was acknowledged. The product's own store reads each data
  * directory, and its own rules apply the log. A second, naive tree is built from the log alone. Checked:
- * - The digests equal those of the live members at the same zxid, and there is one history.
+ * - The digests equal those of the live members at the same zxid, and the logs do not diverge.
  * - Every acknowledged write is in the tree, and exactly once in the log, as far as the log reaches.
  * - No write that was refused or not applied is in the log.
  * - Zxids follow the order of the answers, for each writer and in real time. Versions have no gap and no fork.
@@ -45,7 +45,7 @@ export async function verifyDisks(
   const disks: Disk[] = []
   for (const [index, dataDir] of dataDirs.entries()) disks.push(await readDisk(index + 1, dataDir, live.zxid))
   for (const { member, replica } of disks) {
-    // This checkpoint is newer than the last look at the live members. That is rare, and the other disks are compared.
+    // This checkpoint is newer than the live members' last report. That is rare, and the other disks are compared.
     if (zxidToBigint(replica.zxid) > live.zxid) continue
     const digest = BigInt(`0x${formatDigest(replica.digest)}`)
     if (zxidToBigint(replica.zxid) !== live.zxid || digest !== live.digest) {
@@ -97,12 +97,12 @@ function compareLogs(longest: Disk, other: Disk, ledger: Ledger): void {
     if (same) continue
     const where = a === undefined ? 'nothing' : formatZxid(a.zxid)
     const found = b === undefined ? 'nothing' : formatZxid(b.zxid)
-    ledger.violation(`the logs of members ${longest.member} and ${other.member} part: ${where} against ${found}`)
+    ledger.violation(`the logs of members ${longest.member} and ${other.member} diverge: ${where} against ${found}`)
     return
   }
 }
 
-/** Compares what the log says of each path. It uses no rule of the product except those for paths. */
+/** Compares each path with a naive replay of the log. It uses no rule of the product except those for paths. */
 function compareWithNaiveTree({ log, replica }: Disk, ledger: Ledger): void {
   const naive = new Map<string, { data: Uint8Array | null; version: number; owner: string | undefined }>()
   const apply = (txn: Txn): void => {
@@ -124,7 +124,7 @@ function compareWithNaiveTree({ log, replica }: Disk, ledger: Ledger): void {
       znode.version === expected.version &&
       znode.owner === expected.owner &&
       Buffer.compare(bytesOfData(znode.data) ?? Buffer.alloc(0), expected.data ?? Buffer.alloc(0)) === 0
-    if (!same) ledger.violation(`${path} is not what the log makes of it`)
+    if (!same) ledger.violation(`${path} differs from the replay of the log`)
   }
   for (const [path] of replica.tree.entries()) {
     const system = path === '/' || path === '/zookeeper' || path.startsWith('/zookeeper/')

@@ -1,6 +1,5 @@
 /**
- * One client that writes without pause, in bursts of up to six calls. It makes each call without awaiting the one
- * before.
+ * One client that writes without pause, in pipelined bursts of up to six calls.
  * It reports each call as soon as it ends, and checks at once the answers about its own znodes:
  * - `/w/<n>` with its creations below, and `/w/<n>/counter`, which no other writer sets
  * - `/shared`, `/seq` and `/eph`, which all writers use
@@ -15,7 +14,7 @@ import type { FromMember, MemberConfig, OperationKind, Written } from './protoco
 import { Chance } from './random.js'
 
 const weights = { create: 24, sequential: 8, set: 22, cas: 5, multi: 12, 'failing multi': 3, ephemeral: 6, delete: 26 }
-/** Large enough that a member that was away for a second has missed more than a peer with little history keeps. */
+/** Large enough that a member that was down for a second has missed more than a peer with a short log retains. */
 const PADDING = ' '.repeat(1000)
 /** After this many bursts the session is closed cleanly. */
 const BURSTS_PER_SESSION = 300
@@ -201,8 +200,7 @@ export class Writer {
         const path = this.#created.shift()
         if (path === undefined) return Promise.resolve()
         return this.#report(client, 'delete', path, path, async () => {
-          // Report the delete before it can take effect, because this process may be killed before it can report the
-          // outcome.
+          // Report the delete before it can take effect: this process may be killed before it reports the outcome.
           await this.#tell({ kind: 'deleting', path })
           await client.delete(path)
           return {}

@@ -1,6 +1,5 @@
 /**
- * Damaged databases that make LevelDB abort its process. With a zeroed page in a table, an assertion fails, even in the
- * background.
+ * Damaged databases that make LevelDB abort. A zeroed page in a table fails an assertion, even in the background.
  * - The store must find the damage before LevelDB reads the table.
  * - LevelDB alone also opens one image, in a process of its own, to prove that such images still abort it.
  */

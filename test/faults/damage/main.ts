@@ -2,10 +2,9 @@
  * npm run test:damage -- --images 2000 [--seed S] [--every 40]
  *
  * Damages one file of one member in copies of a real three-member data set. No false data is accepted (D1, D3, D8, D9):
- * - The image opens with exactly what the member held. History older than the checkpoint may have lost its earlier
- *   part.
+ * - The image opens with exactly what the member held. The log before the checkpoint may have lost its oldest part.
  * - Or it is found damaged, and can be repaired with its epochs kept.
- * - Or it is refused with DATA_CORRUPT, which only a damaged identity or mark allows.
+ * - Or it is refused with DATA_CORRUPT, which only a damaged identity or durable watermark allows.
  * A worker process opens the images, because LevelDB may abort it. Every `--every`th also serves with the others.
  */
 import { type ChildProcess, fork } from 'node:child_process'
@@ -140,7 +139,7 @@ interface Held {
   readonly epochs: Recovered['epochs']
 }
 
-/** All that a store holds: the digest, each znode, each session, and the whole history. */
+/** All that a store holds: the digest, each znode, each session, and the whole log. */
 async function held(storage: LevelStorage, recovered: Recovered): Promise<Held> {
   const plain = (value: unknown) =>
     JSON.stringify(value, (_, each) => (each instanceof Uint8Array ? Buffer.from(each).toString('hex') : each))
@@ -180,7 +179,7 @@ async function filesOf(directory: string): Promise<string[]> {
 async function damage(directory: string): Promise<{ readonly file: string; readonly what: string }> {
   const all = await filesOf(directory)
   const data = all.filter(file => /(\.log|\.ldb|MANIFEST-\d+|CURRENT|identity|mark)$/.test(file))
-  // The large files have most of the pages, the small ones most of the meaning.
+  // The large files have most of the pages, the small ones most of the metadata.
   const file = random.pick(random.chance(0.9) ? data : all)
   const bytes = await readFile(file)
   const size = writtenBytes(file, bytes)

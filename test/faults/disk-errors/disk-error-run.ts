@@ -1,8 +1,6 @@
 /**
- * Injects an error into one system call of a peer's disk, in many victims one after another, and verifies each disk
- * afterwards.
- * - At every point (D2, D7) the peer reports the reason, acknowledges nothing more and leaves nothing that keeps its
- *   process alive.
+ * Fails one disk system call in each of many victim processes, and verifies each disk afterwards.
+ * - At every point (D2, D7) the peer reports the reason, acknowledges nothing more and lets its process exit.
  * - A restart finds every acknowledged write, and the peer works again.
  * - A failed call may be harmless, because LevelDB may retry it or not need it. It must still lose nothing.
  * - Half of the points start with an empty directory, the other half with one that an earlier run has filled.
@@ -21,7 +19,7 @@ export interface DiskErrorOptions {
   readonly points: number
   readonly seed: number
   readonly say: (line: string) => void
-  /** Plants a bug that the test must find: the store swallows the errors of its appends. */
+  /** Runs a mutant that the test must detect: the store swallows the errors of its appends. */
   readonly plant?: boolean
 }
 
@@ -150,7 +148,7 @@ function judge(ended: Ended, what: string, violations: string[]): 'failStops' | 
   if (has('refused')) return 'refusedStarts'
   if (has('failed')) return 'failStops'
   if (has('stopped') && !has('closed') && reason?.kind === 'stopped') return 'failStops'
-  if (!has('closed') && !late && code === 0) violations.push(`${what}: the victim ended without a word`)
+  if (!has('closed') && !late && code === 0) violations.push(`${what}: the victim exited without a report`)
   return 'unharmed'
 }
 

@@ -1,7 +1,4 @@
-/**
- * The output lines of a victim, and the verification afterwards: every acknowledged write exists, and the peer works
- * again.
- */
+/** The output lines of a victim, and the later check that every acknowledged write exists and the peer works again. */
 import { createHash } from 'node:crypto'
 import { Peer } from '../../../lib/peer.js'
 
@@ -13,7 +10,7 @@ export interface VictimConfig {
   readonly writes: number
   readonly valueBytes: number
   readonly checkpointLogBytes: number
-  /** Plants the bug: the store swallows the errors of its appends. */
+  /** Runs the mutant: the store swallows the errors of its appends. */
   readonly plant: boolean
   /** A file with the output of a victim. With it, the process only verifies that output. */
   readonly verify?: string | undefined

@@ -1,7 +1,6 @@
 /**
- * The injected errors. strace answers the N-th call of a kind on a file of the data directory in place of the kernel.
- * strace counts for each thread. With one thread in libuv's pool, N counts the calls of the peer, and separately those
- * of LevelDB's own thread.
+ * The injected errors. strace fails the N-th call of a kind on a file of the data directory. It counts per thread.
+ * With one thread in libuv's pool, N counts the calls of the peer, and separately those of LevelDB's own thread.
  */
 import { join } from 'node:path'
 import { BACKUP } from '../../../lib/storage/level/leveldb/write-ahead-backup.js'

@@ -1,8 +1,7 @@
 /**
  * Another program fills the small disk of a peer. The peer must refuse writes before the disk is full, stay alive, and
  * accept writes again when there is space.
- * Run by disk-errors.test.ts, on a tmpfs: `low-space.ts <mount point>`. Prints what happened, in order, as one JSON
- * array.
+ * Run by disk-errors.test.ts, on a tmpfs: `low-space.ts <mount point>`. Prints the events in order, as a JSON array.
  */
 import { rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'

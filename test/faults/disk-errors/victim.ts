@@ -1,11 +1,9 @@
 /**
- * The process whose disk fails: one peer with its data on disk, and three writers that print each acknowledged write at
- * once.
+ * The process whose disk fails: one peer with its data on disk, and three writers that print each acknowledgement.
  * - When the peer fails, the process prints the reason and tries one more write.
  * - Nothing here forces the process to exit. It exits only if the peer has left nothing behind.
  *
- * Run by disk-error-run.ts: `victim.ts <VictimConfig as JSON>`. With `verify`, it checks what an earlier run
- * acknowledged.
+ * Run by disk-error-run.ts: `victim.ts <VictimConfig as JSON>`. With `verify`, it checks an earlier run's writes.
  */
 import { readFileSync, writeSync } from 'node:fs'
 import { Peer } from '../../../lib/peer.js'
@@ -22,7 +20,7 @@ if (config.verify !== undefined) {
 
 async function run(): Promise<void> {
   const { dataDir, writes, valueBytes, checkpointLogBytes } = config
-  // A short history, so that the purge of the log is among the writes that fail.
+  // A short log retention, so that the purge of the log is among the writes that fail.
   const store = new LevelStorage({ dataDir, ensemble: 'disk errors', peer: 1 as never, logBytesKept: 256 * 1024 })
   if (config.plant) {
     const append = store.append.bind(store)

@@ -27,7 +27,7 @@ async function restart(trial: Trial, instances: readonly Instance[]): Promise<vo
 }
 
 /**
- * The yardstick, taken at the fleet's largest size: all its processes share the cores.
+ * The baseline, measured at the fleet's largest size: all its processes share the cores.
  * A killed process closes its connections, so this is the fastest kind of failover.
  */
 async function failovers(trial: Trial, voters = 3): Promise<void> {
@@ -67,8 +67,8 @@ export async function resize(trial: Trial): Promise<void> {
   for (const voters of [5, 7])
     await trial.step(`${voters - 2} → ${voters}`, { ...unnoticed, voters }, () => members.add(2))
   await failovers(trial, 7)
-  // Each leader may hand over to a member whose own goodbye is still under way.
-  await trial.step('7 → 3: the leader and 3 more say goodbye', { ...oneElection, electionsMax: 4 }, () =>
+  // Each leader may hand over to a member that is itself still leaving.
+  await trial.step('7 → 3: the leader and 3 more leave gracefully', { ...oneElection, electionsMax: 4 }, () =>
     members.remove([trial.leader, ...trial.withRole('following').slice(0, 3)], 'SIGUSR2'),
   )
 }

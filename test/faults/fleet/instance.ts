@@ -27,7 +27,7 @@ export class Instance {
   readonly exited: Promise<number | string>
   /** Whether the load is sent here. */
   inService = false
-  /** Whether the test has asked it to end. */
+  /** Whether the test is stopping it. */
   ending = false
 
   constructor(launch: Launch, logFile: string) {

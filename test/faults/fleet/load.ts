@@ -9,7 +9,7 @@ export interface LoadFigures {
   stopMs: number
   /** The longest time that one acknowledged write took. */
   slowestMs: number
-  /** Errors of instances that the test had not asked to end. */
+  /** Errors of instances that the test was not stopping. */
   readonly failures: string[]
 }
 

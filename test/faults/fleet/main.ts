@@ -2,8 +2,8 @@
  * npm run test:fleet -- [--no-timing] [--loopback] [--keep] [TRIAL…]
  *
  * Changes fleets of real processes under load, and tries the files of examples/deploy. Exits with 1 after a violation.
- * - The changes run one after the other. Their stops of writes are compared with a failover, unless --no-timing.
- * - The manifests mostly wait for probes, so they run side by side. Their times are printed and not judged.
+ * - The changes run one after the other. Their write pauses are compared with a failover, unless --no-timing.
+ * - The manifests mostly wait for probes, so they run side by side. Their times are printed and not checked.
  * - A trial that fails keeps its directory, with the log of all processes. With --keep every trial does.
  */
 import { once } from 'node:events'
@@ -79,7 +79,7 @@ async function main(): Promise<number> {
   for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(1))
   process.umask(0o022)
   if (!hasUsers) console.log('skipped: users and fsGroup, which need root and namespaces')
-  const rule = timing ? `a stop may pass its yardstick by half, or by ${NOISE_MS} ms` : 'times are not judged'
+  const rule = timing ? `a write pause may exceed its baseline by 50 % or ${NOISE_MS} ms` : 'times are not checked'
   console.log(`fleet test: a write every ${PERIOD_MS} ms; ${rule}`)
   const isWanted = ({ name }: Scenario) => positionals.length === 0 || positionals.includes(name)
   for (const scenario of changes.filter(isWanted)) await attempt(scenario)

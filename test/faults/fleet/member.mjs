@@ -1,8 +1,8 @@
 // A member for changes.ts: the built package behind the example's HTTP interface, with options that the test chooses.
-// A message is a change for peer.reconfigure(), and is answered with its error or null. SIGUSR2 says goodbye.
+// A message is a change for peer.reconfigure(), and is answered with its error or null. SIGUSR2 leaves gracefully.
 import { consoleLogger, Peer } from 'vivarium'
 import { tcp } from 'vivarium/transports/tcp'
-import { HttpApi } from '../../dist/examples/deploy/http-api.js'
+import { HttpApi } from '../../../dist/examples/deploy/http-api.js'
 
 const { listen, httpPort, options } = JSON.parse(process.argv[2])
 process.on('disconnect', () => process.exit(1))

@@ -1,6 +1,6 @@
 /**
  * Machines that come and go, and their name server.
- * - Inside the namespaces of faults/network/namespaces.ts, each machine is a network namespace on the test's bridge.
+ * - Inside the namespaces of ../network/namespaces.ts, each machine is a network namespace on the test's bridge.
  * - Elsewhere each is a loopback address, and own-name-server.cjs sends its queries to the test.
  * - No address is given twice.
  */
@@ -15,7 +15,7 @@ import { insideNamespaces } from '../network/namespaces.js'
 
 export interface Machine {
   readonly address: string
-  /** The words before a command that runs on it. */
+  /** The prefix of a command that runs on it. */
   readonly prefix: readonly string[]
   readonly env: Readonly<Record<string, string>>
   /** Takes it off the network. Its connections fall silent. */

@@ -2,7 +2,7 @@
  * One fleet under load, taken through steps. After each step:
  * - all processes are ready, follow one leader, and list exactly the running members, with the wanted number of voters;
  * - each of them has every write that any process has ever acknowledged;
- * - no process has ended unasked.
+ * - no process has exited unexpectedly.
  */
 import { randomBytes } from 'node:crypto'
 import { chmodSync, mkdirSync, mkdtempSync, writeFileSync } from 'node:fs'
@@ -25,7 +25,7 @@ export class Trial {
   readonly site = new Site(this.directory)
   readonly running = new Set<Instance>()
   readonly results: StepResult[] = []
-  /** What each process said when the fleet last settled. */
+  /** The status of each process when the fleet last settled. */
   statuses = new Map<Instance, StatusReport>()
   readonly #load = new Load(this.running)
   readonly #secret = randomBytes(32).toString('base64')

@@ -10,7 +10,7 @@ describe('the verdict of the fleet test', () => {
   const judge = (changed: Partial<StepResult>, timing: boolean) =>
     violations({ ...figures, expected: { within: 'failover', electionsMax: 0 }, ...changed }, yardsticks, timing)
 
-  it('compares a stop with its own yardstick, and only on request', () => {
+  it('compares a write pause with its own baseline, and only on request', () => {
     expect(judge({ stopMs: 200 + NOISE_MS }, true)).to.deep.equal([])
     expect(judge({ stopMs: 900 }, true)).to.deep.equal(['step: writes stopped for 900 ms, in a failover for 200 ms'])
     expect(judge({ stopMs: 900 }, false)).to.deep.equal([])

@@ -1,8 +1,8 @@
-/** Judges a fleet and the figures of a step. Counts are always judged, times only on request. */
+/** Checks a fleet and the figures of a step. Counts are always checked, times only on request. */
 import type { StatusReport } from '../../../lib/index.js'
 import type { LoadFigures } from './load.js'
 
-/** A stop may pass its yardstick by this, or by half: during a change, processes start and end on the same cores. */
+/** A write pause may exceed its baseline by this, or by 50 %: during a change, processes start and exit. */
 export const NOISE_MS = 150
 
 /** `restart`: all members are killed and started again, at their addresses. */
@@ -12,9 +12,9 @@ export interface Expectation {
   /** @default 3 */
   readonly voters?: number
   readonly electionsMax?: number
-  /** The step measures this yardstick. */
+  /** The step measures this baseline. */
   readonly measures?: Yardstick
-  /** Writes stop for no longer than in this yardstick. */
+  /** Writes pause for no longer than in this baseline. */
   readonly within?: Yardstick
   /** A session may expire, or the majority is gone for a while. Otherwise no write to a staying member may fail. */
   readonly outage?: boolean
@@ -29,7 +29,7 @@ export interface StepResult extends Readonly<LoadFigures> {
 
 export type View = Pick<StatusReport, 'id' | 'role' | 'leader' | 'epoch' | 'members'>
 
-/** Why these peers are not one whole ensemble with that many voters. */
+/** Why these peers are not one complete ensemble with that many voters. */
 export function disagreement(views: readonly View[], voters: number): string | undefined {
   const idsOf = (all: readonly { id: number }[]) => String(all.map(({ id }) => id).sort((a, b) => a - b))
   const leaders = views.filter(({ role }) => role === 'leading')
@@ -45,7 +45,7 @@ export function disagreement(views: readonly View[], voters: number): string | u
   return undefined
 }
 
-/** The longest stop among the steps that measure the yardstick of this step. */
+/** The longest write pause among the steps that measure the baseline of this step. */
 function yardstickMs({ expected }: StepResult, all: readonly StepResult[]): number | undefined {
   if (expected.within === undefined) return undefined
   return Math.max(0, ...all.filter(each => each.expected.measures === expected.within).map(each => each.stopMs))

@@ -1,6 +1,5 @@
 /**
- * Every decoder of bytes that come from outside: from the wire, from a file, from an application. A new decoder gets a
- * row.
+ * One row for every decoder of untrusted bytes: from the wire, from a file, from an application.
  * - A row has valid samples, how to decode and to encode again, and the errors that are allowed.
  * - `encode`: accepted input must be encoded to the same bytes (R5), because each value has one encoding.
  * - `loose`: for text that people write and an application's CBOR, it must at least not change a second time.

@@ -22,7 +22,7 @@ const found: readonly (readonly [what: string, decoder: string, hex: string])[] 
       'ffff1a1f504c091a147b4166011a6b37fbb21aa3f124351a000df1021aa0d535e31a00140c291a97c1815a39ffff3a74316636181c821a000100001ae7edb52580800cc3fc',
   ],
   [
-    'a mark with a number beyond 53 bits was read as another one',
+    'a durable watermark with a number beyond 53 bits was read as another one',
     'durable mark',
     '0100800000000000010d4106548fbe3e807ffffffffffffff11270cb76f18dd054',
   ],
@@ -107,14 +107,14 @@ describe('what the fuzz has found', () => {
     }
   })
 
-  it('R5: Snappy that announces more than it can make is refused before anything is made', () => {
+  it('R5: Snappy that announces more output than it can produce is refused before any allocation', () => {
     const bytes = Buffer.from([0xff, 0xff, 0xff, 0x7f, 0x00, 0x01])
     const before = process.memoryUsage().arrayBuffers
     expect(uncompress(bytes, 2 ** 28)).to.equal(undefined)
     expect(process.memoryUsage().arrayBuffers - before).to.be.below(2 ** 20)
   })
 
-  it('R5: a MANIFEST of many small fragments takes time in proportion', () => {
+  it('R5: a MANIFEST of many small fragments takes linear time', () => {
     const fragment = (type: number) => resealed(Buffer.from([0, 0, 0, 0, 0, 0, type]))
     const middle = fragment(3)
     // A block of 32 KiB holds 4681 fragments, and one byte in which no fragment can begin.

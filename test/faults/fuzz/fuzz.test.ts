@@ -1,7 +1,4 @@
-/**
- * A short run of every decoder, and decoders with a planted bug that the run must find. `npm run test:fuzz` runs
- * longer.
- */
+/** A short run of every decoder, and mutant decoders that the run must detect. `npm run test:fuzz` runs longer. */
 import { expect } from 'chai'
 import { CborReader } from '../../../lib/model/codec/cbor-reader.js'
 import { ZooKeeperError } from '../../../lib/model/errors.js'
@@ -83,7 +80,7 @@ describe('malformed input', function () {
     expect(found({ ...hiding, isTyped: codes('PROTOCOL_ERROR') })).to.match(/cause: RangeError/)
   })
 
-  it('finds what is planted into a real decoder: one that ignores bytes behind its last item', () => {
+  it('finds a mutant of a real decoder: one that ignores bytes after its last item', () => {
     const { prototype } = CborReader
     const { finish } = prototype
     prototype.finish = () => {}

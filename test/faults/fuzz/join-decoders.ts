@@ -1,4 +1,4 @@
-/** The decoders of inquiries and their answers. */
+/** The decoders of join requests and their responses. */
 import { chooseFounders, seatAmong } from '../../../lib/host/join/initial-voters.js'
 import { decodeAnswer, decodeInquiry, encodeJoinMessage } from '../../../lib/host/join/message-codec.js'
 import type { Answer, Question } from '../../../lib/host/join/messages.js'

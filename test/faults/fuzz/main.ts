@@ -52,10 +52,7 @@ if (values.decoder !== undefined) {
   process.exitCode = failed.length === 0 ? 0 : 1
 }
 
-/**
- * Each decoder runs in a process of its own. Its memory is separate, and a crash or endless loop affects no other
- * decoder.
- */
+/** Each decoder runs in its own process, so that its memory, a crash or an endless loop affects no other decoder. */
 function inProcess(name: string): Promise<number> {
   const file = fileURLToPath(import.meta.url)
   const args = ['--import', 'tsx', file, '--frames', String(frames), '--seed', String(seed), '--decoder', name]

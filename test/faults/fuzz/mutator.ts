@@ -1,6 +1,5 @@
 /**
- * An endless sequence of malformed inputs from one seed: valid encodings with one to four changes, and some random
- * bytes.
+ * An endless sequence of malformed inputs from one seed: valid encodings with one to four changes, or random bytes.
  * - Equal seeds and equal samples give equal inputs.
  * - An input is valid until the next one is requested.
  * - Checksums are corrected in three of four inputs (`repair`). Otherwise nothing behind a checksum would be reached.

@@ -61,7 +61,7 @@ export class Attacker {
     })
   }
 
-  /** Asks for a session. Resolves when there is one, or when the connection has ended. */
+  /** Requests a session. Resolves when there is one, or when the connection has ended. */
   async attach(): Promise<void> {
     this.frame(writer =>
       records.connectRequest.write(writer, {
@@ -84,10 +84,7 @@ export class Attacker {
     this.#socket.pause()
   }
 
-  /**
-   * Ends the connection abruptly. Waits until the bytes have been sent, because otherwise the server would not see the
-   * attack.
-   */
+  /** Ends the connection abruptly, after the bytes have been sent. Otherwise the server would not see the attack. */
   async leave(): Promise<void> {
     const said = new Promise<void>(resolve => this.#socket.write(new Uint8Array(0), () => resolve()))
     await Promise.race([said, this.#ended])
@@ -128,7 +125,7 @@ export const attacks: readonly Attack[] = [
     },
   },
   {
-    name: 'a length that cannot be',
+    name: 'an invalid length',
     share: 15,
     async run(attacker) {
       if (attacker.random.chance(0.5)) await attacker.attach()
@@ -137,7 +134,7 @@ export const attacks: readonly Attack[] = [
     },
   },
   {
-    name: 'a frame that does not end',
+    name: 'an unfinished frame',
     share: 15,
     async run(attacker) {
       if (attacker.random.chance(0.5)) await attacker.attach()
@@ -157,7 +154,7 @@ export const attacks: readonly Attack[] = [
     },
   },
   {
-    name: 'an opcode that clients do not have',
+    name: 'an opcode that no client sends',
     share: 15,
     async run(attacker) {
       await attacker.attach()
@@ -168,7 +165,7 @@ export const attacks: readonly Attack[] = [
     },
   },
   {
-    name: 'bodies that are none',
+    name: 'malformed bodies',
     share: 15,
     async run(attacker) {
       await attacker.attach()
@@ -180,7 +177,7 @@ export const attacks: readonly Attack[] = [
     },
   },
   {
-    name: 'passwords that are none',
+    name: 'invalid passwords',
     share: 5,
     async run(attacker) {
       attacker.frame(writer =>
@@ -197,7 +194,7 @@ export const attacks: readonly Attack[] = [
     },
   },
   {
-    name: 'nobody reads the answers',
+    name: 'responses are never read',
     share: 1,
     async run(attacker) {
       await attacker.attach()
@@ -213,7 +210,7 @@ export const attacks: readonly Attack[] = [
     },
   },
   {
-    name: 'nothing at all',
+    name: 'an idle connection',
     share: 8,
     run: attacker => attacker.leave(),
   },

@@ -30,7 +30,7 @@ export class Child {
   async next(): Promise<unknown> {
     while (this.#said.length === 0) {
       if (this.#process.exitCode !== null || this.#process.signalCode !== null)
-        throw new Error('a process has ended that should serve')
+        throw new Error('a child process has exited unexpectedly')
       await new Promise<void>(resolve => {
         this.#wake = resolve
       })

@@ -60,7 +60,7 @@ async function timed<B>(client: WireClient, opCode: number, body: Jute<B>, value
   times.push(took)
   served.push(Math.max(0, took - (wait.ms - waited)))
   client.frames.length = 0
-  if (err !== 0) throw new Error(`somebody who behaves was answered ${err}`)
+  if (err !== 0) throw new Error(`a request of a well-behaved client failed with ${err}`)
 }
 
 async function comeAnew(): Promise<void> {
@@ -73,7 +73,7 @@ async function comeAnew(): Promise<void> {
   }
   newcomerTimes.push(performance.now() - began)
   const { err } = await client.ask(OpCode.closeSession)
-  if (err !== 0) throw new Error(`somebody who leaves was answered ${err}`)
+  if (err !== 0) throw new Error(`closing the session of a well-behaved client failed with ${err}`)
   await client.close()
 }
 

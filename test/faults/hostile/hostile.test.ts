@@ -3,7 +3,7 @@ import { attacks } from './attacks.js'
 import { runHostile } from './hostile-run.js'
 
 describe('hostile connections', () => {
-  it('end by themselves; who behaves is served, nobody else is left, and memory does not grow with their number (R2)', async function () {
+  it('end by themselves and leak no memory, while well-behaved clients are served (R2)', async function () {
     this.timeout(120_000)
     const { byKind, memory, attacked, clientsLeft } = await runHostile({
       connections: 1500,

@@ -20,9 +20,7 @@ const { values } = parseArgs({
   },
 })
 const connections = Number(values.connections)
-/**
- * A whole run measures memory first after this many connections. Before that, the heap has not reached its stable size.
- */
+/** A full run first measures memory after this many connections, when the heap has reached its stable size. */
 const WARM_UP_WHOLE = 20_000
 const warmUp = Math.min(WARM_UP_WHOLE, Math.ceil(connections / 3))
 const MIB = 1024 ** 2
@@ -52,16 +50,16 @@ console.log(`after ${warmUp}: ${told(memory.warm)}`)
 console.log(`at the end: ${told(memory.after)} (RSS ${mib(grown)} more)`)
 const phases = (of: (report: Report) => number): string =>
   `p99 ${of(quiet).toFixed(1)} ms before, ${of(attacked).toFixed(1)} ms during, ${of(quietAgain).toFixed(1)} ms afterwards`
-console.log(`those who behave: ${phases(({ p99Ms }) => p99Ms)}; ${attacked.answered} answers`)
-console.log(`without what they waited for a processor: ${phases(({ servedP99Ms }) => servedP99Ms)}`)
+console.log(`well-behaved clients: ${phases(({ p99Ms }) => p99Ms)}; ${attacked.answered} answers`)
+console.log(`without run-queue delay: ${phases(({ servedP99Ms }) => servedP99Ms)}`)
 console.log(
-  `newcomers who behave: ${phases(({ newcomerP99Ms }) => newcomerP99Ms)}; ${attacked.newcomers} sessions, ${attacked.turnedAway} attempts turned away`,
+  `new well-behaved clients: ${phases(({ newcomerP99Ms }) => newcomerP99Ms)}; ${attacked.newcomers} sessions, ${attacked.turnedAway} attempts refused`,
 )
 
 const bounds: (readonly [string, boolean])[] = [
-  ['everybody who behaves is served to the end', attacked.answered > 0 && attacked.newcomers > 0],
+  ['well-behaved clients are served to the end', attacked.answered > 0 && attacked.newcomers > 0],
   // The new client may be connected at that moment.
-  ['nobody else is left', clientsLeft <= 5],
+  ['no attacker is still attached', clientsLeft <= 5],
   [`RSS at most ${growthMax / 1e6} MB above that after the first`, grown <= growthMax],
 ]
 // Times are checked only in a whole run, started by hand, because the build machine is shared. If a quiet server

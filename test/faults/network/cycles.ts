@@ -1,6 +1,5 @@
 /**
- * The faults of one cycle, by kind of phase: causes a fault, reports when service became possible again, and ends the
- * fault.
+ * One cycle of each kind of phase: injects a fault, reports when service became possible again, and ends the fault.
  * - With a majority left, the fault lasts until the others serve again, which is measured, and then for a random time.
  * - Without a majority it lasts for a random time only.
  */
@@ -59,7 +58,7 @@ async function kill({ cluster, chance, plant, cycle }: CycleSetting): Promise<Fa
   await cluster.kill(...victims)
   const left = cluster.members.length - victims.length
   await pause(chance.between(0, 1000))
-  // Members with a planted bug have it at every start.
+  // The mutant, if any, applies at every start.
   startMissing(cluster, plant)
   const enough = Math.floor(cluster.members.length / 2) + 1
   const what = victims.join(', ')

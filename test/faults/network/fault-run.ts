@@ -1,10 +1,9 @@
 /**
- * One phase of the fault test: an ensemble of processes, clients at every member, and faults of one kind, cycle by
- * cycle.
+ * One phase of the fault test: an ensemble of processes, clients at every member, and cycles of one kind of fault.
  * - After each fault a leader is established within 2 × initLimit of when one is possible. Writes are acknowledged,
  *   every member serves, and every member's streams show a beat of every member.
  * - Every few cycles, and at the end, all digests are equal and the streams show what is there.
- * - At the end the disks are read, and all reports of the clients are checked (crash/verify.ts).
+ * - At the end the disks are read, and all reports of the clients are checked (../crash/verify.ts).
  */
 
 import { mkdtemp, rm } from 'node:fs/promises'
@@ -82,7 +81,7 @@ export async function runPhase(options: PhaseOptions): Promise<PhaseResult> {
   let beat = 0
   const everybodyWorks = async (): Promise<void> => {
     await until(
-      () => `ensemble in which everybody serves; ${describe(cluster)}`,
+      () => `ensemble in which all members serve; ${describe(cluster)}`,
       () => whoServes(cluster).length === members || ledger.violations.length > 0,
       PATIENCE_MS,
     )
@@ -90,7 +89,7 @@ export async function runPhase(options: PhaseOptions): Promise<PhaseResult> {
     const seen = () =>
       cluster.members.every(member => cluster.members.every(beater => cluster.seen(member, beater) >= beat))
     await until(
-      () => `beat ${beat} of everybody in the streams of everybody; ${describe(cluster)}`,
+      () => `beat ${beat} of every member in the streams of every member; ${describe(cluster)}`,
       () => seen() || ledger.violations.length > 0,
       PATIENCE_MS,
     )

@@ -1,6 +1,6 @@
 /**
- * npm run test:faults -- [--kills 300] [--partitions 60] [--links 24] [--pauses 30] [--changes 3] [--seed S] [--plant
- * BUG] [--proxy]
+ * npm run test:faults -- [--kills 300] [--partitions 60] [--links 24] [--pauses 30] [--changes 3] [--seed S]
+ *                        [--plant MUTANT] [--proxy]
  *
  * Kills, partitions and suspends real processes on real disks, and disturbs their links.
  * After a violation it exits with code 1, and prints the violation and the command that repeats the run.

@@ -1,10 +1,8 @@
 /**
- * Grows an ensemble from three members to five. On the way the lists differ, as when an operator changes one member at
- * a time.
+ * Grows an ensemble from three members to five. Meanwhile the lists differ, as in a change of one member at a time.
  * - Members with different lists refuse each other, and both report it.
  * - Members with the new list form no second ensemble beside the old one, even if one of them has data.
- * - The documented way loses nothing: stop all, change the list everywhere, start all. The new, empty members get
- *   everything.
+ * - The documented procedure loses nothing: stop all, change the list everywhere, start all. The new members catch up.
  *
  * As in fault-run.ts, the answers are checked, and the disks at the end.
  */
@@ -104,7 +102,7 @@ function refuses(cluster: Cluster, member: MemberNumber, other: MemberNumber): P
     cluster.status(member)?.troubles.some(each => each.startsWith(`${other}: MEMBERS_MISMATCH`)) ?? false
   return until(
     () => {
-      return `word of member ${member} that the list of ${other} differs (${cluster.status(member)?.troubles.join('; ')})`
+      return `report of member ${member} that the list of ${other} differs (${cluster.status(member)?.troubles.join('; ')})`
     },
     said,
     PATIENCE_MS,

@@ -1,10 +1,8 @@
 /**
- * A network of network namespaces. Each member has one with a single interface, on a common bridge in the test's
- * namespace.
+ * One network namespace for each member, with a single interface on a common bridge in the test's namespace.
  * - The test runs itself again inside network, mount and process namespaces of its own. The machine does not see them.
  * - When its first process ends, its other processes, namespaces, interfaces and names disappear too.
- * - A direction is cut with a false link-layer address. Frames leave, no interface accepts them, and no error comes
- *   back.
+ * - A direction is cut with a false link-layer address. No interface accepts its frames, and no error comes back.
  */
 import { spawn, spawnSync } from 'node:child_process'
 import { mkdirSync } from 'node:fs'

@@ -58,15 +58,15 @@ describe('proxy', () => {
     await until('answer', () => heard.acceptor === 'there' && heard.dialler === 'back', 5000)
   })
 
-  it('holds what is said in a direction that is cut, and nothing else', async () => {
+  it('holds the bytes of a direction that is cut, and no others', async () => {
     await network.cut([[2, 1]])
     dialler.write('lost')
     acceptor.write('back')
-    await until('what is said the other way', () => heard.dialler === 'back', 5000)
+    await until('bytes in the other direction', () => heard.dialler === 'back', 5000)
     expect(heard.acceptor).to.equal('')
   })
 
-  it('holds the news that a side is gone, in a direction that is cut', async () => {
+  it('holds the close of a connection in a direction that is cut', async () => {
     await network.cut([
       [2, 1],
       [1, 2],

@@ -1,6 +1,5 @@
 /**
- * A network through a proxy, on loopback only. Every member is dialled at an address of this process, which forwards
- * the bytes.
+ * A network on loopback only. Every member is dialled at an address of this process, which forwards the bytes.
  * - It can hold, delay or slow down the bytes, or reset a connection in the middle of a frame. It never changes them.
  * - It learns the dialling member from the hello, which is the first frame.
  * - A cut direction holds its bytes, and also the end of the connection.
@@ -145,7 +144,7 @@ class Pipe {
     source.on('end', () => this.#take(undefined))
     source.on('close', () => this.#take(undefined))
     target.on('drain', () => this.move())
-    // Later bytes from the source are dropped. The pipe of the other direction tells the source about the end.
+    // Later bytes from the source are dropped. The pipe of the other direction reports the close to the source.
     target.on('close', () => this.#end())
     source.resume()
   }

@@ -6,7 +6,7 @@ describe('shapes of partitions', () => {
   for (const count of [3, 5]) {
     const members = Array.from({ length: count }, (_, index) => index + 1)
     for (const shape of shapes) {
-      it(`${shape}, of ${count}: who must serve is a majority in which a leader and everybody hear each other`, () => {
+      it(`${shape}, of ${count}: the members that must serve are a majority that one of them can lead`, () => {
         for (let seed = 0; seed < 200; seed++) {
           const leader = members[seed % count]!
           const { cut, serving } = partition(shape, members, leader, new Chance(seed))

@@ -12,7 +12,7 @@ const write = (fd: number, text: string) => ({ kind: 'write', fd, data: Buffer.f
 const sync = (fd: number) => ({ kind: 'sync', fd })
 const rename = (from: string, to: string) => ({ kind: 'rename', path: `/top${from}`, to: `/top${to}` })
 
-/** All contents that may be found, from many cuts at the same place. */
+/** All possible contents, from many cuts at the same position. */
 function found(
   operations: Operation[],
   place: number,
@@ -54,7 +54,7 @@ describe('disk that loses its power', () => {
     expect(found(operations, 5, 'posix', 'none')).to.deep.equal(['a=one'])
   })
 
-  it('does not count a write that was under way when the sync began', () => {
+  it('does not count a write that was in flight when the sync began', () => {
     const operations = recorded(open('/a', 3), open('', 4), sync(4), { ...write(3, 'one'), end: 9 }, sync(3))
     expect(found(operations, 99, 'posix', 'none')).to.deep.equal(['a='])
   })

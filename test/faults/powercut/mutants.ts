@@ -1,8 +1,8 @@
 /**
- * Bugs planted in the store of the recorded process, which the power-cut test must find:
+ * Mutants of the store of the recorded process, which the power-cut test must detect:
  * - `unsynced`: nothing is synced (`sync: false`).
  * - `unsynced-log`: only the groups of the log are not synced.
- * - `mark-first`: the durable mark says that a group is on disk before it is.
+ * - `mark-first`: the durable watermark covers a group before that group is on disk.
  * - `no-directory-sync`: syncing the names of new write-ahead files is left to LevelDB.
  *
  * They replace LevelDB's own calls, so the store needs no switch for them.

@@ -1,5 +1,5 @@
 /**
- * One run. In each round a process works with a store and is recorded. The power is cut at many places, and each image
+ * One run. In each round a process works with a store and is recorded. The power is cut at many points, and each image
  * is opened and compared. The next round continues with one of the images, so that the recovery and the work after it
  * are cut too. Violations:
  * - An image opens without something acknowledged, or with something never written.
@@ -129,13 +129,10 @@ async function recordRound(place: string, plan: WorkloadPlan, start: string | un
   return { initial, operations }
 }
 
-/** For each place of a recording, which steps had begun and which were acknowledged. */
+/** For each position in a recording, which steps had begun and which were acknowledged. */
 class Timeline {
   readonly #moments: { readonly at: number; readonly world: World; readonly underWay: readonly Step[] }[]
-  /**
-   * The most critical places for a cut: just after an acknowledgement, after a change of a name, or after a write to a
-   * MANIFEST.
-   */
+  /** The most critical positions for a cut: just after an acknowledgement, a change of a name or a MANIFEST write. */
   readonly #tender: readonly number[]
   readonly #first: number
   readonly #last: number
@@ -188,7 +185,7 @@ class Timeline {
   }
 }
 
-/** The places where writes to files with such names have ended. */
+/** The positions at which writes to files with such names have ended. */
 function writesTo(operations: readonly Operation[], wanted: (name: string) => boolean): number[] {
   const open = new Set<number>()
   const places: number[] = []

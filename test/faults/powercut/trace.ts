@@ -9,7 +9,7 @@ import { createReadStream } from 'node:fs'
 import { createInterface } from 'node:readline'
 import { promisify } from 'node:util'
 
-/** `begin` and `end` are places in the recording. `end` is after the return of the call. */
+/** `begin` and `end` are positions in the recording. `end` is after the return of the call. */
 export type Operation = { readonly begin: number; readonly end: number } & (
   | {
       readonly kind: 'open'

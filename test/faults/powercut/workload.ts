@@ -1,8 +1,8 @@
 /**
  * The recorded process. It performs the steps of a plan with a real store.
  * It writes to a file when each step begins and when its promise has resolved. The recording includes that file, so
- * every acknowledgement has its place among the file operations. Arguments: the plan (JSON), the data directory, the
- * file of acknowledgements.
+ * every acknowledgement is ordered among the file operations.
+ * Arguments: the plan (JSON), the data directory, the file of acknowledgements.
  */
 import { openSync, readFileSync, writeSync } from 'node:fs'
 import { SnapshotChunkWriter } from '../../../lib/model/codec/snapshot-chunk.js'

@@ -1,7 +1,6 @@
 /**
  * The model that images are compared with: what a store must hold after a sequence of steps.
- * Contents are derived from zxids and numbers, so a step is small enough to be saved. A world is immutable, and a step
- * makes a new one.
+ * Contents are derived from zxids and numbers, so a step is small enough to be saved. A world is immutable.
  */
 import { recordOf } from '../../../lib/model/codec/record.js'
 import type { SessionId } from '../../../lib/model/ids.js'
@@ -35,10 +34,10 @@ export type Step =
   /** The data is damaged. It is set aside, and the epochs are kept. */
   | { readonly kind: 'beginRepair' }
   | { readonly kind: 'endRepair' }
-  /** Long enough for the durable mark to catch up. */
+  /** Long enough for the durable watermark to catch up. */
   | { readonly kind: 'rest'; readonly ms: number }
 
-/** The steps of one turn start together, so a checkpoint may run while the log is written. */
+/** The steps of one batch start together, so a checkpoint may run while the log is written. */
 export type Turn = readonly Step[]
 
 export interface World {

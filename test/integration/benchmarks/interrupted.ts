@@ -4,7 +4,7 @@ import { endAllAtExit, OWN_GROUP, owned, temporaryFolder } from '../../../benchm
 
 endAllAtExit()
 const folder = await temporaryFolder()
-// The server has a child, as a shell script has. Both keep the pipe open that the test listens to.
+// The server has a child, as a shell script has. Both hold open the pipe that the test reads.
 owned(spawn('sh', ['-c', 'sleep 30 & wait'], { ...OWN_GROUP, stdio: ['ignore', 'ignore', 'ignore', 3] }))
 process.stdout.write(folder)
 setInterval(() => {}, 1000)

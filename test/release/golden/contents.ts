@@ -1,6 +1,6 @@
 /**
- * All that a data directory holds, as JSON that can be compared and read: identity, epochs, the checkpoint, the log behind it, and the
- * digest of the tree that both together make.
+ * The contents of a data directory, as JSON that can be compared and read: identity, epochs, the checkpoint, the log
+ * after it, and the digest of the resulting tree.
  */
 import { readFile } from 'node:fs/promises'
 import { gunzipSync } from 'node:zlib'
@@ -17,7 +17,7 @@ export const GOLDEN_PEER = 3
 export const GOLDEN_ENSEMBLE = 'golden'
 export const HISTORY_KEPT = { bytes: 1024 * 1024 }
 
-/** Through the store, as a starting peer reads it. */
+/** Reads through the store, as a starting peer does. */
 export async function storedIn(dataDir: string) {
   const storage = new LevelStorage({ dataDir, ensemble: GOLDEN_ENSEMBLE, peer: GOLDEN_PEER as PeerId })
   const { identity, epochs, image, suffix, history } = await storage.open()
@@ -43,7 +43,7 @@ export async function storedIn(dataDir: string) {
   }
 }
 
-/** Of znodes that were set often, created and deleted. Sessions and times are those of the day on which it was made. */
+/** The history of znodes that were set often, created and deleted. Sessions and times differ between directories. */
 export async function pastOf(peer: Peer) {
   await using zk = await peer.client({ codec: text })
   const paths = ['/config/n21', '/halls/one', '/deep/water']
@@ -51,7 +51,7 @@ export async function pastOf(peer: Peer) {
   return asJson(Object.fromEntries(pasts))
 }
 
-/** Through a peer that serves: the log is applied then. Without the configuration, which each peer writes for itself. */
+/** Reads through a serving peer, which has applied the log. Omits the configuration, which each peer writes itself. */
 export function servedBy(peer: Peer) {
   const paths: string[] = []
   const ahead = ['/']
@@ -68,14 +68,14 @@ export function servedBy(peer: Peer) {
   return asJson({ zxid: peer.view.zxid, digest: peer.view.digest, nodes })
 }
 
-/** Without what memory adds. */
+/** Without the fields that exist only in memory. */
 function asStored([path, node]: readonly [string, Znode]): [string, Znode] {
   const { acl, czxid, mzxid, pzxid, ctime, mtime, version, cversion, aversion, owner } = node
   const data = bytesOfData(node.data)
   return [path, { data, acl, czxid, mzxid, pzxid, ctime, mtime, version, cversion, aversion, owner }]
 }
 
-/** Bytes in hexadecimal, as are 64 bits; what is undefined is left out, as JSON does. */
+/** Bytes and 64-bit integers become hexadecimal. Undefined fields are left out, as in JSON. */
 function asJson(value: object): unknown {
   const plain = (_: string, item: unknown) =>
     isZxid(item)

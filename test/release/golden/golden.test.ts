@@ -1,6 +1,6 @@
 /**
- * Data directories that earlier releases wrote are opened by this one, with everything that is in them. Never change what is below
- * 0.1/ and its like: when this test fails, the release cannot read what its users have. make.ts made them.
+ * This release must open the data directories that earlier releases wrote (with make.ts), and read all their contents.
+ * Never change 0.1/ or its siblings: if this test fails, the release cannot read its users' data.
  */
 import { cp, mkdtemp, readdir, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -36,7 +36,7 @@ describe('golden data directories', () => {
       })
       afterEach(() => rm(parent, { recursive: true, force: true }))
 
-      it('show what the store has to know', () => {
+      it('cover the features of the store', () => {
         const { epochs, checkpoint, suffix, history, log } = contents.stored
         expect(epochs.current).to.be.greaterThan(1)
         expect(history.base, 'an installed snapshot').to.not.equal('0x0')
@@ -60,11 +60,11 @@ describe('golden data directories', () => {
 
       it('are read by the store: identity, epochs, tree, digest, log', async () => {
         expect(await storedIn(dataDir)).to.deep.equal(contents.stored)
-        // What opening did to the directory changes nothing.
+        // A second open, after the changes of the first, reads the same.
         expect(await storedIn(dataDir)).to.deep.equal(contents.stored)
       })
 
-      it('are served by a peer: the log applied, the digest that of the others then', async () => {
+      it('are served by a peer, which applies the log and reaches the recorded digest', async () => {
         const linked = linksFor(contents.stored)
         await using peer = await Peer.open({ id: GOLDEN_PEER, ensemble: GOLDEN_ENSEMBLE, dataDir, ...linked })
         await peer.serving({ timeout: 10_000 })
@@ -79,7 +79,7 @@ describe('golden data directories', () => {
     })
   }
 
-  it('0.1-system has what the format has gained: containers, TTL znodes, quotas, and a digest of them in the checkpoint', async () => {
+  it('0.1-system has containers, TTL znodes, quotas, and a digest of them in the checkpoint', async () => {
     const contents = await contentsOf('0.1-system')
     const { checkpoint, log }: Stored = contents.stored
     const owners = new Set(checkpoint.nodes.map(([, { owner }]) => owner))
@@ -95,7 +95,7 @@ describe('golden data directories', () => {
   })
 
   for (const name of ['0.1-history', '0.1-pieces', '0.1-columns'])
-    it(`${name} has the past of znodes, and what closed sessions have deleted`, async () => {
+    it(`${name} has the znode history, with the deletions by closed sessions`, async () => {
       const contents = await contentsOf(name)
       const { log }: Stored = contents.stored
       expect(log.filter(({ txn }) => txn.kind === 'closeSession' && txn.deletes !== undefined)).to.not.deep.equal([])
@@ -119,7 +119,7 @@ function isListed({ log }: Stored): boolean {
   return log.some(({ txn }) => txn.kind === 'reconfig')
 }
 
-/** A logged list has other members, whatever the options say. */
+/** A dynamic configuration names other members, whatever the options say. */
 function linksFor(stored: Stored) {
   if (!isListed(stored)) return {}
   return { transport: memory({ network: memoryNetwork(), name: '3' }), members: { 3: 'memory://3' } }

@@ -1,12 +1,15 @@
 /**
  * Makes the golden data directory of this release: node --import tsx test/release/golden/make.ts 0.1
  *
- * Once per format that is released, never again: golden.test.ts opens every one of them with every release to come. Three real peers; the
- * third has its disk replaced, and joins again when the log of the others no longer goes back (so its tree is an installed snapshot, generation 2), writes checkpoints of its
- * own, is started twice, lives through a change of leader, and is cut off with ephemerals alive and a log behind its checkpoint. Sessions are
- * local ones until they own something; containers, TTL znodes and quotas are in the snapshot, in the checkpoint behind it, and in the log.
- * It keeps the history of znodes. At the end its member list is logged, and two backups are taken of it.
- * What LevelDB tells about itself (LOG: times, places) and its lock are left out.
+ * Run it once for each released format: golden.test.ts opens every such directory in all later releases.
+ * The directory is that of the third of three real peers. This peer:
+ * - loses its disk and rejoins after the others have purged their logs, so its tree is a snapshot (generation 2);
+ * - writes its own checkpoints, starts twice, sees a change of leader, and keeps the znode history;
+ * - stops abruptly, with live ephemerals and log entries after its checkpoint;
+ * - has containers, TTL znodes and quotas in the snapshot, in the later checkpoint and in the log;
+ * - ends with a dynamic configuration, and two backups are taken of it.
+ *
+ * Sessions are local until they own a znode. LevelDB's LOG (times, paths) and its lock are left out.
  */
 import { createWriteStream } from 'node:fs'
 import { cp, mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
@@ -31,7 +34,7 @@ const version = process.argv[2] ?? ''
 if (!/^\d+\.\d+(-[a-z]+)?$/.test(version))
   throw new Error('which version? For instance 0.1, or 0.1-packs for a format that changed within one')
 const target = fileURLToPath(new URL(version, import.meta.url))
-// Fails if it is there: what was released stays as it is.
+// Fails if the directory exists: a released format is never overwritten.
 await mkdir(target)
 const parent = await mkdtemp(join(tmpdir(), 'vivarium-golden-'))
 
@@ -47,7 +50,7 @@ async function open(id: number): Promise<void> {
   peers.set(id, await Peer.open({ id, ...options, ...sessions, enforceQuota: true, reconfigEnabled }))
 }
 
-/** Without a farewell: nobody closes its sessions. */
+/** Stops the peer abruptly, so that its sessions stay open. */
 async function cut(id: number): Promise<void> {
   await transports.get(id)!.close()
   await peers.get(id)!.close()
@@ -65,7 +68,7 @@ function client(id: number): Promise<Client<string>> {
   return peers.get(id)!.client({ codec: text, sessionTimeoutMs: 10_000 })
 }
 
-/** On a subtree that is there. */
+/** The subtree must exist. */
 async function limit(zk: Client<string>, path: string, limits: string): Promise<void> {
   const quota = `/zookeeper/quota${path}`
   await zk.create(`${quota}/zookeeper_limits`, limits, { parents: true })
@@ -136,7 +139,7 @@ try {
   await open(GOLDEN_PEER)
   await together()
 
-  // Another epoch: the leader goes, and comes back.
+  // A new epoch: the leader stops and restarts.
   const leader = peers.get(1)!.status.role === 'leading' ? 1 : 2
   const [stays, goes] = leader === 1 ? [other, zk] : [zk, other]
   await cut(leader)
@@ -154,7 +157,7 @@ try {
   await brief.close()
   await together()
 
-  // With more weight than the others, it may be opened alone later: what three have committed is not served by one.
+  // With more weight than the others, it is a quorum by itself and can be opened alone later.
   for (const id of [1, 2, GOLDEN_PEER]) await cut(id)
   members = { ...members, [GOLDEN_PEER]: { address: 'memory://3', weight: 3 } }
   reconfigEnabled = true

@@ -28,7 +28,7 @@ if (!versions.every(version => /^\d+(\.\d+){0,2}$/.test(version))) {
 const children = new Set<ChildProcess>()
 for (const signal of ['SIGINT', 'SIGTERM'])
   process.once(signal, () => {
-    // Mocha passes only SIGINT on to the process that runs the tests.
+    // Mocha forwards only SIGINT to the process that runs the tests.
     for (const child of children) child.kill('SIGINT')
     process.exit(1)
   })

@@ -56,7 +56,7 @@ describe('importing the package', () => {
     ).to.deep.equal([])
   })
 
-  it('loads with the first peer what its options ask for', async () => {
+  it('loads with the first peer what its options need', async () => {
     const files = await filesLoadedBy(openInMemory)
     expect(files.some(file => /node_modules.rxjs\b/.test(file))).to.equal(true)
     expect(

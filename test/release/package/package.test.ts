@@ -65,7 +65,7 @@ export async function test(): Promise<Peer | undefined> {
   await ensemble.run(zk.set('/limits', { requests: 3 }, { upsert: true }))
   // @ts-expect-error: no such clock
   await openEnsemble(3, { clock: 'lunar' })
-  // What takes a Peer takes those of an ensemble.
+  // Functions that take a Peer accept the peers of an ensemble.
   return ensemble.peers.get(1)
 }
 
@@ -180,9 +180,7 @@ describe('the packed package', function () {
     expect(stdout).to.equal(printed)
   })
 
-  /**
-   * The CommonJS copy is for tools that cannot require an ES module. Node.js itself always loads the same ES module.
-   */
+  /** The CommonJS copy is for tools that cannot require an ES module. Node.js itself always loads the ES module. */
   it('runs as CommonJS, as Jest loads it, and Node.js never takes that copy', async () => {
     const inner = (path: string) => JSON.stringify(join(folder, 'node_modules', 'vivarium', 'dist', 'commonjs', path))
     const requires = ['tcp', 'ipc', 'memory'].map(
@@ -265,14 +263,14 @@ describe('the packed package', function () {
     })
   }
 
-  it('has no complaint of publint', async () => {
+  it('passes publint', async () => {
     const { stdout } = await run(tool('publint'), ['run', tarball, '--strict'], { cwd: root }).catch(
       (failed: { stdout: string }) => failed,
     )
     expect(stdout).to.include('All good!')
   })
 
-  it('has types that resolve for whoever imports it (attw)', async () => {
+  it('has types that resolve for every kind of importer (attw)', async () => {
     const check = run(tool('attw'), [tarball, '--profile', 'strict', '--no-color', '--no-emoji'], { cwd: root })
     const failed = await check.then(
       () => undefined,

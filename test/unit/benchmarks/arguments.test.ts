@@ -26,7 +26,7 @@ describe('arguments of the benchmarks', () => {
     expect(refusal('write')).to.equal('There is no question write. The questions are: writes, reads')
   })
 
-  it('name the range when a number is none, or outside', () => {
+  it('name the range when a value is not a number, or out of range', () => {
     expect(refusal('--seconds', 'ten')).to.equal('--seconds "ten": give a number from 0.1 to 3,600')
     expect(refusal('--seconds', '')).to.include('give a number')
     expect(refusal('--rounds', '0')).to.include('a whole number from 1 to 100')

@@ -20,7 +20,7 @@ describe('what the benchmarks make of times and samples', () => {
     ])
   })
 
-  it('tell a leak from what fills up in the beginning', () => {
+  it('distinguish a leak from growth during the warm-up', () => {
     const samples = (valueAt: (at: number) => number) =>
       Array.from({ length: 40 }, (_, at): [number, number] => [at, valueAt(at)])
     expect(
@@ -37,7 +37,7 @@ describe('what the benchmarks make of times and samples', () => {
     ).to.deep.equal([20])
   })
 
-  it('grow a tree by factors of ten, up to the size that was asked for', () => {
+  it('grow a tree by factors of ten, up to the requested size', () => {
     expect(sizesTo(1_000_000)).to.deep.equal([1000, 10_000, 100_000, 1_000_000])
     expect(sizesTo(5000)).to.deep.equal([1000, 5000])
     expect(sizesTo(1000)).to.deep.equal([1000])

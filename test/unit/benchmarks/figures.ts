@@ -1,4 +1,4 @@
-/** Figures as a question gives them, for the tests beside. */
+/** Sample figures for the tests of this folder. */
 import type { Figure } from '../../../benchmarks/question.js'
 
 export function figure(who: Figure['who'], rounds: readonly number[], more: Partial<Figure> = {}): Figure {

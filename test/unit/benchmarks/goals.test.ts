@@ -34,7 +34,7 @@ describe('goals of the benchmarks', () => {
     expect(judge(figures, [goal])[0]).to.include({ wanted: '≤ 0.75 ×', reached: '0.75 ×', met: true })
   })
 
-  it('judge the worst round where they say so', () => {
+  it('check the worst round where they say so', () => {
     const own = figure('vivarium', [20, 21, 400], { better: 'lower', unit: 'ms' })
     const goal: Goal = { figure: 'set', who: 'vivarium', value: 150 }
     expect(judge([own], [goal])[0]).to.include({ wanted: '≤ 150 ms', reached: '21 ms', met: true })
@@ -61,12 +61,12 @@ describe('goals of the benchmarks', () => {
 })
 
 describe('questions of the benchmarks', () => {
-  it('have a name each, and a title that asks', () => {
+  it('have a name each, and a question as their title', () => {
     expect(new Set(questions.map(({ name }) => name)).size).to.equal(questions.length)
     for (const { title } of questions) expect(title).to.match(/^[A-Z].*\?$/)
   })
 
-  it('are all in the README, with a mark if they are asked without a name', () => {
+  it('are all in the README, marked if they run by default', () => {
     const page = readFileSync(new URL('../../../benchmarks/README.md', import.meta.url), 'utf8')
     const rows = page.match(/^\| `[a-z-]+` \| ●? ?\| .*\?/gm)
     const expected = questions.map(({ name, title, onlyFull }) => `| \`${name}\` | ${onlyFull ? '' : '● '}| ${title}`)

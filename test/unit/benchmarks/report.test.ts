@@ -42,7 +42,7 @@ describe('table of the benchmarks', () => {
 })
 
 describe('page of the benchmarks', () => {
-  it('shows the text of a user as text, wherever it stands', () => {
+  it('escapes the text of a user everywhere', () => {
     const at = { curve: SCRIPT, axis: SCRIPT }
     const more = { what: SCRIPT, remark: SCRIPT, ...latency(1), parts: [{ name: SCRIPT, value: 1 }] }
     const timeline = { unit: SCRIPT, points: [[0, 1] as const, [1, 2] as const] }
@@ -71,7 +71,7 @@ describe('page of the benchmarks', () => {
     expect(pageOf({ ...report, figures: [figure('vivarium', [1], until(600_000))] })).to.include('>minutes</text>')
   })
 
-  it('has no number that is none', () => {
+  it('shows no invalid number', () => {
     const flat = { timeline: { unit: 'MiB', points: [[0, 5] as const, [60_000, 5] as const] } }
     const zero = (x: number) =>
       figure('vivarium', [0], { id: `${x}`, at: { curve: 'by observers', axis: 'observers', x } })

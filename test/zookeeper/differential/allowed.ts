@@ -1,7 +1,7 @@
 /**
  * Allowed differences between older versions of ZooKeeper and 3.9, which vivarium follows.
  * - Each row is a bug that was fixed later, or a change of a later version.
- * - Inconvenience is no reason for a row.
+ * - A row is never added only to make a test pass.
  * - A version that has the change is allowed no difference.
  */
 import type { Heard } from './side.js'

@@ -208,9 +208,7 @@ function readAnswer(reader: JuteReader, asked: Asked): Value {
   }
 }
 
-/**
- * The order of the entries that replace `auth` is not specified. Neighbours that differ only in their ids are sorted.
- */
+/** The order of the entries that replace `auth` is not specified. Neighbours that differ only in id are sorted. */
 function aclOf(acl: readonly records.AclRecord[]): Value {
   const entries = acl.map(({ perms, id }) => [perms, id.scheme, id.id] as const)
   for (let from = 0, to = 0; from < entries.length; from = to) {

@@ -43,9 +43,7 @@ class BothSides {
   }
 }
 
-/**
- * Starts both sides before a suite and stops them after it. Without ZooKeeper the suite is skipped, with the reason.
- */
+/** Starts both sides before a suite and stops them after it. Without ZooKeeper the suite is skipped, with a reason. */
 export function bothSides(): BothSides {
   const sides = new BothSides()
   before(async function () {
@@ -88,10 +86,7 @@ async function modeOf(port: number): Promise<Mode> {
   return /^Mode: (.+)$/m.exec(await word(port, 'srvr'))![1] as Mode
 }
 
-/**
- * Opens a session with ephemerals and watches, an idle session, and a connection without one. Writes enough for a
- * digest.
- */
+/** Opens a session with ephemerals and watches, an idle one, and a bare connection. Writes enough for a digest. */
 async function inhabited(port: number): Promise<WireClient[]> {
   const busy = await WireClient.connect(port, { timeOut: SILENCE_MS })
   const acl = [{ perms: 31, id: { scheme: 'world', id: 'anyone' } }]

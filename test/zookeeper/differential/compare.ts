@@ -80,7 +80,7 @@ function differs(
   known: Correspondence,
   allowed: readonly AllowedDifference[],
 ): string | undefined {
-  if (a === undefined || b === undefined) return 'one has heard more'
+  if (a === undefined || b === undefined) return 'one side has received more'
   const why = unequal(a, b, known)
   if (why === undefined) return undefined
   return allowed.some(({ allows }) => allows(a, b)) ? undefined : why

@@ -1,4 +1,4 @@
-/** Plays one sequence on both sides, step by step, and reports the first difference. Shortens a sequence that fails. */
+/** Plays one sequence on both sides, step by step, and reports the first difference. Shrinks a sequence that fails. */
 import { allowedFor } from './allowed.js'
 import { Correspondence, difference } from './compare.js'
 import { type Step, sequenceOf } from './sequence.js'
@@ -63,7 +63,7 @@ async function heardBy(side: Side, step: Step) {
   try {
     return await side.play(step)
   } catch (error) {
-    return `the client is at a loss: ${error instanceof Error ? error.message : error}`
+    return `the test client failed: ${error instanceof Error ? error.message : error}`
   }
 }
 

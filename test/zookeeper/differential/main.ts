@@ -29,7 +29,7 @@ if (why !== undefined) {
   process.exit(0)
 }
 const [reference, ours] = await Promise.all([Reference.start({ jars: values.jars }), Ours.start()])
-console.log(`judged by ZooKeeper ${reference.version}`)
+console.log(`compared with ZooKeeper ${reference.version}`)
 const court: Court = { version: reference.version, reference: [reference.port], ours: ours.ports }
 const failed: number[] = []
 const began = Date.now()

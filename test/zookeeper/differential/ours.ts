@@ -1,6 +1,4 @@
-/**
- * The system under test: three peers in one process, each with a client port. Timing and limits equal the reference's.
- */
+/** The system under test: three peers in one process, each with a client port and the reference's timing and limits. */
 
 import { Peer } from '../../../lib/index.js'
 import { digestOf } from '../../../lib/platform/auth/digest.js'

@@ -1,8 +1,7 @@
 /**
  * Generates a random sequence from a seed: sessions that connect, send batches of requests and leave.
- * - Each seed has a mood. Some have ACLs of every kind and no watches, others watches and open ACLs.
- * - A reference before 3.9 is not sent requests that it handles too differently for the rest to be comparable: see
- *   `#old`.
+ * - Each seed has a profile. Some have ACLs of every kind and no watches, others watches and open ACLs.
+ * - A reference before 3.9 is not sent requests that would make the rest incomparable: see `#old`.
  */
 
 import { SeededRandom } from '../../../lib/testing/seeded-random.js'
@@ -16,9 +15,7 @@ export const SESSIONS = 3
 export type Step =
   /** Sends all requests at once on one connection. Then every session receives its events. */
   | { readonly kind: 'batch'; readonly session: number; readonly asked: readonly Asked[] }
-  /**
-   * The connection is lost and reopened, with `hop` at the next server. `first` is sent before the server has answered.
-   */
+  /** The connection is lost and reopened, with `hop` at the next server. `first` is sent before the server answers. */
   | { readonly kind: 'reconnect'; readonly session: number; readonly hop: boolean; readonly first: readonly Asked[] }
   /** The connection is lost. It is reopened for the session's next request. */
   | { readonly kind: 'lost'; readonly session: number }
@@ -99,7 +96,7 @@ class Author {
     if (draw < 8) return { kind: 'prophet' }
     if (draw < 9) return { kind: 'twice', session }
     if (draw < 10) return this.#stranger(session)
-    // A request that ends a connection, or is answered out of turn, is sent alone. Whether ZooKeeper answers the
+    // A request that ends a connection, or is answered out of order, is sent alone. Whether ZooKeeper answers the
     // requests after it depends on timing.
     if (draw < 11) return this.#alone(session, { op: 'closeSession' })
     if (draw < 12)
@@ -287,10 +284,7 @@ class Author {
     return { op: 'raw', code, hex: this.#random.pick(['', '0000', '00000005', '7fffffff2f61']) }
   }
 
-  /**
-   * A body without a path or without lists. No create or delete, which would consume a zxid in ZooKeeper but not in
-   * vivarium.
-   */
+  /** A body without a path or without lists. No create or delete: those would consume a zxid in ZooKeeper only. */
   #lacking(): Asked {
     const random = this.#random
     if (random.chance(0.3)) return { op: 'raw', code: random.pick([101, 105]), hex: NO_LISTS }
@@ -352,10 +346,7 @@ class Author {
     return ['watches', 'both'].includes(this.#mood) && this.#random.chance(0.6)
   }
 
-  /**
-   * Before 3.9 a later watch replaces an earlier one of another sort on the same path. There, each path has watches of
-   * one sort only.
-   */
+  /** Before 3.9 a later watch replaces one of another kind on the same path. There, each path gets one kind only. */
   #sortsOf(path: string): readonly Sort[] {
     if (!this.#old) return SORTS
     let sum = this.#salt

@@ -1,8 +1,7 @@
 /**
  * Drives one of the two servers through a sequence, and records what each session receives, step by step, in order.
  * - Both sides are driven by the same steps. This file does not know which side it drives.
- * - After each step every session sends a sync. All effects of the step are therefore received before the next one
- *   begins.
+ * - After each step every session sends a sync, so all effects of the step are received before the next one begins.
  */
 
 import type { SessionId } from '../../../lib/model/ids.js'
@@ -87,7 +86,7 @@ class Session {
       return
     }
     const asked = this.asked.get(xid)
-    if (asked === undefined) throw new Error(`an answer to ${xid}, which nobody has asked`)
+    if (asked === undefined) throw new Error(`a response with the xid ${xid}, which no request has`)
     if (zxid.epoch <= 0x7fffffff && isAfter(zxid, this.lastZxid)) this.seen.push(zxid)
     if (asked.op === 'auth' && err === 0 && !this.auths.includes(asked)) this.auths.push(asked)
     this.heard.push({ kind: 'answer', asked, zxid, err, body: err === 0 ? readBody(reader, asked) : body.length })
@@ -144,10 +143,7 @@ export class Side {
     })
   }
 
-  /**
-   * Closes every session, also those without a connection. If one expired later, it would consume a zxid in the middle
-   * of another sequence.
-   */
+  /** Closes every session, connected or not. One that expired later would consume a zxid during another sequence. */
   async close(): Promise<void> {
     for (const session of this.#sessions) {
       if (session.credentials === undefined) continue
@@ -183,10 +179,7 @@ export class Side {
     if (session.client === undefined) await this.#connect(session)
   }
 
-  /**
-   * Reconnects with the session's credentials, its last zxid and its identities. Sends `first` without waiting for an
-   * answer.
-   */
+  /** Reconnects with the session's credentials, last zxid and identities. Sends `first` without awaiting an answer. */
   async #connect(session: Session, first: readonly Asked[] = []): Promise<void> {
     const all = [...session.auths, ...first]
     for (let attempt = 1; ; attempt++) {

@@ -1,4 +1,4 @@
-/** Runs `vivarium sync` against Apache ZooKeeper: the wire of a client as the reference understands it. */
+/** Runs `vivarium sync` against Apache ZooKeeper, which checks that the reference accepts our client's requests. */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -9,7 +9,7 @@ import { absence, Reference } from './reference.js'
 describe('vivarium sync with Apache ZooKeeper', function () {
   this.timeout(60_000)
 
-  it('brings over what was created, changed and deleted, and back into a folder', async function () {
+  it('copies creations, changes and deletions to the server, and back into a folder', async function () {
     const why = absence()
     if (why !== undefined) {
       console.log(`      skipped: ${why}`)

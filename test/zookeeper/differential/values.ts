@@ -1,7 +1,4 @@
-/**
- * The values that the requests of a sequence use. There are few names, so that requests conflict, and some invalid
- * ones.
- */
+/** The values in the requests of a sequence. There are few names, so that requests conflict, and some are invalid. */
 import { digestOf } from '../../../lib/platform/auth/digest.js'
 import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import type { Acl, AclEntry } from './asked.js'

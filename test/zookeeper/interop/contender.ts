@@ -1,9 +1,9 @@
 /**
  * A Node.js service that shares grants with services in other languages. Its peer is an observer of the fleet.
  *
- * contender.ts SEAT TURNS
+ * contender.ts SLOT TURNS
  *
- * Both are JSON: `Seat` of fleet.ts and `Turns` of turns.ts. It prints `ready` when its session is open.
+ * Both are JSON: `ObserverSlot` of fleet.ts and `Turns` of turns.ts. It prints `ready` when its session is open.
  * Run by services.ts.
  */
 import { Peer } from '../../../lib/index.js'

@@ -1,12 +1,12 @@
 /**
  * The ensemble that all services share: three voters in this process, each with a client port for Python and Java, and
- * seats for Node.js services. Such a service joins as an observer, so the ensemble does not miss it when it is killed.
+ * slots for Node.js services. Such a service joins as an observer, so killing it does not affect the quorum.
  */
 import { Peer, type PeerOptions } from '../../../lib/index.js'
 import { tcp } from '../../../transports/tcp/index.js'
 import { freePorts } from '../../support/free-ports.js'
 
-/** The place of a peer in another process. */
+/** The member id and member list for a peer in another process. */
 export interface Seat {
   readonly id: number
   readonly port: number

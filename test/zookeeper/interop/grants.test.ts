@@ -66,7 +66,7 @@ describe('kazoo, Curator and vivarium', function () {
     return firstValueFrom(waiters$.pipe(filter(({ length }) => length === count)))
   }
 
-  /** Lets them begin at the same time, and checks that they are served in the order in which they asked. */
+  /** Starts them at the same time, and checks that they are served in request order. */
   async function takeTurnsAt(path: string, kind: Turns['kind'], names: readonly string[]): Promise<void> {
     const lock = new Lock(zk, path)
     const first = await lock.acquire()
@@ -77,7 +77,7 @@ describe('kazoo, Curator and vivarium', function () {
     expect(holders.slice(0, names.length)).to.deep.equal(waiters.map(({ name }) => name))
   }
 
-  it('K3, K4: take turns at one lock, in the order in which they asked', () => takeTurnsAt('/locks/a', 'lock', NAMES))
+  it('K3, K4: take turns at one lock, in request order', () => takeTurnsAt('/locks/a', 'lock', NAMES))
 
   it('share a lock whose znodes in Python have their usual names, without Java', () =>
     takeTurnsAt('/locks/b', 'kazoo-lock', ['kazoo', 'vivarium']))
@@ -94,7 +94,7 @@ describe('kazoo, Curator and vivarium', function () {
     expect(turnsIn(ledger).map(({ name }) => name)).to.have.members(NAMES)
   })
 
-  it('lead in turn, in the order in which they asked', () => takeTurnsAt('/jobs/a', 'election', NAMES))
+  it('lead in turn, in request order', () => takeTurnsAt('/jobs/a', 'election', NAMES))
 
   it('lead under their names', async () => {
     start({ kind: 'election', path: '/jobs/b', holdMs: FOR_GOOD })
@@ -112,7 +112,7 @@ describe('kazoo, Curator and vivarium', function () {
     await served(2 * ROUNDS, inside => inside.length === 1 || inside.every(({ aim }) => aim === 'read'))
   })
 
-  it('all read at once, and keep a writer off', async () => {
+  it('all read at once, and block a writer', async () => {
     const { read, write } = new ReadWriteLock(zk, '/locks/e')
     const writer = await write.acquire()
     start({ kind: 'read-write', path: '/locks/e', holdMs: FOR_GOOD })
@@ -125,7 +125,7 @@ describe('kazoo, Curator and vivarium', function () {
   it('never hold more permits than there are', async () => {
     const semaphore = new Semaphore(zk, '/limits/a', { permits: PERMITS })
     const all = await semaphore.acquire({ permits: PERMITS })
-    // So many, and so slow, that all permits are taken whenever one more contender is first in line.
+    // So many, and so slow, that all permits are taken whenever another contender heads the wait queue.
     start({ kind: 'semaphore', path: '/limits/a', contenders: 2, rounds: ROUNDS / 2, holdMs: 200 })
     await lined(semaphore.waiters$, 2 * NAMES.length)
     await all.release()

@@ -1,6 +1,6 @@
 /**
  * The resource that a grant protects: a file that only holders may write. Each holder writes when it enters and when it
- * leaves. The file keeps the order of the writes, so two holders at once cannot hide.
+ * leaves. The file keeps the order of the writes, so it shows any two holders that overlap.
  */
 import { appendFileSync, existsSync, readFileSync, watch } from 'node:fs'
 import { dirname } from 'node:path'
@@ -20,8 +20,8 @@ export interface Turn extends Entry {
 const ONE = (inside: readonly Entry[]): boolean => inside.length === 1
 
 /**
- * The turns, in the order of their ends. Throws if holders were inside together that may not be.
- * @param allowed says so of the entries at one moment. @default one holder at a time
+ * The turns, in the order of their ends. Throws if holders overlapped that must exclude each other.
+ * @param allowed whether these entries may overlap. @default one holder at a time
  */
 export function turnsIn(file: string, allowed = ONE): Turn[] {
   const turns: Turn[] = []
@@ -45,7 +45,7 @@ export function note(file: string, what: 'enter' | 'leave', name: string, aim: s
   appendFileSync(file, `${process.hrtime.bigint()} ${what} ${name} ${aim}\n`)
 }
 
-/** Resolves with the names of the first `count` holders to enter, when they have. */
+/** Resolves with the names of the first `count` holders, once they have entered. */
 export function untilEntered(file: string, count: number): Promise<string[]> {
   return new Promise(resolve => {
     const look = (): void => {

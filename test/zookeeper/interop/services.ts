@@ -1,6 +1,5 @@
 /**
- * Services of three teams, each a process of its own: in Python with kazoo, in Java with Curator, in Node.js with
- * vivarium. They do the same (turns.ts).
+ * The same service (turns.ts) as three processes: in Python with kazoo, in Java with Curator, in Node.js with vivarium.
  */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'

@@ -1,4 +1,4 @@
-/** What the tests of a move share: peers with a client port, and a tree as plain reads of a client show it. */
+/** Shared by the migration tests: peers with a client port, and a tree as plain reads of a client show it. */
 import { expect } from 'chai'
 import { type Client, connect, Peer, type PeerOptions } from '../../../lib/index.js'
 import { type Ended, type Surroundings, vivarium } from '../../support/command-line.js'

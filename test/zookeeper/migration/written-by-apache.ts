@@ -46,7 +46,7 @@ export async function loadAndKill(apache: ApacheEnsemble, logDir: string, liveCo
     await last.set('/app/limited/a', Buffer.from('abcde'))
     const tree = await treeOf(last)
     await exits(0, ['import', '--from', servers, '--from-auth', OWNER, '--data-dir', liveCopy, '--yes'])
-    // A follower may apply a txn before its own log has it. The mark changes no persistent znode.
+    // A follower may apply a txn before its own log has it. The sentinel write changes no persistent znode.
     await last.set('/app/limited/ephemeral', Buffer.from(END_MARK))
     await logged([apache.server(1).dataDir, logDir, apache.server(3).dataDir])
     await apache.kill(1, 2, 3)

@@ -1,6 +1,6 @@
 /**
- * The process of the feed test: a peer, writers, and a follower of `changes$` that keeps a journal.
- * A record counts as processed when its line is in the journal. The follower goes on from the token of the last line.
+ * The process of the feed test: a peer, writers, and a subscriber of `changes$` that keeps a journal.
+ * A record counts as processed when its line is in the journal. The subscriber resumes from the last line's token.
  */
 import { openSync, writeSync } from 'node:fs'
 import { filter, firstValueFrom, ReplaySubject } from 'rxjs'
@@ -57,7 +57,7 @@ async function write(chance: Chance): Promise<void> {
         owner = undefined
       },
     }[what]()
-    // Writers are in each other's way: the znode is missing, or there already.
+    // Writers conflict: the znode is missing, or exists already.
     await made.catch(() => undefined)
   }
   await owner?.close()

@@ -1,6 +1,6 @@
 /**
- * The journal of a follower, one line for each record, and the same lines made from the log of its peer.
- * The second half knows nothing of feeds: it replays the txns on a map.
+ * The journal of a subscriber, one line for each record, and the same lines derived from the log of its peer.
+ * The derivation uses no feed code: it replays the txns on a map.
  */
 import { existsSync, readFileSync, truncateSync } from 'node:fs'
 import type { ChangeRecord } from '../../../../lib/index.js'
@@ -8,7 +8,7 @@ import type { SessionId } from '../../../../lib/model/ids.js'
 import type { Proposal } from '../../../../lib/model/messages/proposal.js'
 import { zxidToBigint } from '../../../../lib/model/zxid.js'
 
-/** The token, a tab, and what the record says. */
+/** The token, a tab, and the content of the record. */
 export function journalLine(record: ChangeRecord<Uint8Array>): string {
   const { type, zxid, token } = record
   if (type !== 'transaction') return `${token}\t${type} ${zxid}\n`
@@ -27,13 +27,13 @@ export function lastToken(journal: string): string | undefined {
   return text.slice(0, end).split('\n').at(-2)?.split('\t')[0]
 }
 
-/** What the journal says, without its tokens. */
+/** The lines of the journal, without their tokens. */
 export function journalRecords(journal: string): string[] {
   const lines = readFileSync(journal, 'utf8').split('\n').slice(0, -1)
   return lines.map(line => line.slice(line.indexOf('\t') + 1))
 }
 
-/** The lines that the whole log makes, by the zxid of each. */
+/** The expected lines for the whole log, by zxid. */
 export class ExpectedRecords {
   readonly lines = new Map<bigint, string>()
   readonly #values = new Map<string, Uint8Array | undefined>([['/', undefined]])

@@ -1,6 +1,6 @@
 /**
- * Kills a process that follows `changes$` with SIGKILL at random points, and starts it again with its last token.
- * In the end, all that it was told must equal what its log has committed, byte for byte (W11, W12).
+ * Kills a subscriber of `changes$` with SIGKILL at random points, and restarts it with its last token.
+ * In the end, the records that it received must equal its committed log, byte for byte (W11, W12).
  */
 import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'

@@ -2,7 +2,7 @@ import { expect } from 'chai'
 import { runFeedTest } from './feed-run.js'
 
 describe('a killed process that follows changes$', () => {
-  it('W11, W12: has been told all of the committed history in the end, byte for byte', async function () {
+  it('W11, W12: has received the whole committed log in the end, byte for byte', async function () {
     this.timeout(120_000)
     const { violation, records } = await runFeedTest(3, 3)
     expect(violation).to.equal(undefined)

@@ -43,7 +43,7 @@ export async function pm2(trial: Trial): Promise<void> {
   await trial.step('pm2 start', {}, () => grow(app.instances))
   await trial.step('pm2 restart, one at a time', {}, async () => {
     for (const [index, instance] of instances.entries()) {
-      ok(announced.has(instance), `${instance.launch.name} has not told PM2 that it is ready`)
+      ok(announced.has(instance), `${instance.launch.name} has not reported ready to PM2`)
       await instance.stop('SIGINT', kill_timeout)
       await start(index)
     }

@@ -31,7 +31,7 @@ export async function systemd(trial: Trial): Promise<void> {
   await trial.step('the leader crashes', {}, async () => {
     const { name, machine } = trial.leader.launch
     await trial.leader.kill()
-    equal(setting('Restart'), 'on-failure', 'the unit must restart after a crash, and not after a goodbye')
+    equal(setting('Restart'), 'on-failure', 'the unit must restart after a crash, and not after a graceful leave')
     await pause(Number(setting('RestartSec', '0.1')) * 1000)
     await start(trial, name, machine)
   })

@@ -1,6 +1,6 @@
 /**
  * Stands in for the controllers of a StatefulSet or a Deployment, the eviction API and the cluster's DNS.
- * - It acts only on what probes say, never on a peer's status.
+ * - It acts only on probe results, never on a peer's status.
  * - Each pod has a new address. DNS learns of a pod, and forgets it, DNS_LAG_MS late.
  */
 import { equal, ok } from 'node:assert/strict'
@@ -74,7 +74,7 @@ export class Cluster {
     this.#forget(pod)
   }
 
-  /** A pod is made again only when its predecessor has ended. Updates go from the highest index down, one at a time. */
+  /** A pod is recreated only when its predecessor has ended. Updates go from the highest index down, one at a time. */
   async #syncStatefulSet(): Promise<void> {
     const { replicas, podManagementPolicy } = this.#workload.spec
     const isCalm = () => [...this.pods].every(pod => this.#isAvailable(pod))

@@ -1,6 +1,6 @@
 /**
  * Stands in for the kubelet: runs the container of one pod, probes it and stops it. The defaults are Kubernetes'.
- * A failed liveness probe or a passed grace period fails the trial.
+ * A failed liveness probe or an exceeded grace period fails the trial.
  */
 import { ok } from 'node:assert/strict'
 import { join } from 'node:path'

@@ -35,7 +35,7 @@ async function routine(trial: Trial, cluster: Cluster): Promise<void> {
     await cluster.scale(3)
     const [{ instance }] = [...cluster.pods] as [Pod]
     await instance.ask('GET', '/orders') // a fresh read brings its list up to date
-    equal((await instance.status()).members.length, 3, 'pods have gone without a goodbye')
+    equal((await instance.status()).members.length, 3, 'pods have stopped without a graceful leave')
   })
   await trial.step('eviction of the leader; a second is refused', {}, () => {
     ok(cluster.evict(leaderOf(trial, cluster)), 'the budget allows no eviction')

@@ -1,7 +1,6 @@
 /**
  * Reduces the answer to a four-letter word to its shape, without numbers, ids, dates and addresses.
- * Two servers in the same state must have the same shape, line by line. Otherwise a tool that reads one cannot read the
- * other.
+ * Two servers in the same state must have the same shape, line by line, so that one tool can parse both.
  */
 
 const forgotten: readonly (readonly [RegExp, string])[] = [

@@ -6,7 +6,7 @@ import { secrets } from '../servers/secrets.js'
 
 export type Access = 'plain' | 'tls' | 'sasl'
 
-/** Who alice then is in an ACL. */
+/** The identity that alice then has in an ACL. */
 export const IDENTITIES: Record<Access, { readonly scheme: string; readonly id: string }> = {
   plain: { scheme: 'digest', id: digestOf('alice:secret') },
   tls: { scheme: 'x509', id: 'CN=alice' },
@@ -17,7 +17,7 @@ export function hostsOf(ensemble: Ensemble, access: Access): string {
   return access === 'tls' ? ensemble.secureHosts : ensemble.hosts
 }
 
-/** For zkCli and Curator. The stranger has a certificate of another authority, and a wrong password. */
+/** For zkCli and Curator. The user `stranger` has a certificate of another authority, and a wrong password. */
 export function jvmFlags(access: Access, user: 'alice' | 'stranger' = 'alice'): string[] {
   const properties = {
     plain: [],

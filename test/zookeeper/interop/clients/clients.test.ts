@@ -1,7 +1,7 @@
 /**
  * ZooKeeper's own clients against three processes of `vivarium serve`: plain, over TLS and with SASL.
  * Each runs once undisturbed, and once while the leader is killed under its writes.
- * With VIVARIUM_INTEROP=apache the same tests run against Apache ZooKeeper, which tells whose fault a failure is.
+ * With VIVARIUM_INTEROP=apache the same tests run against Apache ZooKeeper, to attribute a failure to client or server.
  */
 import { expect } from 'chai'
 import { RunningProgram } from '../../../support/running-program.js'

@@ -1,10 +1,10 @@
-/** ZooKeeper's shell, zkCli.sh, with a test at its keyboard. */
+/** ZooKeeper's shell, zkCli.sh, driven through its standard input. */
 import { existsSync } from 'node:fs'
 import { RunningProgram } from '../../../support/running-program.js'
 import { ZOOKEEPER_JARS } from '../java.js'
 
 const SCRIPT = '/usr/share/zookeeper/bin/zkCli.sh'
-/** Without a terminal there is no prompt. The answer to this command, which asks no server, takes its place. */
+/** Without a terminal there is no prompt. The output of this local command takes its place. */
 const PROMPT = { command: 'printwatches', answer: /^printwatches is o/ }
 /** Events of watches, and what follows the prompt after `close`. */
 const NO_ANSWER = /^(WATCHER::|WatchedEvent .*|Not connected|)$/
@@ -24,7 +24,7 @@ export class ZkCli extends RunningProgram {
     })
   }
 
-  /** Waits for the session, and for the end of the greeting. */
+  /** Waits for the session, and for the end of the welcome text. */
   async connected(): Promise<void> {
     await this.line(/state:SyncConnected/)
     await this.ask('')

@@ -1,5 +1,5 @@
 /**
- * The files with which servers and clients prove who they are, in a folder that lasts as long as this process.
+ * The credentials of servers and clients, in a folder that lasts as long as this process.
  * - `ca.pem` is the authority of `server.pem` and `alice.pem`. `stranger.pem` has another one.
  * - Those three hold a key and its certificate, as ZooKeeper's PEM key stores do.
  * - `server.jaas` has the users of SASL. `alice.jaas` has alice's password, and `stranger.jaas` a wrong one.

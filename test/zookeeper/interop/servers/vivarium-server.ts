@@ -1,6 +1,6 @@
 /**
  * `vivarium serve` of the built package in a process of its own, with its data on disk.
- * It is to a test what apache-server.ts is: it keeps its port and its data across `kill` and `start`.
+ * Like test/support/zookeeper/apache-server.ts, it keeps its port and its data across `kill` and `start`.
  */
 import { writeFileSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
