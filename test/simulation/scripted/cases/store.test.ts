@@ -53,7 +53,7 @@ describe('what LevelDB would let pass', () => {
   async function refused(): Promise<void> {
     const { code, message } = await data.failure()
     expect(code).to.equal('DATA_CORRUPT')
-    expect(message).to.match(/entries behind .* are lost or unreadable/)
+    expect(message).to.match(/entries after .* are lost or unreadable/)
   }
 
   it('store-1: a flipped bit in the middle of the write-ahead file is damage (D1, D3)', async () => {
