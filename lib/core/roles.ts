@@ -21,7 +21,7 @@ import { Leader } from './zab/leader.js'
 import { Learner } from './zab/learner.js'
 import type { ZabEvents } from './zab/zab-events.js'
 
-export interface RolesDependencies extends CandidacyDependencies {
+interface RolesDependencies extends CandidacyDependencies {
   readonly events: ZabEvents
 }
 

@@ -29,7 +29,7 @@ import type { Access } from './tree/access.js'
 import type { Leader } from './zab/leader.js'
 import type { History } from './zab/zab-log.js'
 
-export interface ServiceDependencies {
+interface ServiceDependencies {
   readonly self: PeerId
   readonly options: ProtocolOptions
   readonly random: Random
@@ -123,8 +123,8 @@ export class Service {
 
   revalidated(message: Revalidated): void {
     const { log, now } = this.#deps
-    const isOfPeer = this.clients.attachments.confirmation.answered(message, log.committed)
-    if (!isOfPeer) this.clients.revalidated(message, now())
+    const isProbe = this.clients.attachments.confirmation.answered(message, log.committed)
+    if (!isProbe) this.clients.revalidated(message, now())
   }
 
   applied(proposal: Proposal, applied: Applied): void {

@@ -9,7 +9,7 @@ import { isFirstStart } from './first-start.js'
 import type { VoterStates } from './heard-notifications.js'
 
 /** This voter's persistent state, kept by zab/epochs.ts. */
-export interface BootstrapDisk {
+interface BootstrapDisk {
   readonly current: number
   /** The voter has never synced with a leader and has no durable marker. */
   readonly fresh: boolean

@@ -19,7 +19,7 @@ import type { DiskState } from './first-start.js'
 import { hasCandidate, isBetter, sameVote, type Vote, voteOf } from './vote.js'
 import { VotingRules } from './voting-rules.js'
 
-export interface ElectionPeers {
+interface ElectionPeers {
   /** To every linked member. */
   announce(notification: Notification): void
   reply(to: PeerId, notification: Notification): void

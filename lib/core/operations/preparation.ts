@@ -26,7 +26,7 @@ import { operations } from './operations.js'
 import { PendingSessions } from './pending-sessions.js'
 
 /** The txn's position in the log. `time` goes into the proposal, and preparing does not depend on it. */
-export interface TxnPosition {
+interface TxnPosition {
   readonly zxid: Zxid
   /** Wall-clock milliseconds. */
   readonly time: number

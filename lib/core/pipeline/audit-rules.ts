@@ -21,7 +21,7 @@ type Step = { readonly kind: RequestKind; readonly path?: string }
 export type Ending = 'closed' | 'expired' | undefined
 
 /** What the audit needs to know of a write besides its txn. */
-export interface WriteDetails {
+interface WriteDetails {
   readonly ending: Ending
   /** The ephemerals that are deleted with the session, in order. */
   readonly ephemerals: readonly string[]

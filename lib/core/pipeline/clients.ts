@@ -214,7 +214,7 @@ const SMALL_PART = 1 / 8192
  *   peer closes a full link, which would cost it its leader, or a leader its quorum.
  * - A waiting client submits nothing else meanwhile (C2). Waiting clients resume in FIFO order.
  */
-export class InFlightBytes {
+class InFlightBytes {
   #bytes = 0
   readonly #waiting = new Set<AttachedClient>()
 

@@ -12,10 +12,10 @@ import type { ListChangeWait } from '../peer-status.js'
 import { type Quorum, quorumAmong } from './quorum.js'
 
 /** True when `ids` have a quorum in each voter set. `ids` is iterated once. */
-export function isQuorumInEach(electorates: readonly Electorate[], ids: Iterable<PeerId>): boolean {
-  if (electorates.length === 0) return true
+export function isQuorumInEach(voterSets: readonly Electorate[], ids: Iterable<PeerId>): boolean {
+  if (voterSets.length === 0) return true
   const distinct = new Set(ids)
-  return electorates.every(each => quorumAmong(each).isQuorum(distinct))
+  return voterSets.every(each => quorumAmong(each).isQuorum(distinct))
 }
 
 /** A leader's quorum system: the current voter set and, until that is in effect, each former one. */
@@ -23,10 +23,10 @@ export function jointQuorum(present: Quorum, former: () => readonly Electorate[]
   return {
     voters: present.voters,
     isQuorum(ids) {
-      const electorates = former()
-      if (electorates.length === 0) return present.isQuorum(ids)
+      const voterSets = former()
+      if (voterSets.length === 0) return present.isQuorum(ids)
       const distinct = new Set(ids)
-      return present.isQuorum(distinct) && isQuorumInEach(electorates, distinct)
+      return present.isQuorum(distinct) && isQuorumInEach(voterSets, distinct)
     },
   }
 }
@@ -40,11 +40,11 @@ export function waitsForFormer(
   voters: ReadonlySet<PeerId>,
   heard: ReadonlySet<PeerId>,
 ): ListChangeWait | undefined {
-  const electorate = former.find(each => !quorumAmong(each).isQuorum(heard))
-  if (electorate === undefined) return undefined
-  const ids = electorate.map(({ id }) => id)
+  const voterSet = former.find(each => !quorumAmong(each).isQuorum(heard))
+  if (voterSet === undefined) return undefined
+  const ids = voterSet.map(({ id }) => id)
   const missing = ids.filter(id => voters.has(id) && !heard.has(id))
-  return { former: ids, missing, possible: quorumAmong(electorate).isQuorum(voters) }
+  return { former: ids, missing, possible: quorumAmong(voterSet).isQuorum(voters) }
 }
 
 /** The message for the operator. */

@@ -12,7 +12,7 @@ import type { LoggedList } from '../../model/members/member-list.js'
 import { sameZxid, ZERO } from '../../model/zxid.js'
 import { type Quorum, quorumInEach } from './quorum.js'
 
-export interface ListSource {
+interface ListSource {
   applied(): LoggedList | undefined
   /** In the order of the log. */
   unapplied(): readonly LoggedList[]

@@ -26,11 +26,11 @@ export function quorumAmong(voters: Electorate): Quorum {
 }
 
 /** The joint quorum system: it needs a quorum in each voter set. Without voter sets there is no quorum. */
-export function quorumInEach(electorates: readonly Electorate[]): Quorum {
-  if (electorates.length < 2) return quorumAmong(electorates[0] ?? [])
-  const systems = electorates.map(quorumAmong)
+export function quorumInEach(voterSets: readonly Electorate[]): Quorum {
+  if (voterSets.length < 2) return quorumAmong(voterSets[0] ?? [])
+  const systems = voterSets.map(quorumAmong)
   return {
-    voters: new Set(electorates.flat().map(({ id }) => id)),
+    voters: new Set(voterSets.flat().map(({ id }) => id)),
     isQuorum(ids) {
       const distinct = new Set(ids)
       return systems.every(each => each.isQuorum(distinct))

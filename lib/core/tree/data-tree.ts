@@ -26,7 +26,7 @@ import { sizeOfData, stored, withChild } from './stored-znode.js'
 import { isSystemPath, SYSTEM_PATHS, systemZnode } from './system-znodes.js'
 import type { TreeContents } from './tree-contents.js'
 
-export interface NewZnode {
+interface NewZnode {
   readonly data: Uint8Array | null
   readonly acl: Acl
   readonly owner: Owner | undefined

@@ -18,7 +18,7 @@ const LIMITS = 'zookeeper_limits'
 const STATS = 'zookeeper_stats'
 
 /** The part of the tree that quotas use. */
-export interface CountedTree {
+interface CountedTree {
   get(path: string): Znode | undefined
   childrenOf(path: string): ReadonlySet<string>
   /** Changes only the data. */

@@ -17,7 +17,7 @@ import type { DataTree } from './data-tree.js'
 import { Ephemerals } from './ephemerals.js'
 
 /** The state of a znode that checks use. */
-export interface NodeState {
+interface NodeState {
   readonly version: number
   readonly aversion: number
   /** Stored form. */
@@ -30,7 +30,7 @@ export interface NodeState {
   readonly dataLength: number
 }
 
-export type NewState = Pick<NodeState, 'owner' | 'acl' | 'dataLength'>
+type NewState = Pick<NodeState, 'owner' | 'acl' | 'dataLength'>
 
 interface Pending {
   /** Undefined = deleted. */

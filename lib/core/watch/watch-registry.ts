@@ -15,7 +15,7 @@ import { PersistentWatches } from './persistent-watches.js'
 import { OneShotWatches } from './watch-table.js'
 
 /** Called synchronously, in order. It must not call back into the registry. */
-export type Notify = (client: ClientId, event: WatchEvent) => void
+type Notify = (client: ClientId, event: WatchEvent) => void
 
 /** Whether this client may see an event on `path` (the changed znode, or its parent), caused by `change`. */
 export type MayRead = (client: ClientId, path: string, change: TreeChange) => boolean

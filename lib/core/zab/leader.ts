@@ -29,7 +29,7 @@ import type { StateMarks } from './state-marks.js'
 import type { ZabEvents } from './zab-events.js'
 import type { History } from './zab-log.js'
 
-export interface LeaderDependencies extends LeadershipDependencies {
+interface LeaderDependencies extends LeadershipDependencies {
   readonly handoverPause: HandoverPause
   readonly options: ProtocolOptions
 }
@@ -91,10 +91,6 @@ export class Leader implements Leadership {
   get quorum(): Quorum {
     return this.#deps.quorum
   }
-  get port(): Outbox {
-    return this.outbox
-  }
-
   get history(): History {
     return this.log
   }

@@ -12,7 +12,7 @@ import { ZERO, type Zxid } from '../../model/zxid.js'
  * - synced: the learner has acknowledged NEWLEADER.
  * - active: UPTODATE is sent.
  */
-export type LearnerStage = 'joined' | 'invited' | 'accepted' | 'streaming' | 'streamed' | 'synced' | 'active'
+type LearnerStage = 'joined' | 'invited' | 'accepted' | 'streaming' | 'streamed' | 'synced' | 'active'
 
 const order: readonly LearnerStage[] = ['joined', 'invited', 'accepted', 'streaming', 'streamed', 'synced', 'active']
 

@@ -35,7 +35,7 @@ type Stage =
   | 'acknowledged'
   | 'broadcast'
 
-export interface LearnerDependencies {
+interface LearnerDependencies {
   readonly leader: PeerId
   readonly role: MemberRole
   readonly outbox: Outbox

@@ -11,7 +11,7 @@ import { committedBy } from '../quorum/quorum.js'
 import type { Leadership } from './leadership.js'
 
 /** Medians in milliseconds until a proposal is durable: on this peer, and on a quorum of the others. */
-export interface LogTimes {
+interface LogTimes {
   readonly ownMs: number
   readonly othersMs: number
 }

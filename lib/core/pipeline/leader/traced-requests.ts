@@ -13,7 +13,7 @@ import type { Txn } from '../../../model/messages/txn.js'
 import type { Zxid } from '../../../model/zxid.js'
 import type { Now } from '../../input.js'
 
-export interface SpanDependencies {
+interface SpanDependencies {
   readonly self: PeerId
   readonly put: (effect: SpanBegan | SpanEnded) => void
   /** The time of the current step. */

@@ -1,1 +1,0 @@
-export type { Audited } from './effect.js'

@@ -1,1 +1,0 @@
-export { majority } from './quorum.js'

@@ -1,1 +1,0 @@
-export { quorumAmong, quorumOf } from './quorum.js'
