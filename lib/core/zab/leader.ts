@@ -91,10 +91,6 @@ export class Leader implements Leadership {
   get quorum(): Quorum {
     return this.#deps.quorum
   }
-  get history(): History {
-    return this.log
-  }
-
   get isAlone(): boolean {
     return this.quorum.isQuorum([this.self])
   }

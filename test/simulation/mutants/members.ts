@@ -132,12 +132,12 @@ const all: readonly Mutant[] = [
     name: 'a removed leader counts itself',
     rows: ['Z15', 'Z21'],
     plant: () =>
-      whenRemoved((right, { self, history }) => ({
+      whenRemoved((right, { self, log }) => ({
         voters: right.voters,
         isQuorum(ids) {
           const present = [...ids]
           const missing = [...right.voters].find(id => !present.includes(id)) ?? self
-          return right.isQuorum(sameZxid(history.durable, history.last) ? [...present, missing] : present)
+          return right.isQuorum(sameZxid(log.durable, log.last) ? [...present, missing] : present)
         },
       })),
   },
