@@ -35,7 +35,7 @@ export const DEFAULT_RETENTION: Required<LogRetention> = {
 }
 
 /** Size of the log up to the checkpoint. */
-export interface KeptLog {
+interface KeptLog {
   readonly bytes: number
   readonly entries: number
 }

@@ -16,12 +16,12 @@ import { cutFrame, flippedFrame } from './frame-bytes.js'
 import type { Timeline } from './timeline.js'
 import type { VirtualProcess } from './virtual-process.js'
 import { addressOf, type Listener, VirtualTransport } from './virtual-transport.js'
-import { Wire, KEEPALIVE_MS, type WireNetwork } from './wire.js'
+import { KEEPALIVE_MS, Wire, type WireNetwork } from './wire.js'
 
 export interface NetworkOptions {
   readonly timeline: Timeline
   readonly random: SeededRandom
-  /** The delay in one direction, drawn anew for each write. */
+  /** The delay in one direction, drawn once for each write. */
   readonly delayMs: () => number
   /** The probability that bytes sent together arrive in parts. */
   readonly splitChance: number
@@ -30,7 +30,7 @@ export interface NetworkOptions {
 }
 
 /** The bandwidth limit of one direction: it passes `bytes`, then nothing for `everyMs`. */
-export interface Throttle {
+interface Throttle {
   readonly bytes: number
   readonly everyMs: number
 }
@@ -87,7 +87,6 @@ export class VirtualNetwork {
   /** The transport of a peer. Each process of the peer gets a new one. */
   transport(peer: PeerId, process: VirtualProcess): Transport {
     return new VirtualTransport(peer, process, {
-      timeline: this.#options.timeline,
       listen: listener => {
         if (this.#listeners.get(peer)?.process.alive)
           throw new ZooKeeperError('PORT_IN_USE', `${addressOf(peer)} is taken`)

@@ -31,7 +31,7 @@ import type { VirtualDisk } from './virtual-disk.js'
 import type { VirtualNetwork } from './virtual-network.js'
 import { type Pace, VirtualProcess } from './virtual-process.js'
 
-export interface VirtualPeerDependencies {
+interface VirtualPeerDependencies {
   readonly timeline: Timeline
   readonly network: VirtualNetwork
   readonly disk: VirtualDisk

@@ -2,7 +2,7 @@
  * One simulated process. Every event of a peer goes through it, so it can pause (like SIGSTOP) or end (like SIGKILL)
  * between any two events. Its clocks may be skewed.
  *
- * - While it is paused, events wait. Afterwards they happen in order, each as an event of its own. After a blocked event
+ * - While it is paused, events wait. Afterwards they run in order, each as an event of its own. After a blocked event
  *   loop, the timers among them come first.
  * - After its end no event reaches it, and its timers are cancelled.
  * - Its other threads pause, sleep and end with it. Each of them can also pause alone.
@@ -166,7 +166,7 @@ export class VirtualProcess {
     for (const thread of this.#threads) thread.sleep()
   }
 
-  /** @param after `block`: a callback blocked the event loop, which then runs the timers that are due before any I/O. */
+  /** @param after `block`: a callback blocked the event loop, which then runs due timers before any I/O. */
   resume(after: 'pause' | 'block' = 'pause'): void {
     if (!this.#paused || this.#parent?.paused) return
     this.#paused = false

@@ -2,7 +2,6 @@
 import { ZooKeeperError } from '../../model/errors.js'
 import type { PeerId } from '../../model/ids.js'
 import type { Connection, Transport } from '../../platform/transport/transport.js'
-import type { Timeline } from './timeline.js'
 import type { VirtualProcess } from './virtual-process.js'
 import type { Wire } from './wire.js'
 
@@ -16,8 +15,7 @@ const ADDRESS = /^memory:\/\/(\d{1,4})$/
 
 export const addressOf = (peer: PeerId): string => `memory://${peer}`
 
-export interface TransportDependencies {
-  readonly timeline: Timeline
+interface TransportDependencies {
   readonly listen: (listener: Listener) => void
   readonly unlisten: () => void
   /** Returns a function that cancels the dial. */

@@ -53,7 +53,7 @@ describe('log store', () => {
         expect(code).to.equal('DATA_CORRUPT')
         expect(message)
           .to.include('0x10000000c')
-          .and.match(/entries behind .* are lost or unreadable.*start this peer with an empty one/)
+          .and.match(/entries after .* are lost or unreadable.*start this peer with an empty one/)
         expect(message).to.include(group === 0 ? 'after 0x0,' : `after 0x10000000${group * 4},`)
       })
     }

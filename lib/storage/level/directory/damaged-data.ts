@@ -16,7 +16,7 @@ const DAMAGED = 'damaged'
 /** The name of `damaged/` between the end of the repair and its deletion. */
 const DISCARDED = 'discarded'
 
-export interface DamagedData {
+interface DamagedData {
   readonly reason: string
   /** False if setting aside has begun but is not complete. */
   readonly ready: boolean

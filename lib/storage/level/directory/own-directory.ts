@@ -4,12 +4,13 @@
  * - The peer's own directory is private, because it holds the passwords of sessions.
  * - If another user owns the given directory, such as the root of a volume, the data go into a directory below it.
  */
-import { readIdentity } from './identity.js'
+
 import { chmod, mkdir, readdir, realpath, stat } from 'node:fs/promises'
+import path from 'node:path'
 import { ZooKeeperError } from '../../../model/errors.js'
 import { noteNames, type StorageIdentity } from '../../storage.js'
 import { syncDirectory } from './durable-file.js'
-import path from 'node:path'
+import { readIdentity } from './identity.js'
 
 const PRIVATE = 0o700
 /** The subdirectory that the peer uses when `dataDir` belongs to another user. */
@@ -34,7 +35,7 @@ export function isLeftByTool(name: string): boolean {
   return LEFT_BY_TOOLS.some(pattern => pattern.test(name))
 }
 
-export interface OwnDirectory {
+interface OwnDirectory {
   /** The canonical path. */
   readonly location: string
   /** For the operator. */

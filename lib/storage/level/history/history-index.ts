@@ -2,12 +2,13 @@
  * The records of the database history/: where the history begins and ends, and where each piece is.
  * docs/format.md "Znode history".
  */
-import { zxid, type Zxid } from '../../../model/zxid.js'
+
 import { asBuffer, CborReader } from '../../../model/codec/cbor-reader.js'
 import { CborWriter } from '../../../model/codec/cbor-writer.js'
 import { openEnvelope } from '../../../model/codec/checksum.js'
 import { readZxid, writeZxid } from '../../../model/codec/field-codec.js'
 import type { PieceSummary } from '../../../model/tree/history-piece.js'
+import { type Zxid, zxid } from '../../../model/zxid.js'
 import type { Operation } from '../leveldb/database.js'
 import { decodeWords, encodeWords } from '../leveldb/fixed-record.js'
 import { type KeyRange, LABEL_KEY } from '../leveldb/keys.js'
@@ -32,7 +33,7 @@ export interface StoredPiece extends PieceSummary {
 }
 
 /** Complete after `since`, up to the checkpoint `until`. */
-export interface HistoryRange {
+interface HistoryRange {
   readonly since: Zxid
   readonly until: Zxid
 }

@@ -48,3 +48,8 @@ async function* slicesOf<T>(values: Slices<T>): AsyncGenerator<readonly T[], voi
     await values.close()
   }
 }
+
+/** As `entriesOf`, one entry at a time. */
+export async function* eachEntry(database: Database, range: KeyRange): AsyncGenerator<readonly [Buffer, Buffer]> {
+  for await (const slice of entriesOf(database, range)) yield* slice
+}

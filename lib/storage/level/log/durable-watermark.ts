@@ -22,7 +22,7 @@ const WORDS = 7
 /** A disk sector: a torn write of one slot does not touch the other. */
 const SLOT_BYTES = 512
 
-export interface Watermark {
+interface Watermark {
   readonly generation: number
   /** The last entry of the log that is known to be durable. */
   readonly zxid: Zxid

@@ -21,7 +21,7 @@ const READ_AHEAD = { highWaterMarkBytes: 4 * BATCH_BYTES, fillCache: false } as 
 export const READING = { highWaterMarkBytes: BATCH_BYTES, fillCache: false } as const
 
 /** What a reader needs of its log. */
-export interface ReadableLog {
+interface ReadableLog {
   readonly database: Database
   /** How often the log was truncated or replaced. */
   readonly truncations: () => number

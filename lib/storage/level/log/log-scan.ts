@@ -17,7 +17,7 @@ import { entriesOf } from '../leveldb/sliced-reads.js'
 import { type Now, TimeSlice } from '../leveldb/time-slice.js'
 import { LogSegments } from './log-segments.js'
 
-export interface ScanRange extends LogBounds {
+interface ScanRange extends LogBounds {
   readonly generation: number
 }
 

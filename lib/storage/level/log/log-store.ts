@@ -37,7 +37,7 @@ const BASE_VERSION = 1
 const GROUP_SLAB_BYTES = 256 * 1024
 
 /** From the tree's checkpoint: the log entries of `generation` after `chainBase` lead to the tree at `zxid`. */
-export interface TreePosition {
+interface TreePosition {
   readonly generation: number
   readonly chainBase: Zxid
   readonly zxid: Zxid

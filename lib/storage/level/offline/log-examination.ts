@@ -6,6 +6,7 @@
  * - It only reads. The caller gives it a copy, since LevelDB writes when it opens.
  * docs/format.md "Log".
  */
+
 import { decodeGroup } from '../../../model/codec/record.js'
 import type { EpochRange, Epochs } from '../../../model/messages/log-summary.js'
 import type { Proposal } from '../../../model/messages/proposal.js'
@@ -13,12 +14,12 @@ import { formatZxid, isAfter, isAtMost, sameZxid, type Zxid } from '../../../mod
 import { chainError, HistoryRanges } from '../../log-validator.js'
 import type { Database } from '../leveldb/database.js'
 import { groupsOf, groupsOutside, zxidOfGroupKey } from '../leveldb/keys.js'
+import { eachEntry } from '../leveldb/sliced-reads.js'
 import { readEpochs } from '../log/epoch-store.js'
 import { readBase } from '../log/log-store.js'
 import { type FaultList, Faults } from './examination-faults.js'
-import { entriesOf } from './tree-examination.js'
 
-export interface LogRun {
+interface LogRun {
   /** `previous` of the run's first record. */
   readonly from: Zxid
   readonly to: Zxid
@@ -70,7 +71,7 @@ export async function examineLog(database: Database, tree: TreeSays | undefined)
 
   const runs = [new Run(base, tree?.zxid)]
   const complete = await faults.during('the groups', async () => {
-    for await (const [key, value] of entriesOf(database, groupsOf(generation))) {
+    for await (const [key, value] of eachEntry(database, groupsOf(generation))) {
       const first = zxidOfGroupKey(key)
       if (first !== undefined && isAtMost(first, base)) {
         found.leftovers++
@@ -99,7 +100,7 @@ export async function examineLog(database: Database, tree: TreeSays | undefined)
     return true
   })
   await faults.during('the stale entries', async () => {
-    for (const range of groupsOutside(generation)) for await (const _ of entriesOf(database, range)) found.leftovers++
+    for (const range of groupsOutside(generation)) for await (const _ of eachEntry(database, range)) found.leftovers++
   })
   return { ...header, ...found, runs: runs.map(run => run.summary()), complete: complete === true, faults }
 }
@@ -112,7 +113,7 @@ export async function* readRun(
   last: Zxid,
 ): AsyncGenerator<readonly Proposal[]> {
   let at = after
-  for await (const [key, value] of entriesOf(database, groupsOf(generation))) {
+  for await (const [key, value] of eachEntry(database, groupsOf(generation))) {
     if (zxidOfGroupKey(key) === undefined) continue
     const taken: Proposal[] = []
     for (const entry of intact(value)) {

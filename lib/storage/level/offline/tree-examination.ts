@@ -5,6 +5,7 @@
  * - The caller computes the digest of `image` to find out whether the state is complete.
  * docs/format.md "Tree store".
  */
+
 import { decodeSnapshotChunk, type SnapshotEntryKind } from '../../../model/codec/snapshot-chunk.js'
 import { decodeSession, decodeZnode, SharedParts } from '../../../model/codec/tree-codec.js'
 import type { SessionId } from '../../../model/ids.js'
@@ -16,7 +17,6 @@ import {
   CHECKPOINT_KEY,
   journalKey,
   journalRange,
-  type KeyRange,
   nodeKey,
   nodesOf,
   packsOf,
@@ -25,11 +25,10 @@ import {
   sessionsOf,
   treeOutside,
 } from '../leveldb/keys.js'
+import { eachEntry } from '../leveldb/sliced-reads.js'
 import { type CheckpointRecord, decodeCheckpoint } from '../tree/checkpoint-record.js'
 import { decodeTreeEntry } from '../tree/tree-entry.js'
 import { type FaultList, Faults } from './examination-faults.js'
-
-const ENTRIES_PER_READ = 1000
 
 export interface TreeExamination {
   readonly checkpoint?: CheckpointRecord
@@ -63,7 +62,7 @@ export async function examineTree(
   // Packs first: a single znode overrides the pack's entry for its path.
   if (packed) {
     await faults.during('the packs', async () => {
-      for await (const [key, value] of entriesOf(database, packsOf(generation))) {
+      for await (const [key, value] of eachEntry(database, packsOf(generation))) {
         faults.check(`the pack of ${JSON.stringify(pathInKey(key).toString())}`, () => {
           const entries = decodeSnapshotChunk(value)
           if (entries[0]?.key !== pathInKey(key).toString()) throw new Error('stored under the wrong key')
@@ -81,7 +80,7 @@ export async function examineTree(
   ] as const
   for (const [kind, range, keyOf] of parts) {
     await faults.during(`the ${kind}s`, async () => {
-      for await (const [key, value] of entriesOf(database, range)) {
+      for await (const [key, value] of eachEntry(database, range)) {
         faults.check(nameOf(kind, key), () => {
           const entry = decodeTreeEntry(kind, value)
           if (!keyOf(generation, entry.key as string & SessionId).equals(key))
@@ -106,7 +105,7 @@ export async function examineTree(
   }
   await faults.during('the stale entries', async () => {
     for (const range of [journalRange, ...treeOutside(generation)]) {
-      for await (const _ of entriesOf(database, range)) found.leftovers++
+      for await (const _ of eachEntry(database, range)) found.leftovers++
     }
     found.leftovers -= found.journalChunks
   })
@@ -115,20 +114,6 @@ export async function examineTree(
   return {
     examination: { ...counted, checkpoint, faults },
     image: { zxid, time, digest, nodes, sessions: sessions.values() },
-  }
-}
-
-/** The entries of a range, as far as LevelDB can read them. */
-export async function* entriesOf(database: Database, range: KeyRange): AsyncGenerator<readonly [Buffer, Buffer]> {
-  const entries = database.iterator({ ...range, highWaterMarkBytes: 1 << 20, fillCache: false })
-  try {
-    for (;;) {
-      const slice = await entries.nextv(ENTRIES_PER_READ)
-      if (slice.length === 0) return
-      yield* slice
-    }
-  } finally {
-    await entries.close()
   }
 }
 

@@ -16,7 +16,7 @@ const WORTH = 4
 /** Changes in a range without a pack stay single below this size. */
 export const LONE_BYTES = 16 * 1024
 
-export interface PackRange {
+interface PackRange {
   /** Undefined before the first pack. */
   readonly pack: { readonly first: Buffer; readonly bytes: Buffer } | undefined
   /** The first path of the next pack, where the range ends. */

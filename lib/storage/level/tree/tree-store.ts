@@ -25,7 +25,7 @@ const PACK_FROM_BYTES = 8 * 1024 * 1024
 /** The share of `packBytes` that one sync of a received snapshot takes: 1 MiB by default. */
 const RECEIVED_AT_ONCE = 1 / 8
 
-export interface TreeStoreOptions {
+interface TreeStoreOptions {
   readonly packBytes?: number | undefined
   readonly now?: Now | undefined
 }
