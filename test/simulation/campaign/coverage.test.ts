@@ -33,7 +33,11 @@ describe('coverage of faults', function () {
       'synchronization leading',
       'broadcast leading',
     ])
-    expect(statesRequiredOf('rotSnapshot')).to.have.members(['synchronization following', 'synchronization observing'])
+    expect(statesRequiredOf('rotSnapshot')).to.have.members([
+      'election looking',
+      'synchronization following',
+      'synchronization observing',
+    ])
     expect(statesRequiredOf('rotMark')).to.deep.equal(['election down'])
   })
 
