@@ -35,7 +35,7 @@ export interface Listening {
   identify?(socket: Socket, raw: Socket | undefined): readonly string[] | undefined
 }
 
-export interface Dialing {
+interface Dialing {
   readonly address: string
   readonly event: 'connect' | 'secureConnect'
   readonly signal: AbortSignal
@@ -45,7 +45,7 @@ export interface Dialing {
 }
 
 /** For transports that send frames of their own first, or add bytes to the owners' frames. */
-export type Framing = Pick<StreamLinkOptions, 'greetingFrames' | 'overheadBytes'>
+type Framing = Pick<StreamLinkOptions, 'greetingFrames' | 'overheadBytes'>
 
 export class StreamSockets {
   readonly #framing: Framing

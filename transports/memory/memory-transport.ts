@@ -20,7 +20,7 @@ interface MemoryListener {
   forget(link: MemoryLink): void
 }
 
-/** The registry in which peers find each other by name. Opaque: make it with `memoryNetwork()` and give it to `memory()`. */
+/** The registry of peers by name. Opaque: make it with `memoryNetwork()` and give it to `memory()`. */
 export interface MemoryNetwork {
   /** For the transports: the listener of each name. */
   readonly listeners: Map<string, MemoryListener>

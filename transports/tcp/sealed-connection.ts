@@ -22,7 +22,7 @@ import { otherRole, type Role, type SessionKeys, type SharedSecret } from './sha
 
 const EXCHANGE_MS = 5_000
 
-export interface SealedConnectionOptions {
+interface SealedConnectionOptions {
   readonly secret: SharedSecret
   readonly role: Role
   /** Time limit of the exchange. @default 5000 */

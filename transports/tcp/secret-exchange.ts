@@ -33,7 +33,7 @@ export const EXCHANGE_FRAMES = 2
 
 const WRONG_SECRET = { health: 'wrong-secret' } as const
 
-export interface ExchangeStep {
+interface ExchangeStep {
   /** Send this frame. */
   readonly reply?: Uint8Array
   /** The other side has proven that it knows the secret. */

@@ -19,7 +19,7 @@ export interface Verdict {
 
 /**
  * @param accepted one of these names must be in the certificate. Undefined accepts every name.
- * @example judge(socket, ['10.0.0.2']) // { names: ['10.0.0.3'], refusal: '… does not speak for 10.0.0.2' }
+ * @example verifyCertificate(socket, ['10.0.0.2']) // { names: ['10.0.0.3'], refusal: '… does not speak for …' }
  */
 export function verifyCertificate(socket: TLSSocket, accepted: readonly string[] | undefined): Verdict {
   const certificate = socket.getPeerCertificate()

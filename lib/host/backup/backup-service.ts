@@ -19,7 +19,7 @@ export interface BackupCaller {
   readonly address: string | undefined
 }
 
-export interface BackupDependencies {
+interface BackupDependencies {
   readonly ensemble: string
   readonly clock: Clock
   readonly logger: Logger

@@ -27,7 +27,7 @@ export interface LogReplayDependencies {
 }
 
 /** `joined`: the subscription is live. `gone`: transactions are missing. `foreign`: `since` is another ensemble's. */
-export type ReplayEnd = 'joined' | 'gone' | 'foreign'
+type ReplayEnd = 'joined' | 'gone' | 'foreign'
 
 export class LogReplay {
   readonly #dependencies: LogReplayDependencies

@@ -26,7 +26,7 @@ import { isAfter, type Zxid } from '../../model/zxid.js'
 export const NO_SESSION = '0000000000000000' as SessionId
 
 /** `waiting`: for the core, or for a txn that this replica has not applied. `reading`: the log. */
-export type SubscriptionPhase = 'waiting' | 'reading' | 'live' | 'ended'
+type SubscriptionPhase = 'waiting' | 'reading' | 'live' | 'ended'
 
 export class Follower {
   phase: SubscriptionPhase = 'waiting'

@@ -21,7 +21,7 @@ import { type AppliedTxn, RecentTxns } from './recent-txns.js'
 import { Follower } from './subscription.js'
 import { appliedChanges, seenBy } from './txn-changes.js'
 
-export interface SubtreeFeedsDependencies extends Omit<LogReplayDependencies, 'applied'> {
+interface SubtreeFeedsDependencies extends Omit<LogReplayDependencies, 'applied'> {
   readonly replica: () => Replica
   readonly push: (input: Input) => void
   readonly access: Access

@@ -18,7 +18,7 @@ import { bytesOfData } from '../../model/tree/znode-data.js'
 import { sameZxid, ZERO, type Zxid } from '../../model/zxid.js'
 
 /** A change as recorded in the log, which names the replaced version but lacks its data. */
-export interface LoggedChange {
+interface LoggedChange {
   readonly kind: CommittedChange['kind']
   readonly path: string
   /** Undefined for `deleted`. */

@@ -18,7 +18,7 @@ import { formatZxid, isAfter, sameZxid, type Zxid } from '../../model/zxid.js'
 import type { ReplacedQuery, ZnodeHistory } from '../../storage/znode-history.js'
 import { NO_SESSION } from './subscription.js'
 
-export interface ZnodeHistoryServiceDependencies {
+interface ZnodeHistoryServiceDependencies {
   readonly store: () => ZnodeHistory
   readonly replica: () => Replica
   readonly access: Pick<Access, 'permits'>

@@ -18,7 +18,7 @@ import { type Answer, type PeerDescription, refused } from './messages.js'
 import { Survey } from './probe.js'
 import { waitLog } from './wait-log.js'
 
-export interface EntryKeeperDependencies {
+interface EntryKeeperDependencies {
   readonly host: MemberHost & { fail(code: 'DUPLICATE_PEER', message: string): void }
   readonly options: ExchangeDependencies & Pick<ResolvedPeerOptions, 'id' | 'random' | 'autopilot'>
   readonly admission: Admission

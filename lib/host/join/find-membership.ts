@@ -11,6 +11,7 @@ import type { Home } from '../../storage/home.js'
 import type { StorageIdentity } from '../../storage/storage.js'
 import { readMembersNote } from '../links/member-metadata.js'
 import { Redial } from '../links/redial.js'
+import { requireEnsemble } from '../log/recovery.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { Discover } from './discovery.js'
 import type { EarlierData } from './earlier-data.js'
@@ -23,7 +24,7 @@ import { refused, type SendRequest } from './messages.js'
 import { Survey } from './probe.js'
 import { waitLog } from './wait-log.js'
 
-export interface MembershipSearchDependencies {
+interface MembershipSearchDependencies {
   readonly options: ExchangeDependencies & Pick<ResolvedPeerOptions, 'join' | 'random'>
   readonly home: Home
   readonly listener: JoinListener
@@ -31,7 +32,7 @@ export interface MembershipSearchDependencies {
   readonly logger: Logger
 }
 
-export type StoredMembership = Required<StoredJoinState>
+type StoredMembership = Required<StoredJoinState>
 
 /** How long a restarting peer tries to verify that its id is still its own. */
 const RETURN_MS = 2000
@@ -78,10 +79,7 @@ export class SeatSearch {
     })
     const stored = text === undefined ? undefined : (JSON.parse(text) as StoredJoinState)
     const { ensemble } = identity ?? stored ?? options
-    if (ensemble !== options.ensemble) {
-      const whose = `the data directory belongs to the ensemble '${ensemble}', not to '${options.ensemble}'`
-      throw new ZooKeeperError('ENSEMBLE_MISMATCH', whose)
-    }
+    requireEnsemble(ensemble, options)
     const incarnation = (identity ?? stored)?.incarnation ?? Buffer.from(options.random.bytes(16)).toString('hex')
     return stored?.incarnation === incarnation ? stored : { ensemble, incarnation, pledges: {} }
   }

@@ -24,7 +24,7 @@ import {
 } from './messages.js'
 import { Survey, type View } from './probe.js'
 
-export interface JoiningPeerDependencies {
+interface JoiningPeerDependencies {
   readonly options: ExchangeDependencies & Pick<ResolvedPeerOptions, 'join'>
   readonly discover: Discover
   readonly state: JoinNote

@@ -16,7 +16,7 @@ import { EntryKeeper } from './entry-keeper.js'
 import { SeatSearch } from './find-membership.js'
 import { JoinListener } from './join-listener.js'
 
-export interface JoinDependencies {
+interface JoinDependencies {
   readonly home: () => Promise<Home>
   readonly lookUp: LookUp
   /** Opens a peer whose options have an id and a list. */

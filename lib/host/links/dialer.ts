@@ -14,7 +14,7 @@ import type { DialTarget } from './dial-targets.js'
 import type { LastError } from './link-errors.js'
 import { Redial } from './redial.js'
 
-export interface DialerDependencies extends Pick<ResolvedPeerOptions, 'clock' | 'random' | 'transport'> {
+interface DialerDependencies extends Pick<ResolvedPeerOptions, 'clock' | 'random' | 'transport'> {
   readonly address: string
   /** The minimum delay before the next attempt. */
   readonly waitMs: () => number

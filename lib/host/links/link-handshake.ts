@@ -61,7 +61,7 @@ export interface Dialled {
 /** Takes over a started connection, including its deadline and closing it. `frame` is valid during the call only. */
 export type JoinRequestHandler = (connection: Connection, frame: Uint8Array) => ConnectionHandlers
 
-export interface LinkHandshakeDependencies {
+interface LinkHandshakeDependencies {
   readonly options: Pick<ResolvedPeerOptions, 'id' | 'ensemble' | 'config' | 'clock' | 'protocol'>
   readonly incarnation: string
   readonly views: Pick<MembershipViews, 'required' | 'to' | 'take'>
@@ -107,11 +107,8 @@ export class LinkHandshake {
 
   start(): void {
     this.#cancelDeadline = this.#dependencies.options.clock.schedule(DEADLINE_MS, () => {
-      this.#fail(undefined, {
-        code: 'TRANSPORT_FAILED',
-        message: `no hello within ${DEADLINE_MS} ms`,
-        health: 'member-silent',
-      })
+      const message = `no hello within ${DEADLINE_MS} ms`
+      this.#fail(undefined, { code: 'TRANSPORT_FAILED', message, health: 'member-silent' })
     })
     this.#connection.start({
       frame: bytes => this.#stage.frame(bytes),

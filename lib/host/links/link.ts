@@ -13,7 +13,7 @@ import type { MembershipView } from '../../platform/transport/membership-view.js
 import type { Connection } from '../../platform/transport/transport.js'
 import { provesHost } from './link-errors.js'
 
-export interface LinkOptions {
+interface LinkOptions {
   readonly id: LinkId
   readonly peer: PeerId
   readonly incarnation: string
@@ -24,7 +24,7 @@ export interface LinkOptions {
   readonly queueBytesMax: number
 }
 
-export type PauseReason = 'congestion' | 'snapshot'
+type PauseReason = 'congestion' | 'snapshot'
 
 export class Link {
   readonly id: LinkId
@@ -166,17 +166,10 @@ export class Link {
     if (this.#pauses.delete(reason) && this.#pauses.size === 0 && this.#open) this.#connection.resume()
   }
 
-  /** Closes after the queued messages are sent. The connection then calls `closed`. */
-  close(): void {
-    this.#connection.close()
-  }
-
-  destroy(): void {
-    this.#connection.destroy()
-  }
-
-  onClosed(): void {
+  /** `close` sends the queued messages first, and `destroy` drops them. The connection then calls `closed`. */
+  end(how: 'close' | 'destroy'): void {
     this.#open = false
     this.onDrained()
+    this.#connection[how]()
   }
 }

@@ -272,10 +272,8 @@ export class Links {
   /** The only way a link ends. */
   #end(link: Link, error: LastError, how: 'close' | 'destroy', level: 'debug' | 'warn' = 'debug'): void {
     if (!link.open) return
-    link.onClosed()
     this.#links.delete(link.id)
-    if (how === 'close') link.close()
-    else link.destroy()
+    link.end(how)
     this.#neighbours.unlinked(link.peer, error, level)
     this.#dependencies.unlinked(link.peer, link.id)
     this.#maker.linkEnded(link)

@@ -24,7 +24,7 @@ export interface LinkState {
   readonly protocolHighest: number | undefined
 }
 
-export interface NeighboursDependencies {
+interface NeighboursDependencies {
   readonly options: { readonly id: PeerId }
   readonly logger: Logger
   /** Called when `state` has changed. */
@@ -35,8 +35,8 @@ const REPLACEMENTS_MAX = 5
 const WITHIN_MS = 10_000
 
 const DUPLICATE_WARNING =
-  `DUPLICATE_PEER: its live link was replaced ${REPLACEMENTS_MAX} times within ${WITHIN_MS / 1000} s. Two processes seem to run from ` +
-  'the same data, such as a volume and its clone: stop one of them'
+  `DUPLICATE_PEER: its live link was replaced ${REPLACEMENTS_MAX} times within ${WITHIN_MS / 1000} s. ` +
+  'Two processes seem to run from the same data, such as a volume and its clone: stop one of them'
 
 /**
  * Detects two processes that run as one peer from the same data, such as a cloned volume or machine. Their disks are

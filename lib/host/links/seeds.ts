@@ -7,7 +7,7 @@
 import type { Logger } from '../../platform/logger.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 
-export interface SeedsDependencies extends Pick<ResolvedPeerOptions, 'seeds' | 'clock'> {
+interface SeedsDependencies extends Pick<ResolvedPeerOptions, 'seeds' | 'clock'> {
   readonly logger: Logger
   /** Called when `addresses` was updated. */
   readonly found: () => void

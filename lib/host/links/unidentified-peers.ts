@@ -13,7 +13,7 @@ import type { Clock } from '../../platform/clock.js'
 import type { Logger } from '../../platform/logger.js'
 import { isMisconfigured, type LastError, type LinkError, lastErrorOf } from './link-errors.js'
 
-export interface UnidentifiedPeersDependencies {
+interface UnidentifiedPeersDependencies {
   readonly clock: Pick<Clock, 'now'>
   readonly logger: Logger
   /** The members that are expected to dial this peer and have no link, with their hosts. */

@@ -23,7 +23,7 @@ const QUIET_MS = 1000
 /** The share of `logBytes` after which a quiet peer takes a checkpoint. */
 const QUIET_DUE = 1 / 16
 
-export interface CheckpointerDependencies {
+interface CheckpointerDependencies {
   readonly clock: Pick<Clock, 'schedule'>
   readonly storage: Pick<Storage, 'checkpoint' | 'logBytesSinceCheckpoint'>
   readonly input: (input: Input) => void

@@ -17,7 +17,7 @@ const RECOVERY_FACTOR = 1.1
 const FREE_BYTES_MIN = 256 * 1024 * 1024
 const FREE_SHARE_MIN = 0.1
 
-export interface DiskSpaceDependencies {
+interface DiskSpaceDependencies {
   /** Undefined for a store that has no disk. */
   readonly freeBytes: (() => Promise<number>) | undefined
   /** Undefined for a store that does not know its volume's size. The volume is then assumed to be large. */

@@ -17,7 +17,7 @@ import { storageFailed } from './storage-failure.js'
 type HistoryEffect = Extract<Effect, { readonly kind: 'sendHistory' }>
 type SnapshotEffect = Extract<Effect, { readonly kind: 'sendSnapshot' }>
 
-export interface LogSenderDependencies {
+interface LogSenderDependencies {
   readonly storage: Pick<Storage, 'readHistory' | 'readSnapshot'>
   /** False when the caller should wait for `drained`. */
   readonly send: (link: LinkId, message: PeerMessage) => boolean

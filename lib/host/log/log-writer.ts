@@ -16,7 +16,7 @@ import { storageFailed } from './storage-failure.js'
 type Kind<K extends Effect['kind']> = Extract<Effect, { readonly kind: K }>
 export type LogOperation = Kind<'append'> | Kind<'truncate'> | Kind<'saveEpochs'> | Kind<'installSnapshot'>
 
-export interface LogWriterDependencies {
+interface LogWriterDependencies {
   readonly storage: Pick<Storage, 'append' | 'truncate' | 'saveEpochs' | 'endRepair'>
   /** Performs an installSnapshot. Resolves with its completion, which is either installed or aborted. */
   readonly installSnapshot: (effect: Kind<'installSnapshot'>) => Promise<Input>

@@ -32,12 +32,7 @@ export async function recover(storage: Storage, options: RecoveryOptions): Promi
     )
   }
   const { ensemble, peer } = recovered.identity
-  if (ensemble !== options.ensemble) {
-    throw new ZooKeeperError(
-      'ENSEMBLE_MISMATCH',
-      `the data directory belongs to the ensemble '${ensemble}', not to '${options.ensemble}'`,
-    )
-  }
+  requireEnsemble(ensemble, options)
   if (peer !== options.id) {
     throw new ZooKeeperError(
       'ENSEMBLE_MISMATCH',
@@ -47,6 +42,12 @@ export async function recover(storage: Storage, options: RecoveryOptions): Promi
   }
   requireOthers(recovered, options)
   return recovered
+}
+
+/** Throws ENSEMBLE_MISMATCH unless the ensemble of a data directory is the one in the options. */
+export function requireEnsemble(found: string, { ensemble }: Pick<RecoveryOptions, 'ensemble'>): void {
+  const why = `the data directory belongs to the ensemble '${found}', not to '${ensemble}'`
+  if (found !== ensemble) throw new ZooKeeperError('ENSEMBLE_MISMATCH', why)
 }
 
 /**

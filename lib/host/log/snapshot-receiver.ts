@@ -22,7 +22,7 @@ interface Stream {
   wake: (() => void) | undefined
 }
 
-export interface SnapshotReceiverDependencies {
+interface SnapshotReceiverDependencies {
   readonly storage: Pick<Storage, 'installSnapshot'>
   /** Resolves when no checkpoint is in progress. A checkpoint and an installation never overlap. */
   readonly checkpointSettled: () => Promise<void>

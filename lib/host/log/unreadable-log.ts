@@ -9,7 +9,7 @@ import type { Logger } from '../../platform/logger.js'
 import type { LostHistory, Recovered, Storage } from '../../storage/storage.js'
 import type { Symptoms } from '../status/recent-events.js'
 
-export interface LostHistoryDependencies {
+interface LostHistoryDependencies {
   readonly storage: Pick<Storage, 'onHistoryLost'>
   readonly logger: Logger
   readonly symptoms?: Pick<Symptoms, 'historyLost'>

@@ -14,7 +14,7 @@ import type { Znode } from '../../model/tree/znode.js'
 import type { Zxid } from '../../model/zxid.js'
 import type { SnapshotReader } from '../../storage/storage.js'
 
-export type StateEntry =
+type StateEntry =
   | { readonly kind: 'node'; readonly path: string; readonly znode: Znode }
   | { readonly kind: 'session'; readonly session: SessionId; readonly timeoutMs: number }
 

@@ -27,7 +27,7 @@ export function writeFrameHeader(target: Uint8Array, offset: number, length: num
   target[offset + 3] = length
 }
 
-export interface FrameLimits {
+interface FrameLimits {
   /** The limit until `established()`. @default FIRST_FRAME_BYTES_MAX (4 KiB) */
   readonly firstFrameBytesMax?: number
   /** @default FRAME_BYTES_MAX (4 MiB) */

@@ -51,11 +51,11 @@ export const refusalCodes = [
 ] as const satisfies readonly (typeof ownCodes)[number][]
 export type RefusalCode = (typeof refusalCodes)[number]
 
-export type HelloCheck =
+type HelloCheck =
   | { readonly accepted: true; readonly protocol: number }
   | { readonly accepted: false; readonly code: RefusalCode; readonly reason: string }
 
-export interface HelloCheckOptions {
+interface HelloCheckOptions {
   /**
    * Whether a different member list is a reason to refuse. False while only one side may know of a reconfiguration.
    * @default true
@@ -68,8 +68,8 @@ export interface HelloCheckOptions {
  *
  * @param expected the peer that was dialled. Undefined on the accepting side.
  * @example
- * const judgement = checkHello(own, decodeHello(firstFrame), expected)
- * if (!judgement.accepted) connection.send([encodeRefusal(judgement)])
+ * const check = checkHello(own, decodeHello(firstFrame), expected)
+ * if (!check.accepted) connection.send([encodeRefusal(check)])
  */
 export function checkHello(own: Hello, theirs: Hello, expected?: PeerId, options: HelloCheckOptions = {}): HelloCheck {
   const protocol = Math.min(own.protocolHighest, theirs.protocolHighest)
