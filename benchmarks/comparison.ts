@@ -5,7 +5,7 @@ import { Contest, type ContestOptions } from './contest.js'
 import { hardware } from './machine.js'
 import type { Figure, Question } from './question.js'
 import { warmUp } from './questions/calls.js'
-import { judge, peersAhead } from './report/goals.js'
+import { checkGoals, peersAhead } from './report/goals.js'
 import { pageOf, type Report } from './report/page.js'
 import { progressLine } from './report/progress.js'
 import { tableOf, verdictsOf } from './report/table.js'
@@ -51,7 +51,7 @@ export async function compare(questions: readonly Question[], options: Compariso
     report.machine,
     [...programs, ...report.absent].join(' · '),
     tableOf(figures),
-    verdictsOf(judge(figures)),
+    verdictsOf(checkGoals(figures)),
     peersAhead(figures).join('\n'),
   ]
   console.log(said.filter(text => text !== '').join('\n\n'))

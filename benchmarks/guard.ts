@@ -48,9 +48,9 @@ async function compare({ commit, why }: Landing): Promise<boolean> {
     const ratios = await costRatios(starts, scratch)
     console.log(`CPU time of the servers for one operation, in ms; a regression is a ratio above ${RATIO_MAX}`)
     console.log(costTable(['before', 'now'], ratios))
-    const dearer = ratios.filter(({ low }) => low > RATIO_MAX).map(({ operation }) => operation)
-    if (dearer.length > 0) console.log(`dearer: ${dearer.join(', ')}`)
-    return dearer.length === 0
+    const regressed = ratios.filter(({ low }) => low > RATIO_MAX).map(({ operation }) => operation)
+    if (regressed.length > 0) console.log(`regressed: ${regressed.join(', ')}`)
+    return regressed.length === 0
   } finally {
     await removeFolder(scratch)
   }

@@ -1,7 +1,7 @@
 /** The types of a benchmark question and of its results. Each question is one file below questions/. */
 import type { Contest } from './contest.js'
 
-/** `vivarium` is its client port, loaded as ZooKeeper is. `embedded` is the same ensemble, loaded inside its members. */
+/** `vivarium` is its client port, loaded as ZooKeeper is. `embedded` is that ensemble, loaded inside its members. */
 export const SERVERS = ['vivarium', 'embedded', 'ZooKeeper', 'etcd'] as const
 /** vivarium's `connect()`, and the packages `node-zookeeper-client` and `zookeeper`. */
 export const LIBRARIES = ['connect', 'node-zookeeper-client', 'zookeeper-native'] as const

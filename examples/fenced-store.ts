@@ -21,13 +21,13 @@ const ensemble = await openEnsemble(3, { seed: 1 }) // three members on virtual 
 
 const first = await new Lock(await ensemble.client(1), '/locks/report').acquire()
 first.signal.throwIfAborted() // it holds the lock
-const underWay = new Promise(arrived => ensemble.clockOf(1).schedule(5, () => arrived('by the first holder')))
+const inFlight = new Promise(arrived => ensemble.clockOf(1).schedule(5, () => arrived('by the first holder')))
 ensemble.pause(1) // as a garbage collection does, or a blocked event loop
 
 const second = await new Lock(await ensemble.client(2), '/locks/report').acquire()
 store.write('by the second holder', second.fence)
 
 ensemble.resume(1)
-store.write(String(await ensemble.run(underWay)), first.fence)
+store.write(String(await ensemble.run(inFlight)), first.fence)
 console.log('the first holder knows:', first.signal.aborted)
 await ensemble.close()

@@ -34,10 +34,10 @@ export async function startEtcd(directory: string, shape: Shape, folder?: string
   for (const server of all) start(server)
   const leader = () =>
     eventually(async () => {
-      const told = await Promise.all(hosts.map(status))
-      const leaders = new Set(told.map(each => each.leader))
-      return leaders.size === 1 && told[0]!.leader !== undefined
-        ? told.findIndex(each => each.header.member_id === each.leader)
+      const statuses = await Promise.all(hosts.map(status))
+      const leaders = new Set(statuses.map(each => each.leader))
+      return leaders.size === 1 && statuses[0]!.leader !== undefined
+        ? statuses.findIndex(each => each.header.member_id === each.leader)
         : undefined
     })
   await leader()

@@ -2,11 +2,11 @@
 import { Peer } from '../../lib/index.js'
 import { tcp } from '../../transports/tcp/index.js'
 import type { MemberJob } from '../load/embedded/embedded.js'
-import type { Answer, MemberConfig, Standing } from './vivarium.js'
+import type { Answer, MemberConfig, MemberStatus } from './vivarium.js'
 
 const { id, dataDir, ports, voters, clientPort, options } = JSON.parse(process.argv[2]!) as MemberConfig
 // The callback swallows the error of a send after the harness has exited.
-const tell = (message: Standing | Answer) => process.connected && process.send!(message, () => {})
+const send = (message: MemberStatus | Answer) => process.connected && process.send!(message, () => {})
 
 const peer = await Peer.open({
   ...options,
@@ -27,7 +27,7 @@ const peer = await Peer.open({
     sessionlessMax: 0,
   },
 })
-peer.status$.subscribe(({ role, serving }) => tell({ kind: 'standing', role, serving }))
+peer.status$.subscribe(({ role, serving }) => send({ kind: 'status', role, serving }))
 process.on('disconnect', () => void peer.close())
 // The harness has ended while the peer opened.
 if (!process.connected) void peer.close()
@@ -35,7 +35,7 @@ process.on('message', async (job: MemberJob) => {
   // Loaded only now, so that the loads are no part of a timed start.
   const { runInMember } = await import('../load/embedded/embedded.js')
   runInMember(peer, job).then(
-    result => tell({ kind: 'result', result }),
-    error => tell({ kind: 'error', error: String(error) }),
+    result => send({ kind: 'result', result }),
+    error => send({ kind: 'error', error: String(error) }),
   )
 })

@@ -34,8 +34,8 @@ export interface VivariumOptions {
 }
 
 /** The messages that a member sends unprompted. */
-export interface Standing {
-  readonly kind: 'standing'
+export interface MemberStatus {
+  readonly kind: 'status'
   readonly role: string
   readonly serving: boolean
 }
@@ -47,7 +47,7 @@ export type Answer =
 
 interface Member {
   readonly child: ChildProcess
-  standing: Standing | undefined
+  status: MemberStatus | undefined
 }
 
 export interface VivariumEnsemble extends Ensemble {
@@ -63,28 +63,28 @@ export async function startVivarium(
   const all = serversOf(shape)
   const ports = await freePorts(2 * all.length)
   const members = new Map<number, Member>()
-  const told: (() => void)[] = []
+  const listeners: (() => void)[] = []
   const dataDir = (server: number) => join(directory, String(server))
   const start = (server: number): number => {
     const at = monotonicMs()
     const clientPort = ports[server]!
     const config = { options, id: server + 1, dataDir: dataDir(server), ports: ports.slice(all.length), clientPort }
     const child = startMember(program, { ...config, voters: shape.voters })
-    const member: Member = { child, standing: undefined }
+    const member: Member = { child, status: undefined }
     members.set(server, member)
-    child.on('message', (message: Standing | Answer) => {
-      if (message.kind !== 'standing') return
-      member.standing = message
-      for (const listener of told.splice(0)) listener()
+    child.on('message', (message: MemberStatus | Answer) => {
+      if (message.kind !== 'status') return
+      member.status = message
+      for (const listener of listeners.splice(0)) listener()
     })
     return at
   }
-  const whole = () => all.every(server => members.get(server)?.standing?.serving)
+  const whole = () => all.every(server => members.get(server)?.status?.serving)
   const leader = async (): Promise<number> => {
     for (;;) {
-      const found = all.find(server => members.get(server)?.standing?.role === 'leading')
+      const found = all.find(server => members.get(server)?.status?.role === 'leading')
       if (whole() && found !== undefined) return found
-      await new Promise<void>(resolve => told.push(resolve))
+      await new Promise<void>(resolve => listeners.push(resolve))
     }
   }
   const pid = (server: number) => members.get(server)!.child.pid!
@@ -136,8 +136,8 @@ function startMember(program: string, config: MemberConfig): ChildProcess {
 function answerOf<T>(child: ChildProcess, job: MemberJob): Promise<T> {
   return new Promise((resolve, reject) => {
     const gone = () => reject(new Error('the member ended'))
-    const hear = (message: Standing | Answer) => {
-      if (message.kind === 'standing') return
+    const hear = (message: MemberStatus | Answer) => {
+      if (message.kind === 'status') return
       child.off('message', hear)
       child.off('exit', gone)
       if (message.kind === 'error') reject(new Error(message.error))

@@ -45,9 +45,9 @@ export async function startZooKeeper(directory: string, shape: Shape, folder?: s
   const modes = () => Promise.all(hosts.map(async host => /Mode: (\w+)/.exec(await srvr(host))?.[1]))
   const leader = () =>
     eventually(async () => {
-      const told = await modes()
-      const leads = told.findIndex(mode => mode === 'leader' || mode === 'standalone')
-      return leads >= 0 && !told.includes(undefined) ? leads : undefined
+      const reported = await modes()
+      const leads = reported.findIndex(mode => mode === 'leader' || mode === 'standalone')
+      return leads >= 0 && !reported.includes(undefined) ? leads : undefined
     })
   await leader()
   return {

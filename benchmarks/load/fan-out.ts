@@ -28,23 +28,23 @@ export async function fanOut({ hosts, watchers, changes, pids }: FanOut): Promis
   const writer = await Session.open(hosts[0]!)
   await writer.call(create(PATH, new Uint8Array(100)), NODE_EXISTS)
   const sessions = await openSessions(hosts, watchers)
-  let told = 0
-  let allTold = () => {}
+  let notified = 0
+  let allNotified = () => {}
   for (const session of sessions) {
     session.onEvent = () => {
-      told++
-      if (told === watchers) allTold()
+      notified++
+      if (notified === watchers) allNotified()
     }
   }
   const last: number[] = []
   let cpu = 0
   let own = 0
   for (let change = 0; change < changes; change++) {
-    told = 0
+    notified = 0
     await Promise.all(sessions.map(session => session.call(sync(PATH))))
     await Promise.all(sessions.map(session => session.call(get(PATH, true))))
     const done = new Promise<void>(resolve => {
-      allTold = resolve
+      allNotified = resolve
     })
     const before = cpuMs(pids)
     const ownBefore = process.cpuUsage()

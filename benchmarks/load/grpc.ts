@@ -55,10 +55,10 @@ export class GrpcConnection {
     let count = 0
     let rest: Buffer = Buffer.alloc(0)
     let ended = false
-    let told = () => {}
+    let wake = () => {}
     const end = () => {
       ended = true
-      told()
+      wake()
     }
     stream.on('error', end)
     stream.on('close', end)
@@ -70,7 +70,7 @@ export class GrpcConnection {
         count++
       }
       rest = rest.subarray(at)
-      told()
+      wake()
     })
     return {
       send: message => void stream.write(grpcMessage(message)),
@@ -78,7 +78,7 @@ export class GrpcConnection {
         while (count < wanted) {
           if (ended) throw new Error(`${method} ended after ${count} answers`)
           await new Promise<void>(resolve => {
-            told = resolve
+            wake = resolve
           })
         }
       },

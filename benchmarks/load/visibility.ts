@@ -33,6 +33,6 @@ export async function visibility({ hosts, writes }: Visibility): Promise<readonl
 /** The body of an answer is the data's length, then the data. */
 async function untilSeen(reader: Session, read: Buffer, write: number): Promise<void> {
   while ((await reader.call(read)).readInt32BE(4) !== write) {
-    // The next answer tells.
+    // The next answer shows it.
   }
 }

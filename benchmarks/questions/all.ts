@@ -27,7 +27,7 @@ import { mixed } from './mixed.js'
 import { multi } from './multi.js'
 import { reads } from './reads.js'
 import { sessions } from './sessions.js'
-import { stations } from './stages.js'
+import { stages } from './stages.js'
 import { visibility } from './visibility.js'
 import { watches } from './watches.js'
 import { writes } from './writes.js'
@@ -62,6 +62,6 @@ export const questions: readonly Question[] = [
   history,
   counting,
   instruments,
-  stations,
+  stages,
   soak,
 ]

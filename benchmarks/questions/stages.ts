@@ -3,16 +3,16 @@
  * The profiler changes how code is compiled, so it gets an ensemble of its own.
  */
 import { Contest } from '../contest.js'
-import { STATIONS } from '../load/embedded/stages.js'
+import { STAGES } from '../load/embedded/stages.js'
 import type { Question } from '../question.js'
 
 const CALLS = { kind: 'calls', operation: 'set', bytes: 100, inFlight: 512, warmMs: 5000 } as const
 
-export const stations: Question = {
+export const stages: Question = {
   name: 'stations',
   title: 'Where does the CPU time of a write go?',
   async ask({ options }) {
-    const what = `set, ${CALLS.inFlight} in flight: the servers' main threads by station`
+    const what = `set, ${CALLS.inFlight} in flight: the servers' main threads by stage`
     options.progress(what)
     const contest = await Contest.open({ ...options, alone: true })
     try {
@@ -20,11 +20,11 @@ export const stations: Question = {
       const ms = options.ms * options.rounds
       const [, ...members] = await Promise.all([
         contest.generate({ ...CALLS, hosts, pids: pids(), ms }),
-        ...hosts.map((_, server) => embedded(server, { kind: 'stations', afterMs: CALLS.warmMs, ms })),
+        ...hosts.map((_, server) => embedded(server, { kind: 'stages', afterMs: CALLS.warmMs, ms })),
       ])
       const samplesOf = (name: string) => members.reduce((sum, samples) => sum + samples.get(name)!, 0)
-      const total = STATIONS.reduce((sum, name) => sum + samplesOf(name), 0)
-      const parts = STATIONS.map(name => ({ name, value: (100 * samplesOf(name)) / total }))
+      const total = STAGES.reduce((sum, name) => sum + samplesOf(name), 0)
+      const parts = STAGES.map(name => ({ name, value: (100 * samplesOf(name)) / total }))
       return [{ id: 'stations', what, who: 'vivarium', unit: '%', better: 'lower', rounds: [100], parts }]
     } finally {
       await contest.close()

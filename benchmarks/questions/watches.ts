@@ -7,11 +7,11 @@ const CHANGES = 10
 
 export const watches: Question = {
   name: 'watches',
-  title: 'How long until the last of many watchers has been told of a change?',
+  title: 'How long until the last of many watchers has been notified of a change?',
   async ask(contest) {
     const figures: Figure[] = []
     for (const watchers of contest.options.full ? [1, 100, 1000, 10_000] : [1000]) {
-      const what = `one change to ${watchers.toLocaleString('en')} watchers on three servers, last one told`
+      const what = `one change to ${watchers.toLocaleString('en')} watchers on three servers, last one notified`
       const turns = new Map<Contestant, () => Promise<FanOutResult>>()
       for (const [who, ensemble] of contest.speakers) {
         const { hosts } = ensemble
@@ -29,7 +29,7 @@ export const watches: Question = {
           rounds: rounds.map(({ last }) => median(last)),
           serverCpuMs: rounds.map(({ serverCpuMs }) => serverCpuMs),
           loadCpuMs: rounds.map(({ loadCpuMs }) => loadCpuMs),
-          at: { curve: 'one change, last watcher told', axis: 'watchers', x: watchers },
+          at: { curve: 'one change, last watcher notified', axis: 'watchers', x: watchers },
         })
       }
     }

@@ -58,7 +58,7 @@ export interface Verdict {
 const MEDIAN_AT = QUANTILES.indexOf(0.5)
 
 /** One verdict for each goal whose figure was measured. */
-export function judge(figures: readonly Figure[], all: readonly Goal[] = goals): Verdict[] {
+export function checkGoals(figures: readonly Figure[], all: readonly Goal[] = goals): Verdict[] {
   return all.flatMap(goal => {
     const own = figures.find(({ id, who }) => id === goal.figure && who === goal.who)
     return own === undefined ? [] : [verdict(goal, own, peersOf(figures, goal.figure))]

@@ -1,7 +1,7 @@
 /** The report as one HTML page that needs no other file: verdicts, plots, and all figures. */
 import { CONTESTANTS, type Contestant, type Figure, QUANTILES } from '../question.js'
 import { median } from '../statistics.js'
-import { judge, peersAhead, type Verdict } from './goals.js'
+import { checkGoals, peersAhead, type Verdict } from './goals.js'
 import { asText, type Bar, bars, lines, type Series } from './plots.js'
 import { style } from './style.js'
 import { cpuText, readable } from './table.js'
@@ -39,7 +39,7 @@ export function pageOf(report: Report): string {
 <ul class="legend">${CONTESTANTS.filter(who => figures.some(figure => figure.who === who))
     .map(who => `<li class="${who}">${who}</li>`)
     .join('')}</ul>
-${verdictTable(judge(figures))}
+${verdictTable(checkGoals(figures))}
 ${peersAhead(figures)
   .map(line => `<p>${asText(line)}</p>`)
   .join('')}

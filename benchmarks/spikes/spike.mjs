@@ -35,7 +35,7 @@ function print(results) {
 
 const short = n => (Math.abs(n) >= 100 ? Math.round(n).toLocaleString('en') : String(Number(n.toPrecision(3))))
 
-/** Median nanoseconds for one `body(i)`, which does `per` things: wall clock, and CPU of all threads with GC and JIT. */
+/** Median nanoseconds for one `body(i)`, which does `per` things: wall clock, and CPU of all threads (GC, JIT). */
 export function nanoseconds(body, { per = 1, calls = 1000, slice = 60, slices = 5 } = {}) {
   let i = 0
   const run = ms => {

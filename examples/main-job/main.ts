@@ -61,8 +61,8 @@ class Supervisor {
       for (const child of this.#children.values()) child.kill('SIGKILL')
     }, END_LIMIT_MS)
     const children = [...this.#children.values()]
-    await Promise.all(children.map(child => told(child, { kind: 'leave' }, 'left')))
-    await Promise.all(children.map(child => told(child, { kind: 'close' }, undefined)))
+    await Promise.all(children.map(child => request(child, { kind: 'leave' }, 'left')))
+    await Promise.all(children.map(child => request(child, { kind: 'close' }, undefined)))
     clearTimeout(limit)
     clearInterval(this.#alive)
     if (process.stdin.isTTY) {
@@ -154,7 +154,7 @@ class Supervisor {
 }
 
 /** Sends a message to a child and waits for its answer, or for its exit. */
-function told(child: ChildProcess, message: ToMember, answer: FromMember['kind'] | undefined): Promise<void> {
+function request(child: ChildProcess, message: ToMember, answer: FromMember['kind'] | undefined): Promise<void> {
   return new Promise(resolve => {
     if (!child.connected) return resolve()
     child.once('exit', () => resolve())

@@ -18,8 +18,8 @@ import { type FromMember, MEMBER_IDS, type ToMember } from './protocol.js'
 
 const id = Number(process.argv[2])
 const { dataDir, basePort, configDir } = JSON.parse(process.argv[3]!) as JobOptions
-const tell = (message: FromMember) => process.connected && process.send?.(message)
-const say = (text: string) => tell({ kind: 'line', text })
+const send = (message: FromMember) => process.connected && process.send?.(message)
+const say = (text: string) => send({ kind: 'line', text })
 
 const leaving = new AbortController()
 let peer: Peer | undefined
@@ -29,7 +29,7 @@ let session: Promise<void> = Promise.resolve()
 process.on('SIGINT', () => {})
 process.on('disconnect', () => void end())
 process.on('message', (message: ToMember) => {
-  if (message.kind === 'leave') void leave().then(() => tell({ kind: 'left' }))
+  if (message.kind === 'leave') void leave().then(() => send({ kind: 'left' }))
   else void end()
 })
 const begun = begin()
@@ -48,7 +48,7 @@ async function begin(): Promise<void> {
     return process.disconnect()
   }
   const opened = peer
-  const report = () => tell({ kind: 'status', status: statusOf(opened) })
+  const report = () => send({ kind: 'status', status: statusOf(opened) })
   const reporter = setInterval(report, 250)
   peer.status$.subscribe({ next: report, complete: () => clearInterval(reporter) })
   if (!leaving.signal.aborted) session = live(opened)

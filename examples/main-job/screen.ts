@@ -12,7 +12,7 @@ export class Screen {
   readonly #out: NodeJS.WriteStream
   #status: readonly StatusLine[] = []
   #drawn = 0
-  #told: readonly string[] = []
+  #printed: readonly string[] = []
 
   constructor(out: NodeJS.WriteStream) {
     this.#out = out
@@ -31,9 +31,9 @@ export class Screen {
       this.#draw()
       return
     }
-    const told = this.#told
-    this.#told = lines.map(line => line.news)
-    for (const [index, { text, news }] of lines.entries()) if (news !== told[index]) this.line(text)
+    const printed = this.#printed
+    this.#printed = lines.map(line => line.news)
+    for (const [index, { text, news }] of lines.entries()) if (news !== printed[index]) this.line(text)
   }
 
   /** Removes the status. Later calls print lines only. */

@@ -31,8 +31,8 @@ describe('the tables of docs/errors.md', () => {
   })
 
   it('have every code that an application can meet', () => {
-    const told = new Set(rows.map(({ code }) => code))
-    expect([...codesMade()].filter(code => !told.has(code))).to.deep.equal([])
+    const documented = new Set(rows.map(({ code }) => code))
+    expect([...codesMade()].filter(code => !documented.has(code))).to.deep.equal([])
   })
 
   it('have no unused code, and none twice', () => {

@@ -25,7 +25,7 @@ describe('the example feature-flags', function () {
     (await fetch(`${url}/flags/${flag}`, { method: 'PUT', body })).status
 
   /** Reads events until one has this text. */
-  async function told(url: string, text: string): Promise<void> {
+  async function untilEvent(url: string, text: string): Promise<void> {
     const aborted = new AbortController()
     const { body } = await fetch(`${url}/flags`, { signal: aborted.signal })
     let seen = ''
@@ -38,7 +38,7 @@ describe('the example feature-flags', function () {
 
   it('an edit at one instance takes effect at all of them', async () => {
     expect(await (await fetch(`${urls[0]}/checkout`)).text()).to.equal('the old checkout')
-    const others = urls.map(url => told(url, '"new-checkout":true'))
+    const others = urls.map(url => untilEvent(url, '"new-checkout":true'))
     expect(await put(urls[1]!, 'new-checkout', 'true')).to.equal(200)
     await Promise.all(others)
     for (const url of urls) expect(await (await fetch(`${url}/checkout`)).text()).to.equal('the new checkout')
@@ -59,7 +59,7 @@ describe('the example feature-flags', function () {
     await page.shows('dark: off')
     await put(urls[2]!, 'dark', 'true')
     await page.shows('dark: on')
-    const other = told(urls[1]!, '"dark":false')
+    const other = untilEvent(urls[1]!, '"dark":false')
     await page.evaluate(`[...document.querySelectorAll('li')].find(flag => flag.innerText === 'dark: on').click()`)
     await Promise.all([other, page.shows('dark: off')])
   })

@@ -35,7 +35,7 @@ function boundsOf({ bounds }: Row): [number, number] | undefined {
   return low === undefined || high === undefined ? undefined : [low, high]
 }
 
-function complaintsOf(make: () => unknown): string | undefined {
+function errorOf(make: () => unknown): string | undefined {
   try {
     make()
     return undefined
@@ -45,15 +45,15 @@ function complaintsOf(make: () => unknown): string | undefined {
   }
 }
 
-const complaintsOfPeer = (options: object) =>
-  complaintsOf(() => resolvePeerOptions({ id: 1, dataDir: ':memory:', ...options } as PeerOptions))
+const errorOfPeer = (options: object) =>
+  errorOf(() => resolvePeerOptions({ id: 1, dataDir: ':memory:', ...options } as PeerOptions))
 
 describe('the tables of docs/options.md: Peer.open', () => {
   const rows = optionsUnder('## `Peer.open(options)`')
 
   it('have every option, and no other', () => {
     const named = rows.map(({ name }) => name)
-    expect(named.filter(name => complaintsOfPeer({ [name]: Symbol() })?.includes('is not an option'))).to.deep.equal([])
+    expect(named.filter(name => errorOfPeer({ [name]: Symbol() })?.includes('is not an option'))).to.deep.equal([])
     const {
       protocol,
       config,
@@ -87,27 +87,27 @@ describe('the tables of docs/options.md: Peer.open', () => {
     it(`${row.name} is from ${row.bounds}`, () => {
       // Only validation errors about the number itself count. Set alone, a session timeout or notification time may
       // also conflict with the default of the other.
-      const wrong = (value: number) => complaintsOfPeer({ [row.name]: value })?.includes(`${row.name} must be`) ?? false
+      const wrong = (value: number) => errorOfPeer({ [row.name]: value })?.includes(`${row.name} must be`) ?? false
       expect([low - 1, low, high, high + 1].map(wrong)).to.deep.equal([true, false, false, true])
     })
   }
 
   it('ensemble has 1 to 255 bytes', () => {
     expect(rows.find(({ name }) => name === 'ensemble')?.bounds).to.equal('1 … 255 bytes')
-    const wrong = (ensemble: string) => complaintsOfPeer({ ensemble }) !== undefined
+    const wrong = (ensemble: string) => errorOfPeer({ ensemble }) !== undefined
     expect(['', 'é', 'é'.repeat(127), 'é'.repeat(128)].map(wrong)).to.deep.equal([true, false, false, true])
   })
 
   it('have the defaults', () => {
     const { protocol, ...resolved } = resolvePeerOptions({ id: 1, dataDir: ':memory:' })
     const actual = new Map(Object.entries({ ...resolved, ...protocol }))
-    const told = rows.flatMap(({ name, byDefault }) => {
+    const documented = rows.flatMap(({ name, byDefault }) => {
       const ticks = /^(\d+) × `tickMs`$/.exec(byDefault)
       const value = ticks === null ? numberIn(byDefault) : Number(ticks[1]) * protocol.tickMs
       return value === undefined ? [] : [[name, value] as const]
     })
-    expect(told.length).to.be.above(10)
-    for (const [name, value] of told) expect(actual.get(name), name).to.equal(value)
+    expect(documented.length).to.be.above(10)
+    for (const [name, value] of documented) expect(actual.get(name), name).to.equal(value)
   })
 })
 
@@ -117,9 +117,9 @@ describe('the tables of docs/options.md: clientPort', () => {
   const port = rows.filter(row => !admin.some(({ name, last }) => name === row.name && last === row.last))
 
   it('have every option, with its default', () => {
-    const complaints: string[] = []
-    const resolved = new Map(Object.entries(resolveClientPort(0, complaints, false) ?? {}))
-    expect(complaints).to.deep.equal([])
+    const errors: string[] = []
+    const resolved = new Map(Object.entries(resolveClientPort(0, errors, false) ?? {}))
+    expect(errors).to.deep.equal([])
     expect(port.map(({ name }) => name).sort()).to.deep.equal([...resolved.keys()].sort())
     for (const { name, byDefault } of port)
       if (numberIn(byDefault) !== undefined) expect(numberIn(byDefault), name).to.equal(resolved.get(name))
@@ -136,9 +136,9 @@ describe('the tables of docs/options.md: clientPort', () => {
   })
 
   it('have every option of adminServer, with its default', () => {
-    const complaints: string[] = []
-    const resolved = new Map(Object.entries(resolveAdminServer(0, complaints) ?? {}))
-    expect(complaints).to.deep.equal([])
+    const errors: string[] = []
+    const resolved = new Map(Object.entries(resolveAdminServer(0, errors) ?? {}))
+    expect(errors).to.deep.equal([])
     expect(admin.map(({ name }) => name).sort()).to.deep.equal([...resolved.keys()].sort())
     for (const { name, byDefault } of admin) {
       if (byDefault === 'required') continue
@@ -151,11 +151,11 @@ describe('the tables of docs/options.md: clientPort', () => {
   it("have ZooKeeper's names as a configuration file knows them", () => {
     const isKnown = (key: string): boolean => {
       const text = `dataDir=:memory:\nclientPort=0\n${key}=1\n`
-      const complaints = complaintsOf(() => {
+      const errors = errorOf(() => {
         const { warnings } = readZooCfg(text, () => undefined, String)
         if (warnings.some(warning => warning.startsWith(`${key}: has no meaning`))) throw new Error(key)
       })
-      return complaints === undefined || complaints.includes(key)
+      return errors === undefined || errors.includes(key)
     }
     const keys = rows.map(({ last }) => bare(last)).filter(key => key !== '')
     expect(keys.length).to.be.above(25)
@@ -179,8 +179,7 @@ describe('the tables of docs/options.md: clients and transports', () => {
   it('have the options of tcp', () => {
     const rows = optionsUnder('## `tcp(options)`')
     const unknown = (name: string) =>
-      complaintsOf(() => resolveTcpOptions({ [name]: 1 } as unknown as TcpOptions))?.includes('is not an option') ??
-      false
+      errorOf(() => resolveTcpOptions({ [name]: 1 } as unknown as TcpOptions))?.includes('is not an option') ?? false
     expect(rows.map(({ name }) => name)).to.deep.equal(['port', 'host', 'advertise', 'tls', 'secret', 'insecure'])
     expect(rows.filter(({ name }) => unknown(name))).to.deep.equal([])
     expect(unknown('prot')).to.equal(true)

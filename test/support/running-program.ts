@@ -46,7 +46,7 @@ export class RunningProgram {
     for (const stream of [this.#child.stdout, this.#child.stderr]) {
       createInterface({ input: stream! }).on('line', line => {
         this.lines.push(line)
-        this.#tell()
+        this.#notify()
       })
     }
     this.ended = new Promise((resolve, reject) => {
@@ -54,7 +54,7 @@ export class RunningProgram {
       this.#child.on('close', (code, signal) => {
         this.#end = { code, signal }
         resolve(this.#end)
-        this.#tell()
+        this.#notify()
       })
     })
   }
@@ -108,7 +108,7 @@ export class RunningProgram {
     await this.ended
   }
 
-  #tell(): void {
+  #notify(): void {
     for (const listener of [...this.#listeners]) listener()
   }
 

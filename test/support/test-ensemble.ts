@@ -88,7 +88,7 @@ export class TestEnsemble {
 
   get leader(): number {
     for (const [id, peer] of this.peers) if (peer.status.role === 'leading') return id
-    throw new Error('nobody leads')
+    throw new Error('there is no leader')
   }
 
   get followers(): number[] {

@@ -10,14 +10,14 @@ import { type FeedReplay, feedReplay } from './feed-replay.js'
 import { liveBytes } from './live-bytes.js'
 import { type LocalLoad, type LocalReads, localReads } from './local-reads.js'
 import {
+  type MirrorDelivery,
   type MirrorReads,
   type MirrorSubscribers,
-  type MirrorTelling,
   mirrorReads,
   mirrorSubscribers,
 } from './mirrors.js'
 import { type Observables, observables } from './observables.js'
-import type { Stations } from './stages.js'
+import type { Stages } from './stages.js'
 
 export type MemberJob =
   | EmbeddedCalls
@@ -26,7 +26,7 @@ export type MemberJob =
   | MirrorReads
   | MirrorSubscribers
   | FeedReplay
-  | Stations
+  | Stages
   | { readonly kind: 'liveBytes' }
   /** Contends for a lock. */
   | { readonly kind: 'turns'; readonly turns: Turns }
@@ -38,10 +38,10 @@ export interface MemberResult {
   /** From the call to the last subscriber, in ms, one value a change. */
   readonly observables: readonly number[]
   readonly 'mirror reads': LocalLoad
-  readonly 'mirror subscribers': MirrorTelling
+  readonly 'mirror subscribers': MirrorDelivery
   /** Changes a second. */
   readonly 'feed replay': number
-  readonly stations: ReadonlyMap<string, number>
+  readonly stages: ReadonlyMap<string, number>
   readonly liveBytes: number
   readonly turns: undefined
 }
@@ -60,8 +60,8 @@ export function runInMember(peer: Peer, job: MemberJob): Promise<MemberResult[Me
       return mirrorSubscribers(peer, job)
     case 'feed replay':
       return feedReplay(peer, job)
-    case 'stations':
-      return import('./stages.js').then(({ stations }) => stations(job))
+    case 'stages':
+      return import('./stages.js').then(({ stages }) => stages(job))
     case 'liveBytes':
       return liveBytes()
     case 'turns':

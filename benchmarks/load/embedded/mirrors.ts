@@ -23,7 +23,7 @@ export interface MirrorSubscribers {
 }
 
 /** One value a change. */
-export interface MirrorTelling {
+export interface MirrorDelivery {
   /** From the call to the last subscriber, in ms. */
   readonly last: readonly number[]
   /** The longest time in which the event loop had no turn, in ms. */
@@ -65,7 +65,7 @@ function readAll(mirror: Mirror<{ readonly retries: number }>): number {
 export async function mirrorSubscribers(
   peer: Peer,
   { subscribers, changes }: MirrorSubscribers,
-): Promise<MirrorTelling> {
+): Promise<MirrorDelivery> {
   let decoded = 0
   const codec = makeCodec<number>('counting', json.encode, bytes => {
     decoded++
@@ -74,32 +74,32 @@ export async function mirrorSubscribers(
   await using client = await peer.client({ codec })
   await client.set(ROOT, 0, { upsert: true })
   const mirror = await client.mirror(ROOT)
-  let told = 0
-  let allTold = (): void => undefined
+  let notified = 0
+  let allNotified = (): void => undefined
   let value = 0
   for (let n = 0; n < subscribers; n++) {
     mirror.value$().subscribe(now => {
       if (now !== value) return
       for (const until = performance.now() + WORK_MS; performance.now() < until; );
-      if (++told === subscribers) allTold()
+      if (++notified === subscribers) allNotified()
     })
   }
-  const telling = { last: [] as number[], pause: [] as number[], decoded: [] as number[] }
-  while (telling.last.length < changes) {
-    told = 0
+  const delivery = { last: [] as number[], pause: [] as number[], decoded: [] as number[] }
+  while (delivery.last.length < changes) {
+    notified = 0
     decoded = 0
     value++
     const isOver = new Promise<void>(resolve => {
-      allTold = resolve
+      allNotified = resolve
     })
     const longest = longestPause(isOver)
     const begun = performance.now()
     await Promise.all([client.set(ROOT, value), isOver])
-    telling.last.push(performance.now() - begun)
-    telling.pause.push(await longest)
-    telling.decoded.push(decoded)
+    delivery.last.push(performance.now() - begun)
+    delivery.pause.push(await longest)
+    delivery.decoded.push(decoded)
   }
-  return telling
+  return delivery
 }
 
 /** The longest time between two turns of the event loop, until a promise settles. */

@@ -16,19 +16,19 @@ export async function observables(peer: Peer, { subscribers, changes }: Observab
   const data = new Uint8Array(100)
   await client.create(PATH, data, { ifMissing: true })
   let { version } = await client.set(PATH, data)
-  let told = 0
-  let allTold = () => {}
+  let notified = 0
+  let allNotified = () => {}
   const everyone = () =>
     new Promise<void>(resolve => {
-      told = 0
-      allTold = resolve
+      notified = 0
+      allNotified = resolve
     })
   const first = everyone()
   const subscriptions = Array.from({ length: subscribers }, () =>
     client.data$(PATH).subscribe(({ stat }) => {
       if (stat?.version !== version) return
-      told++
-      if (told === subscribers) allTold()
+      notified++
+      if (notified === subscribers) allNotified()
     }),
   )
   await first

@@ -17,15 +17,15 @@ const PATTERNS = new Map([
   ['Zab, sessions, order', /\/core\/(peer\.|zab\/|pipeline\/)/],
   ['garbage collection', /\(garbage collector\)/],
 ])
-export const STATIONS: readonly string[] = [...PATTERNS.keys(), OTHERS]
+export const STAGES: readonly string[] = [...PATTERNS.keys(), OTHERS]
 
-export interface Stations {
-  readonly kind: 'stations'
+export interface Stages {
+  readonly kind: 'stages'
   readonly afterMs: number
   readonly ms: number
 }
 
-export async function stations({ afterMs, ms }: Stations): Promise<ReadonlyMap<string, number>> {
+export async function stages({ afterMs, ms }: Stages): Promise<ReadonlyMap<string, number>> {
   const session = new Session()
   session.connect()
   await pause(afterMs)
@@ -34,19 +34,19 @@ export async function stations({ afterMs, ms }: Stations): Promise<ReadonlyMap<s
   await pause(ms)
   const { profile } = await session.post('Profiler.stop')
   session.disconnect()
-  return samplesByStation(profile.nodes)
+  return samplesByStage(profile.nodes)
 }
 
 /** @param nodes of a profile, the root first */
-export function samplesByStation(nodes: readonly Profiler.ProfileNode[]): ReadonlyMap<string, number> {
+export function samplesByStage(nodes: readonly Profiler.ProfileNode[]): ReadonlyMap<string, number> {
   const byId = new Map(nodes.map(node => [node.id, node]))
-  const samples = new Map(STATIONS.map(name => [name, 0]))
+  const samples = new Map(STAGES.map(name => [name, 0]))
   const visit = ({ callFrame, hitCount = 0, children = [] }: Profiler.ProfileNode, outer: string): void => {
     if (callFrame.functionName === '(idle)') return
     const place = `${callFrame.url} ${callFrame.functionName}`
-    const station = STATIONS.find(name => PATTERNS.get(name)?.test(place)) ?? outer
-    samples.set(station, samples.get(station)! + hitCount)
-    for (const id of children) visit(byId.get(id)!, station)
+    const stage = STAGES.find(name => PATTERNS.get(name)?.test(place)) ?? outer
+    samples.set(stage, samples.get(stage)! + hitCount)
+    for (const id of children) visit(byId.get(id)!, stage)
   }
   visit(nodes[0]!, OTHERS)
   return samples

@@ -26,7 +26,7 @@ export const mirrorSubscribers: Question = {
         {
           ...figure,
           id: `mirror-told-${subscribers}`,
-          what: `${what}: last one told`,
+          what: `${what}: last one notified`,
           rounds: rounds.map(({ last }) => median(last)),
           remark: `decoded at most ${decoded} times a change`,
         },

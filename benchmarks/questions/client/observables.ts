@@ -17,7 +17,7 @@ export const observables: Question = {
     const follower = await anyFollower(vivarium)
     const figures: Figure[] = []
     for (const subscribers of [1, 1000, 10_000]) {
-      const what = `one change to ${subscribers.toLocaleString('en')} subscribers of data$, last one told`
+      const what = `one change to ${subscribers.toLocaleString('en')} subscribers of data$, last one notified`
       const ask = () => vivarium.embedded(follower, { kind: 'observables', subscribers, changes: CHANGES })
       const turns = new Map<Contestant, typeof ask>([['embedded', ask]])
       for (const [who, rounds] of await contest.takeTurns(what, turns)) {
@@ -28,7 +28,7 @@ export const observables: Question = {
           unit: 'ms',
           better: 'lower',
           rounds: rounds.map(median),
-          at: { curve: 'one change, last subscriber told', axis: 'subscribers of data$', x: subscribers },
+          at: { curve: 'one change, last subscriber notified', axis: 'subscribers of data$', x: subscribers },
         })
       }
     }

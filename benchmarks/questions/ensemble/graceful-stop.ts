@@ -14,10 +14,10 @@ const SHOWN = { beforeMs: 500, afterMs: 4000, stepMs: 50 }
 
 export const gracefulStop: Question = {
   name: 'graceful-stop',
-  title: 'How long does an ensemble take no write when its leader is asked to end?',
+  title: 'How long does an ensemble take no write when its leader stops gracefully?',
   onlyFull: true,
   async ask(contest) {
-    const what = 'longest pause of the writes when the leader is asked to end'
+    const what = 'longest pause of the writes when the leader stops gracefully'
     const turns = new Map<Contestant, () => Promise<Stop>>()
     for (const [who, ensemble] of contest.speakers) turns.set(who, () => stopLeader(contest, ensemble))
     return [...(await contest.takeTurns(what, turns))].map(

@@ -28,7 +28,7 @@ let browser: Browser | undefined
 async function signsOf(
   { cause }: Breakdown,
   witness: Member,
-  told: () => unknown[],
+  logged: () => unknown[],
   { clients }: Ensemble,
 ): Promise<Signs> {
   const page = await browser?.open(`${witness.url}/#token=${TOKEN}`)
@@ -38,7 +38,7 @@ async function signsOf(
   return {
     health: async () => (await witness.health()).causes.some(({ code }) => code === cause),
     metrics: async () => (await witness.get('/metrics')).includes(`\nvivarium_health_cause{cause="${cause}"} 1\n`),
-    log: async () => told().length > 0,
+    log: async () => logged().length > 0,
     page: async () => {
       if (page === undefined) return (await witness.get('/-/api/ensemble')).includes(`"code":"${cause}"`)
       return String(await page.evaluate('document.body.innerText')).includes(cause)
@@ -53,16 +53,16 @@ async function attempt(breakdown: Breakdown, ensemble: Ensemble): Promise<number
   await eventually('the leader has logged', CLEAN_MS, async () => ensemble.leader !== undefined)
   const victim = breakdown.victim?.(ensemble) ?? ensemble.follower
   let from = 0
-  const told = () => ensemble.log.slice(from).filter(({ line }) => line.includes(` health=${cause} `))
-  const signs = await signsOf(breakdown, breakdown.witness?.(ensemble) ?? victim, told, ensemble)
+  const logged = () => ensemble.log.slice(from).filter(({ line }) => line.includes(` health=${cause} `))
+  const signs = await signsOf(breakdown, breakdown.witness?.(ensemble) ?? victim, logged, ensemble)
   const isClean = async () => !(await signs.health()) && !(await signs.metrics()) && !(await signs.page())
   await eventually(`nothing names ${cause} before the breakdown`, CLEAN_MS, isClean)
   from = ensemble.log.length
   await breakdown.strike(victim, ensemble)
   const times = await Promise.all(columns.map(name => eventually(`${name} names ${cause}`, withinMs, signs[name])))
   if (Math.max(...times) > withinMs) throw new Error(`it took ${Math.max(...times)} ms`)
-  if (!told().every(({ line }) => line.includes(' next='))) throw new Error('the log does not say what to do')
-  const speakers = new Set(told().map(({ member }) => member))
+  if (!logged().every(({ line }) => line.includes(' next='))) throw new Error('the log does not say what to do')
+  const speakers = new Set(logged().map(({ member }) => member))
   if (!breakdown.isOfTwoEnds && speakers.size > 1 && !values['no-timing'])
     throw new Error(`members ${[...speakers].join(' and ')} log the same event`)
   if (breakdown.cure === undefined) return times

@@ -22,16 +22,16 @@ export interface ClientRunOptions {
 }
 
 /** Far beyond every time limit of clients and servers, so that a busy machine causes no violation. */
-const PATIENCE_MS = 90_000
+const WAIT_TIMEOUT_MS = 90_000
 const FAULT_MS_MAX = 4000
 /** Short sessions often expire during a fault. Long ones move to another server. */
 const SHORT_MS = 1500
 const LONG_MS = 8000
 
 export async function clientRun(options: ClientRunOptions): Promise<Tally> {
-  const chance = new Chance(options.seed)
-  const servers = await prepareServers(options.product, chance)
-  const run = new ClientRun(servers, chance)
+  const random = new Chance(options.seed)
+  const servers = await prepareServers(options.product, random)
+  const run = new ClientRun(servers, random)
   const failed = (error: Error): void => void run.tally.violations.push(error.message)
   await run.play(options).catch(failed)
   await run.close().catch(failed)
@@ -42,16 +42,16 @@ export async function clientRun(options: ClientRunOptions): Promise<Tally> {
 class ClientRun {
   readonly tally = new Tally()
   readonly #servers: Servers
-  readonly #chance: Chance
+  readonly #random: Chance
   /** The last one is replaced in every round. The others live through all faults. */
   readonly #applications: Application[] = []
   readonly #closing: Promise<void>[] = []
   #writer: Client<number> | undefined
   #beat = 0
 
-  constructor(servers: Servers, chance: Chance) {
+  constructor(servers: Servers, random: Chance) {
     this.#servers = servers
-    this.#chance = chance
+    this.#random = random
   }
 
   async play({ rounds, say }: ClientRunOptions): Promise<void> {
@@ -64,7 +64,7 @@ class ClientRun {
         this.#writer = await connectTo(direct, LONG_MS).catch(() => undefined)
         return this.#writer !== undefined
       },
-      PATIENCE_MS,
+      WAIT_TIMEOUT_MS,
     )
     await this.#nextBeat()
     for (const servers of [direct, proxied, proxied]) for (const ms of [SHORT_MS, LONG_MS]) this.#open(servers, ms)
@@ -72,7 +72,7 @@ class ClientRun {
     const faults = Object.keys(serverFaults)
     for (let round = 0; round < rounds && this.tally.violations.length === 0; round++) {
       const fault = faults[round % faults.length]!
-      const ms = this.#chance.between(100, FAULT_MS_MAX)
+      const ms = this.#random.between(100, FAULT_MS_MAX)
       say(`${String(round + 1).padStart(4)}  ${fault} for ${ms} ms`)
       await this.#round(fault, ms)
       this.tally.count('rounds')
@@ -87,15 +87,15 @@ class ClientRun {
 
   async #round(fault: string, ms: number): Promise<void> {
     const servers = this.#servers
-    const chance = this.#chance
+    const random = this.#random
     const leader = await this.#leader()
     this.tally.isFaulty = true
-    await serverFaults[fault]!(servers, { leader, follower: chance.pick(IDS.filter(id => id !== leader)) })
-    const firstMs = chance.between(0, ms)
+    await serverFaults[fault]!(servers, { leader, follower: random.pick(IDS.filter(id => id !== leader)) })
+    const firstMs = random.between(0, ms)
     await delay(firstMs)
     const beat = this.#nextBeat()
     this.#closing.push(this.#applications.pop()!.close())
-    this.#open(chance.pick([servers.direct, servers.proxied]), chance.pick([SHORT_MS, LONG_MS]))
+    this.#open(random.pick([servers.direct, servers.proxied]), random.pick([SHORT_MS, LONG_MS]))
     await Promise.all([beat, delay(ms - firstMs).then(() => servers.heal())])
     this.tally.isFaulty = false
     await this.#leader()
@@ -111,7 +111,7 @@ class ClientRun {
   /** Writes a beat, and waits until every stream shows it. */
   async #nextBeat(): Promise<void> {
     const beat = this.#beat++
-    await until(`beat ${beat} is written`, () => writeBeat(this.#writer!, beat), PATIENCE_MS)
+    await until(`beat ${beat} is written`, () => writeBeat(this.#writer!, beat), WAIT_TIMEOUT_MS)
     await none(`streams show beat ${beat}`, () => this.#applications.flatMap(each => each.behind(beat)))
   }
 
@@ -130,7 +130,7 @@ class ClientRun {
         leader = await delay(50).then(() => this.#servers.leader())
         return leader !== undefined
       },
-      PATIENCE_MS,
+      WAIT_TIMEOUT_MS,
     )
     return leader!
   }
@@ -140,6 +140,6 @@ function none(what: string, exceptions: () => readonly string[]): Promise<void> 
   return until(
     () => `${what}: ${exceptions().join(', ')}`,
     () => exceptions().length === 0,
-    PATIENCE_MS,
+    WAIT_TIMEOUT_MS,
   )
 }

@@ -35,8 +35,8 @@ export const CLIENTS = 0
 const TICK_MS = 250
 
 /** `heal` starts them. */
-export async function prepareServers(product: Product, chance: Chance): Promise<Servers> {
-  const network = await proxied(IDS.length, chance)
+export async function prepareServers(product: Product, random: Chance): Promise<Servers> {
+  const network = await proxied(IDS.length, random)
   const taken = IDS.map(id => network.listen(id).port)
   const free = (await freePorts(30)).filter(port => !taken.includes(port))
   const nextPort = (): number => free.pop()!
@@ -56,8 +56,8 @@ export async function prepareServers(product: Product, chance: Chance): Promise<
       for (const server of servers) server.start()
     },
     async leader() {
-      const told = await Promise.all(servers.map(({ port }) => word(port, 'srvr', 1000)))
-      const withMode = (mode: string) => IDS.filter(id => told[id - 1]!.includes(`Mode: ${mode}`))
+      const answers = await Promise.all(servers.map(({ port }) => word(port, 'srvr', 1000)))
+      const withMode = (mode: string) => IDS.filter(id => answers[id - 1]!.includes(`Mode: ${mode}`))
       return withMode('follower').length === IDS.length - 1 ? withMode('leader')[0] : undefined
     },
     async stop() {

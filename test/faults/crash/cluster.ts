@@ -6,7 +6,7 @@ import { type ChildProcess, fork } from 'node:child_process'
 import { join } from 'node:path'
 import type { Ledger } from './ledger.js'
 import { compiledProgram } from './member-program.js'
-import type { PlantedBug } from './mutants.js'
+import type { Mutant } from './mutants.js'
 import type { Network } from './network.js'
 import { type FromMember, type MemberConfig, type MemberState, type Pace, type ToMember, WRITERS } from './protocol.js'
 
@@ -97,7 +97,7 @@ export class Cluster {
     return this.#members.get(member)?.seen.get(beater) ?? 0
   }
 
-  start(member: MemberNumber, plant?: PlantedBug): void {
+  start(member: MemberNumber, mutant?: Mutant): void {
     const start = (this.#starts.get(member) ?? 0) + 1
     this.#starts.set(member, start)
     const { network, seed, pace } = this.#options
@@ -112,7 +112,7 @@ export class Cluster {
       writers: this.writersOf(member),
       checkpointLogBytes: 256 * 1024,
       logBytesKept: this.logBytesKept(member),
-      plant,
+      mutant,
     }
     const [execPath, ...execArgv] = [...network.prefix(member), process.execPath]
     const child = fork(compiledProgram('member'), [JSON.stringify(config)], {

@@ -11,16 +11,16 @@ import { join } from 'node:path'
 import { until } from '../../../lib/testing/compliance/until.js'
 import { Cluster } from './cluster.js'
 import { Ledger } from './ledger.js'
-import type { PlantedBug } from './mutants.js'
+import type { Mutant } from './mutants.js'
 import { loopback } from './network.js'
 import { Chance } from './random.js'
-import { checkLive, PATIENCE_MS, pause, progress, startMissing } from './settled.js'
+import { checkLive, pause, progress, startMissing, WAIT_TIMEOUT_MS } from './settled.js'
 import { verifyDisks } from './verify.js'
 
 export interface CrashOptions {
   readonly kills: number
   readonly seed: number
-  readonly plant?: PlantedBug | undefined
+  readonly mutant?: Mutant | undefined
   readonly say: (line: string) => void
 }
 
@@ -38,41 +38,41 @@ const kinds: Readonly<Record<KillKind, number>> = { leader: 4, follower: 4, all:
 const KILLS_PER_CHECK = 10
 const PACE = { burstPauseMs: 0, sessionTimeoutMs: 3000, observe: false }
 
-export async function runCrashTest({ kills, seed, plant, say }: CrashOptions): Promise<CrashResult> {
+export async function runCrashTest({ kills, seed, mutant, say }: CrashOptions): Promise<CrashResult> {
   const directory = await mkdtemp(join(tmpdir(), 'vivarium-crash-'))
   const ledger = new Ledger()
   const cluster = new Cluster({ directory, seed, members: 3, network: await loopback(3), pace: PACE }, ledger)
-  const chance = new Chance(seed)
+  const random = new Chance(seed)
   const killed = { leader: 0, follower: 0, all: 0 }
   let foundInLog = 0
   try {
     cluster.logBytesKept = member => (member === 1 ? 1024 ** 3 : 1)
-    let planted: PlantedBug | undefined = plant === 'ack-early' ? plant : undefined
-    startMissing(cluster, planted)
+    let activeMutant: Mutant | undefined = mutant === 'ack-early' ? mutant : undefined
+    startMissing(cluster, activeMutant)
     await progress(cluster, ledger)
     for (let count = 1; count <= kills && ledger.violations.length === 0; count++) {
       if (count === Math.floor(kills / 2) + 1) cluster.logBytesKept = () => 1024 ** 3
       // The first three kills are one of each kind, whatever the seed.
-      const kind = count <= 3 ? (['leader', 'follower', 'all'] as const)[count - 1]! : chance.weighted(kinds)
-      await pause(chance.between(50, 1500))
-      await until('leader', () => cluster.leader !== undefined && cluster.running.length > 1, PATIENCE_MS)
+      const kind = count <= 3 ? (['leader', 'follower', 'all'] as const)[count - 1]! : random.weighted(kinds)
+      await pause(random.between(50, 1500))
+      await until('leader', () => cluster.leader !== undefined && cluster.running.length > 1, WAIT_TIMEOUT_MS)
       const leader = cluster.leader!
       const followers = cluster.running.filter(each => each !== leader)
-      const victims = kind === 'all' ? cluster.running : [kind === 'leader' ? leader : chance.pick(followers)]
+      const victims = kind === 'all' ? cluster.running : [kind === 'leader' ? leader : random.pick(followers)]
       await cluster.kill(...victims)
       killed[kind] += 1
       say(
         `${String(count).padStart(3)}  kill -9 ${kind} (${victims.join(', ')})  acknowledged ${ledger.counts.acknowledged}`,
       )
       // All members must forget the same entries. If only some did, the members would notice it themselves.
-      planted = plant === 'lose-last-group' && kind !== 'all' ? undefined : plant
-      if (chance.next() < 0.3 && victims.length === 1) {
+      activeMutant = mutant === 'lose-last-group' && kind !== 'all' ? undefined : mutant
+      if (random.next() < 0.3 && victims.length === 1) {
         // At the next kill this member is still down, or catching up.
-        void pause(chance.between(0, 2000)).then(() => startMissing(cluster, planted))
+        void pause(random.between(0, 2000)).then(() => startMissing(cluster, activeMutant))
         continue
       }
-      await pause(chance.between(0, 1000))
-      startMissing(cluster, planted)
+      await pause(random.between(0, 1000))
+      startMissing(cluster, activeMutant)
       await progress(cluster, ledger)
       if (count % KILLS_PER_CHECK === 0 && count < kills) {
         await checkLive(cluster, ledger)

@@ -5,26 +5,26 @@
  */
 import { parseArgs } from 'node:util'
 import { runCrashTest } from './crash-run.js'
-import { type PlantedBug, plantedBugs } from './mutants.js'
+import { type Mutant, mutants } from './mutants.js'
 
 const { values } = parseArgs({
   options: { kills: { type: 'string', default: '50' }, seed: { type: 'string' }, plant: { type: 'string' } },
 })
 const kills = Number(values.kills)
 const seed = values.seed === undefined ? Math.floor(Math.random() * 2 ** 31) : Number(values.seed)
-const plant = values.plant as PlantedBug | undefined
+const mutant = values.plant as Mutant | undefined
 if (!Number.isInteger(kills) || kills < 1 || !Number.isInteger(seed))
   throw new Error('--kills and --seed are whole numbers')
-if (plant !== undefined && !plantedBugs.includes(plant)) throw new Error(`--plant is one of ${plantedBugs.join(', ')}`)
+if (mutant !== undefined && !mutants.includes(mutant)) throw new Error(`--plant is one of ${mutants.join(', ')}`)
 
-console.log(`crash test: ${kills} kills, seed ${seed}${plant === undefined ? '' : `, planted bug ${plant}`}`)
+console.log(`crash test: ${kills} kills, seed ${seed}${mutant === undefined ? '' : `, mutant ${mutant}`}`)
 const began = performance.now()
-const { violations } = await runCrashTest({ kills, seed, plant, say: console.log })
+const { violations } = await runCrashTest({ kills, seed, mutant, say: console.log })
 console.log(`took ${Math.round((performance.now() - began) / 1000)} s`)
 if (violations.length === 0) console.log('passed: every acknowledged write is there, in order; all digests are equal')
 else {
   for (const violation of violations) console.log(`VIOLATION: ${violation}`)
-  const again = `npm run test:crash -- --kills ${kills} --seed ${seed}${plant === undefined ? '' : ` --plant ${plant}`}`
+  const again = `npm run test:crash -- --kills ${kills} --seed ${seed}${mutant === undefined ? '' : ` --plant ${mutant}`}`
   console.log(`again: ${again}`)
   process.exitCode = 1
 }

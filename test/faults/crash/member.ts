@@ -7,15 +7,15 @@ import type { PeerId } from '../../../lib/model/ids.js'
 import { Peer } from '../../../lib/peer.js'
 import { LevelStorage } from '../../../lib/storage/level/level-storage.js'
 import { tcp } from '../../../transports/tcp/index.js'
-import { plantInProcess, tapped } from './mutants.js'
+import { mutateProcess, tapped } from './mutants.js'
 import { Observers } from './observers.js'
 import { type FromMember, type MemberConfig, TICK_MS, type ToMember } from './protocol.js'
 import { Writer } from './writer.js'
 
 const config = JSON.parse(process.argv[2]!) as MemberConfig
-const { id, dataDir, addresses, listen, pace, checkpointLogBytes, logBytesKept, plant } = config
+const { id, dataDir, addresses, listen, pace, checkpointLogBytes, logBytesKept, mutant } = config
 /** Resolves when the operating system has the message. It then arrives even if this process is killed. */
-const tell = (message: FromMember): Promise<void> =>
+const send = (message: FromMember): Promise<void> =>
   new Promise(resolve =>
     process.connected ? process.send!(message, undefined, undefined, () => resolve()) : resolve(),
   )
@@ -23,14 +23,14 @@ const tell = (message: FromMember): Promise<void> =>
 // The parent has exited, so this process has no purpose.
 process.on('disconnect', () => process.exit(1))
 
-plantInProcess(plant)
+mutateProcess(mutant)
 const store = new LevelStorage({ dataDir, ensemble: 'crash', peer: id as PeerId, logBytesKept })
 const peer = await Peer.open({
   id,
   ensemble: 'crash',
-  storage: tapped(store, plant, call => {
-    if (call === 'installSnapshot') void tell({ kind: 'synchronized', by: 'snapshot' })
-    else if (call === 'truncate') void tell({ kind: 'synchronized', by: 'truncation' })
+  storage: tapped(store, mutant, call => {
+    if (call === 'installSnapshot') void send({ kind: 'synchronized', by: 'snapshot' })
+    else if (call === 'truncate') void send({ kind: 'synchronized', by: 'truncation' })
   }),
   transport: tcp(listen),
   members: Object.fromEntries(addresses.map((address, index) => [index + 1, address])),
@@ -40,13 +40,15 @@ const peer = await Peer.open({
   sessionTimeoutMaxMs: 60_000,
 })
 peer.status$.subscribe(({ role, epoch, serving, state, error, members }) => {
-  const troubles = members.flatMap(member => (member.trouble === undefined ? [] : [`${member.id}: ${member.trouble}`]))
-  void tell({ kind: 'status', role, epoch, serving, troubles, at: process.hrtime.bigint() })
-  if (state === 'failed') void tell({ kind: 'violation', what: `member ${id} has failed: ${error?.message}` })
+  const linkErrors = members.flatMap(member =>
+    member.trouble === undefined ? [] : [`${member.id}: ${member.trouble}`],
+  )
+  void send({ kind: 'status', role, epoch, serving, linkErrors, at: process.hrtime.bigint() })
+  if (state === 'failed') void send({ kind: 'violation', what: `member ${id} has failed: ${error?.message}` })
 })
 
-const observers = pace.observe ? new Observers(peer, config, tell) : undefined
-const writers = config.writers.map(number => new Writer(peer, number, config, tell))
+const observers = pace.observe ? new Observers(peer, config, send) : undefined
+const writers = config.writers.map(number => new Writer(peer, number, config, send))
 for (const writer of writers) void writer.run()
 
 process.on('message', async (message: ToMember) => {
@@ -54,7 +56,7 @@ process.on('message', async (message: ToMember) => {
     const sessions = await Promise.all(
       writers.map(async writer => ({ writer: writer.number, session: await writer.pause() })),
     )
-    await tell({ kind: 'paused', sessions })
+    await send({ kind: 'paused', sessions })
   } else if (message.kind === 'resume') for (const writer of writers) writer.resume()
   else if (message.kind === 'beat') await observers?.beat(message.beat)
   else {
@@ -64,6 +66,6 @@ process.on('message', async (message: ToMember) => {
       ephemerals.push({ path, owner: peer.view.get(path)!.stat.ephemeralOwner })
     }
     const unseen = observers?.unseen() ?? []
-    await tell({ kind: 'state', zxid: peer.view.zxid, digest: peer.view.digest, ephemerals, unseen })
+    await send({ kind: 'state', zxid: peer.view.zxid, digest: peer.view.digest, ephemerals, unseen })
   }
 })

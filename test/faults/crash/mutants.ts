@@ -16,7 +16,7 @@ import type { Zxid } from '../../../lib/model/zxid.js'
 import type { Recovered, Storage } from '../../../lib/storage/storage.js'
 import { type TappedCall, TappedStorage } from '../../support/tapped-storage.js'
 
-export const plantedBugs = [
+export const mutants = [
   'ack-early',
   'lose-last-group',
   'epochs-in-memory',
@@ -24,7 +24,7 @@ export const plantedBugs = [
   'unknown-is-ok',
   'silent-stream',
 ] as const
-export type PlantedBug = (typeof plantedBugs)[number]
+export type Mutant = (typeof mutants)[number]
 
 /** Keeps the order of all calls, but performs them 100 ms late. Appends are acknowledged at once. */
 class AckEarly extends TappedStorage {
@@ -75,8 +75,8 @@ class EpochsInMemory extends TappedStorage {
 }
 
 /** Applies the mutants that are not in the store. */
-export function plantInProcess(plant: PlantedBug | undefined): void {
-  if (plant === 'solo-leader') {
+export function mutateProcess(mutant: Mutant | undefined): void {
+  if (mutant === 'solo-leader') {
     const start = Leader.prototype.start
     Leader.prototype.start = function (this: { -readonly [K in keyof Leader]: Leader[K] }) {
       const { voters, isQuorum } = this.quorum
@@ -87,7 +87,7 @@ export function plantInProcess(plant: PlantedBug | undefined): void {
     Leader.prototype.stepDown = function (reason) {
       if (!this.established || !reason.includes('quorum')) stepDown.call(this, reason)
     }
-  } else if (plant === 'silent-stream') {
+  } else if (mutant === 'silent-stream') {
     let reads = 0
     const read = ConflatedRead.prototype.read
     // Drops every tenth read that an event or a reconnect triggers.
@@ -97,8 +97,8 @@ export function plantInProcess(plant: PlantedBug | undefined): void {
   }
 }
 
-export function tapped(store: Storage, plant: PlantedBug | undefined, tap: (call: TappedCall) => void): Storage {
-  if (plant === 'ack-early') return new AckEarly(store, tap)
-  if (plant === 'epochs-in-memory') return new EpochsInMemory(store, tap)
-  return plant === 'lose-last-group' ? new LoseLastGroup(store, tap) : new TappedStorage(store, tap)
+export function tapped(store: Storage, mutant: Mutant | undefined, tap: (call: TappedCall) => void): Storage {
+  if (mutant === 'ack-early') return new AckEarly(store, tap)
+  if (mutant === 'epochs-in-memory') return new EpochsInMemory(store, tap)
+  return mutant === 'lose-last-group' ? new LoseLastGroup(store, tap) : new TappedStorage(store, tap)
 }

@@ -22,15 +22,15 @@ const WATCHING_SESSION_MS = 60_000
 export class Observers {
   readonly #peer: OpenedPeer
   readonly #config: MemberConfig
-  readonly #tell: (message: FromMember) => Promise<void>
+  readonly #send: (message: FromMember) => Promise<void>
   readonly #shown = new Map<string, DataState<string>>()
   #client: Promise<Client<string>> | undefined
   #beat = 0
 
-  constructor(peer: OpenedPeer, config: MemberConfig, tell: (message: FromMember) => Promise<void>) {
+  constructor(peer: OpenedPeer, config: MemberConfig, send: (message: FromMember) => Promise<void>) {
     this.#peer = peer
     this.#config = config
-    this.#tell = tell
+    this.#send = send
     void this.#read(new Chance(config.seed, config.id, config.start, 1))
     void this.#watch()
   }
@@ -46,7 +46,7 @@ export class Observers {
         await client.set(path, String(beat), { timeout: 4000 })
         return
       } catch (error) {
-        await this.#afterTrouble(error)
+        await this.#afterError(error)
       }
     }
   }
@@ -79,12 +79,12 @@ export class Observers {
         const client = await this.#watching()
         const streams = this.#paths().map(path => client.data$(path).pipe(tap(state => this.#show(path, state))))
         await lastValueFrom(merge(...streams))
-        await this.#tell({
+        await this.#send({
           kind: 'violation',
           what: `all streams of member ${this.#config.id} have ended by themselves`,
         })
       } catch (error) {
-        await this.#afterTrouble(error)
+        await this.#afterError(error)
       }
     }
   }
@@ -93,34 +93,34 @@ export class Observers {
     this.#shown.set(path, state)
     const [, folder, number] = path.split('/')
     if (folder !== 'beat' || state.stale || !state.exists || state.value === undefined) return
-    void this.#tell({ kind: 'seen', beater: Number(number), beat: Number(state.value) })
+    void this.#send({ kind: 'seen', beater: Number(number), beat: Number(state.value) })
   }
 
-  async #read(chance: Chance): Promise<never> {
+  async #read(random: Chance): Promise<never> {
     let client: Client<string> | undefined
     for (;;) {
       try {
         client ??= await this.#peer.client({ codec: text, sessionTimeoutMs: 3000, timeout: 4000 })
-        const path = `/w/${chance.between(0, WRITERS - 1)}/counter`
+        const path = `/w/${random.between(0, WRITERS - 1)}/counter`
         const startedAt = process.hrtime.bigint()
         const zxid = await client.sync()
         const { stat } = await client.get(path)
         const endedAt = process.hrtime.bigint()
         const { id } = this.#config
-        await this.#tell({ kind: 'confirmed read', member: id, zxid, path, version: stat.version, startedAt, endedAt })
+        await this.#send({ kind: 'confirmed read', member: id, zxid, path, version: stat.version, startedAt, endedAt })
         await pause(READ_PAUSE_MS)
       } catch (error) {
         const { code } = error as ZooKeeperError
         if (code === 'SESSION_EXPIRED' || code === 'CLOSED') client = undefined
-        await this.#afterTrouble(error, code === 'NO_NODE')
+        await this.#afterError(error, code === 'NO_NODE')
       }
     }
   }
 
-  async #afterTrouble(error: unknown, expected = false): Promise<void> {
+  async #afterError(error: unknown, expected = false): Promise<void> {
     const { code, message } = error as ZooKeeperError
     if (!expected && code !== 'SESSION_EXPIRED' && code !== 'CLOSED' && code !== 'CONNECTION_LOSS')
-      await this.#tell({ kind: 'violation', what: `an observer of member ${this.#config.id}: ${message}` })
+      await this.#send({ kind: 'violation', what: `an observer of member ${this.#config.id}: ${message}` })
     // Opens again what could not be opened or has ended.
     const watching = this.#client
     const client = await watching?.catch(() => undefined)

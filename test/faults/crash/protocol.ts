@@ -1,6 +1,6 @@
 /** The messages between the parent of a crash or fault test and its members. Structured clone lets bigints pass. */
 import type { TcpOptions } from '../../../transports/tcp/index.js'
-import type { PlantedBug } from './mutants.js'
+import type { Mutant } from './mutants.js'
 
 /** The tick of every member. */
 export const TICK_MS = 500
@@ -29,7 +29,7 @@ export interface MemberConfig {
   readonly writers: readonly number[]
   readonly checkpointLogBytes: number
   readonly logBytesKept: number
-  readonly plant: PlantedBug | undefined
+  readonly mutant: Mutant | undefined
 }
 
 export type OperationKind = 'create' | 'sequential' | 'set' | 'cas' | 'multi' | 'failing multi' | 'ephemeral' | 'delete'
@@ -87,7 +87,7 @@ export type FromMember =
       readonly epoch: number
       readonly serving: boolean
       /** For each member without a link, the reason. */
-      readonly troubles: readonly string[]
+      readonly linkErrors: readonly string[]
       /** Of the machine's monotonic clock, as in Written. */
       readonly at: bigint
     }

@@ -2,13 +2,13 @@
 import { until } from '../../../lib/testing/compliance/until.js'
 import type { Cluster } from './cluster.js'
 import type { Ledger } from './ledger.js'
-import type { PlantedBug } from './mutants.js'
+import type { Mutant } from './mutants.js'
 
 /** On a busy machine, starting a process alone takes seconds. */
-export const PATIENCE_MS = 90_000
+export const WAIT_TIMEOUT_MS = 90_000
 
-export function startMissing(cluster: Cluster, plant: PlantedBug | undefined): void {
-  for (const member of cluster.members) if (!cluster.running.includes(member)) cluster.start(member, plant)
+export function startMissing(cluster: Cluster, mutant: Mutant | undefined): void {
+  for (const member of cluster.members) if (!cluster.running.includes(member)) cluster.start(member, mutant)
 }
 
 /** Resolves when writes are acknowledged again. */
@@ -19,7 +19,7 @@ export async function progress(cluster: Cluster, ledger: Ledger): Promise<void> 
     since += ledger.progress()
     return since >= 50 || ledger.violations.length > 0
   }
-  await until(`acknowledged write with members ${cluster.running.join(', ')} running`, again, PATIENCE_MS)
+  await until(`acknowledged write with members ${cluster.running.join(', ')} running`, again, WAIT_TIMEOUT_MS)
 }
 
 /**
@@ -34,10 +34,10 @@ export async function checkLive(cluster: Cluster, ledger: Ledger): Promise<{ zxi
   await until(
     'whole ensemble',
     () => cluster.leader !== undefined && cluster.running.length === cluster.members.length,
-    PATIENCE_MS,
+    WAIT_TIMEOUT_MS,
   )
   const sessions = await cluster.pause()
-  const giveUpAt = performance.now() + PATIENCE_MS
+  const giveUpAt = performance.now() + WAIT_TIMEOUT_MS
   for (;;) {
     const states = [...(await cluster.states()).values()]
     const [first] = states

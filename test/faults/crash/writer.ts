@@ -28,16 +28,16 @@ interface Ended {
 export class Writer {
   readonly number: number
   readonly #peer: OpenedPeer
-  readonly #tell: (message: FromMember) => Promise<void>
-  readonly #chance: Chance
-  readonly #config: Pick<MemberConfig, 'seed' | 'start' | 'pace' | 'plant'>
+  readonly #send: (message: FromMember) => Promise<void>
+  readonly #random: Chance
+  readonly #config: Pick<MemberConfig, 'seed' | 'start' | 'pace' | 'mutant'>
   readonly #created: string[] = []
   #client: Client<string> | undefined
   #count = 0
   #bursts = 0
   #version = 0
   /** An answer was missing, so the expected version of the counter may be wrong. */
-  #trouble = true
+  #mustReread = true
   #resume: Promise<void> | undefined
   #go: (() => void) | undefined
   #idle: (() => void) | undefined
@@ -45,14 +45,14 @@ export class Writer {
   constructor(
     peer: OpenedPeer,
     number: number,
-    config: Pick<MemberConfig, 'seed' | 'start' | 'pace' | 'plant'>,
-    tell: (message: FromMember) => Promise<void>,
+    config: Pick<MemberConfig, 'seed' | 'start' | 'pace' | 'mutant'>,
+    send: (message: FromMember) => Promise<void>,
   ) {
     this.#peer = peer
     this.number = number
     this.#config = config
-    this.#tell = tell
-    this.#chance = new Chance(config.seed, number, config.start)
+    this.#send = send
+    this.#random = new Chance(config.seed, number, config.start)
   }
 
   /** Returns only after a violation. */
@@ -64,12 +64,12 @@ export class Writer {
       }
       try {
         const client = await this.#open()
-        if (this.#trouble) await this.#lookAround(client)
+        if (this.#mustReread) await this.#lookAround(client)
         await this.#burst(client)
         const { burstPauseMs } = this.#config.pace
         if (burstPauseMs > 0) await new Promise(resolve => setTimeout(resolve, burstPauseMs))
       } catch (error) {
-        if (!(await this.#afterTrouble(error))) return
+        if (!(await this.#afterError(error))) return
       }
     }
   }
@@ -89,7 +89,7 @@ export class Writer {
         await client.sync('/', { timeout: 2000 })
         return client.session.id
       } catch (error) {
-        await this.#afterTrouble(error)
+        await this.#afterError(error)
       }
     }
   }
@@ -108,7 +108,7 @@ export class Writer {
     if (this.#client === undefined) {
       const { sessionTimeoutMs } = this.#config.pace
       this.#client = await this.#peer.client({ codec: text, sessionTimeoutMs, timeout: 4000 })
-      await this.#tell({ kind: 'session', writer: this.number, session: this.#client.session.id })
+      await this.#send({ kind: 'session', writer: this.number, session: this.#client.session.id })
     }
     return this.#client
   }
@@ -119,15 +119,15 @@ export class Writer {
     await client.create(counter, '', { ifMissing: true, parents: true })
     await client.sync()
     this.#version = (await client.get(counter)).stat.version
-    this.#trouble = false
+    this.#mustReread = false
   }
 
-  async #afterTrouble(error: unknown): Promise<boolean> {
+  async #afterError(error: unknown): Promise<boolean> {
     const { code, message } = error as ZooKeeperError
-    this.#trouble = true
+    this.#mustReread = true
     if (this.#client !== undefined) await this.#leaveIfOver(this.#client, code)
     if (code !== 'SESSION_EXPIRED' && code !== 'CLOSED' && code !== 'CONNECTION_LOSS') {
-      await this.#tell({ kind: 'violation', what: `writer ${this.number}: ${message}` })
+      await this.#send({ kind: 'violation', what: `writer ${this.number}: ${message}` })
       return false
     }
     await new Promise(resolve => setTimeout(resolve, 20))
@@ -137,12 +137,12 @@ export class Writer {
   async #leaveIfOver(client: Client<string>, code: string): Promise<void> {
     if ((code !== 'SESSION_EXPIRED' && code !== 'CLOSED') || this.#client !== client) return
     this.#client = undefined
-    if (code === 'SESSION_EXPIRED') await this.#tell({ kind: 'expired', writer: this.number })
+    if (code === 'SESSION_EXPIRED') await this.#send({ kind: 'expired', writer: this.number })
   }
 
   async #burst(client: Client<string>): Promise<void> {
     const calls: Promise<void>[] = []
-    for (let left = this.#chance.between(1, 6); left > 0; left--) calls.push(this.#write(client))
+    for (let left = this.#random.between(1, 6); left > 0; left--) calls.push(this.#write(client))
     await Promise.all(calls)
   }
 
@@ -151,7 +151,7 @@ export class Writer {
     const data = token + PADDING
     const own = `/w/${this.number}/${token}`
     const counter = `/w/${this.number}/counter`
-    const chosen = this.#chance.weighted(weights)
+    const chosen = this.#random.weighted(weights)
     switch (chosen) {
       case 'create':
         return this.#report(client, 'create', token, own, async () => {
@@ -201,7 +201,7 @@ export class Writer {
         if (path === undefined) return Promise.resolve()
         return this.#report(client, 'delete', path, path, async () => {
           // Report the delete before it can take effect: this process may be killed before it reports the outcome.
-          await this.#tell({ kind: 'deleting', path })
+          await this.#send({ kind: 'deleting', path })
           await client.delete(path)
           return {}
         })
@@ -211,7 +211,7 @@ export class Writer {
 
   #changed(from: number, stat: { readonly version: number; readonly mzxid: bigint }): Ended {
     if (stat.version !== from + 1) {
-      void this.#tell({ kind: 'violation', what: `writer ${this.number}: version ${from} became ${stat.version}` })
+      void this.#send({ kind: 'violation', what: `writer ${this.number}: version ${from} became ${stat.version}` })
     }
     return { version: stat.version, zxid: stat.mzxid }
   }
@@ -233,18 +233,18 @@ export class Writer {
       const failure = error as ZooKeeperError
       code = failure.code
       outcome = isRefusal(failure.code) ? 'refused' : failure.outcome
-      if (outcome === 'unknown' && this.#config.plant === 'unknown-is-ok') outcome = 'ok'
+      if (outcome === 'unknown' && this.#config.mutant === 'unknown-is-ok') outcome = 'ok'
       if (outcome !== 'refused') {
-        this.#trouble = true
+        this.#mustReread = true
         await this.#leaveIfOver(client, code)
       } else if (!this.#isExpected(operation, failure.code)) {
         const what = `writer ${this.number}: ${operation} ${path} was refused: ${failure.message}`
-        await this.#tell({ kind: 'violation', what })
+        await this.#send({ kind: 'violation', what })
       }
     }
     const endedAt = process.hrtime.bigint()
     const { version, zxid } = ended
-    await this.#tell({
+    await this.#send({
       kind: 'written',
       writer: this.number,
       token,
@@ -263,7 +263,7 @@ export class Writer {
   #isExpected(operation: OperationKind, code: string): boolean {
     if (operation === 'failing multi' || operation === 'cas') return code === 'BAD_VERSION'
     // After a gap in the burst, the expected versions are wrong.
-    if (code !== 'BAD_VERSION' || !this.#trouble) return false
+    if (code !== 'BAD_VERSION' || !this.#mustReread) return false
     return operation === 'set' || operation === 'multi'
   }
 }

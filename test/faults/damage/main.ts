@@ -201,7 +201,7 @@ const count = (what: string): void => void counts.set(what, (counts.get(what) ??
 const mayRefuse = (file: string): boolean => ['identity', 'mark'].includes(basename(file))
 
 /** Checks that fsck predicts what the store does, and that `recover` produces a state that existed. */
-async function judge(directory: string, id: number, file: string, original: Held): Promise<string> {
+async function checkImage(directory: string, id: number, file: string, original: Held): Promise<string> {
   const { verdict, lines } = await fsck(directory, examiner)
   let made = ''
   if (random.chance(0.2)) {
@@ -355,6 +355,6 @@ if (values.worker) {
   process.once('disconnect', () => examiner.close())
   process.on('message', async ({ place, id, file, original, all }: Task) => {
     const directory = join(place, String(id))
-    process.send!(all === undefined ? await judge(directory, id, file, original) : await live(place, file, all))
+    process.send!(all === undefined ? await checkImage(directory, id, file, original) : await live(place, file, all))
   })
 } else await work()

@@ -20,7 +20,7 @@ export interface DiskErrorOptions {
   readonly seed: number
   readonly say: (line: string) => void
   /** Runs a mutant that the test must detect: the store swallows the errors of its appends. */
-  readonly plant?: boolean
+  readonly mutant?: boolean
 }
 
 export interface DiskErrorResult {
@@ -36,14 +36,14 @@ export interface DiskErrorResult {
 }
 
 /** Long enough for a busy machine. A process that takes longer does not exit by itself. */
-const PATIENCE_MS = 60_000
+const WAIT_TIMEOUT_MS = 60_000
 const DISK_KIB = [512, 1024, 2048, 4096, 7168, 10_240]
 
 interface Ended {
   readonly lines: readonly VictimLine[]
   readonly code: number | null
   readonly late: boolean
-  readonly complaint: string
+  readonly errorOutput: string
 }
 
 export function straceMissing(): string | undefined {
@@ -65,8 +65,8 @@ export function mountsMissing(): string | undefined {
   return status === 0 ? undefined : `mounting a tmpfs is not permitted here: ${stderr.trim()}`
 }
 
-export async function runDiskErrors({ points, seed, say, plant = false }: DiskErrorOptions): Promise<DiskErrorResult> {
-  const chance = new Chance(seed)
+export async function runDiskErrors({ points, seed, say, mutant = false }: DiskErrorOptions): Promise<DiskErrorResult> {
+  const random = new Chance(seed)
   const violations: string[] = []
   const skipped: string[] = []
   const counts = { points: 0, failStops: 0, refusedStarts: 0, unharmed: 0, acknowledged: 0, fullDisks: 0 }
@@ -77,7 +77,7 @@ export async function runDiskErrors({ points, seed, say, plant = false }: DiskEr
     writes: 70,
     valueBytes: 24 * 1024,
     checkpointLogBytes: 512 * 1024,
-    plant,
+    mutant,
   })
 
   const noStrace = straceMissing()
@@ -89,8 +89,8 @@ export async function runDiskErrors({ points, seed, say, plant = false }: DiskEr
     say(`calls of the busiest thread: ${[...before.calls].map(([call, count]) => `${call} ${count}`).join(', ')}`)
     for (let tries = 0; counts.points < points && tries < 2 * points && violations.length === 0; tries++) {
       const fault = faults[tries % faults.length]!
-      const fresh = chance.next() < 0.5
-      const at = chance.between(1, (fresh ? before : used).calls.get(fault.call) ?? 1)
+      const fresh = random.next() < 0.5
+      const at = random.between(1, (fresh ? before : used).calls.get(fault.call) ?? 1)
       const directory = join(root, `point-${tries}`)
       await mkdir(directory)
       const dataDir = join(directory, 'data')
@@ -101,7 +101,7 @@ export async function runDiskErrors({ points, seed, say, plant = false }: DiskEr
       // The number of calls varies a little with the threads. If the run made too few, no error was injected.
       if (!(await readFile(output, 'utf8')).includes('(INJECTED)')) continue
       counts.points += 1
-      const outcome = judge(ended, what, violations)
+      const outcome = checkVictim(ended, what, violations)
       const acknowledged = [...(fresh ? [] : before.acknowledged), ...acknowledgedIn(ended)]
       counts.acknowledged += acknowledged.length
       counts[outcome] += 1
@@ -121,7 +121,7 @@ export async function runDiskErrors({ points, seed, say, plant = false }: DiskEr
       await mkdir(place)
       const what = `a disk of ${kib} KiB`
       const ended = await fullDisk(victim(join(place, 'data'), 0), kib, place, root)
-      const outcome = judge(ended, what, violations)
+      const outcome = checkVictim(ended, what, violations)
       counts.fullDisks += 1
       counts.acknowledged += acknowledgedIn(ended).length
       if (outcome === 'unharmed') violations.push(`${what} was not filled`)
@@ -135,12 +135,12 @@ export async function runDiskErrors({ points, seed, say, plant = false }: DiskEr
 }
 
 /** Checks what must hold for every victim, whatever call failed. */
-function judge(ended: Ended, what: string, violations: string[]): 'failStops' | 'refusedStarts' | 'unharmed' {
-  const { lines, late, code, complaint } = ended
+function checkVictim(ended: Ended, what: string, violations: string[]): 'failStops' | 'refusedStarts' | 'unharmed' {
+  const { lines, late, code, errorOutput } = ended
   const has = (kind: VictimLine['kind']) => lines.some(line => line.kind === kind)
   const reason = lines.find(line => line.kind === 'failed' || line.kind === 'refused' || line.kind === 'stopped')
   if (late) violations.push(`${what}: the process does not end`)
-  else if (code !== 0) violations.push(`${what}: the process ended with code ${code}: ${complaint.slice(-2000)}`)
+  else if (code !== 0) violations.push(`${what}: the process ended with code ${code}: ${errorOutput.slice(-2000)}`)
   if (has('wentOn')) violations.push(`${what}: a write was acknowledged after the failure`)
   if (reason !== undefined && !/STORAGE_FAILED|DATA_CORRUPT/.test(reason.message)) {
     violations.push(`${what}: the reason is not the disk: ${reason.message}`)
@@ -161,9 +161,9 @@ async function listed(
   config: VictimConfig,
   output: string,
 ): Promise<{ calls: ReadonlyMap<string, number>; acknowledged: readonly Acknowledged[] }> {
-  const ended = await ran(straced(commandOf({ ...config, plant: false }), { dataDir: config.dataDir, output }))
+  const ended = await ran(straced(commandOf({ ...config, mutant: false }), { dataDir: config.dataDir, output }))
   if (!ended.lines.some(line => line.kind === 'closed'))
-    throw new Error(`the victim fails by itself: ${ended.complaint}`)
+    throw new Error(`the victim fails by itself: ${ended.errorOutput}`)
   return { calls: callsIn(await readFile(output, 'utf8')), acknowledged: acknowledgedIn(ended) }
 }
 
@@ -229,23 +229,23 @@ function ran([command, ...args]: readonly string[]): Promise<Ended> {
     env: { ...process.env, UV_THREADPOOL_SIZE: '1' },
   })
   let said = ''
-  let complaint = ''
+  let errorOutput = ''
   let late = false
   child.stdout.setEncoding('utf8').on('data', (text: string) => {
     said += text
   })
   child.stderr.setEncoding('utf8').on('data', (text: string) => {
-    complaint += text
+    errorOutput += text
   })
   return new Promise((resolve, reject) => {
     const timer = setTimeout(() => {
       late = true
       process.kill(-child.pid!, 'SIGKILL')
-    }, PATIENCE_MS)
+    }, WAIT_TIMEOUT_MS)
     child.once('error', reject)
     child.once('close', code => {
       clearTimeout(timer)
-      resolve({ lines: linesOf(said), code, late, complaint })
+      resolve({ lines: linesOf(said), code, late, errorOutput })
     })
   })
 }

@@ -11,7 +11,7 @@ export interface VictimConfig {
   readonly valueBytes: number
   readonly checkpointLogBytes: number
   /** Runs the mutant: the store swallows the errors of its appends. */
-  readonly plant: boolean
+  readonly mutant: boolean
   /** A file with the output of a victim. With it, the process only verifies that output. */
   readonly verify?: string | undefined
 }

@@ -20,7 +20,7 @@ if (!Number.isInteger(points) || points < 1 || !Number.isInteger(seed)) {
   throw new Error('--points and --seed are whole numbers')
 }
 const began = performance.now()
-const { violations, skipped, ...counts } = await runDiskErrors({ points, seed, say: console.log, plant: values.plant })
+const { violations, skipped, ...counts } = await runDiskErrors({ points, seed, say: console.log, mutant: values.plant })
 for (const reason of skipped) console.log(`skipped: ${reason}`)
 console.log(
   `${counts.points} failed calls and ${counts.fullDisks} full disks: ${counts.failStops} stopped, ${counts.refusedStarts} starts refused, ` +

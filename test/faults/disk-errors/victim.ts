@@ -22,7 +22,7 @@ async function run(): Promise<void> {
   const { dataDir, writes, valueBytes, checkpointLogBytes } = config
   // A short log retention, so that the purge of the log is among the writes that fail.
   const store = new LevelStorage({ dataDir, ensemble: 'disk errors', peer: 1 as never, logBytesKept: 256 * 1024 })
-  if (config.plant) {
+  if (config.mutant) {
     const append = store.append.bind(store)
     store.append = proposals => append(proposals).catch(() => {})
   }

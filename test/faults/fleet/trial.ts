@@ -15,7 +15,7 @@ import { Load } from './load.js'
 import { Site } from './site.js'
 import { disagreement, type Expectation, type StepResult } from './verdict.js'
 
-const PATIENCE_MS = 90_000
+const WAIT_TIMEOUT_MS = 90_000
 const POLL_MS = 100
 const WRITES_AFTER_STEP = 10
 
@@ -72,7 +72,7 @@ export class Trial {
       try {
         return await attempt()
       } catch (error) {
-        if (performance.now() - began > PATIENCE_MS) throw error
+        if (performance.now() - began > WAIT_TIMEOUT_MS) throw error
       }
     }
   }

@@ -3,21 +3,21 @@ import { disagreement, NOISE_MS, type StepResult, type View, violations } from '
 
 describe('the verdict of the fleet test', () => {
   const figures = { name: 'step', tookMs: 1, writes: 1, elections: 0, stopMs: 200, slowestMs: 1, failures: [] }
-  const yardsticks: StepResult[] = [
+  const baselines: StepResult[] = [
     { ...figures, expected: { measures: 'failover' } },
     { ...figures, stopMs: 5000, expected: { measures: 'restart' } },
   ]
-  const judge = (changed: Partial<StepResult>, timing: boolean) =>
-    violations({ ...figures, expected: { within: 'failover', electionsMax: 0 }, ...changed }, yardsticks, timing)
+  const check = (changed: Partial<StepResult>, timing: boolean) =>
+    violations({ ...figures, expected: { within: 'failover', electionsMax: 0 }, ...changed }, baselines, timing)
 
   it('compares a write pause with its own baseline, and only on request', () => {
-    expect(judge({ stopMs: 200 + NOISE_MS }, true)).to.deep.equal([])
-    expect(judge({ stopMs: 900 }, true)).to.deep.equal(['step: writes stopped for 900 ms, in a failover for 200 ms'])
-    expect(judge({ stopMs: 900 }, false)).to.deep.equal([])
+    expect(check({ stopMs: 200 + NOISE_MS }, true)).to.deep.equal([])
+    expect(check({ stopMs: 900 }, true)).to.deep.equal(['step: writes stopped for 900 ms, in a failover for 200 ms'])
+    expect(check({ stopMs: 900 }, false)).to.deep.equal([])
   })
 
   it('always counts elections and failed writes', () => {
-    expect(judge({ elections: 1, failures: ['CLOSED'] }, false)).to.have.length(2)
+    expect(check({ elections: 1, failures: ['CLOSED'] }, false)).to.have.length(2)
   })
 
   it('finds two leaders, a lagging epoch, a missing voter and a member that is gone', () => {

@@ -6,16 +6,16 @@ import type { LoadFigures } from './load.js'
 export const NOISE_MS = 150
 
 /** `restart`: all members are killed and started again, at their addresses. */
-export type Yardstick = 'failover' | 'restart'
+export type Baseline = 'failover' | 'restart'
 
 export interface Expectation {
   /** @default 3 */
   readonly voters?: number
   readonly electionsMax?: number
   /** The step measures this baseline. */
-  readonly measures?: Yardstick
+  readonly measures?: Baseline
   /** Writes pause for no longer than in this baseline. */
-  readonly within?: Yardstick
+  readonly within?: Baseline
   /** A session may expire, or the majority is gone for a while. Otherwise no write to a staying member may fail. */
   readonly outage?: boolean
 }
@@ -46,7 +46,7 @@ export function disagreement(views: readonly View[], voters: number): string | u
 }
 
 /** The longest write pause among the steps that measure the baseline of this step. */
-function yardstickMs({ expected }: StepResult, all: readonly StepResult[]): number | undefined {
+function baselineMs({ expected }: StepResult, all: readonly StepResult[]): number | undefined {
   if (expected.within === undefined) return undefined
   return Math.max(0, ...all.filter(each => each.expected.measures === expected.within).map(each => each.stopMs))
 }
@@ -54,7 +54,7 @@ function yardstickMs({ expected }: StepResult, all: readonly StepResult[]): numb
 export function violations(step: StepResult, all: readonly StepResult[], timing: boolean): string[] {
   const { name, expected, elections, failures, stopMs } = step
   const { electionsMax = Infinity, outage, within } = expected
-  const limitMs = yardstickMs(step, all) ?? Infinity
+  const limitMs = baselineMs(step, all) ?? Infinity
   const isLonger = stopMs > limitMs + Math.max(NOISE_MS, limitMs / 2)
   const found = [
     elections > electionsMax && `${elections} elections, of at most ${electionsMax}`,
@@ -65,10 +65,10 @@ export function violations(step: StepResult, all: readonly StepResult[], timing:
 }
 
 export function table(title: string, steps: readonly StepResult[]): string {
-  const head = [title, 'took', 'writes', 'failed', 'elections', 'slowest', 'stop', 'yardstick']
+  const head = [title, 'took', 'writes', 'failed', 'elections', 'slowest', 'stop', 'baseline']
   const rows = steps.map(step => {
     const { name, tookMs, writes, failures, elections, slowestMs, stopMs } = step
-    const times = [slowestMs, stopMs, yardstickMs(step, steps)].map(each => (each === undefined ? '' : ms(each)))
+    const times = [slowestMs, stopMs, baselineMs(step, steps)].map(each => (each === undefined ? '' : ms(each)))
     return [`  ${name}`, `${(tookMs / 1000).toFixed(1)} s`, writes, failures.length, elections, ...times].map(String)
   })
   return [head, ...rows]

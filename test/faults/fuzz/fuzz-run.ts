@@ -48,8 +48,8 @@ export function fuzz(decoder: Decoder, frames: number, seed: number, options: Fu
   const { findingsMax = 3, warmUp = 3000, samples: count = 400 } = options
   const { name } = decoder
   const samples = decoder.samples(seed, count)
-  const chance = new Chance(seed, ...Buffer.from(name))
-  const mutator = new Mutator(chance, samples, decoder.repair?.bind(decoder))
+  const random = new Chance(seed, ...Buffer.from(name))
+  const mutator = new Mutator(random, samples, decoder.repair?.bind(decoder))
   const findings: string[] = []
   const began = process.cpuUsage()
   let accepted = 0
@@ -77,16 +77,17 @@ export function fuzz(decoder: Decoder, frames: number, seed: number, options: Fu
     if (frame >= warmUp) slowestMs = Math.max(slowestMs, slow)
     if (slow > CALL_MS_MAX) wrong.push(`takes ${slow.toFixed(1)} ms`)
     if ('error' in answer) {
-      if (!decoder.isTyped(answer.error)) wrong.push(`ends with ${told(withStack(decoder, input) ?? answer.error)}`)
+      if (!decoder.isTyped(answer.error))
+        wrong.push(`ends with ${describeError(withStack(decoder, input) ?? answer.error)}`)
     } else {
       if (frame >= warmUp) accepted++
       const changed = comesBackAs(decoder, input, answer.value)
       if (changed !== undefined) wrong.push(changed)
     }
     if (close) {
-      const sample = chance.pick(samples)
+      const sample = random.pick(samples)
       const again = decoded(decoder, Buffer.from(sample))
-      if ('error' in again) wrong.push(`refuses a valid input afterwards: ${told(again.error)}`)
+      if ('error' in again) wrong.push(`refuses a valid input afterwards: ${describeError(again.error)}`)
       else if (decoder.encode !== undefined && !decoder.loose) {
         const changed = comesBackAs(decoder, Buffer.from(sample), again.value)
         if (changed !== undefined) wrong.push(`afterwards: a valid input ${changed}`)
@@ -136,7 +137,7 @@ function comesBackAs(decoder: Decoder, input: Buffer, value: unknown): string | 
     if (Buffer.from(decoder.encode(again)).equals(bytes)) return undefined
     return `is accepted and changes twice, to ${shown(bytes)} first${isDeepStrictEqual(again, value) ? '' : ' (another value)'}`
   } catch (error) {
-    return `is accepted and cannot be encoded: ${told(error)}`
+    return `is accepted and cannot be encoded: ${describeError(error)}`
   }
 }
 
@@ -163,9 +164,9 @@ function collected(): number {
   return allocated()
 }
 
-function told(error: unknown): string {
+function describeError(error: unknown): string {
   const { cause } = error as { cause?: unknown }
-  return `${error instanceof Error ? error.stack : String(error)}${cause === undefined ? '' : `; cause: ${told(cause)}`}`
+  return `${error instanceof Error ? error.stack : String(error)}${cause === undefined ? '' : `; cause: ${describeError(cause)}`}`
 }
 
 function shown(bytes: Buffer): string {

@@ -10,9 +10,9 @@ const malformed = (): never => {
 }
 
 /** Four bytes with a length, then as many bytes. */
-function planted(decode: (bytes: Buffer) => Uint8Array): Decoder {
+function mutantDecoder(decode: (bytes: Buffer) => Uint8Array): Decoder {
   return {
-    name: 'planted',
+    name: 'mutantDecoder',
     samples: () => [1, 5, 40].map(length => Buffer.concat([Buffer.from([0, 0, 0, length]), Buffer.alloc(length, 9)])),
     decode,
     encode: value => {
@@ -39,7 +39,7 @@ describe('malformed input', function () {
   }
 
   it('finds nothing wrong with a decoder that is right', () => {
-    const right = planted(bytes => {
+    const right = mutantDecoder(bytes => {
       if (bytes.length < 4 || bytes.readUInt32BE(0) !== bytes.length - 4) malformed()
       return bytes.subarray(4)
     })
@@ -47,7 +47,7 @@ describe('malformed input', function () {
   })
 
   it('finds a decoder that trusts a length', () => {
-    const trusting = planted(bytes => {
+    const trusting = mutantDecoder(bytes => {
       if (bytes.length < 4) malformed()
       const body = new Uint8Array(Math.min(bytes.readUInt32BE(0), 2 ** 30))
       body.set(bytes.subarray(4, 4 + body.length))
@@ -57,7 +57,7 @@ describe('malformed input', function () {
   })
 
   it('finds a decoder whose time grows with the square of its input', () => {
-    const slow = planted(bytes => {
+    const slow = mutantDecoder(bytes => {
       let sum = 0
       for (let i = 0; i < bytes.length; i++) for (let j = 0; j < bytes.length; j++) sum += bytes[j]!
       return sum >= 0 && bytes.length >= 4 && bytes.readUInt32BE(0) === bytes.length - 4
@@ -68,9 +68,11 @@ describe('malformed input', function () {
   })
 
   it('finds an error that is not the decoder’s own, also behind one that is', () => {
-    const careless = planted(bytes => (bytes.readUInt32BE(0) === bytes.length - 4 ? bytes.subarray(4) : malformed()))
+    const careless = mutantDecoder(bytes =>
+      bytes.readUInt32BE(0) === bytes.length - 4 ? bytes.subarray(4) : malformed(),
+    )
     expect(found(careless)).to.match(/ends with RangeError/)
-    const hiding = planted(bytes => {
+    const hiding = mutantDecoder(bytes => {
       try {
         return careless.decode(bytes) as Uint8Array
       } catch (cause) {
@@ -93,7 +95,7 @@ describe('malformed input', function () {
   })
 
   it('finds a second form of one value', () => {
-    const lax = planted(bytes => {
+    const lax = mutantDecoder(bytes => {
       if (bytes.length < 4 || bytes.readUInt32BE(0) > bytes.length - 4) malformed()
       return bytes.subarray(4, 4 + bytes.readUInt32BE(0))
     })
@@ -102,7 +104,7 @@ describe('malformed input', function () {
 
   it('finds a state that a bad input leaves behind, and memory that is kept', () => {
     let broken = false
-    const spoilt = planted(bytes => {
+    const spoilt = mutantDecoder(bytes => {
       if (broken) malformed()
       if (bytes.length < 4 || bytes.readUInt32BE(0) !== bytes.length - 4) {
         broken = true
@@ -112,7 +114,7 @@ describe('malformed input', function () {
     })
     expect(found(spoilt)).to.match(/refuses a valid input afterwards/)
     const kept: number[][] = []
-    const keeping = planted(() => {
+    const keeping = mutantDecoder(() => {
       kept.push(new Array(100).fill(0))
       return malformed()
     })

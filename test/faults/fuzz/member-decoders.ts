@@ -15,7 +15,7 @@ const LINES = ['server.1=a:1:2;3', 'server.2=[::1]:1:2:participant;;b:4', 'serve
 const WHOLE = [...LINES, 'group.1=1:2', 'weight.1=3', 'version=1a'].join('\n')
 const present = readConfigText(LINES.join('\n'))
 
-function judged(change: MemberChange): void {
+function checkChange(change: MemberChange): void {
   if (changeComplaints(present.members, change).length > 0) return
   const members = changedMembers(present.members, change)
   assert(isLoggedList({ ...present, members }))
@@ -30,13 +30,13 @@ function ofText(name: string, sample: string, read: (text: string) => unknown): 
 export const memberDecoders: readonly Decoder[] = [
   ofText('reconfig as text', `${LINES.join()}|2, 7|${WHOLE}`, text => {
     const [joiningServers = null, leavingServers = null, newMembers = null] = text.split('|')
-    judged(changeOf({ ...recordOf({}), joiningServers, leavingServers }))
-    judged(changeOf({ ...recordOf({}), newMembers }))
+    checkChange(changeOf({ ...recordOf({}), joiningServers, leavingServers }))
+    checkChange(changeOf({ ...recordOf({}), newMembers }))
     readConfigText(text)
   }),
   ofText('reconfig as JSON', JSON.stringify({ join: present.members, leave: [2], version: present.version }), text => {
     const writer = new JuteWriter()
     writer.text(text)
-    judged(memberChange.read(new JuteReader(writer.take())))
+    checkChange(memberChange.read(new JuteReader(writer.take())))
   }),
 ]

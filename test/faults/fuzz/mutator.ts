@@ -43,28 +43,28 @@ const PIECES = [
 ]
 
 export class Mutator {
-  readonly #chance: Chance
+  readonly #random: Chance
   readonly #samples: readonly Uint8Array[]
   readonly #repair: ((bytes: Buffer) => void) | undefined
   readonly #scratch = Buffer.alloc(INPUT_BYTES_MAX)
   #length = 0
 
-  constructor(chance: Chance, samples: readonly Uint8Array[], repair?: (bytes: Buffer) => void) {
-    this.#chance = chance
+  constructor(random: Chance, samples: readonly Uint8Array[], repair?: (bytes: Buffer) => void) {
+    this.#random = random
     this.#samples = samples
     this.#repair = repair
   }
 
   next(): Buffer {
-    const chance = this.#chance
-    if (chance.next() < 0.04) this.#random(chance.between(0, chance.next() < 0.05 ? 8192 : 96))
+    const random = this.#random
+    if (random.next() < 0.04) this.#fillRandomly(random.between(0, random.next() < 0.05 ? 8192 : 96))
     else {
-      this.#take(chance.pick(this.#samples))
+      this.#take(random.pick(this.#samples))
       // Some inputs stay unchanged, because valid input must be accepted.
-      for (let left = chance.between(0, 30) === 0 ? 0 : chance.between(1, 4); left > 0; left--) this.#mutate()
+      for (let left = random.between(0, 30) === 0 ? 0 : random.between(1, 4); left > 0; left--) this.#mutate()
     }
     const input = this.#scratch.subarray(0, this.#length)
-    if (this.#repair !== undefined && chance.next() < 0.75) this.#repair(input)
+    if (this.#repair !== undefined && random.next() < 0.75) this.#repair(input)
     return input
   }
 
@@ -73,66 +73,66 @@ export class Mutator {
     this.#scratch.set(sample.subarray(0, this.#length), 0)
   }
 
-  #random(length: number): void {
+  #fillRandomly(length: number): void {
     this.#length = length
-    for (let at = 0; at < length; at++) this.#scratch[at] = this.#chance.next() * 256
+    for (let at = 0; at < length; at++) this.#scratch[at] = this.#random.next() * 256
   }
 
   #mutate(): void {
-    const chance = this.#chance
+    const random = this.#random
     const scratch = this.#scratch
-    const at = chance.between(0, Math.max(0, this.#length - 1))
-    switch (chance.between(0, 13)) {
+    const at = random.between(0, Math.max(0, this.#length - 1))
+    switch (random.between(0, 13)) {
       case 0:
       case 1:
-        scratch[at] = scratch[at]! ^ (1 << chance.between(0, 7))
+        scratch[at] = scratch[at]! ^ (1 << random.between(0, 7))
         return
       case 2:
       case 3:
-        scratch[at] = chance.pick(SHARP)
+        scratch[at] = random.pick(SHARP)
         return
       case 4:
-        scratch[at] = scratch[at]! + chance.between(-2, 2)
+        scratch[at] = scratch[at]! + random.between(-2, 2)
         return
       case 5:
-        this.#length = chance.next() < 0.5 ? at : Math.max(0, this.#length - chance.between(1, 8))
+        this.#length = random.next() < 0.5 ? at : Math.max(0, this.#length - random.between(1, 8))
         return
       case 6:
-        this.#replace(at, chance.between(1, 16), [])
+        this.#replace(at, random.between(1, 16), [])
         return
       case 7:
         this.#replace(
           at,
           0,
-          Array.from({ length: chance.between(1, 12) }, () => chance.between(0, 255)),
+          Array.from({ length: random.between(1, 12) }, () => random.between(0, 255)),
         )
         return
       case 8:
         // Repeats a piece.
-        this.#replace(at, 0, scratch.subarray(at, Math.min(this.#length, at + chance.between(1, 64))).slice())
+        this.#replace(at, 0, scratch.subarray(at, Math.min(this.#length, at + random.between(1, 64))).slice())
         return
       case 9: {
-        const other = chance.pick(this.#samples)
-        this.#replace(at, this.#length - at, other.subarray(chance.between(0, other.length)))
+        const other = random.pick(this.#samples)
+        this.#replace(at, this.#length - at, other.subarray(random.between(0, other.length)))
         return
       }
       case 10:
       case 11: {
         // Makes a length of one, two or four bytes huge, or slightly wrong.
-        const bytes = chance.pick([1, 2, 4, 4])
+        const bytes = random.pick([1, 2, 4, 4])
         if (at + bytes > this.#length) return
         const known = scratch.readUIntBE(at, bytes)
-        const value = chance.next() < 0.4 ? known + chance.between(-3, 3) : chance.pick(LENGTHS)
+        const value = random.next() < 0.4 ? known + random.between(-3, 3) : random.pick(LENGTHS)
         scratch.writeUIntBE(((value % 2 ** (8 * bytes)) + 2 ** (8 * bytes)) % 2 ** (8 * bytes), at, bytes)
         return
       }
       case 12: {
-        const depth = chance.next() < 0.05 ? chance.between(1, 20_000) : chance.between(1, 80)
-        this.#replace(at, 0, Buffer.alloc(depth, chance.pick(NESTING)))
+        const depth = random.next() < 0.05 ? random.between(1, 20_000) : random.between(1, 80)
+        this.#replace(at, 0, Buffer.alloc(depth, random.pick(NESTING)))
         return
       }
       default:
-        this.#replace(at, chance.between(0, 4), chance.pick(PIECES))
+        this.#replace(at, random.between(0, 4), random.pick(PIECES))
     }
   }
 

@@ -22,7 +22,7 @@ const [port, seed, niceness] = process.argv.slice(2).map(Number) as [number, num
 const byKind = new Map<string, number>()
 let next = 0
 
-const tell = (progress: Progress): void => {
+const send = (progress: Progress): void => {
   process.send?.(progress)
 }
 
@@ -33,7 +33,7 @@ async function attack(until: number): Promise<void> {
     const kind = drawn(random)
     byKind.set(kind.name, (byKind.get(kind.name) ?? 0) + 1)
     await kind.run(new Attacker(port, `127.0.${1 + (number % 50)}.${1 + random.below(200)}`, random))
-    if (number % STEP === STEP - 1) tell({ connections: number + 1 })
+    if (number % STEP === STEP - 1) send({ connections: number + 1 })
   }
 }
 
@@ -49,6 +49,6 @@ function drawn(random: SeededRandom): Attack {
 setPriority(niceness)
 process.on('message', async (until: number) => {
   await Promise.all(Array.from({ length: AT_ONCE }, () => attack(until)))
-  tell({ connections: next, byKind: [...byKind] })
+  send({ connections: next, byKind: [...byKind] })
 })
 process.on('disconnect', () => process.exit())

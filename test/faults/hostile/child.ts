@@ -23,7 +23,7 @@ export class Child {
     })
   }
 
-  tell(message: unknown): void {
+  send(message: unknown): void {
     this.#process.send(message as object)
   }
 
@@ -39,7 +39,7 @@ export class Child {
   }
 
   ask(question: unknown): Promise<unknown> {
-    this.tell(question)
+    this.send(question)
     return this.next()
   }
 

@@ -19,22 +19,22 @@ export interface Report {
   /** The p99 without the time spent waiting for a processor. */
   readonly servedP99Ms: number
   /** New sessions, the number of repeated attempts, and the p99 time to connect with those attempts included. */
-  readonly newcomers: number
+  readonly newSessions: number
   readonly turnedAway: number
-  readonly newcomerP99Ms: number
+  readonly connectP99Ms: number
 }
 
 const CLIENTS = 4
 const PACE_MS = 10
 /** One in this many rounds has a new client. */
-const NEWCOMER_ROUNDS = 8
+const NEW_SESSION_ROUNDS = 8
 const ATTEMPT_AGAIN_MS = 50
 const ACL = [{ perms: 31, id: { scheme: 'world', id: 'anyone' } }]
 const [port, serverPid] = process.argv.slice(2).map(Number) as [number, number]
 const wait = new ProcessorWait([serverPid, process.pid])
 let times: number[] = []
 let served: number[] = []
-let newcomerTimes: number[] = []
+let connectTimes: number[] = []
 let turnedAway = 0
 
 async function behave(): Promise<never> {
@@ -47,7 +47,7 @@ async function behave(): Promise<never> {
       await timed(client, OpCode.setData, records.setDataRequest, { path, data: Buffer.from('x'), version: -1 })
       await timed(client, OpCode.getData, records.watchRequest, { path, watch: false })
     }
-    if (round % NEWCOMER_ROUNDS === 0) await comeAnew()
+    if (round % NEW_SESSION_ROUNDS === 0) await openNewSession()
     await pause(PACE_MS)
   }
 }
@@ -63,7 +63,7 @@ async function timed<B>(client: WireClient, opCode: number, body: Jute<B>, value
   if (err !== 0) throw new Error(`a request of a well-behaved client failed with ${err}`)
 }
 
-async function comeAnew(): Promise<void> {
+async function openNewSession(): Promise<void> {
   const began = performance.now()
   let client = await WireClient.connect(port)
   while (client.responseBytes === undefined) {
@@ -71,7 +71,7 @@ async function comeAnew(): Promise<void> {
     await pause(ATTEMPT_AGAIN_MS)
     client = await WireClient.connect(port)
   }
-  newcomerTimes.push(performance.now() - began)
+  connectTimes.push(performance.now() - began)
   const { err } = await client.ask(OpCode.closeSession)
   if (err !== 0) throw new Error(`closing the session of a well-behaved client failed with ${err}`)
   await client.close()
@@ -90,13 +90,13 @@ process.on('message', () => {
     answered: times.length,
     p99Ms: p99(times),
     servedP99Ms: p99(served),
-    newcomers: newcomerTimes.length,
+    newSessions: connectTimes.length,
     turnedAway,
-    newcomerP99Ms: p99(newcomerTimes),
+    connectP99Ms: p99(connectTimes),
   } satisfies Report)
   times = []
   served = []
-  newcomerTimes = []
+  connectTimes = []
   turnedAway = 0
 })
 process.on('disconnect', () => process.exit())

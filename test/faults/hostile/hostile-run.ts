@@ -63,7 +63,7 @@ export async function runHostile(options: HostileOptions): Promise<HostileResult
 
     const began = performance.now()
     const wave = async (until: number): Promise<ReadonlyMap<string, number>> => {
-      attackers.tell(until)
+      attackers.send(until)
       for (;;) {
         const { connections, byKind } = (await attackers.next()) as Progress
         if (byKind !== undefined) return new Map(byKind)

@@ -15,7 +15,7 @@ describe('hostile connections', () => {
     })
     expect([...byKind.keys()].sort()).to.deep.equal(attacks.map(({ name }) => name).sort())
     expect(attacked.answered).to.be.greaterThan(50)
-    expect(attacked.newcomers).to.be.greaterThan(0)
+    expect(attacked.newSessions).to.be.greaterThan(0)
     expect(clientsLeft).to.be.within(4, 5)
     expect(memory.after.rss - memory.warm.rss).to.be.lessThan(48e6)
   })

@@ -37,7 +37,7 @@ const result = await runHostile({
   seed: Number(values.seed),
   niceness: Number(values.nice),
   pace: Number(values.pace),
-  progress: (count, memory) => console.log(`${String(count).padStart(7)} connections: ${told(memory)}`),
+  progress: (count, memory) => console.log(`${String(count).padStart(7)} connections: ${formatMemory(memory)}`),
 })
 const { byKind, memory, quiet, attacked, quietAgain, clientsLeft, rejected, perSecond, cpuMsPerConnection } = result
 for (const [kind, count] of byKind) console.log(`${String(count).padStart(7)} ${kind}`)
@@ -45,19 +45,19 @@ console.log(
   `${connections} connections, ${perSecond} a second, ${rejected} of them not let in, ${cpuMsPerConnection.toFixed(2)} ms of the server's CPU each`,
 )
 const grown = memory.after.rss - memory.warm.rss
-console.log(`before: ${told(memory.before)}`)
-console.log(`after ${warmUp}: ${told(memory.warm)}`)
-console.log(`at the end: ${told(memory.after)} (RSS ${mib(grown)} more)`)
+console.log(`before: ${formatMemory(memory.before)}`)
+console.log(`after ${warmUp}: ${formatMemory(memory.warm)}`)
+console.log(`at the end: ${formatMemory(memory.after)} (RSS ${mib(grown)} more)`)
 const phases = (of: (report: Report) => number): string =>
   `p99 ${of(quiet).toFixed(1)} ms before, ${of(attacked).toFixed(1)} ms during, ${of(quietAgain).toFixed(1)} ms afterwards`
 console.log(`well-behaved clients: ${phases(({ p99Ms }) => p99Ms)}; ${attacked.answered} answers`)
 console.log(`without run-queue delay: ${phases(({ servedP99Ms }) => servedP99Ms)}`)
 console.log(
-  `new well-behaved clients: ${phases(({ newcomerP99Ms }) => newcomerP99Ms)}; ${attacked.newcomers} sessions, ${attacked.turnedAway} attempts refused`,
+  `new well-behaved clients: ${phases(({ connectP99Ms }) => connectP99Ms)}; ${attacked.newSessions} sessions, ${attacked.turnedAway} attempts refused`,
 )
 
 const bounds: (readonly [string, boolean])[] = [
-  ['well-behaved clients are served to the end', attacked.answered > 0 && attacked.newcomers > 0],
+  ['well-behaved clients are served to the end', attacked.answered > 0 && attacked.newSessions > 0],
   // The new client may be connected at that moment.
   ['no attacker is still attached', clientsLeft <= 5],
   [`RSS at most ${growthMax / 1e6} MB above that after the first`, grown <= growthMax],
@@ -66,13 +66,13 @@ const bounds: (readonly [string, boolean])[] = [
 // already answers slowly, the machine is busy. Then only the time without waiting for a processor is meaningful.
 const within = (before: number, during: number, floor: number): boolean => during <= 2 * Math.max(before, floor)
 const busy = Math.max(quiet.p99Ms, quietAgain.p99Ms) > BUSY_MS
-if (warmUp < WARM_UP_WHOLE) console.log('not judged: p99, since this is a short run')
+if (warmUp < WARM_UP_WHOLE) console.log('not checked: p99, since this is a short run')
 else
   bounds.push([
     'p99 without the waiting at most twice that of before',
     within(quiet.servedP99Ms, attacked.servedP99Ms, SERVED_P99_FLOOR_MS),
   ])
-if (warmUp >= WARM_UP_WHOLE && busy) console.log('not judged: p99 with the waiting, since the machine is busy')
+if (warmUp >= WARM_UP_WHOLE && busy) console.log('not checked: p99 with the waiting, since the machine is busy')
 if (warmUp >= WARM_UP_WHOLE && !busy)
   bounds.push(['p99 at most twice that of before', within(quiet.p99Ms, attacked.p99Ms, P99_FLOOR_MS)])
 for (const [bound, kept] of bounds) console.log(`${kept ? 'kept' : 'NOT kept'}: ${bound}`)
@@ -80,7 +80,7 @@ const kept = bounds.filter(([, each]) => each).length
 console.log(`${kept} passed, ${bounds.length - kept} failed`)
 process.exitCode = kept === bounds.length ? 0 : 1
 
-function told({ rss, heapUsed, heapTotal, external }: Memory): string {
+function formatMemory({ rss, heapUsed, heapTotal, external }: Memory): string {
   return `RSS ${mib(rss)}, heap ${mib(heapUsed)} of ${mib(heapTotal)}, beside it ${mib(external)}`
 }
 

@@ -5,11 +5,11 @@
  */
 import { until } from '../../../lib/testing/compliance/until.js'
 import type { Cluster, MemberNumber } from '../crash/cluster.js'
-import type { PlantedBug } from '../crash/mutants.js'
+import type { Mutant } from '../crash/mutants.js'
 import type { Network } from '../crash/network.js'
 import type { Chance } from '../crash/random.js'
-import { PATIENCE_MS, pause, startMissing } from '../crash/settled.js'
-import type { ProxyNetwork, Weather } from './proxy.js'
+import { pause, startMissing, WAIT_TIMEOUT_MS } from '../crash/settled.js'
+import type { ProxyNetwork, Shaping } from './proxy.js'
 import { partition, shapes } from './shapes.js'
 
 const phaseKinds = ['kill', 'partition', 'link', 'pause'] as const
@@ -18,8 +18,8 @@ export type PhaseKind = (typeof phaseKinds)[number]
 export interface CycleSetting {
   readonly cluster: Cluster
   readonly network: Network
-  readonly chance: Chance
-  readonly plant: PlantedBug | undefined
+  readonly random: Chance
+  readonly mutant: Mutant | undefined
   /** The number of the cycle, starting at 0. */
   readonly cycle: number
   /** The longest time that a member is suspended. */
@@ -41,15 +41,15 @@ export function inflict(kind: PhaseKind, setting: CycleSetting): Promise<Fault> 
   return { kill, partition: split, link: disturb, pause: standStill }[kind](setting)
 }
 
-async function kill({ cluster, chance, plant, cycle }: CycleSetting): Promise<Fault> {
+async function kill({ cluster, random, mutant, cycle }: CycleSetting): Promise<Fault> {
   const leader = cluster.leader!
   const followers = cluster.running.filter(each => each !== leader)
   const kinds = { leader: 4, follower: 3, 'leader and followers': 2, all: 2 }
-  const kind = cycle < 4 ? (Object.keys(kinds) as (keyof typeof kinds)[])[cycle]! : chance.weighted(kinds)
+  const kind = cycle < 4 ? (Object.keys(kinds) as (keyof typeof kinds)[])[cycle]! : random.weighted(kinds)
   const minority = Math.floor((cluster.members.length - 1) / 2)
   const victims = {
     leader: () => [leader],
-    follower: () => [chance.pick(followers)],
+    follower: () => [random.pick(followers)],
     // With five members a minority, so that the others go on. With three members, too many to go on.
     'leader and followers': () => [leader, ...followers.slice(0, Math.max(1, minority - 1))],
     all: () => cluster.running,
@@ -57,26 +57,26 @@ async function kill({ cluster, chance, plant, cycle }: CycleSetting): Promise<Fa
   const before = now()
   await cluster.kill(...victims)
   const left = cluster.members.length - victims.length
-  await pause(chance.between(0, 1000))
+  await pause(random.between(0, 1000))
   // The mutant, if any, applies at every start.
-  startMissing(cluster, plant)
+  startMissing(cluster, mutant)
   const enough = Math.floor(cluster.members.length / 2) + 1
   const what = victims.join(', ')
   const { members } = cluster
   if (left >= enough) return { kind, what, since: before, at: members.filter(each => !victims.includes(each)) }
   const open = (): bigint[] =>
     cluster.running.flatMap(each => cluster.openedAt(each) ?? []).sort((a, b) => (a < b ? -1 : 1))
-  await until('majority of open peers', () => open().length >= enough, PATIENCE_MS)
+  await until('majority of open peers', () => open().length >= enough, WAIT_TIMEOUT_MS)
   return { kind, what, since: open()[enough - 1]!, at: members }
 }
 
-async function split({ cluster, network, chance, cycle, resumed }: CycleSetting): Promise<Fault> {
-  const chosen = partition(shapes[cycle % shapes.length]!, cluster.members, cluster.leader!, chance)
+async function split({ cluster, network, random, cycle, resumed }: CycleSetting): Promise<Fault> {
+  const chosen = partition(shapes[cycle % shapes.length]!, cluster.members, cluster.leader!, random)
   await network.cut(chosen.cut)
   let since = now()
   const { shape: kind, what, serving } = chosen
   if (serving.length > 0) await resumed(since, serving)
-  await pause(chance.between(0, serving.length > 0 ? 3000 : 6000))
+  await pause(random.between(0, serving.length > 0 ? 3000 : 6000))
   if (serving.length > 0) {
     await network.cut([])
     return { kind, what, since, at: serving }
@@ -86,15 +86,15 @@ async function split({ cluster, network, chance, cycle, resumed }: CycleSetting)
   return { kind, what, since, at: cluster.members }
 }
 
-async function standStill({ cluster, chance, cycle, pauseMsMax, resumed }: CycleSetting): Promise<Fault> {
+async function standStill({ cluster, random, cycle, pauseMsMax, resumed }: CycleSetting): Promise<Fault> {
   const leader = cluster.leader!
   const followers = cluster.members.filter(each => each !== leader)
   const kinds = { leader: 6, follower: 2, 'leader and a follower': 2 }
-  const kind = cycle === 0 ? 'leader' : chance.weighted(kinds)
+  const kind = cycle === 0 ? 'leader' : random.weighted(kinds)
   const who =
-    kind === 'leader' ? [leader] : kind === 'follower' ? [chance.pick(followers)] : [leader, chance.pick(followers)]
+    kind === 'leader' ? [leader] : kind === 'follower' ? [random.pick(followers)] : [leader, random.pick(followers)]
   // Every third pause has the maximum length, the others a random one.
-  const ms = cycle % 3 === 0 ? pauseMsMax : chance.between(200, pauseMsMax)
+  const ms = cycle % 3 === 0 ? pauseMsMax : random.between(200, pauseMsMax)
   cluster.stop(...who)
   let since = now()
   const rest = cluster.members.filter(each => !who.includes(each))
@@ -111,25 +111,25 @@ async function standStill({ cluster, chance, cycle, pauseMsMax, resumed }: Cycle
   return { kind: `${kind} stands still`, what: `${who.join(', ')} for ${ms} ms`, since, at }
 }
 
-async function disturb({ cluster, network, chance, cycle }: CycleSetting): Promise<Fault> {
+async function disturb({ cluster, network, random, cycle }: CycleSetting): Promise<Fault> {
   const proxy = network as ProxyNetwork
   const leader = cluster.leader!
-  const weathers: Readonly<Record<string, () => Weather>> = {
-    'late links': () => ({ delayMs: chance.between(20, 200) }),
-    'slow links': () => ({ bytesPerSecond: chance.between(20_000, 100_000) }),
+  const shapings: Readonly<Record<string, () => Shaping>> = {
+    'late links': () => ({ delayMs: random.between(20, 200) }),
+    'slow links': () => ({ bytesPerSecond: random.between(20_000, 100_000) }),
     'clogged links': () => ({ clogged: true }),
-    'links reset in the middle': () => ({ resetAfterBytes: chance.between(1, 30_000) }),
+    'links reset in the middle': () => ({ resetAfterBytes: random.between(1, 30_000) }),
   }
-  const names = Object.keys(weathers)
+  const names = Object.keys(shapings)
   const name = names[cycle % names.length]!
-  const weather = weathers[name]!()
-  const victim = chance.next() < 0.6 ? leader : chance.pick(cluster.members)
-  const everywhere = name !== 'clogged links' && chance.next() < 0.3
-  proxy.weather((from, to) => (everywhere || from === victim || to === victim ? weather : undefined))
-  await pause(chance.between(1000, 5000))
+  const shaping = shapings[name]!()
+  const victim = random.next() < 0.6 ? leader : random.pick(cluster.members)
+  const everywhere = name !== 'clogged links' && random.next() < 0.3
+  proxy.shaping((from, to) => (everywhere || from === victim || to === victim ? shaping : undefined))
+  await pause(random.between(1000, 5000))
   const since = now()
-  proxy.weather(() => undefined)
-  const what = `${everywhere ? 'all' : `of member ${victim}`}: ${JSON.stringify(weather)}`
+  proxy.shaping(() => undefined)
+  const what = `${everywhere ? 'all' : `of member ${victim}`}: ${JSON.stringify(shaping)}`
   return { kind: name, what, since, at: cluster.members }
 }
 

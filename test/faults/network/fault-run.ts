@@ -13,11 +13,11 @@ import { until } from '../../../lib/testing/compliance/until.js'
 import { checkAnswers } from '../crash/answers.js'
 import { Cluster, type MemberNumber } from '../crash/cluster.js'
 import { Ledger } from '../crash/ledger.js'
-import type { PlantedBug } from '../crash/mutants.js'
+import type { Mutant } from '../crash/mutants.js'
 import type { Network } from '../crash/network.js'
 import { type Pace, TICK_MS } from '../crash/protocol.js'
 import { Chance } from '../crash/random.js'
-import { checkLive, PATIENCE_MS, pause, startMissing } from '../crash/settled.js'
+import { checkLive, pause, startMissing, WAIT_TIMEOUT_MS } from '../crash/settled.js'
 import { verifyDisks } from '../crash/verify.js'
 import { inflict, type PhaseKind, whoServes } from './cycles.js'
 
@@ -28,8 +28,8 @@ export interface PhaseOptions {
   /** The number of earlier cycles of this kind. It continues the rotation of faults across ensembles. */
   readonly before?: number
   readonly seed: number
-  readonly network: (members: number, chance: Chance) => Promise<Network>
-  readonly plant?: PlantedBug | undefined
+  readonly network: (members: number, random: Chance) => Promise<Network>
+  readonly mutant?: Mutant | undefined
   readonly say: (line: string) => void
 }
 
@@ -59,11 +59,11 @@ const PAUSE_MS_MAX = 10 * SESSION_TIMEOUT_MS
 const CYCLES_PER_CHECK = 10
 
 export async function runPhase(options: PhaseOptions): Promise<PhaseResult> {
-  const { kind, members, cycles: count, before = 0, seed, plant, say } = options
-  const chance = new Chance(seed)
+  const { kind, members, cycles: count, before = 0, seed, mutant, say } = options
+  const random = new Chance(seed)
   const directory = await mkdtemp(join(tmpdir(), 'vivarium-faults-'))
   const ledger = new Ledger()
-  const network = await options.network(members, chance)
+  const network = await options.network(members, random)
   const pace: Pace = { burstPauseMs: 100, sessionTimeoutMs: SESSION_TIMEOUT_MS, observe: true }
   const cluster = new Cluster({ directory, seed, members, network, pace }, ledger)
   const firstServed = (since: bigint, at: readonly MemberNumber[]) =>
@@ -75,7 +75,7 @@ export async function runPhase(options: PhaseOptions): Promise<PhaseResult> {
     until(
       () => `acknowledged write at ${at.join(' or ')}; ${describe(cluster)}`,
       () => firstServed(since, at) !== undefined || ledger.violations.length > 0,
-      PATIENCE_MS,
+      WAIT_TIMEOUT_MS,
     )
   const cycles: CycleResult[] = []
   let beat = 0
@@ -83,7 +83,7 @@ export async function runPhase(options: PhaseOptions): Promise<PhaseResult> {
     await until(
       () => `ensemble in which all members serve; ${describe(cluster)}`,
       () => whoServes(cluster).length === members || ledger.violations.length > 0,
-      PATIENCE_MS,
+      WAIT_TIMEOUT_MS,
     )
     cluster.beat(++beat)
     const seen = () =>
@@ -91,16 +91,16 @@ export async function runPhase(options: PhaseOptions): Promise<PhaseResult> {
     await until(
       () => `beat ${beat} of every member in the streams of every member; ${describe(cluster)}`,
       () => seen() || ledger.violations.length > 0,
-      PATIENCE_MS,
+      WAIT_TIMEOUT_MS,
     )
   }
   try {
-    startMissing(cluster, plant)
+    startMissing(cluster, mutant)
     await everybodyWorks()
     for (let cycle = 0; cycle < count && ledger.violations.length === 0; cycle++) {
-      await pause(chance.between(50, 1000))
-      await until('leader', () => cluster.leader !== undefined, PATIENCE_MS)
-      const setting = { cluster, network, chance, plant, cycle: before + cycle, pauseMsMax: PAUSE_MS_MAX, resumed }
+      await pause(random.between(50, 1000))
+      await until('leader', () => cluster.leader !== undefined, WAIT_TIMEOUT_MS)
+      const setting = { cluster, network, random, mutant, cycle: before + cycle, pauseMsMax: PAUSE_MS_MAX, resumed }
       const { kind: what, what: details, since, at } = await inflict(kind, setting)
       await resumed(since, at)
       checkAnswers(cluster.established, ledger)
@@ -158,7 +158,7 @@ function describe(cluster: Cluster): string {
     .map(member => {
       const status = cluster.status(member)
       if (status === undefined) return `${member}: not open`
-      const links = status.troubles.length === 0 ? '' : ` (${status.troubles.join('; ')})`
+      const links = status.linkErrors.length === 0 ? '' : ` (${status.linkErrors.join('; ')})`
       return `${member}: ${status.role} in epoch ${status.epoch}${status.serving ? ', serving' : ''}${links}`
     })
     .join(', ')

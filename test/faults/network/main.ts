@@ -7,7 +7,7 @@
  * Partitions run in network namespaces. Where these are not permitted, or with --proxy, they run through the proxy.
  */
 import { parseArgs } from 'node:util'
-import { type PlantedBug, plantedBugs } from '../crash/mutants.js'
+import { type Mutant, mutants } from '../crash/mutants.js'
 import { loopback } from '../crash/network.js'
 import type { PhaseKind } from './cycles.js'
 import { type PhaseOptions, type PhaseResult, runPhase } from './fault-run.js'
@@ -33,9 +33,8 @@ const { values } = parseArgs({
 const CYCLES_MAX: Readonly<Record<PhaseKind, number>> = { kill: 50, partition: 20, link: 12, pause: 15 }
 
 async function main(): Promise<number> {
-  const plant = values.plant as PlantedBug | undefined
-  if (plant !== undefined && !plantedBugs.includes(plant))
-    throw new Error(`--plant is one of ${plantedBugs.join(', ')}`)
+  const mutant = values.plant as Mutant | undefined
+  if (mutant !== undefined && !mutants.includes(mutant)) throw new Error(`--plant is one of ${mutants.join(', ')}`)
   const counts = { kill: values.kills, partition: values.partitions, link: values.links, pause: values.pauses }
   if (![...Object.values(counts), values.changes, values.seed].every(each => /^\d+$/.test(each)))
     throw new Error('give whole numbers')
@@ -46,7 +45,7 @@ async function main(): Promise<number> {
   if (insideNamespaces()) prepareInside()
   const command = `npm run test:faults -- ${process.argv.slice(2).join(' ')}`
   console.log(
-    `fault test: ${JSON.stringify(counts)}, changes of members ${values.changes}, seed ${seed}${plant === undefined ? '' : `, planted bug ${plant}`}`,
+    `fault test: ${JSON.stringify(counts)}, changes of members ${values.changes}, seed ${seed}${mutant === undefined ? '' : `, mutant ${mutant}`}`,
   )
   if (missing !== undefined) console.log(`skipped: namespaces, so partitions run through the proxy alone: ${missing}`)
   const networks: Readonly<Record<PhaseKind, PhaseOptions['network']>> = {
@@ -70,7 +69,7 @@ async function main(): Promise<number> {
         before,
         seed: seed + results.length,
         network: networks[kind],
-        plant,
+        mutant,
         say: console.log,
       }
       console.log(`${kind}: ${cycles} cycles, ${members} members`)

@@ -15,7 +15,7 @@ import { checkAnswers } from '../crash/answers.js'
 import { Cluster, type MemberNumber } from '../crash/cluster.js'
 import { Ledger } from '../crash/ledger.js'
 import { loopback } from '../crash/network.js'
-import { checkLive, PATIENCE_MS, pause, progress } from '../crash/settled.js'
+import { checkLive, pause, progress, WAIT_TIMEOUT_MS } from '../crash/settled.js'
 import { verifyDisks } from '../crash/verify.js'
 import { whoServes } from './cycles.js'
 import { LEADER_WITHIN_MS } from './fault-run.js'
@@ -57,8 +57,8 @@ export async function changeMembers(options: {
     }
     await until(
       'link of 3 with 4 and 5',
-      () => NEW.every(member => !cluster.status(3)!.troubles.some(each => each.startsWith(`${member}:`))),
-      PATIENCE_MS,
+      () => NEW.every(member => !cluster.status(3)!.linkErrors.some(each => each.startsWith(`${member}:`))),
+      WAIT_TIMEOUT_MS,
     )
     // These are three of five, two of them empty. Allow enough time for an election.
     await pause(LEADER_WITHIN_MS)
@@ -72,7 +72,11 @@ export async function changeMembers(options: {
 
     await cluster.kill(...cluster.running)
     start(cluster, [...OLD, ...NEW])
-    await until('ensemble of five', () => whoServes(cluster).length === 5 || ledger.violations.length > 0, PATIENCE_MS)
+    await until(
+      'ensemble of five',
+      () => whoServes(cluster).length === 5 || ledger.violations.length > 0,
+      WAIT_TIMEOUT_MS,
+    )
     await progress(cluster, ledger)
     const live = await checkLive(cluster, ledger)
     await cluster.kill(...cluster.running)
@@ -99,12 +103,12 @@ function start(cluster: Cluster, members: readonly MemberNumber[]): void {
 /** Waits until `member` reports that `other` has a different list. */
 function refuses(cluster: Cluster, member: MemberNumber, other: MemberNumber): Promise<void> {
   const said = () =>
-    cluster.status(member)?.troubles.some(each => each.startsWith(`${other}: MEMBERS_MISMATCH`)) ?? false
+    cluster.status(member)?.linkErrors.some(each => each.startsWith(`${other}: MEMBERS_MISMATCH`)) ?? false
   return until(
     () => {
-      return `report of member ${member} that the list of ${other} differs (${cluster.status(member)?.troubles.join('; ')})`
+      return `report of member ${member} that the list of ${other} differs (${cluster.status(member)?.linkErrors.join('; ')})`
     },
     said,
-    PATIENCE_MS,
+    WAIT_TIMEOUT_MS,
   )
 }

@@ -10,7 +10,7 @@ import type { Direction, Network } from '../crash/network.js'
 
 const SUBNET = '10.77.0'
 const PORT = 2888
-const NOBODY = '02:00:00:00:ff:ff'
+const UNUSED_MAC = '02:00:00:00:ff:ff'
 const INSIDE = 'VIVARIUM_TEST_NAMESPACES'
 
 const own = ['--net', '--mount', '--pid', '--fork', '--kill-child', '--mount-proc']
@@ -70,7 +70,8 @@ export async function namespaces(members: number): Promise<Network> {
       const lines = all
         .filter(to => to !== from)
         .map(
-          to => `neigh replace ${SUBNET}.${to} lladdr ${isCut(from, to) ? NOBODY : macOf(to)} dev eth0 nud permanent`,
+          to =>
+            `neigh replace ${SUBNET}.${to} lladdr ${isCut(from, to) ? UNUSED_MAC : macOf(to)} dev eth0 nud permanent`,
         )
       ip(`-n ${nameOf(from)} -batch -`, lines.join('\n'))
     }

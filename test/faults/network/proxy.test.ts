@@ -82,7 +82,7 @@ describe('proxy', () => {
   })
 
   it('delays, and keeps the order', async () => {
-    network.weather((from, to) => (from === 2 && to === 1 ? { delayMs: 100 } : undefined))
+    network.shaping((from, to) => (from === 2 && to === 1 ? { delayMs: 100 } : undefined))
     const began = performance.now()
     dialler.write('one ')
     dialler.write('two')
@@ -91,7 +91,7 @@ describe('proxy', () => {
   })
 
   it('slows down', async () => {
-    network.weather(() => ({ bytesPerSecond: 10_000 }))
+    network.shaping(() => ({ bytesPerSecond: 10_000 }))
     const began = performance.now()
     dialler.write('x'.repeat(2000))
     await until('slow bytes', () => heard.acceptor.length === 2000, 5000)
@@ -99,7 +99,7 @@ describe('proxy', () => {
   })
 
   it('resets in the middle, when the first part has arrived', async () => {
-    network.weather((from, to) => (from === 2 && to === 1 ? { resetAfterBytes: 7 } : undefined))
+    network.shaping((from, to) => (from === 2 && to === 1 ? { resetAfterBytes: 7 } : undefined))
     dialler.write('0123456789')
     await until('end of both', () => acceptor.destroyed && dialler.destroyed, 5000)
     expect(heard.acceptor).to.equal('0123456')

@@ -12,7 +12,7 @@ import type { Direction, Network } from '../crash/network.js'
 import type { Chance } from '../crash/random.js'
 
 /** How a direction treats its bytes. */
-export interface Weather {
+export interface Shaping {
   readonly delayMs?: number
   /** @default no limit */
   readonly bytesPerSecond?: number
@@ -24,7 +24,7 @@ export interface Weather {
 
 export interface ProxyNetwork extends Network {
   /** Replaces the previous settings. A direction without a setting passes everything at once. */
-  weather(of: (from: number, to: number) => Weather | undefined): void
+  shaping(of: (from: number, to: number) => Shaping | undefined): void
   /** Forwards any protocol from the port `shown` to `port`. The bytes of the dialling side have this direction. */
   relay(shown: number, port: number, direction: Direction): Promise<void>
   /** The number of connections that were reset. */
@@ -35,12 +35,12 @@ export interface ProxyNetwork extends Network {
 const HELD_BYTES_MAX = 256 * 1024
 const SLICE_MS = 20
 
-export async function proxied(members: number, chance: Chance): Promise<ProxyNetwork> {
+export async function proxied(members: number, random: Chance): Promise<ProxyNetwork> {
   const ports = await freePorts(members * 2)
   const real = ports.slice(0, members)
   const shown = ports.slice(members)
   const pipes = new Set<Pipe>()
-  const conditions: Conditions = { cut: [], weather: () => undefined, resets: 0 }
+  const conditions: Conditions = { cut: [], shaping: () => undefined, resets: 0 }
   const servers: Server[] = []
   const listen = async (port: number, accept: (socket: Socket) => void): Promise<void> => {
     const server = createServer({ allowHalfOpen: true }, socket => {
@@ -64,12 +64,12 @@ export async function proxied(members: number, chance: Chance): Promise<ProxyNet
     cut: async (directions: readonly Direction[]) => {
       const freed = [...pipes].filter(pipe => pipe.cut)
       conditions.cut = directions
-      for (const pipe of freed) if (!pipe.cut && chance.next() < 0.5) pipe.break()
+      for (const pipe of freed) if (!pipe.cut && random.next() < 0.5) pipe.break()
       for (const pipe of pipes) pipe.move()
     },
     relay: (shown, port, direction) => listen(shown, socket => forward(socket, port, direction, conditions, pipes)),
-    weather: of => {
-      conditions.weather = of
+    shaping: of => {
+      conditions.shaping = of
       for (const pipe of pipes) pipe.turn()
     },
     get resets() {
@@ -84,7 +84,7 @@ export async function proxied(members: number, chance: Chance): Promise<ProxyNet
 
 interface Conditions {
   cut: readonly Direction[]
-  weather: (from: number, to: number) => Weather | undefined
+  shaping: (from: number, to: number) => Shaping | undefined
   resets: number
 }
 
@@ -155,7 +155,7 @@ class Pipe {
 
   /** Applies changed settings. */
   turn(): void {
-    this.#left = this.#weather.resetAfterBytes
+    this.#left = this.#shaping.resetAfterBytes
     this.move()
   }
 
@@ -167,13 +167,13 @@ class Pipe {
     this.#end()
   }
 
-  get #weather(): Weather {
-    return this.#conditions.weather(this.#from, this.#to) ?? {}
+  get #shaping(): Shaping {
+    return this.#conditions.shaping(this.#from, this.#to) ?? {}
   }
 
   #take(bytes: Buffer | undefined): void {
     if (this.#over) return
-    this.#queue.push({ bytes, dueAt: performance.now() + (this.#weather.delayMs ?? 0) })
+    this.#queue.push({ bytes, dueAt: performance.now() + (this.#shaping.delayMs ?? 0) })
     this.#held += bytes?.length ?? 0
     if (this.#held > HELD_BYTES_MAX) this.#source.pause()
     this.move()
@@ -184,7 +184,7 @@ class Pipe {
     clearTimeout(this.#timer)
     this.#timer = undefined
     if (this.#over) return
-    const { bytesPerSecond, clogged } = this.#weather
+    const { bytesPerSecond, clogged } = this.#shaping
     if (this.cut || clogged === true) return
     if (bytesPerSecond !== undefined) this.#allowance = (bytesPerSecond * SLICE_MS) / 1000
     while (this.#queue.length > 0) {

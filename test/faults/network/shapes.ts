@@ -17,10 +17,10 @@ export interface Partition {
   readonly what: string
 }
 
-export function partition(shape: Shape, members: readonly number[], leader: number, chance: Chance): Partition {
+export function partition(shape: Shape, members: readonly number[], leader: number, random: Chance): Partition {
   const others = shuffled(
     members.filter(each => each !== leader),
-    chance,
+    random,
   )
   switch (shape) {
     case 'leader isolated':
@@ -28,15 +28,15 @@ export function partition(shape: Shape, members: readonly number[], leader: numb
     case 'minority': {
       // The leader may be on either side. It is alone only if the minority has one member.
       const small = Math.floor((members.length - 1) / 2)
-      const withLeader = small > 1 && chance.next() < 0.5
+      const withLeader = small > 1 && random.next() < 0.5
       const minority = withLeader ? [leader, ...others.slice(0, small - 1)] : others.slice(0, small)
       const majority = members.filter(each => !minority.includes(each))
       return { shape, cut: between([minority, majority]), serving: majority, what: sides([minority, majority]) }
     }
     case 'one way': {
       // Either the messages from the leader are lost, or those to it. This affects all other members, or one.
-      const deaf = chance.next() < 0.5
-      const whom = chance.next() < 0.5 ? others : others.slice(0, 1)
+      const deaf = random.next() < 0.5
+      const whom = random.next() < 0.5 ? others : others.slice(0, 1)
       const cut = whom.map((other): Direction => (deaf ? [other, leader] : [leader, other]))
       const what = deaf
         ? `leader ${leader} does not hear ${whom.join(', ')}`
@@ -44,10 +44,10 @@ export function partition(shape: Shape, members: readonly number[], leader: numb
       return { shape, cut, serving: whom === others ? others : members.filter(each => !whom.includes(each)), what }
     }
     case 'bridge node': {
-      const bridge = chance.next() < 0.5 ? leader : others.at(-1)!
+      const bridge = random.next() < 0.5 ? leader : others.at(-1)!
       const rest = shuffled(
         members.filter(each => each !== bridge),
-        chance,
+        random,
       )
       const half = Math.ceil(rest.length / 2)
       const parts = [rest.slice(0, half), rest.slice(half)]
@@ -75,9 +75,9 @@ function sides(parts: readonly (readonly number[])[]): string {
   return parts.map(part => part.join(',')).join(' | ')
 }
 
-function shuffled<T>(items: readonly T[], chance: Chance): T[] {
+function shuffled<T>(items: readonly T[], random: Chance): T[] {
   return items
-    .map(item => ({ item, at: chance.next() }))
+    .map(item => ({ item, at: random.next() }))
     .sort((a, b) => a.at - b.at)
     .map(({ item }) => item)
 }

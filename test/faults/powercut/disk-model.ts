@@ -70,9 +70,9 @@ export class DiskModel {
   }
 
   /** The files that may be found after a cut at `place`, by their path in the directory. */
-  image(place: number, names: NameMode, data: DataMode, chance: Chance): Map<string, Buffer> {
+  image(place: number, names: NameMode, data: DataMode, random: Chance): Map<string, Buffer> {
     const found = new Map<string, Buffer>()
-    const tables = this.#tablesAt(place, names, chance)
+    const tables = this.#tablesAt(place, names, random)
     const contents = new Map<Inode, Buffer>()
     const walk = (directory: Inode, prefix: string) => {
       for (const [name, inode] of tables.get(directory) ?? []) {
@@ -81,7 +81,7 @@ export class DiskModel {
           found.set(`${prefix}${name}/`, Buffer.alloc(0))
           walk(inode, `${prefix}${name}/`)
         } else {
-          const content = contents.get(inode) ?? contentAt(inode, place, data, chance)
+          const content = contents.get(inode) ?? contentAt(inode, place, data, random)
           contents.set(inode, content)
           found.set(`${prefix}${name}`, content)
         }
@@ -92,7 +92,7 @@ export class DiskModel {
   }
 
   /** The entries of each directory after a cut: the synced name operations, and some of the later ones. */
-  #tablesAt(place: number, mode: NameMode, chance: Chance): Map<Inode, Map<string, Inode | undefined>> {
+  #tablesAt(place: number, mode: NameMode, random: Chance): Map<Inode, Map<string, Inode | undefined>> {
     const begun = this.#nameOperations.filter(({ begin }) => begin < place)
     const syncs = (mode === 'journal' ? this.#inodes : this.#inodes.filter(inode => inode.directory)).flatMap(inode =>
       inode.syncs.filter(({ end }) => end < place).map(span => ({ inode, begin: span.begin })),
@@ -117,11 +117,11 @@ export class DiskModel {
           ({ name }) => name,
         )
         for (const changes of byName.values()) {
-          const kept = chance.between(0, changes.length)
+          const kept = random.between(0, changes.length)
           if (kept > 0) apply(rest[0]!.directory, changes[kept - 1]!)
         }
       } else {
-        const kept = chance.next() < 0.5 ? 0 : chance.between(0, rest.length)
+        const kept = random.next() < 0.5 ? 0 : random.between(0, rest.length)
         for (const { directory, changes } of rest.slice(0, kept)) for (const change of changes) apply(directory, change)
       }
     }
@@ -225,7 +225,7 @@ function whole(
 }
 
 /** The content of a file after a cut: the synced changes, and some of the later ones, whole or in part. */
-function contentAt(inode: Inode, place: number, mode: DataMode, chance: Chance): Buffer {
+function contentAt(inode: Inode, place: number, mode: DataMode, random: Chance): Buffer {
   const begun = inode.changes.filter(({ begin }) => begin < place)
   const synced = Math.max(-1, ...inode.syncs.filter(({ end }) => end < place).map(({ begin }) => begin))
   const certain = (change: Change) => change.end < 0 || change.end < synced
@@ -247,15 +247,15 @@ function contentAt(inode: Inode, place: number, mode: DataMode, chance: Chance):
     return content
   }
   if (mode === 'prefix') {
-    const kept = chance.between(0, rest.length - 1)
+    const kept = random.between(0, rest.length - 1)
     for (const change of rest.slice(0, kept)) apply(change)
-    for (const change of torn(rest[kept]!, chance)) apply(change)
+    for (const change of torn(rest[kept]!, random)) apply(change)
     return content
   }
   for (const change of rest) {
-    const what = chance.weighted({ kept: 4, lost: 4, torn: 3, zeros: 1 })
+    const what = random.weighted({ kept: 4, lost: 4, torn: 3, zeros: 1 })
     if (what === 'kept') apply(change)
-    else if (what === 'torn') for (const part of torn(change, chance)) apply(part)
+    else if (what === 'torn') for (const part of torn(change, random)) apply(part)
     // The disk has the new size, but not the data.
     else if (what === 'zeros' && 'data' in change)
       content = resized(content, Math.max(content.length, change.offset + change.data.length))
@@ -264,11 +264,11 @@ function contentAt(inode: Inode, place: number, mode: DataMode, chance: Chance):
 }
 
 /** The part of a write that reached the disk. It ends at any byte, or at the end of a sector or page. */
-function torn(change: Change, chance: Chance): Change[] {
-  if ('size' in change) return chance.next() < 0.5 ? [change] : []
+function torn(change: Change, random: Chance): Change[] {
+  if ('size' in change) return random.next() < 0.5 ? [change] : []
   const { data, offset } = change
-  const unit = chance.pick([1, SECTOR, PAGE])
-  const cut = offset + chance.between(0, data.length)
+  const unit = random.pick([1, SECTOR, PAGE])
+  const cut = offset + random.between(0, data.length)
   const end = Math.min(Math.max(Math.floor(cut / unit) * unit - offset, 0), data.length)
   return end === 0 ? [] : [{ ...change, data: data.subarray(0, end) }]
 }

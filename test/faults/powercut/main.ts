@@ -6,7 +6,7 @@
  * Without strace (Debian: apt-get install strace) it cannot record. It says so and exits with code 0.
  */
 import { parseArgs } from 'node:util'
-import { type PlantedBug, plantedBugs } from './mutants.js'
+import { type Mutant, mutants } from './mutants.js'
 import { runPowerCutTest } from './powercut-run.js'
 import { cannotRecord } from './trace.js'
 
@@ -15,22 +15,21 @@ const { values } = parseArgs({
 })
 const cuts = Number(values.cuts)
 const seed = values.seed === undefined ? Math.floor(Math.random() * 2 ** 31) : Number(values.seed)
-const planted = values.plant as PlantedBug | undefined
+const mutant = values.plant as Mutant | undefined
 if (!Number.isInteger(cuts) || cuts < 1 || !Number.isInteger(seed))
   throw new Error('--cuts and --seed are whole numbers')
-if (planted !== undefined && !plantedBugs.includes(planted))
-  throw new Error(`--plant is one of ${plantedBugs.join(', ')}`)
+if (mutant !== undefined && !mutants.includes(mutant)) throw new Error(`--plant is one of ${mutants.join(', ')}`)
 
 const reason = cannotRecord()
 if (reason !== undefined) console.log(`skipped: ${reason}`)
 else {
-  const what = planted === undefined ? '' : `, planted bug ${planted}`
+  const what = mutant === undefined ? '' : `, mutant ${mutant}`
   console.log(`power cut test: ${cuts} cuts, seed ${seed}${what}`)
   const began = performance.now()
   const { violations, verdicts, refusedUnordered, acknowledged } = await runPowerCutTest({
     cuts,
     seed,
-    planted,
+    mutant,
     say: console.log,
   })
   console.log(
@@ -42,7 +41,7 @@ else {
     for (const violation of violations.slice(0, 20)) console.log(`VIOLATION: ${violation}`)
     if (violations.length > 20) console.log(`and ${violations.length - 20} more`)
     console.log(
-      `again: npm run test:powercut -- --cuts ${cuts} --seed ${seed}${planted === undefined ? '' : ` --plant ${planted}`}`,
+      `again: npm run test:powercut -- --cuts ${cuts} --seed ${seed}${mutant === undefined ? '' : ` --plant ${mutant}`}`,
     )
     process.exitCode = 1
   }

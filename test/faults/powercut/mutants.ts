@@ -12,8 +12,8 @@ import { decodeGroup } from '../../../lib/model/codec/record.js'
 import { WriteAheadNames } from '../../../lib/storage/level/leveldb/write-ahead-names.js'
 import { DurableMark } from '../../../lib/storage/level/log/durable-watermark.js'
 
-export const plantedBugs = ['unsynced', 'unsynced-log', 'mark-first', 'no-directory-sync'] as const
-export type PlantedBug = (typeof plantedBugs)[number]
+export const mutants = ['unsynced', 'unsynced-log', 'mark-first', 'no-directory-sync'] as const
+export type Mutant = (typeof mutants)[number]
 
 type Options = Record<string, unknown>
 interface Insides {
@@ -23,7 +23,7 @@ interface Insides {
 
 const GROUP = 'L'.charCodeAt(0)
 
-export function plant(bug: PlantedBug): void {
+export function applyMutant(bug: Mutant): void {
   const level = Level.prototype as unknown as Insides
   const { _put: put, _chainedBatch: chainedBatch } = level
   if (bug === 'no-directory-sync') {

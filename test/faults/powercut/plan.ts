@@ -8,7 +8,7 @@ import { after, lastOf, type NodeChange, type Step, type Turn, type World } from
 
 const PATHS = 60
 
-export function makePlan(chance: Chance, start: World, turns: number): Turn[] {
+export function makePlan(random: Chance, start: World, turns: number): Turn[] {
   let world = start
   const plan: Turn[] = []
   const add = (...turn: Step[]) => {
@@ -17,7 +17,7 @@ export function makePlan(chance: Chance, start: World, turns: number): Turn[] {
   }
   if (world.epochs.current === 0) add({ kind: 'epochs', accepted: 1, current: 1 })
   while (plan.length < turns) {
-    const kind = chance.weighted({
+    const kind = random.weighted({
       append: 60,
       both: 8,
       epochs: 4,
@@ -28,24 +28,24 @@ export function makePlan(chance: Chance, start: World, turns: number): Turn[] {
       rest: 6,
       repair: world.repairing ? 12 : 2,
     })
-    if (kind === 'append') add(append(chance, world))
-    else if (kind === 'both') add(...checkpoint(chance, world), append(chance, world))
-    else if (kind === 'checkpoint') add(...checkpoint(chance, world))
+    if (kind === 'append') add(append(random, world))
+    else if (kind === 'both') add(...checkpoint(random, world), append(random, world))
+    else if (kind === 'checkpoint') add(...checkpoint(random, world))
     else if (kind === 'epochs') add({ kind, accepted: world.epochs.accepted + 1, current: world.epochs.current })
     else if (kind === 'truncate') {
-      const at = cut(chance, world)
+      const at = cut(random, world)
       if (at === undefined) continue
       add({ kind, after: at })
       // The truncated entries came from a deposed leader. Its successor has a new epoch.
       add(newEpoch(world))
     } else if (kind === 'install') {
-      const abort = chance.next() < 0.3
+      const abort = random.next() < 0.3
       if (!abort) add(newEpoch(world))
       const { epoch, counter } = lastOf(world)
-      const at = abort ? zxid(epoch, counter + 1) : zxid(world.epochs.current, chance.between(1, 1000))
-      add({ kind, zxid: at, nodes: chance.between(1, 120), bytes: chance.pick([10, 300, 3000]), abort })
+      const at = abort ? zxid(epoch, counter + 1) : zxid(world.epochs.current, random.between(1, 1000))
+      add({ kind, zxid: at, nodes: random.between(1, 120), bytes: random.pick([10, 300, 3000]), abort })
     } else if (kind === 'repair') add({ kind: world.repairing ? 'endRepair' : 'beginRepair' })
-    else if (kind === 'rest') add({ kind, ms: chance.between(1, 80) })
+    else if (kind === 'rest') add({ kind, ms: random.between(1, 80) })
     else add({ kind })
   }
   return plan
@@ -56,35 +56,35 @@ function newEpoch({ epochs }: World): Step {
   return { kind: 'epochs', accepted: epoch, current: epoch }
 }
 
-function append(chance: Chance, world: World): Step {
+function append(random: Chance, world: World): Step {
   const last = lastOf(world)
   const { current } = world.epochs
-  const count = chance.weighted({ one: 6, some: 3, many: 1 })
+  const count = random.weighted({ one: 6, some: 3, many: 1 })
   let counter = last.epoch === current ? last.counter : 0
   const entries = Array.from({ length: { one: 1, some: 5, many: 30 }[count] }, () => ({
     zxid: zxid(current, ++counter),
-    bytes: chance.pick([20, 100, 400, 1000, 5000]),
+    bytes: random.pick([20, 100, 400, 1000, 5000]),
   }))
   return { kind: 'append', after: last, entries }
 }
 
 /** No checkpoint if the log has nothing newer than the tree. */
-function checkpoint(chance: Chance, world: World): Step[] {
+function checkpoint(random: Chance, world: World): Step[] {
   const places = world.log.filter(entry => isAfter(entry.zxid, world.checkpoint))
   if (places.length === 0) return []
-  const at = chance.pick(places).zxid
+  const at = random.pick(places).zxid
   // A checkpoint with more than 500 changes uses the journal.
-  const count = chance.weighted({ few: 5, slices: 1 }) === 'few' ? chance.between(1, 20) : 1100
+  const count = random.weighted({ few: 5, slices: 1 }) === 'few' ? random.between(1, 20) : 1100
   const nodes = new Map<string, NodeChange[1]>()
   for (let i = 0; i < count; i++) {
-    const path = `/n${count > PATHS ? i : chance.between(1, PATHS)}`
-    nodes.set(path, chance.next() < 0.2 ? null : { n: at.counter % 1000, bytes: chance.pick([0, 10, 200]) })
+    const path = `/n${count > PATHS ? i : random.between(1, PATHS)}`
+    nodes.set(path, random.next() < 0.2 ? null : { n: at.counter % 1000, bytes: random.pick([0, 10, 200]) })
   }
   return [{ kind: 'checkpoint', zxid: at, nodes: [...nodes], session: (at.counter % 40) + 1 }]
 }
 
-function cut(chance: Chance, world: World): Zxid | undefined {
+function cut(random: Chance, world: World): Zxid | undefined {
   const places = world.log.filter(entry => !isAfter(world.checkpoint, entry.zxid)).slice(-30)
-  const at = places.length === 0 ? undefined : chance.pick(places).zxid
+  const at = places.length === 0 ? undefined : random.pick(places).zxid
   return at === undefined || sameZxid(at, lastOf(world)) ? undefined : at
 }

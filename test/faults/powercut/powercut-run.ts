@@ -11,7 +11,7 @@ import path from 'node:path'
 import { Chance } from '../crash/random.js'
 import { DiskModel, dataModes, type NameMode } from './disk-model.js'
 import { readImage, writeImage } from './image-files.js'
-import type { PlantedBug } from './mutants.js'
+import type { Mutant } from './mutants.js'
 import { makePlan } from './plan.js'
 import { type Operation, readTrace, record } from './trace.js'
 import { type Verdict, verifyImage } from './verify.js'
@@ -21,7 +21,7 @@ import { after, NEW_WORLD, type Step, type Turn, type World } from './world.js'
 export interface PowerCutOptions {
   readonly cuts: number
   readonly seed: number
-  readonly planted?: PlantedBug | undefined
+  readonly mutant?: Mutant | undefined
   readonly say: (line: string) => void
   /** By default a sixth of `cuts`, but at least 15. */
   readonly cutsPerRound?: number
@@ -60,14 +60,14 @@ export async function runPowerCutTest(options: PowerCutOptions): Promise<PowerCu
   let start = NEW
   try {
     for (let round = 0; done < cuts; round++) {
-      const chance = new Chance(seed, round)
+      const random = new Chance(seed, round)
       const fresh = round % 3 === FIRST_START
       const from = fresh ? NEW : start
-      const turns = makePlan(chance, from.world, fresh ? 4 : turnsPerRound)
+      const turns = makePlan(random, from.world, fresh ? 4 : turnsPerRound)
       const place = path.join(work, `round${round}`)
       const recorded = await recordRound(
         place,
-        { turns, writeBufferBytes: SMALL_BUFFER, planted: options.planted },
+        { turns, writeBufferBytes: SMALL_BUFFER, mutant: options.mutant },
         from.directory,
       )
       operations += recorded.operations.length
@@ -77,10 +77,10 @@ export async function runPowerCutTest(options: PowerCutOptions): Promise<PowerCu
       const here = Math.min(cutsPerRound, cuts - done)
       let next: Start | undefined
       for (let cut = 0; cut < here; cut++) {
-        const at = timeline.place(chance)
-        const names = chance.weighted<NameMode>({ posix: 3, journal: 1, unordered: 1 })
-        const data = chance.pick(dataModes)
-        const files = disk.image(at, names, data, chance)
+        const at = timeline.place(random)
+        const names = random.weighted<NameMode>({ posix: 3, journal: 1, unordered: 1 })
+        const data = random.pick(dataModes)
+        const files = disk.image(at, names, data, random)
         const image = path.join(work, 'image')
         writeImage(files, image)
         const verdict = await verifyImage(path.join(image, 'data'), timeline.worlds(at))
@@ -131,7 +131,7 @@ async function recordRound(place: string, plan: WorkloadPlan, start: string | un
 
 /** For each position in a recording, which steps had begun and which were acknowledged. */
 class Timeline {
-  readonly #moments: { readonly at: number; readonly world: World; readonly underWay: readonly Step[] }[]
+  readonly #moments: { readonly at: number; readonly world: World; readonly inFlight: readonly Step[] }[]
   /** The most critical positions for a cut: just after an acknowledgement, a change of a name or a MANIFEST write. */
   readonly #tender: readonly number[]
   readonly #first: number
@@ -141,18 +141,18 @@ class Timeline {
   constructor(operations: readonly Operation[], turns: readonly Turn[], start: World) {
     const acks = acknowledgementsIn(operations)
     let world = start
-    let underWay: Step[] = []
+    let inFlight: Step[] = []
     this.#first = operations[0]!.begin
     this.#last = operations.at(-1)!.end
-    this.#moments = [{ at: -1, world, underWay }]
+    this.#moments = [{ at: -1, world, inFlight }]
     for (const { at, what, turn, step: index } of acks) {
       const step = turns[turn]![index]!
-      if (what === 'begun') underWay = [...underWay, step]
+      if (what === 'begun') inFlight = [...inFlight, step]
       else {
-        underWay = underWay.filter(other => other !== step)
+        inFlight = inFlight.filter(other => other !== step)
         world = after(world, step)
       }
-      this.#moments.push({ at, world, underWay })
+      this.#moments.push({ at, world, inFlight })
     }
     const done = acks.filter(({ what }) => what === 'done')
     // Until the name of a new write-ahead file is durable, each acknowledgement is at risk.
@@ -171,16 +171,16 @@ class Timeline {
       throw new Error(`${done.length} steps of ${turns.flat().length} came to their end`)
   }
 
-  place(chance: Chance): number {
-    if (chance.next() < 0.3) return chance.between(this.#first, this.#last)
-    return chance.pick(this.#tender) + chance.between(1, 3)
+  place(random: Chance): number {
+    if (random.next() < 0.3) return random.between(this.#first, this.#last)
+    return random.pick(this.#tender) + random.between(1, 3)
   }
 
   /** The states that a store may have after a cut at `place`. Each step in progress is either done or not. */
   worlds(place: number): readonly World[] {
     const moment = this.#moments.findLast(({ at }) => at < place)!
     let worlds = [moment.world]
-    for (const step of moment.underWay) worlds = [...worlds, ...worlds.map(world => after(world, step))]
+    for (const step of moment.inFlight) worlds = [...worlds, ...worlds.map(world => after(world, step))]
     return worlds
   }
 }

@@ -27,8 +27,8 @@ describe('power cut', () => {
 
   it('shows a store that does not sync', async function () {
     this.timeout(60_000)
-    const planted = { cuts: 30, seed: 5, planted: 'unsynced', turnsPerRound: 60, say: () => {} } as const
-    const { violations } = await runPowerCutTest(planted)
+    const options = { cuts: 30, seed: 5, mutant: 'unsynced', turnsPerRound: 60, say: () => {} } as const
+    const { violations } = await runPowerCutTest(options)
     expect(violations.length).to.be.greaterThan(3)
   })
 })

@@ -10,19 +10,19 @@ import { encodeZnode } from '../../../lib/model/codec/tree-codec.js'
 import { ZooKeeperError } from '../../../lib/model/errors.js'
 import { LevelStorage } from '../../../lib/storage/level/level-storage.js'
 import { digestOf, znode } from '../../../lib/testing/compliance/storage-values.js'
-import { type PlantedBug, plant } from './mutants.js'
+import { applyMutant, type Mutant } from './mutants.js'
 import { STORE } from './store-options.js'
 import { changesOf, installedNodes, proposalsOf, type Step, type Turn } from './world.js'
 
 export interface WorkloadPlan {
   readonly turns: readonly Turn[]
   readonly writeBufferBytes: number
-  readonly planted: PlantedBug | undefined
+  readonly mutant: Mutant | undefined
 }
 
 const [planFile, dataDir, ackFile] = process.argv.slice(2) as [string, string, string]
-const { turns, writeBufferBytes, planted } = JSON.parse(readFileSync(planFile, 'utf8')) as WorkloadPlan
-if (planted !== undefined) plant(planted)
+const { turns, writeBufferBytes, mutant } = JSON.parse(readFileSync(planFile, 'utf8')) as WorkloadPlan
+if (mutant !== undefined) applyMutant(mutant)
 const acks = openSync(ackFile, 'w')
 const say = (line: string) => writeSync(acks, `${line}\n`)
 

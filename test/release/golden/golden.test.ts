@@ -83,7 +83,7 @@ describe('golden data directories', () => {
     const contents = await contentsOf('0.1-system')
     const { checkpoint, log }: Stored = contents.stored
     const owners = new Set(checkpoint.nodes.map(([, { owner }]) => owner))
-    expect(owners.size, 'containers, two TTLs, two sessions, nobody').to.equal(6)
+    expect(owners.size, 'containers, two TTLs, two sessions, no owner').to.equal(6)
     expect(owners).to.include(CONTAINER_MARK)
     const paths = checkpoint.nodes.map(([path]) => path)
     for (const quota of ['/deep', '/queue'])

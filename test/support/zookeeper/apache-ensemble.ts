@@ -68,8 +68,8 @@ export class ApacheEnsemble {
   async leader(): Promise<number> {
     const deadline = Date.now() + ELECTION_TIMEOUT_MS
     while (Date.now() < deadline) {
-      const told = await Promise.all(this.servers.map(server => (server.running ? server.serving() : undefined)))
-      const index = told.findIndex(each => each?.mode === 'leader' || each?.mode === 'standalone')
+      const reported = await Promise.all(this.servers.map(server => (server.running ? server.serving() : undefined)))
+      const index = reported.findIndex(each => each?.mode === 'leader' || each?.mode === 'standalone')
       if (index >= 0) return index + 1
       await delay(100)
     }

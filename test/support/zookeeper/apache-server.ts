@@ -42,7 +42,7 @@ export class ApacheServer {
   readonly dataDir: string
   readonly #arguments: readonly string[]
   #process: ChildProcess | undefined
-  #complaints = ''
+  #errorOutput = ''
 
   private constructor(dataDir: string, options: ApacheServerOptions) {
     const { port, id, jvmFlags = [], classPath = [PACKAGED, SERVLET_API] } = options
@@ -88,7 +88,7 @@ export class ApacheServer {
     this.#process = child
     process.once('exit', kill)
     child.stderr.on('data', chunk => {
-      this.#complaints = (this.#complaints + chunk).slice(-2000)
+      this.#errorOutput = (this.#errorOutput + chunk).slice(-2000)
     })
     child.once('exit', () => {
       process.off('exit', kill)
@@ -100,12 +100,12 @@ export class ApacheServer {
   async serving(): Promise<{ mode: string; version: string }> {
     const deadline = Date.now() + START_TIMEOUT_MS
     while (this.running && Date.now() < deadline) {
-      const told = await word(this.port, 'srvr', 1000)
-      const mode = /Mode: (\S+)/.exec(told)?.[1]
-      if (mode !== undefined) return { mode, version: /version: (\d+\.\d+\.\d+)/.exec(told)![1]! }
+      const srvr = await word(this.port, 'srvr', 1000)
+      const mode = /Mode: (\S+)/.exec(srvr)?.[1]
+      if (mode !== undefined) return { mode, version: /version: (\d+\.\d+\.\d+)/.exec(srvr)![1]! }
       await delay(100)
     }
-    throw new Error(`ZooKeeper on port ${this.port} does not serve: ${this.#complaints}`)
+    throw new Error(`ZooKeeper on port ${this.port} does not serve: ${this.#errorOutput}`)
   }
 
   /** Sends SIGKILL and waits for the end of the process. The data stays. */

@@ -1,4 +1,4 @@
-/** An arbitrary for every record of lib/zookeeper/jute/records.ts, and for requests; used by their unit tests and by the fuzz. */
+/** An arbitrary for every record of lib/zookeeper/jute/records.ts, and for requests. For unit tests and the fuzzer. */
 import fc, { type Arbitrary } from 'fast-check'
 import { OpCode } from '../../../lib/zookeeper/jute/op-codes.js'
 import * as records from '../../../lib/zookeeper/jute/records.js'

@@ -1,5 +1,5 @@
 /**
- * A minimal client of ZooKeeper's protocol over a socket. It sends whatever a test asks for, valid or not.
+ * A minimal client of ZooKeeper's protocol over a socket. It sends any request, valid or not.
  * It keeps everything that comes back, in order. It does not reconnect or ping by itself.
  */
 import { connect as dial, type Socket } from 'node:net'
@@ -48,7 +48,7 @@ export class WireClient {
     socket.on('error', () => {})
     socket.on('close', () => {
       this.ended = true
-      this.#told()
+      this.#notify()
     })
   }
 
@@ -59,7 +59,7 @@ export class WireClient {
     return new WireClient(socket)
   }
 
-  /** Asks for a session. If it is refused, `response.timeOut` is 0, or the connection has ended without an answer. */
+  /** Requests a session. If it is refused, `response.timeOut` is 0, or the connection has ended without an answer. */
   static async connect(port: number, options: ConnectOptions = {}): Promise<WireClient> {
     return (await WireClient.open(port)).#greet(options)
   }
@@ -174,7 +174,7 @@ export class WireClient {
   #receive(chunk: Buffer): void {
     this.#decoder.push(chunk)
     for (let frame = this.#decoder.next(); frame !== undefined; frame = this.#decoder.next()) this.#take(frame)
-    this.#told()
+    this.#notify()
   }
 
   #take(frame: Uint8Array): void {
@@ -188,16 +188,14 @@ export class WireClient {
     this.frames.push({ xid, zxid, err, body: frame.slice(16) })
   }
 
-  #told(): void {
+  #notify(): void {
     const listeners = this.#listeners
     this.#listeners = []
     for (const listener of listeners) listener()
   }
 }
 
-/**
- * The answer to a four-letter word. Stops waiting after `withinMs`, because a server that is starting may never answer.
- */
+/** The answer to a four-letter word. Gives up after `withinMs`, because a starting server may never answer. */
 export async function word(port: number, text: string, withinMs = 5000): Promise<string> {
   const socket = dial(port, '127.0.0.1')
   socket.setTimeout(withinMs, () => socket.destroy())

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { samplesByStation } from '../../../benchmarks/load/embedded/stages.js'
+import { samplesByStage } from '../../../benchmarks/load/embedded/stages.js'
 
 function node(id: number, url: string, functionName: string, hitCount: number, ...children: number[]) {
   return { id, hitCount, children, callFrame: { url, functionName, scriptId: '1', lineNumber: 0, columnNumber: 0 } }
@@ -7,7 +7,7 @@ function node(id: number, url: string, functionName: string, hitCount: number, .
 
 describe('the stations of a profile', () => {
   it('get the samples of what they call, and none of the idle time', () => {
-    const samples = samplesByStation([
+    const samples = samplesByStage([
       node(1, '', '(root)', 1, 2, 3),
       node(2, '', '(idle)', 1000),
       node(3, 'file:///lib/core/peer.js', 'step', 2, 4),

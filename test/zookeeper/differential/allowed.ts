@@ -25,7 +25,7 @@ export function allowedFor(version: string): readonly AllowedDifference[] {
 const allowed: readonly AllowedDifference[] = [
   {
     since: ['3.9.0'],
-    reason: 'an event tells the zxid of its transaction; before, −1',
+    reason: 'an event names the zxid of its transaction; before, −1',
     allows: (reference, ours) =>
       reference.kind === 'event' &&
       ours.kind === 'event' &&

@@ -13,7 +13,7 @@ import type { Step } from './sequence.js'
 import type { Heard } from './side.js'
 
 const NO_ZXID = 0xffff_ffff_ffff_ffffn
-const NOBODY = '0000000000000000'
+const NO_OWNER = '0000000000000000'
 
 /** The zxids and owners that are known to correspond. */
 export class Correspondence {
@@ -35,7 +35,7 @@ export class Correspondence {
   }
 
   owners(reference: SessionId, ours: SessionId): boolean {
-    if (reference === NOBODY || ours === NOBODY) return reference === ours
+    if (reference === NO_OWNER || ours === NO_OWNER) return reference === ours
     if (!this.#owners.has(reference) && !this.#ofOurs.has(ours)) {
       this.#owners.set(reference, ours)
       this.#ofOurs.set(ours, reference)
@@ -57,7 +57,7 @@ export function difference(
     for (let at = 0; at < Math.max(a.length, b.length); at++) {
       const why = differs(a[at], b[at], known, allowed)
       if (why === undefined) continue
-      return `session ${session}, item ${at}: ${why}\n  reference: ${told(a)}\n  ours:      ${told(b)}`
+      return `session ${session}, item ${at}: ${why}\n  reference: ${formatHeard(a)}\n  ours:      ${formatHeard(b)}`
     }
   }
   return undefined
@@ -138,7 +138,7 @@ function bothMarked<T>(a: object, b: object, mark: string): [T, T] | undefined {
   return mark in a && mark in b ? [(a as Record<string, T>)[mark]!, (b as Record<string, T>)[mark]!] : undefined
 }
 
-function told(heard: readonly Heard[]): string {
+function formatHeard(heard: readonly Heard[]): string {
   return heard.map(each => JSON.stringify(each, shown)).join('\n             ')
 }
 

@@ -1,7 +1,7 @@
 import { expect } from 'chai'
 import { allowedFor } from './allowed.js'
+import { checkSeed, described, type Servers } from './check-seed.js'
 import { Correspondence, difference } from './compare.js'
-import { type Court, described, judge } from './judge.js'
 import { Ours } from './ours.js'
 import { absence, Reference } from './reference.js'
 import { sequenceOf } from './sequence.js'
@@ -11,7 +11,7 @@ describe("ZooKeeper's own judgement", function () {
   this.timeout(120_000)
   let reference: Reference | undefined
   let ours: Ours | undefined
-  let court: Court
+  let servers: Servers
 
   before(async function () {
     const why = absence()
@@ -20,7 +20,7 @@ describe("ZooKeeper's own judgement", function () {
       this.skip()
     }
     ;[reference, ours] = await Promise.all([Reference.start(), Ours.start()])
-    court = { version: reference.version, reference: [reference.port], ours: ours.ports }
+    servers = { version: reference.version, reference: [reference.port], ours: ours.ports }
   })
   after(async () => {
     await Promise.all([reference?.stop(), ours?.stop()])
@@ -28,7 +28,7 @@ describe("ZooKeeper's own judgement", function () {
 
   for (let seed = 1; seed <= 6; seed++) {
     it(`finds no difference between Apache ZooKeeper and three peers: seed ${seed}`, async () => {
-      const verdict = await judge(court, seed, 100)
+      const verdict = await checkSeed(servers, seed, 100)
       expect(verdict && described(verdict, seed)).to.equal(undefined)
     })
   }
@@ -77,8 +77,8 @@ describe('the comparison of two servers', () => {
 
   it('allows a version what was changed after it, on its own line or on a later one, and nothing to 3.9.6', () => {
     const tickets = (version: string) => allowedFor(version).map(({ reason }) => reason.slice(0, 14))
-    expect(tickets('3.8.0')).to.deep.equal(['an event tells', 'ZOOKEEPER-4466', 'ZOOKEEPER-2590'])
-    expect(tickets('3.8.4')).to.deep.equal(['an event tells', 'ZOOKEEPER-4466'])
+    expect(tickets('3.8.0')).to.deep.equal(['an event names', 'ZOOKEEPER-4466', 'ZOOKEEPER-2590'])
+    expect(tickets('3.8.4')).to.deep.equal(['an event names', 'ZOOKEEPER-4466'])
     expect(tickets('3.9.1')).to.deep.equal(['ZOOKEEPER-2590'])
     expect([tickets('3.9.6'), tickets('3.10.0')]).to.deep.equal([[], []])
   })

@@ -6,7 +6,7 @@
  * ZooKeeper is the installed package, or the version whose jars are in DIRECTORY.
  */
 import { parseArgs } from 'node:util'
-import { type Court, described, judge, shrink } from './judge.js'
+import { checkSeed, described, type Servers, shrink } from './check-seed.js'
 import { Ours } from './ours.js'
 import { absence, Reference } from './reference.js'
 
@@ -30,20 +30,20 @@ if (why !== undefined) {
 }
 const [reference, ours] = await Promise.all([Reference.start({ jars: values.jars }), Ours.start()])
 console.log(`compared with ZooKeeper ${reference.version}`)
-const court: Court = { version: reference.version, reference: [reference.port], ours: ours.ports }
+const servers: Servers = { version: reference.version, reference: [reference.port], ours: ours.ports }
 const failed: number[] = []
 const began = Date.now()
 for (let seed = first!; seed <= last!; seed++) {
-  const verdict = await judge(court, seed, asks)
+  const verdict = await checkSeed(servers, seed, asks)
   if ((seed - first! + 1) % 50 === 0) console.log(`up to seed ${seed}: ${failed.length} failed`)
   if (verdict === undefined) continue
   failed.push(seed)
-  console.log(described(values['no-shrink'] ? verdict : await shrink(court, seed, verdict), seed))
+  console.log(described(values['no-shrink'] ? verdict : await shrink(servers, seed, verdict), seed))
 }
 await Promise.all([reference.stop(), ours.stop()])
 const count = last! - first! + 1
 console.log(`${Math.round((Date.now() - began) / 1000)} s, ${asks} requests a sequence`)
-const sameJudge = values.jars === undefined ? '' : ` --jars ${values.jars}`
-for (const seed of failed) console.log(`again: npm run test:differential -- --seeds ${seed} --ops ${asks}${sameJudge}`)
+const sameJars = values.jars === undefined ? '' : ` --jars ${values.jars}`
+for (const seed of failed) console.log(`again: npm run test:differential -- --seeds ${seed} --ops ${asks}${sameJars}`)
 console.log(`${count - failed.length} passed, ${failed.length} failed`)
 process.exitCode = failed.length === 0 ? 0 : 1

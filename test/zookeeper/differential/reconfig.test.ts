@@ -15,17 +15,17 @@ interface Step {
   readonly leave?: string
   readonly members?: string
   readonly version?: 'present' | 'wrong'
-  readonly guest?: true
+  readonly anonymous?: true
 }
 
 const TWO = `${line(1)},${line(2)}`
 const FOUR = line(4, 'observer')
 const STEPS: readonly (readonly [Step, keyof typeof zookeeperCodes])[] = [
-  [{ guest: true, join: 'some thing', version: 'wrong' }, 'BAD_VERSION'],
-  [{ guest: true, join: 'some thing' }, 'BAD_ARGUMENTS'],
-  [{ guest: true, join: line(4), leave: '1,2' }, 'BAD_ARGUMENTS'],
-  [{ guest: true, join: line(4), leave: '1' }, 'NEW_CONFIG_NO_QUORUM'],
-  [{ guest: true, join: FOUR }, 'NO_AUTH'],
+  [{ anonymous: true, join: 'some thing', version: 'wrong' }, 'BAD_VERSION'],
+  [{ anonymous: true, join: 'some thing' }, 'BAD_ARGUMENTS'],
+  [{ anonymous: true, join: line(4), leave: '1,2' }, 'BAD_ARGUMENTS'],
+  [{ anonymous: true, join: line(4), leave: '1' }, 'NEW_CONFIG_NO_QUORUM'],
+  [{ anonymous: true, join: FOUR }, 'NO_AUTH'],
   [{ leave: '1' }, 'BAD_ARGUMENTS'],
   [{ leave: '1,2' }, 'BAD_ARGUMENTS'],
   [{ leave: 'three' }, 'MARSHALLING_ERROR'],
@@ -59,10 +59,13 @@ const STEPS: readonly (readonly [Step, keyof typeof zookeeperCodes])[] = [
 
 async function answersOf(side: ReconfigSide) {
   const open = () => WireClient.connect(side.port('<c2>'), { timeOut: 60_000 })
-  const [admin, guest] = [await open(), await open()]
+  const [admin, anonymous] = [await open(), await open()]
   const listOf = (text: string | undefined) => (text === undefined ? null : side.withPorts(text))
   const read = async () => {
-    const { body } = await guest.ask(OpCode.getData, records.watchRequest, { path: '/zookeeper/config', watch: true })
+    const { body } = await anonymous.ask(OpCode.getData, records.watchRequest, {
+      path: '/zookeeper/config',
+      watch: true,
+    })
     return records.dataResponse.read(new JuteReader(body))
   }
   const answers = []
@@ -70,21 +73,25 @@ async function answersOf(side: ReconfigSide) {
     await admin.ask(OpCode.auth, records.authPacket, { type: 0, scheme: 'digest', auth: Buffer.from(SUPER) })
     for (const [step] of STEPS) {
       const versions = { present: (await read()).stat.mzxid, wrong: { ...ZERO, counter: 7 }, any: NO_ZXID }
-      const { err, body, zxid } = await (step.guest ? guest : admin).ask(OpCode.reconfig, records.reconfigRequest, {
-        joiningServers: listOf(step.join),
-        leavingServers: listOf(step.leave),
-        newMembers: listOf(step.members),
-        curConfigId: versions[step.version ?? 'any'],
-      })
+      const { err, body, zxid } = await (step.anonymous ? anonymous : admin).ask(
+        OpCode.reconfig,
+        records.reconfigRequest,
+        {
+          joiningServers: listOf(step.join),
+          leavingServers: listOf(step.leave),
+          newMembers: listOf(step.members),
+          curConfigId: versions[step.version ?? 'any'],
+        },
+      )
       const { data, stat } = await read()
       const text = side.withNames(Buffer.from(data!).toString()).replace(formatZxid(stat.mzxid).slice(2), 'MZXID')
       if (err === 0) expect(records.dataResponse.read(new JuteReader(body))).to.deep.equal({ data, stat })
-      const events = guest.events.map(({ type, path }) => `${type} ${path}`)
+      const events = anonymous.events.map(({ type, path }) => `${type} ${path}`)
       const shown = { ...stat, mtime: stat.mtime > 0, mzxid: sameZxid(stat.mzxid, zxid) }
       answers.push({ step, err, text, stat: shown, events })
     }
   } finally {
-    await Promise.all([admin.close(), guest.close()])
+    await Promise.all([admin.close(), anonymous.close()])
   }
   return answers
 }

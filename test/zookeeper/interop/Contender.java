@@ -22,7 +22,7 @@ import org.apache.curator.retry.ExponentialBackoffRetry;
  *
  * <p>Contender HOSTS KIND PATH NAME CONTENDERS ROUNDS HOLD_MS SESSION_MS LEDGER
  *
- * <p>turns.ts explains the arguments. Each contender is a thread. In each round it holds the grant for HOLD_MS, and says
+ * <p>turns.ts explains the arguments. Each contender is a thread. Each round it holds the grant for HOLD_MS, and says
  * so in the file LEDGER: `&lt;monotonic ns&gt; enter|leave &lt;NAME&gt; &lt;AIM&gt;`.
  */
 public class Contender {

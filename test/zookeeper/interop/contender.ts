@@ -8,10 +8,10 @@
  */
 import { Peer } from '../../../lib/index.js'
 import { tcp } from '../../../transports/tcp/index.js'
-import { FLEET_OPTIONS, type Seat } from './fleet.js'
+import { FLEET_OPTIONS, type ObserverSlot } from './fleet.js'
 import { type Turns, takeTurns } from './turns.js'
 
-const { id, port, members } = JSON.parse(process.argv[2]!) as Seat
+const { id, port, members } = JSON.parse(process.argv[2]!) as ObserverSlot
 const turns = JSON.parse(process.argv[3]!) as Turns
 
 await using peer = await Peer.open({ ...FLEET_OPTIONS, id, members, transport: tcp({ port }) })

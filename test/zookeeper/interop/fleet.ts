@@ -7,7 +7,7 @@ import { tcp } from '../../../transports/tcp/index.js'
 import { freePorts } from '../../support/free-ports.js'
 
 /** The member id and member list for a peer in another process. */
-export interface Seat {
+export interface ObserverSlot {
   readonly id: number
   readonly port: number
   readonly members: NonNullable<PeerOptions['members']>
@@ -15,36 +15,36 @@ export interface Seat {
 
 export const FLEET_OPTIONS = { dataDir: ':memory:', tickMs: 1000 } as const
 const VOTERS = 3
-const SEATS = 2
+const SLOTS = 2
 
 export class Fleet {
   readonly peers: readonly Peer[]
   /** Each for one service at a time. */
-  readonly seats: readonly Seat[]
+  readonly slots: readonly ObserverSlot[]
 
-  private constructor(peers: readonly Peer[], seats: readonly Seat[]) {
+  private constructor(peers: readonly Peer[], slots: readonly ObserverSlot[]) {
     this.peers = peers
-    this.seats = seats
+    this.slots = slots
   }
 
   static async start(): Promise<Fleet> {
-    const ports = await freePorts(VOTERS + SEATS)
+    const ports = await freePorts(VOTERS + SLOTS)
     const members = Object.fromEntries(
       ports.map((port, index) => {
         const role = index < VOTERS ? 'participant' : 'observer'
         return [index + 1, { address: `tcp://127.0.0.1:${port}`, role } as const]
       }),
     )
-    const seats = ports.map((port, index) => ({ id: index + 1, port, members }))
+    const slots = ports.map((port, index) => ({ id: index + 1, port, members }))
     const peers = await Promise.all(
-      seats
+      slots
         .slice(0, VOTERS)
         .map(({ id, port }) =>
           Peer.open({ ...FLEET_OPTIONS, id, members, transport: tcp({ port }), clientPort: { port: 0 } }),
         ),
     )
     await Promise.all(peers.map(peer => peer.serving({ timeout: 30_000 })))
-    return new Fleet(peers, seats.slice(VOTERS))
+    return new Fleet(peers, slots.slice(VOTERS))
   }
 
   /** The client ports, as ZooKeeper's clients take them. */

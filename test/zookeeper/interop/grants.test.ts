@@ -49,7 +49,7 @@ describe('kazoo, Curator and vivarium', function () {
   function start(shared: Pick<Turns, 'kind' | 'path'> & Partial<Turns>, names: readonly string[] = NAMES): void {
     for (const name of names) {
       const turns = { contenders: 1, rounds: ROUNDS, holdMs: 2, sessionMs: 20_000, ...shared, name, ledger }
-      if (name === 'vivarium') running.set(name, vivarium(fleet!.seats[0]!, turns))
+      if (name === 'vivarium') running.set(name, vivarium(fleet!.slots[0]!, turns))
       else running.set(name, (name === 'kazoo' ? kazoo : curator)(fleet!.hosts, turns))
     }
   }

@@ -5,7 +5,7 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { RunningProgram } from '../../support/running-program.js'
-import type { Seat } from './fleet.js'
+import type { ObserverSlot } from './fleet.js'
 import { SHORT_LIVED_JVM, ZOOKEEPER_JARS } from './java.js'
 import { scratchFolder } from './scratch-folder.js'
 import type { Turns } from './turns.js'
@@ -40,9 +40,9 @@ export function curator(hosts: string, turns: Turns): RunningProgram {
   return run('java', [...SHORT_LIVED_JVM, '-cp', classPath(), 'Contender', hosts, ...listed(turns)])
 }
 
-export function vivarium(seat: Seat, turns: Turns): RunningProgram {
+export function vivarium(slot: ObserverSlot, turns: Turns): RunningProgram {
   const program = join(FOLDER, 'contender.ts')
-  return run(process.execPath, ['--import', 'tsx', program, JSON.stringify(seat), JSON.stringify(turns)])
+  return run(process.execPath, ['--import', 'tsx', program, JSON.stringify(slot), JSON.stringify(turns)])
 }
 
 function listed({ kind, path, name, contenders, rounds, holdMs, sessionMs, ledger }: Turns): string[] {

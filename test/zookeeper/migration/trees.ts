@@ -5,11 +5,11 @@ import { type Ended, type Surroundings, vivarium } from '../../support/command-l
 
 export const OWNER = 'digest:owner:secret'
 /** Long enough for a busy machine. */
-const PATIENCE_MS = 60_000
+const TIMEOUT_MS = 60_000
 
 export function connectAsOwner(servers: string): Promise<Client> {
   const auth = [{ scheme: 'digest', credentials: 'owner:secret' }]
-  return connect(servers, { auth, sessionTimeoutMs: PATIENCE_MS, connectTimeoutMs: PATIENCE_MS, timeout: PATIENCE_MS })
+  return connect(servers, { auth, sessionTimeoutMs: TIMEOUT_MS, connectTimeoutMs: TIMEOUT_MS, timeout: TIMEOUT_MS })
 }
 
 export async function openPeer(options: Partial<PeerOptions> = {}) {
@@ -20,7 +20,7 @@ export type OpenPeer = Awaited<ReturnType<typeof openPeer>>
 
 /** Runs a command, and requires its exit code. */
 export async function exits(code: number, words: readonly string[], surroundings?: Surroundings): Promise<Ended> {
-  const ended = await vivarium([...words, '--timeout', String(PATIENCE_MS)], surroundings)
+  const ended = await vivarium([...words, '--timeout', String(TIMEOUT_MS)], surroundings)
   expect(ended.code, ended.stderr).to.equal(code)
   return ended
 }

@@ -24,12 +24,12 @@ await zk.create('/feed', new Uint8Array(0), { ifMissing: true })
 
 const since = lastToken(journal)
 const file = openSync(journal, 'a')
-const told = new ReplaySubject<bigint>(1)
+const received = new ReplaySubject<bigint>(1)
 zk.changes$('/feed', { since }).subscribe({
   next: (record: ChangeRecord<Uint8Array>) => {
     writeSync(file, journalLine(record))
-    told.next(record.zxid)
-    process.send?.('told')
+    received.next(record.zxid)
+    process.send?.('received')
   },
   error: error => {
     throw error
@@ -38,13 +38,13 @@ zk.changes$('/feed', { since }).subscribe({
 const writing = Promise.all(Array.from({ length: WRITERS }, (_, writer) => write(new Chance(seed, writer))))
 process.on('message', () => void finish())
 
-async function write(chance: Chance): Promise<void> {
+async function write(random: Chance): Promise<void> {
   let owner: Client | undefined
   while (!isOver) {
-    const path = `/feed/${chance.between(0, 9)}`
-    const value = () => Uint8Array.from({ length: chance.between(0, 700) }, () => chance.between(0, 255))
+    const path = `/feed/${random.between(0, 9)}`
+    const value = () => Uint8Array.from({ length: random.between(0, 700) }, () => random.between(0, 255))
     owner ??= await peer.client()
-    const what = chance.weighted({ create: 3, own: 2, set: 8, multi: 2, delete: 2, elsewhere: 2, leave: 1 })
+    const what = random.weighted({ create: 3, own: 2, set: 8, multi: 2, delete: 2, elsewhere: 2, leave: 1 })
     const made = {
       create: () => zk.create(path, value()),
       own: () => owner!.create(`${path}-own`, value(), { ephemeral: true }),
@@ -67,7 +67,7 @@ async function finish(): Promise<void> {
   isOver = true
   await writing
   const { mzxid } = await zk.set('/feed', new Uint8Array([0]))
-  await firstValueFrom(told.pipe(filter(zxid => zxid === mzxid)))
+  await firstValueFrom(received.pipe(filter(zxid => zxid === mzxid)))
   await peer.close()
   process.disconnect()
 }

@@ -24,7 +24,7 @@ export interface FeedRun {
 
 export async function runFeedTest(kills: number, seed: number): Promise<FeedRun> {
   const directory = await mkdtemp(join(tmpdir(), 'vivarium-feed-'))
-  const chance = new Chance(seed)
+  const random = new Chance(seed)
   const [dataDir, journal] = [join(directory, 'data'), join(directory, 'journal')]
   const start = (life: number): ChildProcess => {
     const config: FollowerConfig = { dataDir, journal, seed: seed + life }
@@ -35,8 +35,8 @@ export async function runFeedTest(kills: number, seed: number): Promise<FeedRun>
       const child = start(life)
       const exit = once(child, 'exit')
       // Some are killed while they open their data, or while they read what they missed.
-      await Promise.race([exit, toldTimes(child, chance.next() < 0.2 ? 0 : chance.between(1, 200))])
-      await pause(chance.between(0, 30))
+      await Promise.race([exit, untilReceived(child, random.next() < 0.2 ? 0 : random.between(1, 200))])
+      await pause(random.between(0, 30))
       child.kill('SIGKILL')
       const [code] = await exit
       if (code !== null) return { violation: `life ${life} ended by itself with code ${code}`, records: 0 }
@@ -53,8 +53,8 @@ export async function runFeedTest(kills: number, seed: number): Promise<FeedRun>
   }
 }
 
-async function toldTimes(child: ChildProcess, records: number): Promise<void> {
-  for (let told = 0; told < records; told++) await once(child, 'message')
+async function untilReceived(child: ChildProcess, records: number): Promise<void> {
+  for (let received = 0; received < records; received++) await once(child, 'message')
 }
 
 async function compare(dataDir: string, journal: string): Promise<FeedRun> {
@@ -66,14 +66,14 @@ async function compare(dataDir: string, journal: string): Promise<FeedRun> {
   } finally {
     await storage.close()
   }
-  const [first, ...told] = journalRecords(journal)
+  const [first, ...received] = journalRecords(journal)
   const [type, begin] = first!.split(' ')
-  if (type !== 'snapshot') return { violation: `the first record is ${first}`, records: told.length }
+  if (type !== 'snapshot') return { violation: `the first record is ${first}`, records: received.length }
   const lines = [...expected.lines].filter(([zxid]) => zxid > BigInt(begin!)).map(([, line]) => line)
-  const at = lines.findIndex((line, index) => line !== told[index])
-  const differs = at >= 0 || told.length !== lines.length
-  const violation = differs ? `record ${at} is ${short(told[at])}, not ${short(lines[at])}` : undefined
-  return { violation, records: told.length }
+  const at = lines.findIndex((line, index) => line !== received[index])
+  const differs = at >= 0 || received.length !== lines.length
+  const violation = differs ? `record ${at} is ${short(received[at])}, not ${short(lines[at])}` : undefined
+  return { violation, records: received.length }
 }
 
 function short(line = 'nothing'): string {

@@ -45,7 +45,7 @@ public class CuratorRecipes {
     };
   }
 
-  /** Two threads take turns all the time, so requests are under way when the leader dies. */
+  /** Two threads take turns all the time, so requests are in flight when the leader dies. */
   static Rest contendedMutex(String path) throws Exception {
     a.create().forPath(path, "0".getBytes());
     var turns = new Vector<Integer>();

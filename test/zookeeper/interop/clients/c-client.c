@@ -69,10 +69,10 @@ static void set_up_session(void) {
 
 /* Writes until standard input has a line. An acknowledged write counts once, an unanswered one at most once. */
 static void write_through_the_kill(void) {
-  int version = 0, unanswered = 0, told, code;
+  int version = 0, unanswered = 0, has_input, code;
   do {
     struct Stat stat;
-    told = poll(&(struct pollfd){.fd = 0, .events = POLLIN}, 1, unanswered > 0 ? 10 : 0);
+    has_input = poll(&(struct pollfd){.fd = 0, .events = POLLIN}, 1, unanswered > 0 ? 10 : 0);
     code = zoo_set2(zk, "/", "x", 1, -1, &stat);
     if (code == ZOK) {
       REQUIRE(stat.version > version && stat.version <= version + 1 + unanswered);
@@ -82,7 +82,7 @@ static void write_through_the_kill(void) {
       REQUIRE(code == ZCONNECTIONLOSS || code == ZSSLCONNECTIONERROR);
       unanswered++;
     }
-  } while (!told || code != ZOK);
+  } while (!has_input || code != ZOK);
   puts("ok writes");
 }
 

@@ -47,7 +47,7 @@ def identity(a, b, path):
 
 @check
 def contended_lock(a, b, path):
-    """Two threads take turns all the time, so requests are under way when the leader dies."""
+    """Two threads take turns all the time, so requests are in flight when the leader dies."""
     a.create(path, b'0')
     turns, enough = [], threading.Event()
 

@@ -85,10 +85,10 @@ export class Ensemble {
     const deadline = Date.now() + ELECTION_TIMEOUT_MS
     for (;;) {
       const running = this.servers.filter(server => server.running)
-      const told = await Promise.all(running.map(({ port }) => word(port, 'srvr', 1000)))
-      const leader = running[told.findIndex(text => text.includes('Mode: leader'))]
-      if (leader !== undefined && told.every(text => /Mode: (leader|follower)/.test(text))) return leader
-      if (Date.now() > deadline) throw new Error(`No leader after ${ELECTION_TIMEOUT_MS} ms:\n${told.join('\n')}`)
+      const answers = await Promise.all(running.map(({ port }) => word(port, 'srvr', 1000)))
+      const leader = running[answers.findIndex(text => text.includes('Mode: leader'))]
+      if (leader !== undefined && answers.every(text => /Mode: (leader|follower)/.test(text))) return leader
+      if (Date.now() > deadline) throw new Error(`No leader after ${ELECTION_TIMEOUT_MS} ms:\n${answers.join('\n')}`)
       await delay(50)
     }
   }

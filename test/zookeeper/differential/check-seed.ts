@@ -4,7 +4,7 @@ import { Correspondence, difference } from './compare.js'
 import { type Step, sequenceOf } from './sequence.js'
 import { Side } from './side.js'
 
-export interface Court {
+export interface Servers {
   /** The version of the reference. */
   readonly version: string
   readonly reference: readonly number[]
@@ -28,14 +28,14 @@ function freshRoot(): string {
 }
 
 /** Undefined if both sides answered the same. */
-export async function judge(court: Court, seed: number, asks: number): Promise<Verdict | undefined> {
-  return play(court, seed, sequenceOf(seed, asks, ROOT, court.version))
+export async function checkSeed(servers: Servers, seed: number, asks: number): Promise<Verdict | undefined> {
+  return play(servers, seed, sequenceOf(seed, asks, ROOT, servers.version))
 }
 
 /** Placeholder in a sequence for the root of the run. */
 const ROOT = '/ROOT'
 
-export async function play(court: Court, seed: number, steps: readonly Step[]): Promise<Verdict | undefined> {
+export async function play(servers: Servers, seed: number, steps: readonly Step[]): Promise<Verdict | undefined> {
   const root = freshRoot()
   const rooted = JSON.parse(JSON.stringify(steps).replaceAll(ROOT, root)) as Step[]
   const begin: Step = {
@@ -43,9 +43,9 @@ export async function play(court: Court, seed: number, steps: readonly Step[]): 
     session: 0,
     asked: [{ op: 'create', code: 1, path: root, data: null, acl: [[31, 'world', 'anyone']], flags: 0 }],
   }
-  const sides = [new Side(court.reference, 0), new Side(court.ours, seed)] as const
+  const sides = [new Side(servers.reference, 0), new Side(servers.ours, seed)] as const
   const known = new Correspondence()
-  const rows = allowedFor(court.version)
+  const rows = allowedFor(servers.version)
   try {
     for (const [at, step] of [begin, ...rooted].entries()) {
       const [reference, ours] = await Promise.all([heardBy(sides[0], step), heardBy(sides[1], step)])
@@ -68,10 +68,10 @@ async function heardBy(side: Side, step: Step) {
 }
 
 /** Removes steps, then single requests of a batch, as long as the rest still shows a difference. */
-export async function shrink(court: Court, seed: number, verdict: Verdict): Promise<Verdict> {
+export async function shrink(servers: Servers, seed: number, verdict: Verdict): Promise<Verdict> {
   let best: Verdict = { ...verdict, steps: verdict.steps.slice(0, verdict.at + 1) }
   const attempt = async (steps: readonly Step[]): Promise<boolean> => {
-    const found = await play(court, seed, steps)
+    const found = await play(servers, seed, steps)
     if (found === undefined || found.at < 0) return false
     best = { ...found, steps: found.steps.slice(0, found.at + 1) }
     return true
