@@ -81,11 +81,17 @@ async function withMembers(recovered: Recovered, storage: Storage, options: Reco
   const { incarnation } = identity
   const warnings = [...(recovered.warnings ?? [])]
   const found = await readMembersNote(storage, warnings)
-  const note = found?.incarnation === incarnation ? found : undefined
+  const metadata = found?.incarnation === incarnation ? found : undefined
   const lists = suffix.flatMap(({ txn }) => (txn.kind === 'reconfig' ? [txn.list] : []))
   // A leader proposes a list only after the previous one is committed.
-  const committed = newestOf(options.config, note?.list, lists.at(-2))
-  const members = { incarnation, hasHistory: epochs.current > 0, logged: lists.at(-1), committed, note }
+  const committed = newestOf(options.config, metadata?.list, lists.at(-2))
+  const members: RecoveredMembers = {
+    incarnation,
+    hasHistory: epochs.current > 0,
+    logged: lists.at(-1),
+    committed,
+    metadata,
+  }
   return { ...recovered, warnings, members }
 }
 

@@ -57,7 +57,7 @@ describe('peers with autopilot', function () {
     const second = await open({ transport: tcp({ port: 0 }), join: transport.address, autopilot: true, thread: true })
     await second.leave({ timeout: 60_000 })
     expect(second.status).to.nested.include({ state: 'closed', 'autopilot.voters': 3 })
-    await says(first, 'goodbye')
+    await says(first, 'asked to leave')
     const { stdout } = await place.run(`status -s 127.0.0.1:${first.clientPort!.port}`)
     expect(stdout).to.match(/^autopilot: \S+ removes member 2: member 2 asked to leave\nautopilot: waits: 3 voters/m)
   })

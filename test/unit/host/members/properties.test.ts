@@ -9,11 +9,11 @@ import { after, observer, type State, situationOf, standby, states, voter, voter
 
 const ANY: State[] = ['up', 'up', 'up', 'up', 'up', ...(Object.keys(states) as State[])]
 
-function situations({ among = ANY, goodbyes = true, shares = true } = {}): fc.Arbitrary<Situation> {
+function situations({ among = ANY, leaves = true, shares = true } = {}): fc.Arbitrary<Situation> {
   const member = fc.record({
     state: fc.constantFrom(...among),
     zone: fc.constantFrom('a', 'b', 'c'),
-    leaving: fc.constantFrom(false, false, false, false, false, false, goodbyes),
+    leaving: fc.constantFrom(false, false, false, false, false, false, leaves),
     share: fc.record({ weight: fc.integer({ min: 1, max: 3 }), group: fc.integer({ min: 1, max: 3 }) }),
     kind: fc.constantFrom(standby, standby, observer),
   })
@@ -72,7 +72,7 @@ describe('autopilot, in any situation', function () {
   it('changes the number of voters only to an odd one, or to two after a graceful leave', () =>
     forEachStep(
       (before, next, { reason }) => {
-        const allowed = [votersIn(before).length, 3, 5, 7, ...(reason.endsWith('goodbye') ? [1, 2] : [])]
+        const allowed = [votersIn(before).length, 3, 5, 7, ...(reason.endsWith('asked to leave') ? [1, 2] : [])]
         expect(votersIn(next).length).to.be.oneOf(allowed)
       },
       situations({ shares: false }),
@@ -93,11 +93,11 @@ describe('autopilot, in any situation', function () {
   it('keeps weights and groups', () => {
     const shares = (situation: Situation) =>
       votersIn(situation).flatMap(({ weight, group }) => (group === undefined ? [] : [`${weight} in ${group}`]))
-    forEachStep((before, next) => expect(shares(next)).to.have.members(shares(before)), situations({ goodbyes: false }))
+    forEachStep((before, next) => expect(shares(next)).to.have.members(shares(before)), situations({ leaves: false }))
   })
 
   it('does nothing under a new leader', () =>
-    forAll(situations({ among: ['arrived', 'missed'], goodbyes: false }), situation =>
+    forAll(situations({ among: ['arrived', 'missed'], leaves: false }), situation =>
       expect(decide(situation).step).to.equal(undefined),
     ))
 
