@@ -54,8 +54,8 @@ describe('the options of joining', () => {
   const wrong: readonly (readonly [object, string])[] = [
     [{ join: [] }, 'join must be an address'],
     [{ join: [7] }, 'a seed must be a line'],
-    [{ join: 'peers:2888' }, 'no dns://NAME:PORT'],
-    [{ join: 'dns://peers' }, "'dns://peers' is no address"],
+    [{ join: 'peers:2888' }, 'must be an address of this transport, dns://NAME:PORT'],
+    [{ join: 'dns://peers' }, "'dns://peers' must be an address"],
     [{ join: Array(513).fill('srv://a') }, 'at most 512'],
     [{ transport: undefined }, 'transport is missing'],
     [{ transport: memory({ network: memoryNetwork(), name: 'a' }) }, 'needs the transport tcp()'],
