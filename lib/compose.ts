@@ -8,9 +8,9 @@ import type { PeerHost } from './host/peer-host.js'
 import { LocalPeer } from './host/running-peer.js'
 import { healthLog } from './host/status/health-log.js'
 import { serverFacts, serverLists, serverMode } from './host/status/server-facts.js'
-import type { Home } from './storage/home.js'
+import type { DataLocation } from './storage/home.js'
 import type { Storage } from './storage/storage.js'
-import type { ClientPort, ClientPortPorts } from './zookeeper/server/client-port.js'
+import type { ClientPort, ClientPortDependencies } from './zookeeper/server/client-port.js'
 import type { AdminServerDependencies } from './zookeeper/words/admin-server.js'
 
 /** Implements `Peer.open`, which is documented in peer.ts. */
@@ -43,7 +43,7 @@ async function openMember(resolved: ResolvedPeerOptions, opener: string): Promis
   await host.openEndpoint(healthLog(host, resolved))
   await autopilot?.startAutopilot(host, resolved)
   if (server === undefined) return new LocalPeer(host, resolved)
-  const clientPort = new server.ClientPort(clientPortPorts(host, resolved))
+  const clientPort = new server.ClientPort(clientPortDependencies(host, resolved))
   await host.openEndpoint(clientPort)
   followListedPorts(host, resolved, clientPort)
   const adminServer = admin && new admin.AdminServer(adminServerDependencies(host, clientPort, adminOptions))
@@ -52,7 +52,7 @@ async function openMember(resolved: ResolvedPeerOptions, opener: string): Promis
 }
 
 /** The dependencies of the client port, for a peer with the option `clientPort`. The simulation uses them too. */
-export function clientPortPorts(host: PeerHost, resolved: ResolvedPeerOptions): ClientPortPorts {
+export function clientPortDependencies(host: PeerHost, resolved: ResolvedPeerOptions): ClientPortDependencies {
   const { clientPort, clock, random, protocol } = resolved
   const startedAt = clock.now()
   return {
@@ -64,7 +64,7 @@ export function clientPortPorts(host: PeerHost, resolved: ResolvedPeerOptions): 
     lists: serverLists(host),
     forgetProposalSizes: () => host.parts.proposalSizes.reset(),
     refused: (limit, address) => host.parts.symptoms.clientRefused(limit, address),
-    chance: () => random.uint32() / 2 ** 32,
+    random: () => random.uint32() / 2 ** 32,
     localSessions: protocol.localSessionsEnabled,
     info: (message, fields) => host.logger.info(message, fields),
     warn: (message, fields) => host.logger.warn(message, fields),
@@ -90,14 +90,14 @@ async function storageOf(resolved: ResolvedPeerOptions, opener: string): Promise
   return resolved.storage ?? (await homeOf(resolved, opener)).storage(resolved.id)
 }
 
-async function homeOf(resolved: ResolvedPeerOptions, opener: string): Promise<Home> {
+async function homeOf(resolved: ResolvedPeerOptions, opener: string): Promise<DataLocation> {
   const { dataDir, ensemble, clock } = resolved
   const { logBytesKept, logEntriesKept, logAgeMsKept, logPinnedBytesMax, historyKept } = resolved
   const options = { ensemble, logBytesKept, logEntriesKept, logAgeMsKept, logPinnedBytesMax, historyKept }
   if (dataDir === ':memory:') {
-    const { memoryHome } = await import('./storage/memory/memory-home.js')
-    return memoryHome(options)
+    const { memoryLocation } = await import('./storage/memory/memory-home.js')
+    return memoryLocation(options)
   }
-  const { LevelHome } = await import('./storage/level/level-home.js')
-  return new LevelHome({ ...options, now: () => clock.now(), opener, dataDir: dataDir! })
+  const { LevelLocation } = await import('./storage/level/level-home.js')
+  return new LevelLocation({ ...options, now: () => clock.now(), opener, dataDir: dataDir! })
 }

@@ -22,7 +22,7 @@ export class Stop {
   readonly signal = this.#controller.signal
   #receiver: Receiver | undefined
 
-  tell(signal: NodeJS.Signals): void {
+  deliver(signal: NodeJS.Signals): void {
     if (this.#receiver === undefined) this.#controller.abort(signal)
     else this.#receiver(signal)
   }
@@ -49,7 +49,7 @@ export function listenForStop(say: (line: string) => void, what = 'command'): St
   const onSignal: Receiver = signal => {
     if (!stop.signal.aborted) {
       stoppedAt = performance.now()
-      stop.tell(signal)
+      stop.deliver(signal)
     } else if (performance.now() - stoppedAt > REPEATED_BY_NPM_MS) process.exit(1)
   }
   process.on('SIGINT', onSignal).on('SIGTERM', onSignal)

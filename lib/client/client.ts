@@ -8,7 +8,7 @@
  */
 
 import type { Observable } from 'rxjs'
-import { type MemberList, shownList } from '../model/members/member-entries.js'
+import { type MemberList, toMemberList } from '../model/members/member-entries.js'
 import { isText } from '../model/messages/request-check.js'
 import type { ClientIdentity } from '../model/messages/response.js'
 import type { Acl } from '../model/tree/acl.js'
@@ -44,7 +44,7 @@ import { SharedMirrors } from './channel/shared-mirrors.js'
 import { ClientClass, clientMembers } from './client-base.js'
 import type { Mirror } from './mirror/mirror.js'
 import { type MirrorOptions, openMirror } from './mirror/open-mirror.js'
-import { attachInternals, type ClientPorts } from './session/client-internals.js'
+import { attachInternals, type ClientInternals } from './session/client-internals.js'
 import { Session } from './session/session.js'
 import type { CallScope, ClientState, SessionInfo } from './session/session-types.js'
 import { traced, tracedSteps } from './session/traced-calls.js'
@@ -93,7 +93,7 @@ interface Shared {
   readonly session: Session
   readonly streams: Streams
   readonly updates: Updates
-  readonly internals: ClientPorts
+  readonly internals: ClientInternals
   readonly mirrors: SharedMirrors
 }
 
@@ -282,13 +282,15 @@ export class Client<T = Uint8Array>
     const { session } = this.#shared
     const span = this.#span('reconfigure', undefined)
     const call = async (): Promise<MemberList> =>
-      shownList(await changeMembers(session, readChange(options), session.scope(options.signal, options.timeout, span)))
+      toMemberList(
+        await changeMembers(session, readChange(options), session.scope(options.signal, options.timeout, span)),
+      )
     return span === undefined ? call() : traced(span, call)
   }
 
   memberList(options: ReadOptions = {}): Promise<MemberList> {
     return this.#read('memberList', undefined, options, async scope =>
-      shownList(await readList(this.#shared.session, scope)),
+      toMemberList(await readList(this.#shared.session, scope)),
     )
   }
 
@@ -417,7 +419,7 @@ export class Client<T = Uint8Array>
   }
 
   #decoded(path: string, { data, stat, zxid }: Bytes): Data<T> {
-    const decode = this.#shared.session.channel.givesDataAway ? decodeOwnValue : decodeValue
+    const decode = this.#shared.session.channel.transfersData ? decodeOwnValue : decodeValue
     return { value: decode(this.#codec, data, path), stat, zxid }
   }
 }
@@ -452,7 +454,7 @@ export async function openResolved<T>(
   const streams = new Streams(session, watches)
   const updates = new Updates(session, channel, random)
   const mirrors = channel.mirrors ?? new SharedMirrors()
-  const internals: ClientPorts = {
+  const internals: ClientInternals = {
     clock: channel.clock,
     random,
     warn: (message, fields) => channel.warn?.(message, fields),

@@ -7,9 +7,9 @@
 
 import type { OperationNumber, PeerId } from '../model/ids.js'
 import type { MemberRole } from '../model/members/ensemble-config.js'
-import { FOUNDERS_SINCE, LOGGED_LISTS_SINCE } from '../model/messages/peer-protocol.js'
+import { DYNAMIC_CONFIG_SINCE, INITIAL_VOTERS_SINCE } from '../model/messages/peer-protocol.js'
 import { MAX_EPOCH, sameZxid, ZERO } from '../model/zxid.js'
-import { Founding } from './election/bootstrap.js'
+import { Bootstrap } from './election/bootstrap.js'
 import type { VoterState } from './election/fast-leader-election.js'
 import { type DiskState, describeWait, diskStateOf, isFirstStart } from './election/first-start.js'
 import type { HeardNotifications, VoterStates } from './election/heard-notifications.js'
@@ -22,8 +22,8 @@ import { describeListChange, waitsForFormer } from './quorum/list-change.js'
 import { type MemberLists, voterSetsOf } from './quorum/member-lists.js'
 import type { Quorum } from './quorum/quorum.js'
 import type { EpochKeeper } from './zab/epochs.js'
-import type { StateMarks } from './zab/state-marks.js'
-import type { History } from './zab/zab-log.js'
+import type { StateChecksums } from './zab/state-marks.js'
+import type { ZabLog } from './zab/zab-log.js'
 
 export interface CandidacyDependencies {
   readonly self: PeerId
@@ -32,8 +32,8 @@ export interface CandidacyDependencies {
   readonly links: LinkTable
   readonly outbox: Outbox
   readonly epochs: EpochKeeper
-  readonly log: History
-  readonly checksums: StateMarks
+  readonly log: ZabLog
+  readonly checksums: StateChecksums
   /** This peer's log was damaged. Its vote does not count until it has synced with a leader. */
   readonly damaged: boolean
 }
@@ -42,7 +42,7 @@ export class Candidacy implements VoterState {
   readonly #deps: CandidacyDependencies
   readonly #heard: HeardNotifications
   readonly #isLooking: () => boolean
-  readonly #bootstrap: Founding
+  readonly #bootstrap: Bootstrap
   #damaged: boolean
   /** Some peer has a configuration in its log, which may make this peer a voter. */
   #heardOfList = false
@@ -53,7 +53,7 @@ export class Candidacy implements VoterState {
     this.#deps = deps
     this.#heard = heard
     this.#isLooking = isLooking
-    this.#bootstrap = new Founding(deps.epochs)
+    this.#bootstrap = new Bootstrap(deps.epochs)
     this.#damaged = deps.damaged
   }
 
@@ -67,7 +67,7 @@ export class Candidacy implements VoterState {
   }
   /** The disk state that each voter has announced, this peer included. */
   get voterStates(): VoterStates {
-    return this.#heard.standings(this.own, this.#damaged)
+    return this.#heard.voterStates(this.own, this.#damaged)
   }
 
   onEpochsSaved(op: OperationNumber): void {
@@ -102,7 +102,7 @@ export class Candidacy implements VoterState {
   /** A peer that may be promoted to voter acknowledges proposals like a follower. */
   roleUnder(leader: PeerId): MemberRole {
     const { self, links } = this.#deps
-    const mayGetVote = this.reconfigurable && links.protocolWith(leader) >= LOGGED_LISTS_SINCE
+    const mayGetVote = this.reconfigurable && links.protocolWith(leader) >= DYNAMIC_CONFIG_SINCE
     return this.#damaged || !(this.#quorum.voters.has(self) || mayGetVote) ? 'observer' : 'participant'
   }
 
@@ -144,7 +144,7 @@ export class Candidacy implements VoterState {
     const promised = Math.max(epoch, ...notifications.map(each => each.promised ?? 0).filter(each => each < MAX_EPOCH))
     const { firstStart, fresh } = this.voterStates
     // Earlier releases never write the marker, so the election does not wait for them.
-    const late = fresh.filter(id => id === self || links.protocolWith(id) >= FOUNDERS_SINCE)
+    const late = fresh.filter(id => id === self || links.protocolWith(id) >= INITIAL_VOTERS_SINCE)
     return this.#bootstrap.lasts({ firstStart, fresh: late }, { epoch, promised }, now)
   }
 

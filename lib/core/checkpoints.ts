@@ -8,15 +8,15 @@ import type { OperationNumber } from '../model/ids.js'
 import { isAfter, type Zxid } from '../model/zxid.js'
 import type { Outbox } from './outbox.js'
 import type { Replica } from './replica.js'
-import type { History } from './zab/zab-log.js'
+import type { ZabLog } from './zab/zab-log.js'
 
 export class Checkpoints {
   readonly #outbox: Outbox
-  readonly #log: History
+  readonly #log: ZabLog
   readonly #replica: () => Replica
   #due: OperationNumber | undefined
 
-  constructor(outbox: Outbox, log: History, replica: () => Replica) {
+  constructor(outbox: Outbox, log: ZabLog, replica: () => Replica) {
     this.#outbox = outbox
     this.#log = log
     this.#replica = replica

@@ -1,5 +1,5 @@
 import type { PeerId, SessionId } from '../model/ids.js'
-import type { LoggedList } from '../model/members/member-list.js'
+import type { DynamicConfig } from '../model/members/member-list.js'
 import type { RoleName } from '../model/messages/messages.js'
 import type { Zxid } from '../model/zxid.js'
 
@@ -44,9 +44,9 @@ export interface PeerStatus {
   /** What blocks a changed static configuration. Undefined once it is in effect, or when no voter is missing. */
   readonly listChangeWait: ListChangeWait | undefined
   /** The active configuration: the last in this peer's log, committed or not, or else the static one. */
-  readonly list: LoggedList
+  readonly list: DynamicConfig
   /** The last applied configuration, or else the static one, whose version is zero. */
-  readonly appliedList: LoggedList
+  readonly appliedList: DynamicConfig
   /** Last proposal in this peer's log, last known to be committed, last applied. */
   readonly logged: Zxid
   readonly committed: Zxid
@@ -74,7 +74,7 @@ export interface LeadershipStatus {
 export interface LearnerStatus {
   readonly peer: PeerId
   /** It is synced, has not diverged, and acknowledges proposals. So it could vote. */
-  readonly inStep: boolean
+  readonly caughtUp: boolean
   /** The end of its durable log. */
   readonly acked: Zxid
   /** Monotonic time of its last message. */

@@ -9,13 +9,13 @@
 import type { ErrorCode } from '../model/errors.js'
 import type { ClientId, LinkId, PeerId, SessionId } from '../model/ids.js'
 import { invariant, unreachable } from '../model/invariant.js'
-import { type EnsembleConfig, electorateOf } from '../model/members/ensemble-config.js'
+import { type EnsembleConfig, voterSetOf } from '../model/members/ensemble-config.js'
 import type { Epochs, HistorySummary } from '../model/messages/log-summary.js'
 import type { Proposal } from '../model/messages/proposal.js'
 import type { LookUpRequest } from '../model/messages/request.js'
 import type { ResponseAt } from '../model/messages/response.js'
 import type { Random } from '../model/random.js'
-import type { StateMark } from '../model/tree/digest.js'
+import type { StateChecksum } from '../model/tree/digest.js'
 import type { ReplicaImage } from '../model/tree/replica-image.js'
 import { Checkpoints } from './checkpoints.js'
 import type { Effect } from './effect.js'
@@ -35,7 +35,7 @@ import { TreeReports } from './tree-reports.js'
 import { EpochKeeper } from './zab/epochs.js'
 import type { Leader } from './zab/leader.js'
 import type { ZabEvents } from './zab/zab-events.js'
-import { History } from './zab/zab-log.js'
+import { ZabLog } from './zab/zab-log.js'
 
 export interface PeerInitial {
   readonly peer: PeerId
@@ -61,7 +61,7 @@ export class PeerCore {
   readonly #outbox = new Outbox(link => this.#forgetLink(link))
   readonly #links = new LinkTable()
   readonly #reports: TreeReports
-  readonly #log: History
+  readonly #log: ZabLog
   readonly #state: StateMachine
   readonly #members: MemberLists
   readonly #checkpoints: Checkpoints
@@ -91,7 +91,7 @@ export class PeerCore {
     this.#initial = initial
     this.#now = now
     this.#state = new StateMachine(recovered.image, config, options.digestEvery, now.monotonic)
-    this.#log = new History(recovered.history, recovered.image.zxid, recovered.suffix)
+    this.#log = new ZabLog(recovered.history, recovered.image.zxid, recovered.suffix)
     this.#applicable = options.applyAtOnce
     const outbox = this.#outbox
     this.#reports = new TreeReports(outbox, initial.keepsHistory === true)
@@ -101,7 +101,7 @@ export class PeerCore {
     this.#service = new Service({ random, access, state: this.#state, now: () => this.#now, ...parts })
     this.#roles = new Roles({
       events: this.#events(),
-      epochs: new EpochKeeper(outbox, recovered.epochs, electorateOf(config)),
+      epochs: new EpochKeeper(outbox, recovered.epochs, voterSetOf(config)),
       checksums: this.#state.checksums,
       damaged: recovered.damage !== undefined,
       ...parts,
@@ -220,7 +220,7 @@ export class PeerCore {
   }
 
   /** This peer's recent state digests, taken at the zxids at which all peers compare. */
-  get marks(): readonly StateMark[] {
+  get marks(): readonly StateChecksum[] {
     return this.#state.checksums.all
   }
 
@@ -508,7 +508,7 @@ function learnersOf(
     observers: active.length - followers,
     learners: all.map(({ peer, link, stage, votes, setAside, differsAt, acked, heardAt }) => ({
       peer,
-      inStep: stage === 'active' && votes && !setAside && differsAt === undefined,
+      caughtUp: stage === 'active' && votes && !setAside && differsAt === undefined,
       acked,
       heardAt,
       protocol: links.protocolOf(link),

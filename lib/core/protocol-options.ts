@@ -93,7 +93,7 @@ export interface ProtocolChoices extends Numbers, Switches {}
 
 export interface ProtocolOptions extends ProtocolChoices {
   /** Bytes of client requests that this peer may have in flight to the leader. Further requests wait. */
-  readonly underWayBytesMax: number
+  readonly inFlightBytesMax: number
   /** Replicas compare their digests at this interval of zxids (Z31). It must be the same on all peers. */
   readonly digestEvery: number
   /** How many txns a peer applies per tick while it catches up, before it yields to the event loop. */
@@ -122,7 +122,7 @@ export function protocolOptions(choices: Partial<ProtocolChoices> = {}): Protoco
   return {
     ...numbers,
     ...switched,
-    underWayBytesMax: 8 * MIB,
+    inFlightBytesMax: 8 * MIB,
     digestEvery: 128,
     applyAtOnce: 1000,
     emptyDiffMax: 10_000,

@@ -330,7 +330,7 @@ export class Roles {
           handoverPause: this.#handoverPause,
           options,
           firstStart,
-          isFresh: voter => this.#heard.get(voter)?.fresh === true,
+          isUnsynced: voter => this.#heard.get(voter)?.fresh === true,
         },
         now,
       )

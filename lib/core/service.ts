@@ -8,7 +8,7 @@
 import type { LinkId, PeerId, SessionId } from '../model/ids.js'
 import { invariant } from '../model/invariant.js'
 import type { Revalidated } from '../model/messages/messages.js'
-import { LOGGED_LISTS_SINCE } from '../model/messages/peer-protocol.js'
+import { DYNAMIC_CONFIG_SINCE } from '../model/messages/peer-protocol.js'
 import type { Proposal } from '../model/messages/proposal.js'
 import type { Random } from '../model/random.js'
 import { isAfter, sameZxid, ZERO } from '../model/zxid.js'
@@ -17,7 +17,7 @@ import type { LinkTable } from './link-table.js'
 import type { Applied } from './operations/apply-txn.js'
 import type { LeaderMembers } from './operations/operation.js'
 import type { Outbox } from './outbox.js'
-import { ForwardStation } from './pipeline/forward.js'
+import { ForwardStage } from './pipeline/forward.js'
 import { type LeaderAnswers, LeaderRequests } from './pipeline/leader/leader-requests.js'
 import { TracedRequests } from './pipeline/leader/traced-requests.js'
 import { RequestPipeline } from './pipeline/request-pipeline.js'
@@ -27,7 +27,7 @@ import { quorumOf } from './quorum/quorum.js'
 import type { StateMachine } from './state-machine.js'
 import type { Access } from './tree/access.js'
 import type { Leader } from './zab/leader.js'
-import type { History } from './zab/zab-log.js'
+import type { ZabLog } from './zab/zab-log.js'
 
 interface ServiceDependencies {
   readonly self: PeerId
@@ -36,7 +36,7 @@ interface ServiceDependencies {
   readonly access: Access
   readonly outbox: Outbox
   readonly links: LinkTable
-  readonly log: History
+  readonly log: ZabLog
   readonly state: StateMachine
   readonly members: MemberLists
   /** The time of the current step. */
@@ -93,7 +93,7 @@ export class Service {
   /** This learner has caught up with the leader at the other end of `link`. */
   follow(link: LinkId): void {
     const { outbox, links, log, now } = this.#deps
-    const stage = new ForwardStation(outbox, link, links.protocolOf(link), this.clients.attachments.touches)
+    const stage = new ForwardStage(outbox, link, links.protocolOf(link), this.clients.attachments.touches)
     this.clients.resume(stage, log.unapplied(), now())
   }
 
@@ -162,7 +162,7 @@ function leaderMembers(leader: Leader, lists: MemberLists, links: LinkTable, ran
     hasQuorumOf: members => quorumOf({ members }).isQuorum(leader.responsive),
     mayLog(members) {
       const { version, members: present } = lists.inForce
-      if (links.lowestProtocol([]) < LOGGED_LISTS_SINCE) return false
+      if (links.lowestProtocol([]) < DYNAMIC_CONFIG_SINCE) return false
       if (isAfter(version, ZERO)) return true
       const staying = present.filter(({ id }) => id !== leader.self && members.some(each => each.id === id))
       return staying.every(({ id }) => links.linkTo(id) !== undefined)

@@ -6,7 +6,7 @@
 
 import { ZooKeeperError } from '../model/errors.js'
 import type { EnsembleConfig } from '../model/members/ensemble-config.js'
-import { isLoggedList, type LoggedList, MEMBERS_PATH, parseAs } from '../model/members/member-list.js'
+import { type DynamicConfig, isDynamicConfig, MEMBERS_PATH, parseAs } from '../model/members/member-list.js'
 import type { Proposal } from '../model/messages/proposal.js'
 import type { ReplicaImage } from '../model/tree/replica-image.js'
 import type { Znode } from '../model/tree/znode.js'
@@ -16,16 +16,16 @@ import { type Applied, applyTxn } from './operations/apply-txn.js'
 import { configText } from './quorum/config-text.js'
 import { Replica } from './replica.js'
 import { LifetimeAges } from './tree/lifetime-ages.js'
-import { StateMarks } from './zab/state-marks.js'
+import { StateChecksums } from './zab/state-marks.js'
 
 export const DIGEST_MISMATCH = 'the tree does not match its digest: znodes or sessions are missing, stale or corrupt'
 
 export class StateMachine {
-  readonly checksums: StateMarks
+  readonly checksums: StateChecksums
   readonly ages: LifetimeAges
   readonly #config: EnsembleConfig
   #replica: Replica
-  #list: LoggedList | undefined
+  #list: DynamicConfig | undefined
 
   /** @param image the last checkpoint. */
   constructor(image: ReplicaImage, config: EnsembleConfig, digestEvery: number, now: number) {
@@ -35,7 +35,7 @@ export class StateMachine {
     this.#replica = replica
     this.#showConfig()
     this.ages = new LifetimeAges(replica.tree, now)
-    this.checksums = new StateMarks(digestEvery)
+    this.checksums = new StateChecksums(digestEvery)
   }
 
   /** Installing a snapshot replaces the object. */
@@ -44,7 +44,7 @@ export class StateMachine {
   }
 
   /** The last applied configuration. */
-  get list(): LoggedList | undefined {
+  get list(): DynamicConfig | undefined {
     return this.#list
   }
 
@@ -85,7 +85,7 @@ function verified(image: ReplicaImage): Replica | undefined {
 }
 
 /** The configuration stored in the tree. Undefined if no reconfig was applied to it. */
-function listIn(tree: { get(path: string): Znode | undefined }): LoggedList | undefined {
+function listIn(tree: { get(path: string): Znode | undefined }): DynamicConfig | undefined {
   const bytes = bytesOfData(tree.get(MEMBERS_PATH)?.data ?? null)
-  return bytes === null ? undefined : parseAs(isLoggedList, new TextDecoder().decode(bytes))
+  return bytes === null ? undefined : parseAs(isDynamicConfig, new TextDecoder().decode(bytes))
 }

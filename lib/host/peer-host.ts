@@ -230,7 +230,7 @@ export class PeerHost implements StatusSource {
   #flush(): void {
     const { log, feeds, links } = this.parts
     log.flush()
-    feeds.tell()
+    feeds.deliver()
     links.setPaused(this.#stepper.congested || log.congested)
     if (this.#changed) this.publish()
   }

@@ -19,11 +19,11 @@ import type { LocalChannelDependencies } from './clients/local-attachment.js'
 import { LocalChannels } from './clients/local-channel.js'
 import { RootAccess } from './clients/root-access.js'
 import { SubtreeFeeds } from './feeds/subtree-feeds.js'
-import { ZnodePast } from './feeds/znode-history.js'
+import { ZnodeHistoryService } from './feeds/znode-history.js'
 import { Links } from './links/links.js'
 import { Checkpointer } from './log/checkpointer.js'
 import { DiskSpace } from './log/disk-space.js'
-import { HistorySender } from './log/log-sender.js'
+import { LogSender } from './log/log-sender.js'
 import { LogWriter } from './log/log-writer.js'
 import type { RecoveredPeer } from './log/recovery.js'
 import { SnapshotReceiver } from './log/snapshot-receiver.js'
@@ -65,11 +65,11 @@ export class PeerParts implements EffectTargets {
   readonly channels: LocalChannels
   readonly feeds: SubtreeFeeds
   /** Undefined without `historyKept`. */
-  readonly past: ZnodePast | undefined
+  readonly znodeHistory: ZnodeHistoryService | undefined
   readonly links: Links
   readonly checkpointer: Checkpointer
   readonly snapshots: SnapshotReceiver
-  readonly logSender: HistorySender
+  readonly logSender: LogSender
   readonly log: LogWriter
   readonly space: DiskSpace
   readonly commits: CommitWatch
@@ -103,7 +103,8 @@ export class PeerParts implements EffectTargets {
     const audit = new Audit({ peer: options.id, access, listener: options.audit, wall: () => clock.wall(), logger })
     this.audit = audit
     this.rootAccess = new RootAccess({ access, authenticator, audit, rootAcl: () => replica().tree.get('/')!.acl })
-    this.past = storage.znodeHistory && new ZnodePast({ store: () => storage.znodeHistory!, replica, access })
+    this.znodeHistory =
+      storage.znodeHistory && new ZnodeHistoryService({ store: () => storage.znodeHistory!, replica, access })
     this.feeds = new SubtreeFeeds({
       storage,
       replica,
@@ -126,7 +127,7 @@ export class PeerParts implements EffectTargets {
     this.channels = new LocalChannels({
       peerReads: { backups, upgrade, inspect: host.inspect, afterLoop },
       followSubtree: (...feed) => this.feeds.follow(...feed),
-      past: this.past,
+      znodeHistory: this.znodeHistory,
       offer: input => host.offer(screened(input, options)),
       push,
       clock,
@@ -147,7 +148,7 @@ export class PeerParts implements EffectTargets {
         push(input)
       },
       logBytes: options.checkpointLogBytes,
-      past: this.past,
+      znodeHistory: this.znodeHistory,
     })
     this.links = new Links({
       options,
@@ -176,7 +177,7 @@ export class PeerParts implements EffectTargets {
       pause: link => this.links.pause(link),
       resume: link => this.links.resume(link),
     })
-    this.logSender = new HistorySender({
+    this.logSender = new LogSender({
       storage,
       send: (link, message) => this.links.stream(link, message),
       drained: link => this.links.drained(link),

@@ -10,12 +10,12 @@ import { BehaviorSubject, defer, distinctUntilChanged, map, type Observable, of 
 import { isSameList } from '../client/calls/member-reads.js'
 import { type ReconfigureOptions, readChange } from '../client/calls/reconfigure.js'
 import { type Client, openClient } from '../client/client.js'
-import { portsOf } from '../client/session/client-internals.js'
+import { internalsOf } from '../client/session/client-internals.js'
 import { type CallOptions, type ClientOptions, callNames, checkCallOptions } from '../client/values/client-options.js'
 import { ZooKeeperError } from '../model/errors.js'
 import type { Health } from '../model/health-causes.js'
 import type { PeerId } from '../model/ids.js'
-import { type MemberList, shownList } from '../model/members/member-entries.js'
+import { type MemberList, toMemberList } from '../model/members/member-entries.js'
 import type { Certificates } from '../platform/auth/client-tls.js'
 import { fillKnownClass } from '../platform/known-class.js'
 import { waitFor } from '../platform/waits.js'
@@ -113,7 +113,7 @@ export class OpenedPeer extends PeerClass {
   async client<T = Uint8Array>(options: ClientOptions<T> = {}): Promise<Client<T>> {
     this.#requireRunning()
     const zk = await openClient(this.#peer.channel(options?.identities), options, this.#options.random)
-    portsOf(zk).leaseLost = this.#metrics.leaseLost
+    internalsOf(zk).leaseLost = this.#metrics.leaseLost
     return zk
   }
 
@@ -222,7 +222,7 @@ export class OpenedPeer extends PeerClass {
    */
   async reconfigure(options: ReconfigureOptions): Promise<MemberList> {
     this.#requireRunning()
-    return shownList(await submitOver(this.#peer.channel(undefined), this.#options, readChange(options), options))
+    return toMemberList(await submitOver(this.#peer.channel(undefined), this.#options, readChange(options), options))
   }
 
   /**

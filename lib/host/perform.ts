@@ -8,10 +8,10 @@ import type { Alarm } from './alarm.js'
 import type { Audit } from './clients/audit.js'
 import type { LocalChannels } from './clients/local-channel.js'
 import type { SubtreeFeeds } from './feeds/subtree-feeds.js'
-import type { ZnodePast } from './feeds/znode-history.js'
+import type { ZnodeHistoryService } from './feeds/znode-history.js'
 import type { Links } from './links/links.js'
 import type { Checkpointer } from './log/checkpointer.js'
-import type { HistorySender } from './log/log-sender.js'
+import type { LogSender } from './log/log-sender.js'
 import type { LogWriter } from './log/log-writer.js'
 import type { Meters } from './metrics/meters.js'
 
@@ -21,11 +21,11 @@ export interface EffectTargets {
   readonly links: Pick<Links, 'send' | 'disconnect'>
   readonly log: Pick<LogWriter, 'submit'>
   readonly checkpointer: Pick<Checkpointer, 'submit'>
-  readonly logSender: Pick<HistorySender, 'sendHistory' | 'sendSnapshot'>
+  readonly logSender: Pick<LogSender, 'sendHistory' | 'sendSnapshot'>
   readonly channels: Pick<LocalChannels, 'perform'>
   readonly feeds: Pick<SubtreeFeeds, 'followed' | 'applied'>
   /** Undefined without `historyKept`. */
-  readonly past: Pick<ZnodePast, 'restart' | 'add'> | undefined
+  readonly znodeHistory: Pick<ZnodeHistoryService, 'restart' | 'add'> | undefined
   readonly logger: Logger
   readonly audit: Pick<Audit, 'decided'>
   readonly spans: Pick<LeaderSpans, 'perform'>
@@ -108,13 +108,13 @@ export function perform(effect: Effect, targets: EffectTargets): void {
       return
     case 'followed':
       targets.feeds.followed(effect.replaced)
-      if (effect.replaced) targets.past?.restart()
+      if (effect.replaced) targets.znodeHistory?.restart()
       return
     case 'applied':
       targets.feeds.applied(effect)
       return
     case 'replaced':
-      targets.past?.add(effect.states)
+      targets.znodeHistory?.add(effect.states)
       return
     case 'stop':
       targets.stop(effect.error)

@@ -8,7 +8,7 @@ import type { Certificates } from '../platform/auth/client-tls.js'
 import { openDescriptors } from '../platform/process-facts.js'
 import { LocalView, type ReplicaView } from './clients/replica-view.js'
 import type { Lifecycle } from './lifecycle.js'
-import { sayGoodbye } from './members/graceful-leave.js'
+import { leaveGracefully } from './members/graceful-leave.js'
 import { PeerReadings, type PortCounts } from './metrics/peer-readings.js'
 import type { Reading } from './metrics/readings.js'
 import type { ResolvedPeerOptions } from './options/peer-options.js'
@@ -50,7 +50,7 @@ export interface RunningPeer {
   /** Calls back after each status change, never inside a batch. Returns a function that unsubscribes. */
   onChange(listener: (status: StatusReport) => void): () => void
   /** Leaves gracefully. Resolves when the ensemble no longer needs this peer. A second call shares the first result. */
-  sayGoodbye(timeoutMs: number): Promise<void>
+  leaveGracefully(timeoutMs: number): Promise<void>
   close(): Promise<void>
 }
 
@@ -133,15 +133,15 @@ export class LocalPeer implements RunningPeer {
     return this.host.onChange(() => listener(this.status()))
   }
 
-  sayGoodbye(timeoutMs: number): Promise<void> {
-    this.#leaving ??= sayGoodbye(this.host, this.#options, timeoutMs)
+  leaveGracefully(timeoutMs: number): Promise<void> {
+    this.#leaving ??= leaveGracefully(this.host, this.#options, timeoutMs)
     return this.#leaving
   }
 
   close(): Promise<void> {
     const { autopilot, closeTimeoutMs } = this.#options
     if (!autopilot?.leaveOnClose || this.lifecycle.ended) return this.host.close()
-    this.#closing ??= this.sayGoodbye(closeTimeoutMs)
+    this.#closing ??= this.leaveGracefully(closeTimeoutMs)
       .catch((error: Error) => this.host.logger.warn(error.message))
       .then(() => this.host.close())
     return this.#closing

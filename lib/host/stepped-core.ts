@@ -8,7 +8,7 @@ import type { ClientId, SessionId } from '../model/ids.js'
 import type { HistorySummary } from '../model/messages/log-summary.js'
 import type { LookUpRequest } from '../model/messages/request.js'
 import type { ResponseAt } from '../model/messages/response.js'
-import type { StateMark } from '../model/tree/digest.js'
+import type { StateChecksum } from '../model/tree/digest.js'
 
 export interface SteppedCore {
   step(input: Input, now: Now): readonly Effect[]
@@ -33,5 +33,5 @@ export interface SteppedCore {
   /** For the admin page. A core of the simulation has none. */
   attached?(): Iterable<ClientSummary>
   /** Recent state digests, for comparison with other peers. */
-  readonly marks: readonly StateMark[]
+  readonly marks: readonly StateChecksum[]
 }

@@ -75,12 +75,12 @@ export interface Health {
 }
 
 /** A cause that keeps the peer from serving. */
-export function obstacle(code: HealthCode, message: string): HealthCause {
+export function blockingCause(code: HealthCode, message: string): HealthCause {
   return { code, message, next: nextSteps[code], blocking: true }
 }
 
 /** A cause that leaves `ok` true. */
-export function remark(code: HealthCode, message: string, member?: PeerId): HealthCause {
+export function warningCause(code: HealthCode, message: string, member?: PeerId): HealthCause {
   return { code, message, next: nextSteps[code], blocking: false, ...(member !== undefined && { member }) }
 }
 
@@ -108,7 +108,7 @@ export const FAILED = 'failed: '
 export function failure({ code, message }: { readonly code: ErrorCode; readonly message: string }): HealthCause {
   const ofDisk = NO_SPACE.test(message) ? 'disk-full' : 'disk-failed'
   const named = code === 'STORAGE_FAILED' ? ofDisk : code === 'DATA_CORRUPT' ? 'disk-damaged' : 'peer-failed'
-  return obstacle(named, `${FAILED}${message}`)
+  return blockingCause(named, `${FAILED}${message}`)
 }
 
 /** The log fields that name a cause. */

@@ -4,7 +4,7 @@
  * - Liveness fails only if a restart helps. A restart does not restore a majority, and it destroys data in memory.
  * - Start-up does not wait for a majority either, since an orchestrator restarts what starts too slowly.
  */
-import { FAILED, type Health, healthOf, obstacle } from '../model/health-causes.js'
+import { blockingCause, FAILED, type Health, healthOf } from '../model/health-causes.js'
 
 /** The paths that `healthHandler` answers. */
 export const healthPaths = Object.freeze(['/livez', '/readyz', '/startupz'] as const)
@@ -18,7 +18,7 @@ interface Probed {
   readonly isReady: () => boolean
 }
 
-export const OPENING: Health = healthOf([obstacle('not-running', 'the peer is opening')])
+export const OPENING: Health = healthOf([blockingCause('not-running', 'the peer is opening')])
 
 /** `ok` is the verdict of this probe. The reasons are all of the peer's, including those that the probe ignores. */
 export function probe(path: HealthPath, { health, isOpen, isReady }: Probed): Health {
@@ -31,7 +31,9 @@ export function probe(path: HealthPath, { health, isOpen, isReady }: Probed): He
       if (!health.ok) return health
       // A partitioned leader has no quorum, although it steps down only after syncLimitTicks.
       if (health.causes.some(({ code }) => code === 'cut-off')) return { ...health, ok: false }
-      return isReady() ? health : healthOf([obstacle('not-running', 'the application is not ready'), ...health.causes])
+      return isReady()
+        ? health
+        : healthOf([blockingCause('not-running', 'the application is not ready'), ...health.causes])
   }
 }
 

@@ -3,7 +3,7 @@
  * ensemble can run on virtual time (lib/testing, test/simulation).
  */
 import { uptime } from 'node:os'
-import { type Stall, WakefulClock } from './suspend-aware-clock.js'
+import { type Stall, SuspendAwareClock } from './suspend-aware-clock.js'
 
 /** The client's only source of time: the host's clock, or virtual time in tests. */
 export interface ClientClock {
@@ -44,7 +44,7 @@ const countsSleep = process.platform !== 'linux'
 
 /** @example const clock = systemClock(); const cancel = clock.schedule(100, () => …) */
 export function systemClock(): Clock {
-  const clock = new WakefulClock({
+  const clock = new SuspendAwareClock({
     monotonic: () => performance.now(),
     wall: () => Date.now(),
     up: countsSleep ? () => performance.now() : () => uptime() * 1000,

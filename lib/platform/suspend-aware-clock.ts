@@ -37,7 +37,7 @@ const STEP_MS = 50
 /** The most attempts to read two clocks without an interruption between them. */
 const READS_MAX = 10
 
-export class WakefulClock {
+export class SuspendAwareClock {
   readonly #sources: ClockSources
   readonly #timers = new Set<Timer>()
   /** The wall clock's offset from the monotonic clock at the last step. */

@@ -2,7 +2,7 @@
 import type { PeerId } from '../model/ids.js'
 import type { NoteName, Storage, StorageIdentity } from './storage.js'
 
-export interface Home {
+export interface DataLocation {
   /** True if the data are lost when the process ends. */
   readonly volatile: boolean
   /** Locks out other processes until `release`. Resolves with the identity of the data, if there are any. */

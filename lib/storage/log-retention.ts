@@ -41,7 +41,7 @@ interface KeptLog {
 }
 
 /** Whether the oldest segment may be deleted. `last` and `time` are its last entry's. `kept` includes the segment. */
-export function mayGo(
+export function mayPurge(
   piece: { readonly last: Zxid; readonly time: number },
   kept: KeptLog,
   checkpointTime: number,

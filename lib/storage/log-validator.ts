@@ -40,7 +40,7 @@ export class HistoryRanges {
   }
 }
 
-export class LogJudge {
+export class LogValidator {
   readonly #bounds: LogBounds
   readonly #suffix: Proposal[] = []
   #ranges: HistoryRanges
@@ -138,7 +138,7 @@ export function chainError(group: readonly ProposalHeader[], first: Zxid, last: 
 }
 
 /** Why the epochs on disk are invalid. Undefined if they are consistent and not below the watermark's (Z3, D5). */
-export function wrongWithEpochs(
+export function epochsError(
   found: { readonly accepted: number; readonly current: number },
   marked: { readonly accepted: number; readonly current: number },
 ): string | undefined {

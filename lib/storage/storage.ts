@@ -8,13 +8,13 @@
  * `vivarium/testing/compliance` checks an implementation against this contract.
  */
 
+import type { PeerId } from '../model/ids.js'
 import { invariant } from '../model/invariant.js'
 import type { Epochs, HistorySummary } from '../model/messages/log-summary.js'
 import type { Proposal } from '../model/messages/proposal.js'
-import { formatZxid, isAfter, sameZxid, type Zxid } from '../model/zxid.js'
-import type { PeerId } from '../model/ids.js'
 import type { StateDigest } from '../model/tree/digest.js'
 import type { ReplicaChanges, ReplicaImage } from '../model/tree/replica-image.js'
+import { formatZxid, isAfter, sameZxid, type Zxid } from '../model/zxid.js'
 import type { ZnodeHistory } from './znode-history.js'
 
 export interface StorageIdentity {
@@ -182,8 +182,11 @@ export function requireChained(last: Zxid, proposals: readonly Proposal[]): void
 }
 
 /** Z20, Z30: entries that a checkpoint covers are never truncated. */
-export function requireBehind(checkpoint: Zxid, cut: Zxid): void {
-  invariant(!isAfter(checkpoint, cut), `truncating at ${formatZxid(cut)}, before the checkpoint at ${formatZxid(checkpoint)}`)
+export function requireNotBeforeCheckpoint(checkpoint: Zxid, cut: Zxid): void {
+  invariant(
+    !isAfter(checkpoint, cut),
+    `truncating at ${formatZxid(cut)}, before the checkpoint at ${formatZxid(checkpoint)}`,
+  )
 }
 
 /** Z3: epochs never decrease, and the current epoch never exceeds the accepted one. */

@@ -67,9 +67,7 @@ export const layers: readonly Layer[] = [
 
   {
     name: 'core/contracts',
-    files: ['input', 'effect', 'audited', 'outbox', 'protocol-options', 'peer-status'].map(
-      name => `lib/core/${name}.ts`,
-    ),
+    files: ['input', 'effect', 'outbox', 'protocol-options', 'peer-status'].map(name => `lib/core/${name}.ts`),
     may: [],
     reason: 'the types that all parts of the core share',
   },

@@ -3,7 +3,7 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
-import { saslShapes, tlsShapes } from '../../lib/host/options/client-tls-options.js'
+import { saslChecks, tlsChecks } from '../../lib/host/options/client-tls-options.js'
 import { connect } from '../../lib/index.js'
 import { builtFile, root } from '../support/built.js'
 import { RunningProgram } from '../support/running-program.js'
@@ -63,7 +63,7 @@ describe('docs/client-tls.md, with its certificates', function () {
 })
 
 describe('the tables of docs/options.md: TLS and SASL', () => {
-  for (const [name, shapes] of Object.entries({ tls: tlsShapes, sasl: saslShapes }))
+  for (const [name, shapes] of Object.entries({ tls: tlsChecks, sasl: saslChecks }))
     it(`have every option of clientPort.${name}`, () => {
       const rows = rowsUnder('docs/options.md', `## \`clientPort.${name}\``)
       expect(rows.map(([option]) => option!.replaceAll('`', ''))).to.deep.equal(Object.keys(shapes))

@@ -59,7 +59,7 @@ describe('the tables of docs/options.md: Peer.open', () => {
       config,
       dataDir,
       warnings,
-      reconfigAsked: _,
+      reconfigRequested: _,
       ...resolved
     } = resolvePeerOptions({ id: 1, dataDir: ':memory:' })
     expect([config.members.length, dataDir, warnings]).to.deep.equal([1, ':memory:', []])
@@ -68,13 +68,13 @@ describe('the tables of docs/options.md: Peer.open', () => {
       digestEvery,
       applyAtOnce,
       readOnlyAfterMs,
-      underWayBytesMax,
+      inFlightBytesMax,
       emptyDiffMax,
       ownThread: thread,
       ...chosen
     } = protocol
     expect(emptyDiffMax).to.equal(10_000)
-    expect([digestEvery, applyAtOnce, readOnlyAfterMs, underWayBytesMax]).to.deep.equal([128, 1000, 2000, 2 ** 23])
+    expect([digestEvery, applyAtOnce, readOnlyAfterMs, inFlightBytesMax]).to.deep.equal([128, 1000, 2000, 2 ** 23])
     const known = [...Object.keys(resolved), ...Object.keys({ ...chosen, thread }), 'dataDir', 'members']
     const partsOfJoin = ['bootstrap', 'zone', 'joinTimeoutMs', 'signal']
     expect(named.sort()).to.deep.equal([...known, ...partsOfJoin].sort())

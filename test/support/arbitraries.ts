@@ -9,12 +9,12 @@ import { type ReplyCode, zookeeperCodes } from '../../lib/model/errors.js'
 import type { PeerId, SessionId } from '../../lib/model/ids.js'
 import type { PeerMessage } from '../../lib/model/messages/messages.js'
 import type { Proposal } from '../../lib/model/messages/proposal.js'
-import type { ForwardableRequest, MultiStep, ReadMark } from '../../lib/model/messages/request.js'
+import type { ForwardableRequest, MultiStep, ObservedState } from '../../lib/model/messages/request.js'
 import type { StepTxn, Txn } from '../../lib/model/messages/txn.js'
 import type { Acl, Identities } from '../../lib/model/tree/acl.js'
 import { createModeFromFlag, type Lifetime } from '../../lib/model/tree/create-mode.js'
 import type { StateDigest } from '../../lib/model/tree/digest.js'
-import { CONTAINER_MARK, type Owner, TTL_MAX_MS, ttlMark } from '../../lib/model/tree/owner.js'
+import { CONTAINER_SENTINEL, type Owner, TTL_MAX_MS, ttlSentinel } from '../../lib/model/tree/owner.js'
 import type { SessionRecord } from '../../lib/model/tree/session-record.js'
 import type { Znode } from '../../lib/model/tree/znode.js'
 import type { Zxid } from '../../lib/model/zxid.js'
@@ -81,8 +81,8 @@ export const peerId = fc.integer({ min: 1, max: 254 }) as Arbitrary<number> as A
 export const password: Arbitrary<Uint8Array> = fc.uint8Array({ minLength: 16, maxLength: 16 })
 export const owner: Arbitrary<Owner | undefined> = fc.oneof(
   fc.option(sessionId, { nil: undefined }),
-  fc.constant(CONTAINER_MARK),
-  fc.integer({ min: 1, max: TTL_MAX_MS }).map(ttlMark),
+  fc.constant(CONTAINER_SENTINEL),
+  fc.integer({ min: 1, max: TTL_MAX_MS }).map(ttlSentinel),
 )
 export const acl: Arbitrary<Acl> = fc.array(fc.record({ perms: int32, scheme: text, id: text }), { maxLength: 4 })
 export const identities: Arbitrary<Identities> = fc.array(fc.record({ scheme: text, id: text }), { maxLength: 3 })
@@ -134,7 +134,7 @@ const lifetime: Arbitrary<Lifetime> = fc.oneof(
   fc.constant<Lifetime>({ kind: 'container' }),
   fc.record({ kind: kind('ttl'), ttlMs: fc.integer({ min: 1, max: 2 ** 40 - 1 }) }),
 )
-const readMark: Arbitrary<ReadMark> = fc.record({ of: fc.constantFrom('data', 'children', 'absence'), zxid })
+const readMark: Arbitrary<ObservedState> = fc.record({ of: fc.constantFrom('data', 'children', 'absence'), zxid })
 const multiSteps: ByKind<MultiStep> = {
   create: fc.record(
     { kind: kind('create'), path: text, data, acl, mode: createMode, lifetime },

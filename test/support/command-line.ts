@@ -60,7 +60,7 @@ export class RunningCommand {
 
   /** Ends it as SIGTERM does. */
   end(): Promise<Ended> {
-    this.stop.tell('SIGTERM')
+    this.stop.deliver('SIGTERM')
     return this.ended
   }
 

@@ -6,10 +6,16 @@
  * - Each is delivered when all microtasks of the previous one have run.
  */
 import type { AttachOptions, Channel, ChannelAttachment, ChannelReceiver } from '../../lib/client/channel/channel.js'
-import { UpdateTurns } from '../../lib/client/channel/update-locks.js'
+import { UpdateLocks } from '../../lib/client/channel/update-locks.js'
 import type { ErrorCode, Outcome } from '../../lib/model/errors.js'
 import { type SessionId, sessionIdFromBigint } from '../../lib/model/ids.js'
-import type { AddWatchMode, MultiStep, ReadMark, Request, SetWatchesRequest } from '../../lib/model/messages/request.js'
+import type {
+  AddWatchMode,
+  MultiStep,
+  ObservedState,
+  Request,
+  SetWatchesRequest,
+} from '../../lib/model/messages/request.js'
 import { DONE, errorResponse, type Response, type StepResponse } from '../../lib/model/messages/response.js'
 import type { WatchEvent } from '../../lib/model/messages/watch-event.js'
 import type { Acl } from '../../lib/model/tree/acl.js'
@@ -178,7 +184,7 @@ export class FakeEnsemble {
     return { kind: 'stat', stat: this.#stat(step.path) }
   }
 
-  #unchanged({ of, zxid }: ReadMark, znode: Znode | undefined): StepResponse {
+  #unchanged({ of, zxid }: ObservedState, znode: Znode | undefined): StepResponse {
     const now = of === 'data' ? znode?.stat.mzxid : znode?.stat.pzxid
     const same = of === 'absence' ? znode === undefined : now !== undefined && sameZxid(now, zxid)
     return same ? DONE : errorResponse('BAD_VERSION')
@@ -236,7 +242,7 @@ export type Script = (
 export class FakeChannel implements Channel {
   readonly dataBytesMax = 1024
   readonly clock: VirtualClock
-  readonly updateTurns: UpdateTurns
+  readonly updateLocks: UpdateLocks
   readonly ensemble: FakeEnsemble
   /** All requests sent, over all attachments. */
   readonly sent: Request[] = []
@@ -252,10 +258,10 @@ export class FakeChannel implements Channel {
   /** The warnings that the client has logged. */
   readonly warnings: string[] = []
 
-  constructor(ensemble: FakeEnsemble, clock: VirtualClock, updateTurns = new UpdateTurns()) {
+  constructor(ensemble: FakeEnsemble, clock: VirtualClock, updateLocks = new UpdateLocks()) {
     this.ensemble = ensemble
     this.clock = clock
-    this.updateTurns = updateTurns
+    this.updateLocks = updateLocks
   }
 
   attach(options: AttachOptions, receiver: ChannelReceiver): ChannelAttachment {

@@ -10,7 +10,7 @@ import { op } from '../../client/calls/transaction.js'
 import type { Client } from '../../client/client.js'
 import { hasCode } from '../../model/errors.js'
 import { type Acl, CREATOR_ALL_ACL, Permission } from '../../model/tree/acl.js'
-import { CONTAINER_MARK, isMark, ttlOf } from '../../model/tree/owner.js'
+import { CONTAINER_SENTINEL, isSentinel, ttlOf } from '../../model/tree/owner.js'
 import { joinPath } from '../../model/tree/path.js'
 import type { Znode } from '../../model/tree/znode.js'
 import { bytesOfData } from '../../model/tree/znode-data.js'
@@ -53,8 +53,8 @@ export function isGuarded(acl: Acl): boolean {
 }
 
 export function lifetimeOf({ owner }: Znode): { readonly container?: true; readonly ttl?: number } {
-  if (!isMark(owner)) return {}
-  return owner === CONTAINER_MARK ? { container: true } : { ttl: ttlOf(owner) }
+  if (!isSentinel(owner)) return {}
+  return owner === CONTAINER_SENTINEL ? { container: true } : { ttl: ttlOf(owner) }
 }
 
 export function sizeOf({ znode }: Write): number {
@@ -83,7 +83,7 @@ async function raiseCounter(zk: Client, { path, by }: EnsemblePlan['raises'][num
 /** The server may delete an empty container or TTL znode at any time. */
 function unlessReaped({ znode }: Write, call: Promise<void>): Promise<void> {
   return call.catch(error => {
-    if (!(hasCode(error, 'NO_NODE') && isMark(znode.owner))) throw error
+    if (!(hasCode(error, 'NO_NODE') && isSentinel(znode.owner))) throw error
   })
 }
 
@@ -93,7 +93,7 @@ async function readBack(zk: Client, plan: EnsemblePlan, aclsToCome: ReadonlySet<
   const raised = new Set(plan.raises.map(({ path }) => path))
   const isRight = (path: string, znode: Znode): boolean => {
     const found = present.get(path)
-    if (found === undefined) return isMark(znode.owner)
+    if (found === undefined) return isSentinel(znode.owner)
     if (raised.has(path) && found.cversion < znode.cversion) return false
     return (
       isUntouched(znode) || (sameData(path, found, znode) && (aclsToCome.has(path) || showsAcl(found.acl, znode.acl)))

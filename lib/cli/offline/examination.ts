@@ -7,13 +7,13 @@ import { decodeIdentity } from '../../storage/level/directory/identity.js'
 import { RECOVERING } from '../../storage/level/directory/own-directory.js'
 import { reasonOf } from '../../storage/level/leveldb/fail-stop.js'
 import { checkTables, type DamagedFile } from '../../storage/level/leveldb/table-check.js'
-import { decodeMark } from '../../storage/level/log/durable-watermark.js'
+import { decodeWatermark } from '../../storage/level/log/durable-watermark.js'
 import type { OfflineDirectory } from '../../storage/level/offline/offline-directory.js'
 import type { StorageIdentity } from '../../storage/storage.js'
 import { type ExaminedLog, type ExaminedTree, Examiner, type Unreadable } from './examiner.js'
 
 export type FileFault = { readonly fault: string; readonly tooNew?: true }
-export type Mark = NonNullable<ReturnType<typeof decodeMark>>
+export type Mark = NonNullable<ReturnType<typeof decodeWatermark>>
 
 /** A log and the tree that belongs to it. */
 export interface DataSet {
@@ -69,7 +69,7 @@ async function examineWith(directory: OfflineDirectory, examiner: Examiner): Pro
   }
   const identity = await fileOf(directory, 'identity', bytes => decodeIdentity(bytes, 'identity'))
   const incarnation = 'fault' in identity ? undefined : identity.incarnation
-  const mark = await fileOf(directory, 'mark', bytes => decodeMark(bytes) ?? { fault: 'both halves are damaged' })
+  const mark = await fileOf(directory, 'mark', bytes => decodeWatermark(bytes) ?? { fault: 'both halves are damaged' })
   const data = await examineSet(directory, examiner, { log: ['log'], tree: ['tree'] }, incarnation)
   const owner = (await directory.read('owner'))?.toString('utf8')
   const common = { names, identity, owner, original: await openOriginalOf(directory.location), mark, data }

@@ -13,7 +13,7 @@ import { sameZxid, ZERO } from '../../model/zxid.js'
 import { type Database, ForeignDatabase, openDatabase, requireLabel } from '../../storage/level/leveldb/database.js'
 import { levelCause, reasonOf } from '../../storage/level/leveldb/fail-stop.js'
 import { Faults } from '../../storage/level/offline/examination-faults.js'
-import { examineLog, type LogExamination, type TreeSays } from '../../storage/level/offline/log-examination.js'
+import { examineLog, type LogExamination, type TreePosition } from '../../storage/level/offline/log-examination.js'
 import { examineTree, type TreeExamination } from '../../storage/level/offline/tree-examination.js'
 
 const CHILD = '--examine-for-parent'
@@ -41,7 +41,7 @@ export interface ExaminedLog extends LogExamination {
 }
 
 type TreeTask = { readonly name: 'tree'; readonly copy: string; readonly incarnation: string | undefined }
-type LogTask = Omit<TreeTask, 'name'> & { readonly name: 'log'; readonly tree: TreeSays | undefined }
+type LogTask = Omit<TreeTask, 'name'> & { readonly name: 'log'; readonly tree: TreePosition | undefined }
 type Task = TreeTask | LogTask
 
 export class Examiner {

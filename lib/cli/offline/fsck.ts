@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { ZooKeeperError } from '../../model/errors.js'
 import { formatDigest } from '../../model/tree/digest.js'
 import { formatZxid, isAfter, later, zxid } from '../../model/zxid.js'
-import { isLeftByTool, NOTE_FILES, RECOVERING } from '../../storage/level/directory/own-directory.js'
+import { isLeftByTool, METADATA_FILES, RECOVERING } from '../../storage/level/directory/own-directory.js'
 import { OfflineDirectory } from '../../storage/level/offline/offline-directory.js'
 import { BACKUP_PREFIX, RECORDS } from '../../storage/level/offline/replacement.js'
 import { type DataSet, type Examination, examine } from './examination.js'
@@ -122,7 +122,7 @@ function describeFiles(examination: Examination, builder: ReportBuilder, firstSt
 /** Names that the report covers elsewhere, or that mean nothing to an operator. */
 const KNOWN: ReadonlySet<string> = new Set([
   ...['identity', 'owner', 'mark', 'lock', 'log', 'tree', 'damaged', 'discarded', 'first-start', 'identity.new'],
-  ...NOTE_FILES,
+  ...METADATA_FILES,
   RECORDS,
 ])
 const TOO_NEW = 'a later release wrote it: start that one'

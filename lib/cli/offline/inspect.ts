@@ -11,7 +11,7 @@ import { ZooKeeperError } from '../../model/errors.js'
 import { type Member, votersOf } from '../../model/members/ensemble-config.js'
 import type { Proposal } from '../../model/messages/proposal.js'
 import type { StepTxn, Txn } from '../../model/messages/txn.js'
-import { CONTAINER_MARK, isMark, type Owner, ttlOf } from '../../model/tree/owner.js'
+import { CONTAINER_SENTINEL, isSentinel, type Owner, ttlOf } from '../../model/tree/owner.js'
 import { formatZxid, zxid } from '../../model/zxid.js'
 import { decodeIdentity } from '../../storage/level/directory/identity.js'
 import { locateData } from '../../storage/level/directory/own-directory.js'
@@ -93,8 +93,8 @@ function describeDeletes(deletes: readonly { readonly path: string }[]): string 
 
 function describeOwner(owner: Owner | undefined): string {
   if (owner === undefined) return ''
-  if (!isMark(owner)) return ', ephemeral'
-  return owner === CONTAINER_MARK ? ', container' : `, TTL ${ttlOf(owner)} ms`
+  if (!isSentinel(owner)) return ', ephemeral'
+  return owner === CONTAINER_SENTINEL ? ', container' : `, TTL ${ttlOf(owner)} ms`
 }
 
 function sizeOf(data: Uint8Array | null): string {

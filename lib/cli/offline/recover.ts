@@ -51,7 +51,7 @@ export async function* recover(
   const taken = await takeOffline(directory, 'vivarium recover', options.yes)
   try {
     const begun = await Replacement.find(taken.location)
-    if (begun?.underWay) return yield* resume(taken, begun.plan, options)
+    if (begun?.swapBegun) return yield* resume(taken, begun.plan, options)
     const identity = await identityOf(taken)
     if (begun?.plan.incarnation === identity.incarnation) {
       // The new data is in place. Only the recovery's working folder is left to remove.
@@ -97,7 +97,7 @@ async function* replace(
   let ready = false
   try {
     const { peer } = identity
-    const make = () => new LevelStorage({ dataDir: replacement.place, ensemble: options.ensemble, peer })
+    const make = () => new LevelStorage({ dataDir: replacement.newDirectory, ensemble: options.ensemble, peer })
     const { incarnation } = await build(make(), taken, set, epochsOf(examination, set))
     await finish(make(), set.lastIntact!.zxid)
     const at = new Date().toISOString()

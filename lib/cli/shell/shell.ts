@@ -38,7 +38,7 @@ export class Shell {
     const { stdin, signal, out } = this.#call
     const isTyped = isTerminal(stdin)
     signal.addEventListener('abort', () => {
-      this.#stop?.tell(signal.reason)
+      this.#stop?.deliver(signal.reason)
       this.#ending.abort()
     })
     signal.throwIfAborted()
@@ -117,7 +117,7 @@ export class Shell {
     }
     editor.on('close', () => (isOpen = false)).on('SIGCONT', prompt)
     editor.on('SIGINT', () => {
-      if (this.#stop !== undefined) return this.#stop.tell('SIGINT')
+      if (this.#stop !== undefined) return this.#stop.deliver('SIGINT')
       // Clear the line: Ctrl-E, then Ctrl-U.
       for (const name of ['e', 'u']) editor.write(null, { ctrl: true, name })
     })

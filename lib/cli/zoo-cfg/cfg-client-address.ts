@@ -29,7 +29,7 @@ export function readClientAddress(
   if (main === undefined) return client
   const differ = main.port !== client.port || (!isAny(main.host) && areSame(main.host, client.host) === false)
   const [first, second] = [textOf(main), `${textOf(client)} of server.${own.id}`]
-  if (differ) values.complaints.push(`${key}: ${first} contradicts ${second}; remove one of the two`)
+  if (differ) values.errors.push(`${key}: ${first} contradicts ${second}; remove one of the two`)
   else if (!isAny(main.host) && areSame(main.host, client.host) === undefined)
     values.warnings.push(`${key}Address: ${first} is not used, but ${second}`)
   return client
@@ -41,8 +41,7 @@ function readAddress(values: CfgValues, key: PortKey): ClientAddress | undefined
   const host = values.raw(`${key}Address`)
   if (host === '') values.warnings.push(`${key}Address has no value: it is 127.0.0.1, as in ZooKeeper`)
   if (port !== undefined) return { host: listeningHost(host === '' ? '127.0.0.1' : bare(host)), port }
-  if (host !== undefined && values.raw(key) === undefined)
-    values.complaints.push(`${key}Address is set, but ${key} is not`)
+  if (host !== undefined && values.raw(key) === undefined) values.errors.push(`${key}Address is set, but ${key} is not`)
   return undefined
 }
 

@@ -38,8 +38,7 @@ export function readClientPort(
 function socketMode(values: CfgValues): number | undefined {
   const mode = values.text('vivarium.clientSocketMode')
   if (mode === undefined) return undefined
-  if (!/^0?[67][0-7]{2}$/.test(mode))
-    values.complaints.push(`vivarium.clientSocketMode=${mode} is not a mode such as 660`)
+  if (!/^0?[67][0-7]{2}$/.test(mode)) values.errors.push(`vivarium.clientSocketMode=${mode} is not a mode such as 660`)
   return Number.parseInt(mode, 8)
 }
 
@@ -84,8 +83,7 @@ function adminServer(values: CfgValues): ClientPortOptions['adminServer'] {
   })
   const enabled = values.onlyOffBy('admin.enableServer', 'false') ?? port !== undefined
   if (!enabled) return undefined
-  if (values.flag('admin.forceHttps') === true)
-    values.complaints.push('admin.forceHttps: the AdminServer has no TLS here')
+  if (values.flag('admin.forceHttps') === true) values.errors.push('admin.forceHttps: the AdminServer has no TLS here')
   return { port: port ?? ADMIN_PORT, ...more }
 }
 

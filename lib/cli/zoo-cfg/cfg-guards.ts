@@ -8,7 +8,7 @@ import type { CfgValues } from './cfg-values.js'
 
 export function checkClientSecurity(values: CfgValues): void {
   if (values.flag('DigestAuthenticationProvider.enabled') === false)
-    values.complaints.push('DigestAuthenticationProvider.enabled: every peer knows digest')
+    values.errors.push('DigestAuthenticationProvider.enabled: every peer knows digest')
 }
 
 /** A client must authenticate by one of these schemes before its first request. Undefined if it need not. */
@@ -18,11 +18,11 @@ export function enforcedSchemes(values: CfgValues): readonly string[] | undefine
   if (values.flag('enforce.auth.enabled') !== true && !onlySasl) return undefined
   const schemes = onlySasl ? ['sasl'] : listed
   if (schemes?.includes('sasl') && !values.raw(JAAS_FILE))
-    values.complaints.push(`SASL is required, but has no users; name the JAAS file by a line ${JAAS_FILE}=FILE`)
-  if (schemes === undefined) values.complaints.push('enforce.auth.schemes is missing')
+    values.errors.push(`SASL is required, but has no users; name the JAAS file by a line ${JAAS_FILE}=FILE`)
+  if (schemes === undefined) values.errors.push('enforce.auth.schemes is missing')
   const known = standardSchemes().map(({ name }) => name)
   for (const scheme of schemes ?? [])
-    if (!known.includes(scheme)) values.complaints.push(`enforce.auth.schemes: there is no scheme ${scheme} here`)
+    if (!known.includes(scheme)) values.errors.push(`enforce.auth.schemes: there is no scheme ${scheme} here`)
   return schemes
 }
 
@@ -36,10 +36,10 @@ export function skipsAcl(values: CfgValues): boolean | undefined {
 /** Applies only to a peer that listens for other members. */
 export function checkPeerSecurity(values: CfgValues, secretFile: string | undefined): void {
   if (values.strictFlag('sslQuorum') === true)
-    values.complaints.push(
+    values.errors.push(
       'sslQuorum: peers that are run from a file speak no TLS, and authenticate by vivarium.secretFile',
     )
   for (const key of ['quorum.auth.serverRequireSasl', 'quorum.auth.learnerRequireSasl'] as const)
     if (values.strictFlag(key) === true && secretFile === undefined)
-      values.complaints.push(`${key}: there is no SASL between peers; they authenticate by vivarium.secretFile`)
+      values.errors.push(`${key}: there is no SASL between peers; they authenticate by vivarium.secretFile`)
 }

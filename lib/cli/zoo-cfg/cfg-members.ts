@@ -28,7 +28,7 @@ export const MEMBER_KEYS = ['server', 'group', 'weight'] as const
 export function readServers(values: CfgValues): CfgServer[] {
   return readMembers(values).map(member => {
     const { id, address, role, clientAddress, secureClientAddress } = member
-    if (!/^tcp:.*:\d+$/.test(address)) values.complaints.push(`server.${id}=${address} is no ${SERVER_FORM}`)
+    if (!/^tcp:.*:\d+$/.test(address)) values.errors.push(`server.${id}=${address} is no ${SERVER_FORM}`)
     return {
       id,
       ...parseAddress(address.replace('tcp://', ''))!,
@@ -82,17 +82,17 @@ export function readJoin(values: CfgValues, isListed: boolean): CfgJoin {
   const join = values.text('vivarium.join')?.split(/[\s,]+/)
   const expected = values.text('vivarium.bootstrap')
   if (expected !== undefined && !['single', '3', '5', '7'].includes(expected))
-    values.complaints.push(`vivarium.bootstrap=${expected} must be single, 3, 5 or 7`)
+    values.errors.push(`vivarium.bootstrap=${expected} must be single, 3, 5 or 7`)
   const bootstrap = expected === undefined || expected === 'single' ? expected : { expect: Number(expected) }
   const options = given({ join, bootstrap, zone: values.text('vivarium.zone') } as const)
   const address = values.text('vivarium.address')
   if (isListed || (join ?? bootstrap) === undefined) {
     if (address !== undefined)
-      values.complaints.push('vivarium.address needs vivarium.join or vivarium.bootstrap, and no line server.N')
+      values.errors.push('vivarium.address needs vivarium.join or vivarium.bootstrap, and no line server.N')
     return { options, own: undefined }
   }
   const own = parseTcpAddress(address ?? '')
   if (own === undefined || isWildcard(own.host))
-    values.complaints.push('vivarium.address must say where the other peers dial this one, such as tcp://10.0.0.1:2888')
+    values.errors.push('vivarium.address must say where the other peers dial this one, such as tcp://10.0.0.1:2888')
   return { options, own }
 }

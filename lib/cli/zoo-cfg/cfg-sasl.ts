@@ -19,7 +19,7 @@ export function readClientSasl(values: CfgValues, textIn: (file: string) => stri
   const text = textIn(file)
   const users = inFile(file, () => readJaasUsers(text, section))
   if (users.size === 0)
-    values.complaints.push(`${file} has no user_NAME="password" in a section ${section}; only DIGEST-MD5 is supported`)
+    values.errors.push(`${file} has no user_NAME="password" in a section ${section}; only DIGEST-MD5 is supported`)
   const superPassword = values.text('SASLAuthenticationProvider.superPassword')
   if (superPassword !== undefined && users.has('super')) users.set('super', superPassword)
   if (values.flag('allowSaslFailedClients') === true)

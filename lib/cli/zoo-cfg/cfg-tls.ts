@@ -25,11 +25,11 @@ export function readClientTls(
   own: CfgServer | undefined,
   hasClientPort: boolean,
 ): ClientTlsOptions | undefined {
-  const earlier = values.complaints.length
+  const earlier = values.errors.length
   const tls = tlsOf(values, own, hasClientPort)
-  if (values.complaints.length === earlier) return tls
-  const messages = hasClientPort ? values.warnings : values.complaints
-  for (const error of values.complaints.splice(earlier)) messages.push(`${NO_TLS}: ${error}`)
+  if (values.errors.length === earlier) return tls
+  const messages = hasClientPort ? values.warnings : values.errors
+  for (const error of values.errors.splice(earlier)) messages.push(`${NO_TLS}: ${error}`)
   return undefined
 }
 
@@ -41,15 +41,13 @@ function tlsOf(values: CfgValues, own: CfgServer | undefined, hasClientPort: boo
   for (const key of ['serverCnxnFactory', 'ssl.hostnameVerification'] as const) values.raw(key)
   const [pfx, passphrase] = storeOf(values, 'keyStore')
   if (pfx === undefined) {
-    values.complaints.push('ssl.keyStore.location is missing')
+    values.errors.push('ssl.keyStore.location is missing')
     return undefined
   }
   const [ca, caPassphrase] = storeOf(values, 'trustStore')
   const clientAuth = clientAuthOf(values)
   if (ca === undefined && clientAuth !== 'none')
-    values.complaints.push(
-      'ssl.trustStore.location is missing; for clients without certificates set ssl.clientAuth=none',
-    )
+    values.errors.push('ssl.trustStore.location is missing; for clients without certificates set ssl.clientAuth=none')
   const crl = fileOf(values.text('vivarium.crlFile'))
   checkUnsupported(values, crl !== undefined)
   return given<ClientTlsOptions>({
@@ -65,7 +63,7 @@ function storeOf(values: CfgValues, store: 'keyStore' | 'trustStore'): readonly 
   // The format is detected from the content, since Java also opens a PKCS#12 file as type JKS.
   const type = values.text(`ssl.${store}.type`)
   if (type !== undefined && !['PEM', 'PKCS12', 'JKS'].includes(type.toUpperCase()))
-    values.complaints.push(`ssl.${store}.type=${type} is not supported; use PEM or PKCS12`)
+    values.errors.push(`ssl.${store}.type=${type} is not supported; use PEM or PKCS12`)
   const password = values.raw(`ssl.${store}.password`)
   return [fileOf(values.text(`ssl.${store}.location`)), fileOf(values.text(`ssl.${store}.passwordPath`)) ?? password]
 }
@@ -77,18 +75,18 @@ function fileOf(file: string | undefined): TlsSource | undefined {
 function clientAuthOf(values: CfgValues): ClientTlsOptions['clientAuth'] {
   const text = values.text('ssl.clientAuth') ?? 'need'
   const mode = CLIENT_AUTH_MODES.find(each => each === text.toLowerCase())
-  if (mode === undefined) values.complaints.push(`ssl.clientAuth=${text} is none of ${CLIENT_AUTH_MODES.join(', ')}`)
+  if (mode === undefined) values.errors.push(`ssl.clientAuth=${text} is none of ${CLIENT_AUTH_MODES.join(', ')}`)
   return mode
 }
 
 function checkUnsupported(values: CfgValues, hasCrl: boolean): void {
   for (const key of ['ssl.crl', 'ssl.ocsp'] as const)
     if (values.flag(key) === true && !hasCrl)
-      values.complaints.push(`${key}: a peer fetches no revocations; give it the lists by vivarium.crlFile`)
+      values.errors.push(`${key}: a peer fetches no revocations; give it the lists by vivarium.crlFile`)
   if (values.flag('ssl.clientHostnameVerification') === true)
-    values.complaints.push('ssl.clientHostnameVerification: a peer does not compare a certificate with its address')
+    values.errors.push('ssl.clientHostnameVerification: a peer does not compare a certificate with its address')
   if ((values.text('ssl.authProvider') ?? 'x509') !== 'x509')
-    values.complaints.push('ssl.authProvider: a certificate gives an identity of the scheme x509 only')
+    values.errors.push('ssl.authProvider: a certificate gives an identity of the scheme x509 only')
 }
 
 /** As in Java, a TLS version is used only if it is enabled and has a cipher suite. */
@@ -105,7 +103,7 @@ function protocolsOf(values: CfgValues): Pick<ClientTlsOptions, 'minVersion' | '
     suites?.map(name => (name.startsWith('TLS_') ? 'TLSv1.3' : 'TLSv1.2')) ?? TLS_VERSIONS
   const versions = TLS_VERSIONS.filter(version => enabled.includes(version) && served.includes(version))
   if (versions.length === 0)
-    values.complaints.push('ssl.enabledProtocols and ssl.ciphersuites leave neither TLSv1.2 nor TLSv1.3')
+    values.errors.push('ssl.enabledProtocols and ssl.ciphersuites leave neither TLSv1.2 nor TLSv1.3')
   return given({ minVersion: versions[0], maxVersion: versions.at(-1), ciphers: suites?.join(':') })
 }
 

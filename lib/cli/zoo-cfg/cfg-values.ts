@@ -24,7 +24,7 @@ export interface Bounds {
 }
 
 export class CfgValues implements ServerLines {
-  readonly complaints: string[] = []
+  readonly errors: string[] = []
   readonly warnings: string[] = []
   readonly #properties: ReadonlyMap<string, string>
   readonly #known = new Set<string>()
@@ -45,7 +45,7 @@ export class CfgValues implements ServerLines {
     if (value !== '') return value
     // Without its secret, a peer would accept any peer as a member. Without its CRLs, it would accept revoked clients.
     if (cfgKeys[key] === 'file' || key === 'vivarium.secretFile' || key === 'vivarium.crlFile')
-      this.complaints.push(`${key} has no value; give it one, or remove the line`)
+      this.errors.push(`${key} has no value; give it one, or remove the line`)
     else this.warnings.push(`${key} has no value: the default holds`)
     return undefined
   }
@@ -103,7 +103,7 @@ export class CfgValues implements ServerLines {
   strictFlag(key: CfgKey): boolean | undefined {
     const value = this.text(key)?.toLowerCase()
     if (value === undefined) return undefined
-    if (value !== 'true' && value !== 'false') this.complaints.push(`${key}=${value} is neither true nor false`)
+    if (value !== 'true' && value !== 'false') this.errors.push(`${key}=${value} is neither true nor false`)
     return value === 'true'
   }
 
@@ -154,7 +154,7 @@ export class CfgValues implements ServerLines {
     if (value === undefined) return undefined
     const number = Number(value)
     if (isFit(number, value)) return number
-    this.complaints.push(`${key}=${value} is not a ${what}`)
+    this.errors.push(`${key}=${value} is not a ${what}`)
     return undefined
   }
 }

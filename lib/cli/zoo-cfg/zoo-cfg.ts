@@ -73,7 +73,7 @@ class CfgReader {
 
   result(myid: (dataDir: string) => string | undefined, textIn: (file: string) => string): ZooCfg {
     const dataDir = this.#values.text('dataDir')
-    if (this.#values.raw('dataDir') === undefined) this.#values.complaints.push('dataDir is missing')
+    if (this.#values.raw('dataDir') === undefined) this.#values.errors.push('dataDir is missing')
     const logDir = this.#values.raw('dataLogDir')
     if (logDir !== undefined && logDir !== '' && logDir !== dataDir)
       this.#values.warnings.push('dataLogDir: the log lies in dataDir')
@@ -95,25 +95,25 @@ class CfgReader {
       ...(standalone ? {} : { members: membersOf(servers) }),
     }
     if (own === undefined && servers.length > 0 && !(standalone && this.#mayBeStandalone))
-      this.#values.complaints.push(`there is no server.${id}, which myid says this is`)
+      this.#values.errors.push(`there is no server.${id}, which myid says this is`)
     if (standalone && own?.observer === true)
-      this.#values.complaints.push(`server.${id} is an observer, and there is no participant`)
+      this.#values.errors.push(`server.${id} is an observer, and there is no participant`)
     const type = this.#values.text('peerType')?.toLowerCase()
     if (type !== undefined && type !== 'observer' && type !== 'participant')
-      this.#values.complaints.push(`peerType=${type} is neither participant nor observer`)
+      this.#values.errors.push(`peerType=${type} is neither participant nor observer`)
     if (type === 'observer' && own?.observer !== true && !standalone) {
       this.#values.warnings.push(`peerType: server.${id} says participant, and counts`)
     }
     const secretFile = this.#values.text('vivarium.secretFile')
     if ((this.#values.number('electionAlg') ?? ELECTION_ALGORITHM) !== ELECTION_ALGORITHM)
-      this.#values.complaints.push('electionAlg is 3, or not given')
+      this.#values.errors.push('electionAlg is 3, or not given')
     const insecure = this.#values.strictFlag('vivarium.insecure') ?? false
     const audit = this.#values.flag('audit.enable') ?? false
     const listening = standalone ? join.own : own
     const quorum = listening && this.#quorum(listening)
     if (quorum !== undefined) checkPeerSecurity(this.#values, secretFile)
     this.#values.warnOfUnknown()
-    const errors = [...new Set(this.#values.complaints)]
+    const errors = [...new Set(this.#values.errors)]
     if (errors.length > 0) throw new ZooKeeperError('BAD_OPTIONS', errors.join('; '))
     const warnings = [...new Set(this.#values.warnings)]
     return { id: join.own ? undefined : id, options, dataDir: dataDir!, quorum, secretFile, insecure, audit, warnings }
@@ -127,23 +127,23 @@ class CfgReader {
     if (file === undefined) {
       const servers = readServers(this.#values)
       if (servers.length === 0 && isEnsemble)
-        this.#values.complaints.push('standaloneEnabled=false needs at least one line server.N')
+        this.#values.errors.push('standaloneEnabled=false needs at least one line server.N')
       return servers
     }
     for (const prefix of MEMBER_KEYS)
       for (const [key] of this.#values.of(prefix))
-        this.#values.complaints.push(`${prefix}.${key} must be in ${file}, as dynamicConfigFile says`)
+        this.#values.errors.push(`${prefix}.${key} must be in ${file}, as dynamicConfigFile says`)
     const text = textIn(file)
     const values = new CfgValues(inFile(file, () => readProperties(text)))
     const servers = readServers(values)
     values.text('version')
     if (servers.length === 0) {
       const cause = text.trim() === '' ? 'the file is empty' : 'the file has no valid line server.N'
-      values.complaints.push(`${cause}, and dynamicConfigFile must name the members; it may have been cut off`)
+      values.errors.push(`${cause}, and dynamicConfigFile must name the members; it may have been cut off`)
     }
     this.#values.warnings.push(...values.warnings.map(warning => `${file}: ${warning}`))
-    this.#values.complaints.push(
-      ...values.complaints.map(error => `${file}: ${error}`),
+    this.#values.errors.push(
+      ...values.errors.map(error => `${file}: ${error}`),
       ...values.unknown.map(key => `${key} has no meaning in ${file}`),
     )
     return servers
@@ -169,14 +169,14 @@ class CfgReader {
   #ticks(key: 'initLimit' | 'syncLimit', standalone: boolean): number | undefined {
     if (standalone)
       return (this.#values.number(key) ?? 0) > 0 ? this.#values.within(key, bounds[`${key}Ticks`]) : undefined
-    if (this.#values.raw(key) === undefined) this.#values.complaints.push(`${key} is missing`)
+    if (this.#values.raw(key) === undefined) this.#values.errors.push(`${key} is missing`)
     return this.#positive(key, bounds[`${key}Ticks`])
   }
 
   /** ZooKeeper treats 0 as a missing key and refuses the file. */
   #positive(key: CfgKey, { max }: { readonly max: number }): number | undefined {
     const number = this.#values.number(key)
-    if (number !== undefined && number <= 0) this.#values.complaints.push(`${key}=${number} must be above 0`)
+    if (number !== undefined && number <= 0) this.#values.errors.push(`${key}=${number} must be above 0`)
     return this.#values.within(key, { min: 1, max })
   }
 
@@ -222,10 +222,10 @@ class CfgReader {
     const text = this.#values.text('vivarium.myid') ?? myid?.trim()
     if (text !== undefined) {
       const id = peerOf(text)
-      if (id === undefined) this.#values.complaints.push(`myid must be a number from 0 to 254, not ${text}`)
+      if (id === undefined) this.#values.errors.push(`myid must be a number from 0 to 254, not ${text}`)
       return id ?? 0
     }
-    if (servers.length > 1) this.#values.complaints.push('myid is missing: a file in dataDir, or vivarium.myid')
+    if (servers.length > 1) this.#values.errors.push('myid is missing: a file in dataDir, or vivarium.myid')
     return servers[0]?.id ?? 1
   }
 }

@@ -6,7 +6,7 @@
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { sessionIdToBigint } from '../../model/ids.js'
 import type { MultiStep } from '../../model/messages/request.js'
-import { CONTAINER_MARK, isMark, sessionOf, ttlOf } from '../../model/tree/owner.js'
+import { CONTAINER_SENTINEL, isSentinel, sessionOf, ttlOf } from '../../model/tree/owner.js'
 import { parentOf } from '../../model/tree/path.js'
 import { formatZxid, type Zxid, zxidFromBigint, zxidToBigint } from '../../model/zxid.js'
 import type { ChannelHistory, PastZnode, ZnodeDifference } from '../channel/znode-history.js'
@@ -177,8 +177,8 @@ function keptByChildren({ path, index }: ZooKeeperError, then: Zxid, recursive: 
 }
 
 function kindOf({ owner, acl }: PastZnode): CreateStepOptions {
-  if (!isMark(owner)) return { acl }
-  return owner === CONTAINER_MARK ? { container: true, acl } : { ttl: ttlOf(owner), acl }
+  if (!isSentinel(owner)) return { acl }
+  return owner === CONTAINER_SENTINEL ? { container: true, acl } : { ttl: ttlOf(owner), acl }
 }
 
 function sameBytes(a: Uint8Array | null, b: Uint8Array | null): boolean {

@@ -3,8 +3,8 @@
  * and on Apache ZooKeeper, the list is parsed from `/zookeeper/config`. The chroot does not apply.
  */
 import { combineLatest, distinctUntilChanged, map, type Observable } from 'rxjs'
-import { type MemberList, shownList } from '../../model/members/member-entries.js'
-import { isLoggedList, type LoggedList, MEMBERS_PATH, parseAs } from '../../model/members/member-list.js'
+import { type MemberList, toMemberList } from '../../model/members/member-entries.js'
+import { type DynamicConfig, isDynamicConfig, MEMBERS_PATH, parseAs } from '../../model/members/member-list.js'
 import { readConfigText } from '../../model/members/server-lines.js'
 import { replyError } from '../session/reply-error.js'
 import type { Session } from '../session/session.js'
@@ -18,7 +18,7 @@ const PATHS = [MEMBERS_PATH, CONFIG_PATH]
 
 type Data = Uint8Array | null | undefined
 
-export async function readList(session: Session, scope: CallScope): Promise<LoggedList> {
+export async function readList(session: Session, scope: CallScope): Promise<DynamicConfig> {
   const reads = PATHS.map(path =>
     session.request({ kind: 'getData', path, watch: false }, path, scope, ({ response }): Data => {
       if (response.kind === 'error' && response.code !== 'NO_NODE') throw replyError(response, 'getData', path)
@@ -30,7 +30,7 @@ export async function readList(session: Session, scope: CallScope): Promise<Logg
 
 export function observeList(session: Session, streams: Streams): Observable<MemberList> {
   const lists = combineLatest(PATHS.map(path => streams.data(path, raw, path))).pipe(
-    map(states => shownList(listIn(states.map(({ value }) => value)))),
+    map(states => toMemberList(listIn(states.map(({ value }) => value)))),
     distinctUntilChanged(isSameList),
   )
   return new AwaitableStream(lists, () => session.end)
@@ -44,6 +44,6 @@ export function textIn(data: Data): string {
   return new TextDecoder().decode(data ?? undefined)
 }
 
-function listIn([logged, config]: readonly Data[]): LoggedList {
-  return parseAs(isLoggedList, textIn(logged)) ?? readConfigText(textIn(config))
+function listIn([logged, config]: readonly Data[]): DynamicConfig {
+  return parseAs(isDynamicConfig, textIn(logged)) ?? readConfigText(textIn(config))
 }

@@ -6,10 +6,10 @@
  */
 import { type ErrorCode, hasCode, ZooKeeperError } from '../../model/errors.js'
 import { isPeerId, MAX_PEER_ID, type PeerId } from '../../model/ids.js'
-import { changeComplaints, changedMembers } from '../../model/members/changed-members.js'
+import { changedMembers, memberChangeErrors } from '../../model/members/changed-members.js'
 import { type EnsembleConfig, votersOf } from '../../model/members/ensemble-config.js'
 import { type MemberEntries, readEntries } from '../../model/members/member-entries.js'
-import type { LoggedList, MemberChange } from '../../model/members/member-list.js'
+import type { DynamicConfig, MemberChange } from '../../model/members/member-list.js'
 import { formatZxid, isAfter, type Zxid, zxidFromBigint } from '../../model/zxid.js'
 import { unexpectedReply } from '../session/reply-error.js'
 import type { Session } from '../session/session.js'
@@ -56,7 +56,7 @@ export function readChange(options: ReconfigureOptions): MemberChange {
 }
 
 /** Resolves with the resulting member list, or a later one. */
-export async function changeMembers(session: Session, change: MemberChange, scope: CallScope): Promise<LoggedList> {
+export async function changeMembers(session: Session, change: MemberChange, scope: CallScope): Promise<DynamicConfig> {
   const response = await session
     .request({ kind: 'reconfig', change }, undefined, scope, ({ response }) => response)
     .catch((error: unknown) => {
@@ -73,7 +73,7 @@ export async function changeMembers(session: Session, change: MemberChange, scop
   })
 }
 
-async function inEffect(session: Session, version: Zxid, scope: CallScope): Promise<LoggedList> {
+async function inEffect(session: Session, version: Zxid, scope: CallScope): Promise<DynamicConfig> {
   for (let attempt = 0; ; attempt++) {
     try {
       if (attempt > 0) await session.request({ kind: 'sync', path: '/' }, undefined, scope, () => undefined)
@@ -115,7 +115,7 @@ function explainRefusal(code: ErrorCode, change: MemberChange, list: EnsembleCon
 
 function byList(code: ErrorCode, change: MemberChange, list: EnsembleConfig): string | undefined {
   if (list.members.length === 0) return undefined
-  if (code === 'BAD_ARGUMENTS') return changeComplaints(list.members, change).join('; ')
+  if (code === 'BAD_ARGUMENTS') return memberChangeErrors(list.members, change).join('; ')
   if (code === 'BAD_VERSION') return `the current version is ${formatZxid(list.version)}; ${advice[code]}`
   if (code !== 'NEW_CONFIG_NO_QUORUM') return undefined
   const voters = votersOf({ members: changedMembers(list.members, change) })

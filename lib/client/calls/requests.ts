@@ -11,7 +11,7 @@ import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
 import {
   ANY_VERSION,
   type MultiStep,
-  type ReadMark,
+  type ObservedState,
   type ReadStep,
   type Request,
 } from '../../model/messages/request.js'
@@ -211,8 +211,8 @@ export class Requests {
     return { kind: 'check', path: this.path(path), version }
   }
 
-  /** A step that fails with BAD_VERSION if the read state has changed. See `ReadMark` for `zxid`. */
-  unchangedStep(path: string, of: ReadMark['of'], zxid = 0n): MultiStep {
+  /** A step that fails with BAD_VERSION if the read state has changed. See `ObservedState` for `zxid`. */
+  unchangedStep(path: string, of: ObservedState['of'], zxid = 0n): MultiStep {
     return { kind: 'check', path: this.path(path), version: ANY_VERSION, read: { of, zxid: zxidFromBigint(zxid) } }
   }
 

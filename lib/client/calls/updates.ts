@@ -12,7 +12,7 @@ import type { ClientClock } from '../../platform/clock.js'
 import { backOff, jitter } from '../../platform/waits.js'
 import type { Channel } from '../channel/channel.js'
 import type { ClientRandom } from '../channel/retry.js'
-import { type UpdateLock, UpdateTurns } from '../channel/update-locks.js'
+import { type UpdateLock, UpdateLocks } from '../channel/update-locks.js'
 import { except } from '../session/reply-error.js'
 import type { Session } from '../session/session.js'
 import type { CallScope } from '../session/session-types.js'
@@ -39,13 +39,13 @@ type Change<T> = (value: T | undefined, stat: Stat) => T | undefined | Promise<T
 export class Updates {
   readonly #session: Session
   readonly #clock: ClientClock
-  readonly #locks: UpdateTurns
+  readonly #locks: UpdateLocks
   readonly #random: ClientRandom
 
-  constructor(session: Session, { clock, updateTurns }: Channel, random: ClientRandom) {
+  constructor(session: Session, { clock, updateLocks }: Channel, random: ClientRandom) {
     this.#session = session
     this.#clock = clock
-    this.#locks = updateTurns ?? new UpdateTurns()
+    this.#locks = updateLocks ?? new UpdateLocks()
     this.#random = random
   }
 

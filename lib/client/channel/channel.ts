@@ -17,7 +17,7 @@ import type { Zxid } from '../../model/zxid.js'
 import type { ClientClock } from '../../platform/clock.js'
 import type { SharedMirrors } from './shared-mirrors.js'
 import type { FollowOptions, SubtreeFeedReceiver } from './subtree-feed.js'
-import type { UpdateTurns } from './update-locks.js'
+import type { UpdateLocks } from './update-locks.js'
 import type { ChannelHistory } from './znode-history.js'
 
 export interface ChannelEvent extends WatchEvent {
@@ -114,11 +114,11 @@ export interface Channel {
    */
   readonly onStopped?: ((callback: () => void) => () => void) | undefined
   /** Why attaching fails, for an error message. @default the peer has no working ensemble */
-  obstacle?(): string
+  blockingCause?(): string
   /** The replica may refuse a check by zxid with UNIMPLEMENTED. `transact` then checks by versions. @default false */
   readonly mayLackZxidChecks?: boolean
   /** The client owns the data of a reply if they fill their buffer, and need not copy them. @default false */
-  readonly givesDataAway?: boolean
+  readonly transfersData?: boolean
   /**
    * A session expires when its `heldUntil` has passed. The replica notifies only an attached client, so between
    * attachments the client runs its own timer. @default false
@@ -135,7 +135,7 @@ export interface Channel {
   /** Writes a warning to the log of the peer. @default none is written */
   readonly warn?: ((message: string, fields: Readonly<Record<string, unknown>>) => void) | undefined
   /** Shared by the clients of one process, to serialize their updates of one znode. @default one per client */
-  readonly updateTurns?: UpdateTurns
+  readonly updateLocks?: UpdateLocks
   /** Shared by the clients of one process, so that their mirrors decode each value once. @default one per client */
   readonly mirrors?: SharedMirrors
 }

@@ -13,7 +13,7 @@ export interface UpdateLock {
   readonly release: () => void
 }
 
-export class UpdateTurns {
+export class UpdateLocks {
   /** For each path, resolves when the last update in the wait queue has released the lock. */
   readonly #tails = new Map<string, Promise<void>>()
 

@@ -16,7 +16,7 @@ import {
 } from '../../platform/option-checks.js'
 import { waitFor } from '../../platform/waits.js'
 import type { Client } from '../client.js'
-import { portsOf } from '../session/client-internals.js'
+import { internalsOf } from '../session/client-internals.js'
 import { FolderFollower } from './folder-follower.js'
 import type { FolderPass } from './folder-pass.js'
 import { FolderSide } from './folder-side.js'
@@ -62,7 +62,7 @@ export async function runSync(
   checkArguments(folder, path, options)
   const { direction = 'toTree', dryRun = false, allowEmpty = false, settleMs = 50, acl, signal } = options
   const report = options.report ?? (() => undefined)
-  const { clock } = portsOf(client)
+  const { clock } = internalsOf(client)
   const files = new FolderSide(folder, (ms = settleMs) => waitFor<void>(clock, { ms, signal }, () => undefined))
   const sync = new FolderSync(files, new TreeSide(client, path, acl), { direction, dryRun, allowEmpty, signal })
   if (options.once !== true && !dryRun) {

@@ -9,7 +9,7 @@ import { Observable } from 'rxjs'
 import type { ZooKeeperError } from '../../model/errors.js'
 import { zxidToBigint } from '../../model/zxid.js'
 import type { SubtreeFeedReceiver } from '../channel/subtree-feed.js'
-import type { ClientPorts } from '../session/client-internals.js'
+import type { ClientInternals } from '../session/client-internals.js'
 import { endedBy } from '../session/session-end.js'
 import { AwaitableStream } from '../streams/awaitable-stream.js'
 import { badArguments } from '../values/client-options.js'
@@ -42,7 +42,7 @@ export class Mirror<T> implements AsyncDisposable {
   readonly ready: Promise<void>
   readonly #copy: MirrorCopy<T>
   readonly #znodes: ReadonlyMap<string, MirroredZnode<T>>
-  readonly #internals: Pick<ClientPorts, 'clock' | 'warn'>
+  readonly #internals: Pick<ClientInternals, 'clock' | 'warn'>
   readonly #stop: () => void
   readonly #values = new Map<string, Subscribers<T | undefined>>()
   readonly #states: Subscribers<MirrorState>
@@ -59,7 +59,7 @@ export class Mirror<T> implements AsyncDisposable {
   constructor(
     path: string,
     copy: MirrorCopy<T>,
-    internals: Pick<ClientPorts, 'clock' | 'warn'>,
+    internals: Pick<ClientInternals, 'clock' | 'warn'>,
     follow: (receiver: SubtreeFeedReceiver) => () => void,
   ) {
     this.path = path

@@ -2,7 +2,7 @@
 import { ZooKeeperError } from '../../model/errors.js'
 import type { SharedMirrors } from '../channel/shared-mirrors.js'
 import type { SubtreeFeedReceiver } from '../channel/subtree-feed.js'
-import type { ClientPorts } from '../session/client-internals.js'
+import type { ClientInternals } from '../session/client-internals.js'
 import type { Session } from '../session/session.js'
 import type { CallScope } from '../session/session-types.js'
 import type { Streams } from '../streams/streams.js'
@@ -26,7 +26,7 @@ export interface MirrorOptions<T> extends CallOptions {
 interface MirrorDependencies {
   readonly session: Session
   readonly streams: Streams
-  readonly internals: ClientPorts
+  readonly internals: ClientInternals
   readonly mirrors: SharedMirrors
 }
 

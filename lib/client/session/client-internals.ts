@@ -34,7 +34,7 @@ export interface SessionWait {
 /** Why a lease was lost: its session ended, its time ran out, its znode was deleted, or it cannot be watched. */
 export type LeaseLoss = 'session' | 'deadline' | 'deleted' | 'unwatched'
 
-export interface ClientPorts {
+export interface ClientInternals {
   readonly clock: ClientClock
   readonly random: ClientRandom
   /** Writes a warning to the peer's logger. */
@@ -54,17 +54,17 @@ export interface ClientPorts {
 const INTERNALS = Symbol.for('vivarium.Client.ports')
 
 /** Called for every client and every view of one. */
-export function attachInternals(client: object, internals: ClientPorts): void {
+export function attachInternals(client: object, internals: ClientInternals): void {
   Object.defineProperty(client, INTERNALS, { value: internals })
 }
 
 /**
  * Throws BAD_ARGUMENTS if the argument is not a client.
  *
- * @example const { session, clock } = portsOf(zk)
+ * @example const { session, clock } = internalsOf(zk)
  */
-export function portsOf(client: object): ClientPorts {
-  const internals = (client as { readonly [INTERNALS]?: ClientPorts } | null | undefined)?.[INTERNALS]
+export function internalsOf(client: object): ClientInternals {
+  const internals = (client as { readonly [INTERNALS]?: ClientInternals } | null | undefined)?.[INTERNALS]
   if (internals === undefined)
     throw new ZooKeeperError(
       'BAD_ARGUMENTS',

@@ -190,7 +190,7 @@ export class Reconnector {
     this.pending.restart()
     for (const credentials of this.#credentials) this.#restore(credentials)
     if (!this.closing) {
-      for (const request of this.#session.listener()?.greeting(this.lastZxidSeen) ?? []) this.#restore(request)
+      for (const request of this.#session.listener()?.restoreRequests(this.lastZxidSeen) ?? []) this.#restore(request)
     }
     this.flush()
     if (this.#isOver) return

@@ -22,7 +22,7 @@ export interface SessionInfo {
 /** Receives the events of the session. `Watches` implements it. The methods must not throw. */
 export interface SessionListener {
   /** The requests that restore the watches on a new attachment. They are sent before any call. */
-  greeting(since: Zxid): readonly Request[]
+  restoreRequests(since: Zxid): readonly Request[]
   /** The session is attached with its watches restored, or the replica serves again. Earlier reads may be stale. */
   resumed(): void
   /** The session is cut off. Known states may become stale. */

@@ -66,7 +66,7 @@ export class Session {
       const isAborted = hasCode(error, 'ABORTED')
       const message = isAborted
         ? 'aborted by its signal'
-        : `no session within ${withinMs} ms: ${this.channel.obstacle?.() ?? 'the peer has no working ensemble'}`
+        : `no session within ${withinMs} ms: ${this.channel.blockingCause?.() ?? 'the peer has no working ensemble'}`
       const loss = this.#reconnector.lastLoss && new ZooKeeperError(this.#reconnector.lastLoss, 'could not attach')
       const cause = isAborted ? scope.signal?.reason : loss
       const failure = new ZooKeeperError(isAborted ? 'ABORTED' : 'CONNECTION_LOSS', `opening a client: ${message}`, {

@@ -9,7 +9,7 @@ import { distinctUntilChanged, map, Observable } from 'rxjs'
 import { ZooKeeperError } from '../../model/errors.js'
 import type { Mirror, MirrorState } from '../mirror/mirror.js'
 import { Subscribers } from '../mirror/subscribers.js'
-import type { ClientPorts } from '../session/client-internals.js'
+import type { ClientInternals } from '../session/client-internals.js'
 import { AwaitableStream } from '../streams/awaitable-stream.js'
 import { badArguments } from '../values/client-options.js'
 import { invalidData } from '../values/codec.js'
@@ -27,7 +27,7 @@ interface SettingsDependencies<T> {
   readonly schema: StandardSchema<T>
   readonly secrets: Secrets
   readonly mirror: Mirror<Content>
-  readonly internals: Pick<ClientPorts, 'clock' | 'warn'>
+  readonly internals: Pick<ClientInternals, 'clock' | 'warn'>
   readonly putDefaults: (given: MergedSources) => void
   readonly putEnvironment: (given: MergedSources) => void
 }

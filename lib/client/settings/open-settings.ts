@@ -1,6 +1,6 @@
 /** Opens typed settings: validates the options and connects the sources. */
 import type { Client } from '../client.js'
-import { portsOf } from '../session/client-internals.js'
+import { internalsOf } from '../session/client-internals.js'
 import type { CallOptions } from '../values/client-options.js'
 import { badArguments, callNames, checkCallOptions, checkCodec } from '../values/client-options.js'
 import type { Codec } from '../values/codec.js'
@@ -47,7 +47,7 @@ export async function openSettings<T>(
   path: string,
   options: SettingsOptions & { readonly schema?: StandardSchema<T> | undefined; readonly defaults?: unknown },
 ): Promise<Settings<T>> {
-  const internals = portsOf(zk)
+  const internals = internalsOf(zk)
   checkCallOptions(options, names)
   const { schema, defaults, env, variables = process.env, secrets = [], codec, signal, timeout, wait } = options
   if (schema === undefined && defaults === undefined) throw badArguments('settings: needs a schema, defaults, or both')

@@ -77,7 +77,7 @@ export class Watches implements SessionListener {
     }
   }
 
-  greeting(since: Zxid): readonly Request[] {
+  restoreRequests(since: Zxid): readonly Request[] {
     const batches: SetWatchesRequest[] = []
     let persistent: string[] = []
     let persistentRecursive: string[] = []

@@ -27,7 +27,7 @@ interface Highest {
 /** How long an election waits for voters without the marker. Peers redial once a second, and two may have no link. */
 const WAIT_MS = 5000
 
-export class Founding {
+export class Bootstrap {
   readonly #epochs: BootstrapDisk
   /** Set once: a voter that has timed out, or has seen every marker, does not wait again. */
   #waitsUntil: number | undefined

@@ -9,7 +9,7 @@
  */
 
 import type { PeerId } from '../../model/ids.js'
-import type { FormerLists } from '../../model/messages/log-summary.js'
+import type { FormerVoterSets } from '../../model/messages/log-summary.js'
 import type { Notification } from '../../model/messages/messages.js'
 import type { ProtocolOptions } from '../protocol-options.js'
 import { isQuorumInEach } from '../quorum/list-change.js'
@@ -51,7 +51,7 @@ export class FastLeaderElection {
   readonly #options: ProtocolOptions
   readonly #repairing: boolean
   readonly #voterState: VoterState
-  readonly #lists: () => FormerLists | undefined
+  readonly #lists: () => FormerVoterSets | undefined
   readonly #ownVote: Vote
   /** Votes of this round, looking or not. */
   readonly #ballots: BallotBox
@@ -75,7 +75,7 @@ export class FastLeaderElection {
       repairing?: boolean
       voterState?: VoterState
       /** The former voter sets that this peer knows (quorum/list-change.ts). */
-      lists?: () => FormerLists | undefined
+      lists?: () => FormerVoterSets | undefined
       /** A configuration is committed, so a candidate whose log has none cannot win. */
       listCommitted?: boolean
     },

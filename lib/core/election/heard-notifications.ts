@@ -55,7 +55,7 @@ export class HeardNotifications {
   }
 
   /** `own` and `damaged` describe the disk of this peer. They matter only if it is a voter. */
-  standings(own: DiskState, damaged: boolean): VoterStates {
+  voterStates(own: DiskState, damaged: boolean): VoterStates {
     const before = this.#cachedFor
     const same = own.fresh === before.fresh && own.blank === before.blank && own.origin === before.origin
     if (this.#cached === undefined || !same || damaged !== this.#cachedForDamaged) {

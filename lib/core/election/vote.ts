@@ -4,7 +4,7 @@
  */
 
 import type { PeerId } from '../../model/ids.js'
-import type { Electorate } from '../../model/members/ensemble-config.js'
+import type { VoterSet } from '../../model/members/ensemble-config.js'
 import { compareZxid, sameZxid, type Zxid } from '../../model/zxid.js'
 
 export interface Vote {
@@ -17,7 +17,7 @@ export interface Vote {
    * without knowing that configuration. Absent if the log has none. Empty if the peer is not a candidate and only
    * reports the end of its log.
    */
-  readonly electorates?: readonly Electorate[]
+  readonly electorates?: readonly VoterSet[]
 }
 
 export function hasCandidate({ electorates }: Vote): boolean {

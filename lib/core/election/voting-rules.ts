@@ -6,8 +6,8 @@
  */
 
 import type { PeerId } from '../../model/ids.js'
-import type { Electorate } from '../../model/members/ensemble-config.js'
-import type { FormerLists } from '../../model/messages/log-summary.js'
+import type { VoterSet } from '../../model/members/ensemble-config.js'
+import type { FormerVoterSets } from '../../model/messages/log-summary.js'
 import { type Quorum, quorumInEach } from '../quorum/quorum.js'
 import { hasCandidate, type Vote } from './vote.js'
 
@@ -25,9 +25,9 @@ export class VotingRules {
   }
 
   /** Former voter sets in which the candidate also needs a quorum. Of two records of an epoch, the shorter is newer. */
-  formerFor({ epoch, electorates }: Vote, records: readonly (FormerLists | undefined)[]): readonly Electorate[] {
+  formerFor({ epoch, electorates }: Vote, records: readonly (FormerVoterSets | undefined)[]): readonly VoterSet[] {
     if (electorates !== undefined) return []
-    let former: readonly Electorate[] | undefined
+    let former: readonly VoterSet[] | undefined
     for (const lists of records)
       if (lists?.epoch === epoch && !(former !== undefined && former.length <= lists.electorates.length))
         former = lists.electorates

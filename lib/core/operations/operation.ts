@@ -9,7 +9,7 @@
 import type { ReplyCode } from '../../model/errors.js'
 import type { SessionId } from '../../model/ids.js'
 import type { Member } from '../../model/members/ensemble-config.js'
-import type { LoggedList } from '../../model/members/member-list.js'
+import type { DynamicConfig } from '../../model/members/member-list.js'
 import type { ReadRequest, WriteRequest } from '../../model/messages/request.js'
 import { errorResponse, type Response } from '../../model/messages/response.js'
 import type { ErrorTxn, Txn } from '../../model/messages/txn.js'
@@ -52,7 +52,7 @@ export interface PreparationLimits {
 /** The leader's view of its configuration. */
 export interface LeaderMembers {
   /** The active configuration: the last one proposed. */
-  readonly list: LoggedList
+  readonly list: DynamicConfig
   /** That configuration is not committed yet. */
   readonly isChanging: boolean
   /** The leader is a voter in it. */

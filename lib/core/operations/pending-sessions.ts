@@ -25,7 +25,7 @@ export class PendingSessions {
   }
 
   /** Whether writes of this session are accepted. A local session is validated by its own peer. */
-  speaksFor({ session, local }: { readonly session: SessionId; readonly local?: boolean | undefined }): boolean {
+  acceptsWritesOf({ session, local }: { readonly session: SessionId; readonly local?: boolean | undefined }): boolean {
     return local === true || this.isLive(session)
   }
 

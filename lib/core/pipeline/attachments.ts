@@ -45,7 +45,7 @@ export interface AttachmentDependencies {
  * | resumed | the leader confirms id and password (`revalidate`) | the same                                          |
  * | local   | at once (local-attachments.ts)                     | it is closed, or its client is silent             |
  */
-export class Attachments implements AttachmentHooks {
+export class AttachmentLifecycle implements AttachmentHooks {
   readonly #deps: AttachmentDependencies
   readonly #clients: ClientTable
   readonly #watches: WatchRegistry

@@ -10,7 +10,7 @@ import type { Outbox } from '../outbox.js'
 import type { Touches } from '../session/touches.js'
 import type { Submission } from './submission.js'
 
-export class ForwardStation implements Submission {
+export class ForwardStage implements Submission {
   readonly #outbox: Outbox
   readonly #link: LinkId
   readonly #protocol: number

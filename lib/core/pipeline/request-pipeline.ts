@@ -14,9 +14,9 @@ import type { Identities } from '../../model/tree/acl.js'
 import { isAfter, type Zxid } from '../../model/zxid.js'
 import type { Attachment, Now } from '../input.js'
 import { WatchRegistry } from '../watch/watch-registry.js'
-import { type AttachmentDependencies, Attachments } from './attachments.js'
+import { type AttachmentDependencies, AttachmentLifecycle } from './attachments.js'
 import { type AttachedClient, ClientTable } from './clients.js'
-import { RequestStations, type StagesDependencies } from './request-stages.js'
+import { RequestStages, type StagesDependencies } from './request-stages.js'
 import type { Submission } from './submission.js'
 
 /** An attached client, as an operator sees it. */
@@ -32,13 +32,13 @@ export interface ClientSummary {
 export class RequestPipeline {
   readonly table = new ClientTable()
   readonly watches: WatchRegistry
-  readonly attachments: Attachments
-  readonly stages: RequestStations
+  readonly attachments: AttachmentLifecycle
+  readonly stages: RequestStages
 
   constructor(deps: AttachmentDependencies & StagesDependencies, now: Now) {
     this.watches = new WatchRegistry((client, event) => deps.outbox.put({ kind: 'notify', client, event }))
-    this.attachments = new Attachments(deps, this.table, this.watches, now)
-    this.stages = new RequestStations(deps, this.table, this.watches, this.attachments)
+    this.attachments = new AttachmentLifecycle(deps, this.table, this.watches, now)
+    this.stages = new RequestStages(deps, this.table, this.watches, this.attachments)
   }
 
   // --- clients

@@ -24,7 +24,7 @@ import type { Replica } from '../replica.js'
 import type { Access } from '../tree/access.js'
 import type { DataTree } from '../tree/data-tree.js'
 import type { MayRead, WatchRegistry } from '../watch/watch-registry.js'
-import type { Attachments } from './attachments.js'
+import type { AttachmentLifecycle } from './attachments.js'
 import { auditedRead, denied } from './audit-rules.js'
 import type { AttachedClient, ClientTable, Outstanding } from './clients.js'
 import { refusedEagerly } from './eager-acl-check.js'
@@ -49,13 +49,18 @@ export interface StagesDependencies {
  * | observing | admit → forward → await commit → apply → answer           | admit → queue → answer |
  * | looking   | admit, and wait                                           | admit, and wait        |
  */
-export class RequestStations {
+export class RequestStages {
   readonly #deps: StagesDependencies
   readonly #clients: ClientTable
   readonly #watches: WatchRegistry
-  readonly #attachments: Attachments
+  readonly #attachments: AttachmentLifecycle
 
-  constructor(deps: StagesDependencies, clients: ClientTable, watches: WatchRegistry, attachments: Attachments) {
+  constructor(
+    deps: StagesDependencies,
+    clients: ClientTable,
+    watches: WatchRegistry,
+    attachments: AttachmentLifecycle,
+  ) {
     this.#deps = deps
     this.#clients = clients
     this.#watches = watches
@@ -107,8 +112,8 @@ export class RequestStations {
   /** Resumes the clients that waited for the bytes in flight to drop. */
   resumeWaiting(now: Now): void {
     const { inFlight } = this.#clients
-    const { underWayBytesMax } = this.#deps.options
-    for (let next = inFlight.next(underWayBytesMax); next !== undefined; next = inFlight.next(underWayBytesMax))
+    const { inFlightBytesMax } = this.#deps.options
+    for (let next = inFlight.next(inFlightBytesMax); next !== undefined; next = inFlight.next(inFlightBytesMax))
       this.submitAll(next, now)
   }
 
@@ -126,7 +131,7 @@ export class RequestStations {
       return
     }
     if (this.#attachments.isBeingResumed(client) || this.#refuseEagerly(client, entry)) return
-    if (!this.#clients.inFlight.begins(client, entry, this.#deps.options.underWayBytesMax)) return
+    if (!this.#clients.inFlight.begins(client, entry, this.#deps.options.inFlightBytesMax)) return
     entry.submitted = true
     if (entry.cxid === 0) this.#attachments.sessionRequested(client, now)
     if (entry.request.kind === 'sync') client.syncSubmitted(entry)

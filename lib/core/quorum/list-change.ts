@@ -7,19 +7,19 @@
  */
 
 import type { PeerId } from '../../model/ids.js'
-import type { Electorate } from '../../model/members/ensemble-config.js'
+import type { VoterSet } from '../../model/members/ensemble-config.js'
 import type { ListChangeWait } from '../peer-status.js'
 import { type Quorum, quorumAmong } from './quorum.js'
 
 /** True when `ids` have a quorum in each voter set. `ids` is iterated once. */
-export function isQuorumInEach(voterSets: readonly Electorate[], ids: Iterable<PeerId>): boolean {
+export function isQuorumInEach(voterSets: readonly VoterSet[], ids: Iterable<PeerId>): boolean {
   if (voterSets.length === 0) return true
   const distinct = new Set(ids)
   return voterSets.every(each => quorumAmong(each).isQuorum(distinct))
 }
 
 /** A leader's quorum system: the current voter set and, until that is in effect, each former one. */
-export function jointQuorum(present: Quorum, former: () => readonly Electorate[]): Quorum {
+export function jointQuorum(present: Quorum, former: () => readonly VoterSet[]): Quorum {
   return {
     voters: present.voters,
     isQuorum(ids) {
@@ -36,7 +36,7 @@ export function jointQuorum(present: Quorum, former: () => readonly Electorate[]
  * @param heard the current voters that are linked, this peer included.
  */
 export function waitsForFormer(
-  former: readonly Electorate[],
+  former: readonly VoterSet[],
   voters: ReadonlySet<PeerId>,
   heard: ReadonlySet<PeerId>,
 ): ListChangeWait | undefined {

@@ -7,15 +7,15 @@
  */
 
 import type { PeerId } from '../../model/ids.js'
-import { type Electorate, type EnsembleConfig, electorateOf } from '../../model/members/ensemble-config.js'
-import type { LoggedList } from '../../model/members/member-list.js'
+import { type EnsembleConfig, type VoterSet, voterSetOf } from '../../model/members/ensemble-config.js'
+import type { DynamicConfig } from '../../model/members/member-list.js'
 import { sameZxid, ZERO } from '../../model/zxid.js'
 import { type Quorum, quorumInEach } from './quorum.js'
 
 interface ListSource {
-  applied(): LoggedList | undefined
+  applied(): DynamicConfig | undefined
   /** In the order of the log. */
-  unapplied(): readonly LoggedList[]
+  unapplied(): readonly DynamicConfig[]
 }
 
 export class MemberLists {
@@ -23,7 +23,7 @@ export class MemberLists {
   readonly configured: EnsembleConfig
   readonly #source: ListSource
   #heardOfCommit: boolean
-  #cached: { readonly list: LoggedList; readonly quorum: Quorum } | undefined
+  #cached: { readonly list: DynamicConfig; readonly quorum: Quorum } | undefined
 
   /** @param config a version other than zero means that the host knows of a committed configuration. */
   constructor(config: EnsembleConfig, source: ListSource) {
@@ -32,13 +32,13 @@ export class MemberLists {
     this.#heardOfCommit = !sameZxid(config.version, ZERO)
   }
 
-  get logged(): LoggedList | undefined {
+  get logged(): DynamicConfig | undefined {
     return this.#source.unapplied().at(-1) ?? this.#source.applied()
   }
-  get inForce(): LoggedList {
+  get inForce(): DynamicConfig {
     return this.logged ?? this.configured
   }
-  get applied(): LoggedList {
+  get applied(): DynamicConfig {
     return this.#source.applied() ?? this.configured
   }
 
@@ -73,6 +73,6 @@ export class MemberLists {
 }
 
 /** The voter sets of a configuration: two if it is joint. A decision needs a quorum in each. */
-export function voterSetsOf({ members, former }: LoggedList): readonly Electorate[] {
-  return (former === undefined ? [members] : [former, members]).map(each => electorateOf({ members: each }))
+export function voterSetsOf({ members, former }: DynamicConfig): readonly VoterSet[] {
+  return (former === undefined ? [members] : [former, members]).map(each => voterSetOf({ members: each }))
 }

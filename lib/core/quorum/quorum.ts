@@ -6,7 +6,7 @@
  */
 
 import type { PeerId } from '../../model/ids.js'
-import { type Electorate, type EnsembleConfig, electorateOf } from '../../model/members/ensemble-config.js'
+import { type EnsembleConfig, type VoterSet, voterSetOf } from '../../model/members/ensemble-config.js'
 import { isAfter, type Zxid } from '../../model/zxid.js'
 
 export interface Quorum {
@@ -16,17 +16,17 @@ export interface Quorum {
 }
 
 export function quorumOf(config: Pick<EnsembleConfig, 'members'>): Quorum {
-  return quorumAmong(electorateOf(config))
+  return quorumAmong(voterSetOf(config))
 }
 
-export function quorumAmong(voters: Electorate): Quorum {
+export function quorumAmong(voters: VoterSet): Quorum {
   const plain = voters.every(({ weight = 1, group }) => weight === 1 && group === undefined)
   if (plain) return majority(voters.map(({ id }) => id))
   return weighted(voters.map(({ id, weight = 1, group = 1 }) => ({ id, weight, group })))
 }
 
 /** The joint quorum system: it needs a quorum in each voter set. Without voter sets there is no quorum. */
-export function quorumInEach(voterSets: readonly Electorate[]): Quorum {
+export function quorumInEach(voterSets: readonly VoterSet[]): Quorum {
   if (voterSets.length < 2) return quorumAmong(voterSets[0] ?? [])
   const systems = voterSets.map(quorumAmong)
   return {

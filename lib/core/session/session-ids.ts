@@ -11,7 +11,7 @@ import { invariant } from '../../model/invariant.js'
 import type { Random } from '../../model/random.js'
 
 /** ZooKeeper marks containers by this owner. Zero is impossible, since the top byte is a peer id. */
-const CONTAINER_MARK = '8000000000000000'
+const CONTAINER_SENTINEL = '8000000000000000'
 
 /**
  * Why ids are unique (S1):
@@ -46,7 +46,7 @@ export class SessionIds {
     for (;;) {
       const session = this.#prefix + hex(this.#high, 6) + hex(this.#low, 8)
       this.#advance()
-      if (session !== CONTAINER_MARK && !isTaken(session as SessionId)) return session as SessionId
+      if (session !== CONTAINER_SENTINEL && !isTaken(session as SessionId)) return session as SessionId
     }
   }
 

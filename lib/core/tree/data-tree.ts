@@ -20,7 +20,7 @@ import { isAfter, later, type Zxid } from '../../model/zxid.js'
 import type { ZnodeTable } from '../table/znode-table.js'
 import { CONFIG_PATH, contentState, isCounted } from './digest.js'
 import type { Ephemerals } from './ephemerals.js'
-import { LoadedZnodes } from './loaded-znodes.js'
+import { IndexedZnodes } from './loaded-znodes.js'
 import { Quotas } from './quotas.js'
 import { sizeOfData, stored, withChild } from './stored-znode.js'
 import { isSystemPath, SYSTEM_PATHS, systemZnode } from './system-znodes.js'
@@ -41,7 +41,7 @@ export class DataTree {
 
   /** @param nodes of an image, in any order; system znodes it lacks are added. Nothing is dirty afterwards. */
   constructor(nodes: ImageNodes = []) {
-    this.#contents = LoadedZnodes.contentsOf(nodes)
+    this.#contents = IndexedZnodes.contentsOf(nodes)
     this.#nodes = this.#contents.znodes
     this.ephemerals = this.#contents.ephemerals
     for (const path of SYSTEM_PATHS) {

@@ -9,12 +9,12 @@ import { contentState } from './digest.js'
 import { stored } from './stored-znode.js'
 import { TreeContents } from './tree-contents.js'
 
-export class LoadedZnodes implements ImageNodes {
+export class IndexedZnodes implements ImageNodes {
   #contents: TreeContents | undefined = new TreeContents()
 
   /** Moves the contents out of an instance of this class, which is then unusable. Copies any other iterable. */
   static contentsOf(nodes: ImageNodes): TreeContents {
-    if (!(nodes instanceof LoadedZnodes)) return copied(nodes)
+    if (!(nodes instanceof IndexedZnodes)) return copied(nodes)
     const { contents } = nodes
     nodes.#contents = undefined
     return contents

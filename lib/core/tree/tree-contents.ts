@@ -3,7 +3,7 @@
  * - All of these agree with the znodes after every call.
  * - It enforces no rules of txns. A child may be added before its parent.
  */
-import { isMark } from '../../model/tree/owner.js'
+import { isSentinel } from '../../model/tree/owner.js'
 import type { StoredZnode } from '../../model/tree/znode.js'
 import { Children } from '../table/children.js'
 import { NO_ROW } from '../table/column.js'
@@ -33,7 +33,7 @@ export class TreeContents {
     if (path !== '/') this.children.add(path, row)
     this.digest.add(path, znode)
     this.bytes += sizeOf(path, znode)
-    if (isMark(znode.owner)) this.reapable.add(path)
+    if (isSentinel(znode.owner)) this.reapable.add(path)
     else if (znode.owner !== undefined) this.ephemerals.add(znode.owner, path)
     return true
   }
@@ -50,7 +50,7 @@ export class TreeContents {
     this.children.remove(path, this.znodes.remove(path))
     this.digest.subtract(path, znode)
     this.bytes -= sizeOf(path, znode)
-    if (isMark(znode.owner)) this.reapable.delete(path)
+    if (isSentinel(znode.owner)) this.reapable.delete(path)
     else if (znode.owner !== undefined) this.ephemerals.remove(znode.owner, path)
   }
 }

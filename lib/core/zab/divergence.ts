@@ -8,7 +8,7 @@
  */
 
 import type { PeerId } from '../../model/ids.js'
-import { type StateMark, sameDigest } from '../../model/tree/digest.js'
+import { type StateChecksum, sameDigest } from '../../model/tree/digest.js'
 import { formatZxid, isAtMost, type Zxid } from '../../model/zxid.js'
 import type { Leadership } from './leadership.js'
 import type { LearnerProgress } from './learner-progress.js'
@@ -24,7 +24,7 @@ export class Divergence {
    * Compares the digest in a learner's pong. Ignores a zxid that this leader has not reached or has no digest for. The
    * digest of an earlier release omits the znodes below `/zookeeper/`, so only the rest is compared.
    */
-  onMark(learner: LearnerProgress, checksum: StateMark): void {
+  onChecksum(learner: LearnerProgress, checksum: StateChecksum): void {
     const { checksums, established } = this.#leadership
     const own = checksums.at(checksum.zxid)
     // A quarantined learner is already known to be wrong.

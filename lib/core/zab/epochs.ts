@@ -9,27 +9,27 @@
 
 import type { OperationNumber } from '../../model/ids.js'
 import { invariant } from '../../model/invariant.js'
-import { type Electorate, sameElectorate } from '../../model/members/ensemble-config.js'
-import type { Epochs, FormerLists } from '../../model/messages/log-summary.js'
+import { sameVoterSet, type VoterSet } from '../../model/members/ensemble-config.js'
+import type { Epochs, FormerVoterSets } from '../../model/messages/log-summary.js'
 import type { Outbox } from '../outbox.js'
 
-const NONE: readonly Electorate[] = []
+const NONE: readonly VoterSet[] = []
 
 export class EpochKeeper {
   readonly #outbox: Outbox
-  readonly #present: Electorate
+  readonly #present: VoterSet
   #epochs: Epochs
   /** Undefined when the store has no voter sets: an earlier release wrote none, or a damaged disk has lost them. */
-  #former: readonly Electorate[] | undefined
+  #former: readonly VoterSet[] | undefined
   #repairEnds: OperationNumber | undefined
   #savingMarker: OperationNumber | undefined
 
   /** @param present the voter set of this peer's static configuration. */
-  constructor(outbox: Outbox, epochs: Epochs, present: Electorate) {
+  constructor(outbox: Outbox, epochs: Epochs, present: VoterSet) {
     this.#outbox = outbox
     this.#present = present
     this.#epochs = epochs
-    this.#former = epochs.electorates?.filter(each => !sameElectorate(each, present))
+    this.#former = epochs.electorates?.filter(each => !sameVoterSet(each, present))
   }
 
   get accepted(): number {
@@ -71,17 +71,17 @@ export class EpochKeeper {
   }
 
   /** Former voter sets. A leader needs a quorum in each of them, and in the current one. */
-  get former(): readonly Electorate[] {
+  get former(): readonly VoterSet[] {
     return this.#former ?? NONE
   }
 
   /** The former voter sets as announced to other voters. Undefined when they are unknown. */
-  get lists(): FormerLists | undefined {
+  get lists(): FormerVoterSets | undefined {
     return this.#former === undefined ? undefined : { epoch: this.current, electorates: this.#former }
   }
 
   /** Adopts another voter's record of the same epoch if it is shorter, and so newer. Saved with the next epoch. */
-  hear({ epoch, electorates }: FormerLists): void {
+  hear({ epoch, electorates }: FormerVoterSets): void {
     if (epoch !== this.current) return
     if (this.#former === undefined || electorates.length < this.#former.length) this.#former = electorates
   }
@@ -101,7 +101,7 @@ export class EpochKeeper {
    * @param former the former voter sets, as the leader of this epoch knows them.
    * @param endsRepair the leader's log is durable here, so this save ends the repair of a damaged peer.
    */
-  adopt(epoch: number, former: readonly Electorate[], endsRepair = false): OperationNumber {
+  adopt(epoch: number, former: readonly VoterSet[], endsRepair = false): OperationNumber {
     invariant(
       epoch === this.#epochs.accepted && epoch >= this.#epochs.current,
       'Z3: only the accepted epoch becomes current',

@@ -9,7 +9,7 @@
 import { sameZxid } from '../../model/zxid.js'
 import type { HandoverPause } from './handover-pause.js'
 import type { Leadership } from './leadership.js'
-import { LogRace } from './log-race.js'
+import { LogLatency } from './log-race.js'
 
 /** How many times faster the others must be. A smaller gain is not worth an election. */
 const SPEED_RATIO_MIN = 4
@@ -19,7 +19,7 @@ export class Handover {
   readonly #pause: HandoverPause
   readonly #slowLeaderMs: number
   readonly #tickMs: number
-  readonly #race: LogRace
+  readonly #race: LogLatency
   #considerAt = 0
   #retireBy: number | undefined
   #inProgress: { readonly reason: string; readonly giveUpAt: number } | undefined
@@ -29,7 +29,7 @@ export class Handover {
     this.#pause = pause
     this.#slowLeaderMs = options.slowLeaderMs
     this.#tickMs = options.tickMs
-    this.#race = new LogRace(leadership, options.tickMs)
+    this.#race = new LogLatency(leadership, options.tickMs)
   }
 
   /** True when all proposals are committed and acknowledged by every active voter. A closing leader waits for this. */

@@ -68,7 +68,7 @@ export class LeaderDiscovery {
     learner.setAside = message.setAside === true
     // A new or wiped disk may have lost earlier promises and entries, so its ACKEPOCH does not count (Z29). At
     // bootstrap it does, unless the voter sends `counted: false` without having promised this epoch before.
-    const isUnsynced = message.currentEpoch === 0 && this.#leadership.isFresh(learner.peer)
+    const isUnsynced = message.currentEpoch === 0 && this.#leadership.isUnsynced(learner.peer)
     const promises = learner.acceptedEpoch < this.#leadership.epoch && learner.promisedBefore === undefined
     const uncounted = !message.counted && (this.#done || promises)
     // An unsynced disk may be damaged too. That voter joins as an observer, and votes after its repair.

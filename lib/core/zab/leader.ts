@@ -25,9 +25,9 @@ import type { Leadership, LeadershipDependencies } from './leadership.js'
 import { LearnerProgress } from './learner-progress.js'
 import { Liveness } from './liveness.js'
 import { Silence } from './silence.js'
-import type { StateMarks } from './state-marks.js'
+import type { StateChecksums } from './state-marks.js'
 import type { ZabEvents } from './zab-events.js'
-import type { History } from './zab-log.js'
+import type { ZabLog } from './zab-log.js'
 
 interface LeaderDependencies extends LeadershipDependencies {
   readonly handoverPause: HandoverPause
@@ -39,11 +39,11 @@ export class Leader implements Leadership {
   readonly outbox: Outbox
   readonly events: ZabEvents
   readonly epochs: EpochKeeper
-  readonly log: History
-  readonly checksums: StateMarks
+  readonly log: ZabLog
+  readonly checksums: StateChecksums
   readonly firstStart: boolean
   readonly reconfigurable: boolean
-  readonly isFresh: (voter: PeerId) => boolean
+  readonly isUnsynced: (voter: PeerId) => boolean
   readonly learners = new Map<PeerId, LearnerProgress>()
   epoch = 0
   phase: PeerPhase = 'discovery'
@@ -77,7 +77,7 @@ export class Leader implements Leadership {
     this.checksums = deps.checksums
     this.firstStart = deps.firstStart
     this.reconfigurable = deps.reconfigurable
-    this.isFresh = deps.isFresh
+    this.isUnsynced = deps.isUnsynced
     this.#establishBy = now + deps.options.initLimitTicks * deps.options.tickMs
     this.#liveness = new Liveness(this, deps.options.tickMs, now)
     this.#silence = new Silence(this, deps.options, now)
@@ -140,7 +140,7 @@ export class Leader implements Leadership {
         this.#liveness.onPong(now)
         this.#discovery.onPong(now)
         this.#advance()
-        if (message.mark !== undefined) this.#divergence.onMark(learner, message.mark)
+        if (message.mark !== undefined) this.#divergence.onChecksum(learner, message.mark)
         return true
       case 'request':
         if (learner.stage !== 'active') return false

@@ -4,9 +4,9 @@ import type { Outbox } from '../outbox.js'
 import type { Quorum } from '../quorum/quorum.js'
 import type { EpochKeeper } from './epochs.js'
 import type { LearnerProgress } from './learner-progress.js'
-import type { StateMarks } from './state-marks.js'
+import type { StateChecksums } from './state-marks.js'
 import type { ZabEvents } from './zab-events.js'
-import type { History } from './zab-log.js'
+import type { ZabLog } from './zab-log.js'
 
 export interface LeadershipDependencies {
   readonly self: PeerId
@@ -15,14 +15,14 @@ export interface LeadershipDependencies {
   readonly outbox: Outbox
   readonly events: ZabEvents
   readonly epochs: EpochKeeper
-  readonly log: History
-  readonly checksums: StateMarks
+  readonly log: ZabLog
+  readonly checksums: StateChecksums
   /** The ensemble is bootstrapping, so unsynced voters count. Otherwise they count only once synced (Z29). */
   readonly firstStart: boolean
   /** The configuration is dynamic, so a non-voting learner may have been a voter. */
   readonly reconfigurable: boolean
   /** Whether the voter last announced that it has never synced with a leader. */
-  isFresh(voter: PeerId): boolean
+  isUnsynced(voter: PeerId): boolean
 }
 
 export interface Leadership extends LeadershipDependencies {

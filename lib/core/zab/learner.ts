@@ -18,9 +18,9 @@ import type { Outbox } from '../outbox.js'
 import type { PeerPhase } from '../peer-status.js'
 import type { ProtocolOptions } from '../protocol-options.js'
 import type { EpochKeeper } from './epochs.js'
-import type { StateMarks } from './state-marks.js'
+import type { StateChecksums } from './state-marks.js'
 import type { ZabEvents } from './zab-events.js'
-import type { History } from './zab-log.js'
+import type { ZabLog } from './zab-log.js'
 
 type Stage =
   /** LEARNERINFO sent. */
@@ -41,7 +41,7 @@ interface LearnerDependencies {
   readonly outbox: Outbox
   readonly events: ZabEvents
   readonly epochs: EpochKeeper
-  readonly checksums: StateMarks
+  readonly checksums: StateChecksums
   readonly options: ProtocolOptions
   /** This peer's log is damaged. It syncs as an observer, then rejoins in its own role (election/damaged-voter.ts). */
   readonly repairing?: boolean
@@ -55,11 +55,11 @@ export class Learner {
   readonly #outbox: Outbox
   readonly #events: ZabEvents
   readonly #epochs: EpochKeeper
-  readonly #checksums: StateMarks
+  readonly #checksums: StateChecksums
   readonly #options: ProtocolOptions
   readonly #repairing: boolean
   readonly #firstStart: boolean
-  #log: History
+  #log: ZabLog
   #link: LinkId | undefined
   #stage: Stage = 'joined'
   #epoch = 0
@@ -73,7 +73,7 @@ export class Learner {
   #suspended = false
   #ended = false
 
-  constructor(deps: LearnerDependencies, log: History, link: LinkId, now: number) {
+  constructor(deps: LearnerDependencies, log: ZabLog, link: LinkId, now: number) {
     this.leader = deps.leader
     this.role = deps.role
     this.#outbox = deps.outbox

@@ -29,7 +29,7 @@ const SAMPLE_EVERY = 0.25
 /** With fewer samples, one latency spike could decide. */
 const SAMPLES_MIN = 10
 
-export class LogRace {
+export class LogLatency {
   readonly #leadership: Leadership
   readonly #windowMs: number
   readonly #everyMs: number

@@ -4,15 +4,15 @@
  * - The digests ascend by zxid, and their number is bounded.
  * - Installing a snapshot clears the digests and `diverged`.
  */
-import type { StateDigest, StateMark } from '../../model/tree/digest.js'
+import type { StateChecksum, StateDigest } from '../../model/tree/digest.js'
 import { sameZxid, type Zxid } from '../../model/zxid.js'
 
 /** A learner that lags behind the oldest digest is not compared. */
 const CHECKSUMS_MAX = 256
 
-export class StateMarks {
+export class StateChecksums {
   readonly #every: number
-  #checksums: StateMark[] = []
+  #checksums: StateChecksum[] = []
   #diverged = false
 
   /** @param every a digest is recorded when the counter of a zxid is a multiple of this. */
@@ -27,12 +27,12 @@ export class StateMarks {
     if (this.#checksums.length > CHECKSUMS_MAX) this.#checksums = this.#checksums.slice(CHECKSUMS_MAX / 2)
   }
 
-  get newest(): StateMark | undefined {
+  get newest(): StateChecksum | undefined {
     return this.#checksums.at(-1)
   }
 
   /** In ascending order. */
-  get all(): readonly StateMark[] {
+  get all(): readonly StateChecksum[] {
     return this.#checksums
   }
 

@@ -8,7 +8,7 @@
 
 import type { OperationNumber } from '../../model/ids.js'
 import { invariant } from '../../model/invariant.js'
-import type { LoggedList } from '../../model/members/member-list.js'
+import type { DynamicConfig } from '../../model/members/member-list.js'
 import type { EpochRange, HistorySummary } from '../../model/messages/log-summary.js'
 import type { Proposal } from '../../model/messages/proposal.js'
 import type { Txn } from '../../model/messages/txn.js'
@@ -42,7 +42,7 @@ interface LogState extends HistorySummary {
   readonly tail: readonly Proposal[]
 }
 
-export class History {
+export class ZabLog {
   /** Set while a learner is synced from the disk, so that the entries applied meanwhile stay in memory. */
   keepsLongTail = false
   #base: Zxid
@@ -62,7 +62,7 @@ export class History {
   #droppedBytes = 0
   /** Index in #tail of the first entry that is not applied. */
   #next: number
-  #lists: LoggedList[]
+  #lists: DynamicConfig[]
 
   constructor(summary: HistorySummary, applied: Zxid, suffix: readonly Proposal[]) {
     this.#base = summary.base
@@ -94,7 +94,7 @@ export class History {
     return { base: this.#base, ranges: this.#ranges }
   }
   /** The configurations in the unapplied entries, in order. */
-  get lists(): readonly LoggedList[] {
+  get lists(): readonly DynamicConfig[] {
     return this.#lists
   }
 
@@ -270,7 +270,7 @@ export class History {
   }
 }
 
-function listsIn(proposals: readonly Proposal[]): LoggedList[] {
+function listsIn(proposals: readonly Proposal[]): DynamicConfig[] {
   return proposals.flatMap(({ txn }) => (txn.kind === 'reconfig' ? txn.list : []))
 }
 

@@ -21,7 +21,7 @@ import type { ClientClock } from '../../platform/clock.js'
 import { Deliveries } from '../../platform/deliveries.js'
 import type { Logger } from '../../platform/logger.js'
 import type { SubtreeFeeds } from '../feeds/subtree-feeds.js'
-import type { ZnodePast } from '../feeds/znode-history.js'
+import type { ZnodeHistoryService } from '../feeds/znode-history.js'
 import type { Audit } from './audit.js'
 import { type PeerReadDependencies, PeerReads, peerPathOf } from './peer-reads.js'
 
@@ -40,7 +40,7 @@ export interface LocalChannelDependencies {
   readonly lookUp: (client: ClientId, request: LookUpRequest) => ResponseAt | undefined
   readonly followSubtree: SubtreeFeeds['follow']
   /** Undefined without `historyKept`. */
-  readonly past?: Pick<ZnodePast, 'of'> | undefined
+  readonly znodeHistory?: Pick<ZnodeHistoryService, 'of'> | undefined
   readonly peerReads: PeerReadDependencies
   readonly logger: Logger
   readonly dataBytesMax: number

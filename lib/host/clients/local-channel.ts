@@ -3,7 +3,7 @@
 import type { AttachOptions, Channel, ChannelAttachment, ChannelReceiver } from '../../client/channel/channel.js'
 import { SharedMirrors } from '../../client/channel/shared-mirrors.js'
 import { StopListeners } from '../../client/channel/stop-listeners.js'
-import { UpdateTurns } from '../../client/channel/update-locks.js'
+import { UpdateLocks } from '../../client/channel/update-locks.js'
 import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
 import { type ClientId, isSessionId } from '../../model/ids.js'
 import { RateLimit } from '../../model/rate-limit.js'
@@ -34,7 +34,7 @@ export interface ChannelOptions {
 export class LocalChannels {
   readonly #dependencies: AttachmentDependencies
   readonly #attachments = new Map<ClientId, LocalAttachment>()
-  readonly #updateTurns = new UpdateTurns()
+  readonly #updateLocks = new UpdateLocks()
   readonly #mirrors = new SharedMirrors()
   readonly #departing: DepartingClients
   readonly #stopListeners = new StopListeners()
@@ -64,14 +64,14 @@ export class LocalChannels {
       dataBytesMax: this.#dependencies.dataBytesMax,
       clock: this.#dependencies.clock,
       warn: (message, fields) => this.#dependencies.logger.warn(message, fields),
-      updateTurns: this.#updateTurns,
+      updateLocks: this.#updateLocks,
       mirrors: this.#mirrors,
       attach: (options, receiver) => this.#attach(options, receiver, caller()),
       onStopped: this.#stopListeners.add,
       expiresWithLease: true,
       followSubtree: (path, options, receiver) =>
         this.#dependencies.followSubtree(path, options, receiver, caller().identities),
-      history: this.#dependencies.past?.of(caller().identities),
+      history: this.#dependencies.znodeHistory?.of(caller().identities),
     }
   }
 

@@ -12,7 +12,7 @@ import type { Proposal } from '../../model/messages/proposal.js'
 import { isAfter, sameZxid, type Zxid } from '../../model/zxid.js'
 import type { Storage } from '../../storage/storage.js'
 import { entryBefore, LoggedValues, reachesBack, type Wanted } from './logged-values.js'
-import { type Follower, transactionOf } from './subscription.js'
+import { type Subscription, transactionOf } from './subscription.js'
 import { loggedChanges } from './txn-changes.js'
 
 export interface LogReplayDependencies {
@@ -31,12 +31,12 @@ type ReplayEnd = 'joined' | 'gone' | 'foreign'
 
 export class LogReplay {
   readonly #dependencies: LogReplayDependencies
-  readonly #subscription: Follower
+  readonly #subscription: Subscription
   readonly #joins: () => boolean
   readonly #values: LoggedValues
 
   /** @param joins called after each batch. Returns true if the subscription has gone live. */
-  constructor(dependencies: LogReplayDependencies, subscription: Follower, since: Zxid, joins: () => boolean) {
+  constructor(dependencies: LogReplayDependencies, subscription: Subscription, since: Zxid, joins: () => boolean) {
     this.#dependencies = dependencies
     this.#subscription = subscription
     this.#joins = joins

@@ -28,7 +28,7 @@ export const NO_SESSION = '0000000000000000' as SessionId
 /** `waiting`: for the core, or for a txn that this replica has not applied. `reading`: the log. */
 type SubscriptionPhase = 'waiting' | 'reading' | 'live' | 'ended'
 
-export class Follower {
+export class Subscription {
   phase: SubscriptionPhase = 'waiting'
   /** Until it is live: the zxid up to which everything was delivered. Undefined before the first snapshot. */
   at: Zxid | undefined

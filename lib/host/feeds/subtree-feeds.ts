@@ -18,7 +18,7 @@ import type { Logger } from '../../platform/logger.js'
 import { storageFailed } from '../log/storage-failure.js'
 import { LogReplay, type LogReplayDependencies } from './log-replay.js'
 import { type AppliedTxn, RecentTxns } from './recent-txns.js'
-import { Follower } from './subscription.js'
+import { Subscription } from './subscription.js'
 import { appliedChanges, seenBy } from './txn-changes.js'
 
 interface SubtreeFeedsDependencies extends Omit<LogReplayDependencies, 'applied'> {
@@ -30,14 +30,14 @@ interface SubtreeFeedsDependencies extends Omit<LogReplayDependencies, 'applied'
 
 export class SubtreeFeeds {
   readonly #dependencies: SubtreeFeedsDependencies
-  readonly #subscriptions = new Set<Follower>()
-  readonly #waiting = new Set<Follower>()
+  readonly #subscriptions = new Set<Subscription>()
+  readonly #waiting = new Set<Subscription>()
   /** The subscriptions with queued changes. */
-  readonly #due = new Set<Follower>()
+  readonly #due = new Set<Subscription>()
   /** The live subscriptions, by path. */
-  readonly #live = new Map<string, Set<Follower>>()
+  readonly #live = new Map<string, Set<Subscription>>()
   /** The live subscriptions that need ACL checks. */
-  readonly #restricted = new Set<Follower>()
+  readonly #restricted = new Set<Subscription>()
   readonly #replays = new Set<Promise<void>>()
   /** Set while any subscription reads the log. */
   #recent: RecentTxns | undefined
@@ -57,7 +57,7 @@ export class SubtreeFeeds {
     const mayRead = identities.some(({ scheme }) => scheme === 'super')
       ? undefined
       : (acl: Parameters<Access['permits']>[0]) => access.permits(acl, identities, Permission.READ)
-    const subscription = new Follower(path, options, receiver, mayRead, error => {
+    const subscription = new Subscription(path, options, receiver, mayRead, error => {
       logger.error('a receiver of a feed threw; its feed is ended', { path, error })
       this.#leave(subscription)
     })
@@ -90,7 +90,7 @@ export class SubtreeFeeds {
   // --- after a batch of steps
 
   /** Delivers the changes of the batch. The replica has applied exactly the txns that were reported. */
-  tell(): void {
+  deliver(): void {
     if (this.#replaced) {
       this.#replaced = false
       this.#recent = undefined
@@ -124,7 +124,7 @@ export class SubtreeFeeds {
 
   // --- one subscription
 
-  #begin(subscription: Follower): void {
+  #begin(subscription: Subscription): void {
     const replica = this.#dependencies.replica()
     const { zxid, time } = replica
     const { at: since } = subscription
@@ -143,7 +143,7 @@ export class SubtreeFeeds {
     if (this.#stale) subscription.stale(true)
   }
 
-  #replay(subscription: Follower, since: Zxid): void {
+  #replay(subscription: Subscription, since: Zxid): void {
     subscription.phase = 'reading'
     this.#recent ??= new RecentTxns(this.#dependencies.replica().zxid)
     const dependencies = { ...this.#dependencies, applied: () => this.#dependencies.replica().zxid }
@@ -167,7 +167,7 @@ export class SubtreeFeeds {
   }
 
   /** Switches from the log to the recent txns, and goes live. Returns false if they do not reach back far enough. */
-  #joinFromLog(subscription: Follower): boolean {
+  #joinFromLog(subscription: Subscription): boolean {
     const txns = this.#recent?.after(subscription.at!)
     if (txns === undefined) return false
     for (const { proposal, touched } of txns) {
@@ -179,18 +179,18 @@ export class SubtreeFeeds {
     return true
   }
 
-  #resynchronise(subscription: Follower): void {
+  #resynchronise(subscription: Subscription): void {
     this.#join(subscription)
     subscription.snapshot(this.#dependencies.replica(), 'resynchronised')
   }
 
-  #refuse(subscription: Follower): void {
+  #refuse(subscription: Subscription): void {
     const why = 'this ensemble has no such transaction: the token is from another ensemble'
     subscription.end(new ZooKeeperError('INVALID_TOKEN', why, { path: subscription.path }))
     this.#leave(subscription)
   }
 
-  #join(subscription: Follower): void {
+  #join(subscription: Subscription): void {
     subscription.phase = 'live'
     if (subscription.mayRead !== undefined) {
       this.#restricted.add(subscription)
@@ -201,7 +201,7 @@ export class SubtreeFeeds {
     else others.add(subscription)
   }
 
-  #leave(subscription: Follower): void {
+  #leave(subscription: Subscription): void {
     subscription.phase = 'ended'
     if (!this.#subscriptions.delete(subscription)) return
     this.#waiting.delete(subscription)
@@ -224,7 +224,7 @@ export class SubtreeFeeds {
     }
   }
 
-  #give(subscription: Follower, change: CommittedChange, { proposal }: AppliedTxn): void {
+  #give(subscription: Subscription, change: CommittedChange, { proposal }: AppliedTxn): void {
     subscription.take(change, proposal)
     this.#due.add(subscription)
   }

@@ -26,7 +26,7 @@ interface ZnodeHistoryServiceDependencies {
 
 type MayRead = (znode: ReplacedState | undefined) => boolean
 
-export class ZnodePast {
+export class ZnodeHistoryService {
   readonly #dependencies: ZnodeHistoryServiceDependencies
   /** The states since the last checkpoint that the core has requested. */
   #latest = new PieceWriter()

@@ -11,7 +11,7 @@ import type { MemberHost } from '../members/member-host.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import { entryFor, entryOf, isCurrent, isForeign } from './entries.js'
 import { answerOn, EXCHANGE_MS, type ExchangeDependencies } from './exchange.js'
-import { type Answer, type JoinRequest, type MemberState, type PeerDescription, refused } from './messages.js'
+import { type JoinRequest, type JoinResponse, type MemberState, type PeerDescription, refused } from './messages.js'
 
 type AdmissionOptions = ExchangeDependencies & Pick<ResolvedPeerOptions, 'id' | 'random'>
 
@@ -38,7 +38,7 @@ export class Admission {
   }
 
   /** Never rejects. */
-  async admit(peer: PeerDescription): Promise<Answer> {
+  async admit(peer: PeerDescription): Promise<JoinResponse> {
     if (!this.#host.isServing()) return refused('it has no quorum')
     if (this.#isBusy) return refused('it is admitting another peer')
     this.#isBusy = true
@@ -49,7 +49,7 @@ export class Admission {
     return answer
   }
 
-  async #answer(request: JoinRequest): Promise<Answer> {
+  async #answer(request: JoinRequest): Promise<JoinResponse> {
     if (request.kind !== 'admit') return this.#state()
     if (!isForeign(this.#host.core.status.appliedList, request.founding)) return this.admit(request.from)
     return refused('it belongs to another ensemble of the same name')
@@ -67,7 +67,7 @@ export class Admission {
     }
   }
 
-  async #join(peer: PeerDescription): Promise<Answer> {
+  async #join(peer: PeerDescription): Promise<JoinResponse> {
     let list = this.#host.core.status.appliedList
     const { version } = list
     const entry = entryFor(list, peer)

@@ -6,16 +6,16 @@
  * - A crashed proposer blocks nothing: a higher ballot takes over its proposal.
  */
 import { compareBallots } from './join-state.js'
-import type { AcceptorState, Ballot, InitialVoter, Question, SendRequest } from './messages.js'
-import type { View } from './probe.js'
+import type { AcceptorState, Ballot, InitialVoter, JoinRequestBody, SendRequest } from './messages.js'
+import type { ProbeResult } from './probe.js'
 
-export class FoundingBallot {
+export class BootstrapBallot {
   readonly #sendRequest: SendRequest
-  readonly #acceptors: View['newcomers']
+  readonly #acceptors: ProbeResult['joiningPeers']
   readonly #ballot: Ballot
 
   /** @param acceptors includes the proposer, whose incarnation is `by` */
-  constructor(sendRequest: SendRequest, acceptors: View['newcomers'], by: string) {
+  constructor(sendRequest: SendRequest, acceptors: ProbeResult['joiningPeers'], by: string) {
     this.#sendRequest = sendRequest
     this.#acceptors = acceptors
     this.#ballot = { round: 1 + Math.max(...acceptors.map(({ pledges }) => pledges.promised?.round ?? 0)), by }
@@ -35,7 +35,7 @@ export class FoundingBallot {
   }
 
   /** A response from another data directory at an acceptor's address does not count. */
-  #requestAll(body: Question, signal: AbortSignal): Promise<AcceptorState[]> {
+  #requestAll(body: JoinRequestBody, signal: AbortSignal): Promise<AcceptorState[]> {
     return Promise.all(
       this.#acceptors.map(async ({ at, self }) => {
         const answer = await this.#sendRequest(at, body, signal)

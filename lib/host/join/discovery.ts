@@ -4,7 +4,7 @@
  */
 
 import { aborted, within } from '../../platform/waits.js'
-import { complaintAboutSeeds, nameIn, SEEDS_MAX, type SeedName } from '../options/join-options.js'
+import { nameIn, SEEDS_MAX, type SeedName, validateSeeds } from '../options/join-options.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import { reasonOf } from './messages.js'
 
@@ -30,7 +30,7 @@ export function discoverer(
   if (find === undefined) return async () => ({ addresses: [] })
   const discover: Discover = async signal => {
     const seeds = await Promise.race([find(signal), aborted(signal).then(() => [])])
-    let failure = signal.aborted ? `no answer within ${DISCOVERY_MS} ms` : complaintAboutSeeds(seeds, transport!)
+    let failure = signal.aborted ? `no answer within ${DISCOVERY_MS} ms` : validateSeeds(seeds, transport!)
     if (failure !== undefined) return { addresses: [], failure }
     const addresses = new Set<string>()
     for (const result of await Promise.allSettled(seeds.map(seed => addressesOf(seed, lookUp, signal)))) {

@@ -4,12 +4,12 @@
  */
 
 import type { PeerId } from '../../model/ids.js'
-import { electorateOf, type Member, sameElectorate } from '../../model/members/ensemble-config.js'
+import { type Member, sameVoterSet, voterSetOf } from '../../model/members/ensemble-config.js'
 import type { Epochs } from '../../model/messages/log-summary.js'
 import { ZERO } from '../../model/zxid.js'
 import { entryOf } from './entries.js'
 import type { Membership } from './messages.js'
-import type { View } from './probe.js'
+import type { ProbeResult } from './probe.js'
 
 export interface EarlierData {
   readonly id: PeerId
@@ -23,21 +23,21 @@ export interface EarlierData {
  */
 export function membershipInFixedList(
   data: EarlierData,
-  { members, newcomers }: View,
+  { members, joiningPeers }: ProbeResult,
 ): Membership | string | undefined {
   const { id, incarnation, epochs } = data
   const voters = epochs.electorates?.at(-1) ?? []
   // If this peer was the only voter, the voter set cannot have changed without it.
   const isLone = voters.length === 1 && voters[0]!.id === id
   const running = members
-    .filter(member => member.id !== id && (!isLone || sameElectorate(electorateOf(member.list), voters)))
+    .filter(member => member.id !== id && (!isLone || sameVoterSet(voterSetOf(member.list), voters)))
     .find(({ list }) => entryOf(list, { id, incarnation }) !== undefined)
   if (running !== undefined) return { id, list: running.list }
   if (members.length > 0) return undefined
   const waits = 'this directory had a fixed list, and waits for a member with reconfigEnabled'
   if (!voters.some(voter => voter.id === id)) return waits
   const found = voters.flatMap((voter): Member[] => {
-    const holders = newcomers.filter(({ self, pledges }) => self.id === voter.id && pledges.witness)
+    const holders = joiningPeers.filter(({ self, pledges }) => self.id === voter.id && pledges.witness)
     return holders.length === 1 ? [{ ...holders[0]!.self, ...voter, role: 'participant' }] : []
   })
   if (found.length === voters.length) return { id, list: { version: ZERO, members: found } }

@@ -6,7 +6,7 @@
  */
 import { MAX_PEER_ID, type PeerId } from '../../model/ids.js'
 import type { Member } from '../../model/members/ensemble-config.js'
-import type { LoggedList } from '../../model/members/member-list.js'
+import type { DynamicConfig } from '../../model/members/member-list.js'
 import { hostOf } from '../links/link-errors.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { Addresses, PortAddress } from '../running-peer.js'
@@ -38,7 +38,7 @@ export function describePeer(
 
 /** An entry from a fixed list has no incarnation, and is matched by its id. */
 export function entryOf(
-  { members }: LoggedList,
+  { members }: DynamicConfig,
   { id, incarnation }: Pick<PeerDescription, 'id' | 'incarnation'>,
 ): Member | undefined {
   if (id === undefined) return members.find(each => each.incarnation === incarnation)
@@ -51,7 +51,7 @@ export function isCurrent(entry: Member | undefined, peer: PeerDescription): boo
 }
 
 /** 'displaced': another data directory has the peer's id. 'full': no id is free. */
-export function entryFor(list: LoggedList, peer: PeerDescription): Member | 'displaced' | 'full' {
+export function entryFor(list: DynamicConfig, peer: PeerDescription): Member | 'displaced' | 'full' {
   const present = entryOf(list, peer)
   if (present !== undefined) {
     const { leaving: _, ...kept } = present
@@ -63,11 +63,11 @@ export function entryFor(list: LoggedList, peer: PeerDescription): Member | 'dis
 }
 
 /** Whether data with this bootstrap id (`founding`) belong to another ensemble than the list. */
-export function isForeign(list: LoggedList, founding: string | undefined): boolean {
+export function isForeign(list: DynamicConfig, founding: string | undefined): boolean {
   return founding !== undefined && list.founding !== undefined && founding !== list.founding
 }
 
-function nextId({ members, former = [], lastId }: LoggedList): PeerId | undefined {
+function nextId({ members, former = [], lastId }: DynamicConfig): PeerId | undefined {
   const taken = new Set<number>([...members, ...former].map(({ id }) => id))
   const last = lastId ?? Math.max(...taken)
   const round = Array.from({ length: MAX_PEER_ID }, (_, step) => (((last + step) % MAX_PEER_ID) + 1) as PeerId)

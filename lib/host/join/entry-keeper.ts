@@ -14,8 +14,8 @@ import type { Admission } from './admission.js'
 import type { Discover } from './discovery.js'
 import { entryOf, isCurrent } from './entries.js'
 import { type ExchangeDependencies, requester } from './exchange.js'
-import { type Answer, type PeerDescription, refused } from './messages.js'
-import { Survey } from './probe.js'
+import { type JoinResponse, type PeerDescription, refused } from './messages.js'
+import { Probe } from './probe.js'
 import { waitLog } from './wait-log.js'
 
 interface EntryKeeperDependencies {
@@ -97,12 +97,12 @@ export class EntryKeeper {
     this.#isJoining = false
   }
 
-  async #requestFromOthers(): Promise<Answer> {
+  async #requestFromOthers(): Promise<JoinResponse> {
     const { host, options, discover, self, signal } = this.#dependencies
     const sendRequest = requester(options, () => self)
     const listed = host.core.status.list.members.map(({ address }) => address)
     const { addresses } = await discover(signal)
-    const member = await new Survey(options.clock, sendRequest).servingMember([...addresses, ...listed], signal)
+    const member = await new Probe(options.clock, sendRequest).servingMember([...addresses, ...listed], signal)
     if (member === undefined || !this.#mustJoin) return refused('no reachable member has a quorum')
     return sendRequest(member.at, { kind: 'admit', founding: host.links.known.committed?.founding }, signal)
   }

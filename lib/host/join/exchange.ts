@@ -15,11 +15,11 @@ import type { Connection, ConnectionHandlers } from '../../platform/transport/tr
 import { within } from '../../platform/waits.js'
 import { provesHost } from '../links/link-errors.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
-import { decodeAnswer, decodeInquiry, encodeJoinMessage } from './message-codec.js'
-import { type Answer, type JoinRequest, type PeerDescription, refused, type SendRequest } from './messages.js'
+import { decodeJoinRequest, decodeJoinResponse, encodeJoinMessage } from './message-codec.js'
+import { type JoinRequest, type JoinResponse, type PeerDescription, refused, type SendRequest } from './messages.js'
 
 export type ExchangeDependencies = Pick<ResolvedPeerOptions, 'ensemble' | 'clock' | 'transport'>
-export type Respond = (request: JoinRequest) => Promise<Answer>
+export type Respond = (request: JoinRequest) => Promise<JoinResponse>
 
 export const EXCHANGE_MS = 5000
 
@@ -34,7 +34,7 @@ export function requester(
         connection = await transport!.dial(address, { signal })
         const answer = receive(connection, signal)
         send(connection, { ...body, ensemble, from: self() })
-        return decodeAnswer(await answer)
+        return decodeJoinResponse(await answer)
       } catch (error) {
         return refused(signal.aborted ? `no answer within ${EXCHANGE_MS} ms` : error)
       } finally {
@@ -50,8 +50,8 @@ export function answerOn(
   respond: Respond,
 ): ConnectionHandlers {
   const cancelDeadline = dependencies.clock.schedule(EXCHANGE_MS, () => connection.destroy())
-  const answerTo = async (bytes: Uint8Array): Promise<Answer> => {
-    const request = decodeInquiry(bytes)
+  const answerTo = async (bytes: Uint8Array): Promise<JoinResponse> => {
+    const request = decodeJoinRequest(bytes)
     const { address } = request.from
     if (request.ensemble !== dependencies.ensemble)
       return refused(`it belongs to the ensemble '${dependencies.ensemble}'`)
@@ -79,7 +79,7 @@ export function isHead(frame: Uint8Array): boolean {
   return handshakeKindOf(frame) === handshakeKinds.joinRequest
 }
 
-function send(connection: Connection, message: JoinRequest | Answer): void {
+function send(connection: Connection, message: JoinRequest | JoinResponse): void {
   const head = new Uint8Array(HANDSHAKE_HEAD_BYTES)
   writeHandshakeHead(head, handshakeKinds.joinRequest)
   connection.send([head])

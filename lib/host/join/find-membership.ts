@@ -7,9 +7,9 @@
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import type { Logger } from '../../platform/logger.js'
 import { pause, within } from '../../platform/waits.js'
-import type { Home } from '../../storage/home.js'
+import type { DataLocation } from '../../storage/home.js'
 import type { StorageIdentity } from '../../storage/storage.js'
-import { readMembersNote } from '../links/member-metadata.js'
+import { readMemberMetadata } from '../links/member-metadata.js'
 import { Redial } from '../links/redial.js'
 import { requireEnsemble } from '../log/recovery.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
@@ -18,15 +18,15 @@ import type { EarlierData } from './earlier-data.js'
 import { describePeer, isForeign } from './entries.js'
 import { type ExchangeDependencies, requester } from './exchange.js'
 import type { JoinListener } from './join-listener.js'
-import { JoinNote, type StoredJoinState } from './join-state.js'
+import { JoinState, type StoredJoinState } from './join-state.js'
 import { foreignData, JoiningPeer } from './joining-peer.js'
 import { refused, type SendRequest } from './messages.js'
-import { Survey } from './probe.js'
+import { Probe } from './probe.js'
 import { waitLog } from './wait-log.js'
 
 interface MembershipSearchDependencies {
   readonly options: ExchangeDependencies & Pick<ResolvedPeerOptions, 'join' | 'random'>
-  readonly home: Home
+  readonly home: DataLocation
   readonly listener: JoinListener
   readonly discover: Discover
   readonly logger: Logger
@@ -37,7 +37,7 @@ type StoredMembership = Required<StoredJoinState>
 /** How long a restarting peer tries to verify that its id is still its own. */
 const RETURN_MS = 2000
 
-export class SeatSearch {
+export class MembershipSearch {
   readonly #dependencies: MembershipSearchDependencies
 
   constructor(dependencies: MembershipSearchDependencies) {
@@ -61,7 +61,7 @@ export class SeatSearch {
   /** Undefined if the directory's data must be set aside first. */
   async #find(identity: StorageIdentity | undefined): Promise<StoredMembership | undefined> {
     const stored = await this.#read(identity)
-    const metadata = identity && (await readMembersNote(this.#dependencies.home.storage(identity.peer)))
+    const metadata = identity && (await readMemberMetadata(this.#dependencies.home.storage(identity.peer)))
     const known = metadata?.incarnation === stored.incarnation ? metadata.list : undefined
     const seat = identity && known ? { id: identity.peer, list: known } : stored.seat
     if (seat !== undefined) return (await this.#isDisplaced({ ...stored, seat })) ? undefined : { ...stored, seat }
@@ -105,7 +105,7 @@ export class SeatSearch {
       // Probe only discovered addresses. If all members have moved, their listed ones would delay each start.
       const requestDiscovered: SendRequest = async (at, ...rest) =>
         addresses.includes(at) ? sendRequest(at, ...rest) : refused('not asked')
-      const member = await new Survey(options.clock, requestDiscovered).servingMember(addresses, signal)
+      const member = await new Probe(options.clock, requestDiscovered).servingMember(addresses, signal)
       if (member === undefined) return false
       if (isForeign(member.list, list.founding)) throw foreignData(member.at)
       const holder = member.list.members.find(each => each.id === id)?.incarnation ?? incarnation
@@ -117,7 +117,7 @@ export class SeatSearch {
     const { options, home, listener, discover, logger } = this.#dependencies
     const { clock, random } = options
     const { timeoutMs, signal: outer } = options.join!
-    const state = new JoinNote(home, stored)
+    const state = new JoinState(home, stored)
     if (data !== undefined && !data.epochs.origin) await state.learn({ witness: true })
     const joiningPeer = new JoiningPeer({ options, discover, state, data, volatile: home.volatile })
     const [pauses, log] = [new Redial(random), waitLog(clock, logger, 'waiting to join')]

@@ -2,21 +2,21 @@
 import type { PeerId } from '../../model/ids.js'
 import { ZERO } from '../../model/zxid.js'
 import type { InitialVoter, JoiningPeerState, Membership } from './messages.js'
-import type { View } from './probe.js'
+import type { ProbeResult } from './probe.js'
 
 const NAMED_MAX = 5
 
 /** A reason to suspect an existing ensemble, although none of its running members has answered. */
-export function reasonToSuspectEnsemble({ newcomers, silent }: View): string | undefined {
-  const witness = newcomers.find(({ pledges }) => pledges.witness)
+export function reasonToSuspectEnsemble({ joiningPeers, silent }: ProbeResult): string | undefined {
+  const witness = joiningPeers.find(({ pledges }) => pledges.witness)
   const unheard = silent.length === 0 ? undefined : `no answer from ${named(silent)}`
   if (witness === undefined) return unheard
   return `the ensemble exists, as ${witness.self.address} has seen, but ${unheard ?? 'join finds no member'}`
 }
 
 /** The reason why these peers cannot bootstrap an ensemble of `expect` voters, if there is one. */
-export function bootstrapBlocker(newcomers: readonly JoiningPeerState[], expect: number): string | undefined {
-  const candidates = candidatesAmong(newcomers)
+export function bootstrapBlocker(joiningPeers: readonly JoiningPeerState[], expect: number): string | undefined {
+  const candidates = candidatesAmong(joiningPeers)
   const other = candidates.find(each => each.expect !== expect)
   if (other !== undefined) return `bootstrap expects ${expect} here, but ${other.expect} at ${other.self.address}`
   const restored = candidates.filter(isRestored).map(({ self }) => self.address)
@@ -29,8 +29,11 @@ export function bootstrapBlocker(newcomers: readonly JoiningPeerState[], expect:
 }
 
 /** Takes a restored directory first, with its id. Each further voter comes from the zone with the fewest so far. */
-export function chooseFounders(newcomers: readonly JoiningPeerState[], expect: number): readonly InitialVoter[] {
-  const left = candidatesAmong(newcomers)
+export function chooseInitialVoters(
+  joiningPeers: readonly JoiningPeerState[],
+  expect: number,
+): readonly InitialVoter[] {
+  const left = candidatesAmong(joiningPeers)
   const founders: InitialVoter[] = []
   const rank = (each: JoiningPeerState) =>
     isRestored(each) ? -1 : founders.filter(({ zone }) => zone === each.self.zone).length
@@ -43,7 +46,7 @@ export function chooseFounders(newcomers: readonly JoiningPeerState[], expect: n
   return founders
 }
 
-export function seatAmong(founders: readonly InitialVoter[], id: PeerId): Membership {
+export function initialMembership(founders: readonly InitialVoter[], id: PeerId): Membership {
   const members = founders.map(({ volatile: _, ...entry }) => ({ ...entry, role: 'participant' as const }))
   members.sort((one, other) => one.id - other.id)
   return { id, list: { version: ZERO, members } }
@@ -54,8 +57,8 @@ export function named(texts: readonly string[]): string {
   return `${texts.slice(0, NAMED_MAX).join(', ')}${more}`
 }
 
-function candidatesAmong(newcomers: readonly JoiningPeerState[]): JoiningPeerState[] {
-  return newcomers.filter(({ expect }) => expect !== undefined)
+function candidatesAmong(joiningPeers: readonly JoiningPeerState[]): JoiningPeerState[] {
+  return joiningPeers.filter(({ expect }) => expect !== undefined)
 }
 
 function isRestored({ self }: JoiningPeerState): boolean {

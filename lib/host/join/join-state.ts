@@ -3,7 +3,7 @@
  * - `value` shows a change only once it is durable, so no other peer sees a promise that a crash could undo.
  * - Changes are written one at a time. After one has failed, all later ones fail.
  */
-import type { Home } from '../../storage/home.js'
+import type { DataLocation } from '../../storage/home.js'
 import type { AcceptorState, Ballot, BootstrapProposal, Membership } from './messages.js'
 
 export interface StoredJoinState {
@@ -13,12 +13,12 @@ export interface StoredJoinState {
   readonly seat?: Membership
 }
 
-export class JoinNote {
-  readonly #home: Pick<Home, 'saveNote'>
+export class JoinState {
+  readonly #home: Pick<DataLocation, 'saveNote'>
   #value: StoredJoinState
   #last: Promise<void> = Promise.resolve()
 
-  constructor(home: Pick<Home, 'saveNote'>, value: StoredJoinState) {
+  constructor(home: Pick<DataLocation, 'saveNote'>, value: StoredJoinState) {
     this.#home = home
     this.#value = value
   }

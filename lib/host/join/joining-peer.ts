@@ -7,27 +7,33 @@ import { ZooKeeperError } from '../../model/errors.js'
 import type { Clock } from '../../platform/clock.js'
 import { SEEDS_MAX } from '../options/join-options.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
-import { FoundingBallot } from './ballot.js'
+import { BootstrapBallot } from './ballot.js'
 import type { Discover } from './discovery.js'
 import { type EarlierData, membershipInFixedList } from './earlier-data.js'
 import { describePeer } from './entries.js'
 import { type ExchangeDependencies, requester } from './exchange.js'
-import { bootstrapBlocker, chooseFounders, named, reasonToSuspectEnsemble, seatAmong } from './initial-voters.js'
-import type { JoinNote } from './join-state.js'
 import {
-  type Answer,
+  bootstrapBlocker,
+  chooseInitialVoters,
+  initialMembership,
+  named,
+  reasonToSuspectEnsemble,
+} from './initial-voters.js'
+import type { JoinState } from './join-state.js'
+import {
   type InitialVoter,
+  type JoinRequestBody,
+  type JoinResponse,
   type Membership,
   type PeerDescription,
-  type Question,
   whyNot,
 } from './messages.js'
-import { Survey, type View } from './probe.js'
+import { Probe, type ProbeResult } from './probe.js'
 
 interface JoiningPeerDependencies {
   readonly options: ExchangeDependencies & Pick<ResolvedPeerOptions, 'join'>
   readonly discover: Discover
-  readonly state: JoinNote
+  readonly state: JoinState
   readonly volatile: boolean
   readonly data: EarlierData | undefined
 }
@@ -41,7 +47,7 @@ const SETTLE_MS = 1000
 export class JoiningPeer {
   readonly #dependencies: JoiningPeerDependencies
   readonly #known: KnownAddresses
-  readonly #probe: Survey
+  readonly #probe: Probe
   #settling = { peers: '', since: 0 }
 
   constructor(dependencies: JoiningPeerDependencies) {
@@ -50,7 +56,7 @@ export class JoiningPeer {
     this.#dependencies = dependencies
     this.#known = new KnownAddresses(options.clock)
     // Behind NAT a peer may not reach its own address.
-    this.#probe = new Survey(options.clock, (address, body, signal) =>
+    this.#probe = new Probe(options.clock, (address, body, signal) =>
       address === this.#self.address ? this.answer(body, this.#self) : sendRequest(address, body, signal),
     )
   }
@@ -60,7 +66,7 @@ export class JoiningPeer {
     return describePeer(options, { id: data?.id, incarnation: state.value.incarnation })
   }
 
-  async answer(body: Question, from: PeerDescription): Promise<Answer> {
+  async answer(body: JoinRequestBody, from: PeerDescription): Promise<JoinResponse> {
     const { options, state, volatile } = this.#dependencies
     if (options.transport!.understands(from.address)) this.#known.add(from.address)
     if (body.kind === 'prepare') await state.promise(body.ballot)
@@ -80,12 +86,12 @@ export class JoiningPeer {
     const doubt = failure === undefined ? reasonToSuspectEnsemble(view) : `join has failed: ${failure}`
     const reported = view.members[0]?.founders
     if (reported !== undefined) await this.#dependencies.state.learn({ chosen: reported })
-    const chosen = reported ?? view.newcomers.find(({ pledges }) => pledges.chosen)?.pledges.chosen
+    const chosen = reported ?? view.joiningPeers.find(({ pledges }) => pledges.chosen)?.pledges.chosen
     if (chosen !== undefined) return this.#follow(chosen, doubt)
     return doubt ?? this.#bootstrap(view, signal)
   }
 
-  async #resume(data: EarlierData, view: View): Promise<Wait> {
+  async #resume(data: EarlierData, view: ProbeResult): Promise<Wait> {
     const seat = membershipInFixedList(data, view)
     if (seat !== undefined) return typeof seat === 'string' ? seat : this.#saveMembership(seat)
     // The data of a single voter exist nowhere else, so they must not be set aside.
@@ -93,7 +99,7 @@ export class JoiningPeer {
     return view.members.some(({ serving }) => serving) ? undefined : 'the members do not list it, and have no quorum'
   }
 
-  async #join({ members }: View, signal: AbortSignal): Promise<Wait> {
+  async #join({ members }: ProbeResult, signal: AbortSignal): Promise<Wait> {
     const { state, data } = this.#dependencies
     const member = members.find(({ serving }) => serving) ?? members[0]!
     if (data !== undefined) throw foreignData(member.at)
@@ -106,21 +112,21 @@ export class JoiningPeer {
       : `${member.at} has not admitted it: ${whyNot(answer)}`
   }
 
-  async #bootstrap({ newcomers }: View, signal: AbortSignal): Promise<Wait> {
+  async #bootstrap({ joiningPeers }: ProbeResult, signal: AbortSignal): Promise<Wait> {
     const { options, state } = this.#dependencies
     const { expect, find } = options.join!
     if (expect === undefined) return 'join finds no member, and without bootstrap this peer starts no ensemble'
-    const blocker = bootstrapBlocker(newcomers, expect)
+    const blocker = bootstrapBlocker(joiningPeers, expect)
     if (blocker !== undefined) return blocker
-    const [peers, now] = [newcomers.map(({ self }) => self.incarnation).join(), options.clock.now()]
+    const [peers, now] = [joiningPeers.map(({ self }) => self.incarnation).join(), options.clock.now()]
     if (peers !== this.#settling.peers) this.#settling = { peers, since: now }
-    const wanted = chooseFounders(newcomers, expect)
+    const wanted = chooseInitialVoters(joiningPeers, expect)
     // A single proposer avoids duelling ballots. Safety does not depend on it.
     const { incarnation, address } = wanted[0]!
     const waits = `waiting for ${address} to propose the initial voters`
     if (incarnation !== this.#self.incarnation) return waits
     if (find !== undefined && now - this.#settling.since < SETTLE_MS) return waits
-    const chosen = await new FoundingBallot(this.#probe.sendRequest, newcomers, incarnation).decide(wanted, signal)
+    const chosen = await new BootstrapBallot(this.#probe.sendRequest, joiningPeers, incarnation).decide(wanted, signal)
     if (chosen === undefined) return 'not all peers have agreed on the initial voters'
     await state.learn({ chosen })
     return this.#follow(chosen, undefined)
@@ -139,7 +145,7 @@ export class JoiningPeer {
     if (own === undefined)
       return doubt ?? `the initial voters must all start: ${named(chosen.map(each => each.address))}`
     await this.#dependencies.state.learn({ chosen })
-    return this.#saveMembership(seatAmong(chosen, own.id), own.incarnation)
+    return this.#saveMembership(initialMembership(chosen, own.id), own.incarnation)
   }
 
   async #saveMembership(seat: Membership, incarnation?: string): Promise<Wait> {

@@ -6,10 +6,10 @@
 
 import { ZooKeeperError } from '../../model/errors.js'
 import { isPeerId } from '../../model/ids.js'
-import { isLoggedList } from '../../model/members/member-list.js'
+import { isDynamicConfig } from '../../model/members/member-list.js'
 import { isRecord } from '../../platform/option-checks.js'
 import { ADDRESS_LENGTH_MAX, SEEDS_MAX } from '../options/join-options.js'
-import type { Answer, JoinRequest } from './messages.js'
+import type { JoinRequest, JoinResponse } from './messages.js'
 
 /** Returns the checked value, or throws. */
 type Read = (value: unknown, name: string) => unknown
@@ -59,7 +59,7 @@ const description = {
 const founders = listOf(record({ ...description, id, volatile: flag }), 1, 7)
 const ballot = record({ round: count, by: incarnation })
 const plan = record({ ballot, founders })
-const seat = { id, list: when(isLoggedList) }
+const seat = { id, list: when(isDynamicConfig) }
 const sender = { ensemble: when(value => typeof value === 'string'), from: record(description) }
 
 const requests: Record<JoinRequest['kind'], Fields> = {
@@ -69,7 +69,7 @@ const requests: Record<JoinRequest['kind'], Fields> = {
   admit: { ...sender, founding: optional(text(255)) },
 }
 
-const answers: Record<Answer['kind'], Fields> = {
+const answers: Record<JoinResponse['kind'], Fields> = {
   newcomer: {
     self: record(description),
     volatile: flag,
@@ -88,18 +88,18 @@ const answers: Record<Answer['kind'], Fields> = {
   refused: { reason: text(1000) },
 }
 
-export function encodeJoinMessage(message: JoinRequest | Answer): Uint8Array {
+export function encodeJoinMessage(message: JoinRequest | JoinResponse): Uint8Array {
   return new TextEncoder().encode(JSON.stringify(message))
 }
 
 /** Throws PROTOCOL_ERROR. */
-export function decodeInquiry(bytes: Uint8Array): JoinRequest {
+export function decodeJoinRequest(bytes: Uint8Array): JoinRequest {
   return decode(bytes, requests, 'join request') as JoinRequest
 }
 
 /** Throws PROTOCOL_ERROR. */
-export function decodeAnswer(bytes: Uint8Array): Answer {
-  return decode(bytes, answers, 'join response') as Answer
+export function decodeJoinResponse(bytes: Uint8Array): JoinResponse {
+  return decode(bytes, answers, 'join response') as JoinResponse
 }
 
 function decode(bytes: Uint8Array, kinds: Readonly<Record<string, Fields>>, what: string): unknown {

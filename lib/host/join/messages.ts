@@ -5,7 +5,7 @@
 
 import type { PeerId } from '../../model/ids.js'
 import type { Member } from '../../model/members/ensemble-config.js'
-import type { LoggedList } from '../../model/members/member-list.js'
+import type { DynamicConfig } from '../../model/members/member-list.js'
 
 /** A peer's description of itself, from which its entry in the member list is made. */
 export interface PeerDescription extends Pick<Member, 'address' | 'zone' | 'clientAddress' | 'secureClientAddress'> {
@@ -45,17 +45,17 @@ export interface AcceptorState {
 /** A member id and the member list, which is all that a host needs to start. */
 export interface Membership {
   readonly id: PeerId
-  readonly list: LoggedList
+  readonly list: DynamicConfig
 }
 
-export type Question =
+export type JoinRequestBody =
   | { readonly kind: 'survey' }
   | { readonly kind: 'prepare'; readonly ballot: Ballot }
   | { readonly kind: 'accept'; readonly plan: BootstrapProposal }
   /** `founding` is the bootstrap id in the list of the sender's data. */
   | { readonly kind: 'admit'; readonly founding?: string | undefined }
 
-export type JoinRequest = Question & { readonly ensemble: string; readonly from: PeerDescription }
+export type JoinRequest = JoinRequestBody & { readonly ensemble: string; readonly from: PeerDescription }
 
 export interface JoiningPeerState {
   readonly kind: 'newcomer'
@@ -77,7 +77,7 @@ export interface MemberState extends Membership {
 
 export type PeerState = JoiningPeerState | MemberState
 
-export type Answer =
+export type JoinResponse =
   | PeerState
   | { readonly kind: 'admitted'; readonly seat: Membership }
   /** The sender's id belongs to another data directory. */
@@ -86,10 +86,10 @@ export type Answer =
   | { readonly kind: 'refused'; readonly reason: string }
 
 /** Never rejects. */
-export type SendRequest = (address: string, body: Question, signal: AbortSignal) => Promise<Answer>
+export type SendRequest = (address: string, body: JoinRequestBody, signal: AbortSignal) => Promise<JoinResponse>
 
 /** @param why a text or an error. */
-export function refused(why: unknown): Answer {
+export function refused(why: unknown): JoinResponse {
   return { kind: 'refused', reason: reasonOf(why) }
 }
 
@@ -98,6 +98,6 @@ export function reasonOf(why: unknown): string {
   return (why instanceof Error ? why.message : String(why)).replace(/\p{Cc}/gu, ' ').slice(0, 1000)
 }
 
-export function whyNot(answer: Answer): string {
+export function whyNot(answer: JoinResponse): string {
   return answer.kind === 'refused' ? answer.reason : `it has answered '${answer.kind}'`
 }

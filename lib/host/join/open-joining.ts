@@ -5,7 +5,7 @@
 
 import { sameZxid, ZERO } from '../../model/zxid.js'
 import { guardLogger } from '../../platform/logger.js'
-import type { Home } from '../../storage/home.js'
+import type { DataLocation } from '../../storage/home.js'
 import { takeTransport } from '../links/taken-transports.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { LocalPeer } from '../running-peer.js'
@@ -13,11 +13,11 @@ import { Admission } from './admission.js'
 import { discoverer, type LookUp } from './discovery.js'
 import { describePeer } from './entries.js'
 import { EntryKeeper } from './entry-keeper.js'
-import { SeatSearch } from './find-membership.js'
+import { MembershipSearch } from './find-membership.js'
 import { JoinListener } from './join-listener.js'
 
 interface JoinDependencies {
-  readonly home: () => Promise<Home>
+  readonly home: () => Promise<DataLocation>
   readonly lookUp: LookUp
   /** Opens a peer whose options have an id and a list. */
   readonly open: (options: ResolvedPeerOptions) => Promise<LocalPeer>
@@ -53,7 +53,7 @@ export async function openJoining(given: ResolvedPeerOptions, dependencies: Join
   })
   try {
     const home = await dependencies.home()
-    const search = new SeatSearch({ options: given, home, listener, discover, logger })
+    const search = new MembershipSearch({ options: given, home, listener, discover, logger })
     const { incarnation, pledges, seat } = await search.run()
     const { id, list } = seat
     const storage = home.storage(id, incarnation)

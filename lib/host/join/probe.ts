@@ -9,15 +9,15 @@ import { type JoiningPeerState, type MemberState, type SendRequest, whyNot } fro
 
 export type Found<PeerState> = PeerState & { readonly at: string }
 
-export interface View {
+export interface ProbeResult {
   /** One for each data directory, even if it answered at several addresses. Sorted by incarnation. */
-  readonly newcomers: readonly Found<JoiningPeerState>[]
+  readonly joiningPeers: readonly Found<JoiningPeerState>[]
   readonly members: readonly Found<MemberState>[]
   /** Each address that reported no state, with the reason. */
   readonly silent: readonly string[]
 }
 
-export class Survey {
+export class Probe {
   readonly #clock: Clock
   readonly sendRequest: SendRequest
 
@@ -26,10 +26,10 @@ export class Survey {
     this.sendRequest = sendRequest
   }
 
-  of(addresses: readonly string[], outer: AbortSignal): Promise<View> {
+  of(addresses: readonly string[], outer: AbortSignal): Promise<ProbeResult> {
     return within(this.#clock, undefined, outer, async signal => {
       const probed = new Set<string>()
-      const newcomers = new Map<string, Found<JoiningPeerState>>()
+      const joiningPeers = new Map<string, Found<JoiningPeerState>>()
       const members: Found<MemberState>[] = []
       const silent = new Set<string>()
       await new Promise<unknown>((end, fail) => {
@@ -39,7 +39,7 @@ export class Survey {
           probed.add(at)
           const answer = await this.sendRequest(at, { kind: 'survey' }, signal)
           if (answer.kind === 'newcomer') {
-            newcomers.set(answer.self.incarnation, { ...answer, at })
+            joiningPeers.set(answer.self.incarnation, { ...answer, at })
             return Promise.all([answer.self.address, ...answer.knows].map(visit))
           }
           if (answer.kind !== 'member') return silent.add(`${at} (${whyNot(answer)})`)
@@ -49,7 +49,7 @@ export class Survey {
         Promise.all(addresses.map(visit)).then(end, fail)
       })
       return {
-        newcomers: [...newcomers.keys()].sort().map(incarnation => newcomers.get(incarnation)!),
+        joiningPeers: [...joiningPeers.keys()].sort().map(incarnation => joiningPeers.get(incarnation)!),
         members: members.toSorted((one, other) => one.id - other.id),
         silent: [...silent].sort(),
       }

@@ -7,7 +7,7 @@
 import type { PeerStatus } from '../../core/peer-status.js'
 import type { PeerId } from '../../model/ids.js'
 import type { Member } from '../../model/members/ensemble-config.js'
-import { compareLists, type LoggedList } from '../../model/members/member-list.js'
+import { compareLists, type DynamicConfig } from '../../model/members/member-list.js'
 import { formatZxid, isAfter, sameZxid, ZERO } from '../../model/zxid.js'
 import type { Logger } from '../../platform/logger.js'
 import { memberLines } from '../../platform/transport/member-lines.js'
@@ -23,8 +23,8 @@ export interface RecoveredMembers {
   /** The peer has taken part in an ensemble. */
   readonly hasHistory: boolean
   /** The last list in the log, committed or not. */
-  readonly logged?: LoggedList | undefined
-  readonly committed?: LoggedList | undefined
+  readonly logged?: DynamicConfig | undefined
+  readonly committed?: DynamicConfig | undefined
   readonly metadata?: MemberMetadata | undefined
 }
 
@@ -43,7 +43,7 @@ export class KnownMembers {
   readonly #dependencies: KnownMembersDependencies
   readonly #writer: MemberMetadataWriter
   readonly #seen: Map<PeerId, LastSeenAddress>
-  #committed: LoggedList | undefined
+  #committed: DynamicConfig | undefined
   #status: ListStatus
   #own: OwnAddress | undefined
   #entries = new Map<PeerId, readonly Member[]>()
@@ -61,7 +61,7 @@ export class KnownMembers {
   }
 
   /** The newest committed list. Undefined while this peer knows of none. */
-  get committed(): LoggedList | undefined {
+  get committed(): DynamicConfig | undefined {
     return this.#committed
   }
 
@@ -121,7 +121,7 @@ export class KnownMembers {
   }
 
   /** Adopts a committed list of this ensemble that another peer has sent, if it is newer. */
-  adoptFromPeer(list: LoggedList): void {
+  adoptFromPeer(list: DynamicConfig): void {
     if (this.#committed === undefined) this.#dependencies.listCommitted()
     if (this.#adopt(list)) this.#index()
   }
@@ -139,7 +139,7 @@ export class KnownMembers {
     return this.#writer.settled()
   }
 
-  #adopt(list: LoggedList): boolean {
+  #adopt(list: DynamicConfig): boolean {
     if (newestOf(this.#committed, list) === this.#committed) return false
     this.#committed = list
     return true
@@ -154,7 +154,7 @@ export class KnownMembers {
     if (this.#committed !== undefined && !this.#hasServed) this.#warnIfOptionsDiffer(this.#committed)
   }
 
-  #warnIfOptionsDiffer(list: LoggedList): void {
+  #warnIfOptionsDiffer(list: DynamicConfig): void {
     const { options, logger } = this.#dependencies
     if (this.#hasWarned || !isListedInOptions(options)) return
     const listed = (id: PeerId) => list.members.find(member => member.id === id)?.address ?? ''
@@ -172,12 +172,12 @@ export class KnownMembers {
 }
 
 /** The newest list; the first one on a tie. Lists of version zero are not logged, and are ignored. */
-export function newestOf(...lists: readonly (LoggedList | undefined)[]): LoggedList | undefined {
-  const logged = lists.filter((list): list is LoggedList => list !== undefined && !sameZxid(list.version, ZERO))
+export function newestOf(...lists: readonly (DynamicConfig | undefined)[]): DynamicConfig | undefined {
+  const logged = lists.filter((list): list is DynamicConfig => list !== undefined && !sameZxid(list.version, ZERO))
   return logged.sort((one, other) => compareLists(other, one))[0]
 }
 
 /** The entries of a list. In a joint configuration they include those of the former list. */
-export function entriesIn({ members, former = [] }: LoggedList): readonly Member[] {
+export function entriesIn({ members, former = [] }: DynamicConfig): readonly Member[] {
   return [...members, ...former]
 }

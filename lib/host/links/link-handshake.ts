@@ -22,8 +22,8 @@ import {
 } from '../../platform/transport/handshake.js'
 import { differenceOf, linesIn, memberLines } from '../../platform/transport/member-lines.js'
 import {
-  decodeRoster,
-  encodeRoster,
+  decodeMembershipView,
+  encodeMembershipView,
   type MembershipView,
   VIEWS_FOLLOW,
   VIEWS_SINCE,
@@ -134,7 +134,7 @@ export class LinkHandshake {
     if (isFirst && handshakeKindOf(bytes) === handshakeKinds.joinRequest) return this.#onJoinRequest(bytes)
     let theirs: Hello | MembershipView
     try {
-      theirs = this.#result === undefined || isRefusal(bytes) ? decodeHello(bytes) : decodeRoster(bytes)
+      theirs = this.#result === undefined || isRefusal(bytes) ? decodeHello(bytes) : decodeMembershipView(bytes)
     } catch (error) {
       const failure = linkErrorOf(error, 'PROTOCOL_ERROR')
       if (!isRefusal(bytes)) this.#refuse(undefined, failure)
@@ -175,7 +175,7 @@ export class LinkHandshake {
     if (!this.#dependencies.proceeds(peer)) return this.#refuse(peer, REDUNDANT)
     const sent = dialled && views.to(peer)
     this.#result = { ...result, sent }
-    this.#connection.send([sent ? encodeRoster(sent) : encodeHello(own)])
+    this.#connection.send([sent ? encodeMembershipView(sent) : encodeHello(own)])
   }
 
   #onView(result: HandshakeResult, view: MembershipView): void {
@@ -183,8 +183,8 @@ export class LinkHandshake {
     const { peer } = result.hello
     const failure = views.take(peer, view, this.#connection)
     const { sent = views.to(peer) } = result
-    if (failure === undefined) return this.#conclude({ ...result, view, sent }, () => encodeRoster(sent))
-    if (dialled === undefined && failure.isInList) this.#connection.send([encodeRoster(sent)])
+    if (failure === undefined) return this.#conclude({ ...result, view, sent }, () => encodeMembershipView(sent))
+    if (dialled === undefined && failure.isInList) this.#connection.send([encodeMembershipView(sent)])
     this.#disagree(peer, failure)
   }
 

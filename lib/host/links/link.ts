@@ -105,7 +105,7 @@ export class Link {
 
   /** Forgets silence from an earlier role, in which it may have been normal. An unanswered probe still counts. */
   roleChanged(): void {
-    if (this.owesAnswer) return
+    if (this.awaitsAnswer) return
     this.#isProbed = false
     this.#isHeard = true
     this.#hasAnswered = false
@@ -117,14 +117,14 @@ export class Link {
   }
 
   /** Probes the other side. Silence is counted from the first unanswered probe. */
-  ask(now: number): void {
-    if (!this.owesAnswer) this.#silentSince = now
+  probe(now: number): void {
+    if (!this.awaitsAnswer) this.#silentSince = now
     this.#isProbed = true
     this.#hasAnswered = false
     this.repeatNotification(now)
   }
 
-  get owesAnswer(): boolean {
+  get awaitsAnswer(): boolean {
     return this.#isProbed && !this.#hasAnswered
   }
 

@@ -11,8 +11,8 @@ import type { LinkId, PeerId } from '../../model/ids.js'
 import type { PeerMessage } from '../../model/messages/messages.js'
 import { isRefusal, refusalIn } from '../../platform/transport/handshake.js'
 import {
-  decodeRoster,
-  encodeRoster,
+  decodeMembershipView,
+  encodeMembershipView,
   isMembershipView,
   type MembershipView,
 } from '../../platform/transport/membership-view.js'
@@ -86,7 +86,7 @@ export class Links {
   }
 
   /** Undefined without a link. */
-  silenceOf(peer: PeerId): Pick<Link, 'silentMs' | 'hasAnswered' | 'owesAnswer'> | undefined {
+  silenceOf(peer: PeerId): Pick<Link, 'silentMs' | 'hasAnswered' | 'awaitsAnswer'> | undefined {
     return this.#neighbours.linkTo(peer)
   }
 
@@ -174,7 +174,7 @@ export class Links {
       for (const link of [...this.#links.values()]) this.#refuse(link, this.#views.outdated(link))
       const current = viewKey(this.#views.current)
       for (const link of this.#links.values()) {
-        if (link.sentViewKey !== current) link.sendFrame(encodeRoster(this.#views.to(link.peer)))
+        if (link.sentViewKey !== current) link.sendFrame(encodeMembershipView(this.#views.to(link.peer)))
         link.sentViewKey = current
         if (link.overfull) this.#end(link, QUEUE_FULL, 'destroy')
       }
@@ -225,7 +225,7 @@ export class Links {
     link.heard()
     let message: PeerMessage | MembershipView
     try {
-      message = isMembershipView(bytes) ? decodeRoster(bytes) : decodeMessage(bytes)
+      message = isMembershipView(bytes) ? decodeMembershipView(bytes) : decodeMessage(bytes)
     } catch (error) {
       // The other side may still send a refusal after this side has accepted the link.
       const text = isRefusal(bytes) ? refusalIn(bytes) : error instanceof Error ? error.message : String(error)

@@ -5,7 +5,7 @@
  * - One write is in flight at a time, and the newest state is written last.
  */
 import { hasCode } from '../../model/errors.js'
-import type { LoggedList } from '../../model/members/member-list.js'
+import type { DynamicConfig } from '../../model/members/member-list.js'
 import type { Logger } from '../../platform/logger.js'
 import type { PeerAddress } from '../../platform/transport/membership-view.js'
 import type { Storage } from '../../storage/storage.js'
@@ -37,13 +37,13 @@ export interface MemberMetadata {
   /** The incarnation of the data directory that wrote the file. */
   readonly incarnation: string
   /** The newest committed list. */
-  readonly list?: LoggedList | undefined
+  readonly list?: DynamicConfig | undefined
   readonly own: AddressHistory
   readonly seen: readonly LastSeenAddress[]
 }
 
 /** A damaged file is treated as missing, and adds a text to `warnings`. */
-export async function readMembersNote(
+export async function readMemberMetadata(
   storage: Pick<Storage, 'readNote'>,
   warnings: string[] = [],
 ): Promise<MemberMetadata | undefined> {

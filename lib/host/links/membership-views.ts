@@ -6,7 +6,7 @@
  * - An entry with an incarnation admits only that data directory.
  */
 import type { PeerId } from '../../model/ids.js'
-import type { LoggedList } from '../../model/members/member-list.js'
+import type { DynamicConfig } from '../../model/members/member-list.js'
 import { membersHash } from '../../platform/transport/handshake.js'
 import { type MembershipView, type PeerAddress, VIEWS_SINCE } from '../../platform/transport/membership-view.js'
 import type { Connection } from '../../platform/transport/transport.js'
@@ -115,7 +115,7 @@ export class MembershipViews {
     return membersHash(compared(config, id, peer))
   }
 
-  #foreign(peer: PeerId, list: LoggedList, hasSameOptions: boolean): LinkError | undefined {
+  #foreign(peer: PeerId, list: DynamicConfig, hasSameOptions: boolean): LinkError | undefined {
     const { committed } = this.#known
     const isOurs =
       committed === undefined ? hasSameOptions || this.#mayBeOurs(list) : committed.founding === list.founding
@@ -130,7 +130,7 @@ export class MembershipViews {
   }
 
   /** A peer that was down when the first list was logged does not know its ensemble's bootstrap id (`founding`). */
-  #mayBeOurs(list: LoggedList): boolean {
+  #mayBeOurs(list: DynamicConfig): boolean {
     const { options, members } = this.#dependencies
     const { epoch, list: logged } = this.#known.status
     if (options.protocol.reconfigEnabled && !members.hasHistory && epoch === 0) return true

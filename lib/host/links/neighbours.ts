@@ -17,7 +17,7 @@ export interface LinkState {
   readonly peer: PeerId
   readonly connected: boolean
   /** Why there is no link, or why the last attempt failed. */
-  readonly trouble: string | undefined
+  readonly lastError: string | undefined
   /** The address that the peer advertises. Without a link, its listed address. */
   readonly address: string | undefined
   /** The highest version of the peer protocol that it speaks. Undefined until it has had a link in this run. */
@@ -79,7 +79,7 @@ export class Neighbours {
     return [...this.#all].map(([peer, { link, errors, protocolHighest }]) => ({
       peer,
       connected: link !== undefined,
-      trouble: link === undefined ? errors.at(-1)?.text : undefined,
+      lastError: link === undefined ? errors.at(-1)?.text : undefined,
       address: link?.address ?? this.#known.listedAddress(peer),
       protocolHighest,
     }))

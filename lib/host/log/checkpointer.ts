@@ -12,7 +12,7 @@ import { ZooKeeperError } from '../../model/errors.js'
 import type { HistoryPiece } from '../../model/tree/history-piece.js'
 import type { Clock } from '../../platform/clock.js'
 import type { Storage } from '../../storage/storage.js'
-import type { ZnodePast } from '../feeds/znode-history.js'
+import type { ZnodeHistoryService } from '../feeds/znode-history.js'
 import { storageFailed } from './storage-failure.js'
 
 type CheckpointEffect = Extract<Effect, { readonly kind: 'checkpoint' }>
@@ -30,7 +30,7 @@ interface CheckpointerDependencies {
   /** Bytes of log after which a checkpoint is due. */
   readonly logBytes: number
   /** Undefined without `historyKept`. */
-  readonly past?: Pick<ZnodePast, 'take' | 'written'> | undefined
+  readonly znodeHistory?: Pick<ZnodeHistoryService, 'take' | 'written'> | undefined
 }
 
 /** A caller that waits until a checkpoint is durable. */
@@ -80,7 +80,7 @@ export class Checkpointer {
 
   submit(effect: CheckpointEffect): void {
     if (this.#stopped) return
-    this.#queue.push({ effect, replaced: this.#dependencies.past?.take(), awaited: this.#awaited })
+    this.#queue.push({ effect, replaced: this.#dependencies.znodeHistory?.take(), awaited: this.#awaited })
     this.#awaited = []
     this.#inFlight ??= this.#run()
   }
@@ -123,7 +123,7 @@ export class Checkpointer {
       for (let next = this.#queue[0]; next !== undefined; next = this.#queue[0]) {
         const { op, changes } = next.effect
         const { base } = await this.#dependencies.storage.checkpoint({ ...changes, replaced: next.replaced })
-        this.#dependencies.past?.written()
+        this.#dependencies.znodeHistory?.written()
         this.#requestedAt = undefined
         if (this.#stopped) return
         this.#queue.shift()

@@ -29,7 +29,7 @@ interface LogSenderDependencies {
   readonly input: (input: Input) => void
 }
 
-export class HistorySender {
+export class LogSender {
   readonly #dependencies: LogSenderDependencies
   readonly #streaming = new Set<LinkId>()
   readonly #running = new Set<Promise<void>>()

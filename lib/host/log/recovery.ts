@@ -8,10 +8,10 @@
 import { describeListChange, waitsForFormer } from '../../core/quorum/list-change.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { votersOf } from '../../model/members/ensemble-config.js'
-import { type LoggedList, MEMBERS_PATH } from '../../model/members/member-list.js'
+import { type DynamicConfig, MEMBERS_PATH } from '../../model/members/member-list.js'
 import type { Recovered, Storage } from '../../storage/storage.js'
 import { entriesIn, newestOf, type RecoveredMembers } from '../links/known-members.js'
-import { readMembersNote } from '../links/member-metadata.js'
+import { readMemberMetadata } from '../links/member-metadata.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 
 type RecoveryOptions = Pick<ResolvedPeerOptions, 'id' | 'ensemble' | 'config' | 'transport'>
@@ -66,11 +66,11 @@ function requireOthers({ epochs, image, members }: RecoveredPeer, { id, config }
 /** Replaces damaged data with an empty store if other voters can fill it. Otherwise throws `damage`. */
 export async function repair(storage: Storage, options: RecoveryOptions, damage: unknown): Promise<RecoveredPeer> {
   if (!hasCode(damage, 'DATA_CORRUPT') || storage.beginRepair === undefined) throw damage
-  if (!hasOtherVoters(options, (await readMembersNote(storage))?.list)) throw damage
+  if (!hasOtherVoters(options, (await readMemberMetadata(storage))?.list)) throw damage
   return withMembers(await storage.beginRepair(damage), storage, options)
 }
 
-function hasOtherVoters({ id, config }: RecoveryOptions, committed: LoggedList | undefined): boolean {
+function hasOtherVoters({ id, config }: RecoveryOptions, committed: DynamicConfig | undefined): boolean {
   const members = entriesIn(newestOf(committed, config) ?? config)
   return [...votersOf({ members })].some(voter => voter !== id)
 }
@@ -80,7 +80,7 @@ async function withMembers(recovered: Recovered, storage: Storage, options: Reco
   const { identity, epochs, suffix } = recovered
   const { incarnation } = identity
   const warnings = [...(recovered.warnings ?? [])]
-  const found = await readMembersNote(storage, warnings)
+  const found = await readMemberMetadata(storage, warnings)
   const metadata = found?.incarnation === incarnation ? found : undefined
   const lists = suffix.flatMap(({ txn }) => (txn.kind === 'reconfig' ? [txn.list] : []))
   // A leader proposes a list only after the previous one is committed.
@@ -96,7 +96,7 @@ async function withMembers(recovered: Recovered, storage: Storage, options: Reco
 }
 
 /** Adds the list that the core has found in the checkpoint. Throws BAD_OPTIONS if its voters cannot be reached. */
-export function withApplied(recovered: RecoveredPeer, applied: LoggedList, options: RecoveryOptions): RecoveredPeer {
+export function withApplied(recovered: RecoveredPeer, applied: DynamicConfig, options: RecoveryOptions): RecoveredPeer {
   const committed = newestOf(recovered.members.committed, applied)
   if (options.transport === undefined && committed !== undefined && hasOtherVoters(options, committed))
     throw new ZooKeeperError('BAD_OPTIONS', 'transport is missing: the logged list of members has other voters')

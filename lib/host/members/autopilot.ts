@@ -13,7 +13,7 @@ import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { AutopilotReport } from '../status/autopilot-report.js'
 import { decide, type Step } from './decide.js'
 import { type ChangeOptions, submitChange } from './member-changes.js'
-import { Sightings } from './member-health.js'
+import { MemberHealthTracker } from './member-health.js'
 import type { MemberHost } from './member-host.js'
 
 type PeerOptions = ChangeOptions & Pick<ResolvedPeerOptions, 'id' | 'clock' | 'protocol' | 'autopilot'>
@@ -32,7 +32,7 @@ const UNCONFIRMED = 'the member list is not in the log yet; peer.confirmUpgrade(
 /** The state of one leadership of this peer. */
 interface Term {
   readonly epoch: number
-  readonly health: Sightings
+  readonly health: MemberHealthTracker
   readonly ended: AbortController
   /** Why the last change failed, and when the next may be tried. */
   refusal?: { readonly reason: string; readonly until: number } | undefined
@@ -79,7 +79,11 @@ class Autopilot {
     const leads = this.#unlisten !== undefined && leadership !== undefined
     if (!leads || this.#term?.epoch !== status.epoch) this.#endTerm()
     if (!leads) return
-    this.#term ??= { epoch: status.epoch, health: new Sightings(id, protocol.tickMs), ended: new AbortController() }
+    this.#term ??= {
+      epoch: status.epoch,
+      health: new MemberHealthTracker(id, protocol.tickMs),
+      ended: new AbortController(),
+    }
     this.#cancelCheck = clock.schedule(Math.min(protocol.tickMs / 2, CHECK_EVERY_MS_MAX), () => this.#check())
     const { list, appliedList, committed, serving } = status
     const [term, now] = [this.#term, clock.now()]

@@ -10,7 +10,7 @@ import type { PeerId } from '../../model/ids.js'
 import type { Member } from '../../model/members/ensemble-config.js'
 import type { Zxid } from '../../model/zxid.js'
 import { type Plan, rules } from './rules.js'
-import { idsOf, named, Roster, type Situation, without } from './voter-safety.js'
+import { EnsembleHealth, idsOf, named, type Situation, without } from './voter-safety.js'
 import { asStandby } from './voter-selection.js'
 
 export interface Step {
@@ -27,7 +27,7 @@ export interface Decision {
 }
 
 export function decide(situation: Situation): Decision {
-  const ensemble = new Roster(situation)
+  const ensemble = new EnsembleHealth(situation)
   const { former, version } = situation.list
   const survived = ensemble.failuresSurvived(ensemble.voters)
   const failuresSurvived = Math.max(0, survived)
@@ -45,7 +45,7 @@ export function decide(situation: Situation): Decision {
   return { failuresSurvived, waiting }
 }
 
-function stepOf(ensemble: Roster, { voters, cleared = [], why }: Plan, version: Zxid): Step {
+function stepOf(ensemble: EnsembleHealth, { voters, cleared = [], why }: Plan, version: Zxid): Step {
   const promoted = without(voters, ensemble.voters)
   const formerVoters = without(ensemble.voters, voters)
   // A voter that is linked but lags may still catch up.

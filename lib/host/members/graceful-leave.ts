@@ -9,7 +9,7 @@ import { type CallOptions, checkCallOptions } from '../../client/values/client-o
 import { ZooKeeperError } from '../../model/errors.js'
 import type { PeerId } from '../../model/ids.js'
 import { votersOf } from '../../model/members/ensemble-config.js'
-import type { LoggedList } from '../../model/members/member-list.js'
+import type { DynamicConfig } from '../../model/members/member-list.js'
 import { waitFor } from '../../platform/waits.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import { type ChangeOptions, submitChange } from './member-changes.js'
@@ -19,7 +19,7 @@ type LeaveOptions = ChangeOptions & Pick<ResolvedPeerOptions, 'id' | 'clock' | '
 
 /** A peer in this thread or in another. */
 interface LeavingPeer extends Pick<MemberHost, 'lifecycle'> {
-  sayGoodbye(timeoutMs: number): Promise<void>
+  leaveGracefully(timeoutMs: number): Promise<void>
   close(): Promise<void>
 }
 
@@ -43,14 +43,14 @@ export async function leave(
       'leave() needs one of the options autopilot, join and reconfigEnabled',
     )
   try {
-    await peer.sayGoodbye(call.timeout ?? options.closeTimeoutMs)
+    await peer.leaveGracefully(call.timeout ?? options.closeTimeoutMs)
   } finally {
     await peer.close()
   }
 }
 
 /** Rejects with OPERATION_TIMEOUT, or the code with which the peer has ended. */
-export async function sayGoodbye(host: MemberHost, options: LeaveOptions, timeoutMs: number): Promise<void> {
+export async function leaveGracefully(host: MemberHost, options: LeaveOptions, timeoutMs: number): Promise<void> {
   const { id, clock, autopilot } = options
   const deadline = clock.now() + timeoutMs
   const leftMs = () => Math.ceil(deadline - clock.now())
@@ -77,7 +77,7 @@ export async function sayGoodbye(host: MemberHost, options: LeaveOptions, timeou
   }
 }
 
-function mayStop(id: PeerId, list: LoggedList): boolean {
+function mayStop(id: PeerId, list: DynamicConfig): boolean {
   if (list.former !== undefined) return false
   const voters = votersOf(list)
   const others = list.members.filter(member => member.id !== id)

@@ -10,7 +10,7 @@ import { Watches } from '../../client/streams/watches.js'
 import { badArguments, type CallOptions, resolveClientOptions } from '../../client/values/client-options.js'
 import type { Input } from '../../core/input.js'
 import type { Member } from '../../model/members/ensemble-config.js'
-import type { LoggedList, MemberChange } from '../../model/members/member-list.js'
+import type { DynamicConfig, MemberChange } from '../../model/members/member-list.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { MemberHost } from './member-host.js'
 
@@ -25,7 +25,7 @@ export function submitChange(
   options: ChangeOptions,
   change: MemberChange,
   call: CallOptions = {},
-): Promise<LoggedList> {
+): Promise<DynamicConfig> {
   return submitOver(host.channel(), options, change, call)
 }
 
@@ -35,7 +35,7 @@ export async function submitOver(
   { random, transport }: ChangeOptions,
   change: MemberChange,
   { signal, timeout }: CallOptions,
-): Promise<LoggedList> {
+): Promise<DynamicConfig> {
   const foreign = foreignEntry(change, transport)
   if (foreign !== undefined) {
     const why = transport && `${foreign.address} is no address of this transport, whose own is ${transport.address}`
@@ -54,10 +54,10 @@ export async function submitOver(
  */
 export function screened(
   input: Input,
-  { transport, protocol, reconfigAsked }: Pick<ResolvedPeerOptions, 'transport' | 'protocol' | 'reconfigAsked'>,
+  { transport, protocol, reconfigRequested }: Pick<ResolvedPeerOptions, 'transport' | 'protocol' | 'reconfigRequested'>,
 ): Input {
   if (input.kind !== 'request' || input.request.kind !== 'reconfig') return input
-  if (reconfigAsked && !protocol.reconfigEnabled)
+  if (reconfigRequested && !protocol.reconfigEnabled)
     return { ...input, request: { kind: 'invalid', code: 'UNIMPLEMENTED' } }
   const { change = {} } = input.request
   if (foreignEntry(change, transport) === undefined) return input

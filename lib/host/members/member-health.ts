@@ -9,26 +9,26 @@ import type { PeerId } from '../../model/ids.js'
 import type { Member } from '../../model/members/ensemble-config.js'
 import { isAfter, ZERO, type Zxid } from '../../model/zxid.js'
 
-export interface Sighting {
+export interface MemberHealth {
   /** It follows the leader, was heard from within a tick, and has logged what was committed a tick or two ago. */
-  readonly inStep: boolean
+  readonly caughtUp: boolean
   /** For how long `inStep` has had its current value. */
   readonly forMs: number
   /** For how long it has not been a learner of this leader. Undefined while it is one. */
   readonly awayMs: number | undefined
 }
 
-export interface Look {
+export interface HealthSample {
   readonly now: number
   readonly members: readonly Member[]
   readonly learners: LeadershipStatus['learners']
   readonly committed: Zxid
 }
 
-export class Sightings {
+export class MemberHealthTracker {
   readonly #leader: PeerId
   readonly #tickMs: number
-  #seen = new Map<PeerId, Sighting & { readonly incarnation: string | undefined }>()
+  #seen = new Map<PeerId, MemberHealth & { readonly incarnation: string | undefined }>()
   #checkedAt = 0
   /** Every learner should have logged `due` by now, and `next` one tick after `at`. */
   #deadline = { due: ZERO, next: ZERO, at: Number.NEGATIVE_INFINITY }
@@ -39,7 +39,7 @@ export class Sightings {
   }
 
   /** Call this at least twice a tick. */
-  take({ now, members, learners, committed }: Look): ReadonlyMap<PeerId, Sighting> {
+  take({ now, members, learners, committed }: HealthSample): ReadonlyMap<PeerId, MemberHealth> {
     const watchedMs = Math.min(now - this.#checkedAt, this.#tickMs)
     this.#checkedAt = now
     if (now - this.#deadline.at >= this.#tickMs) this.#deadline = { due: this.#deadline.next, next: committed, at: now }
@@ -48,13 +48,14 @@ export class Sightings {
     for (const { id, incarnation } of members) {
       const learner = learners.find(({ peer }) => peer === id)
       const isHeard = learner !== undefined && now - learner.heardAt <= this.#tickMs
-      const inStep = id === this.#leader || (isHeard && learner.inStep && !isAfter(this.#deadline.due, learner.acked))
+      const caughtUp =
+        id === this.#leader || (isHeard && learner.caughtUp && !isAfter(this.#deadline.due, learner.acked))
       // A silent learner counts as present. It would see its removal, assume an operator made it, and never rejoin.
-      const isThere = inStep || learner !== undefined
+      const isThere = caughtUp || learner !== undefined
       const before = earlier.get(id)?.incarnation === incarnation ? earlier.get(id) : undefined
-      const forMs = before?.inStep === inStep ? before.forMs + watchedMs : 0
+      const forMs = before?.caughtUp === caughtUp ? before.forMs + watchedMs : 0
       const awayMs = before?.awayMs === undefined ? 0 : before.awayMs + watchedMs
-      this.#seen.set(id, { incarnation, inStep, forMs, awayMs: isThere ? undefined : awayMs })
+      this.#seen.set(id, { incarnation, caughtUp, forMs, awayMs: isThere ? undefined : awayMs })
     }
     return this.#seen
   }

@@ -1,6 +1,6 @@
 /** The rules of autopilot, most urgent first. Each proposes the next voters, gives a reason to wait, or is skipped. */
 import type { Member } from '../../model/members/ensemble-config.js'
-import { named, type Roster, without } from './voter-safety.js'
+import { type EnsembleHealth, named, without } from './voter-safety.js'
 import { madeOdd, mostDispensable, votesInZone, withMore, withSuccessors } from './voter-selection.js'
 
 export interface Plan {
@@ -11,7 +11,7 @@ export interface Plan {
 }
 
 /** A string is the reason why the rule waits. */
-type Rule = (ensemble: Roster) => Plan | string | undefined
+type Rule = (ensemble: EnsembleHealth) => Plan | string | undefined
 
 /** How long a lagging member is expected to catch up. Most members lag briefly after an election. */
 const EXPECTED_MS = 1000
@@ -19,11 +19,11 @@ const EXPECTED_MS = 1000
 export const rules: readonly Rule[] = [releaseVoters, releaseOthers, replace, grow, makeOdd, spread, clearStandbys]
 
 /** A leaving process exits soon, so any caught-up standby may replace it. Without one, the list shrinks. */
-function releaseVoters(ensemble: Roster): ReturnType<Rule> {
+function releaseVoters(ensemble: EnsembleHealth): ReturnType<Rule> {
   const leaving = ensemble.voters.filter(voter => voter.leaving)
   if (leaving.length === 0) return undefined
   const standbys = ensemble.ready.length >= leaving.length ? ensemble.ready : ensemble.standbys.filter(ensemble.isUp)
-  const isExpected = (member: Member) => !ensemble.seen(member).inStep && ensemble.seen(member).forMs < EXPECTED_MS
+  const isExpected = (member: Member) => !ensemble.seen(member).caughtUp && ensemble.seen(member).forMs < EXPECTED_MS
   if (standbys.length < leaving.length && ensemble.standbys.some(isExpected))
     return `${named('voter', leaving)} asked to leave, and a standby may be about to catch up`
   let voters: readonly Member[] = withSuccessors(ensemble, leaving, standbys)
@@ -39,14 +39,14 @@ function releaseVoters(ensemble: Roster): ReturnType<Rule> {
   return { voters: madeOdd(ensemble, voters), why: `${named('voter', released)} asked to leave` }
 }
 
-function releaseOthers({ voters, nonVoters }: Roster): ReturnType<Rule> {
+function releaseOthers({ voters, nonVoters }: EnsembleHealth): ReturnType<Rule> {
   const cleared = nonVoters.filter(member => member.leaving)
   return cleared.length === 0 ? undefined : { voters, cleared, why: `${named('member', cleared)} asked to leave` }
 }
 
-function replace(ensemble: Roster): ReturnType<Rule> {
+function replace(ensemble: EnsembleHealth): ReturnType<Rule> {
   const { voters, ready, options } = ensemble
-  const down = voters.filter(voter => !ensemble.seen(voter).inStep)
+  const down = voters.filter(voter => !ensemble.seen(voter).caughtUp)
   // A new leader waits, because its followers connect one after the other.
   if (down.length === 0 || ensemble.seen({ id: ensemble.leader }).forMs < EXPECTED_MS) return undefined
   const lost = down.filter(ensemble.isLost)
@@ -63,7 +63,7 @@ function replace(ensemble: Roster): ReturnType<Rule> {
   }
 }
 
-function grow(ensemble: Roster): ReturnType<Rule> {
+function grow(ensemble: EnsembleHealth): ReturnType<Rule> {
   const { voters, ready, options } = ensemble
   if (!ensemble.isPlain || voters.length === options.voters) return undefined
   const why = `${options.voters} voters are wanted, and the list has ${voters.length}`
@@ -78,7 +78,7 @@ function grow(ensemble: Roster): ReturnType<Rule> {
     : { voters: more, why }
 }
 
-function makeOdd(ensemble: Roster): ReturnType<Rule> {
+function makeOdd(ensemble: EnsembleHealth): ReturnType<Rule> {
   const voters = madeOdd(ensemble, ensemble.voters)
   // A member that has just arrived or left may change the choice. For a new leader, that is every member.
   if (voters === ensemble.voters || ![...ensemble.voters, ...ensemble.standbys].every(ensemble.isSteady))
@@ -86,7 +86,7 @@ function makeOdd(ensemble: Roster): ReturnType<Rule> {
   return { voters, why: `${ensemble.voters.length} voters survive no more failures than ${voters.length}` }
 }
 
-function spread(ensemble: Roster): ReturnType<Rule> {
+function spread(ensemble: EnsembleHealth): ReturnType<Rule> {
   const { voters, ready } = ensemble
   const crowded = mostDispensable(ensemble, voters)
   if (!ensemble.isPlain || crowded === undefined || !voters.every(ensemble.isUp)) return undefined
@@ -97,7 +97,7 @@ function spread(ensemble: Roster): ReturnType<Rule> {
   return { voters: withSuccessors(ensemble, [crowded], elsewhere), why: `${votes} of ${voters.length} voters ${where}` }
 }
 
-function clearStandbys({ voters, standbys, seen, options }: Roster): ReturnType<Rule> {
+function clearStandbys({ voters, standbys, seen, options }: EnsembleHealth): ReturnType<Rule> {
   const cleared = standbys.filter(standby => (seen(standby).awayMs ?? 0) >= options.replaceAfterMs)
   if (cleared.length === 0) return undefined
   return {

@@ -6,19 +6,19 @@
 import { quorumAmong } from '../../core/quorum/quorum.js'
 import type { PeerId } from '../../model/ids.js'
 import { type Member, votersOf } from '../../model/members/ensemble-config.js'
-import type { LoggedList } from '../../model/members/member-list.js'
+import type { DynamicConfig } from '../../model/members/member-list.js'
 import type { ResolvedAutopilot } from '../options/autopilot-options.js'
-import type { Sighting } from './member-health.js'
+import type { MemberHealth } from './member-health.js'
 
 export interface Situation {
-  readonly list: LoggedList
+  readonly list: DynamicConfig
   readonly leader: PeerId
   /** One for each member of the list. */
-  readonly health: ReadonlyMap<PeerId, Sighting>
+  readonly health: ReadonlyMap<PeerId, MemberHealth>
   readonly options: Omit<ResolvedAutopilot, 'leaveOnClose'>
 }
 
-export class Roster {
+export class EnsembleHealth {
   readonly options: Situation['options']
   readonly leader: PeerId
   readonly voters: readonly Member[]
@@ -39,15 +39,15 @@ export class Roster {
     this.#health = health
   }
 
-  readonly seen = ({ id }: Pick<Member, 'id'>): Sighting => this.#health.get(id)!
+  readonly seen = ({ id }: Pick<Member, 'id'>): MemberHealth => this.#health.get(id)!
 
-  readonly isUp = (member: Member): boolean => this.seen(member).inStep && !member.leaving
+  readonly isUp = (member: Member): boolean => this.seen(member).caughtUp && !member.leaving
 
   /** Whether it has been caught up, or lagging, for long enough to act on that. */
   readonly isSteady = (member: Pick<Member, 'id'>): boolean => this.seen(member).forMs >= this.options.promoteAfterMs
 
   readonly isLost = (member: Member): boolean =>
-    !this.seen(member).inStep && this.seen(member).forMs >= this.options.replaceAfterMs
+    !this.seen(member).caughtUp && this.seen(member).forMs >= this.options.replaceAfterMs
 
   /** The standbys that may get a vote. */
   get ready(): readonly Member[] {
@@ -56,7 +56,7 @@ export class Roster {
 
   /** Whether these voters could commit at this moment. */
   hasQuorum(voters: readonly Member[]): boolean {
-    return quorumAmong(voters).isQuorum(idsOf(voters.filter(voter => this.seen(voter).inStep)))
+    return quorumAmong(voters).isQuorum(idsOf(voters.filter(voter => this.seen(voter).caughtUp)))
   }
 
   /** How many more of these voters may fail in the worst case. −1 if those that are up are not a quorum. */

@@ -5,7 +5,7 @@
  * - The leader keeps its vote, so no choice causes an election.
  */
 import type { Member } from '../../model/members/ensemble-config.js'
-import { type Roster, without } from './voter-safety.js'
+import { type EnsembleHealth, without } from './voter-safety.js'
 
 export function votesInZone(voters: readonly Member[], { zone }: Member): number {
   return voters.filter(voter => voter.zone === zone).length
@@ -18,7 +18,11 @@ export function withMore(voters: readonly Member[], standbys: readonly Member[],
 }
 
 /** Replaces `departing` by standbys, while there are any. A successor inherits weight and group. */
-export function withSuccessors(ensemble: Roster, departing: readonly Member[], standbys: readonly Member[]): Member[] {
+export function withSuccessors(
+  ensemble: EnsembleHealth,
+  departing: readonly Member[],
+  standbys: readonly Member[],
+): Member[] {
   const voters = without(ensemble.voters, departing)
   for (const former of departing) {
     // A group usually represents a location, so prefer a successor in the same zone.
@@ -31,14 +35,14 @@ export function withSuccessors(ensemble: Roster, departing: readonly Member[], s
 }
 
 /** The voter to remove first: the one that has been down longest, or else one in the zone with the most votes. */
-export function mostDispensable(ensemble: Roster, voters: readonly Member[]): Member | undefined {
+export function mostDispensable(ensemble: EnsembleHealth, voters: readonly Member[]): Member | undefined {
   const others = voters.filter(({ id }) => id !== ensemble.leader).reverse()
   const down = others.filter(voter => !ensemble.isUp(voter))
   return least(down, voter => -ensemble.seen(voter).forMs) ?? least(others, voter => -votesInZone(voters, voter))
 }
 
 /** 3 voters survive as many failures as 4. Two voters are kept, so that each write is on two disks. */
-export function madeOdd(ensemble: Roster, voters: readonly Member[]): readonly Member[] {
+export function madeOdd(ensemble: EnsembleHealth, voters: readonly Member[]): readonly Member[] {
   if (!ensemble.isPlain || voters.length % 2 === 1 || voters.length < 4) return voters
   return without(voters, [mostDispensable(ensemble, voters)!])
 }

@@ -4,7 +4,7 @@
  * does not respond.
  */
 import type { LeaseLoss } from '../../client/session/client-internals.js'
-import { type Health, healthCodes, healthOf, obstacle } from '../../model/health-causes.js'
+import { blockingCause, type Health, healthCodes, healthOf } from '../../model/health-causes.js'
 import type { Clock } from '../../platform/clock.js'
 import type { RunningPeer } from '../running-peer.js'
 import type { StatusReport } from '../status/status-report.js'
@@ -43,7 +43,7 @@ export class MetricsReader {
     // Requesting the status from an unresponsive thread would block this thread.
     const ofStatus =
       ofPeer === undefined
-        ? statusReadings({ ...this.#peer.reported(), serving: false }, healthOf([obstacle('thread-silent', '')]))
+        ? statusReadings({ ...this.#peer.reported(), serving: false }, healthOf([blockingCause('thread-silent', '')]))
         : statusReadings(this.#peer.status(), this.#peer.health())
     const lost = Object.entries(this.#leasesLost).map(([reason, count]) =>
       value('vivarium_leases_lost_total', count, { reason }),

@@ -48,7 +48,7 @@ const certificateChecks: Checks<Certificates> = {
   crl: store,
 }
 
-export const tlsShapes: Checks<ClientTlsOptions> = {
+export const tlsChecks: Checks<ClientTlsOptions> = {
   ...certificateChecks,
   port: wholeNumber({ min: 0, max: 65_535 }),
   host: name,
@@ -61,7 +61,7 @@ export const tlsShapes: Checks<ClientTlsOptions> = {
   reloadMs: wholeNumber({ min: 0, max: 86_400_000 }),
 }
 
-export const saslShapes: Checks<ClientSaslOptions> = {
+export const saslChecks: Checks<ClientSaslOptions> = {
   users: must(
     value => isRecord(value) && entriesOf(value).flat().every(isName),
     '{ name: password }, none of them empty',
@@ -72,7 +72,7 @@ export const saslShapes: Checks<ClientSaslOptions> = {
 const NO_KEY = 'needs either key and cert, or pfx'
 
 export function resolveClientTls(given: unknown, errors: string[]): ResolvedClientTls | undefined {
-  const options = nestedOptions<ClientTlsOptions>('clientPort.tls', given, tlsShapes, errors)
+  const options = nestedOptions<ClientTlsOptions>('clientPort.tls', given, tlsChecks, errors)
   if (options === undefined) return undefined
   const tls: ResolvedClientTls = {
     portUnification: false,
@@ -109,7 +109,7 @@ function hasOneKey({ key, cert, pfx }: Certificates): boolean {
 }
 
 export function resolveClientSasl(given: unknown, errors: string[]): ResolvedClientSasl | undefined {
-  const options = nestedOptions<Partial<ClientSaslOptions>>('clientPort.sasl', given, saslShapes, errors)
+  const options = nestedOptions<Partial<ClientSaslOptions>>('clientPort.sasl', given, saslChecks, errors)
   if (options === undefined) return undefined
   const users = new Map(entriesOf(options.users ?? {}))
   if (users.size === 0) errors.push('clientPort.sasl.users must have at least one user')

@@ -84,7 +84,7 @@ export function resolveJoin(options: Given, errors: string[]): ResolvedJoin | un
   const seeds = typeof join === 'function' ? [] : [join ?? []].flat()
   if (transport === undefined) errors.push('transport is missing: join and bootstrap need one')
   else if (errors.length === 0) {
-    const error = complaintAboutSeeds(seeds, transport)
+    const error = validateSeeds(seeds, transport)
     if (error !== undefined) errors.push(`join: ${error}`)
   }
   const isListed = options.members !== undefined
@@ -98,7 +98,7 @@ export function resolveJoin(options: Given, errors: string[]): ResolvedJoin | un
   return { find, expect, zone, timeoutMs: joinTimeoutMs, signal, isListed }
 }
 
-export function complaintAboutSeeds(seeds: unknown, transport: Pick<Transport, 'understands'>): string | undefined {
+export function validateSeeds(seeds: unknown, transport: Pick<Transport, 'understands'>): string | undefined {
   if (!Array.isArray(seeds) || seeds.length > SEEDS_MAX) return `the seeds must be a list of at most ${SEEDS_MAX}`
   for (const seed of seeds) {
     if (typeof seed !== 'string' || seed.length > ADDRESS_LENGTH_MAX || /\p{Cc}/u.test(seed))

@@ -10,7 +10,7 @@ import { ZooKeeperError } from '../../model/errors.js'
 import { isPeerId, MAX_PEER_ID, type PeerId } from '../../model/ids.js'
 import { type EnsembleConfig, type Member, votersOf } from '../../model/members/ensemble-config.js'
 import { type MemberEntries, type MemberOptions, readEntries } from '../../model/members/member-entries.js'
-import { isPlain, listComplaints } from '../../model/members/member-rules.js'
+import { isPlain, memberListErrors } from '../../model/members/member-rules.js'
 import { isText } from '../../model/messages/request-check.js'
 import type { Random } from '../../model/random.js'
 import { ZERO } from '../../model/zxid.js'
@@ -121,7 +121,7 @@ export interface ResolvedPeerOptions extends Required<LogRetention>, HostNumbers
   readonly config: EnsembleConfig
   readonly protocol: ProtocolOptions
   /** The option `reconfigEnabled`. In `protocol` it is off for a standalone peer. */
-  readonly reconfigAsked: boolean
+  readonly reconfigRequested: boolean
   readonly clientPort: ResolvedClientPort | undefined
   readonly logger: Logger
   readonly metrics: boolean
@@ -253,11 +253,11 @@ export function resolvePeerOptions(options: PeerOptions): ResolvedPeerOptions {
     // A leader sends each follower the in-flight writes of all peers' clients.
     protocol: {
       ...protocol,
-      underWayBytesMax: host.linkQueueBytesMax / 8,
+      inFlightBytesMax: host.linkQueueBytesMax / 8,
       ownThread: options.thread === true,
       reconfigEnabled: protocol.reconfigEnabled && !isStandalone,
     },
-    reconfigAsked: protocol.reconfigEnabled,
+    reconfigRequested: protocol.reconfigEnabled,
     clientPort,
     logger: options.logger ?? silentLogger,
     metrics: options.metrics ?? true,
@@ -291,7 +291,7 @@ function resolveMembers(
       errors.push(`members.${id}: the address ${address} is given twice`)
   if (isPeerId(self) && !members.some(({ id }) => id === self)) errors.push(`members does not name this peer (${self})`)
   if (members.length === 0) return members
-  errors.push(...listComplaints(members))
+  errors.push(...memberListErrors(members))
   const voters = votersOf({ members }).size
   if (voters % 2 === 0 && members.every(isPlain))
     warnings.push(`${voters} voters tolerate no more failures than ${voters - 1}: use an odd number`)

@@ -6,7 +6,7 @@
  * - If the storage fails during a measurement, measuring stops along with the peer.
  * - Each cause is logged at most once a minute.
  */
-import { causeFields, type HealthCause, type HealthCode, remark } from '../../model/health-causes.js'
+import { causeFields, type HealthCause, type HealthCode, warningCause } from '../../model/health-causes.js'
 import { RateLimit } from '../../model/rate-limit.js'
 import type { Clock } from '../../platform/clock.js'
 import type { Logger } from '../../platform/logger.js'
@@ -107,7 +107,7 @@ export class CommitWatch {
     const count = (cause: Cause) => slow.filter(each => each.cause === cause).length
     const cause = (['pool', 'loop', 'disk'] as const).reduce((a, b) => (count(b) > count(a) ? b : a))
     const longest = Math.round(Math.max(...slow.map(({ totalMs }) => totalMs)))
-    return remark(codes[cause], `commits are slow (up to ${longest} ms): ${this.#remedy(cause)}`)
+    return warningCause(codes[cause], `commits are slow (up to ${longest} ms): ${this.#remedy(cause)}`)
   }
 
   /** The causes that were logged in the last minute. */
@@ -121,7 +121,7 @@ export class CommitWatch {
     const ms = Math.round(Math.min(this.#dependencies.clock.now() - this.#writingSince, awakeMs))
     if (ms < STUCK_MS) return undefined
     const cause = this.#awaitsPool ? 'pool' : 'disk'
-    return remark(codes[cause], `commits are slow (one has waited for ${ms} ms): ${this.#remedy(cause)}`)
+    return warningCause(codes[cause], `commits are slow (one has waited for ${ms} ms): ${this.#remedy(cause)}`)
   }
 
   #record(totalMs: number, poolWaitMs: number, busyMs: number): void {

@@ -162,7 +162,7 @@ function probePeers(
   for (const link of links) {
     if (link.peer === leader || link.protocolHighest < PROBES_SINCE_PROTOCOL) continue
     const silentMs = link.silentMs(now)
-    if (missesLeader && (link.owesAnswer || silentMs >= probeAfterMs)) link.ask(now)
+    if (missesLeader && (link.awaitsAnswer || silentMs >= probeAfterMs)) link.probe(now)
     else if (link.hasAnswered && silentMs < CHECK_MS && now - link.repeatedAt > ECHO_MS) link.repeatNotification(now)
   }
 }

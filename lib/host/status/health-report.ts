@@ -8,7 +8,14 @@
 import { describeWait } from '../../core/election/first-start.js'
 import { describeListChange } from '../../core/quorum/list-change.js'
 import { quorumOf } from '../../core/quorum/quorum.js'
-import { failure, type Health, type HealthCause, healthOf, obstacle, remark } from '../../model/health-causes.js'
+import {
+  blockingCause,
+  failure,
+  type Health,
+  type HealthCause,
+  healthOf,
+  warningCause,
+} from '../../model/health-causes.js'
 import type { PeerId } from '../../model/ids.js'
 import { votersOf } from '../../model/members/ensemble-config.js'
 import { displaced } from '../links/link-errors.js'
@@ -26,7 +33,7 @@ export function silentAfterMs({ protocol }: Pick<StatusSource['options'], 'proto
 
 export function reportHealth(host: StatusSource): Health {
   const status = reportStatus(host)
-  const blocking = blockingCause(status, host)
+  const blocking = whyNotServing(status, host)
   return healthOf([
     ...(blocking === undefined ? [] : [blocking]),
     ...voterWarnings(status, host),
@@ -36,14 +43,14 @@ export function reportHealth(host: StatusSource): Health {
 }
 
 /** Why the peer does not serve. The first cause that applies wins. */
-function blockingCause(status: StatusReport, host: StatusSource): HealthCause | undefined {
+function whyNotServing(status: StatusReport, host: StatusSource): HealthCause | undefined {
   const { options } = host
   const { state, error, serving, diverged, role, phase, firstStart, listChange } = status
   if (error !== undefined) return failure(error)
   if (state === 'repairing')
-    return obstacle('disk-damaged', `damaged, waiting for a leader to repair it: ${host.damage}`)
-  if (state !== 'running') return obstacle('not-running', `the peer is ${state}`)
-  const notServing = (code: HealthCause['code'], why: string) => obstacle(code, `not serving: ${why}`)
+    return blockingCause('disk-damaged', `damaged, waiting for a leader to repair it: ${host.damage}`)
+  if (state !== 'running') return blockingCause('not-running', `the peer is ${state}`)
+  const notServing = (code: HealthCause['code'], why: string) => blockingCause(code, `not serving: ${why}`)
   if (host.links.known.displaced) return notServing('duplicate-id', displaced(options.id).message)
   if (diverged)
     return notServing('diverged', `${role}, the replica differs from the ensemble's and waits for a snapshot`)
@@ -65,18 +72,21 @@ function* voterWarnings(status: StatusReport, host: StatusSource): Generator<Hea
   if (damagedVoters.length > 0) {
     const lost = isLostWithout(damagedVoters)
     const why = lost ? 'no quorum is left without them' : 'they do not vote until they are repaired'
-    yield remark('voter-damaged', `damaged voters: ${damagedVoters.join(', ')}; ${why}`)
+    yield warningCause('voter-damaged', `damaged voters: ${damagedVoters.join(', ')}; ${why}`)
   }
   const others = freshVoters.filter(id => id !== status.id)
   if (others.length > 0 && firstStart === undefined) {
     const lost = !serving && isLostWithout(freshVoters)
     const why = lost ? 'no quorum is left without them' : 'they do not count until they have synchronized with a leader'
-    yield remark('voter-empty', `voters without a history: ${others.join(', ')}; ${why}`)
+    yield warningCause('voter-empty', `voters without a history: ${others.join(', ')}; ${why}`)
   }
   if (reconfiguring)
-    yield remark('reconfiguring', 'a change of members is not complete: keep the former and the new voters running')
+    yield warningCause(
+      'reconfiguring',
+      'a change of members is not complete: keep the former and the new voters running',
+    )
   if (serving && !members.some(({ self }) => self))
-    yield remark('not-member', 'this peer is not a member: it follows without a vote')
+    yield warningCause('not-member', 'this peer is not a member: it follows without a vote')
 }
 
 function linkWarnings({ role, phase, leader, members }: StatusReport, host: StatusSource): HealthCause[] {
@@ -88,8 +98,8 @@ function linkWarnings({ role, phase, leader, members }: StatusReport, host: Stat
   const silentMs = (member: PeerId) =>
     Math.min(links.silenceOf(member)?.silentMs(options.clock.now()) ?? 0, monitors.stalls.awakeMs)
   const missesLeader = role === 'looking' || (leader !== undefined && silentMs(leader) >= pingTimeoutMs)
-  const patienceMs = (member: PeerId): number => {
-    if (missesLeader && links.silenceOf(member)?.owesAnswer) return pingTimeoutMs
+  const silenceLimitMs = (member: PeerId): number => {
+    if (missesLeader && links.silenceOf(member)?.awaitsAnswer) return pingTimeoutMs
     if (role === 'looking') {
       if (!members.some(({ id, role }) => id === member && role === 'participant')) return Number.POSITIVE_INFINITY
       // A voter replies to the first vote at once. It resends its own vote with a growing back-off.
@@ -97,10 +107,10 @@ function linkWarnings({ role, phase, leader, members }: StatusReport, host: Stat
     }
     // A learner that receives a snapshot may be silent for a long time.
     const sendsPings =
-      role === 'leading' ? learners.find(({ peer }) => peer === member)?.inStep !== false : member === leader
+      role === 'leading' ? learners.find(({ peer }) => peer === member)?.caughtUp !== false : member === leader
     return sendsPings && phase === 'broadcast' ? pingTimeoutMs : Number.POSITIVE_INFINITY
   }
-  return linkCauses({ members, patienceMs, silentMs, causeOf: member => links.causeOf(member) })
+  return linkCauses({ members, silenceLimitMs, silentMs, causeOf: member => links.causeOf(member) })
 }
 
 function* peerWarnings({ state }: StatusReport, host: StatusSource): Generator<HealthCause> {
@@ -109,7 +119,7 @@ function* peerWarnings({ state }: StatusReport, host: StatusSource): Generator<H
   if (space.low) {
     const [free, least] = [space.freeBytes ?? 0, space.freeBytesMin].map(mebibytes)
     const figures = `${free} MiB free, of at least ${least} (diskFreeBytesMin)`
-    yield remark('disk-full', `the disk is low, writes are refused: ${figures}`)
+    yield warningCause('disk-full', `the disk is low, writes are refused: ${figures}`)
   }
   if (state === 'running') {
     const slow = commits.cause ?? commits.stuck(stalls.awakeMs)
@@ -119,12 +129,13 @@ function* peerWarnings({ state }: StatusReport, host: StatusSource): Generator<H
     const { watches } = host.core.counts
     if (watchesWarnAbove > 0 && watches > watchesWarnAbove) {
       const figures = `${watches} at this peer, more than ${watchesWarnAbove} (watchesWarnAbove)`
-      yield remark('too-many-watches', `too many watches: ${figures}`)
+      yield warningCause('too-many-watches', `too many watches: ${figures}`)
     }
   }
   if (host.core.status.standsAside)
-    yield remark('slow-leader', 'this peer stepped down because its disk was slow; it avoids leading for a while')
-  if (host.loggerFailure !== undefined) yield remark('logger-failed', `the logger threw: ${String(host.loggerFailure)}`)
+    yield warningCause('slow-leader', 'this peer stepped down because its disk was slow; it avoids leading for a while')
+  if (host.loggerFailure !== undefined)
+    yield warningCause('logger-failed', `the logger threw: ${String(host.loggerFailure)}`)
 }
 
 function mebibytes(bytes: number): string {

@@ -24,7 +24,7 @@ const CHARACTERS_MAX = 8 * 1024 * 1024
 /** The total length of the paths in one answer. */
 const ANSWER_CHARACTERS_MAX = 256 * 1024
 
-export interface ListPorts {
+export interface ListDependencies {
   readonly core: Pick<SteppedCore, 'replica' | 'attached'>
   readonly member: number
   readonly nameOf: (identity: Identity) => string
@@ -32,7 +32,7 @@ export interface ListPorts {
   readonly shows: (path: string) => boolean
 }
 
-export function listSessions({ core, member, nameOf }: ListPorts, filter: string): Inspections['sessions'] {
+export function listSessions({ core, member, nameOf }: ListDependencies, filter: string): Inspections['sessions'] {
   const { sessions, tree } = core.replica
   const clients = new Map<SessionId, InspectedClient>()
   for (const { session, embedded, identities, watchCount } of core.attached?.() ?? []) {
@@ -52,12 +52,12 @@ export function listSessions({ core, member, nameOf }: ListPorts, filter: string
   return { rows: rows.sort(bySessionWeight).slice(0, ROWS_MAX), total: rows.length, partial: ids.size > ENTRIES_MAX }
 }
 
-export function listEphemerals(dependencies: ListPorts, filter: string): Inspections['ephemerals'] {
+export function listEphemerals(dependencies: ListDependencies, filter: string): Inspections['ephemerals'] {
   const { session, part } = readFilter(filter)
   return search(ephemeralsOf(dependencies, session), ({ path }) => path.includes(part) && dependencies.shows(path))
 }
 
-export function listWatches({ core, member, shows }: ListPorts, filter: string): Inspections['watches'] {
+export function listWatches({ core, member, shows }: ListDependencies, filter: string): Inspections['watches'] {
   const { session: only, part } = readFilter(filter)
   function* all() {
     for (const { session, watches } of core.attached?.() ?? [])
@@ -67,7 +67,7 @@ export function listWatches({ core, member, shows }: ListPorts, filter: string):
   return search(all(), ({ path }) => path.includes(part) && shows(path))
 }
 
-export function listWaitQueues(dependencies: ListPorts, filter: string): Inspections['lines'] {
+export function listWaitQueues(dependencies: ListDependencies, filter: string): Inspections['lines'] {
   const { session, part } = readFilter(filter)
   const seen = new Set<string>()
   const found = search(ephemeralsOf(dependencies, session), ({ path }) => {
@@ -84,7 +84,7 @@ function readFilter(filter: string): { readonly session: SessionId | undefined; 
   return { session: digits?.padStart(16, '0') as SessionId | undefined, part: digits === undefined ? filter : '' }
 }
 
-function* ephemeralsOf({ core }: ListPorts, only: SessionId | undefined): Iterable<OwnedPath> {
+function* ephemeralsOf({ core }: ListDependencies, only: SessionId | undefined): Iterable<OwnedPath> {
   const { ephemerals } = core.replica.tree
   for (const session of only === undefined ? ephemerals.owners() : [only])
     for (const path of ephemerals.of(session)) yield { path, session }

@@ -13,7 +13,7 @@ import { formatZxid } from '../../model/zxid.js'
 import type { Audit } from '../clients/audit.js'
 import { permitsAll } from '../clients/root-access.js'
 import { reportHealth } from './health-report.js'
-import { type ListPorts, listEphemerals, listSessions, listWaitQueues, listWatches } from './inspected-lists.js'
+import { type ListDependencies, listEphemerals, listSessions, listWaitQueues, listWatches } from './inspected-lists.js'
 import type { Inspected, Question } from './peer-inspection.js'
 import { reportStatus } from './status-report.js'
 import type { StatusSource } from './status-source.js'
@@ -32,7 +32,7 @@ export function inspect(
     return undefined
   }
   if (topic === 'member') return inspectMember(peer)
-  const dependencies: ListPorts = {
+  const dependencies: ListDependencies = {
     core: peer.core,
     member: peer.options.id,
     nameOf: identity => `${identity.scheme}:${access.userName(identity)}`,

@@ -4,7 +4,7 @@
  * - A member counts as silent only if messages are expected from it: as leader or follower, in an election, or probed.
  * - A frozen member looks the same as a network partition. Only a peer that hears from no member reports `cut-off`.
  */
-import { type HealthCause, type HealthCode, remark } from '../../model/health-causes.js'
+import { type HealthCause, type HealthCode, warningCause } from '../../model/health-causes.js'
 import type { PeerId } from '../../model/ids.js'
 
 interface LinkedMember {
@@ -21,20 +21,20 @@ export interface LinkFacts {
   /** For how long a linked member has sent nothing. */
   readonly silentMs: (member: PeerId) => number
   /** How long a healthy member may send nothing. Infinity if no messages are expected from it. */
-  readonly patienceMs: (member: PeerId) => number
+  readonly silenceLimitMs: (member: PeerId) => number
 }
 
-export function linkCauses({ members, causeOf, silentMs, patienceMs }: LinkFacts): HealthCause[] {
+export function linkCauses({ members, causeOf, silentMs, silenceLimitMs }: LinkFacts): HealthCause[] {
   const others = members.filter(({ self }) => !self)
   const causes = others.flatMap(({ id, connected, trouble }) => {
     if (!connected)
-      return remark(causeOf(id), `no link with peer ${id}${trouble === undefined ? '' : `: ${trouble}`}`, id)
+      return warningCause(causeOf(id), `no link with peer ${id}${trouble === undefined ? '' : `: ${trouble}`}`, id)
     const ms = silentMs(id)
-    if (ms < patienceMs(id)) return []
+    if (ms < silenceLimitMs(id)) return []
     const what = `peer ${id} has been silent for ${Math.round(ms / 1000)} s`
-    return remark('member-silent', `${what}: it is frozen or blocked, or the network loses its messages`, id)
+    return warningCause('member-silent', `${what}: it is frozen or blocked, or the network loses its messages`, id)
   })
   const silent = causes.filter(({ code }) => code === 'member-silent')
   if (others.length < 2 || silent.length < others.length) return causes
-  return [remark('cut-off', 'this peer is cut off: no other member answers'), ...causes]
+  return [warningCause('cut-off', 'this peer is cut off: no other member answers'), ...causes]
 }

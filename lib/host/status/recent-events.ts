@@ -5,7 +5,7 @@
  * - It has no timer. It compares the wall clock with the monotonic clock when `causes` is read.
  * - It keeps only the latest event of each kind.
  */
-import { type HealthCause, remark } from '../../model/health-causes.js'
+import { type HealthCause, warningCause } from '../../model/health-causes.js'
 import type { Clock } from '../../platform/clock.js'
 
 /** How long a clock step or a refused client is reported. */
@@ -36,19 +36,19 @@ export class Symptoms {
   /** @param limit the option of the client port that the connection would have exceeded */
   clientRefused(limit: string, address: string): void {
     const message = `too many clients: the client port has refused a connection from ${address} (${limit})`
-    this.#record(remark('too-many-clients', message), SHOWN_MS)
+    this.#record(warningCause('too-many-clients', message), SHOWN_MS)
   }
 
   /** The repair is quick, but the operator should still check the disk. */
   dataDamaged(reason: string): void {
     this.#record(
-      remark('disk-damaged', `the data was damaged at startup, and has been repaired: ${reason}`),
+      warningCause('disk-damaged', `the data was damaged at startup, and has been repaired: ${reason}`),
       DAMAGE_SHOWN_MS,
     )
   }
 
   historyLost(reason: string): void {
-    this.#record(remark('disk-damaged', `the log before the checkpoint was damaged: ${reason}`), DAMAGE_SHOWN_MS)
+    this.#record(warningCause('disk-damaged', `the log before the checkpoint was damaged: ${reason}`), DAMAGE_SHOWN_MS)
   }
 
   get causes(): HealthCause[] {
@@ -67,7 +67,7 @@ export class Symptoms {
     if (Math.abs(stepMs) < STEP_MS_MIN + (at - before.at) * SLEW_MAX) return
     const step = `${stepMs > 0 ? 'forward' : 'back'} by ${Math.round(Math.abs(stepMs) / 1000)} s`
     const message = `the clock of this machine was set ${step}. Sessions, locks and elections do not depend on it`
-    this.#record(remark('clock-set', message), SHOWN_MS)
+    this.#record(warningCause('clock-set', message), SHOWN_MS)
   }
 
   #record(cause: HealthCause, shownMs: number): void {

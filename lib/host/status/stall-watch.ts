@@ -8,7 +8,7 @@
 import type { Input } from '../../core/input.js'
 import { stallMsMin } from '../../core/pipeline/confirmation.js'
 import type { ProtocolOptions } from '../../core/protocol-options.js'
-import { causeFields, type HealthCause, remark } from '../../model/health-causes.js'
+import { causeFields, type HealthCause, warningCause } from '../../model/health-causes.js'
 import type { Clock } from '../../platform/clock.js'
 import type { Logger } from '../../platform/logger.js'
 import type { PoolProbe } from '../../platform/pool-probe.js'
@@ -102,7 +102,7 @@ export class StallWatch {
     const recent = this.#recentAt(this.#dependencies.clock.now())
     return stallCodes.flatMap(code => {
       const ms = longestOf(recent.filter(each => each.code === code))
-      return ms === 0 ? [] : remark(code, this.#advice(code, ms))
+      return ms === 0 ? [] : warningCause(code, this.#advice(code, ms))
     })
   }
 

@@ -3,7 +3,7 @@ import type { FirstStartWait, ListChangeWait, PeerStatus } from '../../core/peer
 import type { ZooKeeperError } from '../../model/errors.js'
 import type { PeerId } from '../../model/ids.js'
 import type { MemberRole } from '../../model/members/ensemble-config.js'
-import { type MemberList, shownList } from '../../model/members/member-entries.js'
+import { type MemberList, toMemberList } from '../../model/members/member-entries.js'
 import { sameZxid, zxidToBigint } from '../../model/zxid.js'
 import type { LifecycleState } from '../lifecycle.js'
 import type { AutopilotReport } from './autopilot-report.js'
@@ -98,7 +98,7 @@ export function reportStatus(peer: StatusSource): StatusReport {
     firstStart: alive ? firstStartWait : undefined,
     listChange: alive ? listChangeWait : undefined,
     members: reportMembers(peer),
-    memberList: shownList(appliedList),
+    memberList: toMemberList(appliedList),
     reconfiguring: appliedList.former !== undefined || !sameZxid(list.version, appliedList.version),
     upgrade: reportUpgrade(options.id, core.status, peer.links.state),
     storageLow: alive && monitors.space.low,
@@ -114,6 +114,6 @@ function reportMembers({ options, core, links: { state } }: StatusSource): Membe
   return core.status.appliedList.members.map(({ id, address, role }) => {
     const self = id === options.id
     const link = links.get(id)
-    return { id, address, role, self, connected: self || link?.connected === true, trouble: link?.trouble }
+    return { id, address, role, self, connected: self || link?.connected === true, trouble: link?.lastError }
   })
 }

@@ -1,7 +1,7 @@
 /** The progress of a rolling upgrade, as this peer sees it (docs/upgrades.md). The leader applies the same rule. */
 import type { PeerStatus } from '../../core/peer-status.js'
 import type { PeerId } from '../../model/ids.js'
-import { LOGGED_LISTS_SINCE, PROTOCOL_HIGHEST } from '../../model/messages/peer-protocol.js'
+import { DYNAMIC_CONFIG_SINCE, PROTOCOL_HIGHEST } from '../../model/messages/peer-protocol.js'
 import { sameZxid, ZERO } from '../../model/zxid.js'
 import type { Links } from '../links/links.js'
 
@@ -23,7 +23,7 @@ export function reportUpgrade(self: PeerId, { appliedList }: PeerStatus, links: 
   const confirmed = !sameZxid(appliedList.version, ZERO)
   const heldBackBy = (confirmed ? [] : appliedList.members).flatMap(({ id }) => {
     const { connected = false, protocolHighest: protocol } = links.find(({ peer }) => peer === id) ?? {}
-    const isReady = id === self || (connected && protocol! >= LOGGED_LISTS_SINCE)
+    const isReady = id === self || (connected && protocol! >= DYNAMIC_CONFIG_SINCE)
     return isReady ? [] : [{ id, protocol, connected }]
   })
   return { protocol: PROTOCOL_HIGHEST, confirmed, heldBackBy }

@@ -17,7 +17,7 @@ export async function servePeer(
 ): Promise<void> {
   new ChannelServer(mailbox, peer.host, options)
   mailbox.on({ certificates: ({ id, changes }) => answerCall(mailbox, id, () => peer.replaceCertificates(changes)) })
-  mailbox.on({ leave: ({ id, timeoutMs }) => answerCall(mailbox, id, () => peer.sayGoodbye(timeoutMs)) })
+  mailbox.on({ leave: ({ id, timeoutMs }) => answerCall(mailbox, id, () => peer.leaveGracefully(timeoutMs)) })
   const runtime = new RuntimeMeter(options.clock, 'peer')
   const readings = async () => [...(await peer.readings()), ...runtime.read()]
   mailbox.on({ readings: ({ id }) => answerCall(mailbox, id, readings) })

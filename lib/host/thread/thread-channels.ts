@@ -5,7 +5,7 @@
 import type { Channel } from '../../client/channel/channel.js'
 import { SharedMirrors } from '../../client/channel/shared-mirrors.js'
 import { StopListeners } from '../../client/channel/stop-listeners.js'
-import { UpdateTurns } from '../../client/channel/update-locks.js'
+import { UpdateLocks } from '../../client/channel/update-locks.js'
 import type { ChannelHistory } from '../../client/channel/znode-history.js'
 import { isIdentities } from '../../model/messages/request-check.js'
 import type { ClientClock } from '../../platform/clock.js'
@@ -27,7 +27,7 @@ export class ThreadChannels {
   readonly #options: ThreadChannelOptions
   readonly #attachments: ThreadAttachments
   readonly #feeds: ThreadFeeds
-  readonly #updateTurns = new UpdateTurns()
+  readonly #updateLocks = new UpdateLocks()
   readonly #mirrors = new SharedMirrors()
   readonly #stopListeners = new StopListeners()
 
@@ -48,7 +48,7 @@ export class ThreadChannels {
       dataBytesMax: protocol.dataBytesMax,
       clock,
       warn: (message, fields) => logger.warn(message, fields),
-      updateTurns: this.#updateTurns,
+      updateLocks: this.#updateLocks,
       mirrors: this.#mirrors,
       attach: (options, receiver) => this.#attachments.attach(identities, options, receiver),
       onStopped: this.#stopListeners.add,

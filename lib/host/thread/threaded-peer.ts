@@ -8,7 +8,7 @@
 
 import type { Channel } from '../../client/channel/channel.js'
 import type { ZooKeeperError } from '../../model/errors.js'
-import { causeFields, failure, type Health, healthOf, obstacle, remark } from '../../model/health-causes.js'
+import { blockingCause, causeFields, failure, type Health, healthOf, warningCause } from '../../model/health-causes.js'
 import type { ReplicaView } from '../clients/replica-view.js'
 import { refusalOf } from '../lifecycle.js'
 import type { Reading } from '../metrics/readings.js'
@@ -110,7 +110,7 @@ export class ThreadedPeer implements RunningPeer {
     const { causes } = this.#health()
     const thrown = this.#options.loggerFailure()
     return healthOf(
-      thrown === undefined ? causes : [...causes, remark('logger-failed', `the logger threw: ${String(thrown)}`)],
+      thrown === undefined ? causes : [...causes, warningCause('logger-failed', `the logger threw: ${String(thrown)}`)],
     )
   }
 
@@ -132,7 +132,7 @@ export class ThreadedPeer implements RunningPeer {
     return () => this.#listeners.delete(listener)
   }
 
-  sayGoodbye(timeoutMs: number): Promise<void> {
+  leaveGracefully(timeoutMs: number): Promise<void> {
     return this.#channels.calls.make({ kind: 'leave', timeoutMs })
   }
 
@@ -150,11 +150,11 @@ export class ThreadedPeer implements RunningPeer {
   #health(): Health {
     const { state, error } = this.#withClosing(this.#published)
     if (error !== undefined) return healthOf([failure(error)])
-    if (this.#closing !== undefined) return healthOf([obstacle('not-running', `the peer is ${state}`)])
+    if (this.#closing !== undefined) return healthOf([blockingCause('not-running', `the peer is ${state}`)])
     try {
       return this.#thread.ask('health')
     } catch (error) {
-      return healthOf([obstacle('thread-silent', `not serving: ${(error as Error).message}`)])
+      return healthOf([blockingCause('thread-silent', `not serving: ${(error as Error).message}`)])
     }
   }
 

@@ -6,7 +6,7 @@
 import { type RefusalCode, type ReplyCode, zookeeperCodes } from '../errors.js'
 import { isPeerId, type PeerId, type SessionId, sessionIdFromWords } from '../ids.js'
 import { invariant } from '../invariant.js'
-import type { Electorate, Voter } from '../members/ensemble-config.js'
+import type { Voter, VoterSet } from '../members/ensemble-config.js'
 import { type Acl, type AclEntry, type Identities, type Identity, OPEN_ACL_UNSAFE } from '../tree/acl.js'
 import type { Digest, StateDigest } from '../tree/digest.js'
 import type { Owner } from '../tree/owner.js'
@@ -184,7 +184,7 @@ export function readPeerId(reader: CborReader): PeerId {
 /**
  * An array of voter sets. Each is an array with three items per voter: id, weight, and the group plus one (0 for none).
  */
-export function writeVoterSets(writer: CborWriter, voterSets: readonly Electorate[]): void {
+export function writeVoterSets(writer: CborWriter, voterSets: readonly VoterSet[]): void {
   writer.array(voterSets.length)
   for (const voters of voterSets) {
     writer.array(3 * voters.length)
@@ -196,7 +196,7 @@ export function writeVoterSets(writer: CborWriter, voterSets: readonly Electorat
   }
 }
 
-export function readVoterSets(reader: CborReader): Electorate[] {
+export function readVoterSets(reader: CborReader): VoterSet[] {
   return Array.from({ length: reader.array() }, () => readGroups(reader, 3, readVoter))
 }
 

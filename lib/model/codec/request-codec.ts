@@ -4,7 +4,7 @@
  */
 
 import { isMemberChange, parseExactlyAs } from '../members/member-list.js'
-import type { CreateRequest, ForwardableRequest, MultiStep, ReadMark } from '../messages/request.js'
+import type { CreateRequest, ForwardableRequest, MultiStep, ObservedState } from '../messages/request.js'
 import { isTraceable, traceOf } from '../messages/request.js'
 import { isTraceContext } from '../messages/trace-context.js'
 import { createModeFlag, createModeFromFlag, type Lifetime } from '../tree/create-mode.js'
@@ -26,7 +26,7 @@ import {
 import { type Shapes, UnionCodec } from './union-codec.js'
 
 /** The index is the wire value. */
-const readParts: readonly ReadMark['of'][] = ['absence', 'data', 'children']
+const readParts: readonly ObservedState['of'][] = ['absence', 'data', 'children']
 
 const stepShapes: Shapes<MultiStep> = {
   create: {

@@ -7,7 +7,7 @@
 
 import { crcBytes } from '../crc32.js'
 import { type Acl, OPEN_ACL_UNSAFE, READ_ACL_UNSAFE } from '../tree/acl.js'
-import { isMark } from '../tree/owner.js'
+import { isSentinel } from '../tree/owner.js'
 import type { SessionRecord } from '../tree/session-record.js'
 import type { StoredZnode, Znode } from '../tree/znode.js'
 import { DATA_AS_STRING_MAX, keepData, type ZnodeData } from '../tree/znode-data.js'
@@ -92,7 +92,7 @@ function sameAcl(a: Acl, b: Acl): boolean {
 
 export function encodeZnode(znode: Znode): Uint8Array {
   writer.begin()
-  writer.fixed8(isMark(znode.owner) ? ZNODE_VERSION : FIRST_ZNODE_VERSION)
+  writer.fixed8(isSentinel(znode.owner) ? ZNODE_VERSION : FIRST_ZNODE_VERSION)
   writer.array(ZNODE_ITEMS)
   const { data } = znode
   if (data === null) writer.null()
@@ -169,7 +169,7 @@ export function readZnode(
   const cversion = reader.int()
   const aversion = reader.int()
   const owner = readOwner(reader)
-  if (frame[start] !== (isMark(owner) ? ZNODE_VERSION : FIRST_ZNODE_VERSION))
+  if (frame[start] !== (isSentinel(owner) ? ZNODE_VERSION : FIRST_ZNODE_VERSION))
     reader.fail('znode version does not match its owner')
   const acl = shared.read(reader, contentEnd)
   return { data, acl, czxid, mzxid, pzxid, ctime, mtime, version, cversion, aversion, owner, content }

@@ -3,7 +3,7 @@
  * Data in a decoded txn is a copy of exactly its size, because it stays in the tree.
  */
 
-import { isLoggedList, parseExactlyAs } from '../members/member-list.js'
+import { isDynamicConfig, parseExactlyAs } from '../members/member-list.js'
 import type { StepTxn, Txn } from '../messages/txn.js'
 import type { Zxid } from '../zxid.js'
 import { asBuffer, CborReader } from './cbor-reader.js'
@@ -149,7 +149,7 @@ const txns = new UnionCodec<Txn>({
     },
     read: reader => ({
       kind: 'reconfig',
-      list: parseExactlyAs(isLoggedList, reader.text()) ?? reader.fail('invalid member list'),
+      list: parseExactlyAs(isDynamicConfig, reader.text()) ?? reader.fail('invalid member list'),
       replaces: readZxid(reader),
       follows: readZxid(reader),
     }),

@@ -8,7 +8,7 @@
 import type { Member } from './ensemble-config.js'
 import { hostAndPortOf, isWildcard } from './member-lines.js'
 import { isMember, type MemberChange } from './member-list.js'
-import { entryComplaints, isPlain, listComplaints } from './member-rules.js'
+import { isPlain, memberErrors, memberListErrors } from './member-rules.js'
 
 const keptFields: Readonly<Record<NonNullable<MemberChange['source']>, readonly string[]>> = {
   options: ['incarnation', 'leaving'],
@@ -28,7 +28,7 @@ export function changedMembers(present: readonly Member[], change: MemberChange)
   return [...next.values()].sort((a, b) => a.id - b.id)
 }
 
-export function changeComplaints(present: readonly Member[], change: MemberChange): string[] {
+export function memberChangeErrors(present: readonly Member[], change: MemberChange): string[] {
   const { join = [], members, source } = change
   const next = changedMembers(present, change)
   const addresses = next.flatMap(member => addressesOf(member).map(address => [address, member.id] as const))
@@ -36,7 +36,7 @@ export function changeComplaints(present: readonly Member[], change: MemberChang
   if (new Set(entries.map(({ id }) => id)).size < entries.length) return ['an id is given twice']
   const errors = entries.flatMap(entry => {
     const before = present.find(({ id }) => id === entry.id)
-    const found = [...entryComplaints(entry), ...(source === undefined ? [] : conflicts(entry, before, addresses))]
+    const found = [...memberErrors(entry), ...(source === undefined ? [] : conflicts(entry, before, addresses))]
     if (source === 'text') found.push(...serverLineErrors(entry, before, members === undefined))
     return found.map(error => `member ${entry.id}: ${error}`)
   })
@@ -44,7 +44,7 @@ export function changeComplaints(present: readonly Member[], change: MemberChang
     errors.push('a list with groups or weights changes only as a whole')
   // The kept fields can push an entry over the size limit of a txn.
   if (!next.every(isMember)) errors.push('an entry is too long')
-  return [...errors, ...listComplaints(next)]
+  return [...errors, ...memberListErrors(next)]
 }
 
 function conflicts(

@@ -44,20 +44,20 @@ export interface EnsembleConfig {
 export type Voter = Pick<Member, 'id' | 'weight' | 'group'>
 
 /** The voters of one member list, in ascending order of id. Quorums are counted among them. */
-export type Electorate = readonly Voter[]
+export type VoterSet = readonly Voter[]
 
 export function votersOf(config: Pick<EnsembleConfig, 'members'>): ReadonlySet<PeerId> {
-  return new Set(electorateOf(config).map(({ id }) => id))
+  return new Set(voterSetOf(config).map(({ id }) => id))
 }
 
-export function electorateOf({ members }: Pick<EnsembleConfig, 'members'>): Electorate {
+export function voterSetOf({ members }: Pick<EnsembleConfig, 'members'>): VoterSet {
   return members
     .filter(({ role, weight = 1 }) => role === 'participant' && weight > 0)
     .map(({ id, weight = 1, group }) => ({ id, weight, ...(group === undefined ? {} : { group }) }))
 }
 
 /** True when both sets have the same voters with the same weights and groups. */
-export function sameElectorate(one: Electorate, other: Electorate): boolean {
+export function sameVoterSet(one: VoterSet, other: VoterSet): boolean {
   const isSame = (voter: Voter, index: number) => {
     const { id, weight = 1, group } = other[index]!
     return voter.id === id && (voter.weight ?? 1) === weight && voter.group === group

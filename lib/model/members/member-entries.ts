@@ -3,7 +3,7 @@
 import { isPeerId, MAX_PEER_ID } from '../ids.js'
 import { zxidToBigint } from '../zxid.js'
 import type { EnsembleConfig, Member, MemberRole } from './ensemble-config.js'
-import { entryComplaints } from './member-rules.js'
+import { memberErrors } from './member-rules.js'
 
 export interface MemberOptions {
   /**
@@ -67,18 +67,18 @@ export function readEntries(given: MemberEntries, option: string, errors: string
     const fields = typeof value === 'object' && value !== null && !Array.isArray(value) ? value : { address: value }
     const member = { id, role: 'participant', ...optionsIn(fields) } as Member
     const unknown = Object.keys(fields).filter(name => !names.has(name))
-    const wrong = entryComplaints(member)
+    const wrong = memberErrors(member)
     const hasId = isPeerId(id) && String(id) === key
     if (!hasId) wrong.unshift(`the id must be a whole number from 1 to ${MAX_PEER_ID}`)
     if (unknown.length > 0) wrong.push(`${unknown.join(', ')} is not an option`)
     errors.push(...wrong.map(error => `${option}.${key}: ${error}`))
     const { address, role } = member
-    return hasId && entryComplaints({ id, address, role }).length === 0 ? [member] : []
+    return hasId && memberErrors({ id, address, role }).length === 0 ? [member] : []
   })
 }
 
 /** A copy without the fields that only the ensemble sets. */
-export function shownList({ version, members }: EnsembleConfig): MemberList {
+export function toMemberList({ version, members }: EnsembleConfig): MemberList {
   const entries = members.map(member => [member.id, optionsIn(member)])
   return { version: zxidToBigint(version), members: Object.fromEntries(entries) }
 }

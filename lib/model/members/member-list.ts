@@ -11,7 +11,7 @@ import type { EnsembleConfig, Member } from './ensemble-config.js'
 /** Only a reconfig writes this znode. */
 export const MEMBERS_PATH = '/zookeeper/vivarium-members'
 
-export interface LoggedList extends EnsembleConfig {
+export interface DynamicConfig extends EnsembleConfig {
   /** The previous list, during a joint configuration. Every decision then needs a quorum of both lists. */
   readonly former?: readonly Member[]
   /** New member ids are assigned after this one. It only moves forward, and wraps from 254 to 1. */
@@ -38,15 +38,15 @@ export interface MemberChange {
 const MEMBER_CHARACTERS_MAX = 2048
 
 /** Negative if `one` is earlier in the log. A joint configuration and the list that ends it share one version. */
-export function compareLists(one: LoggedList, other: LoggedList): number {
+export function compareLists(one: DynamicConfig, other: DynamicConfig): number {
   return compareZxid(one.version, other.version) || Number(!one.former) - Number(!other.former)
 }
 
-export function bytesOfList(list: LoggedList): Uint8Array {
+export function bytesOfList(list: DynamicConfig): Uint8Array {
   return new TextEncoder().encode(JSON.stringify(list))
 }
 
-/** Undefined unless the text is JSON of that shape. @example parseAs(isLoggedList, text) */
+/** Undefined unless the text is JSON of that shape. @example parseAs(isDynamicConfig, text) */
 export function parseAs<T>(fits: (value: unknown) => value is T, text: string): T | undefined {
   try {
     const value: unknown = JSON.parse(text)
@@ -62,7 +62,7 @@ export function parseExactlyAs<T>(fits: (value: unknown) => value is T, text: st
   return JSON.stringify(value) === text ? value : undefined
 }
 
-export function isLoggedList(value: unknown): value is LoggedList {
+export function isDynamicConfig(value: unknown): value is DynamicConfig {
   const optional = { former: isMembers, lastId: isPeerId, founding: isText }
   return hasShape(value, { version: isZxid, members: isMembers }, optional)
 }

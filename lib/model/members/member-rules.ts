@@ -34,7 +34,7 @@ export function isHostAndPort(value: unknown): boolean {
 }
 
 /** The fields of `member` may have any type. */
-export function entryComplaints(member: Member): string[] {
+export function memberErrors(member: Member): string[] {
   const { address, role, weight, group } = member
   const errors: string[] = []
   if (!isLine(address, 1024)) errors.push("the address must be a string such as 'tcp://10.0.0.1:2888'")
@@ -47,7 +47,7 @@ export function entryComplaints(member: Member): string[] {
 }
 
 /** 1 to 7 members vote. All participants have a group, or none has. */
-export function listComplaints(members: readonly Member[]): string[] {
+export function memberListErrors(members: readonly Member[]): string[] {
   const errors: string[] = []
   const participants = members.filter(({ role }) => role === 'participant')
   const without = participants.filter(({ group }) => group === undefined)

@@ -14,7 +14,7 @@ import type { EnsembleConfig, Member } from './ensemble-config.js'
 export interface ServerLines {
   /** The lines whose key begins with `prefix` and a dot, by the rest of that key. */
   of(prefix: string): Iterable<readonly [key: string, value: string]>
-  readonly complaints: string[]
+  readonly errors: string[]
   readonly warnings: string[]
 }
 
@@ -35,11 +35,10 @@ export function readMembers(lines: ServerLines, idOf: IdOf = peerOf): Member[] {
   for (const [key, value] of lines.of('server')) {
     const [id, server] = [idOf(key), parseServer(value)]
     if (id === undefined || server === undefined) {
-      lines.complaints.push(`server.${key}=${value} is no ${SERVER_FORM}`)
+      lines.errors.push(`server.${key}=${value} is no ${SERVER_FORM}`)
       continue
     }
-    if (members.has(id))
-      lines.complaints.push(`server.${key}: there is a peer ${id} already (server.0 is ${MAX_PEER_ID})`)
+    if (members.has(id)) lines.errors.push(`server.${key}: there is a peer ${id} already (server.0 is ${MAX_PEER_ID})`)
     if (Number(key) !== id) lines.warnings.push(`server.${key}: it is peer ${id} here`)
     members.set(id, { id, ...server })
   }
@@ -74,7 +73,7 @@ export function linesIn(text: string): ServerLines & { readonly values: Readonly
     [...values]
       .filter(([key]) => key.startsWith(`${prefix}.`))
       .map(([key, value]) => [key.slice(prefix.length + 1), value] as const)
-  return { values, of, complaints: [], warnings: [] }
+  return { values, of, errors: [], warnings: [] }
 }
 
 /**
@@ -95,7 +94,7 @@ function withShares(members: ReadonlyMap<PeerId, Member>, lines: ServerLines, id
   if (groups.size === 0 && weights.size === 0) return [...members.values()]
   for (const id of new Set([...groups.keys(), ...weights.keys()])) {
     const role = members.get(id)?.role
-    if (role === undefined) lines.complaints.push(`server ${id} has a group or a weight, but there is no server.${id}`)
+    if (role === undefined) lines.errors.push(`server ${id} has a group or a weight, but there is no server.${id}`)
     if (role === 'observer')
       lines.warnings.push(`weight.${id}, or group: server ${id} is an observer, and does not count`)
   }
@@ -103,7 +102,7 @@ function withShares(members: ReadonlyMap<PeerId, Member>, lines: ServerLines, id
     if (member.role === 'observer') return member
     const group = groups.get(member.id)
     if (group !== undefined) return { ...member, group, weight: weights.get(member.id) ?? 1 }
-    lines.complaints.push(`server ${member.id} is not in a group`)
+    lines.errors.push(`server ${member.id} is not in a group`)
     return member
   })
 }
@@ -113,11 +112,11 @@ function readGroups(lines: ServerLines, idOf: IdOf): ReadonlyMap<PeerId, number>
   for (const [key, value] of lines.of('group')) {
     const [group, ids] = [whole(key), value.split(':').map(idOf)]
     if (group === undefined || ids.includes(undefined)) {
-      lines.complaints.push(`group.${key}=${value} is no list of servers such as 1:2:3`)
+      lines.errors.push(`group.${key}=${value} is no list of servers such as 1:2:3`)
       continue
     }
     for (const id of ids as PeerId[]) {
-      if (groups.has(id)) lines.complaints.push(`server ${id} is in multiple groups`)
+      if (groups.has(id)) lines.errors.push(`server ${id} is in multiple groups`)
       groups.set(id, group)
     }
   }
@@ -128,8 +127,7 @@ function readWeights(lines: ServerLines, idOf: IdOf): ReadonlyMap<PeerId, number
   const weights = new Map<PeerId, number>()
   for (const [key, value] of lines.of('weight')) {
     const [id, weight] = [idOf(key), whole(value)]
-    if (id === undefined || weight === undefined)
-      lines.complaints.push(`weight.${key}=${value} is no weight of a server`)
+    if (id === undefined || weight === undefined) lines.errors.push(`weight.${key}=${value} is no weight of a server`)
     else weights.set(id, weight)
   }
   return weights

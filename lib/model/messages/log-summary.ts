@@ -1,5 +1,5 @@
 /** A summary of a log. Counters have no gaps within an epoch (Z5), so sync needs only each epoch's first and last. */
-import type { Electorate } from '../members/ensemble-config.js'
+import type { VoterSet } from '../members/ensemble-config.js'
 import type { Zxid } from '../zxid.js'
 
 export interface EpochRange {
@@ -31,12 +31,12 @@ export interface Epochs {
    * Absent on an empty disk, and in stores that earlier releases wrote.
    * With `current` 0 it records a bootstrap and holds the initial voters (core/election/bootstrap.ts).
    */
-  readonly electorates?: readonly Electorate[]
+  readonly electorates?: readonly VoterSet[]
 }
 
 /** The voter sets before the current one, as this peer knows them at `epoch` (core/quorum/list-change.ts). */
-export interface FormerLists {
+export interface FormerVoterSets {
   readonly epoch: number
   /** Empty if the current list is in effect. */
-  readonly electorates: readonly Electorate[]
+  readonly electorates: readonly VoterSet[]
 }

@@ -6,11 +6,11 @@
 
 import type { RefusalCode } from '../errors.js'
 import type { PeerId, SessionId } from '../ids.js'
-import type { Electorate, MemberRole } from '../members/ensemble-config.js'
+import type { MemberRole, VoterSet } from '../members/ensemble-config.js'
 import type { Identities } from '../tree/acl.js'
-import type { StateDigest, StateMark } from '../tree/digest.js'
+import type { StateChecksum, StateDigest } from '../tree/digest.js'
 import type { Zxid } from '../zxid.js'
-import type { FormerLists } from './log-summary.js'
+import type { FormerVoterSets } from './log-summary.js'
 import type { Proposal } from './proposal.js'
 import type { ForwardableRequest } from './request.js'
 
@@ -36,9 +36,9 @@ export interface Notification {
   /** The epoch that a blank voter has accepted, if above its current one. An initial voter accepts it too. */
   readonly promised?: number
   /** The earlier voter sets that the sender knows at its current epoch. Empty disks and earlier releases omit it. */
-  readonly lists?: FormerLists
+  readonly lists?: FormerVoterSets
   /** Replaces `lists` under a dynamic configuration: see `Vote`. A leader sends the voter sets now in force. */
-  readonly electorates?: readonly Electorate[]
+  readonly electorates?: readonly VoterSet[]
 }
 
 /** learner → leader: I follow (or observe) you. ZooKeeper's FOLLOWERINFO / OBSERVERINFO. */
@@ -110,7 +110,7 @@ export interface NewLeader {
   readonly epoch: number
   readonly zxid: Zxid
   /** Earlier voter sets whose quorums this epoch still needs. Omitted when the current list is in effect. */
-  readonly former?: readonly Electorate[]
+  readonly former?: readonly VoterSet[]
 }
 /** learner → leader: your log and your epoch are on my disk. ACK of NEWLEADER. */
 export interface AckNewLeader {
@@ -145,7 +145,7 @@ export interface Pong {
   /** Sessions whose clients were active since the last pong. */
   readonly touched: readonly SessionId[]
   /** This learner's latest state checksum (Z31). */
-  readonly mark?: StateMark
+  readonly mark?: StateChecksum
 }
 /**
  * leader → learner: your state at `zxid` differs from mine, so serve no clients (Z31).

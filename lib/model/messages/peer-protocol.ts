@@ -4,7 +4,7 @@
  * - A leader proposes no transaction that a linked peer cannot read, or that a member could not on its last link.
  * docs/format.md has the encodings.
  */
-import { isMark } from '../tree/owner.js'
+import { isSentinel } from '../tree/owner.js'
 import type { ForwardableRequest } from './request.js'
 import type { Txn } from './txn.js'
 
@@ -12,7 +12,7 @@ export const PROTOCOL_LOWEST = 1
 export const PROTOCOL_HIGHEST = 5
 
 /** The first version that supports dynamic configuration. */
-export const LOGGED_LISTS_SINCE = 5
+export const DYNAMIC_CONFIG_SINCE = 5
 
 /** The version for each kind. It is a function where the value's fields decide. */
 type Since<U extends { readonly kind: string }> = {
@@ -30,7 +30,7 @@ const requests: Since<ForwardableRequest> = {
   createSession: 1,
   closeSession: 1,
   sync: 1,
-  reconfig: ({ change }) => (change === undefined ? 2 : LOGGED_LISTS_SINCE),
+  reconfig: ({ change }) => (change === undefined ? 2 : DYNAMIC_CONFIG_SINCE),
   invalid: 2,
 }
 
@@ -39,7 +39,7 @@ const requests: Since<ForwardableRequest> = {
  * The version is also the first byte of the transaction's record, on the wire and on disk.
  */
 const txns: Since<Txn> = {
-  create: ({ owner }) => (isMark(owner) ? 2 : 1),
+  create: ({ owner }) => (isSentinel(owner) ? 2 : 1),
   delete: 1,
   setData: 1,
   setAcl: 1,
@@ -48,7 +48,7 @@ const txns: Since<Txn> = {
   createSession: 1,
   closeSession: ({ deletes }) => (deletes === undefined ? 1 : 4),
   error: 1,
-  reconfig: LOGGED_LISTS_SINCE,
+  reconfig: DYNAMIC_CONFIG_SINCE,
 }
 
 /**
@@ -56,7 +56,7 @@ const txns: Since<Txn> = {
  * An older link gets the message without them.
  */
 export const messageVersions = {
-  notification: { since: 1, lists: 4, electorates: LOGGED_LISTS_SINCE, promised: 5 },
+  notification: { since: 1, lists: 4, electorates: DYNAMIC_CONFIG_SINCE, promised: 5 },
   learnerInfo: { since: 1 },
   leaderInfo: { since: 1 },
   ackEpoch: { since: 1 },
@@ -86,7 +86,7 @@ export const messageVersions = {
 const LOCAL_SESSIONS_SINCE = 2
 
 /** Voters of this version and later persist that they took part in the bootstrap of their ensemble. */
-export const FOUNDERS_SINCE = 4
+export const INITIAL_VOTERS_SINCE = 4
 
 /** The first version whose leaders know this request. `local`: only the client's own peer knows its session. */
 export function requestSince(request: ForwardableRequest, local = false): number {

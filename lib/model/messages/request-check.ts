@@ -13,7 +13,7 @@ import { isMemberChange } from '../members/member-list.js'
 import type { Acl, Identities, Identity } from '../tree/acl.js'
 import type { Lifetime } from '../tree/create-mode.js'
 import { isZxid } from '../zxid.js'
-import { isTraceable, type MultiStep, type ReadMark, type ReadStep, type Request, traceOf } from './request.js'
+import { isTraceable, type MultiStep, type ObservedState, type ReadStep, type Request, traceOf } from './request.js'
 import { isTraceContext } from './trace-context.js'
 
 /** The bytes that paths, ACLs and all steps of a multi may take together, beyond the limit for data. */
@@ -180,7 +180,7 @@ function isLifetime(value: Lifetime | undefined): boolean {
   )
 }
 
-function isObservedState(value: ReadMark | undefined): boolean {
+function isObservedState(value: ObservedState | undefined): boolean {
   return value === undefined || (['data', 'children', 'absence'].includes(value?.of) && isZxid(value.zxid))
 }
 

@@ -52,10 +52,10 @@ export interface CheckRequest {
   readonly path: string
   readonly version: number
   /** What a transaction has read of the znode. If it has changed since, the check fails with BAD_VERSION. */
-  readonly read?: ReadMark | undefined
+  readonly read?: ObservedState | undefined
 }
 /** `zxid` is the mzxid for the data and the pzxid for the list of children. It does not matter for a missing znode. */
-export interface ReadMark {
+export interface ObservedState {
   readonly of: 'data' | 'children' | 'absence'
   readonly zxid: Zxid
 }

@@ -5,7 +5,7 @@
 
 import type { ReplyCode } from '../errors.js'
 import type { SessionId } from '../ids.js'
-import type { LoggedList } from '../members/member-list.js'
+import type { DynamicConfig } from '../members/member-list.js'
 import type { Acl } from '../tree/acl.js'
 import type { Owner } from '../tree/owner.js'
 import type { Zxid } from '../zxid.js'
@@ -66,7 +66,7 @@ export interface CloseSessionTxn {
 /** A new member list. It takes effect at a peer as soon as it is logged there (core/quorum/member-lists.ts). */
 export interface ReconfigTxn {
   readonly kind: 'reconfig'
-  readonly list: LoggedList
+  readonly list: DynamicConfig
   /** The zxid of the previous reconfig txn. Zero for the first. */
   readonly replaces: Zxid
   /** The version of the previous list. It equals that of `list` in the txn that ends a joint configuration. */

@@ -19,7 +19,7 @@ export interface StateDigest extends Digest {
 }
 
 /** The digest of the whole state after the txn `zxid`. Replicas compare it (Z31). */
-export interface StateMark {
+export interface StateChecksum {
   readonly zxid: Zxid
   readonly digest: StateDigest
 }

@@ -9,10 +9,10 @@
 import type { Brand, SessionId } from '../ids.js'
 
 /** The owner of a container or a TTL znode. */
-export type LifetimeMark = Brand<string, 'LifetimeMark'>
-export type Owner = SessionId | LifetimeMark
+export type LifetimeSentinel = Brand<string, 'LifetimeSentinel'>
+export type Owner = SessionId | LifetimeSentinel
 
-export const CONTAINER_MARK = '8000000000000000' as LifetimeMark
+export const CONTAINER_SENTINEL = '8000000000000000' as LifetimeSentinel
 /** ZooKeeper's layout: 8 bits 0xFF, 16 bits for the feature (0 is a TTL), 40 bits for the TTL in milliseconds. */
 const EXTENDED = 'ff'
 const TTL_PREFIX = `${EXTENDED}0000`
@@ -24,20 +24,20 @@ export function isTtl(ttlMs: unknown): ttlMs is number {
 }
 
 /** @param ttlMs one that `isTtl` accepts. */
-export function ttlMark(ttlMs: number): LifetimeMark {
-  return (TTL_PREFIX + ttlMs.toString(16).padStart(10, '0')) as LifetimeMark
+export function ttlSentinel(ttlMs: number): LifetimeSentinel {
+  return (TTL_PREFIX + ttlMs.toString(16).padStart(10, '0')) as LifetimeSentinel
 }
 
-export function isMark(owner: Owner | undefined): owner is LifetimeMark {
-  return owner !== undefined && (owner.startsWith(EXTENDED) || owner === CONTAINER_MARK)
+export function isSentinel(owner: Owner | undefined): owner is LifetimeSentinel {
+  return owner !== undefined && (owner.startsWith(EXTENDED) || owner === CONTAINER_SENTINEL)
 }
 
 /** The session that owns an ephemeral; undefined for every other znode. */
 export function sessionOf(owner: Owner | undefined): SessionId | undefined {
-  return owner === undefined || isMark(owner) ? undefined : owner
+  return owner === undefined || isSentinel(owner) ? undefined : owner
 }
 
 /** The TTL in milliseconds. Not for the container sentinel. */
-export function ttlOf(mark: LifetimeMark): number {
+export function ttlOf(mark: LifetimeSentinel): number {
   return Number.parseInt(mark.slice(TTL_PREFIX.length), 16)
 }

@@ -4,7 +4,7 @@
  */
 
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
-import { obstacle } from '../../model/health-causes.js'
+import { blockingCause } from '../../model/health-causes.js'
 import type { InspectedMember, Inspections, RoleChange, Topic } from '../../model/messages/inspection.js'
 import { INSPECT_PATHS } from '../../model/messages/peer-paths.js'
 import type { Clock } from '../../platform/clock.js'
@@ -90,8 +90,8 @@ export function notInspectable(): ZooKeeperError {
 }
 
 function problemOf({ role, problem = '' }: MemberStatus): Problem | undefined {
-  if (role === 'unreachable') return obstacle('member-down', `its client port does not answer: ${problem}`)
-  if (role === 'looking' || role === 'read-only') return obstacle('no-quorum', 'not serving: it has no leader')
+  if (role === 'unreachable') return blockingCause('member-down', `its client port does not answer: ${problem}`)
+  if (role === 'looking' || role === 'read-only') return blockingCause('no-quorum', 'not serving: it has no leader')
   if (role !== 'unknown') return undefined
   return { code: 'not-inspected', message: problem, next: 'Allow the four-letter word srvr', blocking: false }
 }

@@ -10,9 +10,9 @@ import type { Inspections } from '../../model/messages/inspection.js'
 import type { Clock } from '../../platform/clock.js'
 import { type ConnectOptions, resolveConnectOptions } from '../../zookeeper/client/connect-options.js'
 import { parseConnectString, type Server } from '../../zookeeper/client/connect-string.js'
-import { type Asking, askServer } from '../../zookeeper/client/member-status.js'
+import { type QueryOptions, queryServer } from '../../zookeeper/client/member-status.js'
 import { openConnection } from '../../zookeeper/client/open-connection.js'
-import { systemPorts } from '../../zookeeper/client/system-dependencies.js'
+import { systemDependencies } from '../../zookeeper/client/system-dependencies.js'
 import { ANSWER_TIMEOUT_MS, notInspectable, RemoteMember } from './remote-member.js'
 import { CALL_TIMEOUT_MS, LazySession, type ListTopic, type MemberAnswer, type Source } from './source.js'
 
@@ -20,10 +20,10 @@ export class RemoteMembers implements Source {
   readonly #servers: readonly Server[]
   readonly #options: ConnectOptions
   readonly #clock: Clock
-  readonly #asking: Asking
+  readonly #asking: QueryOptions
   readonly #closing = new AbortController()
   readonly #session: LazySession
-  /** By the name that `askServer` gives. */
+  /** By the name that `queryServer` gives. */
   readonly #members = new Map<string, RemoteMember>()
   /** The client addresses in the last member list that was read, by id. */
   #listed: ReadonlyMap<number, string | undefined> = new Map()
@@ -36,7 +36,7 @@ export class RemoteMembers implements Source {
     this.#servers = wire.servers
     this.#options = options
     this.#clock = clock
-    this.#asking = { ports: systemPorts(wire.tls), timeoutMs: ANSWER_TIMEOUT_MS, signal: this.#closing.signal }
+    this.#asking = { ports: systemDependencies(wire.tls), timeoutMs: ANSWER_TIMEOUT_MS, signal: this.#closing.signal }
     const limits = { timeout: CALL_TIMEOUT_MS, connectTimeoutMs: CALL_TIMEOUT_MS }
     this.#session = new LazySession(signal =>
       openConnection(servers, { ...limits, ...options, onExpiry: 'renew', signal }),
@@ -73,7 +73,7 @@ export class RemoteMembers implements Source {
 
   async #query(servers: readonly Server[]): Promise<MemberAnswer[]> {
     const { signal } = this.#closing
-    const statuses = await Promise.all(servers.map(server => askServer(server, this.#asking))).catch(error => {
+    const statuses = await Promise.all(servers.map(server => queryServer(server, this.#asking))).catch(error => {
       if (signal.aborted) return []
       throw error
     })

@@ -10,10 +10,10 @@ import { isPeerId, type PeerId } from '../../model/ids.js'
 import { votersOf } from '../../model/members/ensemble-config.js'
 import {
   bytesOfList,
+  type DynamicConfig,
   hasShape,
-  isLoggedList,
+  isDynamicConfig,
   isText,
-  type LoggedList,
   listOf,
   parseAs,
 } from '../../model/members/member-list.js'
@@ -27,7 +27,7 @@ export interface MembershipView {
   /** The hash of the list in the sender's options. It is compared while neither side knows a committed list. */
   readonly membersHash: string
   /** The newest committed list that the sender knows. */
-  readonly list?: LoggedList | undefined
+  readonly list?: DynamicConfig | undefined
   /** Where the sender listens. Undefined if it knows only a wildcard. */
   readonly address?: string | undefined
   /** The receiver's address in the sender's options. The receiver itself may know only a wildcard. */
@@ -57,14 +57,14 @@ export function isMembershipView(frame: Uint8Array): boolean {
   return frame[4] === handshakeKinds.view && handshakeKindOf(frame) !== undefined
 }
 
-export function encodeRoster(view: MembershipView): Uint8Array {
+export function encodeMembershipView(view: MembershipView): Uint8Array {
   const frame = new TextEncoder().encode(' '.repeat(HANDSHAKE_HEAD_BYTES) + JSON.stringify(view))
   writeHandshakeHead(frame, handshakeKinds.view)
   return frame
 }
 
 /** Throws PROTOCOL_ERROR. */
-export function decodeRoster(frame: Uint8Array): MembershipView {
+export function decodeMembershipView(frame: Uint8Array): MembershipView {
   const text = isMembershipView(frame) ? new TextDecoder().decode(frame.subarray(HANDSHAKE_HEAD_BYTES)) : ''
   const view = parseAs(hasViewShape, text)
   if (view === undefined) throw transportError('PROTOCOL_ERROR', 'malformed membership view')
@@ -84,7 +84,7 @@ function isShort(value: unknown): boolean {
 
 /** Strict, because the core may start with this list, and because it is forwarded to other peers. */
 function isCommittedList(value: unknown): boolean {
-  if (!isLoggedList(value) || sameZxid(value.version, ZERO)) return false
+  if (!isDynamicConfig(value) || sameZxid(value.version, ZERO)) return false
   const ascends = value.members.every(({ id }, index, all) => index === 0 || id > all[index - 1]!.id)
   return ascends && votersOf(value).size > 0 && bytesOfList(value).length <= LIST_BYTES_MAX
 }

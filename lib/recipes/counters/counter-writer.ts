@@ -7,7 +7,7 @@
  */
 
 import { type CreateStepOptions, type MultiOp, op } from '../../client/calls/transaction.js'
-import { portsOf } from '../../client/session/client-internals.js'
+import { internalsOf } from '../../client/session/client-internals.js'
 import { type Codec, text } from '../../client/values/codec.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { joinPath } from '../../model/tree/path.js'
@@ -63,7 +63,7 @@ export class CounterWriter {
 
   /** Adds the amounts in one write and resolves with the previous value. An error has the outcome of the batch. */
   async write(amounts: readonly number[]): Promise<number> {
-    const ports = portsOf(this.#zk)
+    const ports = internalsOf(this.#zk)
     const mine = joinPath(this.#znode.path, `${BATCH}${uuid(ports.random)}`)
     /** The time since which the batch may have been applied unnoticed. */
     let doubtSince: number | undefined
@@ -105,7 +105,7 @@ export class CounterWriter {
     const last = this.#last
     if (last === undefined) return
     // If this fails, the TTL removes the znode.
-    answered(portsOf(this.#zk), undefined, () => this.#zk.delete(last, { ifExists: true })).catch(() => undefined)
+    answered(internalsOf(this.#zk), undefined, () => this.#zk.delete(last, { ifExists: true })).catch(() => undefined)
   }
 
   /** The counter's version guards all steps, because the batches were read after it. */

@@ -1,6 +1,6 @@
 /** A distributed counter. The layout is that of kazoo's Counter: a whole number in decimal digits. */
 import { map, type Observable } from 'rxjs'
-import { type ClientPorts, portsOf } from '../../client/session/client-internals.js'
+import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { isTtl } from '../../model/tree/owner.js'
 import { writeWithin } from '../lease/once.js'
@@ -22,7 +22,7 @@ export interface CounterOptions {
  */
 export class Counter {
   readonly path: string
-  readonly #ports: ClientPorts
+  readonly #ports: ClientInternals
   readonly #znode: CountedZnode
 
   /** @param path of the counter. It is created on demand, with the value 0. */
@@ -32,7 +32,7 @@ export class Counter {
     const { ttl } = options
     if (ttl !== undefined && !isTtl(ttl))
       throw new ZooKeeperError('BAD_ARGUMENTS', `Counter ${path}: ttl must be a whole number of milliseconds`, { path })
-    this.#ports = portsOf(zk)
+    this.#ports = internalsOf(zk)
     this.#znode = { zk, path, ttl }
   }
 

@@ -3,7 +3,7 @@
  * rest of a block and no id is issued twice.
  */
 
-import { type ClientPorts, portsOf } from '../../client/session/client-internals.js'
+import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
 import { badArguments } from '../../client/values/client-options.js'
 import { onAbort } from '../../platform/abort-listeners.js'
 import { isWhole } from '../../platform/option-checks.js'
@@ -25,7 +25,7 @@ const BLOCK_MAX = 1_000_000
  * const id = await ids.next()
  */
 export class IdAllocator {
-  readonly #ports: ClientPorts
+  readonly #ports: ClientInternals
   readonly #counter: Counter
   readonly #block: number
   readonly #waiting = new Set<{ readonly resolve: (id: number) => void; readonly reject: (error: unknown) => void }>()
@@ -44,7 +44,7 @@ export class IdAllocator {
     const block: unknown = options.block ?? 100
     if (!isWhole(block, 1, BLOCK_MAX))
       throw badArguments(`IdAllocator ${path}: block must be a whole number from 1 to ${BLOCK_MAX}`)
-    this.#ports = portsOf(zk)
+    this.#ports = internalsOf(zk)
     this.#block = block
   }
 

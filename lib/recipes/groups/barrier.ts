@@ -3,7 +3,7 @@
  * Barrier. The znode outlives the process that set it.
  */
 import { map, type Observable } from 'rxjs'
-import { type ClientPorts, portsOf } from '../../client/session/client-internals.js'
+import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
 import type { ExistsState } from '../../client/streams/streams.js'
 import { checkedPath } from '../lease/recipe-options.js'
 import { untilDone, type WaitOptions, within } from '../lease/scope.js'
@@ -19,13 +19,13 @@ import { type AnyClient, inContainers } from '../lease/znodes.js'
 export class Barrier {
   readonly path: string
   readonly #zk: AnyClient
-  readonly #ports: ClientPorts
+  readonly #ports: ClientInternals
 
   /** @param path of the barrier's znode. Missing ancestors become containers. */
   constructor(zk: AnyClient, path: string) {
     this.path = checkedPath('Barrier', path)
     this.#zk = zk
-    this.#ports = portsOf(zk)
+    this.#ports = internalsOf(zk)
   }
 
   /** Sets the barrier, unless it is already set. @example await barrier.set({ timeout: 5_000 }) */

@@ -7,7 +7,7 @@
  */
 import { map, merge, type Observable } from 'rxjs'
 import { op } from '../../client/calls/transaction.js'
-import { type ClientPorts, portsOf } from '../../client/session/client-internals.js'
+import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { joinPath, nameOf } from '../../model/tree/path.js'
 import { isWhole } from '../../platform/option-checks.js'
@@ -40,7 +40,7 @@ const MEMBERS_MAX = 10_000
 export class DoubleBarrier {
   readonly path: string
   readonly #zk: AnyClient
-  readonly #ports: ClientPorts
+  readonly #ports: ClientInternals
   readonly #name: string
   readonly #members: number
   #member: Lease | 'entering' | 'leaving' | undefined
@@ -55,7 +55,7 @@ export class DoubleBarrier {
       throw this.#refusal(path, `members must be a whole number from 1 to ${MEMBERS_MAX}`)
     this.path = path
     this.#zk = zk
-    this.#ports = portsOf(zk)
+    this.#ports = internalsOf(zk)
     this.#members = members
   }
 

@@ -5,7 +5,7 @@
  */
 import { distinctUntilChanged, map, type Observable } from 'rxjs'
 import type { Client } from '../../client/client.js'
-import { portsOf } from '../../client/session/client-internals.js'
+import { internalsOf } from '../../client/session/client-internals.js'
 import type { SubtreeZnode } from '../../client/streams/streams.js'
 import { json, raw } from '../../client/values/codec.js'
 import { ZooKeeperError } from '../../model/errors.js'
@@ -30,7 +30,7 @@ export class Group<T = unknown> {
   /** @param path of the group. It is created on demand, and deleted some time after its last member leaves. */
   constructor(zk: AnyClient, path: string) {
     this.path = checkedPath('Group', path)
-    portsOf(zk)
+    internalsOf(zk)
     this.#zk = zk
   }
 

@@ -6,7 +6,7 @@
  */
 import { map, type Observable } from 'rxjs'
 import { type MultiOp, op } from '../../client/calls/transaction.js'
-import { type ClientPorts, portsOf } from '../../client/session/client-internals.js'
+import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
 import { text } from '../../client/values/codec.js'
 import type { Stat } from '../../client/values/stat.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
@@ -42,7 +42,7 @@ const COUNT_MAX = 100_000
 export class Latch {
   readonly path: string
   readonly #zk: AnyClient
-  readonly #ports: ClientPorts
+  readonly #ports: ClientInternals
   readonly #count: number
 
   /** @param path of the latch. It stays until it is deleted: `zk.delete(path, { recursive: true })`. */
@@ -53,7 +53,7 @@ export class Latch {
     if (!isWhole(count, 1, COUNT_MAX))
       throw new ZooKeeperError('BAD_ARGUMENTS', `Latch ${path}: count must be a whole number from 1 to ${COUNT_MAX}`)
     this.#zk = zk
-    this.#ports = portsOf(zk)
+    this.#ports = internalsOf(zk)
     this.#count = count
   }
 

@@ -3,7 +3,7 @@
  * possible move.
  */
 import { map, type Observable, of } from 'rxjs'
-import { portsOf } from '../../client/session/client-internals.js'
+import { internalsOf } from '../../client/session/client-internals.js'
 import { badArguments } from '../../client/values/client-options.js'
 import { validatePath } from '../../model/tree/path.js'
 import { onAbort } from '../../platform/abort-listeners.js'
@@ -57,7 +57,7 @@ export class Partition {
   /** @param path of the partition. It is created on demand, and deleted some time after its last use. */
   constructor(zk: AnyClient, path: string, shares: Shares, options: RecipeOptions = {}) {
     this.#name = contenderName('Partition', path, options)
-    portsOf(zk)
+    internalsOf(zk)
     this.#zk = zk
     this.#path = path
     this.#shares$ = namesOf(zk, shares)

@@ -7,7 +7,7 @@
  */
 import { BehaviorSubject, distinctUntilChanged, type Observable, Subscription } from 'rxjs'
 import type { Client } from '../../client/client.js'
-import { type ClientPorts, type HeldSession, portsOf } from '../../client/session/client-internals.js'
+import { type ClientInternals, type HeldSession, internalsOf } from '../../client/session/client-internals.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import type { Acl } from '../../model/tree/acl.js'
 import { onAbort } from '../../platform/abort-listeners.js'
@@ -39,7 +39,7 @@ interface Change<T> {
 export class PersistentNode<T> implements AsyncDisposable {
   readonly path: string
   readonly #zk: Client<T>
-  readonly #ports: ClientPorts
+  readonly #ports: ClientInternals
   readonly #acl: Acl | undefined
   readonly #present = new BehaviorSubject(false)
   readonly #closing = new AbortController()
@@ -60,7 +60,7 @@ export class PersistentNode<T> implements AsyncDisposable {
     this.path = checkedPath('PersistentNode', path)
     checkNames(`PersistentNode ${path}`, options, ['acl'])
     this.#zk = zk
-    this.#ports = portsOf(zk)
+    this.#ports = internalsOf(zk)
     this.#acl = options.acl
     this.#value = value
     this.#kept = this.#keep().catch((error: unknown) => this.#finish(error))

@@ -2,7 +2,7 @@
  * A contender's znode: ephemeral and sequential, with a unique prefix.
  * If the answer to the create is lost, the prefix identifies the znode. So it is never created twice or left behind.
  */
-import { type ClientPorts, type HeldSession, portsOf } from '../../client/session/client-internals.js'
+import { type ClientInternals, type HeldSession, internalsOf } from '../../client/session/client-internals.js'
 import { text } from '../../client/values/codec.js'
 import type { Stat } from '../../client/values/stat.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
@@ -33,7 +33,7 @@ export async function createContender(
   data: string,
   signal: AbortSignal,
 ): Promise<OwnContender> {
-  const ports = portsOf(zk)
+  const ports = internalsOf(zk)
   for (;;) {
     const session = await ports.nextSession({ signal })
     const prefix = `_c_${uuid(ports.random)}${label}`
@@ -60,7 +60,7 @@ export async function createContender(
 /** Creates the znode, or finds the one that an unanswered attempt created. */
 async function create(
   zk: AnyClient,
-  ports: ClientPorts,
+  ports: ClientInternals,
   parent: string,
   prefix: string,
   data: string,

@@ -1,5 +1,5 @@
 /** The leader's wall clock, which stamps every write. It is the only clock that all processes can read. */
-import { portsOf } from '../../client/session/client-internals.js'
+import { internalsOf } from '../../client/session/client-internals.js'
 import { answered } from './scope.js'
 import type { AnyClient } from './znodes.js'
 
@@ -24,7 +24,7 @@ export class LeaderTime {
   }
 
   async now(signal: AbortSignal): Promise<TimeBounds> {
-    const ports = portsOf(this.#zk)
+    const ports = internalsOf(this.#zk)
     const { clock } = ports
     let reading = this.#reading
     if (reading === undefined || clock.now() - reading.answeredAt > READING_MS_MAX) {

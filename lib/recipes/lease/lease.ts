@@ -9,7 +9,7 @@
 import { Subscription } from 'rxjs'
 import { type CheckStep, op } from '../../client/calls/transaction.js'
 import type { Client } from '../../client/client.js'
-import { type HeldSession, type LeaseLoss, portsOf } from '../../client/session/client-internals.js'
+import { type HeldSession, internalsOf, type LeaseLoss } from '../../client/session/client-internals.js'
 import type { ExistsState } from '../../client/streams/streams.js'
 import type { Stat } from '../../client/values/stat.js'
 import { ZooKeeperError } from '../../model/errors.js'
@@ -82,7 +82,7 @@ export class Lease implements AsyncDisposable {
     this.signal = this.#controller.signal
     checkOnRead(this.signal, () => this.#checkDeadline())
     const forgetEnd = session.onEnd(error => this.#lose('session', error))
-    const forgetStalls = portsOf(zk).clock.onStall?.(() => this.#checkDeadline())
+    const forgetStalls = internalsOf(zk).clock.onStall?.(() => this.#checkDeadline())
     this.#forget = () => {
       forgetEnd()
       forgetStalls?.()
@@ -121,7 +121,7 @@ export class Lease implements AsyncDisposable {
   #lose(why: LeaseLoss, cause?: unknown): void {
     if (this.#released !== undefined) return
     const reason = new ZooKeeperError('LEASE_LOST', `${this.path}: ${LOSSES[why]}`, { path: this.path, cause })
-    portsOf(this.#grant.zk).leaseLost?.(why)
+    internalsOf(this.#grant.zk).leaseLost?.(why)
     this.#released = this.#end(reason, reason)
     // `signal` and `lost` notify the holder. If the delete fails, the znode goes with the session.
     this.#released.catch(() => undefined)
@@ -139,11 +139,11 @@ export class Lease implements AsyncDisposable {
   /** Ends the lease if its deadline has passed. */
   #checkDeadline(): void {
     const { zk, session } = this.#grant
-    if (this.#released === undefined && session.heldUntil <= portsOf(zk).clock.now()) this.#lose('deadline')
+    if (this.#released === undefined && session.heldUntil <= internalsOf(zk).clock.now()) this.#lose('deadline')
   }
 
   #watchDeadline(): void {
-    const { clock } = portsOf(this.#grant.zk)
+    const { clock } = internalsOf(this.#grant.zk)
     this.#cancel = clock.schedule(Math.max(0, this.#grant.session.heldUntil - clock.now()), () => {
       this.#checkDeadline()
       if (this.#released === undefined) this.#watchDeadline()

@@ -2,7 +2,7 @@
  * Exactly-once writes. A write is retried until it is answered, and its first step can succeed only once.
  * So a retry that fails at that step proves that an earlier attempt took effect.
  */
-import type { ClientPorts, HeldSession } from '../../client/session/client-internals.js'
+import type { ClientInternals, HeldSession } from '../../client/session/client-internals.js'
 import { type ErrorCode, hasCode, ZooKeeperError } from '../../model/errors.js'
 import { answered, type WaitOptions, within } from './scope.js'
 
@@ -12,7 +12,7 @@ import { answered, type WaitOptions, within } from './scope.js'
  * @param again the error code of the first step if the write has already taken effect
  */
 export async function once(
-  ports: ClientPorts,
+  ports: ClientInternals,
   signal: AbortSignal,
   again: ErrorCode,
   write: () => Promise<unknown>,
@@ -37,7 +37,7 @@ export async function once(
  * Wraps a write of `once` whose first step creates an ephemeral. The next session cannot see whether an unanswered
  * attempt took effect, because the ephemeral is gone. So a retry in that session rejects with SESSION_EXPIRED.
  */
-export function inOneSession(ports: ClientPorts, write: () => Promise<unknown>): () => Promise<unknown> {
+export function inOneSession(ports: ClientInternals, write: () => Promise<unknown>): () => Promise<unknown> {
   let unanswered: { readonly session: HeldSession | undefined } | undefined
   return async () => {
     if (unanswered !== undefined && (ports.session === undefined || ports.session !== unanswered.session))
@@ -53,7 +53,7 @@ export function inOneSession(ports: ClientPorts, write: () => Promise<unknown>):
 
 /** Like `within`, for calls that write with `once`: the error keeps the outcome of the write. */
 export async function writeWithin<R>(
-  ports: ClientPorts,
+  ports: ClientInternals,
   what: string,
   options: WaitOptions,
   work: (signal: AbortSignal) => Promise<R>,

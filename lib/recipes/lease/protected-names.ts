@@ -4,7 +4,7 @@
  */
 
 import type { ClientRandom } from '../../client/channel/retry.js'
-import type { ClientPorts } from '../../client/session/client-internals.js'
+import type { ClientInternals } from '../../client/session/client-internals.js'
 import { joinPath } from '../../model/tree/path.js'
 import { answered } from './scope.js'
 import { type AnyClient, childrenOf } from './znodes.js'
@@ -21,7 +21,7 @@ export function uuid(random: ClientRandom): string {
  */
 export async function settledPaths(
   zk: AnyClient,
-  ports: ClientPorts,
+  ports: ClientInternals,
   parent: string,
   prefix: string,
   signal: AbortSignal,
@@ -33,7 +33,7 @@ export async function settledPaths(
 /** The children of `parent` whose names begin with `prefix`. */
 export async function ownPaths(
   zk: AnyClient,
-  ports: ClientPorts,
+  ports: ClientInternals,
   parent: string,
   prefix: string,
   signal: AbortSignal,

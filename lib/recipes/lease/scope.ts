@@ -1,7 +1,7 @@
 /** The limits (signal and timeout) and the retries of a recipe's calls. */
 
 import { isTransient } from '../../client/channel/retry.js'
-import type { ClientPorts, HeldSession } from '../../client/session/client-internals.js'
+import type { ClientInternals, HeldSession } from '../../client/session/client-internals.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { onAbort } from '../../platform/abort-listeners.js'
 import { backOff, jitter, onLimits, waitFor } from '../../platform/waits.js'
@@ -28,7 +28,7 @@ export interface ScopeOptions extends WaitOptions {
  * @param own the names of the call's options other than the limits
  */
 export async function within<R>(
-  { clock }: ClientPorts,
+  { clock }: ClientInternals,
   what: string,
   options: ScopeOptions,
   work: (signal: AbortSignal) => Promise<R>,
@@ -70,7 +70,7 @@ const LONGEST_MS = 1000
 
 /** Retries an idempotent call until it is answered. Rejects with a permanent error, such as the end of the session. */
 export async function answered<R>(
-  ports: ClientPorts,
+  ports: ClientInternals,
   signal: AbortSignal | undefined,
   call: () => Promise<R>,
 ): Promise<R> {
@@ -96,7 +96,7 @@ const ROUNDS_MAX = 16
  * another session. So `attempt` must be idempotent. Rejects with every other error.
  */
 export async function untilDone<R>(
-  ports: ClientPorts,
+  ports: ClientInternals,
   signal: AbortSignal | undefined,
   attempt: () => Promise<R>,
 ): Promise<R> {
@@ -117,7 +117,7 @@ export async function untilDone<R>(
 }
 
 /** Waits on the client's clock. Ends early when the signal aborts, or the session or the client ends. */
-export function pause(ports: ClientPorts, ms: number, signal?: AbortSignal): Promise<void> {
+export function pause(ports: ClientInternals, ms: number, signal?: AbortSignal): Promise<void> {
   const onEnd = (ended: () => void) => ports.session?.onEnd(ended) ?? onNextEnd(ports, ended)
   return waitFor<void>(
     ports.clock,
@@ -128,7 +128,7 @@ export function pause(ports: ClientPorts, ms: number, signal?: AbortSignal): Pro
 }
 
 /** `onEnd` for a client without a session: calls back when its next session ends, or when the client ends first. */
-function onNextEnd(ports: ClientPorts, ended: () => void): () => void {
+function onNextEnd(ports: ClientInternals, ended: () => void): () => void {
   const forgotten = new AbortController()
   const { signal } = forgotten
   ports.nextSession({ signal }).then(

@@ -3,7 +3,7 @@
  * - A contender whose session ends rejoins at the end of the queue, if its client renews sessions.
  * - The znodes of kazoo and Curator count too: each recipe lists their labels.
  */
-import { portsOf } from '../../client/session/client-internals.js'
+import { internalsOf } from '../../client/session/client-internals.js'
 import { hasCode } from '../../model/errors.js'
 import { joinPath } from '../../model/tree/path.js'
 import { createContender, type OwnContender } from './contender.js'
@@ -55,7 +55,7 @@ export function waitForGrant(
   options: ScopeOptions,
   beforeLeaving?: () => Promise<void>,
 ): Promise<Lease> {
-  return within(portsOf(zk), `waiting for ${queue.path}`, options, async signal => {
+  return within(internalsOf(zk), `waiting for ${queue.path}`, options, async signal => {
     for (;;) {
       const contender = await createContender(zk, queue.path, queue.label, data, signal)
       try {
@@ -96,7 +96,7 @@ export function tryGrant(
   data: string,
   options: WaitOptions,
 ): Promise<Lease | undefined> {
-  const ports = portsOf(zk)
+  const ports = internalsOf(zk)
   const attempt = async (signal: AbortSignal): Promise<Lease | undefined> => {
     const present = contendersIn(await childrenOf(zk, ports, queue.path, signal), queue.labels)
     if (queue.blocker(present, { name: '', label: queue.label, number: Number.POSITIVE_INFINITY })) return undefined
@@ -122,7 +122,7 @@ async function positionOf(
   contender: OwnContender,
   signal: AbortSignal,
 ): Promise<Position> {
-  const contenders = contendersIn(await childrenOf(zk, portsOf(zk), queue.path, signal), queue.labels)
+  const contenders = contendersIn(await childrenOf(zk, internalsOf(zk), queue.path, signal), queue.labels)
   const index = contenders.findIndex(({ name }) => name === contender.name)
   const mine = contenders[index]
   if (mine === undefined) return 'lost'

@@ -1,6 +1,6 @@
 /** Calls that several recipes share: creating containers, and listing children. */
 import type { Client } from '../../client/client.js'
-import type { ClientPorts } from '../../client/session/client-internals.js'
+import type { ClientInternals } from '../../client/session/client-internals.js'
 import { hasCode } from '../../model/errors.js'
 import { parentOf } from '../../model/tree/path.js'
 import { answered } from './scope.js'
@@ -38,7 +38,7 @@ export async function inContainers<R>(
 /** The names of a znode's children. Empty if it does not exist. */
 export async function childrenOf(
   zk: AnyClient,
-  ports: ClientPorts,
+  ports: ClientInternals,
   parent: string,
   signal: AbortSignal,
 ): Promise<string[]> {

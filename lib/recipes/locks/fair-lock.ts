@@ -1,6 +1,6 @@
 /** A lock with a FIFO wait queue, in which each contender watches one other. */
 import { distinctUntilChanged, map, type Observable } from 'rxjs'
-import { portsOf } from '../../client/session/client-internals.js'
+import { internalsOf } from '../../client/session/client-internals.js'
 import { badArguments } from '../../client/values/client-options.js'
 import { holding, type Lease } from '../lease/lease.js'
 import type { WaitOptions } from '../lease/scope.js'
@@ -17,7 +17,7 @@ export class FairLock {
 
   /** Internal. @param shown the labels of the contenders that `holders$` and `waiters$` list. @default all */
   constructor(zk: AnyClient, queue: WaitQueue, name: string, shown: readonly string[] = queue.labels) {
-    portsOf(zk)
+    internalsOf(zk)
     this.#zk = zk
     this.#queue = queue
     this.#name = name

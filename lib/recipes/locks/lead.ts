@@ -5,7 +5,7 @@
  * - One call never runs its function twice at the same time.
  */
 import { distinctUntilChanged, map, type Observable } from 'rxjs'
-import { portsOf } from '../../client/session/client-internals.js'
+import { internalsOf } from '../../client/session/client-internals.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { onAbort } from '../../platform/abort-listeners.js'
 import type { Lease } from '../lease/lease.js'
@@ -69,7 +69,7 @@ export async function lead<R>(
  * @example leader$(zk, '/jobs/import').subscribe(leader => console.log(leader?.name ?? 'nobody', 'leads'))
  */
 export function leader$(zk: AnyClient, path: string): Observable<LineMember | undefined> {
-  portsOf(zk)
+  internalsOf(zk)
   return members$(zk, queueAt(checkedPath('leader$', path), LOCK)).pipe(
     map(({ holders }) => holders[0]),
     distinctUntilChanged(),

@@ -6,7 +6,7 @@
  */
 import { map, type Observable } from 'rxjs'
 import { op } from '../../client/calls/transaction.js'
-import { type ClientPorts, portsOf } from '../../client/session/client-internals.js'
+import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
 import { text } from '../../client/values/codec.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { joinPath } from '../../model/tree/path.js'
@@ -30,13 +30,13 @@ const AGREEMENT = 1
 export class Permits {
   readonly path: string
   readonly #zk: AnyClient
-  readonly #ports: ClientPorts
+  readonly #ports: ClientInternals
   readonly #total: number
   readonly #leases: string
 
   constructor(zk: AnyClient, path: string, total: number) {
     this.#zk = zk
-    this.#ports = portsOf(zk)
+    this.#ports = internalsOf(zk)
     this.path = path
     this.#total = total
     this.#leases = joinPath(path, 'leases')

@@ -4,7 +4,7 @@
  * never deadlock on each other's permits.
  */
 import { map, type Observable } from 'rxjs'
-import { portsOf } from '../../client/session/client-internals.js'
+import { internalsOf } from '../../client/session/client-internals.js'
 import { badArguments } from '../../client/values/client-options.js'
 import { hasCode } from '../../model/errors.js'
 import { joinPath } from '../../model/tree/path.js'
@@ -116,7 +116,7 @@ export class Semaphore {
     options: PermitOptions,
     work: (wanted: number, signal: AbortSignal) => Promise<R>,
   ): Promise<R> {
-    const ports = portsOf(this.#zk)
+    const ports = internalsOf(this.#zk)
     return within(
       ports,
       `${what} ${this.#permits.path}`,

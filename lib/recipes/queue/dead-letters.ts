@@ -1,7 +1,7 @@
 /** The failed items of a queue, with the reason. They stay until the application puts them back or discards them. */
 
 import { type MultiOp, op } from '../../client/calls/transaction.js'
-import { portsOf } from '../../client/session/client-internals.js'
+import { internalsOf } from '../../client/session/client-internals.js'
 import { badArguments } from '../../client/values/client-options.js'
 import { json, raw } from '../../client/values/codec.js'
 import { ZooKeeperError } from '../../model/errors.js'
@@ -31,7 +31,7 @@ const LETTERS_AT_ONCE = 20
 
 /** All letters, those of the highest priority first. */
 export async function readLetters<T>({ zk, layout }: QueueContext, signal: AbortSignal): Promise<DeadLetter<T>[]> {
-  const ports = portsOf(zk)
+  const ports = internalsOf(zk)
   const letters: DeadLetter<T>[] = []
   const ids = await childrenOf(zk, ports, layout.dead, signal)
   for (let first = 0; first < ids.length; first += LETTERS_AT_ONCE) {
@@ -80,7 +80,7 @@ export function idOf(letter: Pick<DeadLetter<unknown>, 'id'>): string {
 /** Requeues a dead letter as the last item of its priority, and resets its delivery count. */
 export async function putBack(context: QueueContext, id: string, signal: AbortSignal): Promise<void> {
   const { zk, layout } = context
-  const { value } = await answered(portsOf(zk), signal, () => zk.withCodec(raw).get(layout.entry(id), { signal }))
+  const { value } = await answered(internalsOf(zk), signal, () => zk.withCodec(raw).get(layout.entry(id), { signal }))
   const path = layout.entry(entryPrefix(priorityOf(id)))
   await discard(context, id, signal, [op.create(path, value, { sequential: true })])
 }
@@ -93,5 +93,5 @@ export async function discard(
   further: readonly MultiOp<Uint8Array>[] = [],
 ): Promise<void> {
   const steps = [op.delete(layout.letter(id)), op.delete(layout.lock(id)), op.delete(layout.entry(id)), ...further]
-  await once(portsOf(zk), signal, 'NO_NODE', () => zk.withCodec(raw).multi(steps, { signal }))
+  await once(internalsOf(zk), signal, 'NO_NODE', () => zk.withCodec(raw).multi(steps, { signal }))
 }

@@ -5,7 +5,7 @@
  */
 
 import { type DeleteStep, type MultiOp, op } from '../../client/calls/transaction.js'
-import { type HeldSession, portsOf } from '../../client/session/client-internals.js'
+import { type HeldSession, internalsOf } from '../../client/session/client-internals.js'
 import { badArguments } from '../../client/values/client-options.js'
 import { json } from '../../client/values/codec.js'
 import type { Stat } from '../../client/values/stat.js'
@@ -155,7 +155,7 @@ export class QueueItem<T> implements AsyncDisposable {
     })
     this.#leave = async over => {
       try {
-        await once(portsOf(this.#context.zk), over, 'NO_NODE', () => write(op.delete(path), over))
+        await once(internalsOf(this.#context.zk), over, 'NO_NODE', () => write(op.delete(path), over))
         failure = undefined
       } catch (error) {
         if (!over.aborted) failure = error
@@ -184,7 +184,7 @@ export async function giveBack(
   signal: AbortSignal,
   stat?: Stat,
 ): Promise<void> {
-  const ports = portsOf(zk)
+  const ports = internalsOf(zk)
   const lock = layout.lock(id)
   try {
     await once(ports, signal, 'NO_NODE', () => zk.multi([op.delete(path), op.delete(lock)], { signal }))

@@ -6,7 +6,7 @@
  */
 import { merge, NEVER, type Observable } from 'rxjs'
 import { op } from '../../client/calls/transaction.js'
-import { portsOf } from '../../client/session/client-internals.js'
+import { internalsOf } from '../../client/session/client-internals.js'
 import { text } from '../../client/values/codec.js'
 import { hasCode } from '../../model/errors.js'
 import { joinPath } from '../../model/tree/path.js'
@@ -52,7 +52,7 @@ export class QueueTaker<T> {
         if (item !== undefined) return item
       } catch (error) {
         if (!hasCode(error, 'SESSION_EXPIRED')) throw error
-        await portsOf(this.#context.zk).nextSession({ signal })
+        await internalsOf(this.#context.zk).nextSession({ signal })
       }
     }
   }
@@ -88,7 +88,7 @@ export class QueueTaker<T> {
     const delayMs = next === undefined ? undefined : delayOf(next).until - (await time.now(signal)).earliest
     // The leader's clock may step meanwhile, so a long wait ends early for a new reading.
     const waitMs = delayMs === undefined ? undefined : Math.min(READING_MS_MAX + 1, Math.max(0, delayMs))
-    const due = waitMs === undefined ? NEVER : after(portsOf(zk).clock, waitMs)
+    const due = waitMs === undefined ? NEVER : after(internalsOf(zk).clock, waitMs)
     const changed = (view: QueueView | undefined): boolean =>
       view === undefined || view.delayed[0] !== next || this.#candidates(view, 0, 1).length > 0
     await stateWhere(merge(this.#views, due), changed, signal)
@@ -102,7 +102,7 @@ export class QueueTaker<T> {
       const candidates = this.#candidates(view, isFirstWaiter ? 0 : view.waiting, this.#choice)
       if (candidates.length === 0) return undefined
       // Squaring favours the first items, so that none waits long.
-      const fraction = jitter(1, portsOf(this.#context.zk).random) ** 2
+      const fraction = jitter(1, internalsOf(this.#context.zk).random) ** 2
       const id = candidates[Math.floor(fraction * candidates.length)]!
       this.#trying.add(id)
       try {
@@ -144,7 +144,7 @@ export class QueueTaker<T> {
 
   async #endDelay(name: string, signal: AbortSignal): Promise<void> {
     const { zk, layout } = this.#context
-    const ports = portsOf(zk)
+    const ports = internalsOf(zk)
     const delay = joinPath(layout.delayed, name)
     const steps = [op.delete(delay), op.delete(layout.lock(delayOf(name).id))]
     try {
@@ -159,7 +159,7 @@ export class QueueTaker<T> {
   /** Resolves with undefined if the item is gone, is held by another taker, or has become a dead letter. */
   async #claim(id: string, signal: AbortSignal): Promise<QueueItem<T> | undefined> {
     const { zk, layout, name } = this.#context
-    const ports = portsOf(zk)
+    const ports = internalsOf(zk)
     const path = joinPath(layout.entry(id), uuid(ports.random))
     const steps = [
       op.create(path, undefined, { ephemeral: true }),
@@ -184,7 +184,7 @@ export class QueueTaker<T> {
 
   async #deliver(id: string, path: string, signal: AbortSignal): Promise<QueueItem<T> | undefined> {
     const { zk, layout, deliveriesMax } = this.#context
-    const ports = portsOf(zk)
+    const ports = internalsOf(zk)
     const entry = layout.entry(id)
     let unreadable: unknown
     const [stat, item, value] = await Promise.all([

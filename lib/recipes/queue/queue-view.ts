@@ -5,7 +5,7 @@
  */
 import { Observable, ReplaySubject, share } from 'rxjs'
 import { op } from '../../client/calls/transaction.js'
-import { portsOf } from '../../client/session/client-internals.js'
+import { internalsOf } from '../../client/session/client-internals.js'
 import type { ZnodeEvent } from '../../client/streams/streams.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import type { ClientClock } from '../../platform/clock.js'
@@ -101,7 +101,7 @@ export class QueueView {
 
 /** The view now and after every change, always the same object until the folders are listed again. */
 export function followQueue(zk: AnyClient, layout: QueueLayout): Observable<QueueView> {
-  const { clock } = portsOf(zk)
+  const { clock } = internalsOf(zk)
   const views = new Observable<QueueView>(subscriber => {
     const over = new AbortController()
     let view: QueueView | undefined
@@ -147,7 +147,7 @@ export function after(clock: ClientClock, ms: number): Observable<undefined> {
 }
 
 async function readLists(zk: AnyClient, layout: QueueLayout, signal: AbortSignal): Promise<string[][]> {
-  const ports = portsOf(zk)
+  const ports = internalsOf(zk)
   const steps = [layout.entries, layout.taken, layout.delayed, layout.takers].map(op.getChildren)
   for (;;) {
     const lists: string[][] = []

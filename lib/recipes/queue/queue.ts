@@ -6,7 +6,7 @@
 import { map, type Observable } from 'rxjs'
 import { type MultiOp, op } from '../../client/calls/transaction.js'
 import type { Client } from '../../client/client.js'
-import { portsOf } from '../../client/session/client-internals.js'
+import { internalsOf } from '../../client/session/client-internals.js'
 import { badArguments } from '../../client/values/client-options.js'
 import { text } from '../../client/values/codec.js'
 import { ZooKeeperError } from '../../model/errors.js'
@@ -108,7 +108,7 @@ export class Queue<T> {
     if (values.length === 0) return
     await this.#write('putting into', limits, async signal => {
       const { zk, layout } = this.#context
-      const ports = portsOf(zk)
+      const ports = internalsOf(zk)
       await this.#makeRoom(values.length, signal)
       const receipt = joinPath(layout.puts, uuid(ports.random))
       const steps = [
@@ -152,7 +152,7 @@ export class Queue<T> {
   size(options: WaitOptions = {}): Promise<number> {
     const { zk, layout } = this.#context
     return this.#read('counting', options, async signal => {
-      const stat = await answered(portsOf(zk), signal, () => zk.exists(layout.entries, { signal }))
+      const stat = await answered(internalsOf(zk), signal, () => zk.exists(layout.entries, { signal }))
       return stat?.numChildren ?? 0
     })
   }
@@ -197,18 +197,18 @@ export class Queue<T> {
 
   #read<R>(what: string, options: WaitOptions, work: (signal: AbortSignal) => Promise<R>): Promise<R> {
     const { zk, layout } = this.#context
-    return within(portsOf(zk), `${what} ${layout.root}`, options, work)
+    return within(internalsOf(zk), `${what} ${layout.root}`, options, work)
   }
 
   #write<R>(what: string, options: WaitOptions, work: (signal: AbortSignal) => Promise<R>): Promise<R> {
     const { zk, layout } = this.#context
-    return writeWithin(portsOf(zk), `${what} ${layout.root}`, options, work)
+    return writeWithin(internalsOf(zk), `${what} ${layout.root}`, options, work)
   }
 
   async #delayed(values: readonly T[], priority: number, delay: number, signal: AbortSignal): Promise<MultiOp<T>[]> {
     const { zk, layout, time } = this.#context
     const until = (await time.now(signal)).latest + delay
-    const id = uuid(portsOf(zk).random).slice(0, 8)
+    const id = uuid(internalsOf(zk).random).slice(0, 8)
     return values.flatMap((value, index) => {
       const name = delayedEntry(priority, until, `${id}-${String(index).padStart(3, '0')}`)
       return [...layout.park(name, until), op.create(layout.entry(name), value)]
@@ -218,7 +218,7 @@ export class Queue<T> {
   /** Creates the queue if it is missing. Rejects with QUEUE_FULL if it has no room for more items. */
   async #makeRoom(more: number, signal: AbortSignal): Promise<void> {
     const { zk, layout } = this.#context
-    const ports = portsOf(zk)
+    const ports = internalsOf(zk)
     const exists = (path: string) => answered(ports, signal, () => zk.exists(path, { signal }))
     // kazoo creates `entries`, but not `puts`.
     const [stat, puts] = await Promise.all([exists(layout.entries), exists(layout.puts)])

@@ -5,7 +5,7 @@
  */
 
 import { op } from '../../client/calls/transaction.js'
-import { type ClientPorts, portsOf } from '../../client/session/client-internals.js'
+import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
 import { text } from '../../client/values/codec.js'
 import { hasCode, type ZooKeeperError } from '../../model/errors.js'
 import { joinPath } from '../../model/tree/path.js'
@@ -44,14 +44,14 @@ const ERROR_LENGTH_MAX = 1000
 
 export class ScheduleLeader {
   readonly #context: ScheduleContext
-  readonly #ports: ClientPorts
+  readonly #ports: ClientInternals
   readonly #state: string
   readonly #time: LeaderTime
 
   constructor(context: ScheduleContext) {
     const { zk, path } = context
     this.#context = context
-    this.#ports = portsOf(zk)
+    this.#ports = internalsOf(zk)
     this.#state = joinPath(path, 'state')
     this.#time = new LeaderTime(zk, joinPath(path, 'leader'))
   }

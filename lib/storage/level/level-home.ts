@@ -7,25 +7,25 @@
 import { mkdir, rename, rm } from 'node:fs/promises'
 import path from 'node:path'
 import type { PeerId } from '../../model/ids.js'
-import type { Home } from '../home.js'
+import type { DataLocation } from '../home.js'
 import type { NoteName, Storage, StorageIdentity } from '../storage.js'
 import { claim, declareFirstStart, takeLock, unclaim } from './directory/data-directory.js'
 import type { DirectoryLock } from './directory/directory-lock.js'
 import { hasEntry, move, syncDirectory } from './directory/durable-file.js'
 import { readIdentity } from './directory/identity.js'
 import { readNote, saveNote } from './directory/metadata-files.js'
-import { NOTE_FILES, ownDirectory } from './directory/own-directory.js'
+import { METADATA_FILES, ownDirectory } from './directory/own-directory.js'
 import { deleteZnodeHistory } from './history/level-znode-history.js'
 import { LevelStorage, type LevelStorageOptions } from './level-storage.js'
 import { asStorageError } from './leveldb/fail-stop.js'
 
 const REJOINING = 'rejoining'
 const BEFORE_REJOIN = 'before-rejoin'
-const DATA = ['identity', 'mark', 'log', 'tree', 'damaged', ...NOTE_FILES]
+const DATA = ['identity', 'mark', 'log', 'tree', 'damaged', ...METADATA_FILES]
 
 type LevelLocationOptions = Omit<LevelStorageOptions, 'peer'> & { readonly opener: string }
 
-export class LevelHome implements Home {
+export class LevelLocation implements DataLocation {
   readonly volatile = false
   readonly #options: LevelLocationOptions
   /** Set while this object has claimed the directory. */

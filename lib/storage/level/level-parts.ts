@@ -57,7 +57,7 @@ import { ownDirectory } from './directory/own-directory.js'
 import { deleteZnodeHistory, LevelZnodeHistory } from './history/level-znode-history.js'
 import { type Database, labelOf, openDatabase, requireLabel, WHAT_TO_DO, writeBatch } from './leveldb/database.js'
 import type { FailStop } from './leveldb/fail-stop.js'
-import { DurableMark } from './log/durable-watermark.js'
+import { DurableWatermark } from './log/durable-watermark.js'
 import { epochsRecords, loadEpochs } from './log/epoch-store.js'
 import { baseRecord, LogStore } from './log/log-store.js'
 import { checkpointOperation } from './tree/checkpoint-record.js'
@@ -88,7 +88,7 @@ export interface LevelStorageOptions extends LogRetention {
 export interface Components {
   readonly directory: DataDirectory
   readonly treeDatabase: Database
-  readonly mark: DurableMark
+  readonly mark: DurableWatermark
   readonly log: LogStore
   readonly tree: TreeStore
   readonly znodeHistory: LevelZnodeHistory | undefined
@@ -132,7 +132,7 @@ export class ComponentOpener {
       this.#requireOwn(identity)
       await requireLabel(directory.log, identity.incarnation, 'log')
       await requireLabel(treeDatabase, identity.incarnation, 'tree')
-      const mark = await DurableMark.open(directory.file('mark'), failStop)
+      const mark = await DurableWatermark.open(directory.file('mark'), failStop)
       undo.unshift(() => mark.close())
       const epochs = await loadEpochs(directory.log, mark.value.epochs)
       const tree = await TreeStore.open(treeDatabase, this.#options)
@@ -179,7 +179,7 @@ export class ComponentOpener {
     await log.clear()
     await treeDatabase.clear()
     await writeFirstRecords(log, treeDatabase, incarnation, epochs)
-    await DurableMark.create(directory.file('mark'), { generation: 1, zxid: ZERO, epochs })
+    await DurableWatermark.create(directory.file('mark'), { generation: 1, zxid: ZERO, epochs })
     await directory.complete({ ensemble, peer, incarnation })
     return { ensemble, peer, incarnation }
   }
@@ -197,7 +197,7 @@ export class ComponentOpener {
     try {
       const identity = await readIdentity(location)
       this.#requireOwn(identity)
-      const mark = await DurableMark.open(path.join(location, 'mark'), failStop)
+      const mark = await DurableWatermark.open(path.join(location, 'mark'), failStop)
       undo.unshift(() => mark.close())
       const { epochs } = mark.value
       if (!mark.intact) {

@@ -20,7 +20,7 @@ import {
   type LostHistory,
   type NoteName,
   type Recovered,
-  requireBehind,
+  requireNotBeforeCheckpoint,
   requireRising,
   type SnapshotHeader,
   type SnapshotInstaller,
@@ -104,7 +104,7 @@ export class LevelStorage implements Storage {
 
   truncate(after: Zxid): Promise<void> {
     return this.#perform('truncating the log', async ({ log, tree }) => {
-      requireBehind(tree.checkpoint.zxid, after)
+      requireNotBeforeCheckpoint(tree.checkpoint.zxid, after)
       await log.truncate(after)
     })
   }

@@ -1,8 +1,8 @@
 /** The data location of a `:memory:` peer. It is always empty, and discards metadata: no later process reads it. */
-import type { Home } from '../home.js'
+import type { DataLocation } from '../home.js'
 import { MemoryStorage, type MemoryStorageOptions } from './memory-storage.js'
 
-export function memoryHome(options: Omit<MemoryStorageOptions, 'peer'>): Home {
+export function memoryLocation(options: Omit<MemoryStorageOptions, 'peer'>): DataLocation {
   const nothing = async () => undefined
   return {
     volatile: true,

@@ -5,12 +5,9 @@
  * - `base` ≤ checkpoint ≤ last entry. After an installed snapshot the log is empty, and the snapshot is its base.
  * - Znodes and session records are immutable, so freezing a snapshot copies only references.
  */
-import { requireRetained, DEFAULT_RETENTION, HistoryPins, type LogRetention, mayGo } from '../log-retention.js'
-import { piecesFor, statesIn } from '../../model/codec/history-piece.js'
-import type { HistoryPiece, ReplacedZnode } from '../../model/tree/history-piece.js'
-import { ZERO, type Zxid, formatZxid, isAfter, isAtMost, sameZxid } from '../../model/zxid.js'
-import { type HistoryLimits, outdated, type ReplacedQuery, type ZnodeHistory, type HistoryKept, historyLimits } from '../znode-history.js'
+
 import { randomBytes } from 'node:crypto'
+import { piecesFor, statesIn } from '../../model/codec/history-piece.js'
 import { recordLength } from '../../model/codec/record.js'
 import { ZooKeeperError } from '../../model/errors.js'
 import type { PeerId, SessionId } from '../../model/ids.js'
@@ -18,11 +15,33 @@ import { invariant } from '../../model/invariant.js'
 import type { Epochs } from '../../model/messages/log-summary.js'
 import type { Proposal } from '../../model/messages/proposal.js'
 import { EMPTY_DIGEST } from '../../model/tree/digest.js'
+import type { HistoryPiece, ReplacedZnode } from '../../model/tree/history-piece.js'
 import type { ReplicaChanges, ReplicaImage } from '../../model/tree/replica-image.js'
 import type { SessionRecord } from '../../model/tree/session-record.js'
 import type { Znode } from '../../model/tree/znode.js'
+import { formatZxid, isAfter, isAtMost, sameZxid, ZERO, type Zxid } from '../../model/zxid.js'
+import { DEFAULT_RETENTION, HistoryPins, type LogRetention, mayPurge, requireRetained } from '../log-retention.js'
 import { HistoryRanges } from '../log-validator.js'
-import { type NoteName, type Recovered, type SnapshotHeader, type SnapshotInstaller, type SnapshotReader, type Storage, type StorageIdentity, requireBehind, requireChained, requireRising } from '../storage.js'
+import {
+  type NoteName,
+  type Recovered,
+  requireChained,
+  requireNotBeforeCheckpoint,
+  requireRising,
+  type SnapshotHeader,
+  type SnapshotInstaller,
+  type SnapshotReader,
+  type Storage,
+  type StorageIdentity,
+} from '../storage.js'
+import {
+  type HistoryKept,
+  type HistoryLimits,
+  historyLimits,
+  outdated,
+  type ReplacedQuery,
+  type ZnodeHistory,
+} from '../znode-history.js'
 import { chunksOf, SnapshotReceiver } from './memory-snapshot.js'
 
 const BATCH_BYTES = 256 * 1024
@@ -93,7 +112,7 @@ export class MemoryStorage implements Storage {
 
   async truncate(after: Zxid): Promise<void> {
     this.#requireOpen()
-    requireBehind(this.#tree.zxid, after)
+    requireNotBeforeCheckpoint(this.#tree.zxid, after)
     const kept = this.#indexAfter(after)
     this.#entries.length = kept
     this.#lengths.length = kept
@@ -237,7 +256,7 @@ export class MemoryStorage implements Storage {
     let at = 0
     for (const entry of covered) {
       const piece = { last: entry.zxid, time: entry.time }
-      if (!mayGo(piece, kept, this.#tree.time, this.#retention, this.#pins)) break
+      if (!mayPurge(piece, kept, this.#tree.time, this.#retention, this.#pins)) break
       kept.bytes -= this.#lengths[at]!
       kept.entries--
       at++

@@ -14,7 +14,7 @@ import type { Epochs } from '../../model/messages/log-summary.js'
 import type { Proposal } from '../../model/messages/proposal.js'
 import type { ReplicaChanges, ReplicaImage } from '../../model/tree/replica-image.js'
 import { ZERO, type Zxid } from '../../model/zxid.js'
-import type { Home } from '../../storage/home.js'
+import type { DataLocation } from '../../storage/home.js'
 import type { LogRetention } from '../../storage/log-retention.js'
 import { MemoryStorage } from '../../storage/memory/memory-storage.js'
 import type {
@@ -151,7 +151,7 @@ export class VirtualDisk {
   }
 
   /** The disk for a process that has no id yet. A `volatile` one begins empty. */
-  location(process: VirtualProcess, volatile: boolean): Home {
+  location(process: VirtualProcess, volatile: boolean): DataLocation {
     if (volatile) this.wipe()
     const requireAlive = (): void => {
       if (!process.alive) throw new ZooKeeperError('CLOSED', 'the process has ended')

@@ -61,10 +61,10 @@ export class VirtualPeer {
   /** The number of the machine. With `join` or `bootstrap` and no `id`, the peer's id is `opened.id`. */
   readonly id: PeerId
   /** The next process listens at the address with this number. */
-  place: PeerId
+  addressNumber: PeerId
   readonly disk: VirtualDisk
   /** How often the process was started. */
-  lives = 0
+  starts = 0
   /** The options of the last start. */
   options: ResolvedPeerOptions | undefined
   /** The machine has failed, and answers nothing until the next start. */
@@ -78,7 +78,7 @@ export class VirtualPeer {
 
   constructor(id: PeerId, dependencies: VirtualPeerDependencies) {
     this.id = id
-    this.place = id
+    this.addressNumber = id
     this.disk = dependencies.disk
     this.#dependencies = dependencies
   }
@@ -102,14 +102,14 @@ export class VirtualPeer {
     const { timeline, network, pace, random, options, members, logger } = this.#dependencies
     const process = new VirtualProcess(timeline, pace)
     this.#process = process
-    this.lives += 1
+    this.starts += 1
     this.#starting = new AbortController()
     const joins = (options.join ?? options.bootstrap) !== undefined && options.id === undefined
     const resolved = resolvePeerOptions({
       ...(joins && { dataDir: 'virtual', signal: this.#starting.signal }),
       ...options,
       ...(!joins && { members: members(), id: this.id, storage: this.disk.storage(process) }),
-      transport: network.transport(this.place, process),
+      transport: network.transport(this.addressNumber, process),
       clock: process.clock,
       random,
       ...(logger === undefined ? {} : { logger }),

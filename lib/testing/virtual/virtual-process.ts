@@ -8,7 +8,7 @@
  * - Its other threads pause, sleep and end with it. Each of them can also pause alone.
  */
 import type { Clock } from '../../platform/clock.js'
-import { type Stall, WakefulClock } from '../../platform/suspend-aware-clock.js'
+import { type Stall, SuspendAwareClock } from '../../platform/suspend-aware-clock.js'
 import type { Timeline } from './timeline.js'
 
 /** How the clocks of a process run. */
@@ -71,7 +71,7 @@ export class VirtualProcess {
       this.after(Math.max(0, afterMs) / rate + timerLateMs(), callback)
     const monotonic = (): number => offsetMs + this.#awakeMs * rate
     const clock = sleeps
-      ? new WakefulClock({ monotonic, wall, up, schedule })
+      ? new SuspendAwareClock({ monotonic, wall, up, schedule })
       : { now: up, schedule, takeStall: () => this.#takePause() }
     this.clock = {
       // Only a test reads the clock of a suspended machine. The clock must not mistake that for a brief wake-up.
@@ -84,7 +84,7 @@ export class VirtualProcess {
         else queueMicrotask(callback)
       },
       takeStall: () => clock.takeStall(),
-      ...(clock instanceof WakefulClock ? { onStall: listener => clock.onStall(listener) } : {}),
+      ...(clock instanceof SuspendAwareClock ? { onStall: listener => clock.onStall(listener) } : {}),
       ...(waiting === undefined ? {} : { waiting }),
     }
   }

@@ -25,14 +25,14 @@ export interface MemberStatus {
   readonly autopilot?: readonly string[]
 }
 
-export interface Asking {
+export interface QueryOptions {
   readonly ports: WireDependencies
   readonly timeoutMs: number
   readonly signal: AbortSignal
 }
 
 /** One status for each address of the server: a host name may resolve to a whole ensemble. */
-export async function askServer(server: Server, options: Asking): Promise<MemberStatus[]> {
+export async function queryServer(server: Server, options: QueryOptions): Promise<MemberStatus[]> {
   if ('path' in server) return [await query(server, options)]
   let addresses: readonly string[]
   try {
@@ -68,7 +68,7 @@ export function isAt({ server }: MemberStatus, address: string): boolean {
   return [server.split(' ')[0], resolved && formatServer({ host: resolved, port: Number(port) })].includes(address)
 }
 
-function query(endpoint: Endpoint, { ports, timeoutMs, signal }: Asking): Promise<MemberStatus> {
+function query(endpoint: Endpoint, { ports, timeoutMs, signal }: QueryOptions): Promise<MemberStatus> {
   signal.throwIfAborted()
   let answer = ''
   const statusWith = (problem: string): MemberStatus => ({

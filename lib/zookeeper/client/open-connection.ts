@@ -11,7 +11,7 @@ import { learnServers } from './listed-servers.js'
 import { ServerList } from './server-list.js'
 import type { ClientState } from './server-search.js'
 import { SessionLease } from './session-lease.js'
-import { systemPorts } from './system-dependencies.js'
+import { systemDependencies } from './system-dependencies.js'
 import { WireAttachment } from './wire-attachment.js'
 import type { WireDependencies } from './wire-dependencies.js'
 
@@ -22,7 +22,7 @@ export async function openConnection<T = Uint8Array>(
   given: Partial<WireDependencies> = {},
 ): Promise<Client<T>> {
   const { client, wire } = resolveConnectOptions(servers, options)
-  const deps = { ...systemPorts(wire.tls), ...given }
+  const deps = { ...systemDependencies(wire.tls), ...given }
   const channel = new EnsembleChannel(wire, deps)
   const opening = openResolved(channel, { ...client, chroot: '/' }, deps.random, wire.connectTimeoutMs)
   const whole = await opening.catch((error: ZooKeeperError) => {
@@ -34,7 +34,7 @@ export async function openConnection<T = Uint8Array>(
 
 /** The channel from one client to the client ports of an ensemble, vivarium or Apache ZooKeeper. */
 class EnsembleChannel implements Channel {
-  readonly givesDataAway = true
+  readonly transfersData = true
   readonly mayLackZxidChecks = true
   readonly dataBytesMax: number
   readonly watchPathsMax: number
@@ -65,7 +65,7 @@ class EnsembleChannel implements Channel {
     return this.#state.servers.failures
   }
 
-  obstacle(): string {
+  blockingCause(): string {
     return `no server answers: ${this.failures}`
   }
 

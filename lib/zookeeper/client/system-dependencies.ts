@@ -16,7 +16,7 @@ import type { ConnectTlsOptions } from './connect-options.js'
 import type { Endpoint, SocketHandlers, WireDependencies, WireSocket } from './wire-dependencies.js'
 
 /** @throws BAD_OPTIONS for keys and certificates that cannot be read */
-export function systemPorts(tls: ConnectTlsOptions | undefined): WireDependencies {
+export function systemDependencies(tls: ConnectTlsOptions | undefined): WireDependencies {
   const context = tls && contextOf(tls)
   return {
     dial: (endpoint, handlers) =>

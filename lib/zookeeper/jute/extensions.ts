@@ -10,7 +10,7 @@
 import { hasCode } from '../../model/errors.js'
 import { withOptionsOnly } from '../../model/members/member-entries.js'
 import { isMemberChange, type MemberChange, parseAs } from '../../model/members/member-list.js'
-import { ANY_VERSION, type CheckRequest, type ReadMark } from '../../model/messages/request.js'
+import { ANY_VERSION, type CheckRequest, type ObservedState } from '../../model/messages/request.js'
 import { type TraceContext, traceContextOf } from '../../model/messages/trace-context.js'
 import type { JuteReader } from './reader.js'
 import { type Jute, text, zxid } from './schema.js'
@@ -70,9 +70,9 @@ export const traceTrailer: Jute<TraceContext | undefined> = {
 /** The opcode of a multi step that validates a transaction's read by zxid. Its result is that of `check`. */
 export const CHECK_READ = 0x7601
 
-const parts: readonly ReadMark['of'][] = ['data', 'children', 'absence']
+const parts: readonly ObservedState['of'][] = ['data', 'children', 'absence']
 
-export const checkReadStep: Jute<CheckRequest & { readonly read: ReadMark }> = {
+export const checkReadStep: Jute<CheckRequest & { readonly read: ObservedState }> = {
   bytesMin: 16,
   read(reader: JuteReader) {
     const path = text.read(reader)

@@ -10,7 +10,7 @@ import type { PeerId } from '../../model/ids.js'
 import type { Member } from '../../model/members/ensemble-config.js'
 import { memberLines } from '../../model/members/member-lines.js'
 import type { MemberChange } from '../../model/members/member-list.js'
-import { entryComplaints, isHostAndPort, isPlain } from '../../model/members/member-rules.js'
+import { isHostAndPort, isPlain, memberErrors } from '../../model/members/member-rules.js'
 import { linesIn, parseServer, peerOf, readMembers } from '../../model/members/server-lines.js'
 import { sameZxid } from '../../model/zxid.js'
 import { NO_ZXID } from './op-codes.js'
@@ -70,7 +70,7 @@ function wholeList(text: string): MemberChange {
   ])
   if (!numbers.every(isNumber)) return NO_NUMBER
   const members = readMembers(lines).sort((a, b) => a.id - b.id)
-  return lines.complaints.length === 0 && members.every(isValid) ? { members } : INVALID
+  return lines.errors.length === 0 && members.every(isValid) ? { members } : INVALID
 }
 
 function partsOf(text: string | null, separator: string): string[] {
@@ -82,5 +82,5 @@ function isNumber(text: string): boolean {
 }
 
 function isValid(member: Member): boolean {
-  return entryComplaints(member).length === 0
+  return memberErrors(member).length === 0
 }

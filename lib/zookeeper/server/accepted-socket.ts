@@ -37,7 +37,7 @@ export class AcceptedSocket implements Origin {
     this.#deps = deps
   }
 
-  get place(): string {
+  get remote(): string {
     return remoteOf(this.#socket)
   }
 
@@ -52,7 +52,7 @@ export class AcceptedSocket implements Origin {
       this.isTls = first[0] === TLS_HANDSHAKE
       if (this.isTls) return this.#deps.handshakes?.begin(socket, (secure, x509) => this.#connect(secure, x509))
       if (kind === 'unified') return this.#connect(socket.resume())
-      this.#deps.warn(NOT_TLS, { client: this.place })
+      this.#deps.warn(NOT_TLS, { client: this.remote })
       this.abort()
     })
   }

@@ -160,7 +160,7 @@ export class ClientConnection implements ChannelReceiver, FrameConsumer, Request
     let request = readRequest(frame, this.#dataBytesMax)
     if (request.opCode === OpCode.sasl) {
       this.#sasl ??= this.#deps.sasl(this.origin)
-      const step = this.#sasl.step(readSaslToken(frame), this.origin.place)
+      const step = this.#sasl.step(readSaslToken(frame), this.origin.remote)
       if ('challenge' in step) return this.#push(writer => writeChallenge(writer, request.xid, step.challenge))
       request = { ...request, translated: step }
     }

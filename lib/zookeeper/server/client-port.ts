@@ -33,7 +33,7 @@ export interface ClientPortOptions extends ClientPortLimits, ListenerOptions {
   readonly fourLetterWords: readonly string[]
 }
 
-export interface ClientPortPorts {
+export interface ClientPortDependencies {
   readonly options: ClientPortOptions
   readonly clock: ClientClock & LoopClock & { wall(): number }
   /** The channel for a client that connects from this address. */
@@ -44,7 +44,7 @@ export interface ClientPortPorts {
   readonly lists: ServerLists
   forgetProposalSizes(): void
   /** A uniform random number in [0, 1). */
-  chance(): number
+  random(): number
   /** Whether new sessions are local sessions. */
   readonly localSessions: boolean
   /** Called when a limit has closed a connection from this address. */
@@ -59,7 +59,7 @@ const SWEEP_MS = 500
 const TRACE_MASK = 306n
 
 export class ClientPort {
-  readonly #deps: ClientPortPorts
+  readonly #deps: ClientPortDependencies
   readonly #listeners: Listeners
   readonly #socketDeps: SocketDependencies
   readonly #certificates: TlsReloader | undefined
@@ -74,12 +74,12 @@ export class ClientPort {
   #cancelSweep: (() => void) | undefined
   #closing: Promise<void> | undefined
 
-  constructor(deps: ClientPortPorts) {
+  constructor(deps: ClientPortDependencies) {
     this.#deps = deps
     const { options, clock } = deps
     this.#shared = new SharedLimits(options)
     this.#throttle = new RequestThrottle(options, clock)
-    this.#tokens = new ConnectionTokens(options, () => clock.now(), deps.chance)
+    this.#tokens = new ConnectionTokens(options, () => clock.now(), deps.random)
     this.#admission = new Admission(options, () => clock.now(), deps.warn, deps.refused)
     this.#listeners = new Listeners(deps, (socket, kind) => this.accept(socket, kind))
     const handshakes = options.tls && new TlsHandshakes(options.tls, clock, this.#warnLimited)

@@ -17,7 +17,7 @@ export interface Origin extends Sessionless {
   /** The client's IP address, or `UNIX`. */
   readonly address: string
   /** The address and port, for logs and reports: `10.0.0.1:4321`. */
-  readonly place: string
+  readonly remote: string
   readonly proved: ProvedByConnection
 }
 

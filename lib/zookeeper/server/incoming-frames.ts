@@ -15,7 +15,7 @@ import type { LimitedConnection } from './limits/shared-limits.js'
 
 export interface FrameConsumer extends LimitedConnection {
   readonly isEnding: boolean
-  readonly origin: Pick<Origin, 'place'>
+  readonly origin: Pick<Origin, 'remote'>
   readonly session: SessionId | undefined
   /** True while no frame can be accepted. `resume` is called when that changes. */
   isBlocked(): boolean
@@ -78,7 +78,7 @@ export class IncomingFrames {
     const bytes = this.#preamble === undefined ? chunk : this.#preamble.push(chunk)
     if (bytes === undefined) return
     if (this.#preamble !== undefined && bytes[0] === TLS_HANDSHAKE) {
-      this.#deps.warn(TLS_CLIENT, { client: this.#consumer.origin.place })
+      this.#deps.warn(TLS_CLIENT, { client: this.#consumer.origin.remote })
       return this.#consumer.abort()
     }
     this.#preamble = undefined
@@ -107,7 +107,7 @@ export class IncomingFrames {
       if (!hasCode(error, 'PROTOCOL_ERROR')) throw error
       const { origin, session } = consumer
       this.#deps.warn(session === undefined ? NO_CLIENT : UNREADABLE, {
-        client: origin.place,
+        client: origin.remote,
         session,
         reason: (error as Error).message,
       })

@@ -4,7 +4,7 @@ import { reasonIn } from '../../model/errors.js'
 import type { ResolvedClientTls } from '../../platform/auth/client-tls.js'
 import type { ClientClock } from '../../platform/clock.js'
 import { Listener } from '../../platform/transport/listener.js'
-import { addressOf, type ListeningAddress, type ListeningPorts, listen, type Warn } from './listening.js'
+import { addressOf, type ListeningAddress, type ListenSettings, listen, type Warn } from './listening.js'
 import { UnixSocket } from './unix-socket.js'
 
 /** `unified` accepts both plaintext and TLS connections. */
@@ -81,7 +81,7 @@ export class Listeners {
     await Promise.all([this.#main, this.#secure, this.#unix, ...this.#listed.values()].map(each => each.close()))
   }
 
-  #listen(listener: Listener, kind: ListenerKind, configured: ListeningPorts): Promise<void> {
+  #listen(listener: Listener, kind: ListenerKind, configured: ListenSettings): Promise<void> {
     this.#listed.set(listener, new ListedPort(configured, () => this.#newListener(kind)))
     return listen(listener, configured)
   }
@@ -97,13 +97,13 @@ function mainKind({ tls }: ListenerOptions): ListenerKind {
  * It listens on the configured interface, so a reconfig exposes the peer to no further network.
  */
 class ListedPort {
-  readonly #configured: ListeningPorts
+  readonly #configured: ListenSettings
   readonly #newListener: () => Listener
   #port: number
   #listener: Listener | undefined
   #closed: Promise<unknown> = Promise.resolve()
 
-  constructor(configured: ListeningPorts, newListener: () => Listener) {
+  constructor(configured: ListenSettings, newListener: () => Listener) {
     this.#configured = configured
     this.#newListener = newListener
     this.#port = configured.at.port

@@ -15,7 +15,7 @@ export interface ListeningAddress {
   readonly port: number
 }
 
-export interface ListeningPorts {
+export interface ListenSettings {
   /** The port's name in errors: `clientPort`. */
   readonly name: string
   readonly at: ListeningAddress & Pick<ListenOptions, 'backlog'>
@@ -32,7 +32,7 @@ export interface ListeningPorts {
  */
 export async function listen(
   listener: Listener,
-  { name, at, warn, lookup = addressesOf }: ListeningPorts,
+  { name, at, warn, lookup = addressesOf }: ListenSettings,
 ): Promise<void> {
   const where = `${name} ${hostAndPort(at)}`
   let addresses: readonly string[]

@@ -49,7 +49,7 @@ function bySecond(connections: Iterable<ClientConnection>, wallOf: ServerView['w
     const second = Math.ceil(wallOf(endsAt) / 1000) * 1000
     const ending = seconds.get(second) ?? []
     seconds.set(second, ending)
-    ending.push(`ip: /${origin.place} sessionId: ${session === undefined ? '0x0' : hexOf(session)}`)
+    ending.push(`ip: /${origin.remote} sessionId: ${session === undefined ? '0x0' : hexOf(session)}`)
   }
   return seconds
 }

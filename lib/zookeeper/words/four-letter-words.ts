@@ -139,7 +139,7 @@ function clients(view: ServerView, line: (connection: ClientConnection, view: Se
 }
 
 function briefConnection({ origin, interest, outstanding, traffic }: ClientConnection): string {
-  return ` /${origin.place}[${interest}](queued=${outstanding},recved=${traffic.received},sent=${traffic.sent})`
+  return ` /${origin.remote}[${interest}](queued=${outstanding},recved=${traffic.received},sent=${traffic.sent})`
 }
 
 function fullConnection(connection: ClientConnection, { wallOf }: ServerView): string {
@@ -165,7 +165,7 @@ function fullConnection(connection: ClientConnection, { wallOf }: ServerView): s
           `maxlat=${facts.maxLatencyMs}`,
         ]),
   ]
-  return ` /${connection.origin.place}[${connection.interest}](${fields.join(',')})`
+  return ` /${connection.origin.remote}[${connection.interest}](${fields.join(',')})`
 }
 
 async function directories({ lists }: ServerView): Promise<string> {

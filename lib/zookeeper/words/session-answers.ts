@@ -16,7 +16,7 @@ export function connections(
 
 export function briefConnection({ origin, interest, outstanding, traffic }: ClientConnection): JsonObject {
   return {
-    remote_socket_address: origin.place,
+    remote_socket_address: origin.remote,
     interest_ops: interest,
     outstanding_requests: outstanding,
     packets_received: traffic.received,

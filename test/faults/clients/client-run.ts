@@ -7,7 +7,7 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import type { Client } from '../../../lib/client/client.js'
 import { until } from '../../../lib/testing/compliance/until.js'
-import { Chance } from '../crash/random.js'
+import { SeededRandom } from '../crash/random.js'
 import { Application, connectTo } from './application.js'
 import { writeBeat } from './beats.js'
 import { serverFaults } from './server-faults.js'
@@ -29,7 +29,7 @@ const SHORT_MS = 1500
 const LONG_MS = 8000
 
 export async function clientRun(options: ClientRunOptions): Promise<Tally> {
-  const random = new Chance(options.seed)
+  const random = new SeededRandom(options.seed)
   const servers = await prepareServers(options.product, random)
   const run = new ClientRun(servers, random)
   const failed = (error: Error): void => void run.tally.violations.push(error.message)
@@ -42,14 +42,14 @@ export async function clientRun(options: ClientRunOptions): Promise<Tally> {
 class ClientRun {
   readonly tally = new Tally()
   readonly #servers: Servers
-  readonly #random: Chance
+  readonly #random: SeededRandom
   /** The last one is replaced in every round. The others live through all faults. */
   readonly #applications: Application[] = []
   readonly #closing: Promise<void>[] = []
   #writer: Client<number> | undefined
   #beat = 0
 
-  constructor(servers: Servers, random: Chance) {
+  constructor(servers: Servers, random: SeededRandom) {
     this.#servers = servers
     this.#random = random
   }

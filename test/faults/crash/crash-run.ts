@@ -13,7 +13,7 @@ import { Cluster } from './cluster.js'
 import { Ledger } from './ledger.js'
 import type { Mutant } from './mutants.js'
 import { loopback } from './network.js'
-import { Chance } from './random.js'
+import { SeededRandom } from './random.js'
 import { checkLive, pause, progress, startMissing, WAIT_TIMEOUT_MS } from './settled.js'
 import { verifyDisks } from './verify.js'
 
@@ -42,7 +42,7 @@ export async function runCrashTest({ kills, seed, mutant, say }: CrashOptions): 
   const directory = await mkdtemp(join(tmpdir(), 'vivarium-crash-'))
   const ledger = new Ledger()
   const cluster = new Cluster({ directory, seed, members: 3, network: await loopback(3), pace: PACE }, ledger)
-  const random = new Chance(seed)
+  const random = new SeededRandom(seed)
   const killed = { leader: 0, follower: 0, all: 0 }
   let foundInLog = 0
   try {

@@ -12,7 +12,7 @@ import type { OpenedPeer } from '../../../lib/host/peer.js'
 import type { ZooKeeperError } from '../../../lib/model/errors.js'
 import type { FromMember, MemberConfig } from './protocol.js'
 import { WRITERS } from './protocol.js'
-import { Chance } from './random.js'
+import { SeededRandom } from './random.js'
 
 const READ_PAUSE_MS = 50
 const RETRY_PAUSE_MS = 50
@@ -31,7 +31,7 @@ export class Observers {
     this.#peer = peer
     this.#config = config
     this.#send = send
-    void this.#read(new Chance(config.seed, config.id, config.start, 1))
+    void this.#read(new SeededRandom(config.seed, config.id, config.start, 1))
     void this.#watch()
   }
 
@@ -96,7 +96,7 @@ export class Observers {
     void this.#send({ kind: 'seen', beater: Number(number), beat: Number(state.value) })
   }
 
-  async #read(random: Chance): Promise<never> {
+  async #read(random: SeededRandom): Promise<never> {
     let client: Client<string> | undefined
     for (;;) {
       try {

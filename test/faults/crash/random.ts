@@ -2,7 +2,7 @@
  * Seeded random numbers for a crash test (mulberry32).
  * One seed gives one schedule of kills, and one sequence of writes for each writer.
  */
-export class Chance {
+export class SeededRandom {
   #state: number
 
   constructor(...seeds: readonly number[]) {

@@ -11,7 +11,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { compiledProgram } from '../crash/member-program.js'
-import { Chance } from '../crash/random.js'
+import { SeededRandom } from '../crash/random.js'
 import { type Acknowledged, linesOf, type VictimConfig, type VictimLine, verify } from './evidence.js'
 import { callsIn, faults, straced } from './faults.js'
 
@@ -66,7 +66,7 @@ export function mountsMissing(): string | undefined {
 }
 
 export async function runDiskErrors({ points, seed, say, mutant = false }: DiskErrorOptions): Promise<DiskErrorResult> {
-  const random = new Chance(seed)
+  const random = new SeededRandom(seed)
   const violations: string[] = []
   const skipped: string[] = []
   const counts = { points: 0, failStops: 0, refusedStarts: 0, unharmed: 0, acknowledged: 0, fullDisks: 0 }

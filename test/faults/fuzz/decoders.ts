@@ -36,7 +36,7 @@ import {
   encodeRefusal,
   refusalCodes,
 } from '../../../lib/platform/transport/handshake.js'
-import { decodeRoster, encodeRoster } from '../../../lib/platform/transport/membership-view.js'
+import { decodeMembershipView, encodeMembershipView } from '../../../lib/platform/transport/membership-view.js'
 import { decodeIdentity, encodeIdentity } from '../../../lib/storage/level/directory/identity.js'
 import { Malformed } from '../../../lib/storage/level/leveldb/byte-reader.js'
 import { maskedCrc32c, viewOf } from '../../../lib/storage/level/leveldb/crc32c.js'
@@ -354,9 +354,9 @@ export const decoders: readonly Decoder[] = [
   }),
   row({
     name: 'roster',
-    samples: sampled(roster, encodeRoster),
-    decode: decodeRoster,
-    encode: encodeRoster,
+    samples: sampled(roster, encodeMembershipView),
+    decode: decodeMembershipView,
+    encode: encodeMembershipView,
     loose: true,
     isTyped: codes('PROTOCOL_ERROR'),
   }),

@@ -1,24 +1,24 @@
 /** The decoders of join requests and their responses. */
-import { chooseFounders, seatAmong } from '../../../lib/host/join/initial-voters.js'
-import { decodeAnswer, decodeInquiry, encodeJoinMessage } from '../../../lib/host/join/message-codec.js'
-import type { Answer, Question } from '../../../lib/host/join/messages.js'
+import { chooseInitialVoters, initialMembership } from '../../../lib/host/join/initial-voters.js'
+import { decodeJoinRequest, decodeJoinResponse, encodeJoinMessage } from '../../../lib/host/join/message-codec.js'
+import type { JoinRequestBody, JoinResponse } from '../../../lib/host/join/messages.js'
 import { hasCode } from '../../../lib/model/errors.js'
-import { newcomer } from '../../unit/host/join/joining-peers.js'
+import { joiningPeer } from '../../unit/host/join/joining-peers.js'
 import type { Decoder } from './decoders.js'
 
-const standing = newcomer(1, { zone: 'zöne', clientAddress: '[::1]:2181' })
-const founders = chooseFounders([standing, newcomer(2), newcomer(3)], 3)
+const standing = joiningPeer(1, { zone: 'zöne', clientAddress: '[::1]:2181' })
+const founders = chooseInitialVoters([standing, joiningPeer(2), joiningPeer(3)], 3)
 const ballot = { round: 7, by: standing.self.incarnation }
 const plan = { ballot, founders }
-const seat = seatAmong(founders, founders[0]!.id)
+const seat = initialMembership(founders, founders[0]!.id)
 
-const questions: readonly Question[] = [
+const questions: readonly JoinRequestBody[] = [
   { kind: 'survey' },
   { kind: 'prepare', ballot },
   { kind: 'accept', plan },
   { kind: 'admit', founding: 'f00d' },
 ]
-const answers: readonly Answer[] = [
+const answers: readonly JoinResponse[] = [
   {
     ...standing,
     knows: ['memory://2'],
@@ -36,7 +36,7 @@ export const joinDecoders: readonly Decoder[] = [
     ...json,
     name: 'inquiry',
     samples: () => questions.map(each => encodeJoinMessage({ ...each, ensemble: 'fuzz', from: standing.self })),
-    decode: decodeInquiry,
+    decode: decodeJoinRequest,
   },
-  { ...json, name: 'answer to an inquiry', samples: () => answers.map(encodeJoinMessage), decode: decodeAnswer },
+  { ...json, name: 'answer to an inquiry', samples: () => answers.map(encodeJoinMessage), decode: decodeJoinResponse },
 ]

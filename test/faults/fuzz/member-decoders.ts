@@ -1,9 +1,9 @@
 /** The readers of member lists. A request that they accept must give a list that every replica can read back. */
 import assert from 'node:assert/strict'
 import { hasCode } from '../../../lib/model/errors.js'
-import { changeComplaints, changedMembers } from '../../../lib/model/members/changed-members.js'
+import { changedMembers, memberChangeErrors } from '../../../lib/model/members/changed-members.js'
 import { memberLines } from '../../../lib/model/members/member-lines.js'
-import { isLoggedList, type MemberChange } from '../../../lib/model/members/member-list.js'
+import { isDynamicConfig, type MemberChange } from '../../../lib/model/members/member-list.js'
 import { readConfigText } from '../../../lib/model/members/server-lines.js'
 import { memberChange } from '../../../lib/zookeeper/jute/extensions.js'
 import { JuteReader } from '../../../lib/zookeeper/jute/reader.js'
@@ -16,9 +16,9 @@ const WHOLE = [...LINES, 'group.1=1:2', 'weight.1=3', 'version=1a'].join('\n')
 const present = readConfigText(LINES.join('\n'))
 
 function checkChange(change: MemberChange): void {
-  if (changeComplaints(present.members, change).length > 0) return
+  if (memberChangeErrors(present.members, change).length > 0) return
   const members = changedMembers(present.members, change)
-  assert(isLoggedList({ ...present, members }))
+  assert(isDynamicConfig({ ...present, members }))
   assert(memberLines(members).every(line => !/[\r\n]/.test(line)))
 }
 

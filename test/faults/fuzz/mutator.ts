@@ -4,7 +4,7 @@
  * - An input is valid until the next one is requested.
  * - Checksums are corrected in three of four inputs (`repair`). Otherwise nothing behind a checksum would be reached.
  */
-import type { Chance } from '../crash/random.js'
+import type { SeededRandom } from '../crash/random.js'
 
 const INPUT_BYTES_MAX = 96 * 1024
 
@@ -43,13 +43,13 @@ const PIECES = [
 ]
 
 export class Mutator {
-  readonly #random: Chance
+  readonly #random: SeededRandom
   readonly #samples: readonly Uint8Array[]
   readonly #repair: ((bytes: Buffer) => void) | undefined
   readonly #scratch = Buffer.alloc(INPUT_BYTES_MAX)
   #length = 0
 
-  constructor(random: Chance, samples: readonly Uint8Array[], repair?: (bytes: Buffer) => void) {
+  constructor(random: SeededRandom, samples: readonly Uint8Array[], repair?: (bytes: Buffer) => void) {
     this.#random = random
     this.#samples = samples
     this.#repair = repair

@@ -7,7 +7,7 @@ import { until } from '../../../lib/testing/compliance/until.js'
 import type { Cluster, MemberNumber } from '../crash/cluster.js'
 import type { Mutant } from '../crash/mutants.js'
 import type { Network } from '../crash/network.js'
-import type { Chance } from '../crash/random.js'
+import type { SeededRandom } from '../crash/random.js'
 import { pause, startMissing, WAIT_TIMEOUT_MS } from '../crash/settled.js'
 import type { ProxyNetwork, Shaping } from './proxy.js'
 import { partition, shapes } from './shapes.js'
@@ -18,7 +18,7 @@ export type PhaseKind = (typeof phaseKinds)[number]
 export interface CycleSetting {
   readonly cluster: Cluster
   readonly network: Network
-  readonly random: Chance
+  readonly random: SeededRandom
   readonly mutant: Mutant | undefined
   /** The number of the cycle, starting at 0. */
   readonly cycle: number

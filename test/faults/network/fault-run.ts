@@ -16,7 +16,7 @@ import { Ledger } from '../crash/ledger.js'
 import type { Mutant } from '../crash/mutants.js'
 import type { Network } from '../crash/network.js'
 import { type Pace, TICK_MS } from '../crash/protocol.js'
-import { Chance } from '../crash/random.js'
+import { SeededRandom } from '../crash/random.js'
 import { checkLive, pause, startMissing, WAIT_TIMEOUT_MS } from '../crash/settled.js'
 import { verifyDisks } from '../crash/verify.js'
 import { inflict, type PhaseKind, whoServes } from './cycles.js'
@@ -28,7 +28,7 @@ export interface PhaseOptions {
   /** The number of earlier cycles of this kind. It continues the rotation of faults across ensembles. */
   readonly before?: number
   readonly seed: number
-  readonly network: (members: number, random: Chance) => Promise<Network>
+  readonly network: (members: number, random: SeededRandom) => Promise<Network>
   readonly mutant?: Mutant | undefined
   readonly say: (line: string) => void
 }
@@ -60,7 +60,7 @@ const CYCLES_PER_CHECK = 10
 
 export async function runPhase(options: PhaseOptions): Promise<PhaseResult> {
   const { kind, members, cycles: count, before = 0, seed, mutant, say } = options
-  const random = new Chance(seed)
+  const random = new SeededRandom(seed)
   const directory = await mkdtemp(join(tmpdir(), 'vivarium-faults-'))
   const ledger = new Ledger()
   const network = await options.network(members, random)

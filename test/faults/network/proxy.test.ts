@@ -5,7 +5,7 @@ import type { PeerId } from '../../../lib/model/ids.js'
 import { frameHeader } from '../../../lib/platform/transport/frame.js'
 import { encodeHello } from '../../../lib/platform/transport/handshake.js'
 import { until } from '../../../lib/testing/compliance/until.js'
-import { Chance } from '../crash/random.js'
+import { SeededRandom } from '../crash/random.js'
 import { type ProxyNetwork, proxied } from './proxy.js'
 
 describe('proxy', () => {
@@ -17,7 +17,7 @@ describe('proxy', () => {
 
   /** Member 2 connects to member 1 and sends its hello. */
   beforeEach(async () => {
-    network = await proxied(2, new Chance(1))
+    network = await proxied(2, new SeededRandom(1))
     heard.dialler = heard.acceptor = ''
     server = createServer()
     await new Promise<void>(resolve => server.listen(network.listen(1).port, '127.0.0.1', resolve))

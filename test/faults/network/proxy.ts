@@ -9,7 +9,7 @@ import { connect, createServer, type Server, type Socket } from 'node:net'
 import { decodeHello } from '../../../lib/platform/transport/handshake.js'
 import { freePorts } from '../../support/free-ports.js'
 import type { Direction, Network } from '../crash/network.js'
-import type { Chance } from '../crash/random.js'
+import type { SeededRandom } from '../crash/random.js'
 
 /** How a direction treats its bytes. */
 export interface Shaping {
@@ -35,7 +35,7 @@ export interface ProxyNetwork extends Network {
 const HELD_BYTES_MAX = 256 * 1024
 const SLICE_MS = 20
 
-export async function proxied(members: number, random: Chance): Promise<ProxyNetwork> {
+export async function proxied(members: number, random: SeededRandom): Promise<ProxyNetwork> {
   const ports = await freePorts(members * 2)
   const real = ports.slice(0, members)
   const shown = ports.slice(members)

@@ -4,7 +4,7 @@
  */
 
 import type { Direction } from '../crash/network.js'
-import type { Chance } from '../crash/random.js'
+import type { SeededRandom } from '../crash/random.js'
 
 export const shapes = ['leader isolated', 'minority', 'one way', 'bridge node', 'no majority'] as const
 export type Shape = (typeof shapes)[number]
@@ -17,7 +17,7 @@ export interface Partition {
   readonly what: string
 }
 
-export function partition(shape: Shape, members: readonly number[], leader: number, random: Chance): Partition {
+export function partition(shape: Shape, members: readonly number[], leader: number, random: SeededRandom): Partition {
   const others = shuffled(
     members.filter(each => each !== leader),
     random,
@@ -75,7 +75,7 @@ function sides(parts: readonly (readonly number[])[]): string {
   return parts.map(part => part.join(',')).join(' | ')
 }
 
-function shuffled<T>(items: readonly T[], random: Chance): T[] {
+function shuffled<T>(items: readonly T[], random: SeededRandom): T[] {
   return items
     .map(item => ({ item, at: random.next() }))
     .sort((a, b) => a.at - b.at)

@@ -7,7 +7,7 @@
  * Sources: IEEE Std 1003.1 fsync; Pillai and others, "All file systems are not created equal" (OSDI 2014).
  */
 import path from 'node:path'
-import type { Chance } from '../crash/random.js'
+import type { SeededRandom } from '../crash/random.js'
 import type { Operation } from './trace.js'
 
 /**
@@ -70,7 +70,7 @@ export class DiskModel {
   }
 
   /** The files that may be found after a cut at `place`, by their path in the directory. */
-  image(place: number, names: NameMode, data: DataMode, random: Chance): Map<string, Buffer> {
+  image(place: number, names: NameMode, data: DataMode, random: SeededRandom): Map<string, Buffer> {
     const found = new Map<string, Buffer>()
     const tables = this.#tablesAt(place, names, random)
     const contents = new Map<Inode, Buffer>()
@@ -92,7 +92,7 @@ export class DiskModel {
   }
 
   /** The entries of each directory after a cut: the synced name operations, and some of the later ones. */
-  #tablesAt(place: number, mode: NameMode, random: Chance): Map<Inode, Map<string, Inode | undefined>> {
+  #tablesAt(place: number, mode: NameMode, random: SeededRandom): Map<Inode, Map<string, Inode | undefined>> {
     const begun = this.#nameOperations.filter(({ begin }) => begin < place)
     const syncs = (mode === 'journal' ? this.#inodes : this.#inodes.filter(inode => inode.directory)).flatMap(inode =>
       inode.syncs.filter(({ end }) => end < place).map(span => ({ inode, begin: span.begin })),
@@ -225,7 +225,7 @@ function whole(
 }
 
 /** The content of a file after a cut: the synced changes, and some of the later ones, whole or in part. */
-function contentAt(inode: Inode, place: number, mode: DataMode, random: Chance): Buffer {
+function contentAt(inode: Inode, place: number, mode: DataMode, random: SeededRandom): Buffer {
   const begun = inode.changes.filter(({ begin }) => begin < place)
   const synced = Math.max(-1, ...inode.syncs.filter(({ end }) => end < place).map(({ begin }) => begin))
   const certain = (change: Change) => change.end < 0 || change.end < synced
@@ -264,7 +264,7 @@ function contentAt(inode: Inode, place: number, mode: DataMode, random: Chance):
 }
 
 /** The part of a write that reached the disk. It ends at any byte, or at the end of a sector or page. */
-function torn(change: Change, random: Chance): Change[] {
+function torn(change: Change, random: SeededRandom): Change[] {
   if ('size' in change) return random.next() < 0.5 ? [change] : []
   const { data, offset } = change
   const unit = random.pick([1, SECTOR, PAGE])

@@ -10,7 +10,7 @@
 import { Level } from 'level'
 import { decodeGroup } from '../../../lib/model/codec/record.js'
 import { WriteAheadNames } from '../../../lib/storage/level/leveldb/write-ahead-names.js'
-import { DurableMark } from '../../../lib/storage/level/log/durable-watermark.js'
+import { DurableWatermark } from '../../../lib/storage/level/log/durable-watermark.js'
 
 export const mutants = ['unsynced', 'unsynced-log', 'mark-first', 'no-directory-sync'] as const
 export type Mutant = (typeof mutants)[number]
@@ -31,10 +31,10 @@ export function applyMutant(bug: Mutant): void {
     return
   }
   if (bug === 'mark-first') {
-    let mark: DurableMark | undefined
-    const open = DurableMark.open
-    DurableMark.open = async (...all) => {
-      mark = await open.apply(DurableMark, all)
+    let mark: DurableWatermark | undefined
+    const open = DurableWatermark.open
+    DurableWatermark.open = async (...all) => {
+      mark = await open.apply(DurableWatermark, all)
       return mark
     }
     level._put = async function (this: Insides, key, value, options) {

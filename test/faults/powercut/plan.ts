@@ -3,12 +3,12 @@
  * Appends come in groups of all sizes. Some are large, so that LevelDB often starts new files.
  */
 import { isAfter, sameZxid, type Zxid, zxid } from '../../../lib/model/zxid.js'
-import type { Chance } from '../crash/random.js'
+import type { SeededRandom } from '../crash/random.js'
 import { after, lastOf, type NodeChange, type Step, type Turn, type World } from './world.js'
 
 const PATHS = 60
 
-export function makePlan(random: Chance, start: World, turns: number): Turn[] {
+export function makePlan(random: SeededRandom, start: World, turns: number): Turn[] {
   let world = start
   const plan: Turn[] = []
   const add = (...turn: Step[]) => {
@@ -56,7 +56,7 @@ function newEpoch({ epochs }: World): Step {
   return { kind: 'epochs', accepted: epoch, current: epoch }
 }
 
-function append(random: Chance, world: World): Step {
+function append(random: SeededRandom, world: World): Step {
   const last = lastOf(world)
   const { current } = world.epochs
   const count = random.weighted({ one: 6, some: 3, many: 1 })
@@ -69,7 +69,7 @@ function append(random: Chance, world: World): Step {
 }
 
 /** No checkpoint if the log has nothing newer than the tree. */
-function checkpoint(random: Chance, world: World): Step[] {
+function checkpoint(random: SeededRandom, world: World): Step[] {
   const places = world.log.filter(entry => isAfter(entry.zxid, world.checkpoint))
   if (places.length === 0) return []
   const at = random.pick(places).zxid
@@ -83,7 +83,7 @@ function checkpoint(random: Chance, world: World): Step[] {
   return [{ kind: 'checkpoint', zxid: at, nodes: [...nodes], session: (at.counter % 40) + 1 }]
 }
 
-function cut(random: Chance, world: World): Zxid | undefined {
+function cut(random: SeededRandom, world: World): Zxid | undefined {
   const places = world.log.filter(entry => !isAfter(world.checkpoint, entry.zxid)).slice(-30)
   const at = places.length === 0 ? undefined : random.pick(places).zxid
   return at === undefined || sameZxid(at, lastOf(world)) ? undefined : at

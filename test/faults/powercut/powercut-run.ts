@@ -8,7 +8,7 @@
 import { cpSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { Chance } from '../crash/random.js'
+import { SeededRandom } from '../crash/random.js'
 import { DiskModel, dataModes, type NameMode } from './disk-model.js'
 import { readImage, writeImage } from './image-files.js'
 import type { Mutant } from './mutants.js'
@@ -60,7 +60,7 @@ export async function runPowerCutTest(options: PowerCutOptions): Promise<PowerCu
   let start = NEW
   try {
     for (let round = 0; done < cuts; round++) {
-      const random = new Chance(seed, round)
+      const random = new SeededRandom(seed, round)
       const fresh = round % 3 === FIRST_START
       const from = fresh ? NEW : start
       const turns = makePlan(random, from.world, fresh ? 4 : turnsPerRound)
@@ -171,7 +171,7 @@ class Timeline {
       throw new Error(`${done.length} steps of ${turns.flat().length} came to their end`)
   }
 
-  place(random: Chance): number {
+  place(random: SeededRandom): number {
     if (random.next() < 0.3) return random.between(this.#first, this.#last)
     return random.pick(this.#tender) + random.between(1, 3)
   }

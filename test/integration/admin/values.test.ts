@@ -3,7 +3,7 @@ import { setImmediate } from 'node:timers/promises'
 import { expect } from 'chai'
 import fc from 'fast-check'
 import { PeerReads } from '../../../lib/host/clients/peer-reads.js'
-import { type ListPorts, listWatches } from '../../../lib/host/status/inspected-lists.js'
+import { type ListDependencies, listWatches } from '../../../lib/host/status/inspected-lists.js'
 import { RoleHistory } from '../../../lib/host/status/role-history.js'
 import type { PeerId } from '../../../lib/model/ids.js'
 import { difference } from '../../../lib/monitoring/admin/page/line-difference.js'
@@ -59,7 +59,7 @@ describe('what a peer keeps for the admin page', () => {
       for (;;) yield ['data', '/a'] as const
     }
     const ports = { core: { attached: () => [{ session: '1', watches: endless() }] }, member: 1, shows: () => true }
-    const { rows, total, partial } = listWatches(ports as unknown as ListPorts, '')
+    const { rows, total, partial } = listWatches(ports as unknown as ListDependencies, '')
     expect([rows.length, total, partial]).to.deep.equal([200, 100_000, true])
   })
 

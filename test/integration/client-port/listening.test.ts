@@ -5,7 +5,7 @@ import { Listener } from '../../../lib/platform/transport/listener.js'
 import {
   addressOf,
   hostAndPort,
-  type ListeningPorts,
+  type ListenSettings,
   listen,
   plainAddress,
   remoteOf,
@@ -13,7 +13,7 @@ import {
 
 describe('a port of a peer', () => {
   const warnings: unknown[] = []
-  const ports = (host: string, found: readonly string[]): ListeningPorts => ({
+  const ports = (host: string, found: readonly string[]): ListenSettings => ({
     name: 'clientPort',
     at: { host, port: 0 },
     warn: (_message, fields) => warnings.push(fields),

@@ -27,7 +27,7 @@ describe('the sockets of connect', () => {
   })
 
   /** Why the first attempt fails. */
-  async function obstacle(servers: string, options: ConnectOptions): Promise<string> {
+  async function failure(servers: string, options: ConnectOptions): Promise<string> {
     const controller = new AbortController()
     const logger = { debug: (_: string, fields: unknown) => controller.abort(fields), info() {}, warn() {}, error() {} }
     return connect(servers, { ...options, logger, signal: controller.signal }).then(
@@ -43,30 +43,30 @@ describe('the sockets of connect', () => {
   })
 
   it('refuse a server of another name or authority', async () => {
-    expect(await obstacle(address, { tls: { ...tls, servername: undefined } })).to.match(/does not match/)
-    expect(await obstacle(address, { tls: { ...tls, ca: makeAuthority('other').cert } })).to.match(/certificate/)
-    expect(await obstacle(address, { tls: true })).to.match(/certificate/)
+    expect(await failure(address, { tls: { ...tls, servername: undefined } })).to.match(/does not match/)
+    expect(await failure(address, { tls: { ...tls, ca: makeAuthority('other').cert } })).to.match(/certificate/)
+    expect(await failure(address, { tls: true })).to.match(/certificate/)
   })
 
   it('suggest TLS to a client without it', async () => {
-    expect(await obstacle(address, {})).to.match(/TLS/)
+    expect(await failure(address, {})).to.match(/TLS/)
   })
 
   it('say what to change if TLS fails', async () => {
     const stranger = makeAuthority('other').issue({ commonName: 'alice' })
-    expect(await obstacle(address, { tls: { ...tls, ...stranger } })).to.match(/refuse this client's certificate/)
-    expect(await obstacle(address, { tls: true })).to.match(/give its authority as ca/)
-    expect(await obstacle(address, { tls: { ca: tls.ca, servername: 'zk.test' } })).to.match(/give cert and key/)
-    expect(await obstacle(address, { tls: { ...tls, servername: 'x.test' } })).to.match(/as servername/)
+    expect(await failure(address, { tls: { ...tls, ...stranger } })).to.match(/refuse this client's certificate/)
+    expect(await failure(address, { tls: true })).to.match(/give its authority as ca/)
+    expect(await failure(address, { tls: { ca: tls.ca, servername: 'zk.test' } })).to.match(/give cert and key/)
+    expect(await failure(address, { tls: { ...tls, servername: 'x.test' } })).to.match(/as servername/)
     await using plain = await Peer.open({ id: 1, dataDir: ':memory:', clientPort: { host: '127.0.0.1', port: 0 } })
-    expect(await obstacle(`127.0.0.1:${plain.clientPort!.port}`, { tls })).to.match(/port may not speak TLS/)
+    expect(await failure(`127.0.0.1:${plain.clientPort!.port}`, { tls })).to.match(/port may not speak TLS/)
   })
 
   it('reach a Unix socket, and say if there is none', async () => {
     const zk = await connect(`unix:${join(folder, 'zk.sock')}`, { chroot: '/zookeeper' })
     expect(await zk.getChildren('/')).to.include('quota')
     await zk.close()
-    expect(await obstacle(`unix:${join(folder, 'none.sock')}`, {})).to.match(/ENOENT/)
+    expect(await failure(`unix:${join(folder, 'none.sock')}`, {})).to.match(/ENOENT/)
   })
 
   it('refuse a server without SASL if the client has a password', async () => {

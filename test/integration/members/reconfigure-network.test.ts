@@ -3,7 +3,7 @@ import { expect } from 'chai'
 import { filter, firstValueFrom } from 'rxjs'
 import { type ConnectOptions, connect, digestOf, Peer, type PeerOptions } from '../../../lib/index.js'
 import { openConnection } from '../../../lib/zookeeper/client/open-connection.js'
-import { systemPorts } from '../../../lib/zookeeper/client/system-dependencies.js'
+import { systemDependencies } from '../../../lib/zookeeper/client/system-dependencies.js'
 import { tcp } from '../../../transports/tcp/index.js'
 import { vivarium } from '../../support/command-line.js'
 import { freePorts } from '../../support/free-ports.js'
@@ -66,7 +66,7 @@ describe('a change of members, over the network', function () {
         dial(endpoint, handlers) {
           dialled.push((endpoint as { port: number }).port)
           cut = () => handlers.closed('cut')
-          return systemPorts(undefined).dial({ ...endpoint, port: one.clientPort!.port }, handlers)
+          return systemDependencies(undefined).dial({ ...endpoint, port: one.clientPort!.port }, handlers)
         },
       })
       await firstValueFrom(zk.memberList$())

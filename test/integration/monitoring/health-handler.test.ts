@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net'
 import { expect } from 'chai'
 import { fastify } from 'fastify'
 import { ZooKeeperError } from '../../../lib/model/errors.js'
-import { failure, type Health, healthOf, obstacle, remark } from '../../../lib/model/health-causes.js'
+import { blockingCause, failure, type Health, healthOf, warningCause } from '../../../lib/model/health-causes.js'
 import { type HealthHandler, type HealthSource, healthHandler, healthPaths } from '../../../lib/monitoring/index.js'
 import { Peer } from '../../../lib/peer.js'
 
@@ -27,17 +27,17 @@ describe('healthHandler', function () {
     return { ask, statuses }
   }
   const having = (...causes: Health['causes']) => ({ health: () => healthOf(causes) })
-  const lonely = having(obstacle('no-quorum', 'not serving'))
+  const lonely = having(blockingCause('no-quorum', 'not serving'))
 
   for (const [what, source, live, ready, started] of [
-    ['serves', having(remark('member-down', 'no link')), 200, 200, 200],
-    ['has a low disk', having(remark('disk-full', 'the disk is low')), 200, 200, 200],
+    ['serves', having(warningCause('member-down', 'no link')), 200, 200, 200],
+    ['has a low disk', having(warningCause('disk-full', 'the disk is low')), 200, 200, 200],
     ['opens', () => undefined, 200, 503, 503],
     ['has no quorum', lonely, 200, 503, 200],
-    ['leads but is partitioned from all members', having(remark('cut-off', 'cut off')), 200, 503, 200],
-    ['waits for its repair', having(obstacle('disk-damaged', 'damaged')), 200, 503, 200],
+    ['leads but is partitioned from all members', having(warningCause('cut-off', 'cut off')), 200, 503, 200],
+    ['waits for its repair', having(blockingCause('disk-damaged', 'damaged')), 200, 503, 200],
     ['has failed of damage', having(failure({ code: 'DATA_CORRUPT', message: 'a checksum' })), 503, 503, 503],
-    ['has a silent thread', having(obstacle('thread-silent', 'not serving')), 503, 503, 503],
+    ['has a silent thread', having(blockingCause('thread-silent', 'not serving')), 503, 503, 503],
   ] as const)
     it(`answers ${live}, ${ready}, ${started} for a peer that ${what}`, async () => {
       const { statuses } = await listening(healthHandler(source))
@@ -117,7 +117,7 @@ describe('healthHandler', function () {
       }
       expect(await statuses()).to.deep.equal([200, 503, 200])
       expect(await (await ask('/readyz')).json()).to.deep.equal(
-        healthOf([obstacle('not-running', 'the peer is closed')]),
+        healthOf([blockingCause('not-running', 'the peer is closed')]),
       )
     })
 })

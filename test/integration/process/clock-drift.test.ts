@@ -4,7 +4,7 @@
  */
 import { expect } from 'chai'
 import type { Client } from '../../../lib/client/client.js'
-import { portsOf } from '../../../lib/client/session/client-internals.js'
+import { internalsOf } from '../../../lib/client/session/client-internals.js'
 import { sessionIdFromBigint } from '../../../lib/model/ids.js'
 import { VirtualTime } from '../../../lib/testing/virtual/timeline.js'
 import { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.js'
@@ -41,8 +41,8 @@ describe('the owner of a session whose clock is 1 % slower than the leader’s',
     }
   }
   /** Whether the application would still rely on its session, by its own clock. */
-  const isHeld = (): boolean => portsOf(zk).session !== undefined && heldUntil() > owner.process!.clock.now()
-  const heldUntil = (): number => portsOf(zk).session!.heldUntil
+  const isHeld = (): boolean => internalsOf(zk).session !== undefined && heldUntil() > owner.process!.clock.now()
+  const heldUntil = (): number => internalsOf(zk).session!.heldUntil
   const hasEnded = (): boolean => !leader.host!.core.replica.sessions.has(sessionIdFromBigint(zk.session.id))
 
   beforeEach(async () => {

@@ -3,7 +3,7 @@ import { expect } from 'chai'
 import fc from 'fast-check'
 import { ZERO, zxid } from '../../../lib/model/zxid.js'
 import { FailStop } from '../../../lib/storage/level/leveldb/fail-stop.js'
-import { DurableMark } from '../../../lib/storage/level/log/durable-watermark.js'
+import { DurableWatermark } from '../../../lib/storage/level/log/durable-watermark.js'
 import { changes, codeOf, proposals } from '../../../lib/testing/compliance/storage-values.js'
 import { DataDir, flipped, watchingWrites } from './data-dir.js'
 
@@ -16,18 +16,18 @@ describe('durable mark', () => {
     data = await DataDir.make()
     await data.recovered()
     file = data.file('mark')
-    await DurableMark.create(file, { generation: 1, zxid: ZERO, epochs })
+    await DurableWatermark.create(file, { generation: 1, zxid: ZERO, epochs })
   })
   afterEach(() => data.destroy())
 
   const read = async () => {
-    const mark = await DurableMark.open(file, new FailStop())
+    const mark = await DurableWatermark.open(file, new FailStop())
     const { value } = mark
     await mark.close()
     return value
   }
   async function write(...counters: number[]) {
-    const mark = await DurableMark.open(file, new FailStop())
+    const mark = await DurableWatermark.open(file, new FailStop())
     for (const counter of counters) await mark.lower({ zxid: zxid(1, counter) })
     await mark.close()
   }

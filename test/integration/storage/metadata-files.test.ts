@@ -2,7 +2,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { expect } from 'chai'
-import { readMembersNote } from '../../../lib/host/links/member-metadata.js'
+import { readMemberMetadata } from '../../../lib/host/links/member-metadata.js'
 import type { PeerId } from '../../../lib/model/ids.js'
 import { LevelStorage } from '../../../lib/storage/level/level-storage.js'
 import { codeOf } from '../../../lib/testing/compliance/storage-values.js'
@@ -42,7 +42,7 @@ describe('the notes of a data directory', () => {
       await writeFile(file, damaged)
       expect(await codeOf(storage.readNote('members'))).to.equal('DATA_CORRUPT')
       const warnings: string[] = []
-      expect(await readMembersNote(storage, warnings)).to.equal(undefined)
+      expect(await readMemberMetadata(storage, warnings)).to.equal(undefined)
       expect(warnings.join()).to.include('members.note is damaged')
     }
   })

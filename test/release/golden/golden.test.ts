@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url'
 import { expect } from 'chai'
 import { Peer } from '../../../lib/index.js'
 import { EMPTY_DIGEST } from '../../../lib/model/tree/digest.js'
-import { CONTAINER_MARK, isMark, type Owner } from '../../../lib/model/tree/owner.js'
+import { CONTAINER_SENTINEL, isSentinel, type Owner } from '../../../lib/model/tree/owner.js'
 import { openDatabase } from '../../../lib/storage/level/leveldb/database.js'
 import { CHECKPOINT_KEY } from '../../../lib/storage/level/leveldb/keys.js'
 import { type CheckpointRecord, decodeCheckpoint } from '../../../lib/storage/level/tree/checkpoint-record.js'
@@ -44,7 +44,7 @@ describe('golden data directories', () => {
         expect(checkpoint.zxid, 'a checkpoint of its own').to.not.equal(history.base)
         expect(suffix, 'behind the checkpoint').to.not.deep.equal([])
         expect(checkpoint.sessions.length).to.be.greaterThan(1)
-        const isEphemeral = (owner?: string) => owner !== undefined && !isMark(owner as Owner)
+        const isEphemeral = (owner?: string) => owner !== undefined && !isSentinel(owner as Owner)
         expect(checkpoint.nodes.filter(([, { owner }]) => isEphemeral(owner))).to.have.length(2)
         const kinds = new Set(log.map(({ txn }) => txn.kind))
         expect([...kinds]).to.include.members([
@@ -84,12 +84,12 @@ describe('golden data directories', () => {
     const { checkpoint, log }: Stored = contents.stored
     const owners = new Set(checkpoint.nodes.map(([, { owner }]) => owner))
     expect(owners.size, 'containers, two TTLs, two sessions, no owner').to.equal(6)
-    expect(owners).to.include(CONTAINER_MARK)
+    expect(owners).to.include(CONTAINER_SENTINEL)
     const paths = checkpoint.nodes.map(([path]) => path)
     for (const quota of ['/deep', '/queue'])
       for (const name of ['zookeeper_limits', 'zookeeper_stats'])
         expect(paths).to.include(`/zookeeper/quota${quota}/${name}`)
-    expect(log.some(({ txn }) => txn.owner === CONTAINER_MARK)).to.equal(true)
+    expect(log.some(({ txn }) => txn.owner === CONTAINER_SENTINEL)).to.equal(true)
     expect((await checkpointOf('0.1-system')).digest.system).to.not.deep.equal(EMPTY_DIGEST)
     expect((await checkpointOf('0.1-packs')).digest.system).to.equal(undefined)
   })

@@ -53,7 +53,7 @@ export class ApplicationThread {
     new ChannelServer(new PeerMailbox({ ...toApplication, on: toWorker.on }, worker.clock), host, options, limits)
     const mailbox = new ApplicationMailbox({ ...toWorker, on: toApplication.on })
     // On virtual time `historyKept` is an option of the disk.
-    const historyKept = host.parts.past && {}
+    const historyKept = host.parts.znodeHistory && {}
     this.#channels = new ThreadChannels(mailbox, { ...options, historyKept, clock: this.process.clock })
   }
 

@@ -3,7 +3,7 @@
  * It is made for the first client, and closes with its host.
  */
 
-import { clientPortPorts } from '../../../lib/compose.js'
+import { clientPortDependencies } from '../../../lib/compose.js'
 import type { PeerHost } from '../../../lib/host/peer-host.js'
 import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
 import { ClientPort } from '../../../lib/zookeeper/server/client-port.js'
@@ -18,7 +18,7 @@ const dependencies = new WeakMap<PeerHost, ClientPort>()
 export function clientPortOf({ host, options }: VirtualPeer): ClientPort | undefined {
   if (host?.lifecycle.state !== 'running' || options?.clientPort === undefined) return undefined
   if (dependencies.has(host)) return dependencies.get(host)
-  const port = new ClientPort(clientPortPorts(host, options))
+  const port = new ClientPort(clientPortDependencies(host, options))
   dependencies.set(host, port)
   void host.openEndpoint({ open: () => Promise.resolve(), close: () => port.close() })
   return port

@@ -12,7 +12,7 @@ import type { PeerInitial } from '../../../lib/core/peer.js'
 import type { PeerStatus } from '../../../lib/core/peer-status.js'
 import { Replica } from '../../../lib/core/replica.js'
 import type { LinkId, OperationNumber, PeerId } from '../../../lib/model/ids.js'
-import type { LoggedList } from '../../../lib/model/members/member-list.js'
+import type { DynamicConfig } from '../../../lib/model/members/member-list.js'
 import type { Proposal } from '../../../lib/model/messages/proposal.js'
 import type { StateDigest } from '../../../lib/model/tree/digest.js'
 import { formatZxid, isAfter, isAtMost, sameZxid, ZERO, type Zxid } from '../../../lib/model/zxid.js'
@@ -116,7 +116,7 @@ export class Ledger implements WorldObserver {
   }
 
   /** The last list in the log of this peer. */
-  listOf(id: PeerId): LoggedList {
+  listOf(id: PeerId): DynamicConfig {
     const { log, base } = this.record(id)
     return this.world.lists.at(log.at(-1)?.zxid ?? base)
   }

@@ -9,7 +9,7 @@
 import type { Replica } from '../../../lib/core/replica.js'
 import { CONFIG_PATH } from '../../../lib/core/tree/digest.js'
 import type { Member } from '../../../lib/model/members/ensemble-config.js'
-import type { LoggedList, MemberChange } from '../../../lib/model/members/member-list.js'
+import type { DynamicConfig, MemberChange } from '../../../lib/model/members/member-list.js'
 import { formatZxid, sameZxid, type Zxid } from '../../../lib/model/zxid.js'
 import { isQuorumAmong, votersIn, votes } from '../faults/quorum.js'
 import { describeList, describeMembers, type ProposedList } from '../world/member-lists.js'
@@ -101,7 +101,7 @@ function shownBy({ tree }: Replica): string {
   return `${data} at ${formatZxid(mzxid)}, version ${version}`
 }
 
-function changed(list: LoggedList, { members = list.members, join = [], leave = [] }: MemberChange): Member[] {
+function changed(list: DynamicConfig, { members = list.members, join = [], leave = [] }: MemberChange): Member[] {
   const kept = members.filter(({ id }) => !leave.includes(id) && !join.some(each => each.id === id))
   return [...kept, ...join].sort((a, b) => a.id - b.id)
 }

@@ -5,7 +5,7 @@
 
 import type { PeerId } from '../../../lib/model/ids.js'
 import type { Member } from '../../../lib/model/members/ensemble-config.js'
-import type { LoggedList } from '../../../lib/model/members/member-list.js'
+import type { DynamicConfig } from '../../../lib/model/members/member-list.js'
 import type { World } from '../world/world.js'
 
 /** Whether the peers are a quorum of each list that is in force or may still come into force. */
@@ -15,7 +15,7 @@ export function isQuorum({ lists }: World, ids: Iterable<PeerId>): boolean {
 }
 
 /** A joint configuration needs a quorum of its former members, too. */
-export function isQuorumOf({ members, former }: LoggedList, present: readonly PeerId[]): boolean {
+export function isQuorumOf({ members, former }: DynamicConfig, present: readonly PeerId[]): boolean {
   return isQuorumAmong(members, present) && (former === undefined || isQuorumAmong(former, present))
 }
 
@@ -39,6 +39,6 @@ export function votes({ role, weight }: Member): boolean {
 }
 
 /** The voters of both halves of a joint configuration. An id may occur twice. */
-export function votersIn({ members, former = [] }: LoggedList): PeerId[] {
+export function votersIn({ members, former = [] }: DynamicConfig): PeerId[] {
   return [...members, ...former].filter(votes).map(({ id }) => id)
 }

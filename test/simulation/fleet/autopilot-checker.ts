@@ -7,7 +7,7 @@
 
 import type { PeerId } from '../../../lib/model/ids.js'
 import { votersOf } from '../../../lib/model/members/ensemble-config.js'
-import type { LoggedList } from '../../../lib/model/members/member-list.js'
+import type { DynamicConfig } from '../../../lib/model/members/member-list.js'
 import type { Fleet } from './fleet.js'
 import { REPLACE_AFTER_MS, TICK_MS } from './fleet-scenario.js'
 
@@ -33,19 +33,19 @@ export class AutopilotChecker {
     const [earlier, now] = [this.#wellSince, time.now()]
     this.#wellSince = new Map()
     this.#lookedAt = now
-    for (const { host, process, place } of machines) {
+    for (const { host, process, addressNumber } of machines) {
       if (host === undefined) continue
       const { peer, serving, epoch } = host.core.status
       this.#ranAt.set(peer, now)
       if (!serving || epoch !== leader?.host?.core.status.epoch || process!.paused || leader.process!.paused) continue
-      if (!ensemble.network.joins(place, leader.place)) continue
+      if (!ensemble.network.joins(addressNumber, leader.addressNumber)) continue
       const since = earlier.get(peer) ?? now
       this.#wellSince.set(peer, since)
       if (now - since >= LATELY_MS) this.#steadyAt.set(peer, now)
     }
   }
 
-  #verify(before: LoggedList, next: LoggedList): void {
+  #verify(before: DynamicConfig, next: DynamicConfig): void {
     const { verdict, time } = this.#fleet
     const ago = (times: Map<PeerId, number>, id: PeerId) => time.now() - (times.get(id) ?? NEVER)
     const staying = before.members.filter(({ leaving }) => !leaving).map(({ id }) => id)

@@ -1,6 +1,6 @@
 /** The state that a fleet must converge to when the faults have ended (P6). */
 import { votersOf } from '../../../lib/model/members/ensemble-config.js'
-import type { LoggedList } from '../../../lib/model/members/member-list.js'
+import type { DynamicConfig } from '../../../lib/model/members/member-list.js'
 import { sameZxid } from '../../../lib/model/zxid.js'
 import { addressOf } from '../../../lib/testing/virtual/virtual-transport.js'
 import type { Fleet } from './fleet.js'
@@ -10,7 +10,7 @@ export function unsettled(fleet: Fleet): string | undefined {
   const { machines, history, scenario } = fleet
   const list = history.committed
   if (list === undefined) return 'no ensemble is bootstrapped'
-  for (const { id, host, opened, place } of machines) {
+  for (const { id, host, opened, addressNumber } of machines) {
     if (host === undefined) return `machine ${id} does not open`
     const { serving, peer, appliedList } = host.core.status
     if (!serving) return `machine ${id}: ${opened!.health().reasons.join('; ')}`
@@ -18,12 +18,13 @@ export function unsettled(fleet: Fleet): string | undefined {
     const entry = list.members.find(member => member.id === peer)
     if (entry === undefined && scenario.kind === 'listed') continue
     if (entry === undefined || entry.leaving) return `machine ${id} is no member`
-    if (entry.address !== addressOf(place)) return `machine ${id} is at ${place}, and listed at ${entry.address}`
+    if (entry.address !== addressOf(addressNumber))
+      return `machine ${id} is at ${addressNumber}, and listed at ${entry.address}`
   }
   return scenario.kind === 'listed' ? undefined : leftToAutopilot(fleet, list)
 }
 
-function leftToAutopilot({ machines, scenario, leader }: Fleet, list: LoggedList): string | undefined {
+function leftToAutopilot({ machines, scenario, leader }: Fleet, list: DynamicConfig): string | undefined {
   const voting = votersOf(list)
   const waiting = `${leader?.host?.autopilot?.waiting}`
   if (list.members.length > machines.size) return `dead members are listed: ${waiting}`

@@ -25,7 +25,8 @@ export class FleetFaults {
     crash: machine => this.#crash(machine),
     restart: machine => this.#fleet.scenario.kind !== 'memory' && this.operator.restart(machine),
     // A new directory learns its address only from `members`.
-    wipe: machine => (this.#fleet.scenario.kind !== 'listed' || machine.place === machine.id) && this.#destroy(machine),
+    wipe: machine =>
+      (this.#fleet.scenario.kind !== 'listed' || machine.addressNumber === machine.id) && this.#destroy(machine),
     replace: machine => this.#replace(machine),
     pause: machine => this.#pause(machine),
     partition: machine => this.#cut(this.#some(machine)),
@@ -115,7 +116,7 @@ export class FleetFaults {
     const { machines, ensemble, time } = this.#fleet
     const [lengthMs, isOneWay] = [this.#lengthMs(), this.#random.chance(0.2)]
     const others = [...machines].filter(each => !side.includes(each))
-    const ways = side.flatMap(one => others.map(other => [one.place, other.place] as const))
+    const ways = side.flatMap(one => others.map(other => [one.addressNumber, other.addressNumber] as const))
     for (const [from, to] of isOneWay ? ways : [...ways, ...ways.map(([from, to]) => [to, from] as const)]) {
       ensemble.network.block(from, to)
       time.after(lengthMs, () => ensemble.network.unblock(from, to))
@@ -130,8 +131,8 @@ export class FleetFaults {
     // Until a list is in the log, the addresses in `members` must be right.
     if (scenario.kind === 'listed' && history.committed === undefined) return false
     const moved = machines.filter(machine => (scenario.kind !== 'listed' || machine.disk.whole) && this.#crash(machine))
-    const places = moved.map(({ place }) => (where === 'away' ? this.#fleet.newPlace() : place))
-    for (const [index, machine] of moved.entries()) machine.place = places[(index + 1) % places.length]!
+    const places = moved.map(({ addressNumber }) => (where === 'away' ? this.#fleet.newPlace() : addressNumber))
+    for (const [index, machine] of moved.entries()) machine.addressNumber = places[(index + 1) % places.length]!
     return moved.length > 0
   }
 }

@@ -1,9 +1,9 @@
 /** Mutants of a fleet, each with the row that it breaks and a seed that kills it. */
 import { Client } from '../../../lib/client/client.js'
 import { Alarm } from '../../../lib/host/alarm.js'
-import { SeatSearch } from '../../../lib/host/join/find-membership.js'
-import { type Look, type Sighting, Sightings } from '../../../lib/host/members/member-health.js'
-import { Roster } from '../../../lib/host/members/voter-safety.js'
+import { MembershipSearch } from '../../../lib/host/join/find-membership.js'
+import { type HealthSample, type MemberHealth, MemberHealthTracker } from '../../../lib/host/members/member-health.js'
+import { EnsembleHealth } from '../../../lib/host/members/voter-safety.js'
 import { LocalPeer } from '../../../lib/host/running-peer.js'
 import type { PeerId } from '../../../lib/model/ids.js'
 import { ZERO } from '../../../lib/model/zxid.js'
@@ -16,9 +16,9 @@ export interface FleetMutant {
   readonly plant: () => () => void
 }
 
-function distortSightings(distort: (seen: Map<PeerId, Sighting>, look: Look) => void): () => void {
-  return replaceMethod(Sightings.prototype, 'take', take => {
-    return function (this: Sightings, look) {
+function distortSightings(distort: (seen: Map<PeerId, MemberHealth>, look: HealthSample) => void): () => void {
+  return replaceMethod(MemberHealthTracker.prototype, 'take', take => {
+    return function (this: MemberHealthTracker, look) {
       const seen = new Map(take.call(this, look))
       distort(seen, look)
       return seen
@@ -32,8 +32,8 @@ export const fleetMutants: readonly FleetMutant[] = [
     row: 'P1',
     seed: 1,
     plant: () =>
-      replaceMethod(SeatSearch.prototype, 'run', run => {
-        return async function (this: SeatSearch) {
+      replaceMethod(MembershipSearch.prototype, 'run', run => {
+        return async function (this: MembershipSearch) {
           const found = await run.call(this)
           const own = found.seat.list.members.find(({ id, standby }) => id === found.seat.id && standby)
           if (own === undefined) return found
@@ -64,7 +64,7 @@ export const fleetMutants: readonly FleetMutant[] = [
         const well = members.find(({ id, standby }) => !standby && learners.some(({ peer }) => peer === id))
         if (dead === undefined || well === undefined) return
         seen.set(dead.id, seen.get(well.id)!)
-        seen.set(well.id, { inStep: false, forMs: 60_000, awayMs: undefined })
+        seen.set(well.id, { caughtUp: false, forMs: 60_000, awayMs: undefined })
       }),
   },
   {
@@ -73,20 +73,21 @@ export const fleetMutants: readonly FleetMutant[] = [
     seed: 1,
     plant: () =>
       distortSightings(seen => {
-        for (const [id, { awayMs }] of seen) if (awayMs) seen.set(id, { inStep: false, forMs: 60_000, awayMs: 60_000 })
+        for (const [id, { awayMs }] of seen)
+          if (awayMs) seen.set(id, { caughtUp: false, forMs: 60_000, awayMs: 60_000 })
       }),
   },
   {
     name: 'a member leaves without waiting for its release',
     row: 'P5',
     seed: 1,
-    plant: () => replaceMethod(LocalPeer.prototype, 'sayGoodbye', () => async () => undefined),
+    plant: () => replaceMethod(LocalPeer.prototype, 'leaveGracefully', () => async () => undefined),
   },
   {
     name: 'no standby is ever ready',
     row: 'P6',
     seed: 1,
-    plant: () => replaceGetter(Roster.prototype, 'ready', () => () => []),
+    plant: () => replaceGetter(EnsembleHealth.prototype, 'ready', () => () => []),
   },
   {
     name: 'the alarm of the core outlives its peer',

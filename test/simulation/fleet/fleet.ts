@@ -45,7 +45,7 @@ export class Fleet {
         checkpointLogBytes: 8192,
         logEntriesKept,
         logBytesKept: logEntriesKept * 1024,
-        join: () => [...this.machines].map(({ place }) => addressOf(place)),
+        join: () => [...this.machines].map(({ addressNumber }) => addressOf(addressNumber)),
       },
       own: id => this.#optionsOf(id),
       pace: (_, random) => ({ offsetMs: random.below(1_000_000), timerLateMs: () => random.between(0, 2) }),
@@ -83,7 +83,7 @@ export class Fleet {
   supervise(): void {
     for (const machine of this.machines) {
       if (machine.process !== undefined || this.time.now() < (this.#downUntil.get(machine) ?? 0)) continue
-      this.ensemble.note(`machine ${machine.id} starts at ${addressOf(machine.place)}`)
+      this.ensemble.note(`machine ${machine.id} starts at ${addressOf(machine.addressNumber)}`)
       machine.start().then(
         () => this.onOpened(machine),
         error => hasCode(error, 'CLOSED') || this.verdict.report('R1', `machine ${machine.id}: ${error.stack}`),

@@ -6,7 +6,7 @@ import type { Effect } from '../../../lib/core/effect.js'
 import type { CoreInitial } from '../../../lib/host/open-peer.js'
 import type { SteppedCore } from '../../../lib/host/stepped-core.js'
 import type { PeerId } from '../../../lib/model/ids.js'
-import type { LoggedList } from '../../../lib/model/members/member-list.js'
+import type { DynamicConfig } from '../../../lib/model/members/member-list.js'
 import { formatZxid, isAfter, sameZxid, ZERO, type Zxid } from '../../../lib/model/zxid.js'
 import type { PeerObserver } from '../../../lib/testing/virtual/virtual-peer.js'
 import type { Verdict } from '../host/checkers/verdict.js'
@@ -14,12 +14,12 @@ import type { Verdict } from '../host/checkers/verdict.js'
 export class ListHistory implements PeerObserver {
   /** The member id of each machine's data. */
   readonly ids = new Map<PeerId, PeerId>()
-  committed: LoggedList | undefined
+  committed: DynamicConfig | undefined
   changes = 0
-  onProposed: (before: LoggedList, next: LoggedList) => void = () => undefined
+  onProposed: (before: DynamicConfig, next: DynamicConfig) => void = () => undefined
   readonly #verdict: Verdict
   readonly #facts = new Map<string, unknown>()
-  readonly #proposed: { readonly zxid: Zxid; readonly list: LoggedList }[] = []
+  readonly #proposed: { readonly zxid: Zxid; readonly list: DynamicConfig }[] = []
   readonly #checked = new WeakMap<SteppedCore, Zxid>()
   #applied = ZERO
 
@@ -28,7 +28,7 @@ export class ListHistory implements PeerObserver {
   }
 
   /** The committed list, and those that may still be committed. */
-  get possible(): LoggedList[] {
+  get possible(): DynamicConfig[] {
     const open = this.#proposed.filter(({ zxid }) => isAfter(zxid, this.#applied)).map(({ list }) => list)
     return this.committed === undefined ? open : [this.committed, ...open]
   }

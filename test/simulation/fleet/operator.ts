@@ -61,9 +61,9 @@ export class Operator {
     if (scenario.kind !== 'listed') return this.#call(machine, machine.opened!.reconfigure({}))
     const entries = [...machines]
       .filter(each => !leaving.has(each) && this.#random.chance(0.85))
-      .map(({ id, place }) => {
+      .map(({ id, addressNumber }) => {
         const share = this.#random.pick([{}, {}, {}, { role: 'observer' }, { weight: 2 }] as const)
-        return [id, { address: addressOf(place), ...share }] as const
+        return [id, { address: addressOf(addressNumber), ...share }] as const
       })
     const { version } = machine.opened!.memberList
     return this.#call(machine, machine.opened!.reconfigure({ members: Object.fromEntries(entries), version }))

@@ -92,7 +92,7 @@ export class HostFaults {
     this.#time.after(50, () => {
       if (!this.#restarting) return
       for (const peer of this.#peers) {
-        const dead = peer.process === undefined || (peer.lives > 0 && peer.ended)
+        const dead = peer.process === undefined || (peer.starts > 0 && peer.ended)
         if (!dead) continue
         const random = this.#schedule.aftermath(`look ${look} at ${peer.id}`)
         if (random.chance(this.#active ? 0.1 : 0.5)) this.start(peer)

@@ -432,7 +432,7 @@ class HostRun {
       for (const { id, opened, host, process } of this.#ensemble.running) {
         if (readsMetrics) this.#counted.look(id, host!)
         if (opened!.status.serving) this.#servedAt.set(id, now)
-        if (host!.parts.past !== undefined && !process!.paused) this.#past.ask(host!)
+        if (host!.parts.znodeHistory !== undefined && !process!.paused) this.#past.ask(host!)
       }
     })
     if (this.#verdict.violation === undefined && !this.#closed) this.#time.after(LOOK_MS, () => this.#look())

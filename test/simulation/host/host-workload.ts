@@ -7,7 +7,7 @@
  */
 import { Subscription } from 'rxjs'
 import type { Client } from '../../../lib/client/client.js'
-import { portsOf } from '../../../lib/client/session/client-internals.js'
+import { internalsOf } from '../../../lib/client/session/client-internals.js'
 import { makeCodec } from '../../../lib/client/values/codec.js'
 import type { ZooKeeperError } from '../../../lib/model/errors.js'
 import { sessionIdFromBigint } from '../../../lib/model/ids.js'
@@ -155,7 +155,7 @@ export class HostActor {
   }
   /** By its own clock, the application may rely on its session. */
   get holds(): boolean {
-    const session = this.#client && portsOf(this.#client).session
+    const session = this.#client && internalsOf(this.#client).session
     return session !== undefined && session.heldUntil > this.#process!.clock.now()
   }
   /** Has a session now. */
@@ -268,7 +268,7 @@ export class HostActor {
       if ((state === 'expired' || state === 'closed') && this.#client === client) this.#ended()
     })
     if (renews) this.#follow(client, session)
-    else portsOf(client).session!.onEnd(({ code }) => this.#leaves(client, code))
+    else internalsOf(client).session!.onEnd(({ code }) => this.#leaves(client, code))
     const refusable = this.#scenario.outstandingMax <= REFUSING_MAX
     for (const observed of [
       { path: '/a', recursive: true, root: '' },
@@ -299,7 +299,7 @@ export class HostActor {
           verdict.guard(() => history.renewed(info, now()))
           if (this.#scenario.channel === 'wire' && endedAt === now()) history.swapped()
         }
-        portsOf(client).session!.onEnd(({ code }) => {
+        internalsOf(client).session!.onEnd(({ code }) => {
           if (code === 'SESSION_EXPIRED') history.ended()
           endedAt = now()
           this.#leaves(client, code)

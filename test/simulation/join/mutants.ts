@@ -1,13 +1,13 @@
 /** Mutants of joining and bootstrap, most with a seed of first-start.ts that kills them. */
-import { FoundingBallot } from '../../../lib/host/join/ballot.js'
-import { JoinNote } from '../../../lib/host/join/join-state.js'
-import { Survey, type View } from '../../../lib/host/join/probe.js'
+import { BootstrapBallot } from '../../../lib/host/join/ballot.js'
+import { JoinState } from '../../../lib/host/join/join-state.js'
+import { Probe, type ProbeResult } from '../../../lib/host/join/probe.js'
 import { VirtualStorage } from '../../../lib/testing/virtual/virtual-storage.js'
 import { type Mutant, replaceMethod } from '../mutants/mutant.js'
 
-function changeViews(change: (view: View) => Partial<View>): () => void {
-  return replaceMethod(Survey.prototype, 'of', of => {
-    return async function (this: Survey, addresses, signal) {
+function changeViews(change: (view: ProbeResult) => Partial<ProbeResult>): () => void {
+  return replaceMethod(Probe.prototype, 'of', of => {
+    return async function (this: Probe, addresses, signal) {
       const view = await of.call(this, addresses, signal)
       return { ...view, ...change(view) }
     }
@@ -25,15 +25,15 @@ export const bootstrapMutants: readonly (Mutant & { readonly seed: number })[] =
     name: 'only peers with bootstrap vote on the founders',
     rows: ['J1'],
     seed: 3,
-    plant: () => changeViews(({ newcomers }) => ({ newcomers: newcomers.filter(({ expect }) => expect) })),
+    plant: () => changeViews(({ joiningPeers }) => ({ joiningPeers: joiningPeers.filter(({ expect }) => expect) })),
   },
   {
     name: 'a proposer ignores the plan that was accepted before',
     rows: ['J1'],
     seed: 3,
     plant: () =>
-      replaceMethod(FoundingBallot.prototype, 'decide', decide => {
-        return async function (this: FoundingBallot, wanted, signal) {
+      replaceMethod(BootstrapBallot.prototype, 'decide', decide => {
+        return async function (this: BootstrapBallot, wanted, signal) {
           return (await decide.call(this, wanted, signal)) && wanted
         }
       }),
@@ -67,8 +67,8 @@ export const scriptedBugs: readonly Mutant[] = [
     name: 'a newcomer does not note that it has met a member',
     rows: ['J1'],
     plant: () =>
-      replaceMethod(JoinNote.prototype, 'learn', learn => {
-        return async function (this: JoinNote, fact) {
+      replaceMethod(JoinState.prototype, 'learn', learn => {
+        return async function (this: JoinState, fact) {
           if (!fact.witness) await learn.call(this, fact)
         }
       }),

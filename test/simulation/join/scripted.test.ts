@@ -114,7 +114,7 @@ describe('the first start without a list', function () {
     machines.start(1, 2, 3)
     await machines.until('the first seat', () => machines.bootstraps.size > 0)
     machines.crash(1, 2, 3)
-    for (const number of [1, 2, 3]) machines.machine(number).place = (number + 10) as PeerId
+    for (const number of [1, 2, 3]) machines.machine(number).addressNumber = (number + 10) as PeerId
     seeds = at(11, 12, 13)
     await machines.join(1, 2, 3)
   })

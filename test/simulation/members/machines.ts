@@ -8,7 +8,7 @@
 
 import type { PeerId } from '../../../lib/model/ids.js'
 import type { EnsembleConfig } from '../../../lib/model/members/ensemble-config.js'
-import type { LoggedList } from '../../../lib/model/members/member-list.js'
+import type { DynamicConfig } from '../../../lib/model/members/member-list.js'
 import { sameZxid, ZERO } from '../../../lib/model/zxid.js'
 import { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import type { Faults } from '../faults/faults.js'
@@ -55,7 +55,7 @@ export class Machines implements WorldObserver {
     this.#world.after(this.#random.waiting(30), () => this.#switchOnListed())
   }
 
-  listCommitted({ former }: LoggedList): void {
+  listCommitted({ former }: DynamicConfig): void {
     const random = this.#random
     this.#world.after(random.chance(0.5) ? 0 : random.waiting(30), () => {
       this.#switchOnListed()

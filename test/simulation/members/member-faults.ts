@@ -3,7 +3,7 @@
  * A change takes a few milliseconds, so faults at random times nearly always miss it.
  */
 import type { PeerId } from '../../../lib/model/ids.js'
-import type { LoggedList } from '../../../lib/model/members/member-list.js'
+import type { DynamicConfig } from '../../../lib/model/members/member-list.js'
 import type { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import { isWhole } from '../faults/disk-faults.js'
 import { isQuorum, votes } from '../faults/quorum.js'
@@ -24,7 +24,7 @@ type MemberFault = (typeof memberFaultKinds)[number]
 
 interface Change {
   readonly proposer: SimulatedPeer
-  readonly list: LoggedList
+  readonly list: DynamicConfig
 }
 
 export class MemberFaults implements WorldObserver {
@@ -42,7 +42,7 @@ export class MemberFaults implements WorldObserver {
     strikes.world.observe(this)
   }
 
-  listProposed(proposer: SimulatedPeer, list: LoggedList, before: LoggedList): void {
+  listProposed(proposer: SimulatedPeer, list: DynamicConfig, before: DynamicConfig): void {
     this.#change = (list.former ?? before.former) && { proposer, list }
     this.#aim()
   }

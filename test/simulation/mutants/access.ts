@@ -1,7 +1,7 @@
 /** Mutants of identities and access checks. */
 import { multi } from '../../../lib/core/operations/writes/multi.js'
 import { AttachedClient } from '../../../lib/core/pipeline/clients.js'
-import { ForwardStation } from '../../../lib/core/pipeline/forward.js'
+import { ForwardStage } from '../../../lib/core/pipeline/forward.js'
 import { RequestPipeline } from '../../../lib/core/pipeline/request-pipeline.js'
 import { Access } from '../../../lib/core/tree/access.js'
 import { TreeOverlay } from '../../../lib/core/tree/tree-overlay.js'
@@ -52,9 +52,9 @@ export const accessMutants: readonly Mutant[] = [
     rows: ['C1'],
     scenario: acls,
     plant: () =>
-      replaceMethod(ForwardStation.prototype, 'submit', submit => {
+      replaceMethod(ForwardStage.prototype, 'submit', submit => {
         let last: Identities = []
-        return function (this: ForwardStation, request) {
+        return function (this: ForwardStage, request) {
           submit.call(this, { ...request, identities: last })
           last = request.identities
         }

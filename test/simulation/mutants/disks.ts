@@ -11,7 +11,7 @@ import { Replica } from '../../../lib/core/replica.js'
 import { Learner } from '../../../lib/core/zab/learner.js'
 import type { Proposal } from '../../../lib/model/messages/proposal.js'
 import { isAfter } from '../../../lib/model/zxid.js'
-import { LogJudge } from '../../../lib/storage/log-validator.js'
+import { LogValidator } from '../../../lib/storage/log-validator.js'
 import { badDisks, type ScenarioChange } from '../scenario.js'
 import { DiskContent } from '../world/disk/disk-content.js'
 import { readTree, StoredValue } from '../world/disk/disk-flaws.js'
@@ -85,7 +85,7 @@ export const diskMutants: readonly Mutant[] = [
     name: 'nobody looks at the durable mark',
     rows: ['D3'],
     scenario: only('rotLog'),
-    plant: () => replaceGetter(LogJudge.prototype, 'damage', () => () => undefined),
+    plant: () => replaceGetter(LogValidator.prototype, 'damage', () => () => undefined),
   },
   {
     name: 'recovery passes a gap in the log',
@@ -93,9 +93,9 @@ export const diskMutants: readonly Mutant[] = [
     scenario: only('rotLog', 'lostWrite'),
     plant: () =>
       all(
-        replaceGetter(LogJudge.prototype, 'damage', () => () => undefined),
-        replaceMethod(LogJudge.prototype, 'take', take => {
-          return function (this: LogJudge, first, group) {
+        replaceGetter(LogValidator.prototype, 'damage', () => () => undefined),
+        replaceMethod(LogValidator.prototype, 'take', take => {
+          return function (this: LogValidator, first, group) {
             const verdict = take.call(this, first, group)
             if (verdict === 'cut' && typeof group !== 'string')
               (this.suffix as Proposal[]).push(...(group as Proposal[]))

@@ -3,7 +3,7 @@
 import { Outbox } from '../../../lib/core/outbox.js'
 import type { PeerCore } from '../../../lib/core/peer.js'
 import { LeaderBroadcast } from '../../../lib/core/zab/leader-broadcast.js'
-import { History } from '../../../lib/core/zab/zab-log.js'
+import { ZabLog } from '../../../lib/core/zab/zab-log.js'
 import type { LinkId } from '../../../lib/model/ids.js'
 import { rotting } from '../scenario.js'
 import { SimulatedStore } from '../world/disk/simulated-store.js'
@@ -12,7 +12,7 @@ import { changeEffects, type Mutant, replaceGetter, replaceMethod } from './muta
 /** The whole log counts as durable, also what is still being written. */
 export function countAllAsDurable(): () => void {
   return replaceGetter(
-    History.prototype,
+    ZabLog.prototype,
     'durable',
     () =>
       function () {
@@ -26,8 +26,8 @@ export const durabilityMutants: readonly Mutant[] = [
     name: 'a proposal counts as durable when it is handed to the disk',
     rows: ['Z17', 'Z21', 'Z22', 'Z15'],
     plant: () =>
-      replaceMethod(History.prototype, 'append', append => {
-        return function (this: History, proposal) {
+      replaceMethod(ZabLog.prototype, 'append', append => {
+        return function (this: ZabLog, proposal) {
           append.call(this, proposal)
           this.logged(proposal.zxid)
         }
@@ -37,8 +37,8 @@ export const durabilityMutants: readonly Mutant[] = [
     name: 'what is durable here counts as committed',
     rows: ['Z15', 'Z21', 'Z8', 'Z23'],
     plant: () =>
-      replaceMethod(History.prototype, 'logged', logged => {
-        return function (this: History, zxid) {
+      replaceMethod(ZabLog.prototype, 'logged', logged => {
+        return function (this: ZabLog, zxid) {
           logged.call(this, zxid)
           this.commit(zxid)
         }

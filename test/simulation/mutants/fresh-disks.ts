@@ -1,6 +1,6 @@
 /** Mutants that trust a voter without a history too much (Z29). Only runs with wiped disks find them. */
 
-import { Founding } from '../../../lib/core/election/bootstrap.js'
+import { Bootstrap } from '../../../lib/core/election/bootstrap.js'
 import { FastLeaderElection } from '../../../lib/core/election/fast-leader-election.js'
 import { HeardNotifications } from '../../../lib/core/election/heard-notifications.js'
 import { Leader } from '../../../lib/core/zab/leader.js'
@@ -12,8 +12,8 @@ import { type Mutant, replaceMethod } from './mutant.js'
 const countPromises = (): (() => void) =>
   replaceMethod(LeaderDiscovery.prototype, 'onAckEpoch', onAckEpoch => {
     return function (this: LeaderDiscovery, learner, message, now) {
-      const isFresh = message.currentEpoch === 0 && !message.counted
-      const old = isFresh ? { ...message, currentEpoch: 1, counted: true } : message
+      const isUnsynced = message.currentEpoch === 0 && !message.counted
+      const old = isUnsynced ? { ...message, currentEpoch: 1, counted: true } : message
       return onAckEpoch.call(this, learner, old, now)
     }
   })
@@ -52,10 +52,10 @@ export const askNobody = (): (() => void) => {
 
 /** Each disk without a history gets the bootstrap marker, whatever the other voters report. */
 const foundAnyTime = (): (() => void) =>
-  replaceMethod(Founding.prototype, 'lasts', lasts => {
-    return function (this: Founding, standings, epoch, now) {
-      const firstStart = { ...standings.firstStart, unheard: [], holding: [] }
-      return lasts.call(this, { ...standings, firstStart }, epoch, now)
+  replaceMethod(Bootstrap.prototype, 'lasts', lasts => {
+    return function (this: Bootstrap, voterStates, epoch, now) {
+      const firstStart = { ...voterStates.firstStart, unheard: [], holding: [] }
+      return lasts.call(this, { ...voterStates, firstStart }, epoch, now)
     }
   })
 

@@ -1,7 +1,7 @@
 /** Mutants that give a learner another history than the leader's, and elections that count wrongly. */
 import { BallotBox } from '../../../lib/core/election/ballot-box.js'
 import { Outbox } from '../../../lib/core/outbox.js'
-import { History } from '../../../lib/core/zab/zab-log.js'
+import { ZabLog } from '../../../lib/core/zab/zab-log.js'
 import type { PeerId } from '../../../lib/model/ids.js'
 import { changeEffects, type Mutant, replaceMethod } from './mutant.js'
 
@@ -25,8 +25,8 @@ export const historyMutants: readonly Mutant[] = [
     name: 'a DIFF leaves out its first entry',
     rows: ['Z14', 'Z25'],
     plant: () =>
-      replaceMethod(History.prototype, 'after', after => {
-        return function (this: History, zxid) {
+      replaceMethod(ZabLog.prototype, 'after', after => {
+        return function (this: ZabLog, zxid) {
           const behind = after.call(this, zxid)
           return behind !== undefined && behind.length > 1 ? behind.slice(1) : behind
         }
@@ -36,8 +36,8 @@ export const historyMutants: readonly Mutant[] = [
     name: 'a learner changes a proposal that others hold too',
     rows: ['R1'],
     plant: () =>
-      replaceMethod(History.prototype, 'append', append => {
-        return function (this: History, proposal) {
+      replaceMethod(ZabLog.prototype, 'append', append => {
+        return function (this: ZabLog, proposal) {
           append.call(this, proposal)
           if (Object.isFrozen(proposal)) (proposal as { time: number }).time += 1
         }

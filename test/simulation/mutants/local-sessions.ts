@@ -3,8 +3,8 @@
 import type { PrepareContext } from '../../../lib/core/operations/operation.js'
 import { create } from '../../../lib/core/operations/writes/create.js'
 import { multi } from '../../../lib/core/operations/writes/multi.js'
-import { Attachments } from '../../../lib/core/pipeline/attachments.js'
-import { ForwardStation } from '../../../lib/core/pipeline/forward.js'
+import { AttachmentLifecycle } from '../../../lib/core/pipeline/attachments.js'
+import { ForwardStage } from '../../../lib/core/pipeline/forward.js'
 import { LocalSessions } from '../../../lib/core/session/local-sessions.js'
 import type { ForwardedRequest } from '../../../lib/model/messages/messages.js'
 import { falseStates, localSessions, rotting, type ScenarioChange } from '../scenario.js'
@@ -14,14 +14,14 @@ const neverUpgraded: ScenarioChange = { ...localSessions, localSessions: 'never 
 
 /** Treats every session as known to the leader. */
 function trusting(context: PrepareContext): PrepareContext {
-  const sessions = Object.create(context.sessions, { speaksFor: { value: () => true } })
+  const sessions = Object.create(context.sessions, { acceptsWritesOf: { value: () => true } })
   return { ...context, sessions, requester: { ...context.requester, local: false } }
 }
 
 /** Ignores every known error in a peer's state. */
 function alwaysSound(): () => void {
-  return replaceMethod(Attachments.prototype, 'tick', tick => {
-    return function (this: Attachments, now) {
+  return replaceMethod(AttachmentLifecycle.prototype, 'tick', tick => {
+    return function (this: AttachmentLifecycle, now) {
       tick.call(this, now, true)
     }
   })
@@ -46,9 +46,9 @@ export const localSessionMutants: readonly Mutant[] = [
     rows: ['S10'],
     scenario: localSessions,
     plant: () =>
-      replaceMethod(ForwardStation.prototype, 'submit', submit => {
-        const held = new WeakMap<ForwardStation, ForwardedRequest>()
-        return function (this: ForwardStation, request) {
+      replaceMethod(ForwardStage.prototype, 'submit', submit => {
+        const held = new WeakMap<ForwardStage, ForwardedRequest>()
+        return function (this: ForwardStage, request) {
           if (request.request.kind === 'createSession') {
             held.set(this, request)
             return

@@ -1,15 +1,15 @@
 /** The known mistakes of protocols that change their members (Z28). */
 import type { LeaderMembers } from '../../../lib/core/operations/operation.js'
 import { reconfig } from '../../../lib/core/operations/writes/reconfig.js'
-import { PrepareStation } from '../../../lib/core/pipeline/leader/prepare.js'
+import { PrepareStage } from '../../../lib/core/pipeline/leader/prepare.js'
 import { MemberLists } from '../../../lib/core/quorum/member-lists.js'
 import type { Quorum } from '../../../lib/core/quorum/quorum.js'
 import { quorumOf } from '../../../lib/core/quorum/quorum.js'
 import { Roles } from '../../../lib/core/roles.js'
 import { Leader } from '../../../lib/core/zab/leader.js'
-import { History } from '../../../lib/core/zab/zab-log.js'
+import { ZabLog } from '../../../lib/core/zab/zab-log.js'
 import type { Member } from '../../../lib/model/members/ensemble-config.js'
-import type { LoggedList } from '../../../lib/model/members/member-list.js'
+import type { DynamicConfig } from '../../../lib/model/members/member-list.js'
 import { sameZxid } from '../../../lib/model/zxid.js'
 import { changingMembers } from '../members/member-scenario.js'
 import { type Mutant, replaceGetter, replaceMethod } from './mutant.js'
@@ -31,7 +31,7 @@ const believe = (facts: Partial<LeaderMembers>): Undo =>
   })
 
 /** Under a joint configuration, a quorum of one half is enough. */
-const countOnly = (half: (list: LoggedList) => readonly Member[]): Undo =>
+const countOnly = (half: (list: DynamicConfig) => readonly Member[]): Undo =>
   replaceGetter(Leader.prototype, 'quorum', quorum => {
     return function (this: Leader): Quorum {
       const right = quorum.call(this) as Quorum
@@ -79,8 +79,8 @@ function endOwnChangesOnly(): Undo {
       if (txn.kind === 'reconfig') begun.add(members!)
       return txn
     }),
-    replaceMethod(PrepareStation.prototype, 'logList', logList => {
-      return function (this: PrepareStation, members, now) {
+    replaceMethod(PrepareStage.prototype, 'logList', logList => {
+      return function (this: PrepareStage, members, now) {
         if (members.list.former === undefined || begun.has(members)) logList.call(this, members, now)
       }
     }),
@@ -159,8 +159,8 @@ const all: readonly Mutant[] = [
     name: 'a list that is cut off the log stays in force',
     rows: ['Z28'],
     plant: () =>
-      replaceMethod(History.prototype, 'truncate', truncate => {
-        return function (this: History, after) {
+      replaceMethod(ZabLog.prototype, 'truncate', truncate => {
+        return function (this: ZabLog, after) {
           const before = [...this.lists]
           truncate.call(this, after)
           Object.assign(this.lists, before)
@@ -173,9 +173,9 @@ const all: readonly Mutant[] = [
     plant: () =>
       replaceMethod(Leader.prototype, 'start', start => {
         return function (this: Leader) {
-          const { isFresh } = this
-          const ofVoters: typeof isFresh = peer => this.quorum.voters.has(peer) && isFresh(peer)
-          start.call(Object.assign(this, { isFresh: ofVoters }))
+          const { isUnsynced } = this
+          const ofVoters: typeof isUnsynced = peer => this.quorum.voters.has(peer) && isUnsynced(peer)
+          start.call(Object.assign(this, { isUnsynced: ofVoters }))
         }
       }),
   },

@@ -2,7 +2,7 @@
 import type { Effect } from '../../../lib/core/effect.js'
 import { AttachedClient } from '../../../lib/core/pipeline/clients.js'
 import { LeaderRequests } from '../../../lib/core/pipeline/leader/leader-requests.js'
-import { PrepareStation } from '../../../lib/core/pipeline/leader/prepare.js'
+import { PrepareStage } from '../../../lib/core/pipeline/leader/prepare.js'
 import { SyncBarrier, type WaitingSync } from '../../../lib/core/pipeline/leader/sync-barrier.js'
 import { RequestPipeline } from '../../../lib/core/pipeline/request-pipeline.js'
 import { Ephemerals } from '../../../lib/core/tree/ephemerals.js'
@@ -116,8 +116,8 @@ export const requestMutants: readonly Mutant[] = [
     rows: ['C7', 'C1'],
     scenario: { faults: ['storageLow'], faultEveryMs: 150 },
     plant: () =>
-      replaceMethod(PrepareStation.prototype, 'take', take => {
-        return function (this: PrepareStation, from, request, now) {
+      replaceMethod(PrepareStage.prototype, 'take', take => {
+        return function (this: PrepareStage, from, request, now) {
           const code = this.refusal(from, request)
           if (code !== 'STORAGE_LOW') return take.call(this, from, request, now)
           const own = this as { refusal?: unknown }

@@ -1,10 +1,10 @@
 /** Mutants of sessions: their lifetime, their owner, and the state that ends with them. */
 
 import { PendingSessions } from '../../../lib/core/operations/pending-sessions.js'
-import { Attachments } from '../../../lib/core/pipeline/attachments.js'
+import { AttachmentLifecycle } from '../../../lib/core/pipeline/attachments.js'
 import { ClientTable } from '../../../lib/core/pipeline/clients.js'
 import { LeaderRequests } from '../../../lib/core/pipeline/leader/leader-requests.js'
-import { PrepareStation } from '../../../lib/core/pipeline/leader/prepare.js'
+import { PrepareStage } from '../../../lib/core/pipeline/leader/prepare.js'
 import { RequestPipeline } from '../../../lib/core/pipeline/request-pipeline.js'
 import { ExpiryQueue } from '../../../lib/core/session/expiry-queue.js'
 import { LocalLeases } from '../../../lib/core/session/local-leases.js'
@@ -76,7 +76,7 @@ export const sessionMutants: readonly Mutant[] = [
     name: 'a peer goes on to speak for a session that has moved',
     about: 'ZOOKEEPER’s SessionMoved',
     rows: ['S6', 'C2'],
-    plant: () => replaceMethod(PrepareStation.prototype, 'ownedBy', () => () => true),
+    plant: () => replaceMethod(PrepareStage.prototype, 'ownedBy', () => () => true),
   },
   {
     name: 'an embedded client believes in its session for ever',
@@ -106,7 +106,7 @@ export const sessionMutants: readonly Mutant[] = [
     name: 'a peer without a leader goes on answering',
     about: 'ZOOKEEPER-3500: clients read very old data',
     rows: ['C14', 'Z24', 'E6', 'C8', 'R1', 'C1', 'C2'],
-    plant: () => replaceMethod(Attachments.prototype, 'alone', () => () => {}),
+    plant: () => replaceMethod(AttachmentLifecycle.prototype, 'alone', () => () => {}),
   },
   {
     name: 'calls of a client that has left stay on the books',

@@ -2,7 +2,7 @@
 import { RequestPipeline } from '../../../lib/core/pipeline/request-pipeline.js'
 import { Handover } from '../../../lib/core/zab/handover.js'
 import { HandoverPause } from '../../../lib/core/zab/handover-pause.js'
-import { LogRace } from '../../../lib/core/zab/log-race.js'
+import { LogLatency } from '../../../lib/core/zab/log-race.js'
 import { evenlySlow, slowLeader, stalls } from '../scenario.js'
 import { type Mutant, replaceMethod } from './mutant.js'
 
@@ -24,8 +24,8 @@ export const slownessMutants: readonly Mutant[] = [
     rows: ['L6'],
     scenario: evenlySlow,
     plant: () =>
-      replaceMethod(LogRace.prototype, 'times', times => {
-        return function (this: LogRace, now) {
+      replaceMethod(LogLatency.prototype, 'times', times => {
+        return function (this: LogLatency, now) {
           const measured = times.call(this, now)
           return measured === undefined ? undefined : { ...measured, othersMs: 0 }
         }

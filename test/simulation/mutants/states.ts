@@ -2,7 +2,7 @@
 import { Roles } from '../../../lib/core/roles.js'
 import { Divergence } from '../../../lib/core/zab/divergence.js'
 import { Leader } from '../../../lib/core/zab/leader.js'
-import { StateMarks } from '../../../lib/core/zab/state-marks.js'
+import { StateChecksums } from '../../../lib/core/zab/state-marks.js'
 import { falseStates } from '../scenario.js'
 import { type Mutant, replaceGetter, replaceMethod } from './mutant.js'
 
@@ -11,7 +11,7 @@ export const stateMutants: readonly Mutant[] = [
     name: 'nobody compares states',
     rows: ['Z31'],
     scenario: falseStates,
-    plant: () => replaceMethod(Divergence.prototype, 'onMark', () => () => {}),
+    plant: () => replaceMethod(Divergence.prototype, 'onChecksum', () => () => {}),
   },
   {
     name: 'a state that differs is only reported',
@@ -41,6 +41,6 @@ export const stateMutants: readonly Mutant[] = [
     name: 'a state that differs passes for right after the next election',
     rows: ['Z31'],
     scenario: falseStates,
-    plant: () => replaceMethod(StateMarks.prototype, 'setAside', () => () => {}),
+    plant: () => replaceMethod(StateChecksums.prototype, 'setAside', () => () => {}),
   },
 ]

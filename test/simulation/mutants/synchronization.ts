@@ -3,7 +3,7 @@
 import { Leader } from '../../../lib/core/zab/leader.js'
 import { LeaderBroadcast } from '../../../lib/core/zab/leader-broadcast.js'
 import { LearnerProgress } from '../../../lib/core/zab/learner-progress.js'
-import { History } from '../../../lib/core/zab/zab-log.js'
+import { ZabLog } from '../../../lib/core/zab/zab-log.js'
 import { ZERO, type Zxid } from '../../../lib/model/zxid.js'
 import { flapping } from '../scenario.js'
 import { changeEffects, type Mutant, replaceMethod } from './mutant.js'
@@ -90,8 +90,8 @@ export const synchronizationMutants: readonly Mutant[] = [
     about: 'ZOOKEEPER-1154, 1156: truncation leaves an entry that the leader has not',
     rows: ['Z14', 'Z19'],
     plant: () =>
-      replaceMethod(History.prototype, 'lastAtMost', lastAtMost => {
-        return function (this: History, after) {
+      replaceMethod(ZabLog.prototype, 'lastAtMost', lastAtMost => {
+        return function (this: ZabLog, after) {
           const cut = lastAtMost.call(this, after)
           if (cut === undefined) return cut
           const next: Zxid = { ...cut, counter: cut.counter + 1 }
@@ -109,8 +109,8 @@ export const synchronizationMutants: readonly Mutant[] = [
       world: { ...flapping.world, checkpointEntries: 4, entriesKept: 0 },
     },
     plant: () =>
-      replaceMethod(History.prototype, 'snapshotAborted', () => {
-        return function (this: History, op) {
+      replaceMethod(ZabLog.prototype, 'snapshotAborted', () => {
+        return function (this: ZabLog, op) {
           return this.snapshotInstalled(op)
         }
       }),
@@ -120,8 +120,8 @@ export const synchronizationMutants: readonly Mutant[] = [
     about: 'ZOOKEEPER-2418, 962: a gap in a DIFF',
     rows: ['Z6', 'Z14', 'Z25', 'R1'],
     plant: () => {
-      const undoAfter = replaceMethod(History.prototype, 'after', after => {
-        return function (this: History, zxid) {
+      const undoAfter = replaceMethod(ZabLog.prototype, 'after', after => {
+        return function (this: ZabLog, zxid) {
           const behind = after.call(this, zxid)
           if (behind === undefined || behind.length < 3) return behind
           const [first, , third, ...rest] = behind

@@ -1,9 +1,9 @@
 /** Mutants of the checks of writes against the tree, and of their application. */
 
-import { ForwardStation } from '../../../lib/core/pipeline/forward.js'
+import { ForwardStage } from '../../../lib/core/pipeline/forward.js'
 import { SyncBarrier } from '../../../lib/core/pipeline/leader/sync-barrier.js'
 import { TxnClock } from '../../../lib/core/pipeline/leader/txn-clock.js'
-import { RequestStations } from '../../../lib/core/pipeline/request-stages.js'
+import { RequestStages } from '../../../lib/core/pipeline/request-stages.js'
 import { ZnodeTable } from '../../../lib/core/table/znode-table.js'
 import { DataTree } from '../../../lib/core/tree/data-tree.js'
 import { TreeOverlay } from '../../../lib/core/tree/tree-overlay.js'
@@ -98,8 +98,8 @@ export const treeMutants: readonly Mutant[] = [
     rows: ['C8'],
     scenario: lagging,
     plant: () =>
-      replaceMethod(RequestStations.prototype, 'synced', synced => {
-        return function (this: RequestStations, message, now) {
+      replaceMethod(RequestStages.prototype, 'synced', synced => {
+        return function (this: RequestStages, message, now) {
           synced.call(this, { ...message, zxid: ZERO }, now)
         }
       }),
@@ -109,9 +109,9 @@ export const treeMutants: readonly Mutant[] = [
     about: 'ZOOKEEPER-1863',
     rows: ['C1', 'C2'],
     plant: () => {
-      const held = new WeakMap<ForwardStation, ForwardedRequest>()
-      return replaceMethod(ForwardStation.prototype, 'submit', submit => {
-        return function (this: ForwardStation, request) {
+      const held = new WeakMap<ForwardStage, ForwardedRequest>()
+      return replaceMethod(ForwardStage.prototype, 'submit', submit => {
+        return function (this: ForwardStage, request) {
           const before = held.get(this)
           if (before === undefined && request.cxid % 3 === 1) {
             held.set(this, request)

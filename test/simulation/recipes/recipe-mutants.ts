@@ -10,7 +10,7 @@ import { Watches } from '../../../lib/client/streams/watches.js'
 import type { CallOptions } from '../../../lib/client/values/client-options.js'
 import { LocalLeases } from '../../../lib/core/session/local-leases.js'
 import { hasCode, ZooKeeperError } from '../../../lib/model/errors.js'
-import { WakefulClock } from '../../../lib/platform/suspend-aware-clock.js'
+import { SuspendAwareClock } from '../../../lib/platform/suspend-aware-clock.js'
 import { Counter } from '../../../lib/recipes/counters/counter.js'
 import { channelLeaseMutants } from '../channels/channel-mutants.js'
 import { every } from '../host/mutants/host-mutant.js'
@@ -83,7 +83,7 @@ export const recipeMutants: readonly RecipeMutant[] = [
     name: 'a lease does not end while its machine sleeps',
     rows: ['K2'],
     scenario: { ...lock, sleeps: true, voters: 3, faults: [], durationMs: 10_000 },
-    plant: () => replaceMethod(WakefulClock.prototype, 'look', () => () => undefined),
+    plant: () => replaceMethod(SuspendAwareClock.prototype, 'look', () => () => undefined),
   },
   {
     name: 'a contender overlooks the first in line now and then',

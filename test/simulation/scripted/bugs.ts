@@ -6,7 +6,7 @@ import { LeaderBroadcast } from '../../../lib/core/zab/leader-broadcast.js'
 import { LeaderSynchronization } from '../../../lib/core/zab/leader-synchronization.js'
 import { Learner } from '../../../lib/core/zab/learner.js'
 import { LearnerProgress } from '../../../lib/core/zab/learner-progress.js'
-import { History } from '../../../lib/core/zab/zab-log.js'
+import { ZabLog } from '../../../lib/core/zab/zab-log.js'
 import type { LinkId, OperationNumber } from '../../../lib/model/ids.js'
 import type { HistorySummary } from '../../../lib/model/messages/log-summary.js'
 import type { Proposal } from '../../../lib/model/messages/proposal.js'
@@ -120,9 +120,9 @@ export const cutForgotten: Bug = {
   name: 'memory has again what TRUNC cut when the link is lost before NEWLEADER',
   rows: ['E6', 'Z14', 'Z19', 'Z22'],
   plant: () => {
-    let cut: { readonly history: History; readonly entries: readonly Proposal[] } | undefined
-    const undoTruncate = replaceMethod(History.prototype, 'truncate', truncate => {
-      return function (this: History, after) {
+    let cut: { readonly history: ZabLog; readonly entries: readonly Proposal[] } | undefined
+    const undoTruncate = replaceMethod(ZabLog.prototype, 'truncate', truncate => {
+      return function (this: ZabLog, after) {
         cut = { history: this, entries: this.unapplied().filter(each => isAfter(each.zxid, after)) }
         truncate.call(this, after)
       }
@@ -156,8 +156,8 @@ export const plansFromMemory: Bug = {
   name: 'a leader takes what it has in memory for its history when it says what is to be cut',
   rows: ['Z20', 'Z21', 'Z19'],
   plant: () =>
-    replaceGetter(History.prototype, 'summary', summary => {
-      return function (this: History) {
+    replaceGetter(ZabLog.prototype, 'summary', summary => {
+      return function (this: ZabLog) {
         const { base } = summary.call(this) as HistorySummary
         const ranges = this.unapplied().map(({ zxid: { epoch, counter } }) => ({
           epoch,
@@ -236,15 +236,15 @@ export const skippedWhenLate: Bug = {
   rows: ['Z22'],
   plant: () => {
     const skipped = new WeakSet<Proposal>()
-    const undoCommit = replaceMethod(History.prototype, 'commit', commit => {
-      return function (this: History, zxid) {
+    const undoCommit = replaceMethod(ZabLog.prototype, 'commit', commit => {
+      return function (this: ZabLog, zxid) {
         for (const each of this.unapplied())
           if (!isAfter(each.zxid, zxid) && isAfter(each.zxid, this.durable)) skipped.add(each)
         commit.call(this, zxid)
       }
     })
-    const undoNext = replaceMethod(History.prototype, 'nextToApply', nextToApply => {
-      return function (this: History) {
+    const undoNext = replaceMethod(ZabLog.prototype, 'nextToApply', nextToApply => {
+      return function (this: ZabLog) {
         let next = nextToApply.call(this)
         for (; next !== undefined && skipped.has(next); next = nextToApply.call(this)) this.markApplied(next)
         return next

@@ -1,7 +1,7 @@
 /** Mutants of elections and epochs that only scripts use. Each reproduces the bug of a ticket. */
 import { FastLeaderElection } from '../../../lib/core/election/fast-leader-election.js'
 import type { PeerCore } from '../../../lib/core/peer.js'
-import { Attachments } from '../../../lib/core/pipeline/attachments.js'
+import { AttachmentLifecycle } from '../../../lib/core/pipeline/attachments.js'
 import { Roles } from '../../../lib/core/roles.js'
 import { Leader } from '../../../lib/core/zab/leader.js'
 import { LearnerProgress } from '../../../lib/core/zab/learner-progress.js'
@@ -106,5 +106,5 @@ export const waitsForStreams: Bug = {
 export const leasesForGood: Bug = {
   name: 'a peer never looks how long its clients have been away',
   rows: ['C14', 'C16'],
-  plant: () => replaceMethod(Attachments.prototype, 'tick', () => () => undefined),
+  plant: () => replaceMethod(AttachmentLifecycle.prototype, 'tick', () => () => undefined),
 }

@@ -4,7 +4,7 @@
  * The rows are those of docs/guarantees.md.
  */
 import type { PeerId } from '../../../lib/model/ids.js'
-import type { LoggedList } from '../../../lib/model/members/member-list.js'
+import type { DynamicConfig } from '../../../lib/model/members/member-list.js'
 import type { Proposal } from '../../../lib/model/messages/proposal.js'
 import { formatZxid, isAfter, isAtMost, ZERO } from '../../../lib/model/zxid.js'
 import { isQuorumAmong } from '../faults/quorum.js'
@@ -15,7 +15,7 @@ import { type Disk, type DiskOperation, idsOf, keyOf, type State, Violation } fr
 /** Checks every state. */
 export function check(state: State): void {
   const { chain, asked } = state.ghost
-  let list: LoggedList = FIRST_LIST
+  let list: DynamicConfig = FIRST_LIST
   for (const [at, committed] of chain.entries()) {
     const holders = idsOf(state).filter(id => {
       const held = state.peers[id - 1]!.disk.log[at]

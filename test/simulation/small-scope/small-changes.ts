@@ -2,7 +2,7 @@
 import type { PeerStatus } from '../../../lib/core/peer-status.js'
 import type { PeerId } from '../../../lib/model/ids.js'
 import type { EnsembleConfig } from '../../../lib/model/members/ensemble-config.js'
-import type { LoggedList, MemberChange } from '../../../lib/model/members/member-list.js'
+import type { DynamicConfig, MemberChange } from '../../../lib/model/members/member-list.js'
 import type { Proposal } from '../../../lib/model/messages/proposal.js'
 import { ZERO, zxid } from '../../../lib/model/zxid.js'
 import { memberOf } from '../world/member-lists.js'
@@ -23,6 +23,6 @@ export function changesAt({ list }: PeerStatus, chain: readonly Proposal[]): [st
 
 /** The number of changes whose second txn is in the chain. */
 export function completedIn(chain: readonly Proposal[]): number {
-  const lists = chain.flatMap(({ txn }): LoggedList[] => (txn.kind === 'reconfig' ? [txn.list] : []))
+  const lists = chain.flatMap(({ txn }): DynamicConfig[] => (txn.kind === 'reconfig' ? [txn.list] : []))
   return lists.slice(0, -1).filter(({ former }) => former !== undefined).length
 }

@@ -5,12 +5,12 @@
 
 import type { PeerId } from '../../../lib/model/ids.js'
 import type { Member } from '../../../lib/model/members/ensemble-config.js'
-import type { LoggedList } from '../../../lib/model/members/member-list.js'
+import type { DynamicConfig } from '../../../lib/model/members/member-list.js'
 import type { Proposal } from '../../../lib/model/messages/proposal.js'
 import { isAfter, isAtMost, ZERO, type Zxid } from '../../../lib/model/zxid.js'
 import { votersIn } from '../faults/quorum.js'
 
-export interface ProposedList extends LoggedList {
+export interface ProposedList extends DynamicConfig {
   /** Of its txn. The two lists of one change have the same version. */
   readonly zxid: Zxid
 }
@@ -23,7 +23,7 @@ export class MemberLists {
   readonly #epochs = new Map<number, ProposedList[]>()
   #pending: ProposedList[] = []
 
-  constructor(first: LoggedList) {
+  constructor(first: DynamicConfig) {
     this.#first = { ...first, zxid: ZERO }
   }
 
@@ -78,6 +78,6 @@ export function describeMembers(members: readonly Member[]): string {
   return `{${members.map(describe).join(' ')}}`
 }
 
-export function describeList({ members, former }: LoggedList): string {
+export function describeList({ members, former }: DynamicConfig): string {
   return describeMembers(members) + (former === undefined ? '' : `, former ${describeMembers(former)}`)
 }

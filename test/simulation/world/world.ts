@@ -13,7 +13,7 @@ import type { PeerStatus } from '../../../lib/core/peer-status.js'
 import { defaultProtocolOptions, type ProtocolOptions } from '../../../lib/core/protocol-options.js'
 import type { LinkId, PeerId } from '../../../lib/model/ids.js'
 import type { EnsembleConfig, Member } from '../../../lib/model/members/ensemble-config.js'
-import type { LoggedList } from '../../../lib/model/members/member-list.js'
+import type { DynamicConfig } from '../../../lib/model/members/member-list.js'
 import type { Proposal } from '../../../lib/model/messages/proposal.js'
 import type { ReplicaImage } from '../../../lib/model/tree/replica-image.js'
 import { ZERO } from '../../../lib/model/zxid.js'
@@ -58,7 +58,7 @@ export interface WorldObserver {
   /** A leader has proposed a list. `before` was the last one in its log. */
   listProposed?(peer: SimulatedPeer, list: ProposedList, before: ProposedList): void
   /** The first peer has applied the list. */
-  listCommitted?(list: LoggedList): void
+  listCommitted?(list: DynamicConfig): void
   crashed?(peer: SimulatedPeer): void
   stopped?(peer: SimulatedPeer, error: { readonly code: string; readonly message: string } | undefined): void
   client?(event: ClientEvent): void

@@ -2,13 +2,13 @@ import { expect } from 'chai'
 import { Checkpoints } from '../../../lib/core/checkpoints.js'
 import { Outbox } from '../../../lib/core/outbox.js'
 import { Replica } from '../../../lib/core/replica.js'
-import { History } from '../../../lib/core/zab/zab-log.js'
+import { ZabLog } from '../../../lib/core/zab/zab-log.js'
 import { ZERO, zxid } from '../../../lib/model/zxid.js'
 import { logOf } from './zab/zab-world.js'
 
 /** Two entries are applied, and the disk has neither. */
 function ahead() {
-  const history = new History({ base: ZERO, ranges: [] }, ZERO, [])
+  const history = new ZabLog({ base: ZERO, ranges: [] }, ZERO, [])
   for (const proposal of logOf(1, 3)) history.append(proposal)
   history.commit(zxid(1, 3))
   for (const _ of [1, 2]) history.markApplied(history.nextToApply()!)

@@ -11,7 +11,7 @@ import type { PeerHost } from '../../../lib/host/peer-host.js'
 import { LocalPeer } from '../../../lib/host/running-peer.js'
 import type { SteppedCore } from '../../../lib/host/stepped-core.js'
 import { hasCode, ZooKeeperError } from '../../../lib/model/errors.js'
-import { obstacle } from '../../../lib/model/health-causes.js'
+import { blockingCause } from '../../../lib/model/health-causes.js'
 import type { LinkId, OperationNumber, PeerId, SessionId } from '../../../lib/model/ids.js'
 import { InvariantViolation } from '../../../lib/model/invariant.js'
 import type { Proposal } from '../../../lib/model/messages/proposal.js'
@@ -194,7 +194,7 @@ describe('peer host', () => {
       expect(peer.health()).to.deep.equal({
         ok: false,
         reasons: [`failed: ${failure!.message}`],
-        causes: [obstacle('peer-failed', `failed: ${failure!.message}`)],
+        causes: [blockingCause('peer-failed', `failed: ${failure!.message}`)],
       })
       expect(hasCode(await peer.client().catch((reason: unknown) => reason), 'INTERNAL')).to.equal(true)
       expect(hasCode(await peer.serving().catch((reason: unknown) => reason), 'INTERNAL')).to.equal(true)

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { WakefulClock } from '../../../lib/platform/suspend-aware-clock.js'
+import { SuspendAwareClock } from '../../../lib/platform/suspend-aware-clock.js'
 import { VirtualClock } from '../../support/virtual-clock.js'
 
 /** A machine that can sleep. Its monotonic clock and its timers stop during sleep, as on Linux. */
@@ -10,7 +10,7 @@ class Machine {
   wallStepMs = 0
   /** How often the uptime was read. */
   looks = 0
-  readonly clock = new WakefulClock({
+  readonly clock = new SuspendAwareClock({
     monotonic: () => this.awake.now(),
     wall: () => 1_700_000_000_000 + this.awake.now() + this.sleptMs + this.wallStepMs,
     up: () => {
@@ -56,7 +56,7 @@ describe('the clock of a machine that sleeps', () => {
     let passed = 0
     let wallStepMs = 0
     const pauses = [5000, 0, 3000, 700]
-    const clock = new WakefulClock({
+    const clock = new SuspendAwareClock({
       monotonic: () => passed,
       wall: () => passed + wallStepMs,
       up: () => {

@@ -1,6 +1,6 @@
 /** Calls that are aborted during their clean-up, and clients that close during the back-off of a call. */
 import { expect } from 'chai'
-import { portsOf } from '../../../lib/client/session/client-internals.js'
+import { internalsOf } from '../../../lib/client/session/client-internals.js'
 import { type Client, json } from '../../../lib/index.js'
 import { DoubleBarrier, Lock, Queue, Semaphore } from '../../../lib/recipes/index.js'
 import { pause } from '../../../lib/recipes/lease/scope.js'
@@ -94,7 +94,7 @@ describe('a call of a recipe', () => {
   })
 
   it('K6: ends its back-off when the client closes between two sessions', async () => {
-    const ports = portsOf(zk)
+    const ports = internalsOf(zk)
     cutOff()
     await ensemble.advance(10_000)
     ensemble.heal()

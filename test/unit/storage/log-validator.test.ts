@@ -2,7 +2,7 @@ import { expect } from 'chai'
 import type { SessionId } from '../../../lib/model/ids.js'
 import type { Proposal } from '../../../lib/model/messages/proposal.js'
 import { ZERO, type Zxid, zxid } from '../../../lib/model/zxid.js'
-import { LogJudge, wrongWithEpochs } from '../../../lib/storage/log-validator.js'
+import { epochsError, LogValidator } from '../../../lib/storage/log-validator.js'
 
 const session = '0000000000000001' as SessionId
 
@@ -22,8 +22,8 @@ const entries = chain(zxid(1, 1), zxid(1, 2), zxid(2, 1), zxid(2, 2))
 function judged(
   required: Zxid,
   groups: readonly (readonly [Zxid | undefined, readonly Proposal[] | string])[],
-): LogJudge {
-  const judge = new LogJudge({ base: ZERO, checkpoint: zxid(1, 1), required })
+): LogValidator {
+  const judge = new LogValidator({ base: ZERO, checkpoint: zxid(1, 1), required })
   for (const [first, group] of groups) judge.take(first, group)
   return judge
 }
@@ -71,7 +71,7 @@ describe('a judged log', () => {
   })
 
   it('D1: restarts after damage that the checkpoint covers', () => {
-    const judge = new LogJudge({ base: ZERO, checkpoint: zxid(2, 1), required: zxid(2, 2) })
+    const judge = new LogValidator({ base: ZERO, checkpoint: zxid(2, 1), required: zxid(2, 2) })
     const unreadable = [zxid(1, 2), 'the checksum does not match'] as const
     const verdicts = [whole[0]!, unreadable, whole[2]!, whole[3]!].map(([first, group]) => judge.take(first, group))
     expect(verdicts).to.deep.equal(['kept', 'cut', 'begins', 'kept'])
@@ -90,10 +90,10 @@ describe('a judged log', () => {
 describe('judged epochs', () => {
   it("D5: are never below the watermark's, and current never exceeds accepted", () => {
     const marked = { accepted: 3, current: 2 }
-    expect(wrongWithEpochs({ accepted: 3, current: 2 }, marked)).to.equal(undefined)
-    expect(wrongWithEpochs({ accepted: 4, current: 4 }, marked)).to.equal(undefined)
-    expect(wrongWithEpochs({ accepted: 2, current: 2 }, marked)).to.include('at least accepted 3')
-    expect(wrongWithEpochs({ accepted: 3, current: 1 }, marked)).to.include('at least')
-    expect(wrongWithEpochs({ accepted: 3, current: 4 }, marked)).to.be.a('string')
+    expect(epochsError({ accepted: 3, current: 2 }, marked)).to.equal(undefined)
+    expect(epochsError({ accepted: 4, current: 4 }, marked)).to.equal(undefined)
+    expect(epochsError({ accepted: 2, current: 2 }, marked)).to.include('at least accepted 3')
+    expect(epochsError({ accepted: 3, current: 1 }, marked)).to.include('at least')
+    expect(epochsError({ accepted: 3, current: 4 }, marked)).to.be.a('string')
   })
 })

@@ -7,7 +7,7 @@ import { filter, firstValueFrom } from 'rxjs'
 import { differingPaths } from '../../../lib/cli/migration/znode-comparison.js'
 import { readDataDir, readLoneSnapshot } from '../../../lib/cli/migration/zookeeper/data-dir.js'
 import { type Client, type Peer, text } from '../../../lib/index.js'
-import { ttlMark } from '../../../lib/model/tree/owner.js'
+import { ttlSentinel } from '../../../lib/model/tree/owner.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
 import { vivarium } from '../../support/command-line.js'
 import { freePorts } from '../../support/free-ports.js'
@@ -140,7 +140,7 @@ describe('a move from and to Apache ZooKeeper', function () {
         await exits(0, ['import', source, '--server', first.server, '--auth', OWNER, '--overwrite', '--yes'])
       expect(contentOf(await treeOf(first.zk))).to.deep.equal(contentOf(expected))
       const { znodes } = await readLoneSnapshot(await download(adminServer!, newPlace()))
-      expect(znodes.get('/app/ttl')!.owner).to.equal(ttlMark(DAY_MS))
+      expect(znodes.get('/app/ttl')!.owner).to.equal(ttlSentinel(DAY_MS))
       await first.peer.close()
       const { zk } = await peerWith({ dataDir, containerCheckIntervalMs: 100 })
       const usage = await zk.withCodec(text).get('/zookeeper/quota/app/limited/zookeeper_stats')

@@ -179,7 +179,7 @@ describe('vivarium export and import', function () {
     await target.zk.sync()
     const first = new RunningCommand(['import', '-', '--server', target.server, '--auth', OWNER, '--yes'], { stdin })
     await created
-    first.stop.tell('SIGINT')
+    first.stop.deliver('SIGINT')
     expect((await first.ended).stderr).to.include('the import is incomplete')
     await exits(77, ['export', '/a', '--server', target.server])
     await load(0, stdin, '--auth', OWNER, '--overwrite', '--yes')

@@ -4,7 +4,13 @@ import { describeUpgrade } from '../../../host/status/upgrade-report.js'
 import { connect } from '../../../zookeeper/client/connect.js'
 import type { ConnectOptions } from '../../../zookeeper/client/connect-options.js'
 import { formatServer, parseConnectString, type Server } from '../../../zookeeper/client/connect-string.js'
-import { askServer, clientAddresses, isAt, lagOf, type MemberStatus } from '../../../zookeeper/client/member-status.js'
+import {
+  clientAddresses,
+  isAt,
+  lagOf,
+  type MemberStatus,
+  queryServer,
+} from '../../../zookeeper/client/member-status.js'
 import { type Call, command } from '../../command.js'
 import { UNAVAILABLE } from '../../exit-codes.js'
 import { aligned, hex } from '../../output.js'
@@ -46,11 +52,11 @@ A last line on standard error names the members that may run an older release.`,
 
 async function queryMembers({ connection, out, signal }: Call<typeof serverFlags>): Promise<MemberStatus[]> {
   const { server, options } = connection()
-  const { systemPorts } = await import('../../../zookeeper/client/system-dependencies.js')
+  const { systemDependencies } = await import('../../../zookeeper/client/system-dependencies.js')
   const { resolveConnectOptions } = await import('../../../zookeeper/client/connect-options.js')
   const { servers, tls, connectTimeoutMs } = resolveConnectOptions(server, options).wire
-  const queryOptions = { ports: systemPorts(tls), timeoutMs: connectTimeoutMs, signal }
-  const query = (servers: readonly Server[]) => Promise.all(servers.map(server => askServer(server, queryOptions)))
+  const queryOptions = { ports: systemDependencies(tls), timeoutMs: connectTimeoutMs, signal }
+  const query = (servers: readonly Server[]) => Promise.all(servers.map(server => queryServer(server, queryOptions)))
 
   const first = await query(servers)
   const serving = servers.filter((_, index) => first[index]!.some(serves))

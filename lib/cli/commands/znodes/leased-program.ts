@@ -9,7 +9,7 @@ import { spawn } from 'node:child_process'
 import { setTimeout as delay } from 'node:timers/promises'
 import { isatty } from 'node:tty'
 import type { Client } from '../../../client/client.js'
-import { type ClientPorts, portsOf } from '../../../client/session/client-internals.js'
+import { type ClientInternals, internalsOf } from '../../../client/session/client-internals.js'
 import { ZooKeeperError } from '../../../model/errors.js'
 import type { Lease } from '../../../recipes/lease/lease.js'
 import type { Call } from '../../command.js'
@@ -43,7 +43,7 @@ export async function runWithLease(call: Call<typeof programFlags>, zk: Client, 
   call.signal.throwIfAborted()
   const aheadMsMax = zk.session.timeoutMs / 10
   const { grace = aheadMsMax, foreground = !IS_POSIX } = call.flags
-  const ending = warningOf(lease, portsOf(zk), Math.min(grace, aheadMsMax))
+  const ending = warningOf(lease, internalsOf(zk), Math.min(grace, aheadMsMax))
   const reportLoss = (): void => report(ending.reason, call.out)
   if (ending.aborted) {
     reportLoss()
@@ -127,11 +127,11 @@ function send(target: number | undefined, signal: NodeJS.Signals | 0): boolean {
  * Aborts with LEASE_LOST when the lease is lost, or has only `aheadMs` left. An expiring lease itself aborts only
  * just before the next holder may start, and a program needs time to stop. The timer ends with the lease.
  *
- * @example const ending = warningOf(lease, portsOf(zk), 1000)
+ * @example const ending = warningOf(lease, internalsOf(zk), 1000)
  */
 export function warningOf(
   { path, signal }: Pick<Lease, 'path' | 'signal'>,
-  { clock, session }: Pick<ClientPorts, 'clock' | 'session'>,
+  { clock, session }: Pick<ClientInternals, 'clock' | 'session'>,
   aheadMs: number,
 ): AbortSignal {
   if (signal.aborted || session === undefined) return signal

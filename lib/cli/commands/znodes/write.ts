@@ -2,7 +2,7 @@
 import { once } from 'node:events'
 import type { CreateStepOptions } from '../../../client/calls/transaction.js'
 import type { Client } from '../../../client/client.js'
-import { portsOf } from '../../../client/session/client-internals.js'
+import { internalsOf } from '../../../client/session/client-internals.js'
 import { command, type FlagValues, PATH, refuse } from '../../command.js'
 import { serverFlags } from '../../server-flags.js'
 import { parseAcl, warnOfPasswords } from './acl-text.js'
@@ -70,7 +70,7 @@ export const create = command({
 
 /** Resolves when the signal aborts. Rejects if the session ends first. */
 async function keepSession(zk: Client, signal: AbortSignal): Promise<void> {
-  const session = await portsOf(zk).nextSession({ signal })
+  const session = await internalsOf(zk).nextSession({ signal })
   await Promise.race([once(signal, 'abort'), new Promise((_, reject) => session.onEnd(reject))])
 }
 

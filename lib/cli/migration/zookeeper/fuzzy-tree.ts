@@ -11,7 +11,7 @@ import { AclTable } from '../../../core/tree/acl-table.js'
 import { Ephemerals } from '../../../core/tree/ephemerals.js'
 import type { SessionId } from '../../../model/ids.js'
 import type { CreateTxn } from '../../../model/messages/txn.js'
-import { CONTAINER_MARK, type LifetimeMark, ttlMark, ttlOf } from '../../../model/tree/owner.js'
+import { CONTAINER_SENTINEL, type LifetimeSentinel, ttlOf, ttlSentinel } from '../../../model/tree/owner.js'
 import { parentOf } from '../../../model/tree/path.js'
 import type { Znode } from '../../../model/tree/znode.js'
 import { keepData } from '../../../model/tree/znode-data.js'
@@ -20,8 +20,8 @@ import type { Change, LoggedTxn } from './logged-txn.js'
 
 /** The session that owns an ephemeral. ZooKeeper allows server id 255, so a session id can start like a TTL owner. */
 export function owningSession({ owner }: Znode): SessionId | undefined {
-  if (owner === undefined || owner === CONTAINER_MARK) return undefined
-  return owner === ttlMark(ttlOf(owner as LifetimeMark)) ? undefined : (owner as SessionId)
+  if (owner === undefined || owner === CONTAINER_SENTINEL) return undefined
+  return owner === ttlSentinel(ttlOf(owner as LifetimeSentinel)) ? undefined : (owner as SessionId)
 }
 
 export class FuzzyTree {

@@ -6,7 +6,7 @@
 import type { SessionId } from '../../../model/ids.js'
 import type { CreateTxn, DeleteTxn, SetAclTxn, SetDataTxn } from '../../../model/messages/txn.js'
 import type { Digest } from '../../../model/tree/digest.js'
-import { CONTAINER_MARK, ttlMark } from '../../../model/tree/owner.js'
+import { CONTAINER_SENTINEL, ttlSentinel } from '../../../model/tree/owner.js'
 import type { Zxid } from '../../../model/zxid.js'
 import { aclOf } from '../../../zookeeper/jute/model-values.js'
 import { OpCode } from '../../../zookeeper/jute/op-codes.js'
@@ -87,8 +87,8 @@ function readChanges(reader: JuteReader, type: number, session: SessionId): Chan
 function readCreate(reader: JuteReader, type: number, session: SessionId): CreateTxn {
   const path = text.read(reader)
   const create = { kind: 'create', path, data: reader.buffer(), acl: aclOf(aclEntries.read(reader)) } as const
-  if (type === OpCode.createContainer) return { ...create, parentCversion: reader.int(), owner: CONTAINER_MARK }
-  if (type === OpCode.createTtl) return { ...create, parentCversion: reader.int(), owner: ttlMark(reader.long()) }
+  if (type === OpCode.createContainer) return { ...create, parentCversion: reader.int(), owner: CONTAINER_SENTINEL }
+  if (type === OpCode.createTtl) return { ...create, parentCversion: reader.int(), owner: ttlSentinel(reader.long()) }
   const owner = reader.bool() ? session : undefined
   if (reader.remaining === 0) reader.fail('a txn of ZooKeeper 3.3 or older, which is not supported')
   return { ...create, parentCversion: reader.int(), owner }

@@ -1,6 +1,6 @@
 /**
  * check: makes a multi depend on a znode's version or, with −1, on its existence. Needs READ.
- * With a ReadMark, it depends on what a transaction has read: the data, the list of children, or that it is missing.
+ * With a ObservedState, it depends on what a transaction has read: the data, the list of children, or that it is missing.
  * It compares zxids then, because a znode that was deleted and recreated can have the same versions.
  * Outside a multi it is refused: it has no result, and in ZooKeeper it corrupted the order (ZOOKEEPER-2623).
  */
@@ -24,7 +24,7 @@ export const check: AppliedOperation<CheckRequest, CheckTxn> = {
 export function prepareCheckStep(request: CheckRequest, context: PrepareContext): CheckTxn | ErrorTxn {
   const { access, overlay, sessions, requester } = context
   const { path, version, read } = request
-  if (!sessions.speaksFor(requester)) return errorTxn('SESSION_EXPIRED')
+  if (!sessions.acceptsWritesOf(requester)) return errorTxn('SESSION_EXPIRED')
   if (validatePath(path) !== undefined) return errorTxn('BAD_ARGUMENTS')
   const node = overlay.state(path)
   if (read?.of === 'absence') return node === undefined ? { kind: 'check', path, version } : errorTxn('BAD_VERSION')

@@ -13,7 +13,7 @@ import type { CreateRequest } from '../../../model/messages/request.js'
 import { errorResponse, type StepResponse } from '../../../model/messages/response.js'
 import type { CreateTxn, ErrorTxn } from '../../../model/messages/txn.js'
 import { Permission } from '../../../model/tree/acl.js'
-import { CONTAINER_MARK, isTtl, type Owner, sessionOf, ttlMark } from '../../../model/tree/owner.js'
+import { CONTAINER_SENTINEL, isTtl, type Owner, sessionOf, ttlSentinel } from '../../../model/tree/owner.js'
 import { parentOf, sequenceSuffix, validatePath } from '../../../model/tree/path.js'
 import {
   type AppliedOperation,
@@ -38,7 +38,7 @@ export function prepareCreate(request: CreateRequest, context: PrepareContext): 
   const { data, mode } = request
   const invalid = lifetimeError(request, limits)
   if (invalid !== undefined) return errorTxn(invalid)
-  if (!sessions.speaksFor(requester)) return errorTxn('SESSION_EXPIRED')
+  if (!sessions.acceptsWritesOf(requester)) return errorTxn('SESSION_EXPIRED')
   if (mode.ephemeral && requester.local) return errorTxn('EPHEMERAL_ON_LOCAL_SESSION')
   if (data !== null && data.length > limits.dataBytesMax) return errorTxn('BAD_ARGUMENTS')
   if (!request.path.includes('/') || request.path.includes('\0')) return errorTxn('BAD_ARGUMENTS')
@@ -70,8 +70,8 @@ function lifetimeError({ mode, lifetime }: CreateRequest, limits: PreparationLim
 }
 
 function ownerFor({ mode, lifetime }: CreateRequest, session: SessionId): Owner | undefined {
-  if (lifetime?.kind === 'container') return CONTAINER_MARK
-  if (lifetime?.kind === 'ttl') return ttlMark(lifetime.ttlMs)
+  if (lifetime?.kind === 'container') return CONTAINER_SENTINEL
+  if (lifetime?.kind === 'ttl') return ttlSentinel(lifetime.ttlMs)
   return mode.ephemeral ? session : undefined
 }
 

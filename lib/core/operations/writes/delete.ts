@@ -22,7 +22,7 @@ export const deleteOperation: AppliedOperation<DeleteRequest, DeleteTxn> = {
 export function prepareDelete(request: DeleteRequest, context: PrepareContext): DeleteTxn | ErrorTxn {
   const { access, overlay, sessions, requester, zxid } = context
   const { path } = request
-  if (!sessions.speaksFor(requester)) return errorTxn('SESSION_EXPIRED')
+  if (!sessions.acceptsWritesOf(requester)) return errorTxn('SESSION_EXPIRED')
   if (!path.includes('/') || path.includes('\0') || isSystemPath(path)) return errorTxn('BAD_ARGUMENTS')
   const parent = overlay.state(parentOf(path))
   if (parent === undefined) return errorTxn('NO_NODE')

@@ -4,8 +4,8 @@
  */
 
 import { MAX_PEER_ID, type PeerId } from '../../../model/ids.js'
-import { electorateOf, type Member, sameElectorate } from '../../../model/members/ensemble-config.js'
-import { bytesOfList, type LoggedList, MEMBERS_PATH } from '../../../model/members/member-list.js'
+import { type Member, sameVoterSet, voterSetOf } from '../../../model/members/ensemble-config.js'
+import { bytesOfList, type DynamicConfig, MEMBERS_PATH } from '../../../model/members/member-list.js'
 import { DONE, type Response } from '../../../model/messages/response.js'
 import type { ReconfigTxn } from '../../../model/messages/txn.js'
 import { READ_ACL_UNSAFE } from '../../../model/tree/acl.js'
@@ -32,10 +32,10 @@ interface ListContext {
 export function beginChange(leader: LeaderMembers, members: readonly Member[], context: ListContext): ReconfigTxn {
   const { list: before } = leader
   const added = members.filter(({ id }) => !before.members.some(each => each.id === id))
-  const list: LoggedList = {
+  const list: DynamicConfig = {
     version: context.zxid,
     members,
-    ...(sameElectorate(electorateOf(before), electorateOf({ members })) ? {} : { former: before.members }),
+    ...(sameVoterSet(voterSetOf(before), voterSetOf({ members })) ? {} : { former: before.members }),
     lastId: added.map(({ id }) => id).reduce(laterId, before.lastId ?? before.members.at(-1)!.id),
     founding: before.founding ?? leader.newBootstrapId(),
   }
@@ -49,7 +49,7 @@ function laterId(last: PeerId, id: PeerId): PeerId {
 }
 
 /** Leaves the joint configuration, once that is committed. */
-export function endChange({ former: _, ...list }: LoggedList, context: ListContext): ReconfigTxn {
+export function endChange({ former: _, ...list }: DynamicConfig, context: ListContext): ReconfigTxn {
   return listTxn(list, list.version, context)
 }
 
@@ -57,11 +57,11 @@ export function endsChange({ list, follows }: ReconfigTxn): boolean {
   return sameZxid(list.version, follows)
 }
 
-export function configData(list: LoggedList): Uint8Array {
+export function configData(list: DynamicConfig): Uint8Array {
   return new TextEncoder().encode(configText(list))
 }
 
-function listTxn(list: LoggedList, follows: Zxid, { overlay, zxid }: ListContext): ReconfigTxn {
+function listTxn(list: DynamicConfig, follows: Zxid, { overlay, zxid }: ListContext): ReconfigTxn {
   const dataLength = bytesOfList(list).length
   const stored = overlay.state(MEMBERS_PATH)
   if (stored === undefined) {

@@ -8,7 +8,7 @@
 
 import type { ReapRequest } from '../../../model/messages/request.js'
 import type { DeleteTxn, ErrorTxn } from '../../../model/messages/txn.js'
-import { isMark } from '../../../model/tree/owner.js'
+import { isSentinel } from '../../../model/tree/owner.js'
 import { sameZxid } from '../../../model/zxid.js'
 import { errorTxn, type PrepareContext, type WriteOperation } from '../operation.js'
 
@@ -18,7 +18,7 @@ function prepareReap({ path, mzxid }: ReapRequest, { overlay, zxid }: PrepareCon
   const node = overlay.state(path)
   if (node === undefined) return errorTxn('NO_NODE')
   if (node.childCount > 0) return errorTxn('NOT_EMPTY')
-  if (!isMark(node.owner) || !sameZxid(node.mzxid, mzxid)) return errorTxn('BAD_VERSION')
+  if (!isSentinel(node.owner) || !sameZxid(node.mzxid, mzxid)) return errorTxn('BAD_VERSION')
   overlay.deleted(path, zxid)
   return { kind: 'delete', path, replaces: node.mzxid }
 }

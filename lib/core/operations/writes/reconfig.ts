@@ -3,7 +3,7 @@
  * ZooKeeper: PrepRequestProcessor, OpCode.reconfig.
  */
 
-import { changeComplaints, changedMembers } from '../../../model/members/changed-members.js'
+import { changedMembers, memberChangeErrors } from '../../../model/members/changed-members.js'
 import type { ReconfigRequest } from '../../../model/messages/request.js'
 import type { ErrorTxn, ReconfigTxn } from '../../../model/messages/txn.js'
 import { Permission } from '../../../model/tree/acl.js'
@@ -24,12 +24,12 @@ function prepareReconfig({ change }: ReconfigRequest, context: PrepareContext): 
   const { access, overlay, sessions, requester } = context
   const leader = context.limits.members
   if (leader === undefined) return errorTxn('RECONFIG_DISABLED')
-  if (!sessions.speaksFor(requester)) return errorTxn('SESSION_EXPIRED')
+  if (!sessions.acceptsWritesOf(requester)) return errorTxn('SESSION_EXPIRED')
   if (change === undefined) return errorTxn('UNIMPLEMENTED')
   if (leader.isChanging) return errorTxn('RECONFIG_IN_PROGRESS')
   if (change.version !== undefined && !sameZxid(change.version, leader.list.version)) return errorTxn('BAD_VERSION')
   if (change.malformed !== undefined) return errorTxn(change.malformed)
-  if (changeComplaints(leader.list.members, change).length > 0) return errorTxn('BAD_ARGUMENTS')
+  if (memberChangeErrors(leader.list.members, change).length > 0) return errorTxn('BAD_ARGUMENTS')
   const members = changedMembers(leader.list.members, change)
   const isAlone = members.filter(({ role }) => role === 'participant').length < 2
   if (isAlone && context.limits.standaloneEnabled && change.source !== undefined) return errorTxn('BAD_ARGUMENTS')

@@ -23,7 +23,7 @@ export const setAcl: AppliedOperation<SetAclRequest, SetAclTxn> = {
 function prepareSetAcl(request: SetAclRequest, context: PrepareContext): SetAclTxn | ErrorTxn {
   const { access, overlay, sessions, requester, limits, zxid } = context
   const { path } = request
-  if (!sessions.speaksFor(requester)) return errorTxn('SESSION_EXPIRED')
+  if (!sessions.acceptsWritesOf(requester)) return errorTxn('SESSION_EXPIRED')
   if (validatePath(path) !== undefined || path === MEMBERS_PATH) return errorTxn('BAD_ARGUMENTS')
   const acl = access.resolve(request.acl, requester.identities)
   if (acl === undefined || growsTooMuch(request.acl, acl, limits)) return errorTxn('INVALID_ACL')

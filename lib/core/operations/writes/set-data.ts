@@ -22,7 +22,7 @@ export const setData: AppliedOperation<SetDataRequest, SetDataTxn> = {
 export function prepareSetData(request: SetDataRequest, context: PrepareContext): SetDataTxn | ErrorTxn {
   const { access, overlay, sessions, requester, limits, zxid } = context
   const { path, data } = request
-  if (!sessions.speaksFor(requester)) return errorTxn('SESSION_EXPIRED')
+  if (!sessions.acceptsWritesOf(requester)) return errorTxn('SESSION_EXPIRED')
   if (data !== null && data.length > limits.dataBytesMax) return errorTxn('BAD_ARGUMENTS')
   if (validatePath(path) !== undefined || path === MEMBERS_PATH) return errorTxn('BAD_ARGUMENTS')
   const node = overlay.state(path)

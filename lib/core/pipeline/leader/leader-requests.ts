@@ -6,7 +6,7 @@
 import type { RefusalCode } from '../../../model/errors.js'
 import type { PeerId, SessionId } from '../../../model/ids.js'
 import type { ForwardedRequest, Refused, Revalidate, Revalidated, Synced } from '../../../model/messages/messages.js'
-import { LOGGED_LISTS_SINCE } from '../../../model/messages/peer-protocol.js'
+import { DYNAMIC_CONFIG_SINCE } from '../../../model/messages/peer-protocol.js'
 import type { Proposal } from '../../../model/messages/proposal.js'
 import type { SessionRecord } from '../../../model/tree/session-record.js'
 import { sameZxid, ZERO, type Zxid } from '../../../model/zxid.js'
@@ -16,7 +16,7 @@ import { ExpiryQueue } from '../../session/expiry-queue.js'
 import { samePassword } from '../../session/session-table.js'
 import type { LifetimeAges } from '../../tree/lifetime-ages.js'
 import type { Submission } from '../submission.js'
-import { type ForwardedWrite, type PrepareDependencies, PrepareStation, type Proposer } from './prepare.js'
+import { type ForwardedWrite, type PrepareDependencies, PrepareStage, type Proposer } from './prepare.js'
 import { Reaper } from './reaper.js'
 import { SyncBarrier } from './sync-barrier.js'
 import type { TracedRequests } from './traced-requests.js'
@@ -51,7 +51,7 @@ export class LeaderRequests implements Submission {
   readonly #leader: LeaderHandle
   readonly #members: LeaderMembers
   readonly #answers: LeaderAnswers
-  readonly #prepare: PrepareStation
+  readonly #prepare: PrepareStage
   readonly #spans: TracedRequests
   readonly #barrier = new SyncBarrier()
   /** Revalidations of sessions whose closeSession is proposed. Answered at its commit, or resent to the next leader. */
@@ -71,14 +71,14 @@ export class LeaderRequests implements Submission {
     this.#leader = deps.leader
     this.#answers = deps.answers
     this.#spans = deps.spans
-    this.#prepare = new PrepareStation({ ...deps, proposer: deps.leader }, now)
+    this.#prepare = new PrepareStage({ ...deps, proposer: deps.leader }, now)
     this.#expiry = new ExpiryQueue(deps.options.tickMs)
     for (const { session, timeoutMs } of deps.replica.sessions.all())
       this.#expiry.track(session, timeoutMs, now.monotonic)
     this.#reaper = new Reaper(deps.replica.tree, deps.ages, deps.options, now.monotonic)
     this.#members = deps.members
     // An ensemble with data waits for its operator, because no earlier release can read a log with a configuration.
-    const isNew = sameZxid(deps.leader.lastProposed, ZERO) && deps.lowestProtocol() >= LOGGED_LISTS_SINCE
+    const isNew = sameZxid(deps.leader.lastProposed, ZERO) && deps.lowestProtocol() >= DYNAMIC_CONFIG_SINCE
     if (isNew && deps.options.reconfigEnabled) this.#prepare.logList(deps.members, now)
     this.endChange(now)
   }

@@ -52,7 +52,7 @@ const NO_SESSION = '0000000000000000' as SessionId
 /** Clients can cause quota warnings at will, so they are rate-limited. */
 const QUOTA_WARNINGS_APART_MS = 60_000
 
-export class PrepareStation {
+export class PrepareStage {
   readonly #proposer: Proposer
   readonly #outbox: Outbox
   readonly #preparation: Preparation

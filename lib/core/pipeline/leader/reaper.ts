@@ -9,7 +9,7 @@
  */
 
 import type { ReapRequest } from '../../../model/messages/request.js'
-import { CONTAINER_MARK, isMark, ttlOf } from '../../../model/tree/owner.js'
+import { CONTAINER_SENTINEL, isSentinel, ttlOf } from '../../../model/tree/owner.js'
 import type { ProtocolOptions } from '../../protocol-options.js'
 import type { DataTree } from '../../tree/data-tree.js'
 import type { LifetimeAges } from '../../tree/lifetime-ages.js'
@@ -75,9 +75,9 @@ export class Reaper {
 
   #outOfUse(path: string, now: number): ReapRequest['mzxid'] | undefined {
     const znode = this.#tree.get(path)
-    if (znode === undefined || !isMark(znode.owner) || this.#tree.childCount(path) > 0) return undefined
-    if (znode.owner === CONTAINER_MARK && znode.cversion > 0) return znode.mzxid
-    const limitMs = znode.owner === CONTAINER_MARK ? this.#options.containerNeverUsedMs : ttlOf(znode.owner)
+    if (znode === undefined || !isSentinel(znode.owner) || this.#tree.childCount(path) > 0) return undefined
+    if (znode.owner === CONTAINER_SENTINEL && znode.cversion > 0) return znode.mzxid
+    const limitMs = znode.owner === CONTAINER_SENTINEL ? this.#options.containerNeverUsedMs : ttlOf(znode.owner)
     return limitMs > 0 && this.#ages.ageOf(path, znode, now) > limitMs ? znode.mzxid : undefined
   }
 }

@@ -20,7 +20,7 @@ export const FIRST_START = 'first-start'
 /** Exists while `recover` replaces the contents (replacement.ts). */
 export const RECOVERING = 'recovering'
 /** The files of metadata-files.ts. They may exist before the first start. */
-export const NOTE_FILES: readonly string[] = noteNames.flatMap(name => [`${name}.note`, `${name}.note.new`])
+export const METADATA_FILES: readonly string[] = noteNames.flatMap(name => [`${name}.note`, `${name}.note.new`])
 
 /** What version control, desktops, file systems and storage servers put into an empty directory. */
 const LEFT_BY_TOOLS = [
@@ -77,7 +77,9 @@ export async function locateData(dataDir: string): Promise<string> {
 
 async function holdsData(location: string): Promise<boolean> {
   const names = await namesIn(location)
-  return ['identity', FIRST_START, RECOVERING, 'log', 'tree', 'mark', ...NOTE_FILES].some(name => names.includes(name))
+  return ['identity', FIRST_START, RECOVERING, 'log', 'tree', 'mark', ...METADATA_FILES].some(name =>
+    names.includes(name),
+  )
 }
 
 async function namesIn(location: string): Promise<readonly string[]> {
@@ -127,7 +129,7 @@ async function requireOwnOrEmpty(location: string, requireOwn: (identity: Storag
   }
   // An interrupted first start may have left an empty subdirectory.
   const begun = names.includes(SUBDIRECTORY) && (await namesIn(path.join(location, SUBDIRECTORY))).length === 0
-  const own = ['owner', ...NOTE_FILES, ...(begun ? [SUBDIRECTORY] : [])]
+  const own = ['owner', ...METADATA_FILES, ...(begun ? [SUBDIRECTORY] : [])]
   const foreign = names.filter(name => !own.includes(name) && !isLeftByTool(name))
   if (foreign.length === 0) return true
   throw new ZooKeeperError(

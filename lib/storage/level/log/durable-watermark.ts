@@ -29,7 +29,7 @@ interface Watermark {
   readonly epochs: Epochs
 }
 
-export class DurableMark {
+export class DurableWatermark {
   readonly #file: FileHandle
   readonly #failStop: FailStop
   /** Both slots were intact, so the watermark is the last one written. */
@@ -57,7 +57,7 @@ export class DurableMark {
     await writeDurably(path, content)
   }
 
-  static async open(path: string, failStop: FailStop): Promise<DurableMark> {
+  static async open(path: string, failStop: FailStop): Promise<DurableWatermark> {
     let file: FileHandle
     try {
       file = await open(path, 'r+')
@@ -68,9 +68,9 @@ export class DurableMark {
     try {
       const content = Buffer.alloc(2 * SLOT_BYTES)
       await file.read(content, 0, content.length, 0)
-      const newest = decodeMark(content)
+      const newest = decodeWatermark(content)
       if (newest === undefined) throw new ZooKeeperError('DATA_CORRUPT', `${path} is damaged. ${WHAT_TO_DO}`)
-      return new DurableMark(file, failStop, newest.intact, newest.sequence, newest.mark)
+      return new DurableWatermark(file, failStop, newest.intact, newest.sequence, newest.mark)
     } catch (error) {
       await file.close()
       throw error
@@ -128,7 +128,7 @@ export class DurableMark {
 }
 
 /** The newest intact slot. Undefined if neither is intact. Throws DATA_TOO_NEW. */
-export function decodeMark(content: Buffer): (WatermarkSlot & { readonly intact: boolean }) | undefined {
+export function decodeWatermark(content: Buffer): (WatermarkSlot & { readonly intact: boolean }) | undefined {
   const slots = [0, 1].map(slot => decodeSlot(content, slot)).filter(slot => slot !== undefined)
   const [newest] = slots.sort((a, b) => b.sequence - a.sequence)
   return newest === undefined ? undefined : { ...newest, intact: slots.length === 2 }

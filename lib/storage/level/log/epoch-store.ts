@@ -6,9 +6,9 @@
 
 import { reasonIn, ZooKeeperError } from '../../../model/errors.js'
 import { isPeerId } from '../../../model/ids.js'
-import type { Electorate, Voter } from '../../../model/members/ensemble-config.js'
+import type { Voter, VoterSet } from '../../../model/members/ensemble-config.js'
 import type { Epochs } from '../../../model/messages/log-summary.js'
-import { wrongWithEpochs } from '../../log-validator.js'
+import { epochsError } from '../../log-validator.js'
 import { type Database, type Operation, WHAT_TO_DO, writeBatch } from '../leveldb/database.js'
 import { decodeWords, encodeWords, wordsLength } from '../leveldb/fixed-record.js'
 import { EPOCHS_KEY, VOTERS_KEY } from '../leveldb/keys.js'
@@ -55,7 +55,7 @@ export async function loadEpochs(log: Database, marked: Epochs): Promise<Epochs>
   const what = `${log.location}: the record of the epochs`
   try {
     const found = await readEpochs(log, what)
-    const wrong = wrongWithEpochs(found, marked)
+    const wrong = epochsError(found, marked)
     if (wrong === undefined) return found
     throw new ZooKeeperError('DATA_CORRUPT', `${what} ${wrong}`)
   } catch (error) {
@@ -65,13 +65,13 @@ export async function loadEpochs(log: Database, marked: Epochs): Promise<Epochs>
 }
 
 /** Undefined if there is no record, or one of another epoch. */
-async function readVoterSets(log: Database, current: number): Promise<readonly Electorate[] | undefined> {
+async function readVoterSets(log: Database, current: number): Promise<readonly VoterSet[] | undefined> {
   const bytes = await log.get(VOTERS_KEY)
   if (bytes === undefined) return undefined
   const what = `${log.location}: the record of the voters`
   const [epoch, ...words] = decodeWords(bytes, VOTERS_VERSION, Math.floor((bytes.length - wordsLength(0)) / 4), what)
   if (epoch !== current) return undefined
-  const electorates: Electorate[] = []
+  const electorates: VoterSet[] = []
   for (let at = 0; at < words.length; ) {
     const end = at + 1 + 3 * words[at]!
     const voters: Voter[] = []

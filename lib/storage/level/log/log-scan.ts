@@ -9,7 +9,7 @@ import { reasonIn, ZooKeeperError } from '../../../model/errors.js'
 import type { HistorySummary } from '../../../model/messages/log-summary.js'
 import type { Proposal, ProposalHeader } from '../../../model/messages/proposal.js'
 import { formatZxid, isAfter, isAtMost, type Zxid } from '../../../model/zxid.js'
-import { chainError, type LogBounds, LogJudge } from '../../log-validator.js'
+import { chainError, type LogBounds, LogValidator } from '../../log-validator.js'
 import type { LostHistory } from '../../storage.js'
 import { type Database, WHAT_TO_DO } from '../leveldb/database.js'
 import { groupsOf, zxidOfGroupKey } from '../leveldb/keys.js'
@@ -34,7 +34,7 @@ export interface ScannedLog {
 
 export async function scanLog(database: Database, range: ScanRange, now: Now): Promise<ScannedLog> {
   const { generation, ...bounds } = range
-  const validator = new LogJudge(bounds)
+  const validator = new LogValidator(bounds)
   const timeSlice = new TimeSlice(now)
   let segments = new LogSegments()
   let suffixBytes = 0

@@ -5,7 +5,7 @@
  */
 import type { ProposalHeader } from '../../../model/messages/proposal.js'
 import { isAfter, isAtMost, type Zxid } from '../../../model/zxid.js'
-import { type HistoryPins, type LogRetention, mayGo } from '../../log-retention.js'
+import { type HistoryPins, type LogRetention, mayPurge } from '../../log-retention.js'
 
 const SEGMENT_BYTES = 1024 * 1024
 const SEGMENT_ENTRIES = 1000
@@ -68,7 +68,7 @@ export class LogSegments {
     }
     let last: Zxid | undefined
     for (const segment of covered) {
-      if (!mayGo(segment, kept, checkpoint.time, retention, pins)) break
+      if (!mayPurge(segment, kept, checkpoint.time, retention, pins)) break
       kept.bytes -= segment.bytes
       kept.entries -= segment.entries
       last = segment.last

@@ -28,7 +28,7 @@ import {
   zxidOfGroupKey,
 } from '../leveldb/keys.js'
 import type { Now } from '../leveldb/time-slice.js'
-import type { DurableMark } from './durable-watermark.js'
+import type { DurableWatermark } from './durable-watermark.js'
 import { LogReader, READING } from './log-reader.js'
 import { readGroup, type ScannedLog, scanLog } from './log-scan.js'
 import { LogSegments } from './log-segments.js'
@@ -45,7 +45,7 @@ interface TreePosition {
 
 export class LogStore {
   readonly #database: Database
-  readonly #watermark: DurableMark
+  readonly #watermark: DurableWatermark
   #generation: number
   /** The tree's zxid. Retention may delete the log up to here. */
   #checkpoint: Zxid
@@ -60,7 +60,7 @@ export class LogStore {
   readonly #groups = new CborWriter(GROUP_SLAB_BYTES)
   #historyLost: ((lost: LostHistory) => void) | undefined
 
-  private constructor(database: Database, mark: DurableMark, tree: TreePosition, base: Zxid, scanned: ScannedLog) {
+  private constructor(database: Database, mark: DurableWatermark, tree: TreePosition, base: Zxid, scanned: ScannedLog) {
     this.#database = database
     this.#watermark = mark
     this.#generation = tree.generation
@@ -73,7 +73,7 @@ export class LogStore {
 
   static async open(
     database: Database,
-    mark: DurableMark,
+    mark: DurableWatermark,
     tree: TreePosition,
     now: Now = () => 0,
   ): Promise<{ log: LogStore; scanned: ScannedLog }> {

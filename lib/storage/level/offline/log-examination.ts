@@ -48,13 +48,13 @@ export interface LogExamination {
 }
 
 /** From the tree's checkpoint record. Without a tree, the log's own base record is used. */
-export interface TreeSays {
+export interface TreePosition {
   readonly generation: number
   readonly chainBase: Zxid
   readonly zxid: Zxid
 }
 
-export async function examineLog(database: Database, tree: TreeSays | undefined): Promise<LogExamination> {
+export async function examineLog(database: Database, tree: TreePosition | undefined): Promise<LogExamination> {
   const faults = new Faults()
   const found = { groups: 0, transactions: 0, bytes: 0, leftovers: 0 }
   const epochs = await faults.during('the record of the epochs', () => readEpochs(database, 'the record of the epochs'))

@@ -6,12 +6,13 @@
  * - The caller holds the directory's lock (offline-directory.ts), which is not moved.
  * docs/format.md "Recovery".
  */
-import { hasEntry, move, syncDirectory, writeAtomically } from '../directory/durable-file.js'
+
 import { mkdir, readdir, readFile, rm } from 'node:fs/promises'
+import path from 'node:path'
 import { crc32 } from '../../../model/codec/checksum.js'
 import { ZooKeeperError } from '../../../model/errors.js'
-import { NOTE_FILES, RECOVERING } from '../directory/own-directory.js'
-import path from 'node:path'
+import { hasEntry, move, syncDirectory, writeAtomically } from '../directory/durable-file.js'
+import { METADATA_FILES, RECOVERING } from '../directory/own-directory.js'
 
 /** In `recovering/`: the plan, written when the new directory is complete. */
 const PLAN = 'plan'
@@ -23,7 +24,7 @@ export const RECORDS = 'recovered'
 export const BACKUP_PREFIX = 'before-recovery-'
 /** Replaced by the new directory's. `identity` follows last. */
 const REPLACED = ['mark', 'log', 'tree'] as const
-const LEFT_BEHIND = ['damaged', 'discarded', 'owner', 'first-start', 'identity.new', ...NOTE_FILES] as const
+const LEFT_BEHIND = ['damaged', 'discarded', 'owner', 'first-start', 'identity.new', ...METADATA_FILES] as const
 
 export interface ReplacementPlan {
   /** The ensemble of the new directory. */
@@ -45,32 +46,32 @@ export class Replacement {
   }
 
   /** The plan of an interrupted replacement, if it got that far. `underWay`: the old identity has been moved away. */
-  static async find(location: string): Promise<{ plan: ReplacementPlan; underWay: boolean } | undefined> {
+  static async find(location: string): Promise<{ plan: ReplacementPlan; swapBegun: boolean } | undefined> {
     const names = await readdir(location)
     if (!names.includes(RECOVERING)) return undefined
     if (!(await hasEntry(path.join(location, RECOVERING), PLAN))) return undefined
     const plan = decodePlan(await readFile(path.join(location, RECOVERING, PLAN), 'utf8'))
-    return { plan, underWay: !names.includes('identity') }
+    return { plan, swapBegun: !names.includes('identity') }
   }
 
   /** `fromScratch` deletes what an interrupted replacement has built but not moved into place. */
   static async begin(location: string, fromScratch: boolean): Promise<Replacement> {
     const replacement = new Replacement(location)
-    const place = path.join(location, RECOVERING)
-    if (fromScratch) await rm(place, { recursive: true, force: true })
-    await mkdir(place, { mode: 0o700, recursive: true })
+    const newDirectory = path.join(location, RECOVERING)
+    if (fromScratch) await rm(newDirectory, { recursive: true, force: true })
+    await mkdir(newDirectory, { mode: 0o700, recursive: true })
     await syncDirectory(location)
     return replacement
   }
 
   /** The path at which the caller builds the new data directory. */
-  get place(): string {
+  get newDirectory(): string {
     return path.join(this.#location, RECOVERING, NEW)
   }
 
   /** Called when the new directory is complete and synced. Writes the plan. */
   async ready(plan: ReplacementPlan): Promise<void> {
-    await syncDirectory(this.place)
+    await syncDirectory(this.newDirectory)
     await syncDirectory(path.join(this.#location, RECOVERING))
     await writeAtomically(path.join(this.#location, RECOVERING, PLAN), Buffer.from(encodePlan(plan)))
   }
@@ -81,17 +82,17 @@ export class Replacement {
     const old = path.join(location, backup)
     await mkdir(old, { mode: 0o700, recursive: true })
     await syncDirectory(location)
-    const made = async () => readdir(this.place)
+    const made = async () => readdir(this.newDirectory)
     if ((await made()).includes('identity')) await move(location, 'identity', old)
     for (const name of LEFT_BEHIND) await move(location, name, old)
     for (const name of REPLACED) {
       // If `new/` does not have it, it has been moved already.
       if (!(await made()).includes(name)) continue
       await move(location, name, old)
-      await move(this.place, name, location)
+      await move(this.newDirectory, name, location)
     }
     await this.#addRecord(record)
-    await move(this.place, 'identity', location)
+    await move(this.newDirectory, 'identity', location)
     await this.abandon()
   }
 

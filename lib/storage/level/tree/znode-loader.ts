@@ -1,12 +1,12 @@
 /** Decodes the znodes of a tree as they are read from disk, into the table that the replica then uses. */
 
-import { LoadedZnodes } from '../../../core/tree/loaded-znodes.js'
+import { IndexedZnodes } from '../../../core/tree/loaded-znodes.js'
 import type { SnapshotChunkReader } from '../../../model/codec/snapshot-chunk.js'
 import { decodeStoredZnode, SharedParts } from '../../../model/codec/tree-codec.js'
 import { pathState } from '../../../model/crc32.js'
 import { ZooKeeperError } from '../../../model/errors.js'
 
-export class ZnodeLoader extends LoadedZnodes {
+export class ZnodeLoader extends IndexedZnodes {
   readonly #shared = new SharedParts()
   /** Single znodes whose outdated pack entry has not been seen yet. */
   readonly #singles = new Set<string>()

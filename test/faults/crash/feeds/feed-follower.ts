@@ -5,7 +5,7 @@
 import { openSync, writeSync } from 'node:fs'
 import { filter, firstValueFrom, ReplaySubject } from 'rxjs'
 import { type ChangeRecord, type Client, op, Peer } from '../../../../lib/index.js'
-import { Chance } from '../random.js'
+import { SeededRandom } from '../random.js'
 import { journalLine, lastToken } from './feed-journal.js'
 
 export interface FollowerConfig {
@@ -35,10 +35,10 @@ zk.changes$('/feed', { since }).subscribe({
     throw error
   },
 })
-const writing = Promise.all(Array.from({ length: WRITERS }, (_, writer) => write(new Chance(seed, writer))))
+const writing = Promise.all(Array.from({ length: WRITERS }, (_, writer) => write(new SeededRandom(seed, writer))))
 process.on('message', () => void finish())
 
-async function write(random: Chance): Promise<void> {
+async function write(random: SeededRandom): Promise<void> {
   let owner: Client | undefined
   while (!isOver) {
     const path = `/feed/${random.between(0, 9)}`

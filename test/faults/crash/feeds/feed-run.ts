@@ -12,7 +12,7 @@ import type { PeerId } from '../../../../lib/model/ids.js'
 import { ZERO } from '../../../../lib/model/zxid.js'
 import { LevelStorage } from '../../../../lib/storage/level/level-storage.js'
 import { compiledProgram } from '../member-program.js'
-import { Chance } from '../random.js'
+import { SeededRandom } from '../random.js'
 import type { FollowerConfig } from './feed-follower.js'
 import { ExpectedRecords, journalRecords } from './feed-journal.js'
 
@@ -24,7 +24,7 @@ export interface FeedRun {
 
 export async function runFeedTest(kills: number, seed: number): Promise<FeedRun> {
   const directory = await mkdtemp(join(tmpdir(), 'vivarium-feed-'))
-  const random = new Chance(seed)
+  const random = new SeededRandom(seed)
   const [dataDir, journal] = [join(directory, 'data'), join(directory, 'journal')]
   const start = (life: number): ChildProcess => {
     const config: FollowerConfig = { dataDir, journal, seed: seed + life }

@@ -6,7 +6,7 @@ import { Level } from 'level'
 import { memoryBytesOf } from '../../../../lib/storage/level/leveldb/database.js'
 import { WriteAheadNames } from '../../../../lib/storage/level/leveldb/write-ahead-names.js'
 import { codeOf } from '../../../../lib/testing/compliance/storage-values.js'
-import { Chance } from '../../../faults/crash/random.js'
+import { SeededRandom } from '../../../faults/crash/random.js'
 
 describe('names of write-ahead files', () => {
   let directory: string
@@ -33,7 +33,7 @@ describe('names of write-ahead files', () => {
       const database = new Level<string, Buffer>(directory, { valueEncoding: 'buffer' })
       await database.open({ writeBufferSize: bufferBytes })
       const names = await WriteAheadNames.open(directory, bufferBytes, () => memoryBytesOf(database))
-      const chance = new Chance(sizes[0])
+      const chance = new SeededRandom(sizes[0])
       const files = new Set<number>()
       for (let n = 0; files.size < 5; n++) {
         const batch = database.batch()

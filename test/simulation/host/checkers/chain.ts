@@ -16,7 +16,7 @@ import { type PeerId, type SessionId, sessionIdToBigint } from '../../../../lib/
 import type { Proposal } from '../../../../lib/model/messages/proposal.js'
 import type { Txn } from '../../../../lib/model/messages/txn.js'
 import type { Acl } from '../../../../lib/model/tree/acl.js'
-import { isMark, type LifetimeMark, sessionOf } from '../../../../lib/model/tree/owner.js'
+import { isSentinel, type LifetimeSentinel, sessionOf } from '../../../../lib/model/tree/owner.js'
 import { joinPath, parentOf } from '../../../../lib/model/tree/path.js'
 import type { TreeChange } from '../../../../lib/model/tree/tree-change.js'
 import { bytesOfData } from '../../../../lib/model/tree/znode-data.js'
@@ -44,7 +44,7 @@ export interface ZnodeState {
   readonly stat: Stat
   readonly acl: Acl
   /** The lifetime of a container or TTL znode, which belongs to no session. */
-  readonly mark: LifetimeMark | undefined
+  readonly mark: LifetimeSentinel | undefined
 }
 
 export interface ChainDependencies {
@@ -227,7 +227,7 @@ export class Chain implements PeerObserver {
       children: [...tree.childrenOf(path)].sort(),
       stat: toStat(tree.statOf(path, znode)),
       acl: znode.acl,
-      mark: isMark(znode.owner) ? znode.owner : undefined,
+      mark: isSentinel(znode.owner) ? znode.owner : undefined,
     }
     const past = this.#past.get(path)
     if (past === undefined) this.#past.set(path, [{ at, state }])

@@ -36,12 +36,12 @@ export class PastStates {
   /** Periodically queries this peer for one znode and for one difference. */
   ask({ parts, core }: PeerHost): void {
     if (!this.#random.chance(0.2) || this.#open.get(parts)) return
-    const { past } = parts
+    const { znodeHistory } = parts
     const last = zxidToBigint(core.replica.zxid)
     const applied = this.#chain.entries.filter(({ zxid }) => zxid <= last)
     this.#learn()
-    if (past === undefined || applied.length === 0 || this.#paths.length === 0) return
-    const history = past.of(TRUSTED)
+    if (znodeHistory === undefined || applied.length === 0 || this.#paths.length === 0) return
+    const history = znodeHistory.of(TRUSTED)
     const path = this.#random.pick(this.#paths)
     const [one, other] = [this.#random.pick(applied).zxid, this.#random.pick(applied).zxid]
     this.#verify(parts, one, history.at(path, zxidFromBigint(one)), found => {
@@ -74,7 +74,7 @@ export class PastStates {
       },
       error => {
         if (hasCode(error, 'CLOSED') || hasCode(error, 'STORAGE_FAILED')) return
-        const since = parts.past!.since
+        const since = parts.znodeHistory!.since
         const isGone = hasCode(error, 'HISTORY_PURGED') && isAfter(since, zxidFromBigint(from))
         if (!isGone) report(`a history from ${formatZxid(since)} does not answer for ${from}: ${error}`)
       },

@@ -4,7 +4,7 @@
  * - Its time is over, at least by the fastest possible clock.
  * - In the end none is left over.
  */
-import { CONTAINER_MARK, isMark, ttlOf } from '../../../../lib/model/tree/owner.js'
+import { CONTAINER_SENTINEL, isSentinel, ttlOf } from '../../../../lib/model/tree/owner.js'
 import { Violation } from '../../checkers/violation.js'
 import type { Chain, Committed } from './chain.js'
 
@@ -25,10 +25,10 @@ export class Reaped {
     if (session !== 0n || proposal.txn.kind !== 'delete') return
     for (const { path } of changes) {
       const was = this.#chain.before(path, zxid - 1n)!
-      if (!isMark(was.mark)) throw new Violation('C10', `${path} is reaped at ${zxid}, an ordinary znode`)
+      if (!isSentinel(was.mark)) throw new Violation('C10', `${path} is reaped at ${zxid}, an ordinary znode`)
       if (was.children.length > 0) throw new Violation('C13', `${path} is reaped at ${zxid}, which has children`)
       const unused = was.stat.cversion === 0 ? REAPS.containerNeverUsedMs : 0
-      const limitMs = was.mark === CONTAINER_MARK ? unused : ttlOf(was.mark)
+      const limitMs = was.mark === CONTAINER_SENTINEL ? unused : ttlOf(was.mark)
       const ageMs = atMs - this.#chain.at(was.mzxid)!.atMs
       if (ageMs * this.#rateMax < limitMs)
         throw new Violation('C10', `${path} is reaped at ${zxid}, ${ageMs} ms old, with ${limitMs} ms to live`)
@@ -39,7 +39,7 @@ export class Reaped {
   get left(): string | undefined {
     for (const [path] of this.#chain.ref.tree.entries()) {
       const state = this.#chain.now(path)
-      if (state !== undefined && isMark(state.mark) && state.children.length === 0) return path
+      if (state !== undefined && isSentinel(state.mark) && state.children.length === 0) return path
     }
     return undefined
   }

@@ -92,7 +92,7 @@ export const clientAccessMutants: readonly HostMutant[] = [
     scenario: leaderless,
     plant: () =>
       replaceMethod(create, 'prepare', prepare => (request, context) => {
-        const sessions = Object.create(context.sessions, { speaksFor: { value: () => true } })
+        const sessions = Object.create(context.sessions, { acceptsWritesOf: { value: () => true } })
         return prepare(request, { ...context, sessions, requester: { ...context.requester, local: false } })
       }),
   },

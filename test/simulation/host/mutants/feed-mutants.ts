@@ -2,7 +2,7 @@
 import { Session } from '../../../../lib/client/session/session.js'
 import { LoggedValues } from '../../../../lib/host/feeds/logged-values.js'
 import { RecentTxns } from '../../../../lib/host/feeds/recent-txns.js'
-import { Follower } from '../../../../lib/host/feeds/subscription.js'
+import { Subscription } from '../../../../lib/host/feeds/subscription.js'
 import { SubtreeFeeds } from '../../../../lib/host/feeds/subtree-feeds.js'
 import { DONE } from '../../../../lib/model/messages/response.js'
 import { ZERO, zxid } from '../../../../lib/model/zxid.js'
@@ -40,8 +40,8 @@ export const feedMutants: readonly HostMutant[] = [
     rows: ['W11'],
     scenario: restarted,
     plant: () =>
-      replaceMethod(Follower.prototype, 'replayed', replayed => {
-        return function (this: Follower, list, at) {
+      replaceMethod(Subscription.prototype, 'replayed', replayed => {
+        return function (this: Subscription, list, at) {
           replayed.call(this, [...list, ...list.slice(-1)], at)
         }
       }),
@@ -71,8 +71,8 @@ export const feedMutants: readonly HostMutant[] = [
     rows: ['W12'],
     scenario: followed,
     plant: () =>
-      replaceMethod(Follower.prototype, 'take', take => {
-        return function (this: Follower, change, proposal) {
+      replaceMethod(Subscription.prototype, 'take', take => {
+        return function (this: Subscription, change, proposal) {
           take.call(this, change, { ...proposal, zxid: { ...proposal.zxid } })
         }
       }),
@@ -94,8 +94,8 @@ export const feedMutants: readonly HostMutant[] = [
     rows: ['W11', 'W13'],
     scenario: followed,
     plant: () =>
-      replaceMethod(Follower.prototype, 'snapshot', snapshot => {
-        return function (this: Follower, { tree, time, zxid: { epoch, counter } }, why) {
+      replaceMethod(Subscription.prototype, 'snapshot', snapshot => {
+        return function (this: Subscription, { tree, time, zxid: { epoch, counter } }, why) {
           snapshot.call(this, { tree, time, zxid: zxid(epoch, counter + 1) }, why)
         }
       }),

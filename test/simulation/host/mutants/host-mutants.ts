@@ -4,7 +4,7 @@ import { Requests } from '../../../../lib/client/calls/requests.js'
 import { PendingCalls } from '../../../../lib/client/session/pending-calls.js'
 import { ConflatedRead } from '../../../../lib/client/streams/observe.js'
 import { Watches } from '../../../../lib/client/streams/watches.js'
-import { PrepareStation } from '../../../../lib/core/pipeline/leader/prepare.js'
+import { PrepareStage } from '../../../../lib/core/pipeline/leader/prepare.js'
 import { RequestPipeline } from '../../../../lib/core/pipeline/request-pipeline.js'
 import { Touches } from '../../../../lib/core/session/touches.js'
 import { Ephemerals } from '../../../../lib/core/tree/ephemerals.js'
@@ -16,7 +16,7 @@ import { Link } from '../../../../lib/host/links/link.js'
 import { SnapshotReceiver } from '../../../../lib/host/log/snapshot-receiver.js'
 import type { Request } from '../../../../lib/model/messages/request.js'
 import { ZERO } from '../../../../lib/model/zxid.js'
-import { WakefulClock } from '../../../../lib/platform/suspend-aware-clock.js'
+import { SuspendAwareClock } from '../../../../lib/platform/suspend-aware-clock.js'
 import { VirtualDisk } from '../../../../lib/testing/virtual/virtual-disk.js'
 import { channelMutants } from '../../channels/channel-mutants.js'
 import { replaceMethod } from '../../mutants/mutant.js'
@@ -42,7 +42,7 @@ export const hostMutants: readonly HostMutant[] = [
     name: 'the time that a machine slept is not counted',
     rows: ['C16', 'S12'],
     scenario: sleeping,
-    plant: () => replaceMethod(WakefulClock.prototype, 'look', () => () => undefined),
+    plant: () => replaceMethod(SuspendAwareClock.prototype, 'look', () => () => undefined),
   },
   {
     name: 'the log writer does not wait for the disk',
@@ -115,7 +115,7 @@ export const hostMutants: readonly HostMutant[] = [
     name: 'watches are lost when a client attaches again',
     rows: ['W10'],
     scenario: snapshots,
-    plant: () => replaceMethod(Watches.prototype, 'greeting', () => () => []),
+    plant: () => replaceMethod(Watches.prototype, 'restoreRequests', () => () => []),
   },
   {
     name: 'observers are not told that the ensemble is gone',
@@ -205,7 +205,7 @@ export const hostMutants: readonly HostMutant[] = [
     name: 'the leader takes requests of a session from whichever peer they come',
     rows: ['S6'],
     scenario: moving,
-    plant: () => replaceMethod(PrepareStation.prototype, 'ownedBy', () => () => true),
+    plant: () => replaceMethod(PrepareStage.prototype, 'ownedBy', () => () => true),
   },
   {
     name: 'a peer does not ask what a client that comes to it has seen',

@@ -1,5 +1,5 @@
 /** Mutants of the znode history. */
-import { ZnodePast } from '../../../../lib/host/feeds/znode-history.js'
+import { ZnodeHistoryService } from '../../../../lib/host/feeds/znode-history.js'
 import { MemoryZnodeHistory } from '../../../../lib/storage/memory/memory-znode-history.js'
 import { replaceMethod } from '../../mutants/mutant.js'
 import type { HostScenarioChange } from '../host-scenario.js'
@@ -13,8 +13,8 @@ export const pastMutants: readonly HostMutant[] = [
     rows: ['C23'],
     scenario: kept,
     plant: () =>
-      replaceMethod(ZnodePast.prototype, 'take', take => {
-        return function (this: ZnodePast) {
+      replaceMethod(ZnodeHistoryService.prototype, 'take', take => {
+        return function (this: ZnodeHistoryService) {
           return take.call(this).slice(0, -1)
         }
       }),

@@ -15,7 +15,7 @@ import type { ReplicaChanges, ReplicaImage } from '../../../../lib/model/tree/re
 import type { SessionRecord } from '../../../../lib/model/tree/session-record.js'
 import type { Znode } from '../../../../lib/model/tree/znode.js'
 import { isAfter, isAtMost, sameZxid, ZERO, type Zxid } from '../../../../lib/model/zxid.js'
-import { requireBehind, requireChained, requireRising } from '../../../../lib/storage/storage-order.js'
+import { requireChained, requireNotBeforeCheckpoint, requireRising } from '../../../../lib/storage/storage-order.js'
 import { SimulatedMark } from './simulated-watermark.js'
 
 export interface Checkpoint {
@@ -75,7 +75,7 @@ export class DiskContent {
   /** The watermark is written first: see `truncated`. */
   truncate(after: Zxid): readonly Proposal[] {
     invariant(this.covers(after), 'Z19: a log is cut only at an entry it has')
-    requireBehind(this.checkpoint.zxid, after)
+    requireNotBeforeCheckpoint(this.checkpoint.zxid, after)
     const kept = this.entries.filter(each => isAtMost(each.zxid, after))
     const dropped = this.entries.slice(kept.length)
     this.entries = kept

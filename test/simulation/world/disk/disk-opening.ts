@@ -10,7 +10,7 @@ import { ZooKeeperError } from '../../../../lib/model/errors.js'
 import type { Epochs, HistorySummary } from '../../../../lib/model/messages/log-summary.js'
 import type { Proposal } from '../../../../lib/model/messages/proposal.js'
 import { formatZxid, isAfter, type Zxid } from '../../../../lib/model/zxid.js'
-import { LogJudge, wrongWithEpochs } from '../../../../lib/storage/log-validator.js'
+import { epochsError, LogValidator } from '../../../../lib/storage/log-validator.js'
 import type { Checkpoint, DiskContent } from './disk-content.js'
 import { type DiskFlaws, readTree } from './disk-flaws.js'
 
@@ -44,7 +44,7 @@ export class DiskOpening {
     if (isAfter(base, checkpoint.zxid))
       throw corrupt(`log: it begins only behind ${formatZxid(base)}: a checkpoint is lost`)
     const counts = mark.generation === checkpoint.generation && isAfter(mark.zxid, checkpoint.zxid)
-    const validator = new LogJudge({
+    const validator = new LogValidator({
       base,
       checkpoint: checkpoint.zxid,
       required: counts ? mark.zxid : checkpoint.zxid,
@@ -73,13 +73,13 @@ export class DiskOpening {
     const { epochs: flaw } = this.#flaws
     const found = flaw === undefined ? this.#content.epochs : this.#read('epochs', () => flaw.found?.read())
     if (found === undefined) throw corrupt('epochs: they are missing')
-    const wrong = wrongWithEpochs(found, marked)
+    const wrong = epochsError(found, marked)
     if (wrong !== undefined) throw corrupt(`epochs: the record ${wrong}`)
     return found
   }
 
   /** Reads the entries in the order of their keys, as LevelDB lists them. */
-  #readLog(validator: LogJudge): void {
+  #readLog(validator: LogValidator): void {
     for (const entry of this.#content.entries) {
       const found = this.#flaws.entry(entry)
       if (found === undefined) continue

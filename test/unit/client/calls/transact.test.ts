@@ -265,7 +265,7 @@ describe('transact', () => {
   it('a hundred at once on the same znodes are serialized', async () => {
     const clients = [w.zk]
     for (let n = 0; n < 3; n++) {
-      const channel = new FakeChannel(w.ensemble, w.clock, w.channel.updateTurns)
+      const channel = new FakeChannel(w.ensemble, w.clock, w.channel.updateLocks)
       clients.push(await openClient<string>(channel, { codec: text }, steady))
     }
     let runs = 0

@@ -26,11 +26,11 @@ describe('updates at once', () => {
     await w.zk.close()
     await settled()
     expect(w.clock.pending, 'timers left').to.equal(0)
-    expect(w.channel.updateTurns.size, 'lines left').to.equal(0)
+    expect(w.channel.updateLocks.size, 'lines left').to.equal(0)
   })
 
   it('of one znode take one try each, whichever client and chroot they come through', async () => {
-    const channel = new FakeChannel(w.ensemble, w.clock, w.channel.updateTurns)
+    const channel = new FakeChannel(w.ensemble, w.clock, w.channel.updateLocks)
     const other = await openClient<string>(channel, { codec: text, chroot: '/n' }, steady)
     const calls = Array.from({ length: 300 }, (_, n) =>
       n % 2 === 0 ? w.zk.update('/n', counted) : other.update('/', counted),

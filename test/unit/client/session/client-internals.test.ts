@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { type HeldSession, portsOf } from '../../../../lib/client/session/client-internals.js'
+import { type HeldSession, internalsOf } from '../../../../lib/client/session/client-internals.js'
 import type { ZooKeeperError } from '../../../../lib/model/errors.js'
 import { settled } from '../../../support/virtual-clock.js'
 import { failOnUnhandledRejections, refused, type World, world } from '../world.js'
@@ -19,12 +19,12 @@ describe('the ports of a client', () => {
   const expire = (): void => w.ensemble.expire(w.channel.current!.session!)
 
   it('are the same for every view, and nothing else has them', () => {
-    const ports = portsOf(w.zk)
-    expect(portsOf(w.zk.chroot('/a'))).to.equal(ports)
+    const ports = internalsOf(w.zk)
+    expect(internalsOf(w.zk.chroot('/a'))).to.equal(ports)
     expect(ports.clock).to.equal(w.clock)
     expect(ports.session).to.deep.include({ ...w.zk.session })
     for (const wrong of [undefined, null, {}, 'zk']) {
-      expect(() => portsOf(wrong as never))
+      expect(() => internalsOf(wrong as never))
         .to.throw()
         .with.property('code', 'BAD_ARGUMENTS')
     }
@@ -34,7 +34,7 @@ describe('the ports of a client', () => {
     const ahead = (session: HeldSession): number => session.heldUntil - w.clock.now()
 
     it('counts from when the last answered request was sent, if the channel reports no lease', async () => {
-      const session = portsOf(w.zk).session!
+      const session = internalsOf(w.zk).session!
       expect(ahead(session)).to.equal(9900)
       await w.clock.advance(1000)
       expect(ahead(session)).to.equal(8900)
@@ -50,27 +50,27 @@ describe('the ports of a client', () => {
     })
 
     it('survives a lost connection, and restarts from the next attach request', async () => {
-      const session = portsOf(w.zk).session!
+      const session = internalsOf(w.zk).session!
       await w.clock.advance(1000)
       w.channel.deaf = true
       w.channel.cut()
       await w.clock.advance(1000)
-      expect([portsOf(w.zk).session, ahead(session)]).to.deep.equal([session, 7900])
+      expect([internalsOf(w.zk).session, ahead(session)]).to.deep.equal([session, 7900])
       w.channel.deaf = false
       w.channel.cut()
       await w.clock.advance(1000)
-      expect([portsOf(w.zk).session, ahead(session)]).to.deep.equal([session, 8930])
+      expect([internalsOf(w.zk).session, ahead(session)]).to.deep.equal([session, 8930])
     })
 
     it('is over once the session is', async () => {
-      const session = portsOf(w.zk).session!
+      const session = internalsOf(w.zk).session!
       expire()
       await settled()
       expect(ahead(session)).to.equal(0)
       await w.clock.advance(1000)
       await w.zk.get('/')
       expect(ahead(session)).to.equal(-1000)
-      expect(ahead(portsOf(w.zk).session!)).to.equal(9900)
+      expect(ahead(internalsOf(w.zk).session!)).to.equal(9900)
     })
   })
 
@@ -82,7 +82,7 @@ describe('the ports of a client', () => {
     })
 
     it('notifies each listener once, before any call fails', async () => {
-      const session = portsOf(w.zk).session!
+      const session = internalsOf(w.zk).session!
       session.onEnd(listener)
       session.onEnd(listener)
       session.onEnd(listener)()
@@ -97,7 +97,7 @@ describe('the ports of a client', () => {
     })
 
     it('notifies a late listener, unless it has left again', async () => {
-      const session = portsOf(w.zk).session!
+      const session = internalsOf(w.zk).session!
       const closing = w.zk.close()
       session.onEnd(listener)
       session.onEnd(listener)()
@@ -107,28 +107,28 @@ describe('the ports of a client', () => {
     })
 
     it('does not wait for what close() waits for', () => {
-      portsOf(w.zk).session!.onEnd(listener)
+      internalsOf(w.zk).session!.onEnd(listener)
       void w.zk.close()
       expect(ends).to.deep.equal(['CLOSED'])
-      expect(portsOf(w.zk).session).to.equal(undefined)
+      expect(internalsOf(w.zk).session).to.equal(undefined)
     })
   })
 
   describe('nextSession', () => {
     it('is the current one, or the next', async () => {
-      const { session, nextSession } = portsOf(w.zk)
+      const { session, nextSession } = internalsOf(w.zk)
       expect(await nextSession({})).to.equal(session)
       expire()
       await settled()
-      expect(portsOf(w.zk).session).to.equal(undefined)
+      expect(internalsOf(w.zk).session).to.equal(undefined)
       const next = nextSession({ deadline: w.clock.now() + 1000 })
       await w.clock.advance(100)
-      expect(await next).to.equal(portsOf(w.zk).session)
+      expect(await next).to.equal(internalsOf(w.zk).session)
       expect((await next).id).to.equal(session!.id + 1n)
     })
 
     it('ends at its deadline, by its signal, and with the client', async () => {
-      const { nextSession } = portsOf(w.zk)
+      const { nextSession } = internalsOf(w.zk)
       w.channel.deaf = true
       expire()
       await w.clock.advance(1000)

@@ -17,7 +17,7 @@ describe('the last words of the members', () => {
     const said = words()
     said.hear(three, says({ role: 'repairing' }))
     said.hear(one, says({ fresh: true, blank: true }))
-    expect(said.standings({ fresh: true, blank: true }, false)).to.deep.equal({
+    expect(said.voterStates({ fresh: true, blank: true }, false)).to.deep.equal({
       damaged: [three],
       fresh: [one, two],
       firstStart: { unheard: [], holding: [three], origins: [] },
@@ -27,19 +27,19 @@ describe('the last words of the members', () => {
   it('E7: are dropped with their link, and replaced by the next notification', () => {
     const said = words()
     said.hear(three, says({ role: 'repairing' }))
-    expect(said.standings({}, false).damaged).to.deep.equal([three])
+    expect(said.voterStates({}, false).damaged).to.deep.equal([three])
     said.hear(three, says({}))
-    expect(said.standings({}, false).damaged).to.deep.equal([])
+    expect(said.voterStates({}, false).damaged).to.deep.equal([])
     said.forget(three)
-    expect(said.standings({}, false).firstStart.unheard).to.deep.equal([one, three])
+    expect(said.voterStates({}, false).firstStart.unheard).to.deep.equal([one, three])
   })
 
   it('are evaluated again only when the disk state of this peer changes', () => {
     const said = words()
-    const before = said.standings({ fresh: true }, true)
+    const before = said.voterStates({ fresh: true }, true)
     expect(before).to.deep.include({ damaged: [two], fresh: [two] })
-    expect(said.standings({ fresh: true }, true)).to.equal(before)
-    expect(said.standings({ fresh: true }, false).damaged).to.deep.equal([])
-    expect(said.standings({}, false).fresh).to.deep.equal([])
+    expect(said.voterStates({ fresh: true }, true)).to.equal(before)
+    expect(said.voterStates({ fresh: true }, false).damaged).to.deep.equal([])
+    expect(said.voterStates({}, false).fresh).to.deep.equal([])
   })
 })

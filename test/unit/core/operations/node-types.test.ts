@@ -7,7 +7,7 @@ import {
   type Lifetime,
   PERSISTENT_WITH_TTL,
 } from '../../../../lib/model/tree/create-mode.js'
-import { CONTAINER_MARK, ttlMark } from '../../../../lib/model/tree/owner.js'
+import { CONTAINER_SENTINEL, ttlSentinel } from '../../../../lib/model/tree/owner.js'
 import { Bench, codeOf, create, OTHER, SESSION } from './bench.js'
 
 const container: Partial<CreateRequest> = { mode: CONTAINER, lifetime: { kind: 'container' } }
@@ -21,7 +21,7 @@ describe('containers and TTL znodes', () => {
   it("store ZooKeeper's sentinel owners, and show no owner to a client", () => {
     const bench = Bench.withSession()
     const rows = [
-      ['/container', container, CONTAINER_MARK],
+      ['/container', container, CONTAINER_SENTINEL],
       ['/ttl', ttl(86_400_000), 'ff00000005265c00'],
       ['/long', ttl(2 ** 40 - 1), 'ff0000ffffffffff'],
     ] as const
@@ -45,8 +45,8 @@ describe('containers and TTL znodes', () => {
       return made
     }
     expect(owner(4)).to.equal(undefined)
-    for (const flag of [0, 1, 2, 3, 4]) expect(owner(flag, { kind: 'container' })).to.equal(CONTAINER_MARK)
-    for (const flag of [5, 6]) expect(owner(flag, { kind: 'ttl', ttlMs: 9 })).to.equal(ttlMark(9))
+    for (const flag of [0, 1, 2, 3, 4]) expect(owner(flag, { kind: 'container' })).to.equal(CONTAINER_SENTINEL)
+    for (const flag of [5, 6]) expect(owner(flag, { kind: 'ttl', ttlMs: 9 })).to.equal(ttlSentinel(9))
   })
 
   it('outlive every session', () => {

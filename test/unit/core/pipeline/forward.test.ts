@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import { Outbox } from '../../../../lib/core/outbox.js'
-import { ForwardStation } from '../../../../lib/core/pipeline/forward.js'
+import { ForwardStage } from '../../../../lib/core/pipeline/forward.js'
 import { Touches } from '../../../../lib/core/session/touches.js'
 import type { LinkId } from '../../../../lib/model/ids.js'
 import { PROTOCOL_HIGHEST } from '../../../../lib/model/messages/peer-protocol.js'
@@ -21,7 +21,7 @@ const newer: readonly ForwardableRequest[] = [
 
 describe('forwarding to an older leader', () => {
   it('sends only requests that the leader understands', () => {
-    const stage = (protocol: number) => new ForwardStation(new Outbox(), 1 as LinkId, protocol, new Touches())
+    const stage = (protocol: number) => new ForwardStage(new Outbox(), 1 as LinkId, protocol, new Touches())
     for (const request of newer) {
       expect(stage(1).understands(request, false), JSON.stringify(request)).to.equal(false)
       expect(stage(PROTOCOL_HIGHEST).understands(request, false)).to.equal(true)

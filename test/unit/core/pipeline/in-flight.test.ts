@@ -7,7 +7,7 @@ describe('requests under way to the leader', () => {
   let world: PipelineWorld
   let sessions: SessionId[]
   /** Two of these are too many, and 100 bytes are small. */
-  const underWayBytesMax = 100 * 8192
+  const inFlightBytesMax = 100 * 8192
   const large = (path: string): Request => ({ ...create(path).request, data: new Uint8Array(500_000) }) as Request
   const submitted = (): string[] =>
     world.submitted.map(({ session, cxid }) => `${sessions.indexOf(session) + 1}: ${cxid}`)
@@ -15,7 +15,7 @@ describe('requests under way to the leader', () => {
     world.apply(sessions[client - 1]!, cxid, create(path).txn)
 
   beforeEach(() => {
-    world = new PipelineWorld({ underWayBytesMax })
+    world = new PipelineWorld({ inFlightBytesMax })
     world.lead()
     sessions = [1, 2, 3].map(client => world.attachNew(client))
     world.submitted = []
@@ -43,7 +43,7 @@ describe('requests under way to the leader', () => {
   })
 
   it('are always at least one, however large, also behind a small one', () => {
-    const huge = (path: string) => ({ ...large(path), data: new Uint8Array(2 * underWayBytesMax) }) as Request
+    const huge = (path: string) => ({ ...large(path), data: new Uint8Array(2 * inFlightBytesMax) }) as Request
     world.ask(1, 1, { kind: 'delete', path: '/x', version: -1 })
     world.ask(1, 2, huge('/a'))
     world.ask(2, 1, huge('/b'))

@@ -7,10 +7,10 @@ import {
 } from '../../../../lib/core/quorum/list-change.js'
 import { majority } from '../../../../lib/core/quorum/quorum.js'
 import type { PeerId } from '../../../../lib/model/ids.js'
-import type { Electorate } from '../../../../lib/model/members/ensemble-config.js'
+import type { VoterSet } from '../../../../lib/model/members/ensemble-config.js'
 
 const ids = (...of: number[]) => of as PeerId[]
-const electorate = (...of: number[]): Electorate => ids(...of).map(id => ({ id, weight: 1 }))
+const electorate = (...of: number[]): VoterSet => ids(...of).map(id => ({ id, weight: 1 }))
 const five = electorate(1, 2, 3, 4, 5)
 
 describe('a changed member list', () => {
@@ -36,7 +36,7 @@ describe('a changed member list', () => {
   })
 
   it('counts the weights that the former voters had', () => {
-    const heavy: Electorate = [{ id: 1 as PeerId, weight: 3 }, ...electorate(2, 3)]
+    const heavy: VoterSet = [{ id: 1 as PeerId, weight: 3 }, ...electorate(2, 3)]
     expect(isQuorumInEach([heavy], ids(1))).to.equal(true)
     expect(isQuorumInEach([heavy], ids(2, 3))).to.equal(false)
   })

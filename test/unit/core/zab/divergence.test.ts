@@ -1,7 +1,7 @@
 import { expect } from 'chai'
 import { type Quorum, weighted } from '../../../../lib/core/quorum/quorum.js'
 import type { Leader } from '../../../../lib/core/zab/leader.js'
-import { StateMarks } from '../../../../lib/core/zab/state-marks.js'
+import { StateChecksums } from '../../../../lib/core/zab/state-marks.js'
 import { EMPTY_DIGEST, type StateDigest } from '../../../../lib/model/tree/digest.js'
 import { ZERO, zxid } from '../../../../lib/model/zxid.js'
 import { DIGEST, link, logOf, op, peer, ZabWorld } from './zab-world.js'
@@ -233,7 +233,7 @@ describe('learner whose state differs', () => {
 
 describe('state marks', () => {
   it('are made after the first txn of an epoch and at the multiples, and are bounded', () => {
-    const checksums = new StateMarks(4)
+    const checksums = new StateChecksums(4)
     const asked: number[] = []
     for (let counter = 1; counter <= 9; counter++)
       checksums.applied(zxid(3, counter), () => {

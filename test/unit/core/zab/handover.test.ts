@@ -35,7 +35,7 @@ class Race {
         firstStart: false,
         isAlone: false,
         reconfigurable: false,
-        isFresh: () => false,
+        isUnsynced: () => false,
         epoch: 1,
         established: true,
         caughtUp: true,

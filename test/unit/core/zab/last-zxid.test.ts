@@ -1,12 +1,12 @@
 import { expect } from 'chai'
 import { LeaderBroadcast } from '../../../../lib/core/zab/leader-broadcast.js'
 import type { Leadership } from '../../../../lib/core/zab/leadership.js'
-import { History } from '../../../../lib/core/zab/zab-log.js'
+import { ZabLog } from '../../../../lib/core/zab/zab-log.js'
 import { MAX_COUNTER, ZERO, zxid } from '../../../../lib/model/zxid.js'
 
 describe('the last zxids of an epoch', () => {
   const nextBehind = (counter: number, epoch = 5) => {
-    const log = new History({ base: ZERO, ranges: [] }, zxid(5, counter), [])
+    const log = new ZabLog({ base: ZERO, ranges: [] }, zxid(5, counter), [])
     return new LeaderBroadcast({ epoch, log } as unknown as Leadership).nextZxid()
   }
 

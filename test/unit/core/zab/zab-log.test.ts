@@ -1,16 +1,16 @@
 import { expect } from 'chai'
-import { History } from '../../../../lib/core/zab/zab-log.js'
+import { ZabLog } from '../../../../lib/core/zab/zab-log.js'
 import type { OperationNumber } from '../../../../lib/model/ids.js'
 import { ZERO, zxid } from '../../../../lib/model/zxid.js'
 import { logOf, proposal } from './zab-world.js'
 
-function logWith(count: number): History {
-  return new History({ base: ZERO, ranges: [{ epoch: 1, first: 1, last: count }] }, ZERO, logOf(1, count))
+function logWith(count: number): ZabLog {
+  return new ZabLog({ base: ZERO, ranges: [{ epoch: 1, first: 1, last: count }] }, ZERO, logOf(1, count))
 }
 
 /** A log of so many writes of so many bytes each, none of them on the disk. */
-function written(count: number, bytes: number): History {
-  const log = new History({ base: ZERO, ranges: [] }, ZERO, [])
+function written(count: number, bytes: number): ZabLog {
+  const log = new ZabLog({ base: ZERO, ranges: [] }, ZERO, [])
   const data = new Uint8Array(bytes)
   for (let n = 1; n <= count; n += 1) {
     const txn = { kind: 'setData', path: '/a', data, version: n, replaces: ZERO } as const
@@ -20,7 +20,7 @@ function written(count: number, bytes: number): History {
 }
 
 /** Applies what may be applied now. Returns the count. */
-function applyAll(log: History): number {
+function applyAll(log: ZabLog): number {
   let count = 0
   for (let next = log.nextToApply(); next !== undefined; next = log.nextToApply()) {
     log.markApplied(next)
@@ -76,7 +76,7 @@ describe('history of a peer', () => {
   })
 
   it('Z19: truncated at an entry it lacks, ends at the one before', () => {
-    const log = new History(
+    const log = new ZabLog(
       {
         base: zxid(1, 4),
         ranges: [
@@ -128,7 +128,7 @@ describe('history of a peer', () => {
   it('Z14: goes back to a trimmed log when older history was dropped while a snapshot was received and aborted', () => {
     const op = 1 as OperationNumber
     const summary = { base: zxid(0, 0), ranges: [{ epoch: 1, first: 1, last: 9 }] }
-    const log = new History(summary, zxid(1, 9), [])
+    const log = new ZabLog(summary, zxid(1, 9), [])
     log.beginSnapshot(zxid(2, 5), op)
     log.trim(zxid(1, 6))
     expect(log.summary).to.deep.equal({ base: zxid(2, 5), ranges: [] })

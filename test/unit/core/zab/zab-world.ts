@@ -7,9 +7,9 @@ import { EpochKeeper } from '../../../../lib/core/zab/epochs.js'
 import { HandoverPause } from '../../../../lib/core/zab/handover-pause.js'
 import { Leader } from '../../../../lib/core/zab/leader.js'
 import { Learner } from '../../../../lib/core/zab/learner.js'
-import { StateMarks } from '../../../../lib/core/zab/state-marks.js'
+import { StateChecksums } from '../../../../lib/core/zab/state-marks.js'
 import type { ZabEvents } from '../../../../lib/core/zab/zab-events.js'
-import { History } from '../../../../lib/core/zab/zab-log.js'
+import { ZabLog } from '../../../../lib/core/zab/zab-log.js'
 import type { LinkId, OperationNumber, PeerId, SessionId } from '../../../../lib/model/ids.js'
 import type { MemberRole } from '../../../../lib/model/members/ensemble-config.js'
 import type { PeerMessage } from '../../../../lib/model/messages/messages.js'
@@ -49,9 +49,9 @@ const BY = { leader: 3, link: 1 }
 export class ZabWorld {
   readonly outbox = new Outbox()
   readonly reported: string[] = []
-  readonly log: History
+  readonly log: ZabLog
   readonly epochs: EpochKeeper
-  readonly checksums = new StateMarks(4)
+  readonly checksums = new StateChecksums(4)
   /** If false, the log is too long to be applied at once. */
   applies = true
   readonly handoverPause = new HandoverPause(defaultProtocolOptions.tickMs)
@@ -63,7 +63,7 @@ export class ZabWorld {
     for (const { zxid: at } of log) {
       ranges.set(at.epoch, { epoch: at.epoch, first: ranges.get(at.epoch)?.first ?? at.counter, last: at.counter })
     }
-    this.log = new History({ base: ZERO, ranges: [...ranges.values()] }, ZERO, log)
+    this.log = new ZabLog({ base: ZERO, ranges: [...ranges.values()] }, ZERO, log)
     this.epochs = new EpochKeeper(this.outbox, epochs, VOTERS)
     this.events = {
       roleEnded: reason => void reported.push(`roleEnded: ${reason}`),
@@ -135,7 +135,7 @@ export class ZabWorld {
         options: defaultProtocolOptions,
         firstStart,
         reconfigurable: false,
-        isFresh: () => true,
+        isUnsynced: () => true,
       },
       0,
     )

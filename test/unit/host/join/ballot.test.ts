@@ -1,19 +1,19 @@
 /** The choice of the initial voters (J1). */
 import { expect } from 'chai'
 import fc from 'fast-check'
-import { FoundingBallot } from '../../../../lib/host/join/ballot.js'
-import { bootstrapBlocker, chooseFounders } from '../../../../lib/host/join/initial-voters.js'
-import { JoinNote } from '../../../../lib/host/join/join-state.js'
+import { BootstrapBallot } from '../../../../lib/host/join/ballot.js'
+import { bootstrapBlocker, chooseInitialVoters } from '../../../../lib/host/join/initial-voters.js'
+import { JoinState } from '../../../../lib/host/join/join-state.js'
 import type { SendRequest } from '../../../../lib/host/join/messages.js'
 import type { PeerId } from '../../../../lib/model/ids.js'
-import { newcomer } from './joining-peers.js'
+import { joiningPeer } from './joining-peers.js'
 
 const { signal } = new AbortController()
 const blank = { ensemble: 'test', incarnation: '', pledges: {} }
-const peers = [1, 2, 3].map(number => newcomer(number))
+const peers = [1, 2, 3].map(number => joiningPeer(number))
 
 function acceptors(): SendRequest {
-  const notes = peers.map(() => new JoinNote({ saveNote: async () => undefined }, blank))
+  const notes = peers.map(() => new JoinState({ saveNote: async () => undefined }, blank))
   return async (address, body) => {
     const index = peers.findIndex(({ at }) => at === address)
     const state = notes[index]!
@@ -31,8 +31,8 @@ describe('a ballot on the founders', function () {
       const answer = acceptors()
       const sendRequest: SendRequest = (...body) => scheduler.schedule(Promise.resolve()).then(() => answer(...body))
       const ballots = peers.map((own, index) => {
-        const ballot = new FoundingBallot(sendRequest, [own, peers[(index + 1) % 3]!], own.self.incarnation)
-        return ballot.decide(chooseFounders([own], 1), signal)
+        const ballot = new BootstrapBallot(sendRequest, [own, peers[(index + 1) % 3]!], own.self.incarnation)
+        return ballot.decide(chooseInitialVoters([own], 1), signal)
       })
       const decided = (await scheduler.waitFor(Promise.all(ballots))).flatMap(founders => founders ?? [])
       expect(new Set(decided.map(({ address }) => address)).size).to.equal(1)
@@ -41,33 +41,33 @@ describe('a ballot on the founders', function () {
   })
 
   it('does not count another directory at the address of an acceptor', async () => {
-    const ballot = new FoundingBallot(acceptors(), [{ ...newcomer(9), at: 'memory://1' }], 'a')
-    expect(await ballot.decide(chooseFounders(peers, 3), signal)).to.equal(undefined)
+    const ballot = new BootstrapBallot(acceptors(), [{ ...joiningPeer(9), at: 'memory://1' }], 'a')
+    expect(await ballot.decide(chooseInitialVoters(peers, 3), signal)).to.equal(undefined)
   })
 
   it('gets no promise from a peer that has seen the ensemble', async () => {
-    const state = new JoinNote({ saveNote: async () => undefined }, blank)
+    const state = new JoinState({ saveNote: async () => undefined }, blank)
     await Promise.all([state.learn({ witness: true }), state.promise({ round: 1, by: 'a' })])
     expect(state.value.pledges).to.deep.equal({ witness: true })
   })
 
   it('gets no promise before it is on disk', async () => {
-    const state: JoinNote = new JoinNote({ saveNote: async () => void expect(state.value).to.equal(blank) }, blank)
+    const state: JoinState = new JoinState({ saveNote: async () => void expect(state.value).to.equal(blank) }, blank)
     await state.promise({ round: 1, by: 'a' })
     expect(state.value.pledges).to.have.property('promised')
   })
 })
 
 describe('the founders', () => {
-  const restored = (number: number) => newcomer(number, { id: 2 as PeerId })
+  const restored = (number: number) => joiningPeer(number, { id: 2 as PeerId })
 
   it('include a restored directory, with its id', () => {
-    const founders = chooseFounders([...peers, restored(4)], 3).map(({ id, address }) => `${id} ${address}`)
+    const founders = chooseInitialVoters([...peers, restored(4)], 3).map(({ id, address }) => `${id} ${address}`)
     expect(founders).to.deep.equal(['2 memory://4', '1 memory://1', '3 memory://2'])
   })
 
   it('have at most one restored directory, and each its own address', () => {
     expect(bootstrapBlocker([...peers, restored(4), restored(5)], 3)).to.include('have restored data')
-    expect(bootstrapBlocker([...peers, newcomer(4, { address: 'memory://1' })], 3)).to.include('two peers advertise')
+    expect(bootstrapBlocker([...peers, joiningPeer(4, { address: 'memory://1' })], 3)).to.include('two peers advertise')
   })
 })

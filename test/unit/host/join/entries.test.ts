@@ -4,11 +4,11 @@ import { entryFor, isCurrent } from '../../../../lib/host/join/entries.js'
 import type { PeerId } from '../../../../lib/model/ids.js'
 import type { Member } from '../../../../lib/model/members/ensemble-config.js'
 import { ZERO } from '../../../../lib/model/zxid.js'
-import { newcomer } from './joining-peers.js'
+import { joiningPeer } from './joining-peers.js'
 
-const member = (id: number): Member => ({ ...newcomer(id).self, id: id as PeerId, role: 'participant' })
+const member = (id: number): Member => ({ ...joiningPeer(id).self, id: id as PeerId, role: 'participant' })
 const list = (ids: readonly number[], last = 1) => ({ version: ZERO, members: ids.map(member), lastId: last as PeerId })
-const { self } = newcomer(999)
+const { self } = joiningPeer(999)
 
 describe('the entry of an applicant', () => {
   it('J2: has the next free id after the last one given', () => {
@@ -24,8 +24,11 @@ describe('the entry of an applicant', () => {
   it('keeps role and weight, and drops the leaving flag', () => {
     const entry = { ...member(2), weight: 3 }
     const members = [{ ...entry, leaving: true }]
-    expect(isCurrent(members[0], newcomer(2).self)).to.equal(false)
-    expect(entryFor({ version: ZERO, members }, newcomer(2, { zone: 'b' }).self)).to.deep.equal({ ...entry, zone: 'b' })
+    expect(isCurrent(members[0], joiningPeer(2).self)).to.equal(false)
+    expect(entryFor({ version: ZERO, members }, joiningPeer(2, { zone: 'b' }).self)).to.deep.equal({
+      ...entry,
+      zone: 'b',
+    })
   })
 
   it('never replaces that of another directory', () => {

@@ -5,17 +5,18 @@ import { encodeJoinMessage } from '../../../../lib/host/join/message-codec.js'
 import type { PeerId } from '../../../../lib/model/ids.js'
 import { VirtualProcess } from '../../../../lib/testing/virtual/virtual-process.js'
 import { Machines } from '../../../simulation/join/machines.js'
-import { newcomer } from './joining-peers.js'
+import { joiningPeer } from './joining-peers.js'
 
 const HEAD = Buffer.from('VIVA\x05\x01')
-const survey = (zone: string) => encodeJoinMessage({ kind: 'survey', ensemble: 'a', from: newcomer(2, { zone }).self })
+const survey = (zone: string) =>
+  encodeJoinMessage({ kind: 'survey', ensemble: 'a', from: joiningPeer(2, { zone }).self })
 
 /** The last frame that comes back before the connection closes. */
 async function answerTo(...frames: readonly Uint8Array[]): Promise<string> {
   const machines = new Machines(0, () => ({}))
   const process = new VirtualProcess(machines.time)
   const [transport, caller] = [1, 2].map(place => machines.world.network.transport(place as PeerId, process))
-  await new JoinListener({ ensemble: 'a', clock: process.clock, transport }).answerWith(async () => newcomer(1))
+  await new JoinListener({ ensemble: 'a', clock: process.clock, transport }).answerWith(async () => joiningPeer(1))
   const connection = await machines.settled(caller!.dial('memory://1', new AbortController()))
   let last = ''
   const frame = (bytes: Uint8Array): void => {

@@ -2,7 +2,7 @@
 import type { JoiningPeerState, PeerDescription } from '../../../../lib/host/join/messages.js'
 import type { Found } from '../../../../lib/host/join/probe.js'
 
-export function newcomer(number: number, own: Partial<PeerDescription> = {}): Found<JoiningPeerState> {
+export function joiningPeer(number: number, own: Partial<PeerDescription> = {}): Found<JoiningPeerState> {
   const at = `memory://${number}`
   const self = { incarnation: String(number).padStart(32, '0'), address: at, ...own }
   return { kind: 'newcomer', at, self, volatile: false, expect: 3, knows: [], pledges: {} }

@@ -82,12 +82,12 @@ async function reportedFor(error: Error): Promise<HealthCode | undefined> {
   })
   await links.start()
   clock.advance(0)
-  await until('the dial has failed', () => links.state[0]?.trouble === error.message)
+  await until('the dial has failed', () => links.state[0]?.lastError === error.message)
   const [cause] = linkCauses({
     members: [{ id: ONE, self: false, connected: false, trouble: error.message }],
     causeOf: member => links.causeOf(member),
     silentMs: () => 0,
-    patienceMs: () => 1,
+    silenceLimitMs: () => 1,
   })
   await links.close()
   return cause?.code

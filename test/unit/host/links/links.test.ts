@@ -268,7 +268,7 @@ describe('links', () => {
       expect(one.warnings[0]).to.contain(code)
       expect(two.warnings[0]).to.contain(code)
       expect(two.links.state[0]).to.include({ peer: 1, connected: false })
-      expect(two.links.state[0]?.trouble).to.contain(code)
+      expect(two.links.state[0]?.lastError).to.contain(code)
       expect(one.told).to.deep.equal([])
       expect(two.told).to.deep.equal([])
       await until('tried again', () => {
@@ -290,7 +290,7 @@ describe('links', () => {
       `no link ${said}member 2 is memory://2 at peer 1, memory://two at peer 2; ` +
         'member 3 (memory://3) is only known to peer 1; member 4 (memory://4 observer) is only known to peer 2',
     )
-    expect(two.links.state[0]?.trouble).to.include('member 2 is memory://two at peer 2, memory://2 at peer 1')
+    expect(two.links.state[0]?.lastError).to.include('member 2 is memory://two at peer 2, memory://2 at peer 1')
     expect(two.warnings[0]?.match(/MEMBERS_MISMATCH/g)).to.have.length(1)
   })
 
@@ -416,7 +416,7 @@ describe('links', () => {
     })
     expect(waits).to.be.above(0)
     expect(sentMib).to.be.within(2, 2.5)
-    expect(one.links.state[0]?.trouble).to.equal('its send queue is full')
+    expect(one.links.state[0]?.lastError).to.equal('its send queue is full')
     await one.links.drained(one.linkTo(2))
   })
 

@@ -6,7 +6,11 @@ import { resolvePeerOptions } from '../../../../lib/host/options/peer-options.js
 import type { PeerId } from '../../../../lib/model/ids.js'
 import { ZERO, zxid } from '../../../../lib/model/zxid.js'
 import { silentLogger } from '../../../../lib/platform/logger.js'
-import { decodeRoster, encodeRoster, type MembershipView } from '../../../../lib/platform/transport/membership-view.js'
+import {
+  decodeMembershipView,
+  encodeMembershipView,
+  type MembershipView,
+} from '../../../../lib/platform/transport/membership-view.js'
 import { tcp } from '../../../../transports/tcp/index.js'
 
 const members = { 1: 'tcp://one.test:1', 2: 'tcp://two.test:1', 3: 'tcp://three.test:1' }
@@ -71,7 +75,7 @@ describe('rosters', () => {
   })
 
   it('are read with fields of a later release', () => {
-    expect(decodeRoster(encodeRoster({ ...view, later: 1 } as MembershipView))).to.deep.include(view)
+    expect(decodeMembershipView(encodeMembershipView({ ...view, later: 1 } as MembershipView))).to.deep.include(view)
   })
 
   for (const [what, wrong] of Object.entries({
@@ -84,7 +88,9 @@ describe('rosters', () => {
     'null for a peer': { moved: [null] },
   })) {
     it(`E8: are malformed with ${what}`, () => {
-      expect(() => decodeRoster(encodeRoster({ ...view, ...wrong } as MembershipView))).to.throw(/^PROTOCOL_ERROR/)
+      expect(() => decodeMembershipView(encodeMembershipView({ ...view, ...wrong } as MembershipView))).to.throw(
+        /^PROTOCOL_ERROR/,
+      )
     })
   }
 })

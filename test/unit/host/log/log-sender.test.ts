@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import type { Input } from '../../../../lib/core/input.js'
-import { HistorySender } from '../../../../lib/host/log/log-sender.js'
+import { LogSender } from '../../../../lib/host/log/log-sender.js'
 import { ZooKeeperError } from '../../../../lib/model/errors.js'
 import type { LinkId } from '../../../../lib/model/ids.js'
 import type { PeerMessage } from '../../../../lib/model/messages/messages.js'
@@ -24,7 +24,7 @@ describe('history sender', () => {
   let grown: (() => void) | undefined
   let readError: unknown
   let afterReading: (() => void) | undefined
-  let sender: HistorySender
+  let sender: LogSender
   const grow = (upTo: number) => {
     while (log.length < upTo) {
       const counter = log.length + 1
@@ -49,7 +49,7 @@ describe('history sender', () => {
     room = true
     readError = undefined
     afterReading = undefined
-    sender = new HistorySender({
+    sender = new LogSender({
       storage: {
         async *readHistory(after: Zxid) {
           if (readError !== undefined) throw readError

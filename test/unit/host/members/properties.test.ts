@@ -48,7 +48,7 @@ const forAll = (among: fc.Arbitrary<Situation>, check: (situation: Situation) =>
     { numRuns: 1000 },
   )
 const forEachStep = (check: Check, among = situations()) => forAll(among, situation => settle(situation, check))
-const inStep = (situation: Situation) => votersIn(situation).filter(({ id }) => situation.health.get(id)!.inStep)
+const caughtUp = (situation: Situation) => votersIn(situation).filter(({ id }) => situation.health.get(id)!.caughtUp)
 const ids = (members: readonly Member[]) => members.map(({ id }) => id)
 
 /** By letting one voter fail after the other, in every order. */
@@ -56,7 +56,7 @@ function survived(situation: Situation): number {
   const quorum = quorumOf(situation.list)
   const among = (up: PeerId[]): number =>
     quorum.isQuorum(up) ? 1 + Math.min(...up.map(id => among(up.filter(other => other !== id)))) : -1
-  return among(ids(inStep(situation).filter(({ leaving }) => !leaving)))
+  return among(ids(caughtUp(situation).filter(({ leaving }) => !leaving)))
 }
 
 describe('autopilot, in any situation', function () {
@@ -64,7 +64,7 @@ describe('autopilot, in any situation', function () {
 
   it('keeps a quorum, and never lowers the number of failures survived', () =>
     forEachStep((before, next) => {
-      expect(quorumOf(next.list).isQuorum(ids(inStep(next)))).to.equal(true)
+      expect(quorumOf(next.list).isQuorum(ids(caughtUp(next)))).to.equal(true)
       expect(survived(next)).to.be.at.least(survived(before))
       expect(decide(before).failuresSurvived).to.equal(Math.max(0, survived(before)))
     }))
@@ -82,7 +82,7 @@ describe('autopilot, in any situation', function () {
     forEachStep(({ list, health, leader }, _, { change }) => {
       for (const { id, role, standby, leaving } of list.members) {
         const entry = change.join.find(member => member.id === id)
-        if (entry?.role === 'participant') expect(standby && !leaving && health.get(id)!.inStep).to.equal(true)
+        if (entry?.role === 'participant') expect(standby && !leaving && health.get(id)!.caughtUp).to.equal(true)
         if (entry?.role === 'observer') expect(role === 'participant' && id !== leader).to.equal(true)
         if (!change.leave.includes(id) || leaving) continue
         expect(health.get(id)).to.equal(states.gone)

@@ -6,12 +6,12 @@ import type { Member } from '../../../../lib/model/members/ensemble-config.js'
 import { ZERO } from '../../../../lib/model/zxid.js'
 
 export const states = {
-  up: { inStep: true, forMs: 2000, awayMs: undefined },
-  arrived: { inStep: true, forMs: 1999, awayMs: undefined },
-  missed: { inStep: false, forMs: 0, awayMs: 0 },
-  down: { inStep: false, forMs: 59_999, awayMs: 59_999 },
-  gone: { inStep: false, forMs: 60_000, awayMs: 60_000 },
-  lagging: { inStep: false, forMs: 60_000, awayMs: undefined },
+  up: { caughtUp: true, forMs: 2000, awayMs: undefined },
+  arrived: { caughtUp: true, forMs: 1999, awayMs: undefined },
+  missed: { caughtUp: false, forMs: 0, awayMs: 0 },
+  down: { caughtUp: false, forMs: 59_999, awayMs: 59_999 },
+  gone: { caughtUp: false, forMs: 60_000, awayMs: 60_000 },
+  lagging: { caughtUp: false, forMs: 60_000, awayMs: undefined },
 } as const
 
 export type State = keyof typeof states
@@ -47,5 +47,5 @@ export function after(situation: Situation, { change: { join, leave } }: Step): 
     .map(member => join.find(({ id }) => id === member.id) ?? member)
   const next = { ...situation, list: { ...situation.list, members } }
   if (!leave.includes(situation.leader)) return next
-  return { ...next, leader: votersIn(next).find(({ id }) => situation.health.get(id)!.inStep)!.id }
+  return { ...next, leader: votersIn(next).find(({ id }) => situation.health.get(id)!.caughtUp)!.id }
 }

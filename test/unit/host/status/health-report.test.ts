@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import { type Logger, Peer } from '../../../../lib/index.js'
-import { obstacle, remark } from '../../../../lib/model/health-causes.js'
+import { blockingCause, warningCause } from '../../../../lib/model/health-causes.js'
 
 describe('health()', () => {
   it('has no reason while a lone peer serves, and says why it does not after close()', async () => {
@@ -11,7 +11,7 @@ describe('health()', () => {
     expect(peer.health()).to.deep.equal({
       ok: false,
       reasons: ['the peer is closed'],
-      causes: [obstacle('not-running', 'the peer is closed')],
+      causes: [blockingCause('not-running', 'the peer is closed')],
     })
   })
 
@@ -26,7 +26,7 @@ describe('health()', () => {
       expect(peer.health()).to.deep.equal({
         ok: true,
         reasons: ['the logger threw: Error: no room for logs'],
-        causes: [remark('logger-failed', 'the logger threw: Error: no room for logs')],
+        causes: [warningCause('logger-failed', 'the logger threw: Error: no room for logs')],
       })
     } finally {
       await peer.close()

@@ -4,7 +4,7 @@ import { OpenedPeer } from '../../../../lib/host/peer.js'
 import { servePeer } from '../../../../lib/host/thread/peer-server.js'
 import { ThreadedPeer } from '../../../../lib/host/thread/threaded-peer.js'
 import { type StatusReport, ZooKeeperError } from '../../../../lib/index.js'
-import { obstacle } from '../../../../lib/model/health-causes.js'
+import { blockingCause } from '../../../../lib/model/health-causes.js'
 import { TwoThreads } from './two-threads.js'
 
 describe('a peer whose thread answers no blocking call', () => {
@@ -43,7 +43,7 @@ describe('a peer whose thread answers no blocking call', () => {
     expect(peer.health()).to.deep.equal({
       ok: false,
       reasons: ['not serving: OPERATION_TIMEOUT: no answer'],
-      causes: [obstacle('thread-silent', 'not serving: OPERATION_TIMEOUT: no answer')],
+      causes: [blockingCause('thread-silent', 'not serving: OPERATION_TIMEOUT: no answer')],
     })
   })
 

@@ -15,7 +15,7 @@ import { InvariantViolation } from '../../../../lib/model/invariant.js'
 import { PROTOCOL_HIGHEST } from '../../../../lib/model/messages/peer-protocol.js'
 import type { Proposal } from '../../../../lib/model/messages/proposal.js'
 import type { Txn } from '../../../../lib/model/messages/txn.js'
-import { CONTAINER_MARK, TTL_MAX_MS, ttlMark } from '../../../../lib/model/tree/owner.js'
+import { CONTAINER_SENTINEL, TTL_MAX_MS, ttlSentinel } from '../../../../lib/model/tree/owner.js'
 import { DATA_AS_STRING_MAX } from '../../../../lib/model/tree/znode-data.js'
 import { ZERO, zxid } from '../../../../lib/model/zxid.js'
 import { proposal, txns } from '../../../support/arbitraries.js'
@@ -158,7 +158,7 @@ describe('record', () => {
     const create = { kind: 'create', path: '/a', data: null, acl: [], parentCversion: 1 } as const
     const record = (txn: Txn) => recordOf(sample(txn))
     expect(record({ ...create, owner: '0100000000000001' as SessionId })[0]).to.equal(1)
-    for (const owner of [CONTAINER_MARK, ttlMark(1), ttlMark(TTL_MAX_MS)]) {
+    for (const owner of [CONTAINER_SENTINEL, ttlSentinel(1), ttlSentinel(TTL_MAX_MS)]) {
       for (const txn of [
         { ...create, owner },
         { kind: 'multi', steps: [{ ...create, owner }] },

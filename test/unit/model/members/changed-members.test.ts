@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { changeComplaints, changedMembers } from '../../../../lib/model/members/changed-members.js'
+import { changedMembers, memberChangeErrors } from '../../../../lib/model/members/changed-members.js'
 import { clientAddressOf, memberLines } from '../../../../lib/model/members/member-lines.js'
 import { readConfigText } from '../../../../lib/model/members/server-lines.js'
 import { memberChange } from '../../../../lib/zookeeper/jute/extensions.js'
@@ -20,15 +20,15 @@ const joining = (joiningServers: string, leavingServers = '') =>
 describe('a change of members', () => {
   it('accepts the text of /zookeeper/config', () => {
     const change = changeOf({ ...recordOf({}), newMembers: LINES.join() })
-    expect(changeComplaints(present, change)).to.deep.equal([])
+    expect(memberChangeErrors(present, change)).to.deep.equal([])
     expect(memberLines(changedMembers(present, change))).to.deep.equal(LINES)
   })
 
   it('accepts equal ports only from a member that already has them', () => {
     const newMembers = 'server.1=a:1:1:participant'
     const change = changeOf({ ...recordOf({}), newMembers })
-    expect(changeComplaints(readConfigText(newMembers).members, change)).to.deep.equal([])
-    expect(changeComplaints(present, change)).to.deep.equal(['member 1: its two ports must differ'])
+    expect(memberChangeErrors(readConfigText(newMembers).members, change)).to.deep.equal([])
+    expect(memberChangeErrors(present, change)).to.deep.equal(['member 1: its two ports must differ'])
   })
 
   it('keeps the fields that its source cannot express, unless the member leaves first', () => {
@@ -40,16 +40,16 @@ describe('a change of members', () => {
   it('gives no port of one member to another, except by a host', () => {
     for (const ports of ['1:8;9', '2:8;9', '7:3;9', '7:8;a:1']) {
       const change = joining(`server.4=a:${ports}`)
-      expect(changeComplaints(present, change).join(), ports).to.include('is an address of member 1')
-      expect(changeComplaints(present, { join: change.join! })).to.deep.equal([])
-      expect(changeComplaints(changedMembers(present, change), change), 'a conflict from before').to.deep.equal([])
+      expect(memberChangeErrors(present, change).join(), ports).to.include('is an address of member 1')
+      expect(memberChangeErrors(present, { join: change.join! })).to.deep.equal([])
+      expect(memberChangeErrors(changedMembers(present, change), change), 'a conflict from before').to.deep.equal([])
     }
-    expect(changeComplaints(present, joining('server.4=a:7:8;4'))).to.deep.equal([])
+    expect(memberChangeErrors(present, joining('server.4=a:7:8;4'))).to.deep.equal([])
   })
 
   it('keeps to the limits of voters, ids, ports and text', () => {
     const six = [4, 5, 6, 7, 8, 9].map(id => `server.${id}=h${id}:1:2;3`).join()
-    expect(changeComplaints(present, joining(six)).join()).to.include('at most 7')
+    expect(memberChangeErrors(present, joining(six)).join()).to.include('at most 7')
     for (const text of ['server.255=d:1:2;3', 'server.4=d:1:2;70000', 'server.4=d\ne:1:2;3', ' '.repeat(200_000)])
       expect(joining(text).malformed).to.equal('BAD_ARGUMENTS')
   })

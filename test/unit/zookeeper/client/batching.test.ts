@@ -2,7 +2,7 @@ import { expect } from 'chai'
 import { firstValueFrom, skip } from 'rxjs'
 import { type Client, op, Peer } from '../../../../lib/index.js'
 import { openConnection } from '../../../../lib/zookeeper/client/open-connection.js'
-import { systemPorts } from '../../../../lib/zookeeper/client/system-dependencies.js'
+import { systemDependencies } from '../../../../lib/zookeeper/client/system-dependencies.js'
 import type { WireDependencies } from '../../../../lib/zookeeper/client/wire-dependencies.js'
 
 describe('the socket of connect()', () => {
@@ -10,7 +10,7 @@ describe('the socket of connect()', () => {
   let zk: Client
   let writes = 0
   const dial: WireDependencies['dial'] = (endpoint, handlers) => {
-    const { write, close } = systemPorts(undefined).dial(endpoint, handlers)
+    const { write, close } = systemDependencies(undefined).dial(endpoint, handlers)
     const counted = (bytes: Uint8Array) => {
       writes++
       write(bytes)

@@ -1,7 +1,7 @@
 /** How a remote client finds, keeps and leaves its servers, on a manual clock. */
 import { expect } from 'chai'
 import type { Client } from '../../../../lib/client/client.js'
-import { portsOf } from '../../../../lib/client/session/client-internals.js'
+import { internalsOf } from '../../../../lib/client/session/client-internals.js'
 import { text } from '../../../../lib/client/values/codec.js'
 import { parseConnectString } from '../../../../lib/zookeeper/client/connect-string.js'
 import { OpCode } from '../../../../lib/zookeeper/jute/op-codes.js'
@@ -141,7 +141,7 @@ describe('connect', () => {
         await servers.advance(20_000)
         servers.moods.set('a', mood)
         for (let ms = 0; ms < heldMs; ms += 100) {
-          expect(portsOf(zk).session?.heldUntil).to.equal(20_000 + heldMs)
+          expect(internalsOf(zk).session?.heldUntil).to.equal(20_000 + heldMs)
           zk.exists('/').catch(() => undefined)
           await servers.advance(100)
         }

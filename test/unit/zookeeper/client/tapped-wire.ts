@@ -1,5 +1,5 @@
 /** Real sockets for `connect` that a test can cut, hold back, and use to make a server seem older. */
-import { systemPorts } from '../../../../lib/zookeeper/client/system-dependencies.js'
+import { systemDependencies } from '../../../../lib/zookeeper/client/system-dependencies.js'
 import type { WireDependencies } from '../../../../lib/zookeeper/client/wire-dependencies.js'
 
 const UNKNOWN_OP_CODE = 9999
@@ -17,7 +17,7 @@ export class TappedWire {
   }
 
   readonly dial: WireDependencies['dial'] = (endpoint, handlers) => {
-    const socket = systemPorts(undefined).dial(endpoint, handlers)
+    const socket = systemDependencies(undefined).dial(endpoint, handlers)
     let written: Promise<unknown> | undefined
     this.cut = () => handlers.closed('the test has cut the connection')
     return {

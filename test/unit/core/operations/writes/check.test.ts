@@ -1,6 +1,6 @@
 /** Checks of what a transaction has read. Those of versions are in multi.test.ts and order-of-checks.test.ts. */
 import { expect } from 'chai'
-import type { ReadMark, WriteRequest } from '../../../../../lib/model/messages/request.js'
+import type { ObservedState, WriteRequest } from '../../../../../lib/model/messages/request.js'
 import type { Response } from '../../../../../lib/model/messages/response.js'
 import type { Zxid } from '../../../../../lib/model/zxid.js'
 import { Bench, bytes, codeOf, create, ZERO } from '../bench.js'
@@ -10,11 +10,11 @@ const remove = (path: string): WriteRequest => ({ kind: 'delete', path, version 
 const set = (path: string): WriteRequest => ({ kind: 'setData', path, data: bytes('x'), version })
 
 /** `/a` with the child `/a/b`, as a client has read it. */
-function world(): { bench: Bench; marks: Readonly<Record<ReadMark['of'], ReadMark>> } {
+function world(): { bench: Bench; marks: Readonly<Record<ObservedState['of'], ObservedState>> } {
   const bench = Bench.withSession()
   for (const path of ['/a', '/a/b']) bench.run(create(path))
   const { mzxid, pzxid } = bench.replica.tree.stat('/a')!
-  const mark = (of: ReadMark['of'], zxid: Zxid): ReadMark => ({ of, zxid })
+  const mark = (of: ObservedState['of'], zxid: Zxid): ObservedState => ({ of, zxid })
   return {
     bench,
     marks: { data: mark('data', mzxid), children: mark('children', pzxid), absence: mark('absence', ZERO) },
@@ -27,7 +27,7 @@ function verdict(response: Response): string {
 }
 
 describe('C18: a check of what was read', () => {
-  const changes: Readonly<Record<string, { writes: WriteRequest[]; fails: ReadMark['of'][] }>> = {
+  const changes: Readonly<Record<string, { writes: WriteRequest[]; fails: ObservedState['of'][] }>> = {
     'nothing changes': { writes: [], fails: ['absence'] },
     'another znode changes': { writes: [create('/c'), set('/a/b')], fails: ['absence'] },
     'the data are set, to equal bytes': { writes: [set('/a')], fails: ['data', 'absence'] },

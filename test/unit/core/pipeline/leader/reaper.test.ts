@@ -3,7 +3,7 @@ import { Reaper, type ReaperOptions } from '../../../../../lib/core/pipeline/lea
 import { DataTree } from '../../../../../lib/core/tree/data-tree.js'
 import { LifetimeAges } from '../../../../../lib/core/tree/lifetime-ages.js'
 import { OPEN_ACL_UNSAFE } from '../../../../../lib/model/tree/acl.js'
-import { CONTAINER_MARK, type Owner, ttlMark } from '../../../../../lib/model/tree/owner.js'
+import { CONTAINER_SENTINEL, type Owner, ttlSentinel } from '../../../../../lib/model/tree/owner.js'
 import type { TreeChange } from '../../../../../lib/model/tree/tree-change.js'
 import { zxid } from '../../../../../lib/model/zxid.js'
 
@@ -60,7 +60,7 @@ describe('reaper', () => {
   it('deletes a container when its last child is gone, and never one that had no child', () => {
     const world = new World()
     world.lead()
-    for (const path of ['/used', '/unused', '/full']) world.create(path, CONTAINER_MARK)
+    for (const path of ['/used', '/unused', '/full']) world.create(path, CONTAINER_SENTINEL)
     for (const path of ['/used/a', '/full/a', '/plain']) world.create(path)
     expect(world.until(5000)).to.deep.equal([])
     world.delete('/used/a')
@@ -72,8 +72,8 @@ describe('reaper', () => {
   it('deletes an unused container containerNeverUsedMs after its last change of data', () => {
     const world = new World()
     world.lead({ containerNeverUsedMs: 2500 })
-    world.create('/unused', CONTAINER_MARK)
-    world.create('/set', CONTAINER_MARK)
+    world.create('/unused', CONTAINER_SENTINEL)
+    world.create('/set', CONTAINER_SENTINEL)
     world.until(1500)
     world.set('/set')
     expect(world.until(3000)).to.deep.equal(['/unused'])
@@ -84,9 +84,9 @@ describe('reaper', () => {
   it('deletes a TTL znode when it has no children and its data are older than its TTL', () => {
     const world = new World()
     world.lead()
-    for (const path of ['/short', '/set', '/full']) world.create(path, ttlMark(2500))
+    for (const path of ['/short', '/set', '/full']) world.create(path, ttlSentinel(2500))
     world.create('/full/child')
-    world.create('/long', ttlMark(60_000))
+    world.create('/long', ttlSentinel(60_000))
     expect(world.until(2500)).to.deep.equal([])
     world.set('/set')
     expect(world.until(3000)).to.deep.equal(['/short'])
@@ -99,20 +99,20 @@ describe('reaper', () => {
 
   it('a new leader counts from when it first saw the data, or from its own start', () => {
     const world = new World()
-    world.create('/before', ttlMark(10_000))
+    world.create('/before', ttlSentinel(10_000))
     world.now = 8000
     world.lead()
     expect(world.until(10_000)).to.deep.equal([])
     expect(world.until(11_000), 'seen as a follower').to.deep.equal(['/before'])
-    world.create('/restarted', ttlMark(10_000))
+    world.create('/restarted', ttlSentinel(10_000))
     const restarted = new LifetimeAges(world.tree, 50_000)
     expect(restarted.ageOf('/restarted', world.tree.get('/restarted')!, 55_000)).to.equal(5000)
   })
 
   it('keeps the ages of known znodes across a snapshot, and starts new ones at zero', () => {
     const world = new World()
-    world.create('/same', ttlMark(5))
-    world.create('/set', ttlMark(5))
+    world.create('/same', ttlSentinel(5))
+    world.create('/set', ttlSentinel(5))
     const snapshot = new DataTree([...world.tree.entries()])
     snapshot.setData('/set', null, 1, zxid(1, 50), 0)
     world.ages.replaced(snapshot, 1000)
@@ -123,15 +123,15 @@ describe('reaper', () => {
   it('limits its rate, and scans many znodes in slices', () => {
     const world = new World()
     world.lead({ containerMaxPerMinute: 600 })
-    for (let n = 0; n < 5000; n++) world.create(`/${n}`, ttlMark(1))
+    for (let n = 0; n < 5000; n++) world.create(`/${n}`, ttlSentinel(1))
     expect(world.until(1000 + 59_900)).to.have.lengthOf(600)
     const slow = new World()
     slow.lead({ containerMaxPerMinute: 6 })
-    for (let n = 0; n < 10; n++) slow.create(`/${n}`, ttlMark(1))
+    for (let n = 0; n < 10; n++) slow.create(`/${n}`, ttlSentinel(1))
     expect(slow.until(1000 + 30_000)).to.have.lengthOf(4)
     const idle = new World()
     idle.lead()
-    for (let n = 0; n < 10_000; n++) idle.create(`/${n}`, ttlMark(60_000))
+    for (let n = 0; n < 10_000; n++) idle.create(`/${n}`, ttlSentinel(60_000))
     expect(idle.reaper!.due(1000)).to.deep.equal([])
     expect(idle.reaper!.nextAt).to.equal(1100)
   })
@@ -143,7 +143,7 @@ describe('reaper', () => {
     expect(world.reaper!.nextAt).to.equal(Number.POSITIVE_INFINITY)
     expect(world.ages.size).to.equal(0)
     world.now = 99_999
-    world.create('/ttl', ttlMark(1))
+    world.create('/ttl', ttlSentinel(1))
     expect(world.until(99_999)).to.deep.equal([])
     expect(world.until(101_000)).to.deep.equal(['/ttl'])
   })
