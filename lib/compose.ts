@@ -8,7 +8,7 @@ import type { PeerHost } from './host/peer-host.js'
 import { LocalPeer } from './host/running-peer.js'
 import { healthLog } from './host/status/health-log.js'
 import { serverFacts, serverLists, serverMode } from './host/status/server-facts.js'
-import type { DataLocation } from './storage/home.js'
+import type { DataLocation } from './storage/data-location.js'
 import type { Storage } from './storage/storage.js'
 import type { ClientPort, ClientPortDependencies } from './zookeeper/server/client-port.js'
 import type { AdminServerDependencies } from './zookeeper/words/admin-server.js'
@@ -95,9 +95,9 @@ async function homeOf(resolved: ResolvedPeerOptions, opener: string): Promise<Da
   const { logBytesKept, logEntriesKept, logAgeMsKept, logPinnedBytesMax, historyKept } = resolved
   const options = { ensemble, logBytesKept, logEntriesKept, logAgeMsKept, logPinnedBytesMax, historyKept }
   if (dataDir === ':memory:') {
-    const { memoryLocation } = await import('./storage/memory/memory-home.js')
+    const { memoryLocation } = await import('./storage/memory/memory-location.js')
     return memoryLocation(options)
   }
-  const { LevelLocation } = await import('./storage/level/level-home.js')
+  const { LevelLocation } = await import('./storage/level/level-location.js')
   return new LevelLocation({ ...options, now: () => clock.now(), opener, dataDir: dataDir! })
 }

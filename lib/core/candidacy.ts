@@ -22,7 +22,7 @@ import { describeListChange, waitsForFormer } from './quorum/list-change.js'
 import { type MemberLists, voterSetsOf } from './quorum/member-lists.js'
 import type { Quorum } from './quorum/quorum.js'
 import type { EpochKeeper } from './zab/epochs.js'
-import type { StateChecksums } from './zab/state-marks.js'
+import type { StateChecksums } from './zab/state-checksums.js'
 import type { ZabLog } from './zab/zab-log.js'
 
 export interface CandidacyDependencies {

@@ -16,7 +16,7 @@ import { type Applied, applyTxn } from './operations/apply-txn.js'
 import { configText } from './quorum/config-text.js'
 import { Replica } from './replica.js'
 import { LifetimeAges } from './tree/lifetime-ages.js'
-import { StateChecksums } from './zab/state-marks.js'
+import { StateChecksums } from './zab/state-checksums.js'
 
 export const DIGEST_MISMATCH = 'the tree does not match its digest: znodes or sessions are missing, stale or corrupt'
 

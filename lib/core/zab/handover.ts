@@ -9,7 +9,7 @@
 import { sameZxid } from '../../model/zxid.js'
 import type { HandoverPause } from './handover-pause.js'
 import type { Leadership } from './leadership.js'
-import { LogLatency } from './log-race.js'
+import { LogLatency } from './log-latency.js'
 
 /** How many times faster the others must be. A smaller gain is not worth an election. */
 const SPEED_RATIO_MIN = 4

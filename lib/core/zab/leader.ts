@@ -25,7 +25,7 @@ import type { Leadership, LeadershipDependencies } from './leadership.js'
 import { LearnerProgress } from './learner-progress.js'
 import { Liveness } from './liveness.js'
 import { Silence } from './silence.js'
-import type { StateChecksums } from './state-marks.js'
+import type { StateChecksums } from './state-checksums.js'
 import type { ZabEvents } from './zab-events.js'
 import type { ZabLog } from './zab-log.js'
 

@@ -4,7 +4,7 @@ import type { Outbox } from '../outbox.js'
 import type { Quorum } from '../quorum/quorum.js'
 import type { EpochKeeper } from './epochs.js'
 import type { LearnerProgress } from './learner-progress.js'
-import type { StateChecksums } from './state-marks.js'
+import type { StateChecksums } from './state-checksums.js'
 import type { ZabEvents } from './zab-events.js'
 import type { ZabLog } from './zab-log.js'
 

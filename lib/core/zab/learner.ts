@@ -18,7 +18,7 @@ import type { Outbox } from '../outbox.js'
 import type { PeerPhase } from '../peer-status.js'
 import type { ProtocolOptions } from '../protocol-options.js'
 import type { EpochKeeper } from './epochs.js'
-import type { StateChecksums } from './state-marks.js'
+import type { StateChecksums } from './state-checksums.js'
 import type { ZabEvents } from './zab-events.js'
 import type { ZabLog } from './zab-log.js'
 

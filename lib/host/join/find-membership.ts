@@ -7,7 +7,7 @@
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import type { Logger } from '../../platform/logger.js'
 import { pause, within } from '../../platform/waits.js'
-import type { DataLocation } from '../../storage/home.js'
+import type { DataLocation } from '../../storage/data-location.js'
 import type { StorageIdentity } from '../../storage/storage.js'
 import { readMemberMetadata } from '../links/member-metadata.js'
 import { Redial } from '../links/redial.js'

@@ -5,7 +5,7 @@
 
 import { sameZxid, ZERO } from '../../model/zxid.js'
 import { guardLogger } from '../../platform/logger.js'
-import type { DataLocation } from '../../storage/home.js'
+import type { DataLocation } from '../../storage/data-location.js'
 import { takeTransport } from '../links/taken-transports.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { LocalPeer } from '../running-peer.js'

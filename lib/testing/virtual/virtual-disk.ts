@@ -14,7 +14,7 @@ import type { Epochs } from '../../model/messages/log-summary.js'
 import type { Proposal } from '../../model/messages/proposal.js'
 import type { ReplicaChanges, ReplicaImage } from '../../model/tree/replica-image.js'
 import { ZERO, type Zxid } from '../../model/zxid.js'
-import type { DataLocation } from '../../storage/home.js'
+import type { DataLocation } from '../../storage/data-location.js'
 import type { LogRetention } from '../../storage/log-retention.js'
 import { MemoryStorage } from '../../storage/memory/memory-storage.js'
 import type {

@@ -2,7 +2,7 @@
 import { Roles } from '../../../lib/core/roles.js'
 import { Divergence } from '../../../lib/core/zab/divergence.js'
 import { Leader } from '../../../lib/core/zab/leader.js'
-import { StateChecksums } from '../../../lib/core/zab/state-marks.js'
+import { StateChecksums } from '../../../lib/core/zab/state-checksums.js'
 import { falseStates } from '../scenario.js'
 import { type Mutant, replaceGetter, replaceMethod } from './mutant.js'
 

@@ -1,6 +1,6 @@
 /** Decodes the znodes of a tree as they are read from disk, into the table that the replica then uses. */
 
-import { IndexedZnodes } from '../../../core/tree/loaded-znodes.js'
+import { IndexedZnodes } from '../../../core/tree/indexed-znodes.js'
 import type { SnapshotChunkReader } from '../../../model/codec/snapshot-chunk.js'
 import { decodeStoredZnode, SharedParts } from '../../../model/codec/tree-codec.js'
 import { pathState } from '../../../model/crc32.js'

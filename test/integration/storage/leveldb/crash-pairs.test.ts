@@ -1,5 +1,5 @@
 /**
- * Tests the table in level-parts.ts with every combination that crashes, lost writes and mixed-up backups can leave.
+ * Tests the table in level-components.ts with every combination that crashes, lost writes and mixed-up backups can leave.
  * - The directory of a running store is copied before each of its writes.
  * - Every state of log/ is combined with every state of tree/. The states of the watermark are used in rotation.
  * - The rows of the table predict what opening does, from the records as docs/format.md defines them.

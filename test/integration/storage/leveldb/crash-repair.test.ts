@@ -1,5 +1,5 @@
 /**
- * Tests the rows of the table in level-parts.ts that have `damaged/` or `discarded/`.
+ * Tests the rows of the table in level-components.ts that have `damaged/` or `discarded/`.
  * - A repair is begun, restarted and ended. Before each call that changes a file or a name, the directory is copied.
  * - Each copy must open as its row says, and a repair must be able to continue from it.
  */

@@ -1,4 +1,4 @@
-/** Tests each row of the table in level-parts.ts with two databases that a crash or a lost write could leave. */
+/** Tests each row of the table in level-components.ts with two databases that a crash or a lost write could leave. */
 import { cp, rm } from 'node:fs/promises'
 import { expect } from 'chai'
 import { Level } from 'level'

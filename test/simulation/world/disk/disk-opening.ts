@@ -1,5 +1,5 @@
 /**
- * Opens a simulated disk as a store does, in the order of storage/level/level-parts.ts: identity, watermark, epochs,
+ * Opens a simulated disk as a store does, in the order of storage/level/level-components.ts: identity, watermark, epochs,
  * tree, log.
  * - It returns only reliable data, or throws.
  * - DATA_CORRUPT is `repairable` if identity and epochs are certain: then other members can restore what is lost.

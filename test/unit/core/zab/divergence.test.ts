@@ -1,7 +1,7 @@
 import { expect } from 'chai'
 import { type Quorum, weighted } from '../../../../lib/core/quorum/quorum.js'
 import type { Leader } from '../../../../lib/core/zab/leader.js'
-import { StateChecksums } from '../../../../lib/core/zab/state-marks.js'
+import { StateChecksums } from '../../../../lib/core/zab/state-checksums.js'
 import { EMPTY_DIGEST, type StateDigest } from '../../../../lib/model/tree/digest.js'
 import { ZERO, zxid } from '../../../../lib/model/zxid.js'
 import { DIGEST, link, logOf, op, peer, ZabWorld } from './zab-world.js'

@@ -7,7 +7,7 @@
 import { mkdir, rename, rm } from 'node:fs/promises'
 import path from 'node:path'
 import type { PeerId } from '../../model/ids.js'
-import type { DataLocation } from '../home.js'
+import type { DataLocation } from '../data-location.js'
 import type { NoteName, Storage, StorageIdentity } from '../storage.js'
 import { claim, declareFirstStart, takeLock, unclaim } from './directory/data-directory.js'
 import type { DirectoryLock } from './directory/directory-lock.js'
