@@ -1,5 +1,5 @@
 /** Timing and limits of one peer's core. One declaration of each option gives its type, meaning, default and bounds. */
-import { readableByJava } from '../model/tree/readable-data.js'
+import { readableByJava } from '../model/tree/znode-data.js'
 
 const MIB = 1024 * 1024
 const DAY_MS = 86_400_000

@@ -140,8 +140,15 @@ export const layers: readonly Layer[] = [
 
   {
     name: 'host',
-    may: [...BELOW_HOST, 'host/backup', 'host/metrics', 'rxjs'],
+    may: [...BELOW_HOST, 'host/backup', 'host/figures', 'host/metrics', 'rxjs'],
     reason: 'the host reaches the machine only through interfaces, so the simulation runs it',
+  },
+  {
+    name: 'host/figures',
+    files: ['lib/host/status/peer-figures.ts'],
+    may: [],
+    mayAsType: ['core/contracts', 'host'],
+    reason: 'the figures that both the metrics and mntr report',
   },
   {
     name: 'host/backup',
@@ -151,13 +158,14 @@ export const layers: readonly Layer[] = [
   },
   {
     name: 'host/metrics',
-    may: ['platform', 'node:perf_hooks', 'node:v8'],
+    may: ['platform', 'host/figures', 'node:perf_hooks', 'node:v8'],
     mayAsType: ['platform/system', 'core/contracts', 'client', 'host'],
     reason: 'meters observe the host and decide nothing',
   },
   {
     name: 'host/thread',
     may: ['platform', 'platform/*', 'client', 'host', 'host/metrics', 'transports'],
+    mayAsType: CONTRACTS,
     reason: 'both ends work over any message port, so the simulation runs them',
   },
   { name: 'host/thread/node', may: ['platform', 'platform/*', 'client', 'host', 'host/*', 'transports', 'node:*'] },
@@ -166,7 +174,8 @@ export const layers: readonly Layer[] = [
   {
     name: 'zookeeper/server',
     files: ['lib/zookeeper/server/', 'lib/zookeeper/words/'],
-    may: ['platform', 'platform/*', 'client', 'zookeeper/jute', 'node:*'],
+    may: ['platform', 'platform/*', 'client', 'host/figures', 'zookeeper/jute', 'node:*'],
+    mayAsType: ['host'],
   },
   {
     name: 'zookeeper/client',

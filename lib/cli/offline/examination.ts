@@ -1,11 +1,11 @@
 /** Examines a stopped peer's data directory without changing it. fsck and recover both work from the result. */
+
 import { join, relative } from 'node:path'
-import { hasCode, ZooKeeperError } from '../../model/errors.js'
+import { hasCode, reasonIn, ZooKeeperError } from '../../model/errors.js'
 import { sameZxid, ZERO, type Zxid } from '../../model/zxid.js'
 import { openOriginalOf } from '../../storage/level/directory/directory-owner.js'
 import { decodeIdentity } from '../../storage/level/directory/identity.js'
 import { RECOVERING } from '../../storage/level/directory/own-directory.js'
-import { reasonOf } from '../../storage/level/leveldb/fail-stop.js'
 import { checkTables, type DamagedFile } from '../../storage/level/leveldb/table-check.js'
 import { decodeWatermark } from '../../storage/level/log/durable-watermark.js'
 import type { OfflineDirectory } from '../../storage/level/offline/offline-directory.js'
@@ -151,6 +151,6 @@ async function fileOf<T>(
     return decode(bytes)
   } catch (error) {
     if (!(error instanceof ZooKeeperError)) throw error
-    return { fault: reasonOf(error), ...(hasCode(error, 'DATA_TOO_NEW') ? { tooNew: true } : {}) }
+    return { fault: reasonIn(error), ...(hasCode(error, 'DATA_TOO_NEW') ? { tooNew: true } : {}) }
   }
 }

@@ -4,14 +4,16 @@
  *
  * This file has both sides: `Examiner` in the parent, and the child's program. They exchange plain data.
  */
+
 import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
 import { Replica } from '../../core/replica.js'
+import { reasonIn } from '../../model/errors.js'
 import { type StateDigest, sameDigest } from '../../model/tree/digest.js'
 import { sameZxid, ZERO } from '../../model/zxid.js'
 import { type Database, ForeignDatabase, openDatabase, requireLabel } from '../../storage/level/leveldb/database.js'
-import { levelCause, reasonOf } from '../../storage/level/leveldb/fail-stop.js'
+import { levelCause } from '../../storage/level/leveldb/fail-stop.js'
 import { Faults } from '../../storage/level/offline/examination-faults.js'
 import { examineLog, type LogExamination, type TreePosition } from '../../storage/level/offline/log-examination.js'
 import { examineTree, type TreeExamination } from '../../storage/level/offline/tree-examination.js'
@@ -97,7 +99,7 @@ async function perform(task: Task): Promise<ExaminedTree | ExaminedLog | Unreada
   try {
     database = await openDatabase(task.copy, false)
   } catch (error) {
-    const why = levelCause(error)?.message ?? reasonOf((error as Error).cause ?? error)
+    const why = levelCause(error)?.message ?? reasonIn((error as Error).cause ?? error)
     return { unreadable: why.replaceAll(task.copy, task.name) }
   }
   try {
@@ -139,7 +141,7 @@ async function labelIn(database: Database, incarnation: string | undefined, name
 
 if (process.send !== undefined && process.argv[2] === CHILD) {
   process.on('message', async (task: Task) => {
-    const result = await perform(task).catch((error: unknown): Unreadable => ({ unreadable: reasonOf(error) }))
+    const result = await perform(task).catch((error: unknown): Unreadable => ({ unreadable: reasonIn(error) }))
     process.send!(result)
   })
 }

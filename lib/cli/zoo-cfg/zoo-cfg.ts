@@ -11,7 +11,7 @@ import { type AutopilotOptions, autopilotNumbers } from '../../host/options/auto
 import { peerNumbers as bounds, type PeerOptions } from '../../host/options/peer-options.js'
 import { ZooKeeperError } from '../../model/errors.js'
 import { peerOf } from '../../model/members/server-lines.js'
-import { readableByJava } from '../../model/tree/readable-data.js'
+import { readableByJava } from '../../model/tree/znode-data.js'
 import { readClientPort } from './cfg-client-port.js'
 import { checkClientSecurity, checkPeerSecurity, enforcedSchemes, skipsAcl } from './cfg-guards.js'
 import type { CfgKey } from './cfg-keys.js'

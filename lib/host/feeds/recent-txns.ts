@@ -4,7 +4,7 @@
  * - It is bounded. A subscription that is too far behind keeps reading the log.
  */
 import type { Proposal } from '../../model/messages/proposal.js'
-import type { TouchedZnode } from '../../model/tree/touched-znode.js'
+import type { TouchedZnode } from '../../model/tree/znode.js'
 import { isAfter, type Zxid } from '../../model/zxid.js'
 
 /** More than a peer may have applied before its own disk has it (core/zab/zab-log.ts). */

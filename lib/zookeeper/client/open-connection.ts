@@ -4,7 +4,7 @@ import type { AttachOptions, Channel, ChannelAttachment, ChannelReceiver } from 
 import { type Client, openResolved } from '../../client/client.js'
 import { isFinal } from '../../client/session/session-end.js'
 import { ZooKeeperError } from '../../model/errors.js'
-import { readableByJava } from '../../model/tree/readable-data.js'
+import { readableByJava } from '../../model/tree/znode-data.js'
 import type { ClientClock } from '../../platform/clock.js'
 import { type ConnectOptions, resolveConnectOptions, type WireOptions } from './connect-options.js'
 import { learnServers } from './listed-servers.js'

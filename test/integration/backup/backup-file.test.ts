@@ -9,7 +9,7 @@ import { readBackup } from '../../../lib/host/backup/read-backup.js'
 import { Peer, text } from '../../../lib/index.js'
 import { crc32 } from '../../../lib/model/codec/checksum.js'
 import { zxid } from '../../../lib/model/zxid.js'
-import { inPathOrder } from '../../../lib/storage/memory/path-order.js'
+import { inPathOrder } from '../../../lib/storage/memory/memory-snapshot.js'
 import { contentsOf } from '../../release/golden/contents.js'
 import { addLarge, backupOf, codeOf, KEY, znodesIn } from './backups.js'
 

@@ -1,7 +1,7 @@
 /** The propagation of a trace context to the leader, and the tracing channel `vivarium:leader`, on virtual time. */
 import { expect } from 'chai'
 import { type Client, op, text } from '../../../lib/index.js'
-import { readableByJava } from '../../../lib/model/tree/readable-data.js'
+import { readableByJava } from '../../../lib/model/tree/znode-data.js'
 import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
 import { Recorder, TRACEPARENT, TRACESTATE } from './recorder.js'
 

@@ -2,7 +2,7 @@
 import { BootstrapBallot } from '../../../lib/host/join/ballot.js'
 import { JoinState } from '../../../lib/host/join/join-state.js'
 import { Probe, type ProbeResult } from '../../../lib/host/join/probe.js'
-import { VirtualStorage } from '../../../lib/testing/virtual/virtual-storage.js'
+import { VirtualStorage } from '../../../lib/testing/virtual/virtual-disk.js'
 import { type Mutant, replaceMethod } from '../mutants/mutant.js'
 
 function changeViews(change: (view: ProbeResult) => Partial<ProbeResult>): () => void {

@@ -15,7 +15,7 @@ import type { Request } from '../../../lib/model/messages/request.js'
 import { TRUSTED } from '../../../lib/model/tree/acl.js'
 import { EMPTY_DIGEST } from '../../../lib/model/tree/digest.js'
 import { ZERO } from '../../../lib/model/zxid.js'
-import { HistoryRanges } from '../../../lib/storage/log-ranges.js'
+import { HistoryRanges } from '../../../lib/storage/log-validator.js'
 import { access } from '../../support/access.js'
 
 export type Kind<K extends Effect['kind']> = Extract<Effect, { readonly kind: K }>

@@ -59,5 +59,3 @@ export function levelCause(error: unknown): { readonly code: string; readonly me
   }
   return undefined
 }
-
-export { reasonIn as reasonOf }

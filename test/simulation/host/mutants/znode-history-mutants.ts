@@ -1,6 +1,6 @@
 /** Mutants of the znode history. */
 import { ZnodeHistoryService } from '../../../../lib/host/feeds/znode-history.js'
-import { MemoryZnodeHistory } from '../../../../lib/storage/memory/memory-znode-history.js'
+import { MemoryZnodeHistory } from '../../../../lib/storage/memory/memory-storage.js'
 import { replaceMethod } from '../../mutants/mutant.js'
 import type { HostScenarioChange } from '../host-scenario.js'
 import type { HostMutant } from './host-mutant.js'

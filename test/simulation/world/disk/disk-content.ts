@@ -15,7 +15,7 @@ import type { ReplicaChanges, ReplicaImage } from '../../../../lib/model/tree/re
 import type { SessionRecord } from '../../../../lib/model/tree/session-record.js'
 import type { Znode } from '../../../../lib/model/tree/znode.js'
 import { isAfter, isAtMost, sameZxid, ZERO, type Zxid } from '../../../../lib/model/zxid.js'
-import { requireChained, requireNotBeforeCheckpoint, requireRising } from '../../../../lib/storage/storage-order.js'
+import { requireChained, requireNotBeforeCheckpoint, requireRising } from '../../../../lib/storage/storage.js'
 import { SimulatedMark } from './simulated-watermark.js'
 
 export interface Checkpoint {

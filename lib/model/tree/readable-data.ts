@@ -1,1 +1,0 @@
-export * from './znode-data.js'

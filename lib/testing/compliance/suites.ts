@@ -1,0 +1,71 @@
+/** Groups the checks into the two suites. */
+import { type Check, checksOf } from './check.js'
+import { StorageBench, type StorageFixture } from './storage-bench.js'
+import { checkpoint } from './storage-checkpoint.js'
+import { beginning, epochs, log } from './storage-log.js'
+import { retention } from './storage-retention.js'
+import { closed, snapshot } from './storage-snapshot.js'
+import { TransportBench, type TransportFixture } from './transport-bench.js'
+import { dialling, listening, understanding } from './transport-dialling.js'
+import { closing, ends } from './transport-ends.js'
+import { backPressure, frames } from './transport-frames.js'
+import { rawBytes } from './transport-raw-bytes.js'
+
+/**
+ * The checks that every storage must pass: the state after reopening, log truncation, checkpoints during other work,
+ * and snapshots from one storage to another.
+ *
+ * @example
+ * import { describe, it } from 'node:test'
+ * import { storageChecks } from 'vivarium/testing/compliance'
+ *
+ * describe('my storage', () => {
+ *   const checks = storageChecks({
+ *     create() {
+ *       const directory = mkdtempSync(join(tmpdir(), 'my-storage-'))
+ *       return {
+ *         storage: () => new MyStorage({ directory, ensemble: 'test', peer: 1 }),
+ *         destroy: () => rmSync(directory, { recursive: true }),
+ *       }
+ *     },
+ *   })
+ *   for (const { name, run } of checks) it(name, run)
+ * })
+ */
+export function storageChecks(fixture: StorageFixture): Check[] {
+  const groups = { 'a new storage': beginning, 'the log': log, 'the epochs': epochs, 'the checkpoint': checkpoint }
+  const limits = fixture.limitsHistory ? { history: retention } : {}
+  const rest = { 'a snapshot': snapshot, 'a closed storage': closed }
+  return checksOf({ ...groups, ...limits, ...rest }, () => new StorageBench(fixture))
+}
+
+/**
+ * The checks that every transport must pass: complete frames in order, silence after the end, back-pressure, failed
+ * dials, and no handles left open.
+ *
+ * @example
+ * import { describe, it } from 'node:test'
+ * import { transportChecks } from 'vivarium/testing/compliance'
+ *
+ * describe('my transport', () => {
+ *   const checks = transportChecks({
+ *     create: () => new MyTransport({ port: 0 }),
+ *     createAt: address => new MyTransport({ port: Number(new URL(address).port) }),
+ *     unusedAddress: () => 'mine://127.0.0.1:1',
+ *   })
+ *   for (const { name, run } of checks) it(name, run)
+ * })
+ */
+export function transportChecks(fixture: TransportFixture): Check[] {
+  const groups = {
+    frames,
+    'back-pressure': backPressure,
+    'an end': ends,
+    dialling,
+    understands: understanding,
+    listening,
+    close: closing,
+  }
+  const streams = fixture.connectRaw === undefined ? {} : { 'raw bytes': rawBytes }
+  return checksOf({ ...groups, ...streams }, () => new TransportBench(fixture))
+}

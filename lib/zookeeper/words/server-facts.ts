@@ -1,1 +1,0 @@
-export type { ServerFacts, ServerLists } from '../../host/status/server-facts.js'
