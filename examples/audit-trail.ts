@@ -12,7 +12,7 @@ function lastToken() {
   const text = readFileSync(file)
   const end = text.lastIndexOf('\n') + 1
   truncateSync(file, end) // a line that a crash has cut off: its changes come again
-  return end === 0 ? undefined : JSON.parse(text.toString('utf8', 0, end).trimEnd().split('\n').at(-1)!).token
+  return end === 0 ? undefined : JSON.parse(text.toString('utf8', 0, end).trimEnd().split('\n').at(-1) ?? '').token
 }
 
 async function audit(until = 0n) {

@@ -34,8 +34,8 @@ export interface RunResult extends Outcome {
 
 export interface RunOptions {
   readonly trace?: (line: string) => void
-  /** The mutant of this run. Its `plant` returns the function that removes it. */
-  readonly mutant?: Pick<Mutant, 'plant' | 'scenario'> | undefined
+  /** The mutant of this run. Its `apply` returns the function that removes it. */
+  readonly mutant?: Pick<Mutant, 'apply' | 'scenario'> | undefined
   readonly scenario?: ScenarioChange | undefined
   /** The run is given up after this many events. */
   readonly eventsMax?: number | undefined
@@ -48,7 +48,7 @@ export function run(seed: number, options: RunOptions = {}): RunResult {
     protocol: protocolOf(scenario),
     ...(options.trace === undefined ? {} : { trace: options.trace }),
   })
-  const undo = options.mutant?.plant()
+  const undo = options.mutant?.apply()
   const checkers = makeCheckers(world)
   const coverage = new Coverage(world)
   const schedule = new Schedule(seed, scenario.kept, world)

@@ -1,5 +1,5 @@
 /**
- * npm run test:crash -- [--kills 50] [--seed S] [--plant ack-early|lose-last-group|…]
+ * npm run test:crash -- [--kills 50] [--seed S] [--mutant ack-early|lose-last-group|…]
  *
  * After a violation it exits with code 1, and prints the violation and the command that repeats the run.
  */
@@ -8,14 +8,14 @@ import { runCrashTest } from './crash-run.js'
 import { type Mutant, mutants } from './mutants.js'
 
 const { values } = parseArgs({
-  options: { kills: { type: 'string', default: '50' }, seed: { type: 'string' }, plant: { type: 'string' } },
+  options: { kills: { type: 'string', default: '50' }, seed: { type: 'string' }, mutant: { type: 'string' } },
 })
 const kills = Number(values.kills)
 const seed = values.seed === undefined ? Math.floor(Math.random() * 2 ** 31) : Number(values.seed)
-const mutant = values.plant as Mutant | undefined
+const mutant = values.mutant as Mutant | undefined
 if (!Number.isInteger(kills) || kills < 1 || !Number.isInteger(seed))
   throw new Error('--kills and --seed are whole numbers')
-if (mutant !== undefined && !mutants.includes(mutant)) throw new Error(`--plant is one of ${mutants.join(', ')}`)
+if (mutant !== undefined && !mutants.includes(mutant)) throw new Error(`--mutant is one of ${mutants.join(', ')}`)
 
 console.log(`crash test: ${kills} kills, seed ${seed}${mutant === undefined ? '' : `, mutant ${mutant}`}`)
 const began = performance.now()
@@ -24,7 +24,7 @@ console.log(`took ${Math.round((performance.now() - began) / 1000)} s`)
 if (violations.length === 0) console.log('passed: every acknowledged write is there, in order; all digests are equal')
 else {
   for (const violation of violations) console.log(`VIOLATION: ${violation}`)
-  const again = `npm run test:crash -- --kills ${kills} --seed ${seed}${mutant === undefined ? '' : ` --plant ${mutant}`}`
+  const again = `npm run test:crash -- --kills ${kills} --seed ${seed}${mutant === undefined ? '' : ` --mutant ${mutant}`}`
   console.log(`again: ${again}`)
   process.exitCode = 1
 }

@@ -1,8 +1,8 @@
 /**
- * npm run test:disk-errors -- [--points 200] [--seed S] [--plant]
+ * npm run test:disk-errors -- [--points 200] [--seed S] [--mutant]
  *
  * After a violation it exits with code 1, and prints the violation and the command that repeats the run.
- * `--plant` uses a store that swallows failed appends, which the test must find.
+ * `--mutant` uses a store that swallows failed appends, which the test must find.
  */
 import { parseArgs } from 'node:util'
 import { runDiskErrors } from './disk-error-run.js'
@@ -11,7 +11,7 @@ const { values } = parseArgs({
   options: {
     points: { type: 'string', default: '200' },
     seed: { type: 'string' },
-    plant: { type: 'boolean', default: false },
+    mutant: { type: 'boolean', default: false },
   },
 })
 const points = Number(values.points)
@@ -20,7 +20,12 @@ if (!Number.isInteger(points) || points < 1 || !Number.isInteger(seed)) {
   throw new Error('--points and --seed are whole numbers')
 }
 const began = performance.now()
-const { violations, skipped, ...counts } = await runDiskErrors({ points, seed, say: console.log, mutant: values.plant })
+const { violations, skipped, ...counts } = await runDiskErrors({
+  points,
+  seed,
+  say: console.log,
+  mutant: values.mutant,
+})
 for (const reason of skipped) console.log(`skipped: ${reason}`)
 console.log(
   `${counts.points} failed calls and ${counts.fullDisks} full disks: ${counts.failStops} stopped, ${counts.refusedStarts} starts refused, ` +
@@ -30,6 +35,6 @@ console.log(
 if (violations.length === 0) console.log('passed: nothing acknowledged is lost, and every restart is clean')
 else {
   for (const violation of violations) console.log(`VIOLATION: ${violation}`)
-  console.log(`again: npm run test:disk-errors -- --points ${points} --seed ${seed}${values.plant ? ' --plant' : ''}`)
+  console.log(`again: npm run test:disk-errors -- --points ${points} --seed ${seed}${values.mutant ? ' --mutant' : ''}`)
   process.exitCode = 1
 }

@@ -213,11 +213,13 @@ const whereabouts = fc.record({
   incarnation: session32,
   address: fc.constant('tcp://zoo:2888'),
 })
-const roster = fc.tuple(whereabouts, fc.array(whereabouts, { maxLength: 2 })).map(([{ peer, ...own }, moved]) => {
-  const members = [{ id: peer, role: 'participant' as const, ...own }]
-  const list = { version: { epoch: peer, counter: 1 }, members, former: members, lastId: peer, founding: 'f' }
-  return { ...own, membersHash: '0', left: moved.map(({ address }) => address), moved, ...(peer % 4 > 0 && { list }) }
-})
+const membershipView = fc
+  .tuple(whereabouts, fc.array(whereabouts, { maxLength: 2 }))
+  .map(([{ peer, ...own }, moved]) => {
+    const members = [{ id: peer, role: 'participant' as const, ...own }]
+    const list = { version: { epoch: peer, counter: 1 }, members, former: members, lastId: peer, founding: 'f' }
+    return { ...own, membersHash: '0', left: moved.map(({ address }) => address), moved, ...(peer % 4 > 0 && { list }) }
+  })
 
 const epochs = fc.record({ accepted: arbitrary.uint32, current: arbitrary.uint32 })
 const mark = fc.record({ generation: arbitrary.uint32, zxid: arbitrary.zxid, epochs })
@@ -354,7 +356,7 @@ export const decoders: readonly Decoder[] = [
   }),
   row({
     name: 'roster',
-    samples: sampled(roster, encodeMembershipView),
+    samples: sampled(membershipView, encodeMembershipView),
     decode: decodeMembershipView,
     encode: encodeMembershipView,
     loose: true,

@@ -6,9 +6,9 @@ import { hasCode } from '../../../lib/model/errors.js'
 import { joiningPeer } from '../../unit/host/join/joining-peers.js'
 import type { Decoder } from './decoders.js'
 
-const standing = joiningPeer(1, { zone: 'zöne', clientAddress: '[::1]:2181' })
-const founders = chooseInitialVoters([standing, joiningPeer(2), joiningPeer(3)], 3)
-const ballot = { round: 7, by: standing.self.incarnation }
+const joining = joiningPeer(1, { zone: 'zöne', clientAddress: '[::1]:2181' })
+const founders = chooseInitialVoters([joining, joiningPeer(2), joiningPeer(3)], 3)
+const ballot = { round: 7, by: joining.self.incarnation }
 const plan = { ballot, founders }
 const seat = initialMembership(founders, founders[0]!.id)
 
@@ -20,7 +20,7 @@ const questions: readonly JoinRequestBody[] = [
 ]
 const answers: readonly JoinResponse[] = [
   {
-    ...standing,
+    ...joining,
     knows: ['memory://2'],
     pledges: { promised: ballot, accepted: plan, chosen: founders, witness: true },
   },
@@ -35,7 +35,7 @@ export const joinDecoders: readonly Decoder[] = [
   {
     ...json,
     name: 'inquiry',
-    samples: () => questions.map(each => encodeJoinMessage({ ...each, ensemble: 'fuzz', from: standing.self })),
+    samples: () => questions.map(each => encodeJoinMessage({ ...each, ensemble: 'fuzz', from: joining.self })),
     decode: decodeJoinRequest,
   },
   { ...json, name: 'answer to an inquiry', samples: () => answers.map(encodeJoinMessage), decode: decodeJoinResponse },

@@ -1,6 +1,6 @@
 /**
  * npm run test:faults -- [--kills 300] [--partitions 60] [--links 24] [--pauses 30] [--changes 3] [--seed S]
- *                        [--plant MUTANT] [--proxy]
+ *                        [--mutant MUTANT] [--proxy]
  *
  * Kills, partitions and suspends real processes on real disks, and disturbs their links.
  * After a violation it exits with code 1, and prints the violation and the command that repeats the run.
@@ -24,7 +24,7 @@ const { values } = parseArgs({
     pauses: { type: 'string', default: '30' },
     changes: { type: 'string', default: '3' },
     seed: { type: 'string', default: String(Math.floor(Math.random() * 2 ** 31)) },
-    plant: { type: 'string' },
+    mutant: { type: 'string' },
     proxy: { type: 'boolean', default: false },
   },
 })
@@ -33,8 +33,8 @@ const { values } = parseArgs({
 const CYCLES_MAX: Readonly<Record<PhaseKind, number>> = { kill: 50, partition: 20, link: 12, pause: 15 }
 
 async function main(): Promise<number> {
-  const mutant = values.plant as Mutant | undefined
-  if (mutant !== undefined && !mutants.includes(mutant)) throw new Error(`--plant is one of ${mutants.join(', ')}`)
+  const mutant = values.mutant as Mutant | undefined
+  if (mutant !== undefined && !mutants.includes(mutant)) throw new Error(`--mutant is one of ${mutants.join(', ')}`)
   const counts = { kill: values.kills, partition: values.partitions, link: values.links, pause: values.pauses }
   if (![...Object.values(counts), values.changes, values.seed].every(each => /^\d+$/.test(each)))
     throw new Error('give whole numbers')

@@ -1,5 +1,5 @@
 /**
- * npm run test:powercut -- [--cuts 500] [--seed S] [--plant unsynced|unsynced-log|mark-first|no-directory-sync]
+ * npm run test:powercut -- [--cuts 500] [--seed S] [--mutant unsynced|unsynced-log|mark-first|no-directory-sync]
  *
  * A seed fixes the steps and the random choices. The file operations that they meet vary a little with the timing of
  * threads. After a violation it exits with code 1, and prints the violation and the command that repeats the run.
@@ -11,14 +11,14 @@ import { runPowerCutTest } from './powercut-run.js'
 import { cannotRecord } from './trace.js'
 
 const { values } = parseArgs({
-  options: { cuts: { type: 'string', default: '500' }, seed: { type: 'string' }, plant: { type: 'string' } },
+  options: { cuts: { type: 'string', default: '500' }, seed: { type: 'string' }, mutant: { type: 'string' } },
 })
 const cuts = Number(values.cuts)
 const seed = values.seed === undefined ? Math.floor(Math.random() * 2 ** 31) : Number(values.seed)
-const mutant = values.plant as Mutant | undefined
+const mutant = values.mutant as Mutant | undefined
 if (!Number.isInteger(cuts) || cuts < 1 || !Number.isInteger(seed))
   throw new Error('--cuts and --seed are whole numbers')
-if (mutant !== undefined && !mutants.includes(mutant)) throw new Error(`--plant is one of ${mutants.join(', ')}`)
+if (mutant !== undefined && !mutants.includes(mutant)) throw new Error(`--mutant is one of ${mutants.join(', ')}`)
 
 const reason = cannotRecord()
 if (reason !== undefined) console.log(`skipped: ${reason}`)
@@ -41,7 +41,7 @@ else {
     for (const violation of violations.slice(0, 20)) console.log(`VIOLATION: ${violation}`)
     if (violations.length > 20) console.log(`and ${violations.length - 20} more`)
     console.log(
-      `again: npm run test:powercut -- --cuts ${cuts} --seed ${seed}${mutant === undefined ? '' : ` --plant ${mutant}`}`,
+      `again: npm run test:powercut -- --cuts ${cuts} --seed ${seed}${mutant === undefined ? '' : ` --mutant ${mutant}`}`,
     )
     process.exitCode = 1
   }

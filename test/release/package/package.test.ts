@@ -126,10 +126,10 @@ describe('the packed package', function () {
       'dist/lib/testing/index.d.ts',
       'docs/testing.md',
     ])
-    const strangers = files.filter(
+    const unexpected = files.filter(
       file => (file.endsWith('.ts') && !file.endsWith('.d.ts')) || /^(test|examples|benchmarks)\//.test(file),
     )
-    expect(strangers).to.deep.equal([])
+    expect(unexpected).to.deep.equal([])
   })
 
   it('has every file that its modules and declarations import', () => {

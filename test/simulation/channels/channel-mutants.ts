@@ -36,7 +36,7 @@ export const channelMutants: readonly HostMutant[] = [
     name: 'a network client does not send its watches again',
     rows: ['W6', 'W9', 'W10'],
     scenario: { ...wire, faults: ['moveSession'] },
-    plant: () =>
+    apply: () =>
       replaceMethod(WireAttachment.prototype, 'send', send => {
         return function (this: WireAttachment, cxid, request) {
           send.call(this, cxid, request.kind === 'setWatches' ? { kind: 'sync', path: '/' } : request)
@@ -47,7 +47,7 @@ export const channelMutants: readonly HostMutant[] = [
     name: 'a network client authenticates only on its first connection',
     rows: ['C1', 'C5', 'W10'],
     scenario: { ...wire, access: true, faults: ['moveSession'] },
-    plant: () => {
+    apply: () => {
       const known = new Set<unknown>()
       return replaceMethod(Handshake.prototype, 'authenticate', authenticate => {
         return async function (this: Handshake, partner) {
@@ -61,13 +61,13 @@ export const channelMutants: readonly HostMutant[] = [
     name: 'a network client does not close the connections that it leaves',
     rows: ['R3'],
     scenario: wire,
-    plant: () => replaceMethod(WireConnection.prototype, 'close', nothing),
+    apply: () => replaceMethod(WireConnection.prototype, 'close', nothing),
   },
   {
     name: 'a network client waits for ever on a silent connection',
     rows: ['C14'],
     scenario: { ...wire, faults: ['crashSilently', 'pause'] },
-    plant: () => {
+    apply: () => {
       const undo = (['expiresAt', 'heardAt'] as const).map(name =>
         replaceGetter(SessionLease.prototype, name, () => () => Number.MAX_SAFE_INTEGER),
       )
@@ -80,13 +80,13 @@ export const channelMutants: readonly HostMutant[] = [
     name: 'the heartbeat of a closed network client goes on',
     rows: ['R3'],
     scenario: wire,
-    plant: () => replaceMethod(Heartbeat.prototype, 'stop', nothing),
+    apply: () => replaceMethod(Heartbeat.prototype, 'stop', nothing),
   },
   {
     name: 'a worker keeps the session of a blocked application alive',
     rows: ['S3'],
     scenario: thread,
-    plant: () =>
+    apply: () =>
       replaceMethod(EmbeddedSessions.prototype, 'take', take => {
         return function (this: EmbeddedSessions, ping, clients, now) {
           this.heartbeat()
@@ -98,13 +98,13 @@ export const channelMutants: readonly HostMutant[] = [
     name: 'a worker ignores the heartbeats of its application',
     rows: ['S9'],
     scenario: { ...thread, faultEveryMs: undefined, durationMs: 8000 },
-    plant: () => replaceMethod(EmbeddedSessions.prototype, 'heartbeat', nothing),
+    apply: () => replaceMethod(EmbeddedSessions.prototype, 'heartbeat', nothing),
   },
   {
     name: 'an event is lost between the threads now and then',
     rows: ['W6', 'W2', 'W10'],
     scenario: thread,
-    plant: () => {
+    apply: () => {
       const now = every(10)
       return replaceMethod(PeerMailbox.prototype, 'send', send => {
         return function (this: PeerMailbox, message) {
@@ -117,7 +117,7 @@ export const channelMutants: readonly HostMutant[] = [
     name: 'a mirror in another thread is not told that its feed pauses',
     rows: ['W14'],
     scenario: { ...thread, mirrors: true },
-    plant: () => replaceMethod(ServedFeed.prototype, 'stale', nothing),
+    apply: () => replaceMethod(ServedFeed.prototype, 'stale', nothing),
   },
 ]
 
@@ -126,7 +126,7 @@ export const channelLeaseMutants: readonly RecipeMutant[] = [
     name: 'a network client holds its lease for too long',
     rows: ['K2'],
     scenario: { ...wire, recipes: ['semaphore'], durationMs: 8000 },
-    plant: () =>
+    apply: () =>
       replaceMethod(SessionLease.prototype, 'proved', proved => {
         return function (this: SessionLease, at) {
           proved.call(this, at + LATE_MS)
@@ -137,7 +137,7 @@ export const channelLeaseMutants: readonly RecipeMutant[] = [
     name: 'a network client takes a ping that a follower answers as proof of its session',
     rows: ['K2'],
     scenario: { ...wire, recipes: ['semaphore'], faults: ['oneWayPartition'], durationMs: 8000 },
-    plant: () =>
+    apply: () =>
       replaceMethod(WireConnection.prototype as Sender, 'send', send => {
         return function (this: Sender, call, answered) {
           const ping = { ...call, opCode: OpCode.ping, write: () => undefined, read: () => DONE }
@@ -149,6 +149,6 @@ export const channelLeaseMutants: readonly RecipeMutant[] = [
     name: 'a blocked application holds its lease until a message of the worker ends it',
     rows: ['K2'],
     scenario: { ...thread, recipes: ['semaphore'], durationMs: 8000 },
-    plant: () => replaceMethod(SharedDeadline.prototype, 'read', () => () => Number.MAX_SAFE_INTEGER),
+    apply: () => replaceMethod(SharedDeadline.prototype, 'read', () => () => Number.MAX_SAFE_INTEGER),
   },
 ]

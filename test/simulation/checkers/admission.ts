@@ -11,7 +11,7 @@ import type { WorldObserver } from '../world/world.js'
 import type { Ledger } from './ledger.js'
 import { Violation } from './violation.js'
 
-interface Newcomer {
+interface PendingLearner {
   readonly id: PeerId
   readonly leader: PeerId
   /** The last ping before the peer connected, and the peers that have answered a later one. */
@@ -24,7 +24,7 @@ export class AdmissionChecker implements WorldObserver {
   readonly #remotes = new Map<LinkId, PeerId>()
   readonly #pings = new Map<PeerId, number>()
   /** Empty peers that no quorum has confirmed yet, by the leader's link to them. */
-  readonly #waiting = new Map<LinkId, Newcomer>()
+  readonly #waiting = new Map<LinkId, PendingLearner>()
 
   constructor(ledger: Ledger) {
     this.#ledger = ledger

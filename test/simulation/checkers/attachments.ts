@@ -190,17 +190,18 @@ export class AttachmentChecker implements WorldObserver {
     const { data, child, expected } = attached
     for (const change of changes) {
       const { type, path } = change
-      const told = data.delete(path)
+      const watched = data.delete(path)
       const gone = type === 'deleted' && child.delete(path)
-      if ((told || gone) && this.#mayBeTold(attached, this.#aclOf(change, zxid))) expected.push({ type, path, zxid })
+      if ((watched || gone) && this.#mayBeNotified(attached, this.#aclOf(change, zxid)))
+        expected.push({ type, path, zxid })
       if (type === 'dataChanged' || path === '/') continue
       const parent = parentOf(path)
-      if (child.delete(parent) && this.#mayBeTold(attached, this.#aclOfParent(parent, zxid)))
+      if (child.delete(parent) && this.#mayBeNotified(attached, this.#aclOfParent(parent, zxid)))
         expected.push({ type: 'childrenChanged', path: parent, zxid })
     }
   }
 
-  #mayBeTold({ identities }: Attached, acl: Acl | undefined): boolean {
+  #mayBeNotified({ identities }: Attached, acl: Acl | undefined): boolean {
     return acl !== undefined && mayDo(acl, identities, Permission.READ)
   }
 
@@ -223,32 +224,32 @@ export class AttachmentChecker implements WorldObserver {
     const key = zxidKey(zxid)
     const since = zxidKey(request.since)
     const expected: string[] = []
-    const tell = (type: WatchEvent['type'], path: string, { acl }: { readonly acl: Acl }) => {
-      if (this.#mayBeTold(attached, acl)) expected.push(`${type} ${path}`)
+    const expectEvent = (type: WatchEvent['type'], path: string, { acl }: { readonly acl: Acl }) => {
+      if (this.#mayBeNotified(attached, acl)) expected.push(`${type} ${path}`)
     }
     for (const path of request.data) {
       const znode = this.#model.before(path, key)
       if (znode === undefined) expected.push(`deleted ${path}`)
-      else if (znode.modifiedAt > since) tell('dataChanged', path, znode)
+      else if (znode.modifiedAt > since) expectEvent('dataChanged', path, znode)
       else attached.data.add(path)
     }
     for (const path of request.exist) {
       const znode = this.#model.before(path, key)
       if (znode === undefined) attached.data.add(path)
-      else tell('created', path, znode)
+      else expectEvent('created', path, znode)
     }
     for (const path of request.child) {
       const znode = this.#model.before(path, key)
       if (znode === undefined) expected.push(`deleted ${path}`)
-      else if (this.#childrenChangedAt(path, key) > since) tell('childrenChanged', path, znode)
+      else if (this.#childrenChangedAt(path, key) > since) expectEvent('childrenChanged', path, znode)
       else attached.child.add(path)
     }
-    const told = attached.made.map(({ type, path }) => `${type} ${path}`)
+    const reported = attached.made.map(({ type, path }) => `${type} ${path}`)
     attached.made = []
-    if (told.sort().join() !== expected.sort().join()) {
+    if (reported.sort().join() !== expected.sort().join()) {
       throw new Violation(
         'W4',
-        `client ${attached.client} restores its watches at ${formatZxid(zxid)} and receives [${told}], not [${expected}]`,
+        `client ${attached.client} restores its watches at ${formatZxid(zxid)} and receives [${reported}], not [${expected}]`,
       )
     }
   }

@@ -14,7 +14,7 @@ export class EpochChecker implements WorldObserver, LedgerListener {
   readonly #ledger: Ledger
   readonly #counted = new Set<string>()
   /** For each peer, the accepted epochs that others have reported to it since its start. */
-  readonly #told = new Map<PeerId, Map<PeerId, number>>()
+  readonly #reported = new Map<PeerId, Map<PeerId, number>>()
   readonly #invited = new Set<string>()
   readonly #rounds = new Map<PeerId, number>()
   readonly #links = new Map<number, PeerId>()
@@ -64,7 +64,7 @@ export class EpochChecker implements WorldObserver, LedgerListener {
   }
 
   started(peer: SimulatedPeer): void {
-    this.#told.set(peer.id, new Map())
+    this.#reported.set(peer.id, new Map())
     this.#rounds.delete(peer.id)
     this.#ineligible.delete(peer.id)
     this.#heard.set(peer.id, new Map())
@@ -90,7 +90,7 @@ export class EpochChecker implements WorldObserver, LedgerListener {
         this.#elected(peer, effect.message.round)
     if (input.kind !== 'message' || input.message.kind !== 'learnerInfo') return
     const from = this.#links.get(input.link)!
-    if (input.message.role === 'participant') this.#told.get(peer.id)!.set(from, input.message.acceptedEpoch)
+    if (input.message.role === 'participant') this.#reported.get(peer.id)!.set(from, input.message.acceptedEpoch)
   }
 
   /** E4: a quorum has voted for the leader, itself included. */
@@ -144,8 +144,8 @@ export class EpochChecker implements WorldObserver, LedgerListener {
     if (peer.disk.epochs.accepted !== epoch) {
       throw new Violation('Z4', `peer ${peer.id} proposes epoch ${epoch} with ${peer.disk.epochs.accepted} on its disk`)
     }
-    const told = this.#told.get(peer.id)!
-    const below = [...told].filter(([id, accepted]) => id !== peer.id && accepted < epoch)
+    const reported = this.#reported.get(peer.id)!
+    const below = [...reported].filter(([id, accepted]) => id !== peer.id && accepted < epoch)
     if (!isQuorumOf(this.#ledger.listOf(peer.id), [peer.id, ...below.map(([id]) => id)])) {
       throw new Violation(
         'Z4',

@@ -29,7 +29,7 @@ export class FreshDiskChecker implements WorldObserver {
   /** The promises of each epoch. */
   readonly #promises = new Map<number, Promised[]>()
   /** The last leadership of each peer that was checked. */
-  readonly #judged = new Map<PeerId, { readonly life: number; readonly epoch: number }>()
+  readonly #checked = new Map<PeerId, { readonly life: number; readonly epoch: number }>()
   /**
    * Epochs that began when no voter had any history. A slow disk may store its first history from one of them later.
    */
@@ -68,9 +68,9 @@ export class FreshDiskChecker implements WorldObserver {
   stepped(peer: SimulatedPeer, _input: Input, _now: Now, _effects: readonly Effect[]): void {
     const { status } = this.#ledger.record(peer.id)
     if (status.role !== 'leading' || status.phase === 'discovery') return
-    const judged = this.#judged.get(peer.id)
-    if (judged?.life === peer.life && judged.epoch === status.epoch) return
-    this.#judged.set(peer.id, { life: peer.life, epoch: status.epoch })
+    const checked = this.#checked.get(peer.id)
+    if (checked?.life === peer.life && checked.epoch === status.epoch) return
+    this.#checked.set(peer.id, { life: peer.life, epoch: status.epoch })
     if (this.#isFirstStart) {
       this.#firstStarts.add(status.epoch)
       return

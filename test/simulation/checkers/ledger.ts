@@ -215,7 +215,7 @@ export class Ledger implements WorldObserver {
     log.push(proposal)
     const list = world.lists.logged(proposal)
     if (list !== undefined)
-      world.tell(each => each.listProposed?.(world.peer(id), list, world.lists.at(proposal.previous)))
+      world.notify(each => each.listProposed?.(world.peer(id), list, world.lists.at(proposal.previous)))
   }
 
   #deliver(record: PeerRecord): void {
@@ -257,7 +257,7 @@ export class Ledger implements WorldObserver {
     this.#index.set(zxidKey(proposal.zxid), entry.index)
     this.chain.push(entry)
     this.world.lists.commit(proposal)
-    if (proposal.txn.kind === 'reconfig') this.world.tell(each => each.listCommitted?.(this.world.lists.present))
+    if (proposal.txn.kind === 'reconfig') this.world.notify(each => each.listCommitted?.(this.world.lists.present))
     for (const listener of this.#listeners) listener.committed?.(entry)
     return entry
   }

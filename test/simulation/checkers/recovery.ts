@@ -23,7 +23,7 @@ import { Violation } from './violation.js'
 type Recovered = PeerInitial['recovered']
 
 /** What the host has reported to a peer as durable. The disk may have more. */
-interface Told {
+interface Reported {
   last: Zxid
   epochs: Epochs
   readonly saving: Map<OperationNumber, Epochs>
@@ -50,7 +50,7 @@ interface Before {
 
 export class RecoveryChecker implements WorldObserver {
   readonly #ledger: Ledger
-  readonly #told = new Map<PeerId, Told>()
+  readonly #reported = new Map<PeerId, Reported>()
   readonly #before = new Map<PeerId, Before>()
 
   constructor(ledger: Ledger) {
@@ -87,7 +87,7 @@ export class RecoveryChecker implements WorldObserver {
 
   /** The new disk has nothing of what was reported durable. */
   wiped(peer: SimulatedPeer): void {
-    this.#told.delete(peer.id)
+    this.#reported.delete(peer.id)
   }
 
   refused(peer: SimulatedPeer, error: { readonly code: string; readonly message: string }): void {
@@ -99,22 +99,22 @@ export class RecoveryChecker implements WorldObserver {
 
   opened(peer: SimulatedPeer, recovered: Recovered): void {
     const before = this.#before.get(peer.id)!
-    const told = this.#of(peer.id)
+    const reported = this.#of(peer.id)
     const { damage } = recovered
     if (damage !== undefined && !before.isDamaged && !before.isFlawed) {
       throw new Violation(rowOf(damage.reason), `peer ${peer.id} reports an intact disk as damaged: ${damage.reason}`)
     }
-    this.#compareEpochs(peer, recovered.epochs, told)
+    this.#compareEpochs(peer, recovered.epochs, reported)
     // A damaged peer is compared after its repair (checkers/damage.ts).
     if (damage !== undefined) return
     if (before.missing !== '')
       throw new Violation('D8', `peer ${peer.id} begins as if nothing were missing: ${before.missing}`)
     this.#compareTree(peer, recovered, before)
-    this.#compareLog(peer, recovered, before, told)
-    told.failure = undefined
+    this.#compareLog(peer, recovered, before, reported)
+    reported.failure = undefined
   }
 
-  #compareEpochs(peer: SimulatedPeer, { accepted, current }: Epochs, { epochs }: Told): void {
+  #compareEpochs(peer: SimulatedPeer, { accepted, current }: Epochs, { epochs }: Reported): void {
     if (accepted >= epochs.accepted && current >= epochs.current && current <= accepted) return
     const had = `accepted ${epochs.accepted}, current ${epochs.current}`
     throw new Violation('D5', `peer ${peer.id} begins with accepted ${accepted}, current ${current}; it had ${had}`)
@@ -133,7 +133,7 @@ export class RecoveryChecker implements WorldObserver {
       throw new Violation('D9', `peer ${id} reads znodes it was never given`)
   }
 
-  #compareLog({ id }: SimulatedPeer, { image, suffix }: Recovered, before: Before, told: Told): void {
+  #compareLog({ id }: SimulatedPeer, { image, suffix }: Recovered, before: Before, reported: Reported): void {
     const given = new Map(before.entries.map(each => [zxidKey(each.zxid), each]))
     let last = image.zxid
     for (const entry of suffix) {
@@ -143,28 +143,28 @@ export class RecoveryChecker implements WorldObserver {
         throw new Violation('D1', `peer ${id} reads another ${formatZxid(entry.zxid)} than it was given`)
       last = entry.zxid
     }
-    if (!isAfter(told.last, last)) return
+    if (!isAfter(reported.last, last)) return
     // Damage above the watermark looks like a torn tail. Faults cause it only where a quorum has the entries.
     if (before.isLogFlawed && !isAfter(before.marked, last)) {
-      told.last = last
+      reported.last = last
       return
     }
-    const why = `starts at ${formatZxid(last)} without damage, but ${formatZxid(told.last)} was reported durable`
-    throw new Violation(rowOfLoss(told.failure), `peer ${id} ${why}`)
+    const why = `starts at ${formatZxid(last)} without damage, but ${formatZxid(reported.last)} was reported durable`
+    throw new Violation(rowOfLoss(reported.failure), `peer ${id} ${why}`)
   }
 
   stepped(peer: SimulatedPeer, input: Input, _now: Now, _effects: readonly Effect[]): void {
-    const told = this.#of(peer.id)
-    if (input.kind === 'logged') told.last = input.zxid
-    else if (input.kind === 'snapshotInstalled') told.last = input.image.zxid
-    else if (input.kind === 'epochsSaved') told.epochs = told.saving.get(input.op) ?? told.epochs
+    const reported = this.#of(peer.id)
+    if (input.kind === 'logged') reported.last = input.zxid
+    else if (input.kind === 'snapshotInstalled') reported.last = input.image.zxid
+    else if (input.kind === 'epochsSaved') reported.epochs = reported.saving.get(input.op) ?? reported.epochs
   }
 
   performed(peer: SimulatedPeer, effect: Effect): void {
-    const told = this.#of(peer.id)
-    if (effect.kind === 'truncate') told.last = earlier(told.last, effect.after)
-    else if (effect.kind === 'installSnapshot') told.last = earlier(told.last, effect.begin.zxid)
-    else if (effect.kind === 'saveEpochs') told.saving.set(effect.op, effect.epochs)
+    const reported = this.#of(peer.id)
+    if (effect.kind === 'truncate') reported.last = earlier(reported.last, effect.after)
+    else if (effect.kind === 'installSnapshot') reported.last = earlier(reported.last, effect.begin.zxid)
+    else if (effect.kind === 'saveEpochs') reported.saving.set(effect.op, effect.epochs)
   }
 
   diskFault(peer: SimulatedPeer, fault: DiskFault): void {
@@ -188,13 +188,13 @@ export class RecoveryChecker implements WorldObserver {
     this.#of(peer.id).saving.clear()
   }
 
-  #of(id: PeerId): Told {
-    let told = this.#told.get(id)
-    if (told === undefined) {
-      told = { last: ZERO, epochs: { accepted: 0, current: 0 }, saving: new Map(), failure: undefined }
-      this.#told.set(id, told)
+  #of(id: PeerId): Reported {
+    let reported = this.#reported.get(id)
+    if (reported === undefined) {
+      reported = { last: ZERO, epochs: { accepted: 0, current: 0 }, saving: new Map(), failure: undefined }
+      this.#reported.set(id, reported)
     }
-    return told
+    return reported
   }
 }
 

@@ -90,8 +90,8 @@ export class StateChecker implements WorldObserver, LedgerListener {
   /** Z31: a peer whose state is known to differ answers no client. */
   #ineligible(peer: SimulatedPeer, input: Input, effects: readonly Effect[]): void {
     const { former, status } = this.#ledger.record(peer.id)
-    const told = input.kind === 'message' && input.message.kind === 'diverged'
-    if (told && status.serving) throw new Violation('Z31', `peer ${peer.id} goes on to serve a state that differs`)
+    const notified = input.kind === 'message' && input.message.kind === 'diverged'
+    if (notified && status.serving) throw new Violation('Z31', `peer ${peer.id} goes on to serve a state that differs`)
     if (former.diverged && status.diverged && effects.some(each => each.kind === 'reply' || each.kind === 'notify'))
       throw new Violation('Z31', `peer ${peer.id} answers from a state that is known to differ`)
   }

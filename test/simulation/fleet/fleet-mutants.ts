@@ -13,7 +13,7 @@ export interface FleetMutant {
   readonly name: string
   readonly row: string
   readonly seed: number
-  readonly plant: () => () => void
+  readonly apply: () => () => void
 }
 
 function distortSightings(distort: (seen: Map<PeerId, MemberHealth>, look: HealthSample) => void): () => void {
@@ -31,7 +31,7 @@ export const fleetMutants: readonly FleetMutant[] = [
     name: 'a newcomer that finds members founds an ensemble by itself',
     row: 'P1',
     seed: 1,
-    plant: () =>
+    apply: () =>
       replaceMethod(MembershipSearch.prototype, 'run', run => {
         return async function (this: MembershipSearch) {
           const found = await run.call(this)
@@ -46,7 +46,7 @@ export const fleetMutants: readonly FleetMutant[] = [
     name: 'a write without an answer counts as done',
     row: 'P2',
     seed: 1,
-    plant: () =>
+    apply: () =>
       replaceMethod(Client.prototype, 'create', create => {
         return function (this: Client, path: string, value?: Uint8Array, options?: object) {
           const created = create.call(this, path, value, options)
@@ -58,7 +58,7 @@ export const fleetMutants: readonly FleetMutant[] = [
     name: 'autopilot confuses a dead standby with a voter',
     row: 'P3',
     seed: 6,
-    plant: () =>
+    apply: () =>
       distortSightings((seen, { members, learners }) => {
         const dead = members.find(({ id, standby }) => standby && (seen.get(id)!.awayMs ?? 0) > 2000)
         const well = members.find(({ id, standby }) => !standby && learners.some(({ peer }) => peer === id))
@@ -71,7 +71,7 @@ export const fleetMutants: readonly FleetMutant[] = [
     name: 'autopilot does not wait for replaceAfterMs',
     row: 'P4',
     seed: 1,
-    plant: () =>
+    apply: () =>
       distortSightings(seen => {
         for (const [id, { awayMs }] of seen)
           if (awayMs) seen.set(id, { caughtUp: false, forMs: 60_000, awayMs: 60_000 })
@@ -81,18 +81,18 @@ export const fleetMutants: readonly FleetMutant[] = [
     name: 'a member leaves without waiting for its release',
     row: 'P5',
     seed: 1,
-    plant: () => replaceMethod(LocalPeer.prototype, 'leaveGracefully', () => async () => undefined),
+    apply: () => replaceMethod(LocalPeer.prototype, 'leaveGracefully', () => async () => undefined),
   },
   {
     name: 'no standby is ever ready',
     row: 'P6',
     seed: 1,
-    plant: () => replaceGetter(EnsembleHealth.prototype, 'ready', () => () => []),
+    apply: () => replaceGetter(EnsembleHealth.prototype, 'ready', () => () => []),
   },
   {
     name: 'the alarm of the core outlives its peer',
     row: 'R3',
     seed: 1,
-    plant: () => replaceMethod(Alarm.prototype, 'cancel', () => () => undefined),
+    apply: () => replaceMethod(Alarm.prototype, 'cancel', () => () => undefined),
   },
 ]

@@ -17,16 +17,16 @@ export interface FleetResult {
 }
 
 export interface FleetRunOptions {
-  readonly plant?: (() => () => void) | undefined
+  readonly apply?: (() => () => void) | undefined
   readonly trace?: ((line: string) => void) | undefined
 }
 
 const LOOK_MS = 25
 const WAIT_MAX_MS = 60_000
 
-export async function fleetRun(seed: number, { plant, trace }: FleetRunOptions = {}): Promise<FleetResult> {
+export async function fleetRun(seed: number, { apply, trace }: FleetRunOptions = {}): Promise<FleetResult> {
   const fleet = new Fleet(fleetScenarioOf(seed), trace)
-  const undo = [plant?.(), watchForUncaught(fleet.verdict, () => undefined)]
+  const undo = [apply?.(), watchForUncaught(fleet.verdict, () => undefined)]
   try {
     return await new FleetRun(fleet).play()
   } finally {

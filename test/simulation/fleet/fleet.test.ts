@@ -22,10 +22,10 @@ describe('a simulated fleet', function () {
     expect(await fleetRun(2)).to.deep.equal(await fleetRun(2))
   })
 
-  for (const { name, row, seed: first, plant } of fleetMutants) {
+  for (const { name, row, seed: first, apply } of fleetMutants) {
     it(`breaks ${row} if ${name}`, async () => {
       for (let seed = first; seed < first + SEEDS_TRIED; seed++)
-        if ((await fleetRun(seed, { plant })).violation?.row === row) return
+        if ((await fleetRun(seed, { apply })).violation?.row === row) return
       expect.fail(`none of ${SEEDS_TRIED} seeds shows it`)
     })
   }

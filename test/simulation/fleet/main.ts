@@ -24,7 +24,7 @@ for (let seed = first; seed < first + count; seed++) {
   const scenario = fleetScenarioOf(seed)
   const trace = values.trace ? console.log : undefined
   trace?.(JSON.stringify(scenario))
-  const { violation, counts } = await fleetRun(seed, { plant: mutant?.plant, trace })
+  const { violation, counts } = await fleetRun(seed, { apply: mutant?.apply, trace })
   for (const [name, times] of Object.entries({ ...counts, failed: violation ? 1 : 0 }))
     totals.set(name, (totals.get(name) ?? 0) + times)
   if (violation === undefined) continue

@@ -12,7 +12,7 @@ import type { Fleet } from './fleet.js'
 
 const SIZE = { min: 3, max: 9 }
 /** Longer than a run, so no voter leaves while the ensemble still needs its vote. */
-const GOODBYE_MS = 600_000
+const LEAVE_TIMEOUT_MS = 600_000
 
 const isRunning = ({ host, process }: VirtualPeer) => host?.lifecycle.state === 'running' && !process?.paused
 
@@ -74,7 +74,7 @@ export class Operator {
     const { opened, process } = machine
     ensemble.note(`machine ${machine.id} says goodbye`)
     // Without autopilot, dead voters may leave the rest without a quorum. The member then gives up, and starts again.
-    const timeout = this.#fleet.scenario.kind === 'listed' ? 10_000 : GOODBYE_MS
+    const timeout = this.#fleet.scenario.kind === 'listed' ? 10_000 : LEAVE_TIMEOUT_MS
     await opened!.leave({ timeout }).catch(error => {
       ensemble.note(error.message)
       if (machine.process === process) machine.crash(false)

@@ -55,7 +55,7 @@ export interface HostRunResult extends Outcome<HostFaultKind> {
 export interface HostRunOptions {
   readonly trace?: (line: string) => void
   /** Applies a mutant. Returns a function that removes it. */
-  readonly mutant?: { plant(): () => void; readonly scenario?: HostScenarioChange } | undefined
+  readonly mutant?: { apply(): () => void; readonly scenario?: HostScenarioChange } | undefined
   readonly scenario?: HostScenarioChange | undefined
   /** The run is aborted after this many events. */
   readonly eventsMax?: number | undefined
@@ -80,7 +80,7 @@ const QUIET_MS = 1500
 export async function hostRun(seed: number, options: HostRunOptions = {}): Promise<HostRunResult> {
   const change = options.scenario ?? (options.mutant && { ...asBefore, ...options.mutant.scenario })
   const scenario = hostScenarioOf(seed, change)
-  const undo = options.mutant?.plant()
+  const undo = options.mutant?.apply()
   const run = new HostRun(seed, scenario, options)
   try {
     return await run.play()

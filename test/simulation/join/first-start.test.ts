@@ -17,9 +17,9 @@ describe('the first start without a list, simulated', function () {
     expect(await simulateFirstStart(2)).to.equal(await simulateFirstStart(2))
   })
 
-  for (const { name, rows, seed: first, plant } of bootstrapMutants) {
+  for (const { name, rows, seed: first, apply } of bootstrapMutants) {
     it(`kills the mutant: ${name}`, async () => {
-      const remove = plant()
+      const remove = apply()
       try {
         for (let seed = first; seed < first + SEARCHED; seed++) {
           const outcome = await simulateFirstStart(seed, 'islands').catch((error: Error) => error.message)

@@ -19,19 +19,19 @@ export const bootstrapMutants: readonly (Mutant & { readonly seed: number })[] =
     name: 'an address that does not answer is taken for empty',
     rows: ['J1'],
     seed: 2,
-    plant: () => changeViews(() => ({ silent: [] })),
+    apply: () => changeViews(() => ({ silent: [] })),
   },
   {
     name: 'only peers with bootstrap vote on the founders',
     rows: ['J1'],
     seed: 3,
-    plant: () => changeViews(({ joiningPeers }) => ({ joiningPeers: joiningPeers.filter(({ expect }) => expect) })),
+    apply: () => changeViews(({ joiningPeers }) => ({ joiningPeers: joiningPeers.filter(({ expect }) => expect) })),
   },
   {
     name: 'a proposer ignores the plan that was accepted before',
     rows: ['J1'],
     seed: 3,
-    plant: () =>
+    apply: () =>
       replaceMethod(BootstrapBallot.prototype, 'decide', decide => {
         return async function (this: BootstrapBallot, wanted, signal) {
           return (await decide.call(this, wanted, signal)) && wanted
@@ -42,7 +42,7 @@ export const bootstrapMutants: readonly (Mutant & { readonly seed: number })[] =
     name: 'pledges do not reach the disk',
     rows: ['J1'],
     seed: 3,
-    plant: () =>
+    apply: () =>
       replaceMethod(VirtualStorage.prototype, 'saveNote', save => {
         return function (this: VirtualStorage, name, text) {
           return save.call(this, name, JSON.stringify({ ...JSON.parse(text), pledges: {} }))
@@ -56,7 +56,7 @@ export const scriptedBugs: readonly Mutant[] = [
   {
     name: 'an ensemble without a quorum is taken for none',
     rows: ['J1'],
-    plant: () =>
+    apply: () =>
       changeViews(({ members }) =>
         members.length === 0 || members.some(({ serving, founders }) => serving || founders)
           ? {}
@@ -66,7 +66,7 @@ export const scriptedBugs: readonly Mutant[] = [
   {
     name: 'a newcomer does not note that it has met a member',
     rows: ['J1'],
-    plant: () =>
+    apply: () =>
       replaceMethod(JoinState.prototype, 'learn', learn => {
         return async function (this: JoinState, fact) {
           if (!fact.witness) await learn.call(this, fact)

@@ -90,9 +90,9 @@ describe('the first start without a list', function () {
 
   it('J1: never bootstraps after it has met a member without a quorum, even if restarted', meetsMemberWithoutQuorum)
 
-  for (const { name, plant } of scriptedBugs) {
+  for (const { name, apply } of scriptedBugs) {
     it(`kills the mutant: ${name}`, async () => {
-      const remove = plant()
+      const remove = apply()
       expect(await meetsMemberWithoutQuorum().catch(String).finally(remove)).to.match(/^AssertionError/)
     })
   }
@@ -101,7 +101,7 @@ describe('the first start without a list', function () {
     it(`continues if initial voters without a disk restart before the first election: ${lost}`, async () => {
       const machines = new Machines(3, () => ({ ...BOOTSTRAPPING, dataDir: ':memory:' }))
       machines.start(1, 2, 3)
-      await machines.until('the first seat', () => machines.bootstraps.size > 0)
+      await machines.until('the first membership', () => machines.bootstraps.size > 0)
       machines.crash(...lost)
       await machines.join(1, 2, 3)
       expect([machines.bootstraps.size, listOf(machines).length]).to.deep.equal([1, 3])
@@ -112,7 +112,7 @@ describe('the first start without a list', function () {
     let seeds = at(1, 2, 3)
     const machines = new Machines(3, () => ({ ...BOOTSTRAPPING, join: () => seeds }))
     machines.start(1, 2, 3)
-    await machines.until('the first seat', () => machines.bootstraps.size > 0)
+    await machines.until('the first membership', () => machines.bootstraps.size > 0)
     machines.crash(1, 2, 3)
     for (const number of [1, 2, 3]) machines.machine(number).addressNumber = (number + 10) as PeerId
     seeds = at(11, 12, 13)

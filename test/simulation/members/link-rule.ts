@@ -16,7 +16,7 @@ export class LinkRule implements WorldObserver {
   /** Peers that know of a committed list. */
   readonly knowing = new Set<PeerId>()
   /** Peers whose cores were notified of it since their start. */
-  readonly #told = new Set<PeerId>()
+  readonly #notified = new Set<PeerId>()
 
   constructor(world: World) {
     world.observe(this)
@@ -24,7 +24,7 @@ export class LinkRule implements WorldObserver {
   }
 
   started({ id, options }: SimulatedPeer): void {
-    this.#told.delete(id)
+    this.#notified.delete(id)
     if (!sameZxid(options.config.version, ZERO)) this.#knows(id)
   }
 
@@ -38,7 +38,7 @@ export class LinkRule implements WorldObserver {
 
   #knows(id: PeerId): void {
     this.knowing.add(id)
-    this.#told.add(id)
+    this.#notified.add(id)
   }
 
   /** Peers with equal lists exchange nothing, which is the least that the core may expect. */
@@ -46,7 +46,7 @@ export class LinkRule implements WorldObserver {
     if (describeList(a.options.config) === describeList(b.options.config)) return true
     if (!this.knowing.has(a.id) && !this.knowing.has(b.id)) return false
     for (const peer of [a, b]) {
-      if (this.#told.has(peer.id)) continue
+      if (this.#notified.has(peer.id)) continue
       this.#knows(peer.id)
       peer.receive({ kind: 'listCommitted' })
     }

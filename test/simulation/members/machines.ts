@@ -101,8 +101,8 @@ export class Machines implements WorldObserver {
     const own = isNamed ? [] : [memberOf(peer.id, random.pick(['observer', 'participant']))]
     const members = [...chosen.members, ...own].sort((a, b) => a.id - b.id)
     const written = { version: ZERO, members }
-    const isTold = committed.length > 0 && (this.#wouldFound(written) || random.chance(0.3))
-    return isTold ? { version: present.version, members } : written
+    const isUpdated = committed.length > 0 && (this.#wouldFound(written) || random.chance(0.3))
+    return isUpdated ? { version: present.version, members } : written
   }
 
   /** If all voters of a list are empty at once, they are indistinguishable from the voters of a new ensemble. */

@@ -17,7 +17,7 @@ export const accessMutants: readonly Mutant[] = [
     name: 'a write is judged by the ACL that is applied, not by the one proposed before it',
     rows: ['C1'],
     scenario: acls,
-    plant: () =>
+    apply: () =>
       replaceMethod(TreeOverlay.prototype, 'aclSet', aclSet => {
         return function (this: TreeOverlay, path, _acl, aversion, zxid) {
           aclSet.call(this, path, this.state(path)!.acl, aversion, zxid)
@@ -29,7 +29,7 @@ export const accessMutants: readonly Mutant[] = [
     about: 'CVE-2024-23944',
     rows: ['W7'],
     scenario: acls,
-    plant: () =>
+    apply: () =>
       replaceMethod(WatchRegistry.prototype, 'fire', fire => {
         return function (this: WatchRegistry, changes, zxid) {
           fire.call(this, changes, zxid)
@@ -40,7 +40,7 @@ export const accessMutants: readonly Mutant[] = [
     name: 'what was missed is told to those who may not read',
     rows: ['W4'],
     scenario: acls,
-    plant: () =>
+    apply: () =>
       replaceMethod(ClientWatches.prototype, 'restore', restore => {
         return function (this: ClientWatches, request, look) {
           restore.call(this, request, look, () => true)
@@ -51,7 +51,7 @@ export const accessMutants: readonly Mutant[] = [
     name: 'a learner sends a write with the identities of whoever wrote before',
     rows: ['C1'],
     scenario: acls,
-    plant: () =>
+    apply: () =>
       replaceMethod(ForwardStage.prototype, 'submit', submit => {
         let last: Identities = []
         return function (this: ForwardStage, request) {
@@ -65,7 +65,7 @@ export const accessMutants: readonly Mutant[] = [
     about: 'etcd CVE-2026-33343: nested transactions skipped permission checks',
     rows: ['C1'],
     scenario: acls,
-    plant: () =>
+    apply: () =>
       replaceMethod(
         multi,
         'prepare',
@@ -77,7 +77,7 @@ export const accessMutants: readonly Mutant[] = [
     name: 'who proves to be more has been it all the time',
     rows: ['C1', 'C5'],
     scenario: acls,
-    plant: () =>
+    apply: () =>
       replaceMethod(AttachedClient.prototype, 'authenticate', authenticate => {
         return function (this: AttachedClient, more) {
           authenticate.call(this, more)
@@ -89,7 +89,7 @@ export const accessMutants: readonly Mutant[] = [
     name: 'identities outlive the attachment that proved them',
     rows: ['C1', 'C5', 'W7', 'W3'],
     scenario: acls,
-    plant: () => {
+    apply: () => {
       const known = new Map<SessionId, Identities>()
       const undoProve = replaceMethod(AttachedClient.prototype, 'authenticate', authenticate => {
         return function (this: AttachedClient, more) {
@@ -113,7 +113,7 @@ export const accessMutants: readonly Mutant[] = [
     name: 'an address is compared without its mask',
     rows: ['C1', 'C5', 'W1', 'W4'],
     scenario: acls,
-    plant: () =>
+    apply: () =>
       replaceMethod(Access.prototype, 'permits', permits => {
         return function (this: Access, acl, identities, wanted) {
           return permits.call(
@@ -130,6 +130,6 @@ export const accessMutants: readonly Mutant[] = [
     about: 'CVE-2019-0201',
     rows: ['C5'],
     scenario: acls,
-    plant: () => replaceMethod(Access.prototype, 'masked', () => acl => acl),
+    apply: () => replaceMethod(Access.prototype, 'masked', () => acl => acl),
   },
 ]

@@ -56,13 +56,13 @@ export const diskMutants: readonly Mutant[] = [
     name: 'the checksum of an entry is not verified',
     rows: ['D1'],
     scenario: only('rotLog'),
-    plant: noChecksums,
+    apply: noChecksums,
   },
   {
     name: 'the durable mark is written before what it tells of',
     rows: ['D1'],
     scenario: crashes,
-    plant: () =>
+    apply: () =>
       replaceMethod(SimulatedDisk.prototype, 'submit', submit => {
         return function (this: SimulatedDisk, operation) {
           if (operation.kind === 'append') this.store.content.mark.write({ zxid: operation.proposals.at(-1)!.zxid })
@@ -74,7 +74,7 @@ export const diskMutants: readonly Mutant[] = [
     name: 'a peer goes on after a write that failed',
     rows: ['D2'],
     scenario: only('syncFails', 'writeFails'),
-    plant: () =>
+    apply: () =>
       replaceMethod(PeerCore.prototype, 'step', step => {
         return function (this: PeerCore, input, now) {
           return input.kind === 'storageFailed' ? [] : step.call(this, input, now)
@@ -85,13 +85,13 @@ export const diskMutants: readonly Mutant[] = [
     name: 'nobody looks at the durable mark',
     rows: ['D3'],
     scenario: only('rotLog'),
-    plant: () => replaceGetter(LogValidator.prototype, 'damage', () => () => undefined),
+    apply: () => replaceGetter(LogValidator.prototype, 'damage', () => () => undefined),
   },
   {
     name: 'recovery passes a gap in the log',
     rows: ['D3'],
     scenario: only('rotLog', 'lostWrite'),
-    plant: () =>
+    apply: () =>
       all(
         replaceGetter(LogValidator.prototype, 'damage', () => () => undefined),
         replaceMethod(LogValidator.prototype, 'take', take => {
@@ -108,7 +108,7 @@ export const diskMutants: readonly Mutant[] = [
     name: 'a write that failed is said to have no effect',
     rows: ['D4'],
     scenario: only('syncFails', 'writeFails'),
-    plant: () => {
+    apply: () => {
       const asked = new WeakMap<PeerCore, { client: Effect & { kind: 'fail' } }[]>()
       return changeEffects((effects, input, core) => {
         const waiting = asked.get(core) ?? []
@@ -127,13 +127,13 @@ export const diskMutants: readonly Mutant[] = [
     name: 'what is durable is dropped with the write behind it that failed',
     rows: ['D4'],
     scenario: { ...only('writeFails'), faults: ['slowDisk'] },
-    plant: dropOneMore,
+    apply: dropOneMore,
   },
   {
     name: 'the mark has a promised epoch before the log has it',
     rows: ['D5'],
     scenario: crashes,
-    plant: () =>
+    apply: () =>
       replaceMethod(SimulatedStore.prototype, 'epochSteps', epochSteps => {
         return function (this: SimulatedStore, epochs, endsRepair) {
           const [log, mark, ...rest] = epochSteps.call(this, epochs, endsRepair)
@@ -145,7 +145,7 @@ export const diskMutants: readonly Mutant[] = [
     name: 'history is let go of ahead of the checkpoint',
     rows: ['D6'],
     scenario: crashes,
-    plant: () =>
+    apply: () =>
       replaceMethod(DiskContent.prototype, 'purge', () => {
         return function (this: DiskContent) {
           this.base = this.last
@@ -157,7 +157,7 @@ export const diskMutants: readonly Mutant[] = [
     name: 'a checkpoint counts before all of it is there',
     rows: ['D6'],
     scenario: crashes,
-    plant: () =>
+    apply: () =>
       replaceMethod(DiskContent.prototype, 'writeCheckpoint', writeCheckpoint => {
         return function (this: DiskContent, changes) {
           writeCheckpoint.call(this, { ...changes, nodes: new Map([...changes.nodes].slice(1)) })
@@ -168,13 +168,13 @@ export const diskMutants: readonly Mutant[] = [
     name: 'what is durable is dropped with the write for which there was no room',
     rows: ['D7'],
     scenario: { ...only('fullDisk'), faults: ['slowDisk'] },
-    plant: dropOneMore,
+    apply: dropOneMore,
   },
   {
     name: 'a missing log is taken for a new one',
     rows: ['D8'],
     scenario: only('lostName'),
-    plant: () =>
+    apply: () =>
       replaceMethod(SimulatedStore.prototype, 'open', open => {
         return function (this: SimulatedStore) {
           const { content, flaws } = this
@@ -191,7 +191,7 @@ export const diskMutants: readonly Mutant[] = [
     name: 'neither the values of the tree nor its digest are verified at a start',
     rows: ['D9'],
     scenario: only('rotTree'),
-    plant: () =>
+    apply: () =>
       all(
         noChecksums(),
         replaceMethod(SimulatedStore.prototype, 'open', open => {
@@ -212,7 +212,7 @@ export const diskMutants: readonly Mutant[] = [
       faultEveryMs: 100,
       diskFaultEveryMs: 60,
     },
-    plant: () =>
+    apply: () =>
       all(
         noChecksums(),
         replaceMethod(SimulatedStore.prototype, 'image', () => {
@@ -225,7 +225,7 @@ export const diskMutants: readonly Mutant[] = [
   {
     name: 'a disk cuts off more than it is asked to',
     rows: ['Z20'],
-    plant: () =>
+    apply: () =>
       replaceMethod(DiskContent.prototype, 'truncate', truncate => {
         return function (this: DiskContent, after) {
           const dropped = truncate.call(this, after)
@@ -237,7 +237,7 @@ export const diskMutants: readonly Mutant[] = [
   {
     name: 'a follower takes a proposal for committed',
     rows: ['Z21'],
-    plant: () =>
+    apply: () =>
       replaceMethod(Learner.prototype, 'onMessage', onMessage => {
         return function (this: Learner, message, now) {
           onMessage.call(this, message, now)
@@ -249,7 +249,7 @@ export const diskMutants: readonly Mutant[] = [
   {
     name: 'a checkpoint does not wait for the log',
     rows: ['Z30'],
-    plant: () =>
+    apply: () =>
       replaceMethod(Checkpoints.prototype, 'take', take => {
         return function (this: Checkpoints) {
           const undo = countAllAsDurable()
@@ -262,7 +262,7 @@ export const diskMutants: readonly Mutant[] = [
     name: 'a checkpoint says that it is of the txn before',
     rows: ['Z27'],
     scenario: crashes,
-    plant: () =>
+    apply: () =>
       replaceMethod(Replica.prototype, 'captureChanges', captureChanges => {
         return function (this: Replica) {
           const changes = captureChanges.call(this)
@@ -275,7 +275,7 @@ export const diskMutants: readonly Mutant[] = [
     name: 'a snapshot is switched to, and the log stays as it was',
     rows: ['Z30'],
     scenario: { ...crashes, world: { voters: 3, checkpointEntries: 4, entriesKept: 0 } },
-    plant: () =>
+    apply: () =>
       replaceMethod(DiskContent.prototype, 'install', install => {
         return function (this: DiskContent, image) {
           const { base, entries } = this

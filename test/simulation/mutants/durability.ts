@@ -25,7 +25,7 @@ export const durabilityMutants: readonly Mutant[] = [
   {
     name: 'a proposal counts as durable when it is handed to the disk',
     rows: ['Z17', 'Z21', 'Z22', 'Z15'],
-    plant: () =>
+    apply: () =>
       replaceMethod(ZabLog.prototype, 'append', append => {
         return function (this: ZabLog, proposal) {
           append.call(this, proposal)
@@ -36,7 +36,7 @@ export const durabilityMutants: readonly Mutant[] = [
   {
     name: 'what is durable here counts as committed',
     rows: ['Z15', 'Z21', 'Z8', 'Z23'],
-    plant: () =>
+    apply: () =>
       replaceMethod(ZabLog.prototype, 'logged', logged => {
         return function (this: ZabLog, zxid) {
           logged.call(this, zxid)
@@ -47,12 +47,12 @@ export const durabilityMutants: readonly Mutant[] = [
   {
     name: 'the end of the log passes for durable',
     rows: ['Z15', 'Z17', 'Z22', 'Z21'],
-    plant: countAllAsDurable,
+    apply: countAllAsDurable,
   },
   {
     name: 'the promise of an epoch is not saved',
     rows: ['Z4'],
-    plant: () =>
+    apply: () =>
       replaceMethod(Outbox.prototype, 'saveEpochs', saveEpochs => {
         return function (this: Outbox, epochs) {
           return saveEpochs.call(
@@ -65,7 +65,7 @@ export const durabilityMutants: readonly Mutant[] = [
   {
     name: 'NEWLEADER is acknowledged before history and epoch are durable',
     rows: ['Z18'],
-    plant: () => {
+    apply: () => {
       const links = new WeakMap<PeerCore, LinkId>()
       return changeEffects((effects, input, core) => {
         if (input.kind === 'message' && input.message.kind === 'newLeader') links.set(core, input.link)
@@ -82,12 +82,12 @@ export const durabilityMutants: readonly Mutant[] = [
   {
     name: 'a peer votes while its log is still being written',
     rows: ['Z22', 'E6'],
-    plant: () => replaceGetter(Outbox.prototype, 'drained', () => () => true),
+    apply: () => replaceGetter(Outbox.prototype, 'drained', () => () => true),
   },
   {
     name: 'a new leader goes on with the counter of the epoch before',
     rows: ['Z5'],
-    plant: () =>
+    apply: () =>
       replaceMethod(LeaderBroadcast.prototype, 'nextZxid', nextZxid => {
         return function (this: LeaderBroadcast) {
           const next = nextZxid.call(this)
@@ -99,7 +99,7 @@ export const durabilityMutants: readonly Mutant[] = [
     name: 'a damaged member votes',
     rows: ['E7', 'Z13', 'Z20', 'Z21'],
     scenario: rotting,
-    plant: () =>
+    apply: () =>
       replaceMethod(SimulatedStore.prototype, 'open', open => {
         return function (this: SimulatedStore) {
           return { ...open.call(this), damage: undefined }
@@ -110,7 +110,7 @@ export const durabilityMutants: readonly Mutant[] = [
     name: 'a damaged member counts as whole when it has promised an epoch',
     rows: ['D3'],
     scenario: rotting,
-    plant: () =>
+    apply: () =>
       replaceMethod(Outbox.prototype, 'saveEpochs', saveEpochs => {
         return function (this: Outbox, epochs) {
           return saveEpochs.call(this, epochs, true)

@@ -12,7 +12,7 @@ export const electionMutants: readonly Mutant[] = [
     name: 'a candidate says nothing of its log',
     about: 'ZOOKEEPER-335, 1081: elections compare what is not on the disk',
     rows: ['E6'],
-    plant: () =>
+    apply: () =>
       replaceMethod(FastLeaderElection.prototype, 'notification', notification => {
         return function (this: FastLeaderElection) {
           return { ...notification.call(this), zxid: ZERO, epoch: 0 }
@@ -23,7 +23,7 @@ export const electionMutants: readonly Mutant[] = [
     name: 'a vote of an older round counts in this one',
     about: 'ZOOKEEPER-1732, 3109: ballots of different rounds are mixed',
     rows: ['E3', 'E4'],
-    plant: () =>
+    apply: () =>
       replaceMethod(FastLeaderElection.prototype, 'onNotification', onNotification => {
         return function (this: FastLeaderElection, from, heard, now) {
           return onNotification.call(this, from, { ...heard, round: Math.max(heard.round, this.round) }, now)
@@ -34,7 +34,7 @@ export const electionMutants: readonly Mutant[] = [
     name: 'the epoch that becomes current is not saved',
     about: 'ZOOKEEPER-335, 1082: the start of an epoch is not recorded durably',
     rows: ['Z2', 'Z3', 'Z13', 'Z18', 'Z20'],
-    plant: () =>
+    apply: () =>
       replaceMethod(Outbox.prototype, 'saveEpochs', saveEpochs => {
         return function (this: Outbox, epochs, endsRepair) {
           return saveEpochs.call(this, { ...epochs, current: Math.max(0, epochs.current - 1) }, endsRepair)
@@ -53,7 +53,7 @@ export const electionMutants: readonly Mutant[] = [
       diskFaultEveryMs: undefined,
       durationMs: 6000,
     },
-    plant: () =>
+    apply: () =>
       replaceMethod(LeaderDiscovery.prototype, 'onLearnerInfo', onLearnerInfo => {
         return function (this: LeaderDiscovery, learner) {
           ;(learner as { acceptedEpoch: number }).acceptedEpoch = 0
@@ -65,7 +65,7 @@ export const electionMutants: readonly Mutant[] = [
     name: 'a promise that was made to another leader counts once more',
     about: 'two leaders of one epoch, each with a quorum of promises',
     rows: ['Z4'],
-    plant: () =>
+    apply: () =>
       changeEffects(effects =>
         effects.map(effect =>
           effect.kind === 'send' && effect.message.kind === 'ackEpoch'
@@ -78,13 +78,13 @@ export const electionMutants: readonly Mutant[] = [
     name: 'a leader does not notice that its quorum has left',
     about: 'etcd-20418: it believes that it leads',
     rows: ['Z24', 'C8', 'C14'],
-    plant: () => replaceMethod(Liveness.prototype, 'silentMs', () => () => 0),
+    apply: () => replaceMethod(Liveness.prototype, 'silentMs', () => () => 0),
   },
   {
     name: 'the largest id leads, whatever its log has',
     about: 'Zab paper, phase 1: the leader knows everything that is committed',
     rows: ['Z13', 'Z20', 'Z12', 'Z24'],
-    plant: () => {
+    apply: () => {
       const undoElection = replaceMethod(FastLeaderElection.prototype, 'onNotification', onNotification => {
         return function (this: FastLeaderElection, from, heard, now) {
           // Every candidate seems to have this peer's history, so only the id decides.
@@ -111,13 +111,13 @@ export const electionMutants: readonly Mutant[] = [
     name: 'a leader serves as soon as it is elected',
     about: 'ZOOKEEPER-790: leadership that is not confirmed',
     rows: ['Z2', 'Z15', 'Z21'],
-    plant: () => replaceGetter(LeaderSynchronization.prototype, 'quorumSynced', () => () => true),
+    apply: () => replaceGetter(LeaderSynchronization.prototype, 'quorumSynced', () => () => true),
   },
   {
     name: 'an epoch is written without its promise',
     about: 'ZOOKEEPER-2307: the current epoch ends up above the accepted one',
     rows: ['Z3'],
-    plant: () =>
+    apply: () =>
       replaceMethod(Outbox.prototype, 'saveEpochs', saveEpochs => {
         return function (this: Outbox, epochs, endsRepair) {
           const adopted = epochs.current === epochs.accepted
@@ -128,7 +128,7 @@ export const electionMutants: readonly Mutant[] = [
   {
     name: 'the round of an election goes back now and then',
     rows: ['E2'],
-    plant: () => {
+    apply: () => {
       let said = 0
       return replaceMethod(FastLeaderElection.prototype, 'notification', notification => {
         return function (this: FastLeaderElection) {

@@ -73,7 +73,7 @@ export const freshDiskMutants: readonly Mutant[] = [
     name: 'a voter with a wiped disk counts like any other',
     rows: ['Z29', 'Z12', 'Z13', 'Z8', 'Z20'],
     scenario: wipes,
-    plant: () => {
+    apply: () => {
       const undoPromises = countPromises()
       const undoNotify = replaceMethod(FastLeaderElection.prototype, 'onNotification', onNotification => {
         return function (this: FastLeaderElection, from, { fresh: _, ...heard }, now) {
@@ -90,7 +90,7 @@ export const freshDiskMutants: readonly Mutant[] = [
     name: 'the promise of a wiped disk makes a quorum',
     rows: ['Z29'],
     scenario: wipes,
-    plant: countPromises,
+    apply: countPromises,
   },
   {
     name: 'a promise outlives the link that it came by, and the disk that it was on',
@@ -104,7 +104,7 @@ export const freshDiskMutants: readonly Mutant[] = [
       clients: 2,
       durationMs: 9000,
     },
-    plant: () => {
+    apply: () => {
       const undo = [forgetNothing(), askNobody()]
       return () => {
         for (const each of undo) each()
@@ -115,7 +115,7 @@ export const freshDiskMutants: readonly Mutant[] = [
     name: 'a voter with a wiped disk is made whole by a leader that is not established',
     rows: ['Z29'],
     scenario: wipes,
-    plant: () =>
+    apply: () =>
       replaceMethod(LeaderDiscovery.prototype, 'onAckEpoch', onAckEpoch => {
         return function (this: LeaderDiscovery, learner, message, now) {
           const answer = onAckEpoch.call(this, learner, message, now)
@@ -128,13 +128,13 @@ export const freshDiskMutants: readonly Mutant[] = [
     name: 'a wiped disk gets the mark of the first start',
     rows: ['Z29', 'Z12', 'Z13', 'Z8', 'Z20', 'Z21'],
     scenario: wipes,
-    plant: foundAnyTime,
+    apply: foundAnyTime,
   },
   {
     name: 'a leader counts no voter without a history, not even one that was at the first start',
     rows: ['L1'],
     liveness: true,
     scenario: firstSecond,
-    plant: forgetInitialVoters,
+    apply: forgetInitialVoters,
   },
 ]

@@ -9,7 +9,7 @@ export const historyMutants: readonly Mutant[] = [
   {
     name: 'a log is cut one entry too early',
     rows: ['Z14', 'Z19', 'Z20'],
-    plant: () =>
+    apply: () =>
       replaceMethod(Outbox.prototype, 'truncate', truncate => {
         return function (this: Outbox, after) {
           return truncate.call(this, after.counter > 1 ? { ...after, counter: after.counter - 1 } : after)
@@ -19,12 +19,12 @@ export const historyMutants: readonly Mutant[] = [
   {
     name: 'a log is cut in memory only',
     rows: ['Z14', 'Z19', 'E6'],
-    plant: () => changeEffects(effects => effects.filter(each => each.kind !== 'truncate')),
+    apply: () => changeEffects(effects => effects.filter(each => each.kind !== 'truncate')),
   },
   {
     name: 'a DIFF leaves out its first entry',
     rows: ['Z14', 'Z25'],
-    plant: () =>
+    apply: () =>
       replaceMethod(ZabLog.prototype, 'after', after => {
         return function (this: ZabLog, zxid) {
           const behind = after.call(this, zxid)
@@ -35,7 +35,7 @@ export const historyMutants: readonly Mutant[] = [
   {
     name: 'a learner changes a proposal that others hold too',
     rows: ['R1'],
-    plant: () =>
+    apply: () =>
       replaceMethod(ZabLog.prototype, 'append', append => {
         return function (this: ZabLog, proposal) {
           append.call(this, proposal)
@@ -46,7 +46,7 @@ export const historyMutants: readonly Mutant[] = [
   {
     name: 'one voter counts as two in an election',
     rows: ['E4'],
-    plant: () =>
+    apply: () =>
       replaceMethod(BallotBox.prototype, 'agreeing', agreeing => {
         return function (this: BallotBox, test) {
           const peers = agreeing.call(this, test)

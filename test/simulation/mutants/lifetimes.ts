@@ -12,7 +12,7 @@ export const lifetimeMutants: readonly Mutant[] = [
     about: 'ZooKeeper: the checks of deleteContainer, repeated in the pipeline',
     rows: ['C13', 'R1', 'C10'],
     scenario: { ...lifetimes, pipelining: 8 },
-    plant: () =>
+    apply: () =>
       replaceMethod(reap as { prepare: typeof reap.prepare }, 'prepare', () => ({ path, mzxid }, { overlay, zxid }) => {
         if (overlay.state(path) === undefined) return { kind: 'error', code: 'NO_NODE' }
         overlay.deleted(path, zxid)
@@ -23,7 +23,7 @@ export const lifetimeMutants: readonly Mutant[] = [
     name: 'a TTL is judged by the wall clock',
     rows: ['C10'],
     scenario: lifetimes,
-    plant: () => {
+    apply: () => {
       let wall = 0
       const undo = [
         replaceMethod(PeerCore.prototype, 'step', step => {
@@ -49,7 +49,7 @@ export const lifetimeMutants: readonly Mutant[] = [
     name: 'setting a TTL znode does not renew it',
     rows: ['C10'],
     scenario: lifetimes,
-    plant: () => {
+    apply: () => {
       const since = new Map<string, number>()
       return replaceMethod(LifetimeAges.prototype, 'ageOf', () => (path, { czxid }, now) => {
         const key = `${path} ${czxid.epoch} ${czxid.counter}`
@@ -64,7 +64,7 @@ export const lifetimeMutants: readonly Mutant[] = [
     rows: ['L2'],
     liveness: true,
     scenario: lifetimes,
-    plant: () => {
+    apply: () => {
       const looked = new WeakSet<Reaper>()
       return replaceMethod(Reaper.prototype, 'due', due => {
         return function (this: Reaper, now) {

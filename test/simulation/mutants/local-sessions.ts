@@ -32,20 +32,20 @@ export const localSessionMutants: readonly Mutant[] = [
     name: 'a local session owns an ephemeral',
     rows: ['S10', 'S4'],
     scenario: neverUpgraded,
-    plant: () => replaceMethod(create, 'prepare', prepare => (request, context) => prepare(request, trusting(context))),
+    apply: () => replaceMethod(create, 'prepare', prepare => (request, context) => prepare(request, trusting(context))),
   },
   {
     name: 'a local session owns an ephemeral that it made in a multi',
     rows: ['S10', 'S4'],
     scenario: neverUpgraded,
-    plant: () => replaceMethod(multi, 'prepare', prepare => (request, context) => prepare(request, trusting(context))),
+    apply: () => replaceMethod(multi, 'prepare', prepare => (request, context) => prepare(request, trusting(context))),
   },
   {
     name: 'a session is upgraded behind its first ephemeral',
     about: 'ZOOKEEPER-1863 and similar: requests of one session are reordered',
     rows: ['S10'],
     scenario: localSessions,
-    plant: () =>
+    apply: () =>
       replaceMethod(ForwardStage.prototype, 'submit', submit => {
         const held = new WeakMap<ForwardStage, ForwardedRequest>()
         return function (this: ForwardStage, request) {
@@ -64,13 +64,13 @@ export const localSessionMutants: readonly Mutant[] = [
     name: 'an upgraded session stays a local one, too',
     rows: ['S2', 'C16'],
     scenario: localSessions,
-    plant: () => replaceMethod(LocalSessions.prototype, 'end', () => () => {}),
+    apply: () => replaceMethod(LocalSessions.prototype, 'end', () => () => {}),
   },
   {
     name: 'a peer without a leader says that it took an update',
     rows: ['C15'],
     scenario: localSessions,
-    plant: () =>
+    apply: () =>
       changeEffects(effects =>
         effects.map(effect =>
           effect.kind === 'reply' && effect.response.kind === 'error' && effect.response.code === 'NOT_READ_ONLY'
@@ -83,12 +83,12 @@ export const localSessionMutants: readonly Mutant[] = [
     name: 'a damaged peer without a leader gives what it has to read',
     rows: ['D3'],
     scenario: { ...rotting, localSessions: 'upgraded', clients: 6, faults: ['crash', 'isolateLeader', 'crashAll'] },
-    plant: alwaysSound,
+    apply: alwaysSound,
   },
   {
     name: 'a peer whose state is false gives it to read',
     rows: ['Z31', 'C5', 'C3'],
     scenario: { ...falseStates, ...localSessions, faults: ['falseState', 'isolateLeader', 'crashAll'] },
-    plant: alwaysSound,
+    apply: alwaysSound,
   },
 ]

@@ -91,17 +91,17 @@ const all: readonly Mutant[] = [
   {
     name: 'two changes of members overlap',
     rows: ['Z28'],
-    plant: () => believe({ isChanging: false }),
+    apply: () => believe({ isChanging: false }),
   },
   {
     name: 'a list is proposed although its voters are not there',
     rows: ['Z28'],
-    plant: () => believe({ hasQuorumOf: () => true }),
+    apply: () => believe({ hasQuorumOf: () => true }),
   },
   {
     name: 'the version of a change of members is ignored',
     rows: ['Z28'],
-    plant: () =>
+    apply: () =>
       replaceMethod(reconfig, 'prepare', prepare => (request, context) => {
         const { version: _, ...change } = request.change!
         return prepare({ ...request, change }, context)
@@ -110,7 +110,7 @@ const all: readonly Mutant[] = [
   {
     name: 'the voters change in one step, so the new quorum need not meet the old',
     rows: ['Z28'],
-    plant: () =>
+    apply: () =>
       replaceMethod(reconfig, 'prepare', prepare => (request, context) => {
         const txn = prepare(request, context)
         if (txn.kind !== 'reconfig') return txn
@@ -121,17 +121,17 @@ const all: readonly Mutant[] = [
   {
     name: 'a joint list is committed by the new voters alone',
     rows: ['Z15', 'Z21', 'Z28'],
-    plant: () => countOnly(list => list.members),
+    apply: () => countOnly(list => list.members),
   },
   {
     name: 'a joint list is committed by the old voters alone',
     rows: ['Z15', 'Z21', 'Z28'],
-    plant: () => countOnly(list => list.former!),
+    apply: () => countOnly(list => list.former!),
   },
   {
     name: 'a removed leader counts itself',
     rows: ['Z15', 'Z21'],
-    plant: () =>
+    apply: () =>
       whenRemoved((right, { self, log }) => ({
         voters: right.voters,
         isQuorum(ids) {
@@ -144,7 +144,7 @@ const all: readonly Mutant[] = [
   {
     name: 'a removed leader goes on to commit writes',
     rows: ['Z28'],
-    plant: () =>
+    apply: () =>
       whenRemoved((right, { self }) => ({
         voters: new Set([...right.voters, self]),
         isQuorum: ids => right.isQuorum(ids),
@@ -153,12 +153,12 @@ const all: readonly Mutant[] = [
   {
     name: 'an election goes by the applied list',
     rows: ['E4', 'Z2', 'Z4'],
-    plant: electByApplied,
+    apply: electByApplied,
   },
   {
     name: 'a list that is cut off the log stays in force',
     rows: ['Z28'],
-    plant: () =>
+    apply: () =>
       replaceMethod(ZabLog.prototype, 'truncate', truncate => {
         return function (this: ZabLog, after) {
           const before = [...this.lists]
@@ -170,7 +170,7 @@ const all: readonly Mutant[] = [
   {
     name: 'a wiped peer without a vote is taken in without a proof of leadership',
     rows: ['Z29'],
-    plant: () =>
+    apply: () =>
       replaceMethod(Leader.prototype, 'start', start => {
         return function (this: Leader) {
           const { isUnsynced } = this
@@ -183,7 +183,7 @@ const all: readonly Mutant[] = [
     name: 'a voter does not stand for election once it has logged its removal',
     rows: ['L1'],
     liveness: true,
-    plant: () =>
+    apply: () =>
       replaceMethod(MemberLists.prototype, 'mayLead', mayLead => {
         return function (this: MemberLists, peer) {
           return this.quorum.voters.has(peer) && mayLead.call(this, peer)
@@ -194,7 +194,7 @@ const all: readonly Mutant[] = [
     name: 'a new leader does not end the change of its predecessor',
     rows: ['L2', 'Z28'],
     liveness: true,
-    plant: endOwnChangesOnly,
+    apply: endOwnChangesOnly,
   },
   {
     name: 'empty peers found a second ensemble by an old list',
@@ -204,7 +204,7 @@ const all: readonly Mutant[] = [
       world: { ...changingMembers.world, voters: 1 },
       members: { ...changingMembers.members, changes: ['disjoint', 'add'], switchedOff: 0.8 },
     },
-    plant: () =>
+    apply: () =>
       replaceGetter(MemberLists.prototype, 'isFixed', () => {
         return function (this: MemberLists) {
           return this.logged === undefined

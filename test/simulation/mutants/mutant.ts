@@ -15,7 +15,7 @@ export interface Mutant {
   /** For a bug that ordinary runs rarely meet. */
   readonly scenario?: ScenarioChange
   /** Applies the mutant and returns the function that removes it. */
-  plant(): () => void
+  apply(): () => void
 }
 
 type Method = (...args: never[]) => unknown

@@ -13,7 +13,7 @@ export const quotaMutants: readonly Mutant[] = [
     name: 'statistics of quotas are no part of a checkpoint',
     rows: ['Z26', 'Z27', 'C5'],
     scenario: quotas,
-    plant: () =>
+    apply: () =>
       replaceMethod(DataTree.prototype, 'captureDirty', captureDirty => {
         return function (this: DataTree) {
           const captured = captureDirty.call(this)
@@ -30,7 +30,7 @@ export const quotaMutants: readonly Mutant[] = [
     about: 'ZooKeeper counts when it loads a snapshot: replicas differ where one quota lies within another',
     rows: ['Z26', 'Z27', 'C5'],
     scenario: quotas,
-    plant: () =>
+    apply: () =>
       replaceMethod(Replica, 'from', from => image => {
         const replica = from.call(Replica, image)
         for (const [path] of replica.tree.entries()) if (isStatistics(path)) replica.tree.quotas.created(path, 0)
@@ -41,7 +41,7 @@ export const quotaMutants: readonly Mutant[] = [
     name: 'the first txn behind a checkpoint counts twice for quotas',
     rows: ['Z26', 'Z27', 'C5'],
     scenario: quotas,
-    plant: () => {
+    apply: () => {
       const loaded = new WeakSet<Quotas>()
       const undo = [
         replaceMethod(Replica, 'from', from => image => {
@@ -66,13 +66,13 @@ export const quotaMutants: readonly Mutant[] = [
     about: 'a quota that is missing from a disk, or stale there, passes for the truth (D9)',
     rows: ['D9', 'Z26', 'Z27', 'C5', 'C10'],
     scenario: { ...rotting, quotas: true },
-    plant: () => replaceGetter(DataTree.prototype, 'systemDigest', () => () => EMPTY_DIGEST),
+    apply: () => replaceGetter(DataTree.prototype, 'systemDigest', () => () => EMPTY_DIGEST),
   },
   {
     name: 'a change counts for the topmost quota above it',
     rows: ['C5', 'C10'],
     scenario: quotas,
-    plant: () =>
+    apply: () =>
       replaceMethod(Quotas.prototype, 'deepest', deepest => {
         return function (this: Quotas, path) {
           const top = path.slice(0, path.indexOf('/', 1))
@@ -84,7 +84,7 @@ export const quotaMutants: readonly Mutant[] = [
     name: 'an ended quota goes on to be counted',
     rows: ['C5', 'C10', 'Z26', 'Z27'],
     scenario: quotas,
-    plant: () =>
+    apply: () =>
       replaceMethod(Quotas.prototype, 'deleted', deleted => {
         return function (this: Quotas, path, bytes) {
           if (!path.endsWith('/zookeeper_limits')) deleted.call(this, path, bytes)
@@ -95,7 +95,7 @@ export const quotaMutants: readonly Mutant[] = [
     name: 'a soft limit refuses',
     rows: ['C10'],
     scenario: quotas,
-    plant: () =>
+    apply: () =>
       replaceMethod(Quotas.prototype, 'limits', limits => {
         return function (this: Quotas, of) {
           const found = limits.call(this, of)

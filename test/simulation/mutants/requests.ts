@@ -17,12 +17,12 @@ export const requestMutants: readonly Mutant[] = [
   {
     name: 'a session ends without its ephemerals',
     rows: ['S4', 'C13', 'C10'],
-    plant: () => replaceMethod(Ephemerals.prototype, 'of', () => () => new Set<string>()),
+    apply: () => replaceMethod(Ephemerals.prototype, 'of', () => () => new Set<string>()),
   },
   {
     name: 'a write is answered before it is applied',
     rows: ['C1', 'C2'],
-    plant: () =>
+    apply: () =>
       changeEffects((effects, input, core) => {
         if (input.kind !== 'request' || input.request.kind !== 'setData' || effects.length === 0) return effects
         const { client, cxid } = input
@@ -32,7 +32,7 @@ export const requestMutants: readonly Mutant[] = [
   {
     name: 'an event leaves behind the answer that knows of it',
     rows: ['W1'],
-    plant: () =>
+    apply: () =>
       changeEffects(effects => {
         const isEvent = (effect: Effect): boolean => effect.kind === 'notify' && effect.event.zxid !== undefined
         return [...effects.filter(each => !isEvent(each)), ...effects.filter(isEvent)]
@@ -41,7 +41,7 @@ export const requestMutants: readonly Mutant[] = [
   {
     name: 'a watch that is given again is not told what it missed',
     rows: ['W4'],
-    plant: () =>
+    apply: () =>
       replaceMethod(ClientWatches.prototype, 'restore', () => {
         return function (this: ClientWatches, request) {
           for (const path of [...request.data, ...request.exist]) this.watchData(path)
@@ -52,12 +52,12 @@ export const requestMutants: readonly Mutant[] = [
   {
     name: 'a read does not wait for the writes before it',
     rows: ['C2'],
-    plant: () => replaceGetter(AttachedClient.prototype, 'idle', () => () => true),
+    apply: () => replaceGetter(AttachedClient.prototype, 'idle', () => () => true),
   },
   {
     name: 'a failed multi leaves its first steps in the state to be',
     rows: ['C9', 'C10', 'C11', 'C13', 'S4', 'R1'],
-    plant: () =>
+    apply: () =>
       replaceMethod(TreeOverlay.prototype, 'rollback', () => {
         return function (this: TreeOverlay) {
           this.keep()
@@ -68,7 +68,7 @@ export const requestMutants: readonly Mutant[] = [
     name: 'after a change of leader every write under way is submitted again',
     rows: ['C1', 'S1'],
     scenario: flapping,
-    plant: () =>
+    apply: () =>
       replaceMethod(RequestPipeline.prototype, 'resume', resume => {
         return function (this: RequestPipeline, submission, _unapplied, now) {
           resume.call(this, submission, [], now)
@@ -79,7 +79,7 @@ export const requestMutants: readonly Mutant[] = [
     name: 'an observer serves before its own earlier writes are decided',
     rows: ['C1', 'S1'],
     scenario: flapping,
-    plant: () =>
+    apply: () =>
       replaceMethod(LeaderSynchronization.prototype, 'activate', activate => {
         return function (this: LeaderSynchronization, learner) {
           learner.joinedAt = ZERO
@@ -91,7 +91,7 @@ export const requestMutants: readonly Mutant[] = [
     name: 'a sync is answered without asking anybody',
     rows: ['C8'],
     scenario: lagging,
-    plant: () => {
+    apply: () => {
       const waiting = new WeakMap<SyncBarrier, WaitingSync[]>()
       const undoAdd = replaceMethod(SyncBarrier.prototype, 'add', () => {
         return function (this: SyncBarrier, sync) {
@@ -115,7 +115,7 @@ export const requestMutants: readonly Mutant[] = [
     name: 'a write that is refused because the disk is low is taken all the same',
     rows: ['C7', 'C1'],
     scenario: { faults: ['storageLow'], faultEveryMs: 150 },
-    plant: () =>
+    apply: () =>
       replaceMethod(PrepareStage.prototype, 'take', take => {
         return function (this: PrepareStage, from, request, now) {
           const code = this.refusal(from, request)
@@ -133,6 +133,6 @@ export const requestMutants: readonly Mutant[] = [
     rows: ['S2'],
     // Clients write rarely here, because a write by itself touches its session.
     scenario: { faultEveryMs: 2000, faults: ['resetLink'], diskFaultEveryMs: undefined, turnMs: 150 },
-    plant: () => replaceMethod(LeaderRequests.prototype, 'touch', () => () => {}),
+    apply: () => replaceMethod(LeaderRequests.prototype, 'touch', () => () => {}),
   },
 ]

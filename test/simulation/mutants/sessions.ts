@@ -19,12 +19,12 @@ export const sessionMutants: readonly Mutant[] = [
     name: 'hearing of a session does not prolong it',
     about: 'ZOOKEEPER-1049: healthy sessions expire',
     rows: ['S2'],
-    plant: () => replaceMethod(ExpiryQueue.prototype, 'touch', () => () => true),
+    apply: () => replaceMethod(ExpiryQueue.prototype, 'touch', () => () => true),
   },
   {
     name: 'a session expires at a quarter of its timeout',
     rows: ['S2'],
-    plant: () =>
+    apply: () =>
       replaceMethod(ExpiryQueue.prototype, 'track', track => {
         return function (this: ExpiryQueue, session, timeoutMs, now) {
           track.call(this, session, timeoutMs / 4, now)
@@ -34,14 +34,14 @@ export const sessionMutants: readonly Mutant[] = [
   {
     name: 'sessions never expire',
     rows: ['S3'],
-    plant: () => replaceMethod(ExpiryQueue.prototype, 'expired', () => () => []),
+    apply: () => replaceMethod(ExpiryQueue.prototype, 'expired', () => () => []),
   },
   {
     name: 'sessions expire by the wall clock',
     about: 'a step of the clock ends healthy sessions',
     rows: ['S2'],
     scenario: { faults: ['wallClockStep'], faultEveryMs: 300 },
-    plant: () => {
+    apply: () => {
       const origin = new WeakMap<LeaderRequests, number>()
       return replaceMethod(LeaderRequests.prototype, 'expire', expire => {
         return function (this: LeaderRequests, now) {
@@ -56,7 +56,7 @@ export const sessionMutants: readonly Mutant[] = [
     name: 'a create behind the close of its session is taken',
     about: 'ZOOKEEPER-1208, 1496: an ephemeral without an owner',
     rows: ['S4', 'C10', 'C13', 'C1', 'C16'],
-    plant: () =>
+    apply: () =>
       replaceMethod(PendingSessions.prototype, 'isLive', () => {
         return () => true
       }),
@@ -64,7 +64,7 @@ export const sessionMutants: readonly Mutant[] = [
   {
     name: 'two sessions get one id',
     rows: ['S1'],
-    plant: () =>
+    apply: () =>
       replaceMethod(SessionIds.prototype, 'next', next => {
         return function (this: SessionIds, isTaken) {
           const session = next.call(this, isTaken)
@@ -76,7 +76,7 @@ export const sessionMutants: readonly Mutant[] = [
     name: 'a peer goes on to speak for a session that has moved',
     about: 'ZOOKEEPER’s SessionMoved',
     rows: ['S6', 'C2'],
-    plant: () => replaceMethod(PrepareStage.prototype, 'ownedBy', () => () => true),
+    apply: () => replaceMethod(PrepareStage.prototype, 'ownedBy', () => () => true),
   },
   {
     name: 'an embedded client believes in its session for ever',
@@ -88,14 +88,14 @@ export const sessionMutants: readonly Mutant[] = [
       faultEveryMs: 1200,
       durationMs: 9000,
     },
-    plant: () => replaceMethod(LocalLeases.prototype, 'lost', () => () => []),
+    apply: () => replaceMethod(LocalLeases.prototype, 'lost', () => () => []),
   },
   {
     name: 'a client that has seen more is served all the same',
     about: 'ZOOKEEPER’s lastZxidSeen refusal',
     rows: ['C3', 'C5'],
     scenario: lagging,
-    plant: () =>
+    apply: () =>
       replaceMethod(RequestPipeline.prototype, 'attach', attach => {
         return function (this: RequestPipeline, id, attachment, now) {
           attach.call(this, id, { ...attachment, lastZxidSeen: ZERO }, now)
@@ -106,12 +106,12 @@ export const sessionMutants: readonly Mutant[] = [
     name: 'a peer without a leader goes on answering',
     about: 'ZOOKEEPER-3500: clients read very old data',
     rows: ['C14', 'Z24', 'E6', 'C8', 'R1', 'C1', 'C2'],
-    plant: () => replaceMethod(AttachmentLifecycle.prototype, 'alone', () => () => {}),
+    apply: () => replaceMethod(AttachmentLifecycle.prototype, 'alone', () => () => {}),
   },
   {
     name: 'calls of a client that has left stay on the books',
     rows: ['W9', 'R2'],
-    plant: () =>
+    apply: () =>
       replaceMethod(ClientTable.prototype, 'remove', remove => {
         return function (this: ClientTable, client) {
           const { outstanding } = this
@@ -124,7 +124,7 @@ export const sessionMutants: readonly Mutant[] = [
     name: 'a closed session stays in the table of some peers',
     about: 'ZOOKEEPER-3144: session tables differ between peers',
     rows: ['Z26', 'S4', 'S5', 'S3', 'Z31', 'L3'],
-    plant: () => {
+    apply: () => {
       let calls = 0
       return replaceMethod(SessionTable.prototype, 'remove', remove => {
         return function (this: SessionTable, session) {
@@ -138,6 +138,6 @@ export const sessionMutants: readonly Mutant[] = [
     name: 'a peer that closes waits for something that does not come',
     about: 'ZOOKEEPER-4712: parts of a peer outlive it',
     rows: ['R3'],
-    plant: () => changeEffects(effects => effects.filter(each => each.kind !== 'stop' || each.error !== undefined)),
+    apply: () => changeEffects(effects => effects.filter(each => each.kind !== 'stop' || each.error !== undefined)),
   },
 ]

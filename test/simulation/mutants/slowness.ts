@@ -11,19 +11,19 @@ export const slownessMutants: readonly Mutant[] = [
     name: 'a leader stays in office however slow its log is',
     rows: ['L4'],
     scenario: slowLeader,
-    plant: () => replaceMethod(Handover.prototype, 'tick', () => () => {}),
+    apply: () => replaceMethod(Handover.prototype, 'tick', () => () => {}),
   },
   {
     name: 'who has handed over stands for the next election',
     rows: ['L4', 'L6'],
     scenario: slowLeader,
-    plant: () => replaceMethod(HandoverPause.prototype, 'standsAside', () => () => false),
+    apply: () => replaceMethod(HandoverPause.prototype, 'standsAside', () => () => false),
   },
   {
     name: 'a leader hands over without asking whether the others are any faster',
     rows: ['L6'],
     scenario: evenlySlow,
-    plant: () =>
+    apply: () =>
       replaceMethod(LogLatency.prototype, 'times', times => {
         return function (this: LogLatency, now) {
           const measured = times.call(this, now)
@@ -35,6 +35,6 @@ export const slownessMutants: readonly Mutant[] = [
     name: 'a peer that stood still does not ask its leader',
     rows: ['C20'],
     scenario: stalls,
-    plant: () => replaceMethod(RequestPipeline.prototype, 'stalled', () => () => {}),
+    apply: () => replaceMethod(RequestPipeline.prototype, 'stalled', () => () => {}),
   },
 ]

@@ -11,26 +11,26 @@ export const stateMutants: readonly Mutant[] = [
     name: 'nobody compares states',
     rows: ['Z31'],
     scenario: falseStates,
-    plant: () => replaceMethod(Divergence.prototype, 'onChecksum', () => () => {}),
+    apply: () => replaceMethod(Divergence.prototype, 'onChecksum', () => () => {}),
   },
   {
     name: 'a state that differs is only reported',
     rows: ['Z31'],
     scenario: falseStates,
-    plant: () => replaceGetter(Roles.prototype, 'diverged', () => () => false),
+    apply: () => replaceGetter(Roles.prototype, 'diverged', () => () => false),
   },
   {
     name: 'a peer whose state is void comes back for a DIFF',
     rows: ['Z31', 'L1'],
     liveness: true,
     scenario: falseStates,
-    plant: () => replaceMethod(Divergence.prototype, 'canSpare', () => () => false),
+    apply: () => replaceMethod(Divergence.prototype, 'canSpare', () => () => false),
   },
   {
     name: 'a leader that differs from the majority goes on',
     rows: ['Z31', 'S2'],
     scenario: falseStates,
-    plant: () =>
+    apply: () =>
       replaceMethod(Leader.prototype, 'stepDown', stepDown => {
         return function (this: Leader, reason) {
           if (reason !== 'its state differs from the majority') stepDown.call(this, reason)
@@ -41,6 +41,6 @@ export const stateMutants: readonly Mutant[] = [
     name: 'a state that differs passes for right after the next election',
     rows: ['Z31'],
     scenario: falseStates,
-    plant: () => replaceMethod(StateChecksums.prototype, 'setAside', () => () => {}),
+    apply: () => replaceMethod(StateChecksums.prototype, 'setAside', () => () => {}),
   },
 ]

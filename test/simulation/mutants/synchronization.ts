@@ -13,7 +13,7 @@ export const synchronizationMutants: readonly Mutant[] = [
     name: 'an acknowledgement counts for everything that was sent',
     about: 'ZOOKEEPER-4646: entries in memory count as logged',
     rows: ['Z15', 'Z21'],
-    plant: () =>
+    apply: () =>
       replaceMethod(LeaderBroadcast.prototype, 'onAck', onAck => {
         return function (this: LeaderBroadcast, learner, _acked) {
           return onAck.call(this, learner, learner.sent)
@@ -24,7 +24,7 @@ export const synchronizationMutants: readonly Mutant[] = [
     name: 'an entry counts as acknowledged when NEWLEADER is',
     about: 'ZOOKEEPER-4785, 3911: what was sent behind NEWLEADER is taken for durable',
     rows: ['Z15', 'Z21'],
-    plant: () =>
+    apply: () =>
       replaceMethod(LeaderBroadcast.prototype, 'onSynced', onSynced => {
         return function (this: LeaderBroadcast, learner) {
           learner.acked = learner.sent
@@ -36,7 +36,7 @@ export const synchronizationMutants: readonly Mutant[] = [
     name: 'UPTODATE carries an old commit point',
     about: 'Zab-spec-3: the learner serves what it had before',
     rows: ['Z25', 'C3', 'C5', 'C14', 'C1'],
-    plant: () =>
+    apply: () =>
       changeEffects(effects =>
         effects.map(effect =>
           effect.kind === 'send' && effect.message.kind === 'upToDate'
@@ -60,7 +60,7 @@ export const synchronizationMutants: readonly Mutant[] = [
       diskFaultEveryMs: undefined,
       durationMs: 9000,
     },
-    plant: () =>
+    apply: () =>
       replaceMethod(Leader.prototype, 'tick', tick => {
         return function (this: Leader, now) {
           tick.call(this, now)
@@ -78,7 +78,7 @@ export const synchronizationMutants: readonly Mutant[] = [
     about: 'Zab-spec-1: those made between NEWLEADER and UPTODATE are lost for the learner',
     rows: ['Z25', 'Z14', 'L6'],
     scenario: flapping,
-    plant: () =>
+    apply: () =>
       replaceMethod(LearnerProgress.prototype, 'has', has => {
         return function (this: LearnerProgress, stage) {
           return has.call(this, stage === 'streamed' ? 'active' : stage)
@@ -89,7 +89,7 @@ export const synchronizationMutants: readonly Mutant[] = [
     name: 'a log is cut one entry too late',
     about: 'ZOOKEEPER-1154, 1156: truncation leaves an entry that the leader has not',
     rows: ['Z14', 'Z19'],
-    plant: () =>
+    apply: () =>
       replaceMethod(ZabLog.prototype, 'lastAtMost', lastAtMost => {
         return function (this: ZabLog, after) {
           const cut = lastAtMost.call(this, after)
@@ -108,7 +108,7 @@ export const synchronizationMutants: readonly Mutant[] = [
       faults: ['flapLearner', 'cutSnapshot'],
       world: { ...flapping.world, checkpointEntries: 4, entriesKept: 0 },
     },
-    plant: () =>
+    apply: () =>
       replaceMethod(ZabLog.prototype, 'snapshotAborted', () => {
         return function (this: ZabLog, op) {
           return this.snapshotInstalled(op)
@@ -119,7 +119,7 @@ export const synchronizationMutants: readonly Mutant[] = [
     name: 'a learner takes an entry that does not follow its last one',
     about: 'ZOOKEEPER-2418, 962: a gap in a DIFF',
     rows: ['Z6', 'Z14', 'Z25', 'R1'],
-    plant: () => {
+    apply: () => {
       const undoAfter = replaceMethod(ZabLog.prototype, 'after', after => {
         return function (this: ZabLog, zxid) {
           const behind = after.call(this, zxid)
@@ -135,7 +135,7 @@ export const synchronizationMutants: readonly Mutant[] = [
     name: 'a commit is taken for one of everything that is logged',
     about: 'ZOOKEEPER-4394: COMMIT and the list of what waits for it disagree',
     rows: ['Z15', 'Z16', 'Z21', 'Z8', 'R1', 'Z9'],
-    plant: () =>
+    apply: () =>
       changeEffects(effects =>
         effects.map(effect =>
           effect.kind === 'send' && effect.message.kind === 'commit'
@@ -155,7 +155,7 @@ export const synchronizationMutants: readonly Mutant[] = [
     about: 'the next one makes up for it; the last one has no next',
     rows: ['L3', 'L2', 'S3'],
     liveness: true,
-    plant: () => {
+    apply: () => {
       let commits = 0
       return changeEffects(effects =>
         effects.filter(effect => effect.kind !== 'send' || effect.message.kind !== 'commit' || ++commits % 3 !== 0),

@@ -17,7 +17,7 @@ export const treeMutants: readonly Mutant[] = [
     name: 'a write is checked against what is applied, not against what is under way',
     about: 'the leader’s outstanding changes (ZOOKEEPER: PrepRequestProcessor)',
     rows: ['C7', 'C10', 'C11', 'C13', 'R1'],
-    plant: () =>
+    apply: () =>
       replaceMethod(TreeOverlay.prototype, 'dataSet', dataSet => {
         return function (this: TreeOverlay, path, dataLength, version, zxid) {
           dataSet.call(this, path, dataLength, Math.max(0, version - 1), zxid)
@@ -28,7 +28,7 @@ export const treeMutants: readonly Mutant[] = [
     name: 'a sequence number is given twice',
     about: 'ZOOKEEPER-1046: the counter of a parent is behind',
     rows: ['C10', 'C11', 'R1'],
-    plant: () =>
+    apply: () =>
       replaceMethod(TreeOverlay.prototype, 'created', created => {
         return function (this: TreeOverlay, path, made, parentCversion, zxid) {
           created.call(this, path, made, parentCversion > 3 ? parentCversion - 1 : parentCversion, zxid)
@@ -39,13 +39,13 @@ export const treeMutants: readonly Mutant[] = [
     name: 'times of txns follow a clock that is set back',
     rows: ['C12', 'Z26', 'C10', 'R1'],
     scenario: { faults: ['wallClockStep', 'crash'], faultEveryMs: 300 },
-    plant: () => replaceMethod(TxnClock.prototype, 'next', () => now => Math.floor(now.wall)),
+    apply: () => replaceMethod(TxnClock.prototype, 'next', () => now => Math.floor(now.wall)),
   },
   {
     name: 'applying looks at something of its own',
     about: 'etcd-14571, ZOOKEEPER-3306: members apply one txn differently',
     rows: ['Z26', 'L3', 'Z31'],
-    plant: () => {
+    apply: () => {
       let calls = 0
       return replaceMethod(DataTree.prototype, 'setData', setData => {
         return function (this: DataTree, path, data, version, zxid, time) {
@@ -59,7 +59,7 @@ export const treeMutants: readonly Mutant[] = [
     name: 'a checkpoint misses a change',
     about: 'ZOOKEEPER-3127, etcd-14685: data and applied zxid are not of one moment',
     rows: ['Z27', 'R1', 'D9', 'Z22', 'D6'],
-    plant: () =>
+    apply: () =>
       replaceMethod(DataTree.prototype, 'captureDirty', captureDirty => {
         return function (this: DataTree) {
           const dirty = captureDirty.call(this)
@@ -73,7 +73,7 @@ export const treeMutants: readonly Mutant[] = [
     name: 'a znode loses its version when it is packed',
     about: 'each peer packs at other moments, so the replicas differ',
     rows: ['Z26', 'Z27', 'Z31', 'R1', 'L3', 'C7', 'C10'],
-    plant: () =>
+    apply: () =>
       replaceMethod(ZnodeTable.prototype, 'packAll', packAll => {
         return function (this: ZnodeTable) {
           for (const [path, znode] of [...this.entries()]) this.replace(path, { ...znode, version: 0 })
@@ -85,7 +85,7 @@ export const treeMutants: readonly Mutant[] = [
     name: 'a sync is answered at once, once the leader is known to lead',
     about: 'it must wait for what was proposed before it',
     rows: ['C8'],
-    plant: () =>
+    apply: () =>
       replaceMethod(SyncBarrier.prototype, 'add', add => {
         return function (this: SyncBarrier, sync) {
           add.call(this, { ...sync, zxid: ZERO })
@@ -97,7 +97,7 @@ export const treeMutants: readonly Mutant[] = [
     about: 'the leader has answered, the replica is behind',
     rows: ['C8'],
     scenario: lagging,
-    plant: () =>
+    apply: () =>
       replaceMethod(RequestStages.prototype, 'synced', synced => {
         return function (this: RequestStages, message, now) {
           synced.call(this, { ...message, zxid: ZERO }, now)
@@ -108,7 +108,7 @@ export const treeMutants: readonly Mutant[] = [
     name: 'requests of one session overtake each other on the way to the leader',
     about: 'ZOOKEEPER-1863',
     rows: ['C1', 'C2'],
-    plant: () => {
+    apply: () => {
       const held = new WeakMap<ForwardStage, ForwardedRequest>()
       return replaceMethod(ForwardStage.prototype, 'submit', submit => {
         return function (this: ForwardStage, request) {
@@ -128,7 +128,7 @@ export const treeMutants: readonly Mutant[] = [
   {
     name: 'a znode is deleted over the heads of its children',
     rows: ['C9', 'C10', 'C13', 'R1'],
-    plant: () =>
+    apply: () =>
       replaceMethod(TreeOverlay.prototype, 'state', state => {
         return function (this: TreeOverlay, path) {
           const known = state.call(this, path)
@@ -140,7 +140,7 @@ export const treeMutants: readonly Mutant[] = [
     name: 'a write is answered with the end of the log',
     about: 'its own zxid is another, and what the log ends with may never be committed',
     rows: ['C6', 'C1', 'C3'],
-    plant: () =>
+    apply: () =>
       changeEffects((effects, _input, core) =>
         effects.map(effect =>
           effect.kind === 'reply' && effect.response.kind === 'stat' ? { ...effect, zxid: core.status.logged } : effect,
@@ -151,7 +151,7 @@ export const treeMutants: readonly Mutant[] = [
     name: 'a znode is gone again as soon as it is made',
     about: 'every replica does the same: only the model tree shows it',
     rows: ['C13'],
-    plant: () =>
+    apply: () =>
       replaceMethod(DataTree.prototype, 'create', create => {
         return function (this: DataTree, path, made, parentCversion, zxid, time) {
           const znode = create.call(this, path, made, parentCversion, zxid, time)

@@ -9,7 +9,7 @@ export const watchMutants: readonly Mutant[] = [
   {
     name: 'a watch fires more than once',
     rows: ['W3', 'W1'],
-    plant: () =>
+    apply: () =>
       replaceMethod(WatchTable.prototype, 'take', () => {
         return function (this: WatchTable, path, found) {
           this.collect(path, found)
@@ -20,7 +20,7 @@ export const watchMutants: readonly Mutant[] = [
     name: 'nobody is told that a znode is gone',
     about: 'etcd-18089: the delete event is missing',
     rows: ['W1', 'W4'],
-    plant: () =>
+    apply: () =>
       replaceMethod(WatchRegistry.prototype, 'fire', fire => {
         return function (this: WatchRegistry, changes, zxid, mayRead) {
           fire.call(
@@ -36,19 +36,19 @@ export const watchMutants: readonly Mutant[] = [
     name: 'watches of a client that has left remain',
     about: 'ZOOKEEPER-1382: watch tables keep dead sessions',
     rows: ['W9', 'R1'],
-    plant: () => replaceMethod(WatchRegistry.prototype, 'dropClient', () => () => {}),
+    apply: () => replaceMethod(WatchRegistry.prototype, 'dropClient', () => () => {}),
   },
   {
     name: 'watches are not set again after a reconnect',
     about: 'ZOOKEEPER-1412',
     rows: ['W4', 'W1'],
-    plant: () => replaceMethod(ClientWatches.prototype, 'restore', () => () => {}),
+    apply: () => replaceMethod(ClientWatches.prototype, 'restore', () => () => {}),
   },
   {
     name: 'one event of many is lost',
     about: 'etcd-15220: events are lost when a stream starves',
     rows: ['W1', 'W4'],
-    plant: () => {
+    apply: () => {
       let events = 0
       return changeEffects(effects => effects.filter(({ kind }) => kind !== 'notify' || ++events % 9 !== 0))
     },
@@ -56,7 +56,7 @@ export const watchMutants: readonly Mutant[] = [
   {
     name: 'watches of a parent’s data hear of new children',
     rows: ['W5', 'W3'],
-    plant: () =>
+    apply: () =>
       replaceMethod(WatchRegistry.prototype, 'fire', fire => {
         return function (this: WatchRegistry, changes, zxid, mayRead) {
           const invented = changes
@@ -69,7 +69,7 @@ export const watchMutants: readonly Mutant[] = [
   {
     name: 'events leave in the opposite order',
     rows: ['W2'],
-    plant: () =>
+    apply: () =>
       changeEffects(effects => {
         const events = effects.filter(({ kind }) => kind === 'notify')
         return effects.map(effect => (effect.kind === 'notify' ? events.pop()! : effect))
@@ -78,7 +78,7 @@ export const watchMutants: readonly Mutant[] = [
   {
     name: 'an event is told twice, the second time as one that was missed',
     rows: ['W5', 'W3'],
-    plant: () => {
+    apply: () => {
       let events = 0
       return changeEffects(effects =>
         effects.flatMap(effect =>

@@ -50,7 +50,7 @@ export const weightMutants: readonly Mutant[] = [
     name: 'a leader commits what most voters have, whatever they weigh',
     rows: ['Z15', 'Z21'],
     scenario: weights,
-    plant: () => headsCount('ack'),
+    apply: () => headsCount('ack'),
   },
   {
     name: 'a leader takes the answers of most voters for a proof that it leads',
@@ -64,7 +64,7 @@ export const weightMutants: readonly Mutant[] = [
       durationMs: 20_000,
     },
     // A weighted quorum counts, too. Otherwise a legitimate leader would step down, and the ensemble would stall.
-    plant: () =>
+    apply: () =>
       replaceMethod(Leader.prototype, 'onMessage', onMessage => {
         return function (this: Leader, peer, message, now) {
           const handle = () => onMessage.call(this, peer, message, now)
@@ -83,13 +83,13 @@ export const weightMutants: readonly Mutant[] = [
     name: 'a leader is established when most voters have its history',
     rows: ['Z2', 'Z15', 'Z21'],
     scenario: weights,
-    plant: () => headsCount('ackNewLeader'),
+    apply: () => headsCount('ackNewLeader'),
   },
   {
     name: 'most voters elect a leader, whatever they weigh',
     rows: ['E4', 'E3'],
     scenario: weights,
-    plant: () => {
+    apply: () => {
       const said = new WeakMap<FastLeaderElection, Map<PeerId, Notification>>()
       return replaceMethod(FastLeaderElection.prototype, 'onNotification', onNotification => {
         return function (this: FastLeaderElection, from, heard, now) {

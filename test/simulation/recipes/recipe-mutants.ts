@@ -22,7 +22,7 @@ export interface RecipeMutant {
   /** A checker must report one of these. */
   readonly rows: readonly string[]
   readonly scenario: RecipeScenarioChange
-  plant(): () => void
+  apply(): () => void
 }
 
 const lock: RecipeScenarioChange = { recipes: ['lock'] }
@@ -60,7 +60,7 @@ export const recipeMutants: readonly RecipeMutant[] = [
     name: 'a fence belongs to the session and not to the grant',
     rows: ['K1'],
     scenario: lock,
-    plant: () =>
+    apply: () =>
       replaceMethod(Client.prototype, 'exists', exists => {
         return async function (this: Client, path, options) {
           const stat = await exists.call(this, path, options)
@@ -72,7 +72,7 @@ export const recipeMutants: readonly RecipeMutant[] = [
     name: 'a lease ends some time after its session',
     rows: ['K2'],
     scenario: { ...lock, faultEveryMs: 300, faults: ['isolateLeader', 'partition'] },
-    plant: () =>
+    apply: () =>
       replaceMethod(LocalLeases.prototype, 'renew', renew => {
         return function (this: LocalLeases, session, at) {
           return renew.call(this, session, at + TRUSTING_MS)
@@ -83,13 +83,13 @@ export const recipeMutants: readonly RecipeMutant[] = [
     name: 'a lease does not end while its machine sleeps',
     rows: ['K2'],
     scenario: { ...lock, sleeps: true, voters: 3, faults: [], durationMs: 10_000 },
-    plant: () => replaceMethod(SuspendAwareClock.prototype, 'look', () => () => undefined),
+    apply: () => replaceMethod(SuspendAwareClock.prototype, 'look', () => () => undefined),
   },
   {
     name: 'a contender overlooks the first in line now and then',
     rows: ['K3'],
     scenario: lock,
-    plant: () => {
+    apply: () => {
       const now = every(10)
       return replaceMethod(Client.prototype, 'getChildren', getChildren => {
         return async function (this: Client, path, options) {
@@ -104,7 +104,7 @@ export const recipeMutants: readonly RecipeMutant[] = [
     name: 'a semaphore overlooks its holders now and then',
     rows: ['K3'],
     scenario: { recipes: ['semaphore'] },
-    plant: () => {
+    apply: () => {
       const now = every(10)
       return replaceMethod(Client.prototype, 'children$', children$ => {
         return function (this: Client, path) {
@@ -118,7 +118,7 @@ export const recipeMutants: readonly RecipeMutant[] = [
     name: 'the places in line have random numbers',
     rows: ['K4'],
     scenario: lock,
-    plant: () => {
+    apply: () => {
       const now = every(7)
       let number = 0
       return replaceMethod(Client.prototype, 'create', create => {
@@ -137,11 +137,11 @@ export const recipeMutants: readonly RecipeMutant[] = [
     name: 'a waiter misses the end of the one before it now and then',
     rows: ['K5'],
     scenario: lock,
-    plant: () => {
+    apply: () => {
       const now = every(5)
       return replaceMethod(Watches.prototype, 'event', event => {
-        return function (this: Watches, told) {
-          if (!now()) event.call(this, told)
+        return function (this: Watches, received) {
+          if (!now()) event.call(this, received)
         }
       })
     },
@@ -150,7 +150,7 @@ export const recipeMutants: readonly RecipeMutant[] = [
     name: 'a place is taken again when the answer is lost',
     rows: ['K5', 'K6'],
     scenario: { ...lock, faultEveryMs: 300, faults: ['moveSession', 'resetLink'] },
-    plant: () =>
+    apply: () =>
       replaceMethod(Client.prototype, 'create', create => {
         return async function (this: Client, path, value, options) {
           return create.call(this, path, value, options).catch((error: unknown) => {
@@ -164,7 +164,7 @@ export const recipeMutants: readonly RecipeMutant[] = [
     name: 'a waiter leaves its watches behind',
     rows: ['K6'],
     scenario: lock,
-    plant: () =>
+    apply: () =>
       replaceMethod(Watches.prototype, 'observe', observe => {
         return function (this: Watches, path, mode, observer) {
           observe.call(this, path, mode, observer)
@@ -176,20 +176,20 @@ export const recipeMutants: readonly RecipeMutant[] = [
     name: 'a queue keeps no receipt of what is put',
     rows: ['K7'],
     scenario: { recipes: ['queue'], diskMs: 5, faultEveryMs: 30, faults: ['moveSession'] },
-    plant: () => replaceSteps(step => (step.path.includes('/puts/') ? undefined : step)),
+    apply: () => replaceSteps(step => (step.path.includes('/puts/') ? undefined : step)),
   },
   {
     name: 'an item stays locked when its taker dies',
     rows: ['K5', 'K7'],
     scenario: { recipes: ['queue'] },
-    plant: () =>
+    apply: () =>
       replaceSteps(step => (step.kind === 'create' && step.path.includes('/taken/') ? { ...step, options: {} } : step)),
   },
   {
     name: 'a member outlives its session now and then',
     rows: ['K8'],
     scenario: { recipes: ['group'] },
-    plant: () => {
+    apply: () => {
       const now = every(5)
       return replaceMethod(Client.prototype, 'create', create => {
         return function (this: Client, path, value, options) {
@@ -203,19 +203,19 @@ export const recipeMutants: readonly RecipeMutant[] = [
     name: 'a member of a double barrier leaves though it sees others now and then',
     rows: ['K9'],
     scenario: { recipes: ['double-barrier'] },
-    plant: () => replaceMembers(() => []),
+    apply: () => replaceMembers(() => []),
   },
   {
     name: 'a double barrier counts a member that is not there now and then',
     rows: ['K9'],
     scenario: { recipes: ['double-barrier'] },
-    plant: () => replaceMembers(names => [...names, 'nobody']),
+    apply: () => replaceMembers(names => [...names, 'nobody']),
   },
   {
     name: 'a member that has left a partition keeps its part',
     rows: ['K5'],
     scenario: { recipes: ['partition'] },
-    plant: () =>
+    apply: () =>
       replaceMethod(Client.prototype, 'subtree$', subtree$ => {
         return function (this: Client, path) {
           const members = new Map<string, SubtreeZnode<Uint8Array>>()
@@ -232,13 +232,13 @@ export const recipeMutants: readonly RecipeMutant[] = [
     name: 'two parts of a latch that are done at once count as one',
     rows: ['K9'],
     scenario: { recipes: ['latch'] },
-    plant: () => replaceSteps(step => (step.kind === 'set' ? { ...step, options: {} } : step)),
+    apply: () => replaceSteps(step => (step.kind === 'set' ? { ...step, options: {} } : step)),
   },
   {
     name: 'a schedule forgets its last runs when its leader changes',
     rows: ['K10'],
     scenario: { recipes: ['schedule'] },
-    plant: () =>
+    apply: () =>
       replaceMethod(Client.prototype, 'get', get => {
         return async function (this: Client, path, options) {
           const read = await get.call(this, path, options)
@@ -252,13 +252,13 @@ export const recipeMutants: readonly RecipeMutant[] = [
     name: 'processes that add to a counter at once overwrite each other',
     rows: ['K11'],
     scenario: { recipes: ['counter'] },
-    plant: () => replaceSteps(step => (step.kind === 'set' ? { ...step, options: {} } : step)),
+    apply: () => replaceSteps(step => (step.kind === 'set' ? { ...step, options: {} } : step)),
   },
   {
     name: 'blocks of ids overlap now and then',
     rows: ['K11'],
     scenario: { recipes: ['counter'] },
-    plant: () => {
+    apply: () => {
       const now = every(5)
       return replaceMethod(Counter.prototype, 'add', add => {
         return async function (this: Counter, amount, options) {

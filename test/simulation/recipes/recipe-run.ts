@@ -42,7 +42,7 @@ export interface RecipeRunResult extends Outcome<HostFaultKind> {
 export interface RecipeRunOptions {
   readonly trace?: ((line: string) => void) | undefined
   /** Applies a mutant. Returns a function that removes it. */
-  readonly mutant?: { plant(): () => void; readonly scenario?: RecipeScenarioChange } | undefined
+  readonly mutant?: { apply(): () => void; readonly scenario?: RecipeScenarioChange } | undefined
   readonly scenario?: RecipeScenarioChange | undefined
   /** The run is aborted after this many events. */
   readonly eventsMax?: number | undefined
@@ -55,7 +55,7 @@ const WAIT_MAX_MS = 15_000
 
 export async function recipeRun(seed: number, options: RecipeRunOptions = {}): Promise<RecipeRunResult> {
   const scenario = recipeScenarioOf(seed, { ...options.mutant?.scenario, ...options.scenario })
-  const undo = options.mutant?.plant()
+  const undo = options.mutant?.apply()
   const run = new RecipeRun(seed, scenario, options)
   try {
     return await run.play()

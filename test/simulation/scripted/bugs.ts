@@ -24,7 +24,7 @@ const isSend = (effect: Effect, kind: Send['message']['kind']): boolean =>
 export const ackOnReceipt: Bug = {
   name: 'NEWLEADER is acknowledged when it is heard',
   rows: ['Z18'],
-  plant: () =>
+  apply: () =>
     changeEffects((effects, input) => {
       const rest = effects.filter(each => !isSend(each, 'ackNewLeader'))
       if (input.kind !== 'message' || input.message.kind !== 'newLeader') return rest
@@ -36,7 +36,7 @@ export const ackOnReceipt: Bug = {
 export const newLeaderFirst: Bug = {
   name: 'NEWLEADER overtakes the entries that it speaks of',
   rows: ['Z18', 'Z25', 'Z19'],
-  plant: () =>
+  apply: () =>
     changeEffects(effects => {
       const newLeader = effects.find(each => isSend(each, 'newLeader')) as Send | undefined
       if (newLeader === undefined) return effects
@@ -52,7 +52,7 @@ export const newLeaderFirst: Bug = {
 export const epochFirst: Bug = {
   name: 'the epoch is written ahead of the history',
   rows: ['Z18'],
-  plant: () =>
+  apply: () =>
     changeEffects((effects, input, core) => {
       if (input.kind !== 'message' || input.message.kind !== 'diff') return effects
       const { epoch } = core.status
@@ -64,7 +64,7 @@ export const epochFirst: Bug = {
 export const ackBeforeNewLeader: Bug = {
   name: 'what is logged is acknowledged at once, NEWLEADER or not',
   rows: ['Z18'],
-  plant: () => {
+  apply: () => {
     const adopting = new WeakMap<PeerCore, LinkId>()
     return changeEffects((effects, input, core) => {
       if (input.kind === 'message' && input.message.kind === 'newLeader') adopting.set(core, input.link)
@@ -80,7 +80,7 @@ export const ackBeforeNewLeader: Bug = {
 export const commitToAll: Bug = {
   name: 'a commit goes to everybody who has the proposal',
   rows: ['Z23', 'Z16'],
-  plant: () => {
+  apply: () => {
     const proposedTo = new WeakMap<PeerCore, Set<LinkId>>()
     return changeEffects((effects, _input, core) => {
       const links = proposedTo.get(core) ?? new Set<LinkId>()
@@ -88,8 +88,8 @@ export const commitToAll: Bug = {
       for (const each of effects) if (isSend(each, 'proposal')) links.add((each as Send).link)
       const commit = effects.find(each => isSend(each, 'commit')) as Send | undefined
       if (commit === undefined) return effects
-      const told = new Set(effects.filter(each => isSend(each, 'commit')).map(each => (each as Send).link))
-      const others = [...links].filter(link => !told.has(link)).map(link => ({ ...commit, link }))
+      const notified = new Set(effects.filter(each => isSend(each, 'commit')).map(each => (each as Send).link))
+      const others = [...links].filter(link => !notified.has(link)).map(link => ({ ...commit, link }))
       return [...effects, ...others]
     })
   },
@@ -98,7 +98,7 @@ export const commitToAll: Bug = {
 export const appendedBehind: Bug = {
   name: 'new entries are written behind what was cut off',
   rows: ['Z14', 'Z19', 'Z20'],
-  plant: () => {
+  apply: () => {
     const undoTruncate = replaceMethod(DiskContent.prototype, 'truncate', () => {
       return function (this: DiskContent) {
         return []
@@ -119,7 +119,7 @@ export const appendedBehind: Bug = {
 export const cutForgotten: Bug = {
   name: 'memory has again what TRUNC cut when the link is lost before NEWLEADER',
   rows: ['E6', 'Z14', 'Z19', 'Z22'],
-  plant: () => {
+  apply: () => {
     let cut: { readonly history: ZabLog; readonly entries: readonly Proposal[] } | undefined
     const undoTruncate = replaceMethod(ZabLog.prototype, 'truncate', truncate => {
       return function (this: ZabLog, after) {
@@ -144,7 +144,7 @@ export const cutForgotten: Bug = {
 export const proposesWhileStreaming: Bug = {
   name: 'proposals go also to learners whose history has not been sent yet',
   rows: ['Z14', 'Z25'],
-  plant: () =>
+  apply: () =>
     replaceMethod(LearnerProgress.prototype, 'has', has => {
       return function (this: LearnerProgress, stage) {
         return has.call(this, stage === 'streamed' ? 'invited' : stage)
@@ -155,7 +155,7 @@ export const proposesWhileStreaming: Bug = {
 export const plansFromMemory: Bug = {
   name: 'a leader takes what it has in memory for its history when it says what is to be cut',
   rows: ['Z20', 'Z21', 'Z19'],
-  plant: () =>
+  apply: () =>
     replaceGetter(ZabLog.prototype, 'summary', summary => {
       return function (this: ZabLog) {
         const { base } = summary.call(this) as HistorySummary
@@ -172,7 +172,7 @@ export const plansFromMemory: Bug = {
 export const refusesTwice: Bug = {
   name: 'a proposal that came before is taken for a mistake of the leader',
   rows: ['Z23', 'L6'],
-  plant: () =>
+  apply: () =>
     replaceMethod(Learner.prototype, 'onMessage', onMessage => {
       const heard = new WeakSet<object>()
       return function (this: Learner, message, now) {
@@ -186,7 +186,7 @@ export const refusesTwice: Bug = {
 export const installedInMemory: Bug = {
   name: 'a snapshot that is installed is written with the next checkpoint',
   rows: ['D6'],
-  plant: () => {
+  apply: () => {
     const unwritten = new WeakMap<DiskContent, () => void>()
     const undoInstall = replaceMethod(DiskContent.prototype, 'install', install => {
       return function (this: DiskContent, image) {
@@ -211,7 +211,7 @@ export const installedInMemory: Bug = {
 export const droppedAtInitLimit: Bug = {
   name: 'who is not in sync within initLimit is given up, whatever it is doing',
   rows: ['L1', 'L4'],
-  plant: () => {
+  apply: () => {
     const since = new WeakMap<LearnerProgress, number>()
     return replaceMethod(Leader.prototype, 'tick', tick => {
       return function (this: Leader, now) {
@@ -228,13 +228,13 @@ export const droppedAtInitLimit: Bug = {
 export const electedAgain: Bug = {
   name: 'a leader gives up at initLimit while it sends its history',
   rows: ['L1'],
-  plant: () => replaceGetter(LeaderSynchronization.prototype, 'streaming', () => () => false),
+  apply: () => replaceGetter(LeaderSynchronization.prototype, 'streaming', () => () => false),
 }
 
 export const skippedWhenLate: Bug = {
   name: 'what is committed before it is durable here is never applied',
   rows: ['Z22'],
-  plant: () => {
+  apply: () => {
     const skipped = new WeakSet<Proposal>()
     const undoCommit = replaceMethod(ZabLog.prototype, 'commit', commit => {
       return function (this: ZabLog, zxid) {
@@ -260,8 +260,8 @@ export const skippedWhenLate: Bug = {
 export const ownVoteAtOnce: Bug = {
   name: 'a leader counts its own log when it has handed a write to it',
   rows: ['Z15', 'Z7'],
-  plant: () => {
-    const undoDurable = mutant('the end of the log passes for durable').plant()
+  apply: () => {
+    const undoDurable = mutant('the end of the log passes for durable').apply()
     const undoPropose = replaceMethod(LeaderBroadcast.prototype, 'propose', propose => {
       return function (this: LeaderBroadcast, at, session, cxid, time, txn) {
         propose.call(this, at, session, cxid, time, txn)

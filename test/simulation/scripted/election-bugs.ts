@@ -13,7 +13,7 @@ import type { Bug } from './played.js'
 export const roundForEpoch: Bug = {
   name: 'who is settled says its round where its epoch should be',
   rows: ['L1'],
-  plant: () =>
+  apply: () =>
     replaceMethod(FastLeaderElection.prototype, 'onNotification', onNotification => {
       return function (this: FastLeaderElection, from, heard, now) {
         const settled = heard.role !== 'looking' && heard.role !== 'repairing'
@@ -22,10 +22,10 @@ export const roundForEpoch: Bug = {
     }),
 }
 
-export const toldTooEarly: Bug = {
+export const notifiedTooEarly: Bug = {
   name: 'a leader says its epoch before its learners know it',
   rows: ['L1'],
-  plant: () =>
+  apply: () =>
     changeEffects((effects, _input, core) => {
       const { role, phase, epoch } = core.status
       if (role !== 'leading' || phase !== 'broadcast') return effects
@@ -40,7 +40,7 @@ export const toldTooEarly: Bug = {
 export const mindChanged: Bug = {
   name: 'who has decided looks again when a better vote comes',
   rows: ['L6', 'L1'],
-  plant: () =>
+  apply: () =>
     replaceMethod(Roles.prototype, 'onMessage', onMessage => {
       return function (this: Roles, peer, link, message, now) {
         const { leaderId } = this
@@ -54,7 +54,7 @@ export const mindChanged: Bug = {
 export const observersCount: Bug = {
   name: 'whoever follows counts for a quorum',
   rows: ['C14', 'E5', 'Z15'],
-  plant: () => {
+  apply: () => {
     const undoCounts = replaceGetter(LearnerProgress.prototype, 'counts', () => {
       return function (this: LearnerProgress) {
         return this.has('accepted')
@@ -78,7 +78,7 @@ export const observersCount: Bug = {
 export const runsOver: Bug = {
   name: 'a counter that is used up runs over into the epoch, and nobody is elected',
   rows: ['Z5', 'Z6'],
-  plant: () =>
+  apply: () =>
     replaceMethod(Leader.prototype, 'nextZxid', nextZxid => {
       return function (this: Leader) {
         return nextZxid.call(this) ?? zxid(this.epoch + 1, 1)
@@ -89,7 +89,7 @@ export const runsOver: Bug = {
 export const waitsForStreams: Bug = {
   name: 'while one is given the history nothing is sent to the others',
   rows: ['L4', 'L6', 'L1'],
-  plant: () => {
+  apply: () => {
     const streaming = new WeakSet<PeerCore>()
     return changeEffects((effects, input, core) => {
       if (input.kind === 'message' && input.message.kind === 'ackNewLeader') streaming.delete(core)
@@ -106,5 +106,5 @@ export const waitsForStreams: Bug = {
 export const leasesForGood: Bug = {
   name: 'a peer never looks how long its clients have been away',
   rows: ['C14', 'C16'],
-  plant: () => replaceMethod(AttachmentLifecycle.prototype, 'tick', () => () => undefined),
+  apply: () => replaceMethod(AttachmentLifecycle.prototype, 'tick', () => () => undefined),
 }

@@ -13,14 +13,14 @@ export interface Bug {
   /** The script must fail by one of these. */
   readonly rows: readonly string[]
   /** Returns a function that removes the mutant. */
-  plant(): () => void
+  apply(): () => void
 }
 
 /** A mutant of the random runs, of either depth. */
 export function mutant(name: string, ...rows: readonly string[]): Bug {
   const found: Bug | undefined = [...mutants, ...hostMutants].find(each => each.name === name)
   if (found === undefined) throw new Error(`no mutant is called "${name}"`)
-  return { name, rows: rows.length > 0 ? rows : found.rows, plant: () => found.plant() }
+  return { name, rows: rows.length > 0 ? rows : found.rows, apply: () => found.apply() }
 }
 
 type Story = () => void | Promise<void>
@@ -37,7 +37,7 @@ export function plays(title: string, story: Story, ...bugs: readonly Bug[]): voi
 }
 
 async function rowOf(story: Story, bug: Bug): Promise<{ readonly row: string; readonly message: string } | undefined> {
-  const undo = bug.plant()
+  const undo = bug.apply()
   try {
     await story()
     return undefined

@@ -19,7 +19,7 @@ export interface RawClient {
 
 export function attachRaw(
   peer: VirtualPeer,
-  told: (event: WatchEvent) => void,
+  onEvent: (event: WatchEvent) => void,
   resume?: AttachOptions['resume'],
   identities?: Identities,
 ): RawClient {
@@ -33,7 +33,7 @@ export function attachRaw(
       },
       reply: (_cxid, _zxid, response) => waiting.shift()!(response),
       failed: () => undefined,
-      event: told,
+      event: onEvent,
       serving: () => undefined,
       detached: () => undefined,
     },

@@ -10,7 +10,7 @@ import type { Bug } from './played.js'
 export const treeTakenForEmpty: Bug = {
   name: 'a missing tree is taken for an empty one',
   rows: ['D8', 'Z27'],
-  plant: () =>
+  apply: () =>
     replaceMethod(SimulatedStore.prototype, 'open', open => {
       return function (this: SimulatedStore) {
         const { content, flaws } = this
@@ -25,7 +25,7 @@ export const treeTakenForEmpty: Bug = {
 export const midMulti: Bug = {
   name: 'a checkpoint is taken in the middle of a multi',
   rows: ['C9'],
-  plant: () =>
+  apply: () =>
     replaceMethod(Replica.prototype, 'captureChanges', captureChanges => {
       return function (this: Replica) {
         const changes = captureChanges.call(this)
@@ -42,7 +42,7 @@ export const midMulti: Bug = {
 export const laterSessions: Bug = {
   name: 'a checkpoint has the sessions of a later moment',
   rows: ['Z27', 'D6', 'D9'],
-  plant: () =>
+  apply: () =>
     replaceMethod(Replica.prototype, 'captureChanges', captureChanges => {
       return function (this: Replica) {
         const { sessions: before, ...changes } = captureChanges.call(this)

@@ -1,7 +1,7 @@
 /**
  * The states of one peer's core, each stored once with its steps. A core is deterministic, so each step runs once.
  * - To continue from an old state, a new core replays the inputs from its start.
- * - No input can tell two states with the same number apart.
+ * - No input can distinguish two states with the same number.
  * - A remembered step has the effects of the real one.
  * Some steps also run from a second path to the same state, and must have the same effects. This tests
  * describe-state.ts.

@@ -35,7 +35,7 @@ const scope = { txns, crashes, partitions, timers, changes }
 const mutant = mutants.find(({ name }) => name === values.mutant)
 if (values.mutant !== undefined && mutant === undefined)
   throw new Error(`--mutant is one of: ${mutants.map(({ name }) => name).join('; ')}`)
-mutant?.plant()
+mutant?.apply()
 
 const began = performance.now()
 const cpu = process.cpuUsage()

@@ -1,7 +1,7 @@
 /**
  * A module hook of the small-scope search. It turns each private field `#name` of `lib/core` into an ordinary field
  * `__name` while the module is loaded.
- * So describe-state.ts can tell two states of a core apart. The files of the library stay as they are.
+ * So describe-state.ts can distinguish two states of a core. The files of the library stay as they are.
  *   node --import tsx --import ./test/simulation/small-scope/open-fields.mjs …
  */
 import { register } from 'node:module'

@@ -29,7 +29,7 @@ describe('a simulated peer', () => {
     expect(peer.isBehind).to.equal(false)
   })
 
-  it('is behind while it stands still', () => {
+  it('is behind while it is stalled', () => {
     const { peer } = world()
     peer.pause()
     expect(peer.isBehind).to.equal(true)

@@ -214,7 +214,7 @@ export class SimulatedClient {
   }
 
   /** From the peer; arrives in order. */
-  tell(effect: ClientEffect): void {
+  receive(effect: ClientEffect): void {
     const connection = this.#connection
     if (connection === undefined || connection.id !== effect.client) return
     connection.lastIn = Math.max(connection.lastIn, this.#world.now + this.#delay())
@@ -349,8 +349,8 @@ export class SimulatedClients {
   left(id: ClientId): void {
     this.#byId.delete(id)
   }
-  tell(_peer: SimulatedPeer, effect: ClientEffect): void {
-    this.#byId.get(effect.client)?.tell(this.#world.handedOver(effect))
+  receive(_peer: SimulatedPeer, effect: ClientEffect): void {
+    this.#byId.get(effect.client)?.receive(this.#world.handedOver(effect))
   }
   peerGone(peer: SimulatedPeer): void {
     for (const client of [...this.#byId.values()]) client.peerGone(peer)

@@ -264,12 +264,12 @@ export class SimulatedNetwork {
   #closeOther({ other }: End, abruptly: boolean): void {
     const { now, after } = this.#dependencies
     const wait = abruptly ? this.#options.delayMs() : Math.max(other.lastDue - now(), 0) + this.#options.delayMs()
-    const patience = now() + KEEPALIVE_MS
+    const deadline = now() + KEEPALIVE_MS
     const attempt = (): void => {
       if (other.state === 'closed') return
       const unheard =
         other.clogged || this.#blocked.has(key(other.remote, other.peer)) || (!abruptly && other.state === 'pending')
-      if (unheard && now() < patience) after(this.#options.redialMs(), attempt)
+      if (unheard && now() < deadline) after(this.#options.redialMs(), attempt)
       else this.#close(other)
     }
     after(wait, attempt)

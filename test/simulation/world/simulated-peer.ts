@@ -83,7 +83,7 @@ export class SimulatedPeer {
     this.disk = new SimulatedDisk(disk, {
       random: options.diskRandom,
       now: () => world.now,
-      happened: fault => world.tell(observer => observer.diskFault?.(this, fault)),
+      happened: fault => world.notify(observer => observer.diskFault?.(this, fault)),
       after: (delayMs, run) => world.after(delayMs, run),
       complete: input => this.receive(input),
       changed: change => world.diskChanged(this, change),
@@ -112,12 +112,12 @@ export class SimulatedPeer {
     this.stoppedBy = undefined
     this.refusedBy = undefined
     this.crashesMidStep = undefined
-    this.#world.tell(observer => observer.opening?.(this))
+    this.#world.notify(observer => observer.opening?.(this))
     const recovered = this.#begin()
     if (recovered === undefined) return
     this.#alarm.forget()
-    this.#world.tell(observer => observer.opened?.(this, recovered))
-    this.#world.tell(observer => observer.started?.(this, recovered))
+    this.#world.notify(observer => observer.opened?.(this, recovered))
+    this.#world.notify(observer => observer.started?.(this, recovered))
     this.#world.network.started(this.id)
     this.receive({ kind: 'tick' })
   }
@@ -133,7 +133,7 @@ export class SimulatedPeer {
       if (!(error instanceof ZooKeeperError)) throw error
       this.refusedBy = error.code
       this.disk.crash()
-      this.#world.tell(observer => observer.refused?.(this, error))
+      this.#world.notify(observer => observer.refused?.(this, error))
       return undefined
     }
   }
@@ -194,13 +194,13 @@ export class SimulatedPeer {
   /** Replaces the disk by an empty one, while the peer is down. */
   wipe(): void {
     this.disk.store.wipe()
-    this.#world.tell(observer => observer.wiped?.(this))
+    this.#world.notify(observer => observer.wiped?.(this))
   }
 
   /** Changes the state in memory so that it contradicts the log. */
   falsify(change: (replica: Replica, peer: SimulatedPeer) => void): void {
     change(this.core!.replica, this)
-    this.#world.tell(observer => observer.falsified?.(this))
+    this.#world.notify(observer => observer.falsified?.(this))
   }
 
   linkClosed(link: LinkId): void {
@@ -208,7 +208,7 @@ export class SimulatedPeer {
     this.disk.linkClosed(link)
   }
 
-  #fall(silently: boolean, told: (observer: WorldObserver) => void): void {
+  #fall(silently: boolean, report: (observer: WorldObserver) => void): void {
     this.fallen = this.core!.status
     this.core = undefined
     this.life += 1
@@ -218,7 +218,7 @@ export class SimulatedPeer {
     this.#streams.clear()
     this.disk.crash()
     this.#world.network.crashed(this.id, silently)
-    this.#world.tell(told)
+    this.#world.notify(report)
     this.#world.clients.peerGone(this)
     this.fallen = undefined
   }
@@ -272,14 +272,14 @@ export class SimulatedPeer {
       case 'fail':
       case 'notify':
       case 'detachClient':
-        return clients.tell(this, effect)
+        return clients.receive(this, effect)
       case 'wakeAt':
         return this.#alarm.set(effect.at)
       case 'stop':
         this.stoppedBy = effect.error ?? 'closed'
         return this.#fall(false, observer => observer.stopped?.(this, effect.error))
       case 'statusChanged':
-        return this.#world.tell(observer => observer.statusChanged?.(this, effect.status))
+        return this.#world.notify(observer => observer.statusChanged?.(this, effect.status))
       case 'report':
       case 'audit':
       case 'followed':

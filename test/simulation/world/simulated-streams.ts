@@ -37,7 +37,7 @@ export class SimulatedStreams {
     const { disk } = this.#peer
     const image = this.#peer.read(() => disk.image())
     if (image === undefined) return
-    this.#world.tell(observer => observer.snapshotSent?.(this.#peer, image))
+    this.#world.notify(observer => observer.snapshotSent?.(this.#peer, image))
     const { zxid, time, digest } = image
     network.send(effect.link, { kind: 'snapshotBegin', zxid, time, digest })
     const token = this.#begin(effect.link)
@@ -67,7 +67,7 @@ export class SimulatedStreams {
       }
       for (const proposal of batch) {
         if (as === 'inform' && isAfter(proposal.zxid, upTo)) return end()
-        this.#world.tell(observer => observer.streamed?.(this.#peer, link, proposal))
+        this.#world.notify(observer => observer.streamed?.(this.#peer, link, proposal))
         this.#world.network.send(link, { kind: as, proposal })
         reached = proposal.zxid
       }

@@ -64,7 +64,7 @@ export interface WorldObserver {
   client?(event: ClientEvent): void
 }
 
-type Told<K extends keyof WorldObserver> = NonNullable<WorldObserver[K]>
+type Callback<K extends keyof WorldObserver> = NonNullable<WorldObserver[K]>
 
 export interface WorldOptions {
   readonly seed: number
@@ -119,10 +119,10 @@ export class World {
   readonly #queue = new EventQueue()
   readonly #observers: WorldObserver[] = []
   /** The observers of the most frequent events: steps, effects, disk changes, and what clients see. */
-  readonly #watchingSteps: Told<'stepped'>[] = []
-  readonly #watchingEffects: Told<'performed'>[] = []
-  readonly #watchingDisks: Told<'diskChanged'>[] = []
-  readonly #watchingClients: Told<'client'>[] = []
+  readonly #watchingSteps: Callback<'stepped'>[] = []
+  readonly #watchingEffects: Callback<'performed'>[] = []
+  readonly #watchingDisks: Callback<'diskChanged'>[] = []
+  readonly #watchingClients: Callback<'client'>[] = []
   readonly #hash = new TraceHash()
   readonly #freezes: boolean
   readonly #networkRandom: SeededRandom
@@ -209,7 +209,7 @@ export class World {
     if (observer.client !== undefined) this.#watchingClients.push(observer.client.bind(observer))
   }
 
-  tell(what: (observer: WorldObserver) => void): void {
+  notify(what: (observer: WorldObserver) => void): void {
     for (const observer of this.#observers) what(observer)
   }
 
@@ -250,19 +250,19 @@ export class World {
     hash.addValue(input)
     for (const effect of effects) hash.addValue(effect)
     if (this.options.trace !== undefined) this.#trace(this.options.trace, peer, input, effects)
-    for (const tell of this.#watchingSteps) tell(peer, input, now, effects)
+    for (const callback of this.#watchingSteps) callback(peer, input, now, effects)
   }
 
   performed(peer: SimulatedPeer, effect: Effect, input: Input): void {
-    for (const tell of this.#watchingEffects) tell(peer, effect, input)
+    for (const callback of this.#watchingEffects) callback(peer, effect, input)
   }
 
   diskChanged(peer: SimulatedPeer, change: DiskChange): void {
-    for (const tell of this.#watchingDisks) tell(peer, change)
+    for (const callback of this.#watchingDisks) callback(peer, change)
   }
 
   clientSaw(event: ClientEvent): void {
-    for (const tell of this.#watchingClients) tell(event)
+    for (const callback of this.#watchingClients) callback(event)
   }
 
   #trace(trace: (line: string) => void, peer: SimulatedPeer, input: Input, effects: readonly Effect[]): void {
@@ -272,7 +272,7 @@ export class World {
 
   /** Reports that a fault hits these peers, whose status is still the one before. */
   struck(fault: string, ...peers: readonly SimulatedPeer[]): void {
-    for (const peer of peers) this.tell(observer => observer.struck?.(peer, fault))
+    for (const peer of peers) this.notify(observer => observer.struck?.(peer, fault))
   }
 
   #tailMs(): number {

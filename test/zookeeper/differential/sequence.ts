@@ -22,7 +22,7 @@ export type Step =
   /** The client reconnects with a session that it has closed. */
   | { readonly kind: 'revenant'; readonly session: number }
   /** Another client opens a session with this timeout and closes it. */
-  | { readonly kind: 'guest'; readonly timeOut: number }
+  | { readonly kind: 'extraSession'; readonly timeOut: number }
   /** Another client tries to take over the session with a wrong password. */
   | { readonly kind: 'intruder'; readonly session: number }
   /** The client reconnects while its earlier connection is still open. */
@@ -95,7 +95,7 @@ class Author {
     if (draw < 7) return { kind: 'intruder', session }
     if (draw < 8) return { kind: 'prophet' }
     if (draw < 9) return { kind: 'twice', session }
-    if (draw < 10) return this.#stranger(session)
+    if (draw < 10) return this.#otherConnection(session)
     // A request that ends a connection, or is answered out of order, is sent alone. Whether ZooKeeper answers the
     // requests after it depends on timing.
     if (draw < 11) return this.#alone(session, { op: 'closeSession' })
@@ -123,10 +123,10 @@ class Author {
       : []
   }
 
-  #stranger(session: number): Step {
+  #otherConnection(session: number): Step {
     const random = this.#random
     if (random.chance(0.5)) return { kind: 'revenant', session }
-    return { kind: 'guest', timeOut: random.pick([-1, 0, 1, 1999, 2000, 59_999, 60_001, 2 ** 31 - 1]) }
+    return { kind: 'extraSession', timeOut: random.pick([-1, 0, 1, 1999, 2000, 59_999, 60_001, 2 ** 31 - 1]) }
   }
 
   #alone(session: number, asked: Asked): Step {

@@ -118,8 +118,8 @@ export class Side {
       case 'revenant':
         await this.#revenant(this.#sessions[step.session]!)
         break
-      case 'guest':
-        await this.#guest(this.#sessions[0]!, step.timeOut)
+      case 'extraSession':
+        await this.#extraSession(this.#sessions[0]!, step.timeOut)
         break
       case 'intruder':
         await this.#intruder(this.#sessions[step.session]!)
@@ -226,7 +226,7 @@ export class Side {
     await this.#refusal(session, { session: id, passwd })
   }
 
-  async #guest(host: Session, timeOut: number): Promise<void> {
+  async #extraSession(host: Session, timeOut: number): Promise<void> {
     const client = await WireClient.connect(this.#ports[host.port]!, { timeOut })
     const { sessionId, timeOut: granted } = client.response
     host.heard.push({ kind: 'session', session: sessionId, timeOut: granted, bytes: client.responseBytes!.length })

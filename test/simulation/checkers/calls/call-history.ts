@@ -31,7 +31,7 @@ export class CallHistory implements WorldObserver {
   readonly #calls = new Map<Call, { -readonly [K in keyof HistoryCall]: HistoryCall[K] }>()
   #moment = 0
   #open = true
-  judgement: SearchResult | undefined
+  searchResult: SearchResult | undefined
 
   constructor(world: World) {
     world.observe(this)
@@ -75,8 +75,8 @@ export class CallHistory implements WorldObserver {
 
   #verify(): void {
     this.#open = false
-    this.judgement = checkLinearizable(this.calls, STATES_MAX)
-    if (this.judgement === 'not linearizable')
+    this.searchResult = checkLinearizable(this.calls, STATES_MAX)
+    if (this.searchResult === 'not linearizable')
       throw new Violation('C1', `no order of the first ${this.#calls.size} calls explains their answers`)
   }
 }

@@ -175,7 +175,7 @@ describe('search for an order of calls', () => {
   describe('in a run, as the only checker', function () {
     this.timeout(60_000)
 
-    const judged = (seed: number, mutant?: Mutant): string | undefined => {
+    const resultOf = (seed: number, mutant?: Mutant): string | undefined => {
       const scenario = changeScenario(scenarioOf(seed), mutant?.scenario)
       const world = new World(scenario.world)
       const history = new CallHistory(world)
@@ -184,21 +184,21 @@ describe('search for an order of calls', () => {
         falseDisks: new Set(),
       } as never)
       new Workload(world, scenario)
-      const undo = mutant?.plant()
+      const undo = mutant?.apply()
       try {
         for (const peer of world.peers.values()) peer.start()
-        world.run(20_000, () => history.judgement !== undefined)
+        world.run(20_000, () => history.searchResult !== undefined)
         history.atEnd()
       } catch (error) {
-        if (history.judgement === undefined) throw error
+        if (history.searchResult === undefined) throw error
       } finally {
         undo?.()
       }
-      return history.judgement
+      return history.searchResult
     }
 
     it('C1: finds an order of the first calls in seeds 1 to 20', () => {
-      for (let seed = 1; seed <= 20; seed++) expect(judged(seed), `seed ${seed}`).to.equal('linearizable')
+      for (let seed = 1; seed <= 20; seed++) expect(resultOf(seed), `seed ${seed}`).to.equal('linearizable')
     })
 
     for (const name of [
@@ -210,7 +210,7 @@ describe('search for an order of calls', () => {
       it(`C1: finds none when ${name}`, () => {
         const mutant = mutants.find(each => each.name === name)!
         const seeds = Array.from({ length: 30 }, (_, index) => index + 1)
-        expect(seeds.some(seed => judged(seed, mutant) === 'not linearizable')).to.equal(true)
+        expect(seeds.some(seed => resultOf(seed, mutant) === 'not linearizable')).to.equal(true)
       })
     }
   })

@@ -27,7 +27,7 @@ export interface Observed {
 }
 
 /** An event that an observer should get. It is uncertain if it depends on an authentication with unknown outcome. */
-interface Told {
+interface ExpectedEvent {
   readonly what: string
   readonly certain: boolean
 }
@@ -41,7 +41,7 @@ export class EventHistory {
   /** From the last event on, no event may be missing. */
   #whole = false
   /** The events of the last txn that are still to come. */
-  #expected: Told[] = []
+  #expected: ExpectedEvent[] = []
   /** An event that was missing, unless a gap follows. */
   #doubt: string | undefined
   ended = false
@@ -98,7 +98,7 @@ export class EventHistory {
         throw new Violation('W6', `${this}: ${what} of ${zxid} comes, but not ${passed}`)
       this.#doubt ??= passed
       const entry = this.#chain.at(zxid)
-      this.#expected = entry === undefined ? [] : this.#told(entry)
+      this.#expected = entry === undefined ? [] : this.#eventsOf(entry)
       this.#last = zxid
     }
     // Before the observer's own watch is set, it may get events of a recursive watch above. Only its own watch reports
@@ -126,13 +126,13 @@ export class EventHistory {
     if (rest !== undefined) return `${rest.what} of ${this.#last}`
     for (const entry of this.#chain.behind(this.#last)) {
       if (zxid !== undefined && entry.zxid >= zxid) return undefined
-      const told = this.#told(entry).find(each => each.certain)
-      if (told !== undefined) return `${told.what} of ${entry.zxid}`
+      const missed = this.#eventsOf(entry).find(each => each.certain)
+      if (missed !== undefined) return `${missed.what} of ${entry.zxid}`
     }
     return undefined
   }
 
-  #told(entry: Committed): Told[] {
+  #eventsOf(entry: Committed): ExpectedEvent[] {
     return this.#happened(entry).flatMap(({ what, may }) => (may === false ? [] : [{ what, certain: may === true }]))
   }
 

@@ -64,12 +64,12 @@ export class FeedHistory {
   #next(record: ChangeRecord<string>): void {
     const { type, zxid, token } = record
     if (zxid < this.#at || (zxid === this.#at && type === 'transaction'))
-      throw new Violation('W11', `${this} is told of ${zxid} after ${this.#at}`)
+      throw new Violation('W11', `${this} receives ${zxid} after ${this.#at}`)
     if (type === 'transaction') this.#transaction(record)
     else {
       this.#snapshot(record.znodes, zxid)
       const isBegin = this.#token === undefined
-      if (isBegin !== (type === 'snapshot')) throw new Violation('W13', `${this} is told a ${type} at ${zxid}`)
+      if (isBegin !== (type === 'snapshot')) throw new Violation('W13', `${this} receives a ${type} at ${zxid}`)
     }
     this.#at = zxid
     this.#token = token
@@ -79,27 +79,28 @@ export class FeedHistory {
     for (const entry of this.#chain.behind(this.#at)) {
       const expected = this.#expected(entry)
       if (entry.zxid < zxid && expected.length > 0)
-        throw new Violation('W11', `${this} is told of ${zxid}, but not of ${entry.zxid}: ${expected.map(say)}`)
+        throw new Violation('W11', `${this} receives ${zxid}, but not ${entry.zxid}: ${expected.map(say)}`)
       if (entry.zxid < zxid) continue
-      const told = changes.map(({ kind, path, value }) => `${kind} ${path} ${value ?? ''}`)
+      const reported = changes.map(({ kind, path, value }) => `${kind} ${path} ${value ?? ''}`)
       const wanted = expected.map(say)
-      if (told.join() !== wanted.join())
-        throw new Violation('W12', `${this} is told of ${zxid}: ${told}. It was ${wanted}`)
+      if (reported.join() !== wanted.join())
+        throw new Violation('W12', `${this} receives ${zxid}: ${reported}. It was ${wanted}`)
       for (const [index, change] of changes.entries()) {
         if (!('previous' in change) || (change.previous ?? '') === expected[index]!.previous) continue
         const was = expected[index]!.previous
-        throw new Violation('W11', `${this} is told of ${zxid}: ${change.path} was ${change.previous}, not ${was}`)
+        throw new Violation('W11', `${this} receives ${zxid}: ${change.path} was ${change.previous}, not ${was}`)
       }
       return
     }
-    throw new Violation('C6', `${this} is told of ${zxid}, which is not committed`)
+    throw new Violation('C6', `${this} receives ${zxid}, which is not committed`)
   }
 
   #snapshot(znodes: ReadonlyMap<string, FeedZnode<string>>, zxid: bigint): void {
     const there = this.#chain.before(this.path, zxid) === undefined ? [] : [this.path]
     const wanted = [...there, ...this.#chain.below(this.path, zxid)].sort()
-    const told = [...znodes.keys()].sort()
-    if (told.join() !== wanted.join()) throw new Violation('W13', `${this} at ${zxid} is ${told}, not ${wanted}`)
+    const reported = [...znodes.keys()].sort()
+    if (reported.join() !== wanted.join())
+      throw new Violation('W13', `${this} at ${zxid} is ${reported}, not ${wanted}`)
     for (const [path, { value, stat }] of znodes) {
       const wrong = differs(this.#chain.before(path, zxid), value ?? '', stat)
       if (wrong !== undefined) throw new Violation('W13', `${this} at ${zxid}: ${path}: ${wrong}`)

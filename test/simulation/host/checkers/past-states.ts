@@ -51,9 +51,9 @@ export class PastStates {
     })
     const [from, to] = one < other ? [one, other] : [other, one]
     this.#verify(parts, from, history.differences('/', zxidFromBigint(from), zxidFromBigint(to)), found => {
-      const told = found.map(each => each.path).join()
+      const reported = found.map(each => each.path).join()
       const wanted = this.#differences(from, to).join()
-      return told === wanted ? undefined : `from ${from} to ${to} ${told} differ, not ${wanted}`
+      return reported === wanted ? undefined : `from ${from} to ${to} ${reported} differ, not ${wanted}`
     })
   }
 
@@ -102,8 +102,8 @@ function differs(was: ZnodeState | undefined, found: PastZnode | undefined): str
   const value = decoder.decode(bytesOfData(found.data) ?? new Uint8Array(0))
   if (value !== was.value) return `${value.slice(0, 20)}, was ${was.value.slice(0, 20)}`
   const { stat, acl } = was
-  const told = [zxidToBigint(found.czxid), zxidToBigint(found.mzxid), found.mtime, found.version, found.aversion]
+  const reported = [zxidToBigint(found.czxid), zxidToBigint(found.mzxid), found.mtime, found.version, found.aversion]
   const wanted = [stat.czxid, stat.mzxid, stat.mtime, stat.version, stat.aversion]
-  if (told.join() !== wanted.join()) return `its Stat is ${told}, was ${wanted}`
+  if (reported.join() !== wanted.join()) return `its Stat is ${reported}, was ${wanted}`
   return JSON.stringify(found.acl) === JSON.stringify(acl) ? undefined : 'it has another ACL'
 }

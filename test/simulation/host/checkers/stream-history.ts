@@ -150,10 +150,10 @@ export class StreamHistory {
         throw new Violation('C5', `${this} begins with ${this.#saidBy(state)}, when its session had seen ${then}`)
       return
     }
-    const told = new Set(said)
+    const reported = new Set(said)
     for (const each of subtree(this.path, path => this.#chain.before(path, since))) {
       const path = each.slice(0, each.lastIndexOf('@'))
-      if (told.has(each) || this.#chain.wasSince(path, since, now => `${path}@${now?.mzxid}` !== each)) continue
+      if (reported.has(each) || this.#chain.wasSince(path, since, now => `${path}@${now?.mzxid}` !== each)) continue
       throw new Violation('C5', `${this} begins without ${each}, which its session had seen`)
     }
     for (const each of said) {

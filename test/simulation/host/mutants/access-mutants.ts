@@ -19,7 +19,7 @@ export const clientAccessMutants: readonly HostMutant[] = [
     name: 'who attaches again does not say again who it is',
     rows: ['C1', 'C5'],
     scenario: { ...movingSomebodies, faultEveryMs: 150 },
-    plant: () =>
+    apply: () =>
       replaceMethod(PendingCalls.prototype, 'sendFirst', sendFirst => {
         return function (this: PendingCalls, call, send) {
           if (call.request.kind !== 'auth') sendFirst.call(this, call, send)
@@ -30,7 +30,7 @@ export const clientAccessMutants: readonly HostMutant[] = [
     name: 'whoever says to be somebody is believed',
     rows: ['C5'],
     scenario: somebodies,
-    plant: () =>
+    apply: () =>
       replaceMethod(Authenticator.prototype, 'authenticate', authenticate => {
         return function (this: Authenticator, scheme, auth, connection) {
           return authenticate.call(this, scheme, auth, connection) ?? []
@@ -41,7 +41,7 @@ export const clientAccessMutants: readonly HostMutant[] = [
     name: 'a watch tells of what its client may not read',
     rows: ['W7'],
     scenario: somebodies,
-    plant: () =>
+    apply: () =>
       replaceMethod(WatchRegistry.prototype, 'fire', fire => {
         return function (this: WatchRegistry, changes, zxid) {
           fire.call(this, changes, zxid, () => true)
@@ -52,7 +52,7 @@ export const clientAccessMutants: readonly HostMutant[] = [
     name: 'the reads of a multiRead are of several moments',
     rows: ['C5'],
     scenario: somebodies,
-    plant: () =>
+    apply: () =>
       replaceMethod(Requests.prototype, 'multiRead', multiRead => {
         const oneByOne: typeof multiRead = async function (this: Requests, ops, scope, read) {
           const results = []
@@ -66,7 +66,7 @@ export const clientAccessMutants: readonly HostMutant[] = [
     name: 'an update that a peer without a leader refuses is told to be done',
     rows: ['C15', 'C6'],
     scenario: leaderless,
-    plant: () =>
+    apply: () =>
       replaceMethod(LocalChannels.prototype, 'perform', perform => {
         return function (this: LocalChannels, effect) {
           const refuses =
@@ -79,7 +79,7 @@ export const clientAccessMutants: readonly HostMutant[] = [
     name: 'a peer keeps whom it served without a leader',
     rows: ['W10'],
     scenario: leaderless,
-    plant: () =>
+    apply: () =>
       replaceMethod(ClientTable.prototype, 'all', all => {
         return function (this: ClientTable) {
           return all.call(this).filter(({ readOnly }) => !readOnly)
@@ -90,7 +90,7 @@ export const clientAccessMutants: readonly HostMutant[] = [
     name: 'a local session owns ephemerals',
     rows: ['S4', 'S10'],
     scenario: leaderless,
-    plant: () =>
+    apply: () =>
       replaceMethod(create, 'prepare', prepare => (request, context) => {
         const sessions = Object.create(context.sessions, { acceptsWritesOf: { value: () => true } })
         return prepare(request, { ...context, sessions, requester: { ...context.requester, local: false } })

@@ -17,7 +17,7 @@ export const clientMutants: readonly HostMutant[] = [
     name: 'what was sent when the connection was lost is sent again',
     rows: ['C1'],
     scenario: moving,
-    plant: () =>
+    apply: () =>
       replaceMethod(PendingCalls.prototype, 'add', add => {
         return function (this: PendingCalls, call) {
           return add.call(this, { ...call, repeat: true })
@@ -28,7 +28,7 @@ export const clientMutants: readonly HostMutant[] = [
     name: 'what was sent when the connection was lost is told not to be applied',
     rows: ['C7'],
     scenario: moving,
-    plant: () =>
+    apply: () =>
       replaceMethod(PendingCalls.prototype, 'add', add => {
         return function (this: PendingCalls, call) {
           const failed = (error: ZooKeeperError): void =>
@@ -41,7 +41,7 @@ export const clientMutants: readonly HostMutant[] = [
     name: 'a lost delete is told to be done',
     rows: ['C6'],
     scenario: moving,
-    plant: () =>
+    apply: () =>
       replaceMethod(PendingCalls.prototype, 'add', add => {
         return function (this: PendingCalls, call) {
           const failed = (error: ZooKeeperError): void => {
@@ -57,7 +57,7 @@ export const clientMutants: readonly HostMutant[] = [
     rows: ['C8'],
     // Replicas lag behind what their leader has committed.
     scenario: { ...moving, faults: ['clog'] },
-    plant: () =>
+    apply: () =>
       replaceMethod(Requests.prototype, 'sync', () => {
         return function (this: Requests, path, scope) {
           return this.get(path, scope, ({ zxid }) => zxid)
@@ -67,7 +67,7 @@ export const clientMutants: readonly HostMutant[] = [
   {
     name: 'a multi is sent step by step',
     rows: ['C9', 'C6', 'C7'],
-    plant: () =>
+    apply: () =>
       replaceMethod(Requests.prototype, 'multi', multi => {
         return function (this: Requests, steps, paths, scope) {
           const each = steps.map((step, index) => multi.call(this, [step], [paths[index]!], scope))
@@ -79,7 +79,7 @@ export const clientMutants: readonly HostMutant[] = [
     name: 'a transaction checks only whether there still is what it has read',
     rows: ['C18'],
     scenario: { transfers: true },
-    plant: () =>
+    apply: () =>
       replaceMethod(Requests.prototype, 'unchangedStep', unchangedStep => {
         return function (this: Requests, path, of, zxid) {
           return of === 'absence' ? unchangedStep.call(this, path, of, zxid) : this.checkStep(path)
@@ -90,7 +90,7 @@ export const clientMutants: readonly HostMutant[] = [
     name: 'a transaction does not check the lists of children that it has read',
     rows: ['C18'],
     scenario: { transfers: true },
-    plant: () =>
+    apply: () =>
       replaceMethod(Requests.prototype, 'unchangedStep', unchangedStep => {
         return function (this: Requests, path, of, zxid) {
           return of === 'children' ? this.checkStep(path) : unchangedStep.call(this, path, of, zxid)
@@ -100,7 +100,7 @@ export const clientMutants: readonly HostMutant[] = [
   {
     name: 'a list of children lacks one now and then',
     rows: ['C5'],
-    plant: () =>
+    apply: () =>
       replaceMethod(Requests.prototype, 'children', children => {
         const now = every(5)
         return function (this: Requests, path, scope) {
@@ -111,7 +111,7 @@ export const clientMutants: readonly HostMutant[] = [
   {
     name: 'a sequential znode is told without its number',
     rows: ['C11'],
-    plant: () =>
+    apply: () =>
       replaceMethod(Requests.prototype, 'create', create => {
         const numberless: typeof create = function (this: Requests, path, data, options, scope, read, content) {
           return create.call(this, path, data, options, scope, made => read({ ...made, path }), content) as never
@@ -122,12 +122,12 @@ export const clientMutants: readonly HostMutant[] = [
   {
     name: 'the length of a value is told with its header',
     rows: ['C12'],
-    plant: () =>
+    apply: () =>
       replaceMethod(Requests.prototype, 'get', get => {
         const longer: typeof get = function (this: Requests, path, scope, read) {
-          const told = ({ stat, ...rest }: Bytes) =>
+          const withHeader = ({ stat, ...rest }: Bytes) =>
             read({ ...rest, stat: { ...stat, dataLength: stat.dataLength + 4 } })
-          return get.call(this, path, scope, told) as never
+          return get.call(this, path, scope, withHeader) as never
         }
         return longer as never
       }),
@@ -135,21 +135,21 @@ export const clientMutants: readonly HostMutant[] = [
   {
     name: 'a znode that goes is told to have changed',
     rows: ['W5'],
-    plant: () =>
+    apply: () =>
       replaceMethod(Watches.prototype, 'event', event => {
-        return function (this: Watches, told) {
-          event.call(this, told.type === 'deleted' ? { ...told, type: 'dataChanged' } : told)
+        return function (this: Watches, received) {
+          event.call(this, received.type === 'deleted' ? { ...received, type: 'dataChanged' } : received)
         }
       }),
   },
   {
     name: 'a recursive watch hears of every third event only',
     rows: ['W6'],
-    plant: () => {
+    apply: () => {
       const now = every(3)
       return replaceMethod(Watches.prototype, 'event', event => {
-        return function (this: Watches, told) {
-          if (told.type === 'childrenChanged' || now()) event.call(this, told)
+        return function (this: Watches, received) {
+          if (received.type === 'childrenChanged' || now()) event.call(this, received)
         }
       })
     },
@@ -158,13 +158,13 @@ export const clientMutants: readonly HostMutant[] = [
     name: 'a late subscriber is told the last state, whatever its session has seen since',
     rows: ['C5'],
     scenario: { lateSubscribers: true },
-    plant: () => replaceGetter(Session.prototype, 'lastZxidSeen', () => () => ZERO),
+    apply: () => replaceGetter(Session.prototype, 'lastZxidSeen', () => () => ZERO),
   },
   {
     name: 'a mirror lacks the last change of a transaction',
     rows: ['W14'],
     scenario: { mirrors: true },
-    plant: () =>
+    apply: () =>
       replaceMethod(MirrorCopy.prototype, 'follow', follow => {
         return function (this: MirrorCopy<unknown>, list) {
           const shorter = list.map(each => ({
@@ -179,7 +179,7 @@ export const clientMutants: readonly HostMutant[] = [
     name: 'a mirror stays as it was when a snapshot has replaced its replica',
     rows: ['W14'],
     scenario: { ...snapshots, mirrors: true },
-    plant: () =>
+    apply: () =>
       replaceMethod(MirrorCopy.prototype, 'replace', replace => {
         return function (this: MirrorCopy<unknown>, zxid, znodes) {
           return this.znodes.present.size === 0 ? replace.call(this, zxid, znodes) : new Set()

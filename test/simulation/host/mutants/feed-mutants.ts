@@ -28,7 +28,7 @@ export const feedMutants: readonly HostMutant[] = [
     name: 'a feed misses the first txn after those that it reads from the log',
     rows: ['W11'],
     scenario: restarted,
-    plant: () =>
+    apply: () =>
       replaceMethod(RecentTxns.prototype, 'after', after => {
         return function (this: RecentTxns, at) {
           return after.call(this, at)?.slice(1)
@@ -39,7 +39,7 @@ export const feedMutants: readonly HostMutant[] = [
     name: 'a feed is told twice of the last txn that it reads from the log',
     rows: ['W11'],
     scenario: restarted,
-    plant: () =>
+    apply: () =>
       replaceMethod(Subscription.prototype, 'replayed', replayed => {
         return function (this: Subscription, list, at) {
           replayed.call(this, [...list, ...list.slice(-1)], at)
@@ -50,7 +50,7 @@ export const feedMutants: readonly HostMutant[] = [
     name: 'a feed is told of two txns in the wrong order',
     rows: ['W11'],
     scenario: followed,
-    plant: () => {
+    apply: () => {
       const now = every(5)
       return replaceMethod(SubtreeFeeds.prototype, 'applied', applied => {
         let held: Parameters<typeof applied>[0] | undefined
@@ -70,7 +70,7 @@ export const feedMutants: readonly HostMutant[] = [
     name: 'a feed is told of each step of a multi by itself',
     rows: ['W12'],
     scenario: followed,
-    plant: () =>
+    apply: () =>
       replaceMethod(Subscription.prototype, 'take', take => {
         return function (this: Subscription, change, proposal) {
           take.call(this, change, { ...proposal, zxid: { ...proposal.zxid } })
@@ -81,7 +81,7 @@ export const feedMutants: readonly HostMutant[] = [
     name: 'a feed takes a value that the log no longer has for an empty one',
     rows: ['W11'],
     scenario: { ...restarted, logEntriesKept: 10, checkpointLogBytes: 1024 },
-    plant: () =>
+    apply: () =>
       replaceMethod(LoggedValues.prototype, 'find', find => {
         return async function (this: LoggedValues, wanted) {
           await find.call(this, wanted)
@@ -93,7 +93,7 @@ export const feedMutants: readonly HostMutant[] = [
     name: 'the snapshot of a feed is older than its zxid says',
     rows: ['W11', 'W13'],
     scenario: followed,
-    plant: () =>
+    apply: () =>
       replaceMethod(Subscription.prototype, 'snapshot', snapshot => {
         return function (this: Subscription, { tree, time, zxid: { epoch, counter } }, why) {
           snapshot.call(this, { tree, time, zxid: zxid(epoch, counter + 1) }, why)
@@ -104,10 +104,10 @@ export const feedMutants: readonly HostMutant[] = [
     name: 'a feed does not hear that a snapshot has replaced the replica',
     rows: ['W11'],
     scenario: { ...snapshots, feeds: true },
-    plant: () =>
-      replaceMethod(SubtreeFeeds.prototype, 'followed', tell => {
+    apply: () =>
+      replaceMethod(SubtreeFeeds.prototype, 'followed', followed => {
         return function (this: SubtreeFeeds) {
-          tell.call(this, false)
+          followed.call(this, false)
         }
       }),
   },
@@ -115,13 +115,13 @@ export const feedMutants: readonly HostMutant[] = [
     name: 'a fresh read asks the own replica only',
     rows: ['C21'],
     scenario: lagging,
-    plant: () => withoutSync(scope => scope),
+    apply: () => withoutSync(scope => scope),
   },
   {
     name: 'a read is answered before the replica has what it names',
     rows: ['C22'],
     scenario: lagging,
-    plant: () => withoutSync(({ accept: _, ...scope }) => scope),
+    apply: () => withoutSync(({ accept: _, ...scope }) => scope),
   },
 ]
 

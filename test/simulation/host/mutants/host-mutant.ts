@@ -8,7 +8,7 @@ export interface HostMutant {
   /** The mutant only prevents progress. No other mutant may have L1 or L2 among its rows. */
   readonly liveness?: true
   readonly scenario?: HostScenarioChange
-  plant(): () => void
+  apply(): () => void
 }
 
 /** Returns a function that is true on every `times`th call. */

@@ -42,12 +42,12 @@ export const hostMutants: readonly HostMutant[] = [
     name: 'the time that a machine slept is not counted',
     rows: ['C16', 'S12'],
     scenario: sleeping,
-    plant: () => replaceMethod(SuspendAwareClock.prototype, 'look', () => () => undefined),
+    apply: () => replaceMethod(SuspendAwareClock.prototype, 'look', () => () => undefined),
   },
   {
     name: 'the log writer does not wait for the disk',
     rows: ['Z17'],
-    plant: () =>
+    apply: () =>
       replaceMethod(VirtualDisk.prototype, 'storage', storage => {
         return function (this: VirtualDisk, process) {
           const made = storage.call(this, process)
@@ -63,7 +63,7 @@ export const hostMutants: readonly HostMutant[] = [
     name: 'a link loses a forwarded request now and then',
     rows: ['L2', 'L1', 'S3', 'W10', 'R1'],
     liveness: true,
-    plant: () => {
+    apply: () => {
       const now = every(15)
       return replaceMethod(Link.prototype, 'send', send => {
         return function (this: Link, message) {
@@ -75,7 +75,7 @@ export const hostMutants: readonly HostMutant[] = [
   {
     name: 'an event comes after the answer that shows its change',
     rows: ['W1'],
-    plant: () => {
+    apply: () => {
       const held = new Map<number, Parameters<LocalChannels['perform']>[0]>()
       return replaceMethod(LocalChannels.prototype, 'perform', perform => {
         return function (this: LocalChannels, effect) {
@@ -95,7 +95,7 @@ export const hostMutants: readonly HostMutant[] = [
   {
     name: 'of two events in a row the second comes first',
     rows: ['W2'],
-    plant: () => {
+    apply: () => {
       const held = new Map<number, Parameters<LocalChannels['perform']>[0]>()
       return replaceMethod(LocalChannels.prototype, 'perform', perform => {
         return function (this: LocalChannels, effect) {
@@ -115,32 +115,32 @@ export const hostMutants: readonly HostMutant[] = [
     name: 'watches are lost when a client attaches again',
     rows: ['W10'],
     scenario: snapshots,
-    plant: () => replaceMethod(Watches.prototype, 'restoreRequests', () => () => []),
+    apply: () => replaceMethod(Watches.prototype, 'restoreRequests', () => () => []),
   },
   {
     name: 'observers are not told that the ensemble is gone',
     rows: ['C14'],
-    plant: () => replaceMethod(Watches.prototype, 'suspended', () => () => undefined),
+    apply: () => replaceMethod(Watches.prototype, 'suspended', () => () => undefined),
   },
   {
     name: 'a call without an answer is never given up',
     rows: ['L2'],
     liveness: true,
-    plant: () => replaceMethod(PendingCalls.prototype, 'expire', () => () => Number.POSITIVE_INFINITY),
+    apply: () => replaceMethod(PendingCalls.prototype, 'expire', () => () => Number.POSITIVE_INFINITY),
   },
   {
     name: 'a call that its peer refuses is forgotten',
     rows: ['C2'],
-    plant: () => replaceMethod(PendingCalls.prototype, 'failed', () => () => undefined),
+    apply: () => replaceMethod(PendingCalls.prototype, 'failed', () => () => undefined),
   },
   {
     name: 'an event is lost on its way to the observers now and then',
     rows: ['W10', 'W6'],
-    plant: () => {
+    apply: () => {
       const now = every(5)
       return replaceMethod(Watches.prototype, 'event', event => {
-        return function (this: Watches, told) {
-          if (!now()) event.call(this, told)
+        return function (this: Watches, received) {
+          if (!now()) event.call(this, received)
         }
       })
     },
@@ -148,7 +148,7 @@ export const hostMutants: readonly HostMutant[] = [
   {
     name: 'a stream reads once and no more',
     rows: ['W10'],
-    plant: () => {
+    apply: () => {
       const reading = new WeakSet<ConflatedRead>()
       return replaceMethod(ConflatedRead.prototype, 'read', read => {
         return function (this: ConflatedRead) {
@@ -162,7 +162,7 @@ export const hostMutants: readonly HostMutant[] = [
   {
     name: 'a set with a version forgets the version',
     rows: ['C10'],
-    plant: () =>
+    apply: () =>
       replaceMethod(Requests.prototype, 'setStep', setStep => {
         return function (this: Requests, path, data) {
           return setStep.call(this, path, data, undefined)
@@ -172,7 +172,7 @@ export const hostMutants: readonly HostMutant[] = [
   {
     name: 'inputs overtake each other now and then',
     rows: ['C2', 'Z9', 'Z7', 'R1', 'Z8', 'C5', 'C3', 'W1'],
-    plant: () => {
+    apply: () => {
       const now = every(20)
       return replaceMethod(Inbox.prototype, 'take', take => {
         return function (this: Inbox) {
@@ -189,30 +189,30 @@ export const hostMutants: readonly HostMutant[] = [
     name: 'a chunk of a snapshot is lost',
     rows: ['R1', 'L3'],
     scenario: snapshots,
-    plant: () => replaceMethod(SnapshotReceiver.prototype, 'chunk', () => () => true),
+    apply: () => replaceMethod(SnapshotReceiver.prototype, 'chunk', () => () => true),
   },
   {
     name: 'the alarm of a closed peer goes on',
     rows: ['R3'],
-    plant: () => replaceMethod(Alarm.prototype, 'cancel', () => () => undefined),
+    apply: () => replaceMethod(Alarm.prototype, 'cancel', () => () => undefined),
   },
   {
     name: 'a peer forgets its clients when it fails',
     rows: ['C14', 'R3', 'W10'],
-    plant: () => replaceMethod(LocalChannels.prototype, 'close', () => () => undefined),
+    apply: () => replaceMethod(LocalChannels.prototype, 'close', () => () => undefined),
   },
   {
     name: 'the leader takes requests of a session from whichever peer they come',
     rows: ['S6'],
     scenario: moving,
-    plant: () => replaceMethod(PrepareStage.prototype, 'ownedBy', () => () => true),
+    apply: () => replaceMethod(PrepareStage.prototype, 'ownedBy', () => () => true),
   },
   {
     name: 'a peer does not ask what a client that comes to it has seen',
     rows: ['C3', 'W10'],
     // Replicas lag: before each of many checkpoints they wait for their slow log.
     scenario: { ...moving, checkpointLogBytes: 1024, diskMs: 30, faults: ['moveSession', 'moveSession', 'slowDisk'] },
-    plant: () =>
+    apply: () =>
       replaceMethod(RequestPipeline.prototype, 'attach', attach => {
         return function (this: RequestPipeline, id, attachment, now) {
           attach.call(this, id, { ...attachment, lastZxidSeen: ZERO }, now)
@@ -222,7 +222,7 @@ export const hostMutants: readonly HostMutant[] = [
   {
     name: 'a client that has gone is taken for one that is there',
     rows: ['S3', 'W9', 'R3'],
-    plant: () =>
+    apply: () =>
       replaceMethod(Inbox.prototype, 'push', push => {
         return function (this: Inbox, input) {
           if (input.kind === 'clientDetached') return
@@ -234,7 +234,7 @@ export const hostMutants: readonly HostMutant[] = [
   {
     name: 'the first ephemeral of a session outlives it',
     rows: ['S4'],
-    plant: () =>
+    apply: () =>
       replaceMethod(Ephemerals.prototype, 'of', of => {
         return function (this: Ephemerals, session) {
           return new Set([...of.call(this, session)].slice(1))
@@ -245,7 +245,7 @@ export const hostMutants: readonly HostMutant[] = [
     name: 'a znode that has some time to live is reaped after half of it',
     rows: ['C10'],
     scenario: { lifetimes: true },
-    plant: () =>
+    apply: () =>
       replaceMethod(LifetimeAges.prototype, 'ageOf', ageOf => {
         return function (this: LifetimeAges, path, znode, now) {
           return 2 * ageOf.call(this, path, znode, now)
@@ -255,12 +255,12 @@ export const hostMutants: readonly HostMutant[] = [
   {
     name: 'nobody touches the sessions of embedded clients',
     rows: ['S9'],
-    plant: () => replaceMethod(Touches.prototype, 'touch', () => () => undefined),
+    apply: () => replaceMethod(Touches.prototype, 'touch', () => () => undefined),
   },
   {
     name: 'a watch that nobody needs any more is kept',
     rows: ['W9'],
-    plant: () =>
+    apply: () =>
       replaceMethod(RequestPipeline.prototype, 'request', request => {
         return function (this: RequestPipeline, id, cxid, asked, now) {
           const kept: Request =
@@ -272,7 +272,7 @@ export const hostMutants: readonly HostMutant[] = [
   {
     name: 'a peer tells of an expired session without a reason now and then',
     rows: ['C16'],
-    plant: () => {
+    apply: () => {
       const now = every(100)
       return replaceMethod(LocalChannels.prototype, 'perform', perform => {
         return function (this: LocalChannels, effect) {

@@ -17,7 +17,7 @@ export const instrumentMutants: readonly HostMutant[] = [
     name: 'the counts of elections are zero during an election',
     rows: ['O4'],
     scenario: elections,
-    plant: () =>
+    apply: () =>
       replaceMethod(RoleMeter.prototype, 'statusChanged', statusChanged => {
         return function (this: RoleMeter, status) {
           if (status.phase === 'election') this.read = () => new RoleMeter({ now: () => 0 }).read()
@@ -29,13 +29,13 @@ export const instrumentMutants: readonly HostMutant[] = [
   {
     name: 'the metrics leave out watch events',
     rows: ['O4'],
-    plant: () => replaceMethod(RequestMeter.prototype, 'notified', () => () => undefined),
+    apply: () => replaceMethod(RequestMeter.prototype, 'notified', () => () => undefined),
   },
   {
     name: 'the requests of a client that has left stay outstanding',
     rows: ['O4'],
     scenario: { ...elections, outstandingMax: 10_000, roaming: 2 },
-    plant: () =>
+    apply: () =>
       replaceMethod(ClientTable.prototype, 'remove', remove => {
         return function (this: ClientTable, client) {
           const { outstanding } = this
@@ -48,7 +48,7 @@ export const instrumentMutants: readonly HostMutant[] = [
     name: 'the span of a call with an unknown outcome says that it was not applied',
     rows: ['O5'],
     scenario: traced,
-    plant: () =>
+    apply: () =>
       replaceMethod(TracedCall.prototype, 'failed', failed => {
         return function (this: TracedCall, error) {
           failed.call(this, error instanceof ZooKeeperError ? new ZooKeeperError(error.code, 'mutant') : error)
@@ -59,7 +59,7 @@ export const instrumentMutants: readonly HostMutant[] = [
     name: 'the span of a call has the zxid before that of its answer',
     rows: ['O5'],
     scenario: traced,
-    plant: () =>
+    apply: () =>
       replaceMethod(TracedCall.prototype, 'answered', answered => {
         return function (this: TracedCall, zxid) {
           answered.call(this, { ...zxid, counter: Math.max(0, zxid.counter - 1) })
@@ -70,6 +70,6 @@ export const instrumentMutants: readonly HostMutant[] = [
     name: 'a leader that steps down leaves its spans open',
     rows: ['O5'],
     scenario: { ...traced, faults: ['isolateLeader'] },
-    plant: () => replaceMethod(TracedRequests.prototype, 'abandon', () => () => undefined),
+    apply: () => replaceMethod(TracedRequests.prototype, 'abandon', () => () => undefined),
   },
 ]

@@ -11,7 +11,7 @@ export const renewalMutants: readonly HostMutant[] = [
     name: 'a peer holds a session for longer than the leader',
     rows: ['S12', 'C16'],
     scenario: renewing,
-    plant: () =>
+    apply: () =>
       replaceMethod(LocalLeases.prototype, 'hold', hold => {
         return function (this: LocalLeases, session, timeoutMs, from) {
           hold.call(this, session, 1.2 * timeoutMs, from)
@@ -22,13 +22,13 @@ export const renewalMutants: readonly HostMutant[] = [
     name: 'a call that waits when its session expires goes on with the next one',
     rows: ['C16'],
     scenario: renewing,
-    plant: () => replaceMethod(PendingCalls.prototype, 'endWaiting', () => () => undefined),
+    apply: () => replaceMethod(PendingCalls.prototype, 'endWaiting', () => () => undefined),
   },
   {
     name: 'a client that renews its session leaves the former one to expire',
     rows: ['S11'],
     scenario: renewing,
-    plant: () =>
+    apply: () =>
       replaceMethod(LiveAttachment.prototype, 'send', send => {
         return function (this: LiveAttachment, cxid, request) {
           send.call(this, cxid, request.kind === 'closeSession' ? { kind: 'sync', path: '/' } : request)

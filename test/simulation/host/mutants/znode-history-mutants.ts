@@ -12,7 +12,7 @@ export const pastMutants: readonly HostMutant[] = [
     name: 'a checkpoint loses the last state that it takes to the disk',
     rows: ['C23'],
     scenario: kept,
-    plant: () =>
+    apply: () =>
       replaceMethod(ZnodeHistoryService.prototype, 'take', take => {
         return function (this: ZnodeHistoryService) {
           return take.call(this).slice(0, -1)
@@ -23,6 +23,6 @@ export const pastMutants: readonly HostMutant[] = [
     name: 'a history goes on over a snapshot',
     rows: ['C23'],
     scenario: { ...kept, voters: 3, logEntriesKept: 0, faults: ['crash', 'wipedDisk'], faultEveryMs: 300 },
-    plant: () => replaceMethod(MemoryZnodeHistory.prototype, 'restart', () => () => undefined),
+    apply: () => replaceMethod(MemoryZnodeHistory.prototype, 'restart', () => () => undefined),
   },
 ]

@@ -50,7 +50,7 @@ describe('a member that has moved', () => {
     {
       name: 'what a name stood for once it stands for always',
       rows: ['L1'],
-      plant: () => {
+      apply: () => {
         let first: unknown
         return replaceMethod(dns.Resolver.prototype, 'resolve4', resolve4 => {
           const once = function (this: dns.Resolver, name: string): unknown {

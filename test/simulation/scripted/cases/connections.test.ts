@@ -37,7 +37,7 @@ describe('connections', () => {
     {
       name: 'who has dialled in vain dials no more',
       rows: ['L1'],
-      plant: () => {
+      apply: () => {
         const once = new WeakSet<Dialer>()
         return replaceMethod(Dialer.prototype, 'dialLater', dialLater => {
           return function (this: Dialer) {
@@ -112,7 +112,7 @@ describe('connections', () => {
     {
       name: 'opening a client has no time limit',
       rows: ['L2'],
-      plant: () =>
+      apply: () =>
         replaceMethod(Session.prototype, 'open', open => {
           return function (this: Session, listener, scope) {
             return open.call(this, listener, { ...scope, deadline: scope.deadline + 3_600_000 })

@@ -1,5 +1,5 @@
 /** Which peer is elected, by which voters, and that the result is stable. Peer 3 of three leads at first. */
-import { mindChanged, observersCount, roundForEpoch, toldTooEarly } from '../election-bugs.js'
+import { mindChanged, notifiedTooEarly, observersCount, roundForEpoch } from '../election-bugs.js'
 import { withWrites } from '../openings.js'
 import { plays } from '../played.js'
 import { Script } from '../script.js'
@@ -50,7 +50,7 @@ describe('an election', () => {
       script.demand('L6', 'no other peer was elected', script.leader === 2 && script.ledger.leaderships.size === size)
       script.end()
     },
-    toldTooEarly,
+    notifiedTooEarly,
   )
 
   plays(

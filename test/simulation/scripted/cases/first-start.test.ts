@@ -9,7 +9,7 @@ import { Script } from '../script.js'
 const closesAtOnce: Bug = {
   name: 'a peer closes though the others need it',
   rows: ['L7'],
-  plant: () => replaceGetter(Roles.prototype, 'neededBy', () => () => []),
+  apply: () => replaceGetter(Roles.prototype, 'neededBy', () => () => []),
 }
 
 /** Peer 5 leads 3 and 4. Peers 1 and 2 took part in the election and have no history yet. */
@@ -52,7 +52,7 @@ describe('the first start', () => {
       script.crash(3, 4, 5)
       script.crash(1)
       script.peer(1).disk.store.wipe()
-      script.world.tell(observer => observer.wiped?.(script.peer(1)))
+      script.world.notify(observer => observer.wiped?.(script.peer(1)))
       script.start(1, 3)
       script.run(20_000)
       script.demand('Z29', 'no peer leads', script.leader === undefined)
@@ -71,7 +71,7 @@ describe('the first start', () => {
       script.writes(script.client(2), 3)
       script.crash(1)
       script.peer(1).disk.store.wipe()
-      script.world.tell(observer => observer.wiped?.(script.peer(1)))
+      script.world.notify(observer => observer.wiped?.(script.peer(1)))
       const held = script.holdLink(3, 1, ['newLeader'])
       script.start(1)
       script.until('the history of 1 is on its way', () => held.waiting)

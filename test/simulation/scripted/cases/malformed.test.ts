@@ -9,7 +9,7 @@ const TIMES = 3
 const notAgain: Bug = {
   name: 'a link that was given up over a malformed message is not made again',
   rows: ['L1'],
-  plant: () =>
+  apply: () =>
     replaceMethod(Dialer.prototype, 'linkEnded', () => {
       return function (this: Dialer) {
         this.stop()

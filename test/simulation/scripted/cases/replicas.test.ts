@@ -36,7 +36,7 @@ describe('replicas', () => {
     {
       name: 'a lone check becomes a txn',
       rows: ['C7'],
-      plant: () => {
+      apply: () => {
         const { prepare } = check
         const mutable = check as { prepare: typeof prepare }
         mutable.prepare = ({ path, version }) => ({ kind: 'check', path, version }) as never
@@ -95,7 +95,7 @@ describe('replicas', () => {
     {
       name: 'a change of an ACL does not reach everybody',
       rows: ['Z26', 'L3'],
-      plant: () => {
+      apply: () => {
         let calls = 0
         return replaceMethod(DataTree.prototype, 'setAcl', setAcl => {
           return function (this: DataTree, path, acl, version, zxid) {

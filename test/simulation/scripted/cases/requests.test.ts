@@ -123,7 +123,7 @@ describe('requests', () => {
     {
       name: 'a read does not wait for the writes before it',
       rows: ['C2', 'C4'],
-      plant: () => replaceGetter(AttachedClient.prototype, 'idle', () => () => true),
+      apply: () => replaceGetter(AttachedClient.prototype, 'idle', () => () => true),
     },
   )
 

@@ -21,7 +21,7 @@ function livesOn(script: Script, session: SessionId): number[] {
 const ephemeralsStay: Bug = {
   name: 'a session that is closed leaves its ephemerals',
   rows: ['S4'],
-  plant: () => replaceMethod(Ephemerals.prototype, 'of', () => () => new Set<string>()),
+  apply: () => replaceMethod(Ephemerals.prototype, 'of', () => () => new Set<string>()),
 }
 
 describe('sessions', () => {
@@ -199,7 +199,7 @@ describe('sessions', () => {
     {
       name: 'a heartbeat is answered when the disk has done what came before',
       rows: ['L6', 'S2', 'L1'],
-      plant: () => {
+      apply: () => {
         const writing = new WeakMap<object, number>()
         return changeEffects((effects, input, core) => {
           const before = writing.get(core) ?? 0

@@ -84,8 +84,8 @@ describe('events', () => {
       const writer = await script.client(other)
       await script.of(writer.create('/a', 'a'))
       await script.of(writer.create('/a/b', 'b'))
-      const told: string[] = []
-      const watcher = attachRaw(follower, ({ type, path }) => told.push(`${type} ${path}`))
+      const received: string[] = []
+      const watcher = attachRaw(follower, ({ type, path }) => received.push(`${type} ${path}`))
       const add = (mode: 'persistent' | 'persistentRecursive') => watcher.ask({ kind: 'addWatch', path: '/a', mode })
       const remove = async (type: RemoveWatchType): Promise<string> => {
         const response = await script.of(watcher.ask({ kind: 'removeWatches', path: '/a', type }))
@@ -93,14 +93,14 @@ describe('events', () => {
       }
       let writes = 0
       const changes = async (): Promise<string[]> => {
-        told.length = 0
+        received.length = 0
         writes += 1
         await script.of(writer.set('/a', `a ${writes}`))
         await script.of(writer.create(`/a/${writes}`, `c ${writes}`))
         await script.of(writer.set('/a/b', `b ${writes}`))
         // The sync returns after all these writes have reached this peer.
         await script.of(watcher.ask({ kind: 'sync', path: '/' }))
-        return [...told]
+        return [...received]
       }
       await script.of(Promise.all([add('persistent'), add('persistentRecursive')]))
       await script.of(watcher.ask({ kind: 'getData', path: '/a', watch: true }))
@@ -130,7 +130,7 @@ describe('events', () => {
     {
       name: 'removing one of two modes removes both',
       rows: ['W6', 'W8'],
-      plant: () =>
+      apply: () =>
         replaceMethod(PersistentWatches.prototype, 'remove', remove => {
           return function (this: PersistentWatches, client, path, mode) {
             remove.call(this, client, path, mode === 'persistent' ? 'persistentRecursive' : 'persistent')
@@ -141,7 +141,7 @@ describe('events', () => {
     {
       name: 'a recursive watch hears of changed children',
       rows: ['W6'],
-      plant: () =>
+      apply: () =>
         replaceMethod(PersistentWatches.prototype, 'collectForChildren', () => {
           return function (this: PersistentWatches, path, found) {
             this.collectForNode(path, found)
@@ -151,7 +151,7 @@ describe('events', () => {
     {
       name: 'removing a watch for children takes the persistent one with it',
       rows: ['W6', 'W8'],
-      plant: () =>
+      apply: () =>
         replaceMethod(ClientWatches.prototype, 'remove', remove => {
           return function (this: ClientWatches, path, type) {
             if (type === 'children') remove.call(this, path, 'persistent')

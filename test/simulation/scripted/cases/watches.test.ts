@@ -75,10 +75,10 @@ describe('watches', () => {
       const story = await begin()
       const { script, watcher, writer, greetings } = story
       const paths = Array.from({ length: 1000 }, (_, n) => `/${'long'.repeat(100)}-${n}`)
-      const told = new Map<string, ZnodeEvent[]>()
+      const received = new Map<string, ZnodeEvent[]>()
       for (const path of paths) {
-        told.set(path, [])
-        watcher.events$(path).subscribe(event => told.get(path)!.push(event))
+        received.set(path, [])
+        watcher.events$(path).subscribe(event => received.get(path)!.push(event))
       }
       // This call returns after all watches are set.
       await script.of(watcher.exists('/'))
@@ -89,7 +89,7 @@ describe('watches', () => {
       script.reached('it takes several messages', sizes.length > 2)
       const some = paths.filter((_, n) => n % 50 === 0)
       for (const path of some) await script.of(writer.create(path, path))
-      const heard = () => some.every(path => told.get(path)!.at(-1)?.type === 'created')
+      const heard = () => some.every(path => received.get(path)!.at(-1)?.type === 'created')
       await script.soon('W4', 'each is reported', heard, 1000)
       await end(story)
     },
@@ -145,8 +145,8 @@ describe('watches', () => {
       const events: string[] = []
       watcher.exists$('/x').subscribe(state => exists.push(state.exists))
       watcher.events$('/x').subscribe(({ type }) => events.push(type))
-      const told: WatchEvent[] = []
-      const oneShot = attachRaw(cut, event => told.push(event))
+      const received: WatchEvent[] = []
+      const oneShot = attachRaw(cut, event => received.push(event))
       await script.of(oneShot.ask({ kind: 'getData', path: '/x', watch: true }))
       const since = cut.host!.core.replica.zxid
       await script.until('it is read', () => exists.length === 1)
@@ -154,10 +154,10 @@ describe('watches', () => {
       await script.soon('W10', 'it is gone', () => exists.at(-1) === false)
       script.equal('W4', 'what happened in between is not known', events, ['gap'])
       // A one-shot watch that is set again reports the change, although no log has an event for it.
-      const again = attachRaw(cut, event => told.push(event), oneShot.session)
+      const again = attachRaw(cut, event => received.push(event), oneShot.session)
       const lists = { exist: [], child: [], persistent: [], persistentRecursive: [] }
       await script.of(again.ask({ kind: 'setWatches', since, data: ['/x'], ...lists }))
-      const what = told.map(({ type, path }) => `${type} ${path}`)
+      const what = received.map(({ type, path }) => `${type} ${path}`)
       script.equal('W4', 'what a one-shot watch reports', what, ['deleted /x'])
       // The stream hears of the next creation, too.
       await script.of(writer.create('/x', 'again'))

@@ -102,10 +102,10 @@ export class DiskContent {
 
   writeCheckpoint({ zxid, time, digest, nodes, sessions }: ReplicaChanges): void {
     invariant(isAtMost(zxid, this.last), 'Z30: a checkpoint is never ahead of its log')
-    const { generation, nodes: all, sessions: everybody } = this.checkpoint
+    const { generation, nodes: all, sessions: allSessions } = this.checkpoint
     for (const [path, znode] of nodes) put(all, path, znode)
-    for (const [session, record] of sessions) put(everybody, session, record)
-    this.checkpoint = { generation, zxid, time, digest, nodes: all, sessions: everybody }
+    for (const [session, record] of sessions) put(allSessions, session, record)
+    this.checkpoint = { generation, zxid, time, digest, nodes: all, sessions: allSessions }
   }
 
   /** Drops history older than the checkpoint, except the last `entriesKept` entries. */

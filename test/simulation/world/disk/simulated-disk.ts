@@ -349,7 +349,7 @@ export class SimulatedDisk {
         this.store.flaws.tornTail = true
       return this.#breakOff('log', steps, fault)
     }
-    if (fault === 'rotSnapshot') return this.#tell('log', 'DATA_CORRUPT', fault)
+    if (fault === 'rotSnapshot') return this.#reportFailure('log', 'DATA_CORRUPT', fault)
     this.#inFlight = undefined
     for (const step of steps) step()
     if (fault !== undefined && this.store.mislead(fault, last, entriesOf(operations), before))
@@ -409,10 +409,10 @@ export class SimulatedDisk {
   ): void {
     const done = this.#dependencies.random.below(steps.length + (fault === 'syncFails' ? 1 : 0))
     for (const step of steps.slice(0, done)) step()
-    this.#tell(where, 'STORAGE_FAILED', fault)
+    this.#reportFailure(where, 'STORAGE_FAILED', fault)
   }
 
-  #tell(where: 'log' | 'tree', code: 'STORAGE_FAILED' | 'DATA_CORRUPT', fault: DiskFault): void {
+  #reportFailure(where: 'log' | 'tree', code: 'STORAGE_FAILED' | 'DATA_CORRUPT', fault: DiskFault): void {
     this.#failed = where
     this.#dependencies.happened(fault)
     this.#dependencies.complete({ kind: 'storageFailed', code, reason: `the simulated disk failed: ${fault}` })

@@ -17,8 +17,8 @@ export function hostsOf(ensemble: Ensemble, access: Access): string {
   return access === 'tls' ? ensemble.secureHosts : ensemble.hosts
 }
 
-/** For zkCli and Curator. The user `stranger` has a certificate of another authority, and a wrong password. */
-export function jvmFlags(access: Access, user: 'alice' | 'stranger' = 'alice'): string[] {
+/** For zkCli and Curator. The user `untrusted` has a certificate of another authority, and a wrong password. */
+export function jvmFlags(access: Access, user: 'alice' | 'untrusted' = 'alice'): string[] {
   const properties = {
     plain: [],
     tls: [

@@ -87,17 +87,17 @@ describe("ZooKeeper's clients and three peers", function () {
     }
 
     it('sasl: gets AuthFailed for a wrong password', async () => {
-      await open('sasl', 'stranger').line(/state:AuthFailed/)
+      await open('sasl', 'untrusted').line(/state:AuthFailed/)
     })
 
     it('tls: gets no session with a certificate of another authority', async () => {
-      const shell = open('tls', 'stranger')
+      const shell = open('tls', 'untrusted')
       expect(await shell.ask('ls /')).to.include('ConnectionLoss')
       expect(shell.lines.join()).not.to.include('SyncConnected')
     })
   })
 
-  function open(access: Access, user: 'alice' | 'stranger'): ZkCli {
+  function open(access: Access, user: 'alice' | 'untrusted'): ZkCli {
     const shell = new ZkCli(hostsOf(ensemble, access), jvmFlags(access, user))
     client = shell
     return shell

@@ -1,8 +1,8 @@
 /**
  * The credentials of servers and clients, in a folder that lasts as long as this process.
- * - `ca.pem` is the authority of `server.pem` and `alice.pem`. `stranger.pem` has another one.
+ * - `ca.pem` is the authority of `server.pem` and `alice.pem`. `untrusted.pem` has another one.
  * - Those three hold a key and its certificate, as ZooKeeper's PEM key stores do.
- * - `server.jaas` has the users of SASL. `alice.jaas` has alice's password, and `stranger.jaas` a wrong one.
+ * - `server.jaas` has the users of SASL. `alice.jaas` has alice's password, and `untrusted.jaas` a wrong one.
  */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -26,11 +26,11 @@ function written(): string {
     'ca.pem': authority.cert,
     'server.pem': keyStore(authority.issue({ commonName: 'server', names: ['ip:127.0.0.1', 'localhost'] })),
     'alice.pem': keyStore(authority.issue({ commonName: 'alice', names: ['ip:127.0.0.1'] })),
-    'stranger.pem': keyStore(makeAuthority().issue({ commonName: 'alice', names: ['ip:127.0.0.1'] })),
+    'untrusted.pem': keyStore(makeAuthority().issue({ commonName: 'alice', names: ['ip:127.0.0.1'] })),
     // kazoo's own tests log in as jaasuser.
     'server.jaas': jaas('Server', 'user_alice="secret" user_jaasuser="jaas_password"'),
     'alice.jaas': jaas('Client', 'username="alice" password="secret"'),
-    'stranger.jaas': jaas('Client', 'username="alice" password="guessed"'),
+    'untrusted.jaas': jaas('Client', 'username="alice" password="guessed"'),
   }
   const target = scratchFolder()
   for (const [name, text] of Object.entries(files)) writeFileSync(join(target, name), text)
