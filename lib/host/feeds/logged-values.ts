@@ -116,8 +116,3 @@ export function entryBefore({ base, ranges }: HistorySummary, { epoch, counter }
   const former = ranges[at - 1]
   return former === undefined ? base : zxid(former.epoch, former.last)
 }
-
-/** Whether the log has the entries after this one. */
-export function reachesBack({ base }: HistorySummary, since: Zxid): boolean {
-  return isAtMost(base, since)
-}

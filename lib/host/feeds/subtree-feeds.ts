@@ -11,13 +11,12 @@ import type { Input } from '../../core/input.js'
 import type { Replica } from '../../core/replica.js'
 import type { Access } from '../../core/tree/access.js'
 import { ZooKeeperError } from '../../model/errors.js'
-import { type Identities, Permission } from '../../model/tree/acl.js'
+import { type Acl, type Identities, Permission } from '../../model/tree/acl.js'
 import { parentOf } from '../../model/tree/path.js'
 import { isAfter, sameZxid, type Zxid } from '../../model/zxid.js'
 import type { Logger } from '../../platform/logger.js'
 import { storageFailed } from '../log/storage-failure.js'
-import { LogReplay, type LogReplayDependencies } from './log-replay.js'
-import { type AppliedTxn, RecentTxns } from './recent-txns.js'
+import { type AppliedTxn, LogReplay, type LogReplayDependencies, RecentTxns } from './log-replay.js'
 import { Subscription } from './subscription.js'
 import { appliedChanges, seenBy } from './txn-changes.js'
 
@@ -56,7 +55,7 @@ export class SubtreeFeeds {
     const { access, logger, push } = this.#dependencies
     const mayRead = identities.some(({ scheme }) => scheme === 'super')
       ? undefined
-      : (acl: Parameters<Access['permits']>[0]) => access.permits(acl, identities, Permission.READ)
+      : (acl: Acl) => access.permits(acl, identities, Permission.READ)
     const subscription = new Subscription(path, options, receiver, mayRead, error => {
       logger.error('a receiver of a feed threw; its feed is ended', { path, error })
       this.#leave(subscription)

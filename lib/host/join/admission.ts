@@ -6,8 +6,7 @@
 import { hasCode } from '../../model/errors.js'
 import { MAX_PEER_ID } from '../../model/ids.js'
 import { sameZxid, ZERO } from '../../model/zxid.js'
-import { submitChange } from '../members/member-changes.js'
-import type { MemberHost } from '../members/member-host.js'
+import { type MemberHost, submitChange } from '../members/member-changes.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import { entryFor, entryOf, isCurrent, isForeign } from './entries.js'
 import { answerOn, EXCHANGE_MS, type ExchangeDependencies } from './exchange.js'
@@ -18,18 +17,13 @@ type AdmissionOptions = ExchangeDependencies & Pick<ResolvedPeerOptions, 'id' | 
 export class Admission {
   readonly #host: MemberHost
   readonly #options: AdmissionOptions
-  readonly #founders: MemberState['founders']
+  readonly #initialVoters: MemberState['founders']
   #isBusy = false
 
-  constructor(
-    host: MemberHost,
-    options: AdmissionOptions,
-
-    founders?: MemberState['founders'],
-  ) {
+  constructor(host: MemberHost, options: AdmissionOptions, initialVoters?: MemberState['founders']) {
     this.#host = host
     this.#options = options
-    this.#founders = founders
+    this.#initialVoters = initialVoters
   }
 
   open(): void {
@@ -63,7 +57,7 @@ export class Admission {
       id: this.#options.id,
       list: committed ?? appliedList,
       serving: this.#host.isServing(),
-      founders: committed === undefined && epoch === 0 ? this.#founders : undefined,
+      founders: committed === undefined && epoch === 0 ? this.#initialVoters : undefined,
     }
   }
 

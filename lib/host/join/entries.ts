@@ -5,12 +5,15 @@
  * - A new entry is a standby observer. Ids are assigned round-robin, so a freed one is reused as late as possible.
  */
 import { MAX_PEER_ID, type PeerId } from '../../model/ids.js'
-import type { Member } from '../../model/members/ensemble-config.js'
+import { type Member, sameVoterSet, voterSetOf } from '../../model/members/ensemble-config.js'
 import type { DynamicConfig } from '../../model/members/member-list.js'
+import type { Epochs } from '../../model/messages/log-summary.js'
+import { ZERO } from '../../model/zxid.js'
 import { hostOf } from '../links/link-errors.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { Addresses, PortAddress } from '../running-peer.js'
-import type { PeerDescription } from './messages.js'
+import type { Membership, PeerDescription } from './messages.js'
+import type { ProbeResult } from './probe.js'
 
 const STATED = ['incarnation', 'zone', 'clientAddress', 'secureClientAddress'] as const
 
@@ -62,9 +65,9 @@ export function entryFor(list: DynamicConfig, peer: PeerDescription): Member | '
   return id === undefined ? 'full' : { ...peer, id, role: 'observer', standby: true }
 }
 
-/** Whether data with this bootstrap id (`founding`) belong to another ensemble than the list. */
-export function isForeign(list: DynamicConfig, founding: string | undefined): boolean {
-  return founding !== undefined && list.founding !== undefined && founding !== list.founding
+/** Whether data with this bootstrap id belong to another ensemble than the list. */
+export function isForeign(list: DynamicConfig, bootstrapId: string | undefined): boolean {
+  return bootstrapId !== undefined && list.founding !== undefined && bootstrapId !== list.founding
 }
 
 function nextId({ members, former = [], lastId }: DynamicConfig): PeerId | undefined {
@@ -72,4 +75,41 @@ function nextId({ members, former = [], lastId }: DynamicConfig): PeerId | undef
   const last = lastId ?? Math.max(...taken)
   const round = Array.from({ length: MAX_PEER_ID }, (_, step) => (((last + step) % MAX_PEER_ID) + 1) as PeerId)
   return round.find(id => !taken.has(id))
+}
+
+/**
+ * A data directory that has data but has never joined: it was restored, or it ran with a fixed list.
+ * It keeps its id, and the voter set stays the one that committed its data.
+ */
+export interface EarlierData {
+  readonly id: PeerId
+  readonly incarnation: string
+  readonly epochs: Epochs
+}
+
+/**
+ * Returns the list of a running member, or else a list built from all former voters, which each of them builds alike.
+ * A string is the reason to wait. Undefined means that there are members, and none of them lists this directory.
+ */
+export function membershipInFixedList(
+  data: EarlierData,
+  { members, joiningPeers }: ProbeResult,
+): Membership | string | undefined {
+  const { id, incarnation, epochs } = data
+  const voters = epochs.electorates?.at(-1) ?? []
+  // If this peer was the only voter, the voter set cannot have changed without it.
+  const isLone = voters.length === 1 && voters[0]!.id === id
+  const running = members
+    .filter(member => member.id !== id && (!isLone || sameVoterSet(voterSetOf(member.list), voters)))
+    .find(({ list }) => entryOf(list, { id, incarnation }) !== undefined)
+  if (running !== undefined) return { id, list: running.list }
+  if (members.length > 0) return undefined
+  const waits = 'this directory had a fixed list, and waits for a member with reconfigEnabled'
+  if (!voters.some(voter => voter.id === id)) return waits
+  const found = voters.flatMap((voter): Member[] => {
+    const holders = joiningPeers.filter(each => each.self.id === voter.id && each.pledges.witness)
+    return holders.length === 1 ? [{ ...holders[0]!.self, ...voter, role: 'participant' }] : []
+  })
+  if (found.length === voters.length) return { id, list: { version: ZERO, members: found } }
+  return `${waits}, or for one directory of each of the voters ${voters.map(voter => voter.id).join(', ')}`
 }

@@ -7,16 +7,16 @@
 
 import { sameZxid, ZERO } from '../../model/zxid.js'
 import { pause } from '../../platform/waits.js'
-import { Redial } from '../links/redial.js'
-import type { MemberHost } from '../members/member-host.js'
+import { Redial } from '../links/dialer.js'
+import type { MemberHost } from '../members/member-changes.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { Admission } from './admission.js'
 import type { Discover } from './discovery.js'
 import { entryOf, isCurrent } from './entries.js'
 import { type ExchangeDependencies, requester } from './exchange.js'
+import { waitLog } from './joining-peer.js'
 import { type JoinResponse, type PeerDescription, refused } from './messages.js'
 import { Probe } from './probe.js'
-import { waitLog } from './wait-log.js'
 
 interface EntryKeeperDependencies {
   readonly host: MemberHost & { fail(code: 'DUPLICATE_PEER', message: string): void }

@@ -9,20 +9,18 @@ import type { Logger } from '../../platform/logger.js'
 import { pause, within } from '../../platform/waits.js'
 import type { DataLocation } from '../../storage/data-location.js'
 import type { StorageIdentity } from '../../storage/storage.js'
+import { Redial } from '../links/dialer.js'
 import { readMemberMetadata } from '../links/member-metadata.js'
-import { Redial } from '../links/redial.js'
 import { requireEnsemble } from '../log/recovery.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { Discover } from './discovery.js'
-import type { EarlierData } from './earlier-data.js'
-import { describePeer, isForeign } from './entries.js'
+import { describePeer, type EarlierData, isForeign } from './entries.js'
 import { type ExchangeDependencies, requester } from './exchange.js'
 import type { JoinListener } from './join-listener.js'
 import { JoinState, type StoredJoinState } from './join-state.js'
-import { foreignData, JoiningPeer } from './joining-peer.js'
+import { foreignData, JoiningPeer, waitLog } from './joining-peer.js'
 import { refused, type SendRequest } from './messages.js'
 import { Probe } from './probe.js'
-import { waitLog } from './wait-log.js'
 
 interface MembershipSearchDependencies {
   readonly options: ExchangeDependencies & Pick<ResolvedPeerOptions, 'join' | 'random'>
@@ -63,8 +61,9 @@ export class MembershipSearch {
     const stored = await this.#read(identity)
     const metadata = identity && (await readMemberMetadata(this.#dependencies.home.storage(identity.peer)))
     const known = metadata?.incarnation === stored.incarnation ? metadata.list : undefined
-    const seat = identity && known ? { id: identity.peer, list: known } : stored.seat
-    if (seat !== undefined) return (await this.#isDisplaced({ ...stored, seat })) ? undefined : { ...stored, seat }
+    const membership = identity && known ? { id: identity.peer, list: known } : stored.seat
+    const member = membership && { ...stored, seat: membership }
+    if (member !== undefined) return (await this.#isDisplaced(member)) ? undefined : member
     if (identity === undefined) return this.#wait(stored, undefined)
     const data = await this.#examine(identity)
     return data && this.#wait(stored, data)
@@ -136,8 +135,7 @@ export class MembershipSearch {
       }
       return false
     }).finally(() => state.saved())
-    const { seat } = state.value
-    if (isOver) return seat && { ...state.value, seat }
+    if (isOver) return state.value.seat && { ...state.value, seat: state.value.seat }
     if (outer?.aborted)
       throw new ZooKeeperError('ABORTED', `aborted while waiting to join: ${why}`, { cause: outer.reason })
     throw new ZooKeeperError('OPERATION_TIMEOUT', `the peer has not joined within ${timeoutMs} ms: ${why}`)

@@ -1,14 +1,23 @@
-/** Decides whether a probe's result allows a bootstrap, and chooses the initial voters. Pure functions. */
+/** Decides whether a probe's result allows a bootstrap, chooses the initial voters, and agrees on them. */
 import type { PeerId } from '../../model/ids.js'
 import { ZERO } from '../../model/zxid.js'
-import type { InitialVoter, JoiningPeerState, Membership } from './messages.js'
+import { compareBallots } from './join-state.js'
+import type {
+  AcceptorState,
+  Ballot,
+  InitialVoter,
+  JoiningPeerState,
+  JoinRequestBody,
+  Membership,
+  SendRequest,
+} from './messages.js'
 import type { ProbeResult } from './probe.js'
 
 const NAMED_MAX = 5
 
 /** A reason to suspect an existing ensemble, although none of its running members has answered. */
 export function reasonToSuspectEnsemble({ joiningPeers, silent }: ProbeResult): string | undefined {
-  const witness = joiningPeers.find(({ pledges }) => pledges.witness)
+  const witness = joiningPeers.find(each => each.pledges.witness)
   const unheard = silent.length === 0 ? undefined : `no answer from ${named(silent)}`
   if (witness === undefined) return unheard
   return `the ensemble exists, as ${witness.self.address} has seen, but ${unheard ?? 'join finds no member'}`
@@ -34,20 +43,20 @@ export function chooseInitialVoters(
   expect: number,
 ): readonly InitialVoter[] {
   const left = candidatesAmong(joiningPeers)
-  const founders: InitialVoter[] = []
+  const voters: InitialVoter[] = []
   const rank = (each: JoiningPeerState) =>
-    isRestored(each) ? -1 : founders.filter(({ zone }) => zone === each.self.zone).length
+    isRestored(each) ? -1 : voters.filter(({ zone }) => zone === each.self.zone).length
   let free = 1
-  while (founders.length < expect) {
+  while (voters.length < expect) {
     const { self, volatile } = left.sort((one, other) => rank(one) - rank(other)).shift()!
-    while (founders.some(({ id }) => id === free)) free++
-    founders.push({ ...self, id: self.id ?? (free as PeerId), volatile })
+    while (voters.some(({ id }) => id === free)) free++
+    voters.push({ ...self, id: self.id ?? (free as PeerId), volatile })
   }
-  return founders
+  return voters
 }
 
-export function initialMembership(founders: readonly InitialVoter[], id: PeerId): Membership {
-  const members = founders.map(({ volatile: _, ...entry }) => ({ ...entry, role: 'participant' as const }))
+export function initialMembership(voters: readonly InitialVoter[], id: PeerId): Membership {
+  const members = voters.map(({ volatile: _, ...entry }) => ({ ...entry, role: 'participant' as const }))
   members.sort((one, other) => one.id - other.id)
   return { id, list: { version: ZERO, members } }
 }
@@ -63,4 +72,51 @@ function candidatesAmong(joiningPeers: readonly JoiningPeerState[]): JoiningPeer
 
 function isRestored({ self }: JoiningPeerState): boolean {
   return self.id !== undefined
+}
+
+/**
+ * Agrees on the initial voters by single-decree Paxos (Lamport, "Paxos Made Simple"). The quorum of a ballot is
+ * every peer that its proposer has found.
+ * - Peers that will not be initial voters are acceptors too. So six peers that expect three cannot form two ensembles.
+ * - If two quorums share a data directory, both ballots choose the same voters, or one of them fails.
+ * - A crashed proposer blocks nothing: a higher ballot takes over its proposal.
+ */
+export class BootstrapBallot {
+  readonly #sendRequest: SendRequest
+  readonly #acceptors: ProbeResult['joiningPeers']
+  readonly #ballot: Ballot
+
+  /** @param acceptors includes the proposer, whose incarnation is `by` */
+  constructor(sendRequest: SendRequest, acceptors: ProbeResult['joiningPeers'], by: string) {
+    this.#sendRequest = sendRequest
+    this.#acceptors = acceptors
+    this.#ballot = { round: 1 + Math.max(...acceptors.map(each => each.pledges.promised?.round ?? 0)), by }
+  }
+
+  /** Resolves with the initial voters, which may be an earlier ballot's. Undefined if any acceptor does not agree. */
+  async decide(wanted: readonly InitialVoter[], signal: AbortSignal): Promise<readonly InitialVoter[] | undefined> {
+    const ballot = this.#ballot
+    const promises = await this.#requestAll({ kind: 'prepare', ballot }, signal)
+    if (!promises.every(({ promised }) => this.#isOwn(promised))) return undefined
+    const earlier = promises
+      .flatMap(({ accepted }) => accepted ?? [])
+      .sort((a, b) => compareBallots(a.ballot, b.ballot))
+    const voters = earlier.at(-1)?.founders ?? wanted
+    const votes = await this.#requestAll({ kind: 'accept', plan: { ballot, founders: voters } }, signal)
+    return votes.every(({ accepted }) => this.#isOwn(accepted?.ballot)) ? voters : undefined
+  }
+
+  /** A response from another data directory at an acceptor's address does not count. */
+  #requestAll(body: JoinRequestBody, signal: AbortSignal): Promise<AcceptorState[]> {
+    return Promise.all(
+      this.#acceptors.map(async ({ at, self }) => {
+        const answer = await this.#sendRequest(at, body, signal)
+        return answer.kind === 'newcomer' && answer.self.incarnation === self.incarnation ? answer.pledges : {}
+      }),
+    )
+  }
+
+  #isOwn(ballot: Ballot | undefined): boolean {
+    return ballot !== undefined && compareBallots(ballot, this.#ballot) === 0
+  }
 }

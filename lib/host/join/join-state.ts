@@ -28,21 +28,21 @@ export class JoinState {
   }
 
   promise(ballot: Ballot): Promise<void> {
-    return this.#change(pledges => (isOpenTo(ballot, pledges) ? { pledges: { ...pledges, promised: ballot } } : {}))
+    return this.#change(state => (isOpenTo(ballot, state) ? { pledges: { ...state, promised: ballot } } : {}))
   }
 
-  accept(plan: BootstrapProposal): Promise<void> {
-    const { ballot } = plan
-    return this.#change(pledges => (isOpenTo(ballot, pledges) ? { pledges: { promised: ballot, accepted: plan } } : {}))
+  accept(accepted: BootstrapProposal): Promise<void> {
+    const { ballot } = accepted
+    return this.#change(state => (isOpenTo(ballot, state) ? { pledges: { promised: ballot, accepted } } : {}))
   }
 
   /** Records a fact after which this directory takes part in no further ballot. */
   learn(fact: Pick<AcceptorState, 'chosen' | 'witness'>): Promise<void> {
-    return this.#change(pledges => ({ pledges: { ...pledges, ...fact } }))
+    return this.#change(state => ({ pledges: { ...state, ...fact } }))
   }
 
-  saveMembership(seat: Membership, incarnation = this.#value.incarnation): Promise<void> {
-    return this.#change(() => ({ seat, incarnation }))
+  saveMembership(membership: Membership, incarnation = this.#value.incarnation): Promise<void> {
+    return this.#change(() => ({ seat: membership, incarnation }))
   }
 
   /** Waits for the changes in flight. Rejects if one has failed. */
@@ -50,7 +50,7 @@ export class JoinState {
     return this.#last
   }
 
-  #change(change: (pledges: AcceptorState) => Partial<StoredJoinState>): Promise<void> {
+  #change(change: (state: AcceptorState) => Partial<StoredJoinState>): Promise<void> {
     this.#last = this.#last.then(async () => {
       const value = { ...this.#value, ...change(this.#value.pledges) }
       const text = JSON.stringify(value)

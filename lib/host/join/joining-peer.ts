@@ -4,15 +4,16 @@
  * - It bootstraps only with the option `bootstrap`, when discovery works and every probed address has answered.
  */
 import { ZooKeeperError } from '../../model/errors.js'
+import { RateLimit } from '../../model/rate-limit.js'
 import type { Clock } from '../../platform/clock.js'
+import type { Logger } from '../../platform/logger.js'
 import { SEEDS_MAX } from '../options/join-options.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
-import { BootstrapBallot } from './ballot.js'
 import type { Discover } from './discovery.js'
-import { type EarlierData, membershipInFixedList } from './earlier-data.js'
-import { describePeer } from './entries.js'
+import { describePeer, type EarlierData, membershipInFixedList } from './entries.js'
 import { type ExchangeDependencies, requester } from './exchange.js'
 import {
+  BootstrapBallot,
   bootstrapBlocker,
   chooseInitialVoters,
   initialMembership,
@@ -71,29 +72,29 @@ export class JoiningPeer {
     if (options.transport!.understands(from.address)) this.#known.add(from.address)
     if (body.kind === 'prepare') await state.promise(body.ballot)
     if (body.kind === 'accept') await state.accept(body.plan)
-    const [{ expect }, { pledges }] = [options.join!, state.value]
-    return { kind: 'newcomer', self: this.#self, volatile, expect, knows: this.#known.addresses, pledges }
+    const [{ expect }, knows] = [options.join!, this.#known.addresses]
+    return { kind: 'newcomer', self: this.#self, volatile, expect, knows, pledges: state.value.pledges }
   }
 
   async attempt(signal: AbortSignal): Promise<Wait> {
-    const { discover, data } = this.#dependencies
+    const { discover, data, state } = this.#dependencies
     const { addresses, failure } = await discover(signal)
     if (failure === undefined) this.#known.forgetOld()
     for (const address of addresses) this.#known.add(address)
     const view = await this.#probe.of([this.#self.address], signal)
     if (data !== undefined && !data.epochs.origin) return this.#resume(data, view)
-    if (view.members.some(({ founders }) => founders === undefined)) return this.#join(view, signal)
-    const doubt = failure === undefined ? reasonToSuspectEnsemble(view) : `join has failed: ${failure}`
+    if (view.members.some(member => member.founders === undefined)) return this.#join(view, signal)
+    const suspicion = failure === undefined ? reasonToSuspectEnsemble(view) : `join has failed: ${failure}`
     const reported = view.members[0]?.founders
-    if (reported !== undefined) await this.#dependencies.state.learn({ chosen: reported })
-    const chosen = reported ?? view.joiningPeers.find(({ pledges }) => pledges.chosen)?.pledges.chosen
-    if (chosen !== undefined) return this.#follow(chosen, doubt)
-    return doubt ?? this.#bootstrap(view, signal)
+    if (reported !== undefined) await state.learn({ chosen: reported })
+    const chosen = reported ?? view.joiningPeers.find(each => each.pledges.chosen)?.pledges.chosen
+    if (chosen !== undefined) return this.#follow(chosen, suspicion)
+    return suspicion ?? this.#bootstrap(view, signal)
   }
 
   async #resume(data: EarlierData, view: ProbeResult): Promise<Wait> {
-    const seat = membershipInFixedList(data, view)
-    if (seat !== undefined) return typeof seat === 'string' ? seat : this.#saveMembership(seat)
+    const membership = membershipInFixedList(data, view)
+    if (membership !== undefined) return typeof membership === 'string' ? membership : this.#saveMembership(membership)
     // The data of a single voter exist nowhere else, so they must not be set aside.
     if ((data.epochs.electorates?.at(-1)?.length ?? 1) === 1) throw foreignData(view.members[0]!.at)
     return view.members.some(({ serving }) => serving) ? undefined : 'the members do not list it, and have no quorum'
@@ -136,20 +137,20 @@ export class JoiningPeer {
    * The first election needs every initial voter. One without a disk cannot move, so it has exited if this peer has its
    * address. This peer then takes over its id, like a voter with a wiped disk (Z29).
    */
-  async #follow(chosen: readonly InitialVoter[], doubt: string | undefined): Promise<Wait> {
+  async #follow(chosen: readonly InitialVoter[], suspicion: string | undefined): Promise<Wait> {
     const { incarnation, address } = this.#self
-    const mayInherit = doubt === undefined && this.#dependencies.volatile
+    const mayInherit = suspicion === undefined && this.#dependencies.volatile
     const own =
-      chosen.find(founder => founder.incarnation === incarnation) ??
-      chosen.find(founder => mayInherit && founder.volatile && founder.address === address)
+      chosen.find(voter => voter.incarnation === incarnation) ??
+      chosen.find(voter => mayInherit && voter.volatile && voter.address === address)
     if (own === undefined)
-      return doubt ?? `the initial voters must all start: ${named(chosen.map(each => each.address))}`
+      return suspicion ?? `the initial voters must all start: ${named(chosen.map(each => each.address))}`
     await this.#dependencies.state.learn({ chosen })
     return this.#saveMembership(initialMembership(chosen, own.id), own.incarnation)
   }
 
-  async #saveMembership(seat: Membership, incarnation?: string): Promise<Wait> {
-    await this.#dependencies.state.saveMembership(seat, incarnation)
+  async #saveMembership(membership: Membership, incarnation?: string): Promise<Wait> {
+    await this.#dependencies.state.saveMembership(membership, incarnation)
     return undefined
   }
 }
@@ -188,5 +189,19 @@ class KnownAddresses {
 
   forgetOld(): void {
     for (const [address, at] of this.#seenAt) if (this.#clock.now() - at > KEPT_MS) this.#seenAt.delete(address)
+  }
+}
+
+const WARN_EVERY_MS = 30_000
+
+/** Logs why a peer waits: each new reason once, and a warning every 30 s. */
+export function waitLog(clock: Clock, logger: Logger, message: string): (why: string) => void {
+  let last: string | undefined
+  const warnings = new RateLimit(WARN_EVERY_MS)
+  warnings.admit(clock.now()) // the first warning comes after a whole interval
+  return why => {
+    if (warnings.admit(clock.now()) > 0) logger.warn(message, { why })
+    else if (why !== last) logger.info(message, { why })
+    last = why
   }
 }

@@ -56,20 +56,20 @@ const description = {
   clientAddress: optional(address),
   secureClientAddress: optional(address),
 }
-const founders = listOf(record({ ...description, id, volatile: flag }), 1, 7)
+const voters = listOf(record({ ...description, id, volatile: flag }), 1, 7)
 const ballot = record({ round: count, by: incarnation })
-const plan = record({ ballot, founders })
-const seat = { id, list: when(isDynamicConfig) }
+const proposal = record({ ballot, founders: voters })
+const membership = { id, list: when(isDynamicConfig) }
 const sender = { ensemble: when(value => typeof value === 'string'), from: record(description) }
 
 const requests: Record<JoinRequest['kind'], Fields> = {
   survey: sender,
   prepare: { ...sender, ballot },
-  accept: { ...sender, plan },
+  accept: { ...sender, plan: proposal },
   admit: { ...sender, founding: optional(text(255)) },
 }
 
-const answers: Record<JoinResponse['kind'], Fields> = {
+const responses: Record<JoinResponse['kind'], Fields> = {
   newcomer: {
     self: record(description),
     volatile: flag,
@@ -77,13 +77,13 @@ const answers: Record<JoinResponse['kind'], Fields> = {
     knows: listOf(address, 0, SEEDS_MAX + 1),
     pledges: record({
       promised: optional(ballot),
-      accepted: optional(plan),
-      chosen: optional(founders),
+      accepted: optional(proposal),
+      chosen: optional(voters),
       witness: optional(flag),
     }),
   },
-  member: { ...seat, serving: flag, founders: optional(founders) },
-  admitted: { seat: record(seat) },
+  member: { ...membership, serving: flag, founders: optional(voters) },
+  admitted: { seat: record(membership) },
   displaced: {},
   refused: { reason: text(1000) },
 }
@@ -99,7 +99,7 @@ export function decodeJoinRequest(bytes: Uint8Array): JoinRequest {
 
 /** Throws PROTOCOL_ERROR. */
 export function decodeJoinResponse(bytes: Uint8Array): JoinResponse {
-  return decode(bytes, answers, 'join response') as JoinResponse
+  return decode(bytes, responses, 'join response') as JoinResponse
 }
 
 function decode(bytes: Uint8Array, kinds: Readonly<Record<string, Fields>>, what: string): unknown {

@@ -1,6 +1,7 @@
 /**
  * The requests that peers send each other outside a link, and their responses (docs/format.md).
  * The field names and the values of `kind` are part of the wire format and of the metadata file `join`.
+ * There `survey` is a probe, `newcomer` a joining peer, and `founders` are the initial voters.
  */
 
 import type { PeerId } from '../../model/ids.js'
@@ -75,10 +76,9 @@ export interface MemberState extends Membership {
   readonly founders?: readonly InitialVoter[] | undefined
 }
 
-export type PeerState = JoiningPeerState | MemberState
-
 export type JoinResponse =
-  | PeerState
+  | JoiningPeerState
+  | MemberState
   | { readonly kind: 'admitted'; readonly seat: Membership }
   /** The sender's id belongs to another data directory. */
   | { readonly kind: 'displaced' }

@@ -5,8 +5,8 @@
 
 import { sameZxid, ZERO } from '../../model/zxid.js'
 import { guardLogger } from '../../platform/logger.js'
+import { takeTransport } from '../../platform/transport/transport.js'
 import type { DataLocation } from '../../storage/data-location.js'
-import { takeTransport } from '../links/taken-transports.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { LocalPeer } from '../running-peer.js'
 import { Admission } from './admission.js'
@@ -54,15 +54,15 @@ export async function openJoining(given: ResolvedPeerOptions, dependencies: Join
   try {
     const home = await dependencies.home()
     const search = new MembershipSearch({ options: given, home, listener, discover, logger })
-    const { incarnation, pledges, seat } = await search.run()
-    const { id, list } = seat
+    const { incarnation, pledges: acceptor, seat: membership } = await search.run()
+    const { id, list } = membership
     const storage = home.storage(id, incarnation)
     const options = { ...given, id, config: list, storage, transport: listener }
     const peer = await open(options)
     const { host } = peer
     host.loggerFailure ??= loggerFailure
-    const founders = sameZxid(list.version, ZERO) ? pledges.chosen : undefined
-    const admission = new Admission(host, options, founders)
+    const initialVoters = sameZxid(list.version, ZERO) ? acceptor.chosen : undefined
+    const admission = new Admission(host, options, initialVoters)
     admission.open()
     const self = describePeer(options, { id, incarnation }, peer.addresses())
     new EntryKeeper({ host, options, admission, discover, self, signal }).start()

@@ -7,6 +7,7 @@
  * - A non-member is dialled only by a peer that is searching for its ensemble.
  */
 import type { PeerId } from '../../model/ids.js'
+import type { Logger } from '../../platform/logger.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { KnownMembers } from './known-members.js'
 import type { Link } from './link.js'
@@ -22,7 +23,7 @@ export interface DialTarget {
 }
 
 const SMALLER_WAITS_MS = 250
-/** Exceeds the maximum back-off of redial.ts, because an older release refuses a dial from the smaller id. */
+/** Exceeds the maximum back-off of dialer.ts, because an older release refuses a dial from the smaller id. */
 const SMALLER_WAITS_UNLOGGED_MS = 1500
 const ADDRESSES_PER_MEMBER_MAX = 6
 
@@ -45,13 +46,13 @@ export function dialTargets(
   const smallerWaitMs = known.committed === undefined ? SMALLER_WAITS_UNLOGGED_MS : SMALLER_WAITS_MS
   for (const [peer, entries] of known.entries) {
     if (peer === id) continue
-    const places = [
+    const sources = [
       known.lastSeen(peer),
       ...entries,
       config.members.find(member => member.id === peer),
       ...reported.filter(each => each.peer === peer),
     ]
-    const addresses = new Set(places.flatMap(each => (each && canDial(options, each.address) ? [each.address] : [])))
+    const addresses = new Set(sources.flatMap(each => (each && canDial(options, each.address) ? [each.address] : [])))
     const waitMs = peer > id && known.entries.has(id) ? smallerWaitMs : 0
     for (const address of [...addresses].slice(0, ADDRESSES_PER_MEMBER_MAX)) {
       const wanted = !linked.has(peer) && !taken.has(address)
@@ -67,4 +68,71 @@ export function dialTargets(
       targets.set(address, { peer: undefined, wanted: true, waitMs: SMALLER_WAITS_MS })
   }
   return targets
+}
+
+interface SeedsDependencies extends Pick<ResolvedPeerOptions, 'seeds' | 'clock'> {
+  readonly logger: Logger
+  /** Called when `addresses` was updated. */
+  readonly found: () => void
+}
+
+/** After an election, most links are back within this time. */
+const FIRST_PAUSE_MS = 250
+const PAUSE_MS = 2000
+const ANSWER_MS_MAX = 30_000
+const ADDRESSES_MAX = 512
+
+/**
+ * Polls the option `join` for seed addresses while a peer searches for members.
+ *
+ * - If the source fails or hangs, its last answer is kept and the poll is retried.
+ * - No timer is left once the search ends.
+ */
+export class Seeds {
+  readonly #dependencies: SeedsDependencies
+  #addresses: readonly string[] = []
+  #cancel: (() => void) | undefined
+  #isFailing = false
+
+  constructor(dependencies: SeedsDependencies) {
+    this.#dependencies = dependencies
+  }
+
+  /** Empty unless the peer searches. */
+  get addresses(): readonly string[] {
+    return this.#addresses
+  }
+
+  search(): void {
+    if (this.#dependencies.seeds !== undefined && this.#cancel === undefined) this.#pollAfter(FIRST_PAUSE_MS)
+  }
+
+  stop(): void {
+    this.#cancel?.()
+    this.#cancel = undefined
+    this.#addresses = []
+  }
+
+  #pollAfter(ms: number): void {
+    this.#cancel?.()
+    this.#cancel = this.#dependencies.clock.schedule(ms, () => void this.#poll())
+  }
+
+  async #poll(): Promise<void> {
+    this.#pollAfter(ANSWER_MS_MAX)
+    const poll = this.#cancel
+    let addresses = this.#addresses
+    try {
+      addresses = await this.#dependencies.seeds!()
+      this.#isFailing = false
+    } catch (error) {
+      if (poll !== this.#cancel) return
+      if (!this.#isFailing) this.#dependencies.logger.warn('the option join gave no addresses; asking again', { error })
+      this.#isFailing = true
+    }
+    if (poll !== this.#cancel) return
+    this.#addresses = addresses.slice(0, ADDRESSES_MAX)
+    this.#pollAfter(PAUSE_MS)
+    this.#dependencies.found()
+  }
 }

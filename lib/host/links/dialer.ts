@@ -1,5 +1,5 @@
 /**
- * Dials one address until it answers: immediately the first time, then with the back-off of redial.ts.
+ * Dials one address until it answers: immediately the first time, then with back-off.
  *
  * - Either one attempt is in flight or one timer is pending. An attempt ends within DIAL_MS_MAX.
  * - stop() leaves no timer and no attempt.
@@ -7,12 +7,49 @@
 import { hasCode } from '../../model/errors.js'
 import type { PeerId } from '../../model/ids.js'
 import { invariant } from '../../model/invariant.js'
+import type { Random } from '../../model/random.js'
 import type { Connection } from '../../platform/transport/transport.js'
 import { healthCodeOf } from '../../platform/transport/transport-errors.js'
+import { jitter } from '../../platform/waits.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { DialTarget } from './dial-targets.js'
 import type { LastError } from './link-errors.js'
-import { Redial } from './redial.js'
+
+const FIRST_PAUSE_MS = 50
+/** The longest that a returning peer waits for a dial. With seven members, one dial a second is cheap. */
+const PAUSE_MS_MAX = 1000
+const LIVED_MS = 1000
+
+/**
+ * The back-off for redialling a peer: no delay the first time, then exponential. Jitter keeps the members of a
+ * restarted ensemble from all dialling at once.
+ *
+ * Only a link that has lived for LIVED_MS resets it. Otherwise two peers that refuse each other would dial in a tight
+ * loop.
+ */
+export class Redial {
+  readonly #random: Pick<Random, 'uint32'>
+  #pauseMs = 0
+
+  constructor(random: Pick<Random, 'uint32'>) {
+    this.#random = random
+  }
+
+  /**
+   * Milliseconds to wait before the next attempt.
+   * @param growth the factor by which the following delay grows
+   */
+  next(growth = 2): number {
+    const pause = this.#pauseMs
+    this.#pauseMs = Math.min(PAUSE_MS_MAX, Math.max(FIRST_PAUSE_MS, pause * growth))
+    if (pause === 0) return 0
+    return pause / 2 + jitter(pause / 2, this.#random)
+  }
+
+  ended(livedMs: number): void {
+    if (livedMs >= LIVED_MS) this.#pauseMs = 0
+  }
+}
 
 interface DialerDependencies extends Pick<ResolvedPeerOptions, 'clock' | 'random' | 'transport'> {
   readonly address: string
@@ -42,7 +79,6 @@ export class Dialer {
     this.#redial = new Redial(dependencies.random)
   }
 
-  /** @param growth the factor by which the back-off grows */
   dialLater(growth?: number): void {
     if (this.#cancel !== undefined) return
     const pause = Math.max(this.#redial.next(growth), this.#dependencies.waitMs())

@@ -185,20 +185,14 @@ export class Links {
   }
 
   #establish(connection: Connection, { hello, protocol, view, sent }: HandshakeResult): ConnectionHandlers {
-    const { clock, linkQueueBytesMax } = this.#dependencies.options
+    const { clock, linkQueueBytesMax: queueBytesMax } = this.#dependencies.options
     const old = this.#neighbours.linkTo(hello.peer)
     if (old !== undefined) {
       this.#end(old, down('replaced by a newer connection'), 'destroy')
       this.#neighbours.replaced(hello.peer, clock.now())
     }
     const id = ++this.#lastLink as LinkId
-    const link = new Link(connection, {
-      ...hello,
-      id,
-      protocol,
-      openedAt: clock.now(),
-      queueBytesMax: linkQueueBytesMax,
-    })
+    const link = new Link(connection, { ...hello, id, protocol, openedAt: clock.now(), queueBytesMax })
     link.view = view
     link.sentViewKey = sent && viewKey(sent)
     this.#neighbours.linked(link)
@@ -211,12 +205,10 @@ export class Links {
     return {
       frame: bytes => this.#frame(link, bytes),
       drained: () => link.onDrained(),
-      closed: error =>
-        this.#drop(
-          link,
-          { text: error?.message ?? 'the other side closed it', health: healthCodeOf(error) },
-          'destroy',
-        ),
+      closed: error => {
+        const text = error?.message ?? 'the other side closed it'
+        this.#drop(link, { text, health: healthCodeOf(error) }, 'destroy')
+      },
     }
   }
 

@@ -70,9 +70,9 @@ export class MemberMetadataWriter {
     this.#saved = JSON.stringify(saved)
   }
 
-  save(note: MemberMetadata): void {
+  save(metadata: MemberMetadata): void {
     if (this.#wanted === undefined) this.#writing = this.#writing.then(() => this.#write())
-    this.#wanted = JSON.stringify(note)
+    this.#wanted = JSON.stringify(metadata)
   }
 
   /** Resolves when the last `save` has succeeded or failed. */

@@ -38,23 +38,9 @@ const DUPLICATE_WARNING =
   `DUPLICATE_PEER: its live link was replaced ${REPLACEMENTS_MAX} times within ${WITHIN_MS / 1000} s. ` +
   'Two processes seem to run from the same data, such as a volume and its clone: stop one of them'
 
-/**
- * Detects two processes that run as one peer from the same data, such as a cloned volume or machine. Their disks are
- * identical, but they keep replacing each other's link more often than a single process would.
- */
-class DuplicateDetector {
-  #replaced: readonly number[] = []
-
-  /** Counts a replacement of a live link. Returns true when the rate first reaches the limit. */
-  replaced(now: number): boolean {
-    // One more than the limit is kept, so that only the fifth raises the alarm.
-    this.#replaced = [...this.#replaced.filter(at => now - at < WITHIN_MS), now].slice(-REPLACEMENTS_MAX - 1)
-    return this.#replaced.length === REPLACEMENTS_MAX
-  }
-}
-
 class Neighbour {
-  readonly duplicates = new DuplicateDetector()
+  /** When its live link was last replaced. One more than the limit is kept, so that only the fifth warns. */
+  replacedAt: readonly number[] = []
   link: Link | undefined
   protocolHighest: number | undefined
   /** The errors since the last link, newest last. */
@@ -120,9 +106,15 @@ export class Neighbours {
     this.recordError(peer, error, level)
   }
 
-  /** A new connection has replaced the live link of this peer. */
+  /**
+   * A new connection has replaced the live link of this peer. Two processes that run from the same data, such as a
+   * cloned volume or machine, have identical disks. They show only by replacing each other's link unusually often.
+   */
   replaced(peer: PeerId, now: number): void {
-    if (this.#of(peer).duplicates.replaced(now))
+    const neighbour = this.#of(peer)
+    const recent = neighbour.replacedAt.filter(at => now - at < WITHIN_MS)
+    neighbour.replacedAt = [...recent, now].slice(-REPLACEMENTS_MAX - 1)
+    if (neighbour.replacedAt.length === REPLACEMENTS_MAX)
       this.#dependencies.logger.warn('a peer runs twice', {
         member: peer,
         why: DUPLICATE_WARNING,

@@ -85,13 +85,7 @@ async function withMembers(recovered: Recovered, storage: Storage, options: Reco
   const lists = suffix.flatMap(({ txn }) => (txn.kind === 'reconfig' ? [txn.list] : []))
   // A leader proposes a list only after the previous one is committed.
   const committed = newestOf(options.config, metadata?.list, lists.at(-2))
-  const members: RecoveredMembers = {
-    incarnation,
-    hasHistory: epochs.current > 0,
-    logged: lists.at(-1),
-    committed,
-    metadata,
-  }
+  const members = { incarnation, hasHistory: epochs.current > 0, logged: lists.at(-1), committed, metadata }
   return { ...recovered, warnings, members }
 }
 

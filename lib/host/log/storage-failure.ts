@@ -1,8 +1,42 @@
-/** Converts a storage error to the input `storageFailed` (D2), on which the core stops. */
+/** Reports failures of the store to the core. It stops on `storageFailed` (D2), and continues on `historyLost`. */
 import type { Input } from '../../core/input.js'
 import { ZooKeeperError } from '../../model/errors.js'
+import { causeFields } from '../../model/health-causes.js'
+import { formatZxid } from '../../model/zxid.js'
+import type { Logger } from '../../platform/logger.js'
+import type { LostHistory, Recovered, Storage } from '../../storage/storage.js'
+import type { Symptoms } from '../status/recent-events.js'
 
 export function storageFailed(error: unknown): Input {
   const code = error instanceof ZooKeeperError ? error.code : 'STORAGE_FAILED'
   return { kind: 'storageFailed', code, reason: error instanceof Error ? error.message : String(error) }
+}
+
+interface LostHistoryDependencies {
+  readonly storage: Pick<Storage, 'onHistoryLost'>
+  readonly logger: Logger
+  readonly symptoms?: Pick<Symptoms, 'historyLost'>
+  readonly input: (input: Input) => void
+}
+
+/**
+ * Reports unreadable log entries older than the checkpoint. The tree is complete, but the disk may be failing, so the
+ * operator is warned. The core learns that its log begins later. A learner that needs those entries gets a snapshot.
+ */
+export function watchHistory(
+  { lostHistory }: Pick<Recovered, 'lostHistory'>,
+  dependencies: LostHistoryDependencies,
+): void {
+  const report = ({ base, reason }: LostHistory): void => {
+    dependencies.symptoms?.historyLost(reason)
+    dependencies.logger.warn(
+      'history before the checkpoint is damaged and was dropped; the tree is complete, but the disk may be failing',
+      { reason, upTo: formatZxid(base), ...causeFields('disk-damaged') },
+    )
+  }
+  if (lostHistory !== undefined) report(lostHistory)
+  dependencies.storage.onHistoryLost?.(lost => {
+    report(lost)
+    dependencies.input({ kind: 'historyLost', base: lost.base })
+  })
 }

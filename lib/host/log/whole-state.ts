@@ -34,15 +34,16 @@ export class WholeState {
 
   /** The entries of each chunk as one list: znodes in the order of their paths, then the sessions. */
   async *entries(): AsyncGenerator<readonly StateEntry[], void, undefined> {
-    const system = new SystemZnodes()
+    // A checkpoint leaves out the system znodes that were never changed.
+    const missing: string[] = [...SYSTEM_PATHS].sort()
     for await (const chunk of this.#reader.chunks)
       yield decodeSnapshotChunk(chunk).flatMap(({ kind, key, value }): readonly StateEntry[] => {
         if (kind === 'node')
-          return [...system.before(key), { kind, path: key, znode: decodeZnode(value, this.#shared) }]
+          return [...takeBefore(missing, key), { kind, path: key, znode: decodeZnode(value, this.#shared) }]
         const { session, timeoutMs } = decodeSession(value)
         return [{ kind, session, timeoutMs }]
       })
-    yield system.rest()
+    yield missing.map(systemEntry)
   }
 
   close(): Promise<void> {
@@ -50,21 +51,13 @@ export class WholeState {
   }
 }
 
-/** The system znodes that a checkpoint leaves out, since they were never changed. */
-class SystemZnodes {
-  readonly #missing: string[] = [...SYSTEM_PATHS].sort()
+/** Removes the system znodes up to `path` from `missing`, and returns those that sort before it. */
+function takeBefore(missing: string[], path: string): readonly StateEntry[] {
+  const count = missing.findLastIndex(each => each <= path) + 1
+  const passed = missing.splice(0, count)
+  return passed.filter(each => each !== path).map(systemEntry)
+}
 
-  /** The missing system znodes that sort before this path. */
-  before(path: string): readonly StateEntry[] {
-    const entries: StateEntry[] = []
-    for (let next = this.#missing[0]; next !== undefined && next <= path; next = this.#missing[0]) {
-      this.#missing.shift()
-      if (next !== path) entries.push({ kind: 'node', path: next, znode: systemZnode(next) })
-    }
-    return entries
-  }
-
-  rest(): readonly StateEntry[] {
-    return this.#missing.splice(0).map(path => ({ kind: 'node', path, znode: systemZnode(path) }))
-  }
+function systemEntry(path: string): StateEntry {
+  return { kind: 'node', path, znode: systemZnode(path) }
 }

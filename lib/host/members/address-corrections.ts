@@ -9,11 +9,11 @@
 import { hasCode } from '../../model/errors.js'
 import type { PeerId } from '../../model/ids.js'
 import type { Member } from '../../model/members/ensemble-config.js'
+import { backOff } from '../../platform/waits.js'
 import { hostOf } from '../links/link-errors.js'
 import type { Move } from '../links/own-address.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
-import { type ChangeOptions, submitChange } from './member-changes.js'
-import type { MemberHost } from './member-host.js'
+import { type ChangeOptions, type MemberHost, submitChange } from './member-changes.js'
 
 type CorrectionOptions = ChangeOptions & Pick<ResolvedPeerOptions, 'clock'>
 
@@ -27,7 +27,7 @@ export class AddressCorrections {
   readonly #closing = new AbortController()
   #cancel: (() => void) | undefined
   #inFlight: Promise<void> | undefined
-  #pauseMs = PAUSE_MS
+  #failures = 0
 
   constructor(host: MemberHost, options: CorrectionOptions) {
     this.#host = host
@@ -54,7 +54,7 @@ export class AddressCorrections {
 
   #consider(): void {
     if (this.#closing.signal.aborted || this.#cancel !== undefined || this.#due().length === 0) return
-    this.#cancel = this.#options.clock.schedule(this.#pauseMs, () => {
+    this.#cancel = this.#options.clock.schedule(backOff(this.#failures, PAUSE_MS, PAUSE_MS_MAX), () => {
       this.#inFlight = this.#correct().then(() => {
         this.#cancel = undefined
         this.#consider()
@@ -68,12 +68,12 @@ export class AddressCorrections {
     if (change.join.length === 0) return
     try {
       await submitChange(this.#host, this.#options, change, { signal: this.#closing.signal })
-      this.#pauseMs = PAUSE_MS
+      this.#failures = 0
       for (const { id, address } of change.join) logger.info('a member has a new address', { member: id, address })
     } catch (error) {
       const routine = ['BAD_VERSION', 'RECONFIG_IN_PROGRESS', 'CONNECTION_LOSS', 'ABORTED', 'CLOSED'] as const
       const isRoutine = routine.some(code => hasCode(error, code))
-      if (!isRoutine) this.#pauseMs = Math.min(PAUSE_MS_MAX, 2 * this.#pauseMs)
+      if (!isRoutine) this.#failures += 1
       logger[isRoutine ? 'debug' : 'warn']('the new addresses of members are not in the list yet', { error })
     }
   }

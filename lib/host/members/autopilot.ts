@@ -12,9 +12,8 @@ import type { ResolvedAutopilot } from '../options/autopilot-options.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { AutopilotReport } from '../status/autopilot-report.js'
 import { decide, type Step } from './decide.js'
-import { type ChangeOptions, submitChange } from './member-changes.js'
+import { type ChangeOptions, type MemberHost, submitChange } from './member-changes.js'
 import { MemberHealthTracker } from './member-health.js'
-import type { MemberHost } from './member-host.js'
 
 type PeerOptions = ChangeOptions & Pick<ResolvedPeerOptions, 'id' | 'clock' | 'protocol' | 'autopilot'>
 

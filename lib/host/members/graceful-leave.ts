@@ -12,8 +12,7 @@ import { votersOf } from '../../model/members/ensemble-config.js'
 import type { DynamicConfig } from '../../model/members/member-list.js'
 import { waitFor } from '../../platform/waits.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
-import { type ChangeOptions, submitChange } from './member-changes.js'
-import type { MemberHost } from './member-host.js'
+import { type ChangeOptions, type MemberHost, submitChange } from './member-changes.js'
 
 type LeaveOptions = ChangeOptions & Pick<ResolvedPeerOptions, 'id' | 'clock' | 'autopilot'>
 

@@ -6,16 +6,12 @@
 import type { EnsembleConfig } from '../../model/members/ensemble-config.js'
 import { hostAndPortOf } from '../../model/members/member-lines.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
-import type { MemberHost } from './member-host.js'
-
-interface Movable {
-  useListed(port: number | undefined, securePort: number | undefined): void
-}
+import type { MemberHost } from './member-changes.js'
 
 export function followListedPorts(
   host: Pick<MemberHost, 'core' | 'onChange'>,
   { id, config, clientPort }: Pick<ResolvedPeerOptions, 'id' | 'config' | 'clientPort'>,
-  port: Movable,
+  port: { useListed(port: number | undefined, securePort: number | undefined): void },
 ): void {
   const portsIn = ({ members }: EnsembleConfig) => {
     const own = members.find(member => member.id === id && member.incarnation === undefined)

@@ -2,17 +2,32 @@
  * Submits a change of members from a peer of any role, with all permissions.
  * Each change opens and closes its own session. Timeouts use the peer's clock.
  */
-
 import { changeMembers } from '../../client/calls/reconfigure.js'
 import type { Channel } from '../../client/channel/channel.js'
 import { Session } from '../../client/session/session.js'
 import { Watches } from '../../client/streams/watches.js'
 import { badArguments, type CallOptions, resolveClientOptions } from '../../client/values/client-options.js'
 import type { Input } from '../../core/input.js'
+import type { LeadershipStatus, PeerStatus } from '../../core/peer-status.js'
 import type { Member } from '../../model/members/ensemble-config.js'
 import type { DynamicConfig, MemberChange } from '../../model/members/member-list.js'
+import type { Logger } from '../../platform/logger.js'
+import type { Lifecycle } from '../lifecycle.js'
+import type { Links } from '../links/links.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
-import type { MemberHost } from './member-host.js'
+
+/** What the code that changes the member list needs of the running peer. */
+export interface MemberHost {
+  readonly core: { readonly status: PeerStatus; readonly leadership: LeadershipStatus | undefined }
+  readonly lifecycle: Pick<Lifecycle, 'ended' | 'refusal'>
+  readonly logger: Logger
+  readonly links: Pick<Links, 'known' | 'moves' | 'answerJoinRequests'>
+  channel(): Channel
+  endSessions(limitMs: number): Promise<unknown>
+  isServing(): boolean
+  /** Calls `listener` after each change of the status. Returns a function that unsubscribes. */
+  onChange(listener: () => void): () => void
+}
 
 export type ChangeOptions = Pick<ResolvedPeerOptions, 'random' | 'transport'>
 

@@ -12,7 +12,7 @@ import { isAfter, ZERO, type Zxid } from '../../model/zxid.js'
 export interface MemberHealth {
   /** It follows the leader, was heard from within a tick, and has logged what was committed a tick or two ago. */
   readonly caughtUp: boolean
-  /** For how long `inStep` has had its current value. */
+  /** For how long `caughtUp` has had its current value. */
   readonly forMs: number
   /** For how long it has not been a learner of this leader. Undefined while it is one. */
   readonly awayMs: number | undefined

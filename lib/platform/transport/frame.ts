@@ -84,7 +84,10 @@ export class FrameDecoder {
   /** The decoder owns the chunk until `next` returns undefined. Bytes left of an earlier chunk come first. */
   push(chunk: Uint8Array): void {
     if (this.#offset < this.#chunk.length) {
-      chunk = concatenate(this.#chunk.subarray(this.#offset), chunk)
+      const rest = this.#chunk.subarray(this.#offset)
+      const both = enlarged(rest, rest.length + chunk.length)
+      both.set(chunk, rest.length)
+      chunk = both
     }
     this.#chunk = chunk
     this.#offset = 0
@@ -180,11 +183,4 @@ function enlarged(bytes: Uint8Array, length: number): Uint8Array {
   const larger = new Uint8Array(length)
   larger.set(bytes)
   return larger
-}
-
-function concatenate(first: Uint8Array, second: Uint8Array): Uint8Array {
-  const both = new Uint8Array(first.length + second.length)
-  both.set(first)
-  both.set(second, first.length)
-  return both
 }

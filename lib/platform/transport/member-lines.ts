@@ -3,7 +3,7 @@
  *
  * - The hash in a hello is over these lines, so their format never changes.
  * - If the lists differ, the reason of the refusal contains the lines. Older releases send hashes, and log the list.
- * - An empty address stands for the wildcard address that a peer has for itself (link-handshake.ts).
+ * - An empty address stands for the wildcard address that a peer has for itself (link-errors.ts).
  */
 import type { EnsembleConfig, Member } from '../../model/members/ensemble-config.js'
 

@@ -23,7 +23,7 @@ export async function removeStale(path: string): Promise<void> {
   if (!found.isSocket() || !isOurs(found)) {
     throw new ZooKeeperError('BAD_OPTIONS', `${path} exists and is not a socket of this user`)
   }
-  if (await isAlive(path)) throw inUse(path)
+  if (await isAlive(path)) throw new ZooKeeperError('PORT_IN_USE', `another process listens at ${path}`)
   unlinkSync(path)
 }
 
@@ -91,8 +91,4 @@ function isAlive(path: string): Promise<boolean> {
       settle(error.code !== 'ECONNREFUSED' && error.code !== 'ENOENT')
     })
   })
-}
-
-function inUse(path: string): ZooKeeperError {
-  return new ZooKeeperError('PORT_IN_USE', `another process listens at ${path}`)
 }

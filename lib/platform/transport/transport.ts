@@ -6,7 +6,7 @@
  * - A connection delivers frames in order and without gaps until it closes. Only the last ones may be lost.
  * - A network failure never throws: a failed dial rejects, a failed connection closes.
  */
-import type { ZooKeeperError } from '../../model/errors.js'
+import { ZooKeeperError } from '../../model/errors.js'
 
 export interface Transport {
   /**
@@ -92,3 +92,13 @@ export const FIRST_FRAME_BYTES_MAX = 4 * 1024
  * exceeds this one, the connection closes with OVERLOADED, so the process does not run out of memory.
  */
 export const SEND_BYTES_MAX = 128 * 1024 * 1024
+
+const taken = new WeakSet<Transport>()
+
+/** A transport serves one peer, once. A second peer gets BAD_OPTIONS before it could close that of the first. */
+export function takeTransport(transport: Transport | undefined): void {
+  if (transport === undefined) return
+  if (taken.has(transport))
+    throw new ZooKeeperError('BAD_OPTIONS', 'transport belongs to another peer: make one for each')
+  taken.add(transport)
+}

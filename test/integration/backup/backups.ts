@@ -1,6 +1,6 @@
 /** Backups as buffers, for the tests of this folder. */
 import { Readable, Writable } from 'node:stream'
-import { secretOf } from '../../../lib/host/backup/backup-key.js'
+import { secretOf } from '../../../lib/host/backup/backup-header.js'
 import { readBackup } from '../../../lib/host/backup/read-backup.js'
 import type { BackupOptions, Client, Peer, ZooKeeperError } from '../../../lib/index.js'
 import type { Znode } from '../../../lib/model/tree/znode.js'

@@ -1,8 +1,7 @@
 /** The choice of the initial voters (J1). */
 import { expect } from 'chai'
 import fc from 'fast-check'
-import { BootstrapBallot } from '../../../../lib/host/join/ballot.js'
-import { bootstrapBlocker, chooseInitialVoters } from '../../../../lib/host/join/initial-voters.js'
+import { BootstrapBallot, bootstrapBlocker, chooseInitialVoters } from '../../../../lib/host/join/initial-voters.js'
 import { JoinState } from '../../../../lib/host/join/join-state.js'
 import type { SendRequest } from '../../../../lib/host/join/messages.js'
 import type { PeerId } from '../../../../lib/model/ids.js'

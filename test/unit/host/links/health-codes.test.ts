@@ -143,6 +143,11 @@ describe('the health code of a link error', () => {
     ['ENSEMBLE_MISMATCH', "this is ensemble 'a', that is 'b'", 'link-refused'],
     ['HANDSHAKE_REFUSED', 'peer 1 was dialled, peer 3 answered', 'link-refused'],
     ['OVERLOADED', 'peer 1 has 32 links with peers that are no members', 'link-refused'],
+    ['MEMBERS_MISMATCH', 'the member lists differ: hash 1f at peer 1, 2e at peer 2', 'wrong-list'],
+    ['DUPLICATE_PEER', 'peer 1 is here already', 'duplicate-id'],
+    ['HANDSHAKE_REFUSED', 'peer 2 dials peer 1, not the other way round', 'link-refused'],
+    ['PROTOCOL_ERROR', 'PROTOCOL_ERROR: malformed exchange of the shared secret', 'wrong-secret'],
+    ['PROTOCOL_ERROR', 'malformed handshake: magic: this is no vivarium peer', 'link-refused'],
     ['CLOSED', 'the peer at this address has not joined yet', 'member-down'],
   ]
   for (const [code, reason, health] of sentByEarlierReleases)

@@ -1,5 +1,5 @@
 import { expect } from 'chai'
-import { UnidentifiedPeers } from '../../../../lib/host/links/unidentified-peers.js'
+import { UnidentifiedPeers } from '../../../../lib/host/links/link-maker.js'
 import type { PeerId } from '../../../../lib/model/ids.js'
 import { silentLogger } from '../../../../lib/platform/logger.js'
 import { ManualClock } from '../manual-clock.js'
