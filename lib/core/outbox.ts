@@ -6,7 +6,7 @@
 import type { LinkId, OperationNumber } from '../model/ids.js'
 import type { Epochs } from '../model/messages/log-summary.js'
 import type { PeerMessage, SnapshotBegin } from '../model/messages/messages.js'
-import type { Proposal } from '../model/messages/proposal.js'
+import type { Proposal } from '../model/messages/txn.js'
 import type { ReplacedZnode } from '../model/tree/history-piece.js'
 import type { ReplicaChanges } from '../model/tree/replica-image.js'
 import type { Zxid } from '../model/zxid.js'

@@ -6,8 +6,7 @@
  */
 
 import { MEMBERS_PATH } from '../model/members/member-list.js'
-import type { Proposal } from '../model/messages/proposal.js'
-import type { Txn } from '../model/messages/txn.js'
+import type { Proposal, Txn } from '../model/messages/txn.js'
 import type { TouchedZnode, Znode } from '../model/tree/znode.js'
 import { sameZxid } from '../model/zxid.js'
 import { endsChange } from './operations/writes/list-txn.js'

@@ -1,10 +1,1 @@
-/** The rates of two processes' monotonic clocks must differ by less than this fraction, or a lease is unsafe. */
-const CLOCK_DRIFT_MAX = 0.01
-
-/**
- * How long a client may rely on its session after the ensemble last heard from it. The lease is shorter than the
- * session timeout, so it expires first even if the client's clock is the slower one.
- */
-export function leaseMs(timeoutMs: number): number {
-  return timeoutMs * (1 - CLOCK_DRIFT_MAX)
-}
+export * from './tree/session-record.js'

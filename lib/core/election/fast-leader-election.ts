@@ -3,7 +3,7 @@
  * - The round never decreases. Votes of a lower round are never adopted, and a higher round clears the tally (E2).
  * - A voter's initial vote describes its durable state (E6).
  * - A voter decides only for a candidate that a quorum backs and that it has heard from directly (E3, E4).
- * - The candidate's configuration defines that quorum (voting-rules.ts).
+ * - The candidate's configuration defines that quorum (vote.ts).
  * - A damaged voter only listens (E7). So does a voter that has never synced with a leader, except at bootstrap (Z29).
  * ZooKeeper: FastLeaderElection.lookForLeader.
  */
@@ -16,8 +16,7 @@ import { isQuorumInEach } from '../quorum/list-change.js'
 import type { Quorum } from '../quorum/quorum.js'
 import { BallotBox } from './ballot-box.js'
 import type { DiskState } from './first-start.js'
-import { hasCandidate, isBetter, sameVote, type Vote, voteOf } from './vote.js'
-import { VotingRules } from './voting-rules.js'
+import { hasCandidate, isBetter, sameVote, type Vote, VotingRules, voteOf } from './vote.js'
 
 interface ElectionPeers {
   /** To every linked member. */

@@ -6,11 +6,10 @@
  */
 
 import type { SessionId } from '../../model/ids.js'
-import type { Proposal } from '../../model/messages/proposal.js'
 import type { WriteRequest } from '../../model/messages/request.js'
 import { errorResponse, type Response } from '../../model/messages/response.js'
-import type { Txn } from '../../model/messages/txn.js'
-import type { TreeChange } from '../../model/tree/tree-change.js'
+import type { Proposal, Txn } from '../../model/messages/txn.js'
+import type { TreeChange } from '../../model/messages/watch-event.js'
 import type { Replica } from '../replica.js'
 import type { AppliedOperation, ApplyContext } from './operation.js'
 import { operations } from './operations.js'

@@ -6,12 +6,12 @@
  * - A client that has seen a newer zxid than this peer is refused (C3).
  */
 
-import { leaseMs } from '../../model/clock-drift.js'
 import type { ErrorCode } from '../../model/errors.js'
 import type { ClientId, PeerId, SessionId } from '../../model/ids.js'
 import type { Revalidated } from '../../model/messages/messages.js'
 import type { Random } from '../../model/random.js'
 import type { Identities } from '../../model/tree/acl.js'
+import { leaseMs } from '../../model/tree/session-record.js'
 import { isAfter } from '../../model/zxid.js'
 import type { Attachment, Now } from '../input.js'
 import type { Outbox } from '../outbox.js'
@@ -24,8 +24,8 @@ import type { WatchRegistry } from '../watch/watch-registry.js'
 import { AttachedClient, type ClientTable } from './clients.js'
 import { Confirmation, isOfNoPeer } from './confirmation.js'
 import { EmbeddedSessions } from './embedded-sessions.js'
+import type { Submission } from './forward.js'
 import { type AttachmentHooks, LocalAttachments } from './local-attachments.js'
-import type { Submission } from './submission.js'
 
 export interface AttachmentDependencies {
   readonly self: PeerId

@@ -10,7 +10,7 @@ import type { Revalidated } from '../../model/messages/messages.js'
 import { isAtMost, type Zxid } from '../../model/zxid.js'
 import type { Now } from '../input.js'
 import type { ProtocolOptions } from '../protocol-options.js'
-import type { Submission } from './submission.js'
+import type { Submission } from './forward.js'
 
 const PASSWORD = new Uint8Array(16)
 

@@ -12,7 +12,7 @@ import { type Acl, type Identities, Permission } from '../../model/tree/acl.js'
 import { parentOf } from '../../model/tree/path.js'
 import type { Access } from '../tree/access.js'
 import type { DataTree } from '../tree/data-tree.js'
-import { isSystemPath } from '../tree/system-znodes.js'
+import { isSystemPath } from '../tree/stored-znode.js'
 
 export function refusedEagerly(
   request: Request,

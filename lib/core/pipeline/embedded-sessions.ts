@@ -5,8 +5,9 @@
  * - A peer in its own thread touches them only once for each heartbeat of the application.
  * - It holds a lease on each, which ends before the leader can expire the session (S2).
  */
-import { leaseMs } from '../../model/clock-drift.js'
+
 import type { SessionId } from '../../model/ids.js'
+import { leaseMs } from '../../model/tree/session-record.js'
 import { LocalLeases } from '../session/local-leases.js'
 import { Touches } from '../session/touches.js'
 import type { AttachedClient } from './clients.js'

@@ -2,13 +2,14 @@
  * Forwards a learner's requests to the leader, unchanged. The link keeps their order.
  * The answer is a committed proposal, or one of the messages `refused`, `synced` and `revalidated`.
  */
+
 import type { LinkId } from '../../model/ids.js'
 import type { ForwardedRequest, Revalidate } from '../../model/messages/messages.js'
 import { requestSince } from '../../model/messages/peer-protocol.js'
 import type { ForwardableRequest } from '../../model/messages/request.js'
+import type { Now } from '../input.js'
 import type { Outbox } from '../outbox.js'
 import type { Touches } from '../session/touches.js'
-import type { Submission } from './submission.js'
 
 export class ForwardStage implements Submission {
   readonly #outbox: Outbox
@@ -39,4 +40,20 @@ export class ForwardStage implements Submission {
   touch(session: ForwardedRequest['session']): void {
     this.#touches.touch(session)
   }
+}
+
+/**
+ * The route of writes and syncs to the leader: a direct call (leader-requests.ts) or a link (`ForwardStage`).
+ * Without a leader there is no submission, and requests wait.
+ */
+export interface Submission {
+  /**
+   * False if the leader is too old for the request, which must then not be submitted.
+   * @param local the session is known to this peer only.
+   */
+  understands(request: ForwardableRequest, local: boolean): boolean
+  submit(request: ForwardedRequest, now: Now): void
+  revalidate(request: Revalidate, now: Now): void
+  /** The session's client has sent something. */
+  touch(session: ForwardedRequest['session'], now: Now): void
 }

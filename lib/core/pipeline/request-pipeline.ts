@@ -8,16 +8,16 @@
 import type { ClientId, SessionId } from '../../model/ids.js'
 import type { WatchKind } from '../../model/messages/inspection.js'
 import type { Revalidated } from '../../model/messages/messages.js'
-import type { Proposal } from '../../model/messages/proposal.js'
 import type { Request } from '../../model/messages/request.js'
+import type { Proposal } from '../../model/messages/txn.js'
 import type { Identities } from '../../model/tree/acl.js'
 import { isAfter, type Zxid } from '../../model/zxid.js'
 import type { Attachment, Now } from '../input.js'
 import { WatchRegistry } from '../watch/watch-registry.js'
 import { type AttachmentDependencies, AttachmentLifecycle } from './attachments.js'
 import { type AttachedClient, ClientTable } from './clients.js'
+import type { Submission } from './forward.js'
 import { RequestStages, type StagesDependencies } from './request-stages.js'
-import type { Submission } from './submission.js'
 
 /** An attached client, as an operator sees it. */
 export interface ClientSummary {

@@ -7,8 +7,9 @@
  * Flow: a pong carries touches to the leader (`sent`). A later ping shows that it arrived (`confirmed`), which renews
  * the leases from the time of sending. The leader renews the leases of its own clients at once (`renew`).
  */
-import { leaseMs } from '../../model/clock-drift.js'
+
 import type { SessionId } from '../../model/ids.js'
+import { leaseMs } from '../../model/tree/session-record.js'
 
 interface Lease {
   readonly forMs: number

@@ -3,11 +3,17 @@
  * with each request.
  * - An ACL belongs to its znode alone: nothing is inherited.
  * - CREATE and DELETE are checked on the parent.
- * - `world`, `auth` and `super` are defined here. The other schemes are passed in (model/tree/id-scheme.ts).
+ * - `world`, `auth` and `super` are defined here. The other schemes are passed in (model/tree/acl.ts).
  * ZooKeeper: ZooKeeperServer.checkACL, PrepRequestProcessor.fixupACL.
  */
-import { type Acl, type AclEntry, type Identities, type Identity, Permission } from '../../model/tree/acl.js'
-import type { IdScheme } from '../../model/tree/id-scheme.js'
+import {
+  type Acl,
+  type AclEntry,
+  type Identities,
+  type Identity,
+  type IdScheme,
+  Permission,
+} from '../../model/tree/acl.js'
 
 export class Access {
   readonly #schemes: ReadonlyMap<string, IdScheme>

@@ -5,7 +5,7 @@
  * - A lifetime is never cut short. It starts again if the leader's process is younger than the data.
  * - There is at most one entry per path of `tree.reapable`.
  */
-import type { TreeChange } from '../../model/tree/tree-change.js'
+import type { TreeChange } from '../../model/messages/watch-event.js'
 import type { Znode } from '../../model/tree/znode.js'
 import { sameZxid, type Zxid } from '../../model/zxid.js'
 import type { DataTree } from './data-tree.js'

@@ -2,10 +2,12 @@
  * Znodes as the tree stores them, and the bytes that they count for.
  * Each has the same fields in the same order, so the JavaScript engine has one shape for all.
  */
-import type { Acl } from '../../model/tree/acl.js'
+import { MEMBERS_PATH } from '../../model/members/member-list.js'
+import { type Acl, OPEN_ACL_UNSAFE, READ_ACL_UNSAFE } from '../../model/tree/acl.js'
 import type { StoredZnode, Znode } from '../../model/tree/znode.js'
 import { keepData, type ZnodeData } from '../../model/tree/znode-data.js'
-import type { Zxid } from '../../model/zxid.js'
+import { ZERO, type Zxid } from '../../model/zxid.js'
+import { CONFIG_PATH, contentState } from './digest.js'
 
 /**
  * @param acl the shared object of equal ACLs.
@@ -51,4 +53,30 @@ export function sizeOf(path: string, znode: Znode): number {
 
 export function sizeOfData(data: ZnodeData): number {
   return data === null ? 0 : data.length
+}
+
+/** Znodes that exist from the start and are never deleted. ZooKeeper: DataTree's constructor. */
+export const SYSTEM_PATHS = ['/', '/zookeeper', '/zookeeper/quota', '/zookeeper/config'] as const
+
+export function isSystemPath(path: string): boolean {
+  return (SYSTEM_PATHS as readonly string[]).includes(path) || path === MEMBERS_PATH
+}
+
+/** As ZooKeeper creates them: `/zookeeper/config` starts with aversion −1. */
+export function systemZnode(path: string): StoredZnode {
+  const isConfig = path === CONFIG_PATH
+  return {
+    data: '',
+    acl: isConfig ? READ_ACL_UNSAFE : OPEN_ACL_UNSAFE,
+    czxid: ZERO,
+    mzxid: ZERO,
+    pzxid: ZERO,
+    ctime: 0,
+    mtime: 0,
+    version: 0,
+    cversion: 0,
+    aversion: isConfig ? -1 : 0,
+    owner: undefined,
+    content: contentState(path, ''),
+  }
 }

@@ -3,13 +3,15 @@
  * - All of these agree with the znodes after every call.
  * - It enforces no rules of txns. A child may be added before its parent.
  */
+import { invariant } from '../../model/invariant.js'
 import { isSentinel } from '../../model/tree/owner.js'
-import type { StoredZnode } from '../../model/tree/znode.js'
+import type { ImageNodes } from '../../model/tree/replica-image.js'
+import type { StoredZnode, Znode } from '../../model/tree/znode.js'
 import { Children } from '../table/children.js'
 import { NO_ROW } from '../table/column.js'
 import { ZnodeTable } from '../table/znode-table.js'
 import { AclTable } from './acl-table.js'
-import { TreeDigest } from './digest.js'
+import { contentState, TreeDigest } from './digest.js'
 import { Ephemerals } from './ephemerals.js'
 import { sizeOf, sizeOfData, stored } from './stored-znode.js'
 
@@ -53,4 +55,38 @@ export class TreeContents {
     if (isSentinel(znode.owner)) this.reapable.delete(path)
     else if (znode.owner !== undefined) this.ephemerals.remove(znode.owner, path)
   }
+}
+
+/**
+ * The znodes of an image, already indexed so that a tree can adopt them. A storage adds them in slices while it reads.
+ * Copying a million znodes afterwards would stop the event loop for a second.
+ */
+export class IndexedZnodes implements ImageNodes {
+  #contents: TreeContents | undefined = new TreeContents()
+
+  /** Moves the contents out of an instance of this class, which is then unusable. Copies any other iterable. */
+  static contentsOf(nodes: ImageNodes): TreeContents {
+    if (!(nodes instanceof IndexedZnodes)) return copied(nodes)
+    const { contents } = nodes
+    nodes.#contents = undefined
+    return contents
+  }
+
+  protected get contents(): TreeContents {
+    invariant(this.#contents !== undefined, 'the nodes of an image are given away once, to one tree')
+    return this.#contents
+  }
+
+  [Symbol.iterator](): Iterator<readonly [path: string, znode: Znode]> {
+    return this.contents.znodes.entries()
+  }
+}
+
+function copied(nodes: ImageNodes): TreeContents {
+  const contents = new TreeContents()
+  for (const [path, znode] of nodes) {
+    const isNew = contents.add(path, stored(znode, znode.acl, contentState(path, znode.data)))
+    invariant(isNew, 'an image has each path once')
+  }
+  return contents
 }

@@ -6,9 +6,8 @@
  */
 import type { ClientId } from '../../model/ids.js'
 import type { WatchKind } from '../../model/messages/inspection.js'
-import type { WatchEvent, WatchEventType } from '../../model/messages/watch-event.js'
+import type { TreeChange, WatchEvent, WatchEventType } from '../../model/messages/watch-event.js'
 import { parentOf } from '../../model/tree/path.js'
-import type { TreeChange } from '../../model/tree/tree-change.js'
 import type { Zxid } from '../../model/zxid.js'
 import { ClientWatches } from './client-watches.js'
 import { PersistentWatches } from './persistent-watches.js'

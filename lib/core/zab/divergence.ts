@@ -98,12 +98,12 @@ export class Divergence {
     this.tick()
   }
 
-  #notify(learner: LearnerProgress, at: Zxid, judged: boolean): void {
+  #notify(learner: LearnerProgress, at: Zxid, isWrong: boolean): void {
     const { outbox } = this.#leadership
     outbox.report(
       'error',
-      `the state of peer ${learner.peer} differs at ${formatZxid(at)}${judged ? '; it serves no clients until it has a snapshot' : ''}`,
+      `the state of peer ${learner.peer} differs at ${formatZxid(at)}${isWrong ? '; it serves no clients until it has a snapshot' : ''}`,
     )
-    outbox.send(learner.link, { kind: 'diverged', zxid: at, judged })
+    outbox.send(learner.link, { kind: 'diverged', zxid: at, judged: isWrong })
   }
 }

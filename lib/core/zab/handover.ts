@@ -1,13 +1,12 @@
 /**
  * Leadership transfer. A leader whose log is slower than a quorum of the others finishes the proposals in flight,
- * leaves new requests to the next leader, steps down and stays ineligible for a while (handover-pause.ts).
+ * leaves new requests to the next leader, steps down and stays ineligible for a while.
  * - The others must be several times faster, so a leader never hands over when all disks are slow.
  * - It steps down when a quorum of the others has its whole log, or after one tick.
  * - A leader that a reconfig has removed from the voters also hands over, once the others have that change (Z28).
  * - Safety does not depend on any of this: an election is safe with any set of candidates.
  */
 import { sameZxid } from '../../model/zxid.js'
-import type { HandoverPause } from './handover-pause.js'
 import type { Leadership } from './leadership.js'
 import { LogLatency } from './log-latency.js'
 
@@ -71,5 +70,52 @@ export class Handover {
     this.#pause.begin(now)
     this.#inProgress = { reason, giveUpAt: now + this.#tickMs }
     events.handsOver()
+  }
+}
+
+/** In ticks: a minute with the default of 2 s, up to an hour. */
+const FIRST_PAUSE = 30
+const LONGEST_PAUSE = 64 * FIRST_PAUSE
+
+/**
+ * The back-off after a leader has stepped down because its log was slow.
+ * - A peer steps down for this reason at most once per pause. Each pause is twice as long as the last, up to an hour.
+ *   So leadership does not flap, even when one disk after the other is slow.
+ * - During the pause the peer is ineligible: its vote loses to all others.
+ * - If no other peer becomes leader, it is eligible again, since it may be the only one that can lead.
+ */
+export class HandoverPause {
+  readonly #longestMs: number
+  #nextMs: number
+  #endsAt = Number.NEGATIVE_INFINITY
+  #needed = false
+
+  constructor(tickMs: number) {
+    this.#nextMs = FIRST_PAUSE * tickMs
+    this.#longestMs = LONGEST_PAUSE * tickMs
+  }
+
+  begin(now: number): void {
+    this.#endsAt = now + this.#nextMs
+    this.#nextMs = Math.min(2 * this.#nextMs, this.#longestMs)
+    this.#needed = false
+  }
+
+  lasts(now: number): boolean {
+    return now < this.#endsAt
+  }
+
+  standsAside(now: number): boolean {
+    return this.lasts(now) && !this.#needed
+  }
+
+  /** The last role ended before a leader was established. */
+  noLeaderEstablished(): void {
+    this.#needed = true
+  }
+
+  /** A leader was established, so an earlier failure to join one does not matter. */
+  leaderEstablished(): void {
+    this.#needed = false
   }
 }

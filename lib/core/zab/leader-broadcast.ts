@@ -7,8 +7,7 @@
  */
 import type { PeerId, SessionId } from '../../model/ids.js'
 import { invariant } from '../../model/invariant.js'
-import type { Proposal } from '../../model/messages/proposal.js'
-import type { Txn } from '../../model/messages/txn.js'
+import type { Proposal, Txn } from '../../model/messages/txn.js'
 import { isAfter, MAX_COUNTER, sameZxid, type Zxid, zxid } from '../../model/zxid.js'
 import { committedBy } from '../quorum/quorum.js'
 import type { Leadership } from './leadership.js'

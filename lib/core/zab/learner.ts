@@ -12,7 +12,7 @@ import { silenceReasons } from '../../model/health-causes.js'
 import type { LinkId, OperationNumber, PeerId } from '../../model/ids.js'
 import type { MemberRole } from '../../model/members/ensemble-config.js'
 import type { NewLeader, PeerMessage, SnapshotBegin } from '../../model/messages/messages.js'
-import type { Proposal } from '../../model/messages/proposal.js'
+import type { Proposal } from '../../model/messages/txn.js'
 import { formatZxid, isAfter, isAtMost, sameZxid, type Zxid } from '../../model/zxid.js'
 import type { Outbox } from '../outbox.js'
 import type { PeerPhase } from '../peer-status.js'
@@ -341,10 +341,10 @@ export class Learner {
   }
 
   /** Stops serving clients. This peer still logs, acknowledges and applies, so the quorum is not weakened. */
-  #onDiverged(judged: boolean): boolean {
+  #onDiverged(isWrong: boolean): boolean {
     if (!this.established) return false
     this.#suspended = true
-    if (judged) this.#checksums.setAside()
+    if (isWrong) this.#checksums.setAside()
     this.#events.diverged()
     return true
   }

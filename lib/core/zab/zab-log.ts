@@ -10,8 +10,7 @@ import type { OperationNumber } from '../../model/ids.js'
 import { invariant } from '../../model/invariant.js'
 import type { DynamicConfig } from '../../model/members/member-list.js'
 import type { EpochRange, HistorySummary } from '../../model/messages/log-summary.js'
-import type { Proposal } from '../../model/messages/proposal.js'
-import type { Txn } from '../../model/messages/txn.js'
+import type { Proposal, Txn } from '../../model/messages/txn.js'
 import {
   compareZxid,
   earlier,

@@ -12,7 +12,7 @@ import { type ErrorCode, ZooKeeperError } from '../errors.js'
 import { copyData } from '../tree/znode-data.js'
 
 /** `fatal` refuses invalid UTF-8. `ignoreBOM` keeps a BOM as a character. */
-const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
+export const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 const EMPTY = new Uint8Array(0)
 
 export function asBuffer(bytes: Uint8Array): Buffer {

@@ -216,7 +216,7 @@ export function readChoice<T extends string>(reader: CborReader, choices: readon
   return choices[reader.uint()] ?? reader.fail('not one of the choices')
 }
 
-function readGroups<T>(reader: CborReader, items: number, read: (reader: CborReader) => T): T[] {
+export function readGroups<T>(reader: CborReader, items: number, read: (reader: CborReader) => T): T[] {
   const total = reader.array()
   if (total % items !== 0) reader.fail('a list that ends within a group')
   const groups: T[] = []

@@ -10,8 +10,8 @@ import { hasCode, ZooKeeperError } from '../errors.js'
 import type { MemberRole } from '../members/ensemble-config.js'
 import type { Notification, PeerMessage, RoleName } from '../messages/messages.js'
 import { messageVersions, PROTOCOL_HIGHEST } from '../messages/peer-protocol.js'
-import type { Proposal } from '../messages/proposal.js'
 import { traceOf } from '../messages/request.js'
+import type { Proposal } from '../messages/txn.js'
 import type { StateDigest } from '../tree/digest.js'
 import { asBuffer, CborReader } from './cbor-reader.js'
 import { CborWriter } from './cbor-writer.js'
@@ -35,7 +35,7 @@ import {
   writeZxid,
 } from './field-codec.js'
 import { decodeRecordIn, recordOf } from './record.js'
-import { readRequest, readTrace, writeRequest, writeTrace } from './request-codec.js'
+import { readTrace, requestCodec, writeTrace } from './request-codec.js'
 import { UnionCodec } from './union-codec.js'
 
 const roles: readonly (RoleName | 'repairing')[] = ['looking', 'following', 'leading', 'observing', 'repairing']
@@ -271,7 +271,7 @@ const messages = new UnionCodec<PeerMessage>({
       writeSession(writer, message.session)
       writer.uint53(message.cxid)
       writeIdentities(writer, message.identities)
-      writeRequest(writer, message.request)
+      requestCodec.write(writer, message.request)
       if (message.local) writer.uint(1)
       writeTrace(writer, message.request)
     },
@@ -279,7 +279,7 @@ const messages = new UnionCodec<PeerMessage>({
       const session = readSession(reader)
       const cxid = reader.uint53()
       const identities = readIdentities(reader)
-      const request = readRequest(reader)
+      const request = requestCodec.read(reader)
       const local = added % 2 === 0 ? {} : { local: reader.uint() === 1 || reader.fail('invalid local flag') }
       return {
         kind: 'request',

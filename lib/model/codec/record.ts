@@ -9,13 +9,13 @@
 import { ZooKeeperError } from '../errors.js'
 import { sessionIdFromWords } from '../ids.js'
 import { PROTOCOL_HIGHEST, PROTOCOL_LOWEST, txnSince } from '../messages/peer-protocol.js'
-import type { Proposal, ProposalHeader } from '../messages/proposal.js'
+import type { Proposal, ProposalHeader } from '../messages/txn.js'
 import type { Zxid } from '../zxid.js'
 import { asBuffer, CborReader } from './cbor-reader.js'
 import { CborWriter } from './cbor-writer.js'
 import { openEnvelope, uint32At } from './checksum.js'
 import { sessionWord } from './field-codec.js'
-import { readTxn, writeTxn } from './txn-codec.js'
+import { readTxn, txnCodec } from './txn-codec.js'
 
 const GROUP_VERSION = 1
 /** The length of everything before the body. */
@@ -55,7 +55,7 @@ function encodeRecord(proposal: Proposal): Uint8Array {
   writer.fixed53(cxid)
   writer.fixed53(time)
   writer.fixed32(0)
-  writeTxn(writer, proposal.txn)
+  txnCodec.write(writer, proposal.txn)
   writer.patch32(BODY_LENGTH_AT, writer.length - HEADER_BYTES)
   return writer.finishSealed()
 }

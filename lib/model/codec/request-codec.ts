@@ -94,21 +94,21 @@ function ttlNumber(lifetime: Lifetime): number {
   return isTtl(lifetime.ttlMs) ? lifetime.ttlMs : NO_TTL_NUMBER
 }
 
-function readCreate(reader: CborReader, lives: boolean): CreateRequest {
+function readCreate(reader: CborReader, hasLifetime: boolean): CreateRequest {
   const path = reader.text()
   const data = readData(reader)
   const acl = readAcl(reader)
   const flag = reader.uint()
   const mode = createModeFromFlag(flag)
   if (createModeFlag(mode) !== flag) reader.fail('unknown create mode')
-  if (!lives) return { kind: 'create', path, data, acl, mode }
+  if (!hasLifetime) return { kind: 'create', path, data, acl, mode }
   const ttlMs = reader.uint53()
   if (ttlMs !== NO_TTL_NUMBER && ttlMs !== CONTAINER_NUMBER && !isTtl(ttlMs)) reader.fail('unknown lifetime')
   const lifetime: Lifetime = ttlMs === CONTAINER_NUMBER ? { kind: 'container' } : { kind: 'ttl', ttlMs }
   return { kind: 'create', path, data, acl, mode, lifetime }
 }
 
-const requests = new UnionCodec<ForwardableRequest>({
+export const requestCodec = new UnionCodec<ForwardableRequest>({
   ...stepShapes,
   setAcl: {
     type: 4,
@@ -144,16 +144,8 @@ const requests = new UnionCodec<ForwardableRequest>({
   multi: {
     type: 9,
     items: 1,
-    write(writer, request) {
-      writer.array(request.steps.length)
-      for (const step of request.steps) steps.write(writer, step)
-    },
-    read(reader) {
-      const count = reader.array()
-      const list: MultiStep[] = []
-      for (let i = 0; i < count; i++) list.push(steps.read(reader))
-      return { kind: 'multi', steps: list }
-    },
+    write: (writer, request) => steps.writeList(writer, request.steps),
+    read: reader => ({ kind: 'multi', steps: steps.readList(reader) }),
   },
   reconfig: {
     type: 11,
@@ -183,14 +175,6 @@ const requests = new UnionCodec<ForwardableRequest>({
     read: reader => ({ kind: 'invalid', code: readReplyCode(reader) }),
   },
 })
-
-export function writeRequest(writer: CborWriter, request: ForwardableRequest): void {
-  requests.write(writer, request)
-}
-
-export function readRequest(reader: CborReader): ForwardableRequest {
-  return requests.read(reader)
-}
 
 /** Writes the two items of the request's trace context, or nothing. */
 export function writeTrace(writer: CborWriter, request: ForwardableRequest): void {

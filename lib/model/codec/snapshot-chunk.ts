@@ -6,7 +6,7 @@
  * - Each chunk has a CRC32, and so has each value. The state digest shows that no chunk is missing.
  */
 import { ZooKeeperError } from '../errors.js'
-import { asBuffer } from './cbor-reader.js'
+import { asBuffer, utf8 } from './cbor-reader.js'
 import { CborWriter } from './cbor-writer.js'
 import { openEnvelope, uint32At } from './checksum.js'
 
@@ -145,8 +145,6 @@ export function decodeSnapshotChunk(bytes: Uint8Array): readonly SnapshotEntry[]
   while (reader.next()) entries.push({ kind: reader.kind, key: reader.key(), value: reader.value() })
   return entries
 }
-
-const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
 function readKey(frame: Buffer, start: number, end: number): string {
   try {

@@ -5,12 +5,12 @@
 
 import { isDynamicConfig, parseExactlyAs } from '../members/member-list.js'
 import type { StepTxn, Txn } from '../messages/txn.js'
-import type { Zxid } from '../zxid.js'
 import { asBuffer, CborReader } from './cbor-reader.js'
 import { CborWriter } from './cbor-writer.js'
 import {
   readAcl,
   readData,
+  readGroups,
   readOwner,
   readReplyCode,
   readSession,
@@ -89,7 +89,7 @@ const stepShapes: Shapes<StepTxn> = {
 
 const steps = new UnionCodec<StepTxn>(stepShapes)
 
-const txns = new UnionCodec<Txn>({
+export const txnCodec = new UnionCodec<Txn>({
   ...stepShapes,
   setAcl: {
     type: 4,
@@ -132,10 +132,7 @@ const txns = new UnionCodec<Txn>({
     read(reader, added) {
       const session = readSession(reader)
       if (added === 0) return { kind: 'closeSession', session }
-      const items = reader.array()
-      if (items % 3 !== 0) return reader.fail('incomplete list of deleted znodes')
-      const deletes: { path: string; replaces: Zxid }[] = []
-      for (let at = 0; at < items; at += 3) deletes.push({ path: reader.text(), replaces: readZxid(reader) })
+      const deletes = readGroups(reader, 3, () => ({ path: reader.text(), replaces: readZxid(reader) }))
       return { kind: 'closeSession', session, deletes }
     },
   },
@@ -157,26 +154,14 @@ const txns = new UnionCodec<Txn>({
   multi: {
     type: 9,
     items: 1,
-    write(writer, txn) {
-      writer.array(txn.steps.length)
-      for (const step of txn.steps) steps.write(writer, step)
-    },
-    read(reader) {
-      const count = reader.array()
-      const list: StepTxn[] = []
-      for (let i = 0; i < count; i++) list.push(steps.read(reader))
-      return { kind: 'multi', steps: list }
-    },
+    write: (writer, txn) => steps.writeList(writer, txn.steps),
+    read: reader => ({ kind: 'multi', steps: steps.readList(reader) }),
   },
 })
 
-export function writeTxn(writer: CborWriter, txn: Txn): void {
-  txns.write(writer, txn)
-}
-
 /** Reads the txn that fills the rest of the reader's frame. */
 export function readTxn(reader: CborReader): Txn {
-  const txn = txns.read(reader)
+  const txn = txnCodec.read(reader)
   reader.finish()
   return txn
 }
@@ -184,7 +169,7 @@ export function readTxn(reader: CborReader): Txn {
 export function encodeTxn(txn: Txn): Uint8Array {
   const writer = new CborWriter()
   writer.begin()
-  writeTxn(writer, txn)
+  txnCodec.write(writer, txn)
   return writer.finish()
 }
 

@@ -53,4 +53,16 @@ export class UnionCodec<U extends { readonly kind: string }> {
     if (added < 0 || added > (shape.added?.max ?? 0)) return reader.fail('wrong number of items for its type')
     return shape.read(reader, added)
   }
+
+  writeList(writer: CborWriter, values: readonly U[]): void {
+    writer.array(values.length)
+    for (const value of values) this.write(writer, value)
+  }
+
+  readList(reader: CborReader): U[] {
+    const count = reader.array()
+    const values: U[] = []
+    for (let i = 0; i < count; i++) values.push(this.read(reader))
+    return values
+  }
 }

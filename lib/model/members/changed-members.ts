@@ -5,10 +5,9 @@
  * - Only new addresses are checked for conflicts. Those that hosts report are exempt: a dead member may hold them.
  * The leader validates a reconfig with this (core/operations/writes/reconfig.ts). Clients use it to explain a refusal.
  */
-import type { Member } from './ensemble-config.js'
-import { hostAndPortOf, isWildcard } from './member-lines.js'
+import { isPlain, type Member, memberErrors, memberListErrors } from './ensemble-config.js'
 import { isMember, type MemberChange } from './member-list.js'
-import { isPlain, memberErrors, memberListErrors } from './member-rules.js'
+import { hostAndPortOf, isWildcard } from './server-lines.js'
 
 const keptFields: Readonly<Record<NonNullable<MemberChange['source']>, readonly string[]>> = {
   options: ['incarnation', 'leaving'],

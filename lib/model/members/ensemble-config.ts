@@ -1,28 +1,46 @@
+/** Members, member lists and their rules. Options, requests and the leader use the same rules. */
 import type { PeerId } from '../ids.js'
 import type { Zxid } from '../zxid.js'
 
 export type MemberRole = 'participant' | 'observer'
 
-export interface Member {
-  readonly id: PeerId
-  /** The address that other peers dial: `tcp://host:port`, `ipc:///path`, `memory://name`. */
+export interface MemberOptions {
+  /**
+   * Where the other members dial this one, such as `tcp://10.0.0.1:2888`. A member's own entry may be a wildcard
+   * (`tcp://0.0.0.0:2888`), if every member is configured that way.
+   */
   readonly address: string
-  readonly role: MemberRole
-  /** The weight of a participant's vote. With 0 it follows without a vote and never leads. @default 1 */
+  /** Observers follow and serve, and do not vote. @default 'participant' */
+  readonly role?: MemberRole
+  /** How much a vote counts. A participant of weight 0 does not vote and never leads. @default 1 */
   readonly weight?: number
-  /** The group of this participant. A quorum needs more than half of the groups. @default all in one group */
+  /**
+   * A quorum has more than half of the weight in each of more than half of the groups. All participants have a group,
+   * or none has.
+   * @default none
+   */
   readonly group?: number
-  /** The member's failure domain: a rack, an availability zone. */
+  /** A failure domain, such as a rack. Autopilot spreads the voters over zones. @default none */
   readonly zone?: string
+  /** Autopilot may promote this observer. @default false */
+  readonly standby?: boolean
+  /**
+   * Where clients find its client port, as `host:port`. The host `0.0.0.0` stands for that of `address`. The option
+   * `clientPort` opens the port.
+   * @default none
+   */
+  readonly clientAddress?: string
+  /** The same for clients with TLS. @default none */
+  readonly secureClientAddress?: string
+  /** The second port in `/zookeeper/config`. Only Apache ZooKeeper listens there. @default none */
+  readonly electionPort?: number
+}
+
+export interface Member extends MemberOptions {
+  readonly id: PeerId
+  readonly role: MemberRole
   /** The id of the member's data directory. If unset, any directory may use this member id. */
   readonly incarnation?: string
-  /** Where ZooKeeper's clients reach this member, as `host:port`: plain, and by TLS. */
-  readonly clientAddress?: string
-  readonly secureClientAddress?: string
-  /** Only shown in `/zookeeper/config`. Elections use `address`. */
-  readonly electionPort?: number
-  /** An observer that the autopilot may promote. */
-  readonly standby?: boolean
   /** The member has announced a graceful leave. */
   readonly leaving?: boolean
 }
@@ -63,4 +81,68 @@ export function sameVoterSet(one: VoterSet, other: VoterSet): boolean {
     return voter.id === id && (voter.weight ?? 1) === weight && voter.group === group
   }
   return one.length === other.length && one.every(isSame)
+}
+
+const SHARE_MAX = 1_000_000
+const PORT_MAX = 65_535
+
+type Rule = readonly [field: keyof Member, fits: (value: unknown) => boolean, must: string]
+
+const isWhole = (value: unknown, min: number, max: number): boolean =>
+  typeof value === 'number' && Number.isInteger(value) && value >= min && value <= max
+/** It fits into one line of `/zookeeper/config` or of a log. */
+const isLine = (value: unknown, lengthMax: number): boolean =>
+  typeof value === 'string' && value.length <= lengthMax && /^[^\p{Cc}\p{Cs}]+$/u.test(value)
+const isShare = (value: unknown): boolean => isWhole(value, 0, SHARE_MAX)
+const isSwitch = (value: unknown): boolean => typeof value === 'boolean'
+
+const optionalFields: readonly Rule[] = [
+  ['weight', isShare, `a whole number from 0 to ${SHARE_MAX}`],
+  ['group', isShare, `a whole number from 0 to ${SHARE_MAX}`],
+  ['zone', value => isLine(value, 255), 'a line of 1 to 255 characters'],
+  ['standby', isSwitch, 'true or false'],
+  ['clientAddress', isHostAndPort, "a host and a port, such as '10.0.0.1:2181'"],
+  ['secureClientAddress', isHostAndPort, "a host and a port, such as '10.0.0.1:2281'"],
+  ['electionPort', isPort, `a whole number from 1 to ${PORT_MAX}`],
+]
+
+export function isPort(value: unknown): boolean {
+  return isWhole(value, 1, PORT_MAX)
+}
+
+export function isHostAndPort(value: unknown): boolean {
+  const port = typeof value === 'string' && /^(?:\[[\w:.%-]{2,64}\]|[\w.-]{1,253}):(\d{1,5})$/.exec(value)?.[1]
+  return isPort(Number(port))
+}
+
+/** The fields of `member` may have any type. */
+export function memberErrors(member: Member): string[] {
+  const { address, role, weight, group } = member
+  const errors: string[] = []
+  if (!isLine(address, 1024)) errors.push("the address must be a string such as 'tcp://10.0.0.1:2888'")
+  if (role !== 'participant' && role !== 'observer') errors.push("role must be 'participant' or 'observer'")
+  if (role === 'observer' && (weight !== undefined || group !== undefined))
+    errors.push('an observer has neither weight nor group')
+  for (const [field, fits, must] of optionalFields)
+    if (member[field] !== undefined && !fits(member[field])) errors.push(`${field} must be ${must}`)
+  return errors
+}
+
+/** 1 to 7 members vote. All participants have a group, or none has. */
+export function memberListErrors(members: readonly Member[]): string[] {
+  const errors: string[] = []
+  const participants = members.filter(({ role }) => role === 'participant')
+  const without = participants.filter(({ group }) => group === undefined)
+  if (without.length > 0 && without.length < participants.length)
+    errors.push(`members ${without.map(({ id }) => id).join(', ')} have no group, but others have`)
+  const voters = votersOf({ members }).size
+  if (voters > VOTERS_MAX)
+    errors.push(`members has ${voters} participants, but at most ${VOTERS_MAX} may vote: make the others observers`)
+  if (voters === 0) errors.push('members has no participant that votes')
+  return errors
+}
+
+/** Whether the member has the default weight and no group. */
+export function isPlain({ weight = 1, group }: Member): boolean {
+  return weight === 1 && group === undefined
 }

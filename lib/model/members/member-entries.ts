@@ -2,40 +2,15 @@
 
 import { isPeerId, MAX_PEER_ID } from '../ids.js'
 import { zxidToBigint } from '../zxid.js'
-import type { EnsembleConfig, Member, MemberRole } from './ensemble-config.js'
-import { memberErrors } from './member-rules.js'
+import {
+  type EnsembleConfig,
+  type Member,
+  type MemberOptions,
+  type MemberRole,
+  memberErrors,
+} from './ensemble-config.js'
 
-export interface MemberOptions {
-  /**
-   * Where the other members dial this one, such as `tcp://10.0.0.1:2888`. A member's own entry may be a wildcard
-   * (`tcp://0.0.0.0:2888`), if every member is configured that way.
-   */
-  readonly address: string
-  /** Observers follow and serve, and do not vote. @default 'participant' */
-  readonly role?: MemberRole
-  /** How much a vote counts. A participant of weight 0 does not vote and never leads. @default 1 */
-  readonly weight?: number
-  /**
-   * A quorum has more than half of the weight in each of more than half of the groups. All participants have a group,
-   * or none has.
-   * @default none
-   */
-  readonly group?: number
-  /** A failure domain, such as a rack. Autopilot spreads the voters over zones. @default none */
-  readonly zone?: string
-  /** Autopilot may promote this observer. @default false */
-  readonly standby?: boolean
-  /**
-   * Where clients find its client port, as `host:port`. The host `0.0.0.0` stands for that of `address`. The option
-   * `clientPort` opens the port.
-   * @default none
-   */
-  readonly clientAddress?: string
-  /** The same for clients with TLS. @default none */
-  readonly secureClientAddress?: string
-  /** The second port in `/zookeeper/config`. Only Apache ZooKeeper listens there. @default none */
-  readonly electionPort?: number
-}
+export type { MemberOptions }
 
 /** Members by id. A string is the address of a participant. */
 export type MemberEntries = Readonly<Record<number, string | MemberOptions>>

@@ -1,15 +1,15 @@
 /**
- * Reads members in ZooKeeper's format, from a configuration file, a `reconfig` request or `/zookeeper/config`.
+ * Reads and writes members in ZooKeeper's format: a configuration file, a `reconfig` request or `/zookeeper/config`.
  *
  * - `server.N=host:port:port[:role][;[[host:]clientPort][;[host:]securePort]]`: peers connect to the first port.
  * - `server.N=scheme://…:role` names a member on a transport other than TCP.
  * - `group.G=N:N:…` and `weight.N=W`: with one of these, every participant is in exactly one group.
- * member-lines.ts writes the same format. ZooKeeper: QuorumServer.
+ * ZooKeeper: QuorumServer.
  */
 
 import { isPeerId, MAX_PEER_ID, type PeerId } from '../ids.js'
-import { zxidFromBigint } from '../zxid.js'
-import type { EnsembleConfig, Member } from './ensemble-config.js'
+import { zxidFromBigint, zxidToBigint } from '../zxid.js'
+import { type EnsembleConfig, isPlain, type Member } from './ensemble-config.js'
 
 export interface ServerLines {
   /** The lines whose key begins with `prefix` and a dot, by the rest of that key. */
@@ -42,7 +42,7 @@ export function readMembers(lines: ServerLines, idOf: IdOf = peerOf): Member[] {
     if (Number(key) !== id) lines.warnings.push(`server.${key}: it is peer ${id} here`)
     members.set(id, { id, ...server })
   }
-  return withShares(members, lines, idOf)
+  return withGroupsAndWeights(members, lines, idOf)
 }
 
 /** Parses the value of `server.N=`. Undefined if it is malformed. */
@@ -89,7 +89,7 @@ export function readConfigText(text: string): EnsembleConfig {
   return { version: zxidFromBigint(BigInt(`0x${version}`)), members: members.sort((a, b) => a.id - b.id) }
 }
 
-function withShares(members: ReadonlyMap<PeerId, Member>, lines: ServerLines, idOf: IdOf): Member[] {
+function withGroupsAndWeights(members: ReadonlyMap<PeerId, Member>, lines: ServerLines, idOf: IdOf): Member[] {
   const [groups, weights] = [readGroups(lines, idOf), readWeights(lines, idOf)]
   if (groups.size === 0 && weights.size === 0) return [...members.values()]
   for (const id of new Set([...groups.keys(), ...weights.keys()])) {
@@ -135,4 +135,68 @@ function readWeights(lines: ServerLines, idOf: IdOf): ReadonlyMap<PeerId, number
 
 function whole(text: string): number | undefined {
   return /^\s*\d{1,9}\s*$/.test(text) ? Number(text) : undefined
+}
+
+export interface HostAndPort {
+  /** An IPv6 address has its brackets. */
+  readonly host: string
+  readonly port: number
+}
+
+/** @example hostAndPortOf('tcp://[::1]:2888') // { host: '[::1]', port: 2888 }, also without the scheme */
+export function hostAndPortOf(address: string | undefined): HostAndPort | undefined {
+  const [, host, port] = /^(?:\w+:\/\/)?(\[[^\]]+\]|[^:/[\]]+):(\d+)$/.exec(address ?? '') ?? []
+  return host === undefined ? undefined : { host, port: Number(port) }
+}
+
+export function isWildcard(host: string): boolean {
+  return /^[[\]0.:]+$/.test(host)
+}
+
+/** The `host:port` that a client dials. Undefined if the member states none. */
+export function clientAddressOf(member: Omit<Member, 'id'>, isSecure: boolean): string | undefined {
+  const bound = hostAndPortOf(isSecure ? member.secureClientAddress : member.clientAddress)
+  const host = bound && (isWildcard(bound.host) ? hostAndPortOf(member.address)?.host : bound.host)
+  return host === undefined || isWildcard(host) ? undefined : `${host}:${bound!.port}`
+}
+
+export function memberLines(members: readonly Member[]): string[] {
+  return [...members.map(serverLine), ...groupAndWeightLines(members)]
+}
+
+/**
+ * A member without an election port shows its one port twice. With a client address it shows 0 instead, since Java
+ * clients learn no address from a line with equal ports. An address without host and port is written unchanged.
+ */
+function serverLine({ id, address, role, electionPort, clientAddress, secureClientAddress }: Member): string {
+  const at = hostAndPortOf(address)
+  const second = electionPort ?? ((clientAddress ?? secureClientAddress) === undefined ? at?.port : 0)
+  const parts = [`${at === undefined ? address : `${at.host}:${at.port}:${second}`}:${role}`]
+  if (secureClientAddress !== undefined) parts.push(clientAddress ?? '', secureClientAddress)
+  else if (clientAddress !== undefined) parts.push(clientAddress)
+  return `server.${id}=${parts.join(';')}`
+}
+
+/** Empty unless the participants differ from the default. */
+function groupAndWeightLines(members: readonly Member[]): string[] {
+  const participants = members.filter(({ role }) => role === 'participant')
+  if (participants.every(isPlain)) return []
+  const groups = [...new Set(participants.map(({ group = 1 }) => group))].sort((a, b) => a - b)
+  return [
+    ...groups.map(each => {
+      const ids = participants.filter(({ group = 1 }) => group === each).map(({ id }) => id)
+      return `group.${each}=${ids.join(':')}`
+    }),
+    ...participants.map(({ id, weight = 1 }) => `weight.${id}=${weight}`),
+  ]
+}
+
+/**
+ * The text of `/zookeeper/config` in ZooKeeper's format: one line per member, the version last.
+ * The text is empty for a standalone peer, unless its log contains a configuration.
+ * ZooKeeper: QuorumVerifier.toString.
+ */
+export function configText({ members, version }: EnsembleConfig): string {
+  if (members.length < 2 && version.epoch === 0) return ''
+  return [...memberLines(members), `version=${zxidToBigint(version).toString(16)}`].join('\n')
 }

@@ -11,8 +11,8 @@ import type { Identities } from '../tree/acl.js'
 import type { StateChecksum, StateDigest } from '../tree/digest.js'
 import type { Zxid } from '../zxid.js'
 import type { FormerVoterSets } from './log-summary.js'
-import type { Proposal } from './proposal.js'
 import type { ForwardableRequest } from './request.js'
+import type { Proposal } from './txn.js'
 
 export type RoleName = 'looking' | 'following' | 'leading' | 'observing'
 

@@ -4,10 +4,10 @@
  */
 
 import type { ReplyCode } from '../errors.js'
-import type { SessionId } from '../ids.js'
 import type { MemberChange } from '../members/member-list.js'
 import type { Acl, Identities } from '../tree/acl.js'
 import type { CreateMode, Lifetime } from '../tree/create-mode.js'
+import type { SessionRecord } from '../tree/session-record.js'
 import type { Zxid } from '../zxid.js'
 import type { TraceContext } from './trace-context.js'
 
@@ -69,11 +69,8 @@ export interface SyncRequest extends Traceable {
   readonly path: string
 }
 /** A peer makes it when a client attaches. A client never sends it. The password is 16 random bytes. */
-export interface CreateSessionRequest {
+export interface CreateSessionRequest extends SessionRecord {
   readonly kind: 'createSession'
-  readonly session: SessionId
-  readonly timeoutMs: number
-  readonly password: Uint8Array
 }
 export interface CloseSessionRequest {
   readonly kind: 'closeSession'
@@ -101,21 +98,14 @@ export interface InvalidRequest {
   readonly code: ReplyCode
 }
 
-export interface ExistsRequest {
-  readonly kind: 'exists'
+interface WatchableRead<Kind> {
+  readonly kind: Kind
   readonly path: string
   readonly watch: boolean
 }
-export interface GetDataRequest {
-  readonly kind: 'getData'
-  readonly path: string
-  readonly watch: boolean
-}
-export interface GetChildrenRequest {
-  readonly kind: 'getChildren'
-  readonly path: string
-  readonly watch: boolean
-}
+export type ExistsRequest = WatchableRead<'exists'>
+export type GetDataRequest = WatchableRead<'getData'>
+export type GetChildrenRequest = WatchableRead<'getChildren'>
 export interface GetAclRequest {
   readonly kind: 'getAcl'
   readonly path: string
@@ -231,24 +221,9 @@ export type RequestKind = Request['kind']
 /** The requests that a client may send to its peer. */
 export type ClientRequest = Request | AuthRequest
 
-export type TraceableRequest =
-  | CreateRequest
-  | DeleteRequest
-  | SetDataRequest
-  | SetAclRequest
-  | MultiRequest
-  | SyncRequest
-  | ReconfigRequest
-
-const traceable: ReadonlySet<string> = new Set<TraceableRequest['kind']>([
-  'create',
-  'delete',
-  'setData',
-  'setAcl',
-  'multi',
-  'sync',
-  'reconfig',
-])
+const traceableKinds = ['create', 'delete', 'setData', 'setAcl', 'multi', 'sync', 'reconfig'] as const
+const traceable: ReadonlySet<string> = new Set(traceableKinds)
+export type TraceableRequest = Extract<Request, { readonly kind: (typeof traceableKinds)[number] }>
 
 export function isTraceable(request: ClientRequest): request is TraceableRequest {
   return traceable.has(request.kind)

@@ -2,7 +2,7 @@
 
 import type { ReplyCode } from '../errors.js'
 import type { Acl } from '../tree/acl.js'
-import type { Stat } from '../tree/stat.js'
+import type { Stat } from '../tree/znode.js'
 import type { Zxid } from '../zxid.js'
 
 export interface CreatedResponse {

@@ -8,6 +8,7 @@ import type { SessionId } from '../ids.js'
 import type { DynamicConfig } from '../members/member-list.js'
 import type { Acl } from '../tree/acl.js'
 import type { Owner } from '../tree/owner.js'
+import type { SessionRecord } from '../tree/session-record.js'
 import type { Zxid } from '../zxid.js'
 
 export interface CreateTxn {
@@ -47,11 +48,8 @@ export interface CheckTxn {
   readonly path: string
   readonly version: number
 }
-export interface CreateSessionTxn {
+export interface CreateSessionTxn extends SessionRecord {
   readonly kind: 'createSession'
-  readonly session: SessionId
-  readonly timeoutMs: number
-  readonly password: Uint8Array
 }
 /** Deletes the session's ephemerals in path order. Applying it needs no list, because the owner index is replicated. */
 export interface CloseSessionTxn {
@@ -85,3 +83,24 @@ export interface MultiTxn {
 
 export type StepTxn = CreateTxn | DeleteTxn | SetDataTxn | CheckTxn | ErrorTxn
 export type Txn = StepTxn | SetAclTxn | CreateSessionTxn | CloseSessionTxn | MultiTxn | ReconfigTxn
+
+/** One entry of the replicated log: a txn with its zxid. The leader makes it, and it never changes. */
+export interface Proposal {
+  readonly zxid: Zxid
+  /** The zxid of the entry before it, so that a gap is detected (Z14). */
+  readonly previous: Zxid
+  /** The session and its request number. The peer that serves the session matches the answer by them. */
+  readonly session: SessionId
+  readonly cxid: number
+  /** The leader's wall clock in milliseconds. Never earlier than in the entry before. */
+  readonly time: number
+  readonly txn: Txn
+  /**
+   * The encoded record, set by the codec on the first encoding or on decoding.
+   * So every follower and every log gets the same bytes. The core never reads it.
+   */
+  record?: Uint8Array
+}
+
+/** What a log needs of an entry that will not be applied: its position in the chain, and its age. */
+export type ProposalHeader = Pick<Proposal, 'zxid' | 'previous' | 'time'>

@@ -1,3 +1,4 @@
+import type { Acl } from '../tree/acl.js'
 import type { Zxid } from '../zxid.js'
 
 /** The kinds of change that a watch reports. zookeeper/jute/ has ZooKeeper's EventType numbers. */
@@ -9,4 +10,15 @@ export interface WatchEvent {
   readonly path: string
   /** The transaction's zxid. Undefined for an event that setWatches made after a reconnect. */
   readonly zxid: Zxid | undefined
+}
+
+/** One change that a txn made to the tree. Watch events are made from these, in the order of the changes. */
+export interface TreeChange {
+  readonly type: 'created' | 'deleted' | 'dataChanged'
+  readonly path: string
+  /**
+   * The znode's ACL after the change, or its last one if it was deleted. It decides which clients may see the event.
+   * Applying a txn always sets it.
+   */
+  readonly acl?: Acl
 }

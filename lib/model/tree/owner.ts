@@ -38,6 +38,6 @@ export function sessionOf(owner: Owner | undefined): SessionId | undefined {
 }
 
 /** The TTL in milliseconds. Not for the container sentinel. */
-export function ttlOf(mark: LifetimeSentinel): number {
-  return Number.parseInt(mark.slice(TTL_PREFIX.length), 16)
+export function ttlOf(sentinel: LifetimeSentinel): number {
+  return Number.parseInt(sentinel.slice(TTL_PREFIX.length), 16)
 }

@@ -1,6 +1,7 @@
+import type { SessionId } from '../ids.js'
 import type { Zxid } from '../zxid.js'
 import type { Acl } from './acl.js'
-import type { Owner } from './owner.js'
+import { type Owner, sessionOf } from './owner.js'
 import type { ZnodeData } from './znode-data.js'
 
 /**
@@ -13,8 +14,10 @@ export interface Znode {
   readonly czxid: Zxid
   readonly mzxid: Zxid
   readonly pzxid: Zxid
+  /** Wall-clock milliseconds, from the txn. */
   readonly ctime: number
   readonly mtime: number
+  /** Signed 32 bits, wraps. */
   readonly version: number
   /** The stored form: the number of children ever created. */
   readonly cversion: number
@@ -38,4 +41,30 @@ export interface TouchedZnode {
   readonly after: Znode | undefined
   /** The child count of `after` at that moment, for its Stat. */
   readonly numChildren: number
+}
+
+/** A znode's Stat inside the peer. The public API shows zxids and the owner as bigints. */
+export interface Stat extends Omit<Znode, 'data' | 'acl' | 'owner'> {
+  /** As clients see it, children created + deleted: 2 × stored − numChildren. */
+  readonly cversion: number
+  /** The session that owns an ephemeral; undefined for every other znode. */
+  readonly ephemeralOwner: SessionId | undefined
+  readonly dataLength: number
+  readonly numChildren: number
+}
+
+export function statFrom(znode: Znode, numChildren: number): Stat {
+  return {
+    czxid: znode.czxid,
+    mzxid: znode.mzxid,
+    pzxid: znode.pzxid,
+    ctime: znode.ctime,
+    mtime: znode.mtime,
+    version: znode.version,
+    cversion: (2 * znode.cversion - numChildren) | 0,
+    aversion: znode.aversion,
+    ephemeralOwner: sessionOf(znode.owner),
+    dataLength: znode.data === null ? 0 : znode.data.length,
+    numChildren,
+  }
 }

@@ -3,7 +3,7 @@ import { Replica } from '../../../lib/core/replica.js'
 import { StateMachine } from '../../../lib/core/state-machine.js'
 import type { PeerId, SessionId } from '../../../lib/model/ids.js'
 import type { EnsembleConfig } from '../../../lib/model/members/ensemble-config.js'
-import type { Proposal } from '../../../lib/model/messages/proposal.js'
+import type { Proposal } from '../../../lib/model/messages/txn.js'
 import { OPEN_ACL_UNSAFE } from '../../../lib/model/tree/acl.js'
 import { ZERO, zxid } from '../../../lib/model/zxid.js'
 

@@ -8,7 +8,7 @@ import { DONE, type StepResponse } from '../../../model/messages/response.js'
 import type { DeleteTxn, ErrorTxn } from '../../../model/messages/txn.js'
 import { Permission } from '../../../model/tree/acl.js'
 import { parentOf } from '../../../model/tree/path.js'
-import { isSystemPath } from '../../tree/system-znodes.js'
+import { isSystemPath } from '../../tree/stored-znode.js'
 import { type AppliedOperation, type ApplyContext, errorTxn, NO_NODE, type PrepareContext } from '../operation.js'
 import { versionMatches } from './write-checks.js'
 

@@ -6,10 +6,9 @@
 import type { ReplyCode } from '../../../model/errors.js'
 import type { PeerId } from '../../../model/ids.js'
 import type { ForwardedRequest } from '../../../model/messages/messages.js'
-import type { Proposal } from '../../../model/messages/proposal.js'
 import { isTraceable } from '../../../model/messages/request.js'
 import type { SpanBegan, SpanEnded, SpanResult } from '../../../model/messages/span-events.js'
-import type { Txn } from '../../../model/messages/txn.js'
+import type { Proposal, Txn } from '../../../model/messages/txn.js'
 import type { Zxid } from '../../../model/zxid.js'
 import type { Now } from '../../input.js'
 

@@ -1,7 +1,7 @@
 import { expect } from 'chai'
-import { configText } from '../../../../lib/core/quorum/config-text.js'
 import type { PeerId } from '../../../../lib/model/ids.js'
 import type { Member } from '../../../../lib/model/members/ensemble-config.js'
+import { configText } from '../../../../lib/model/members/server-lines.js'
 import { ZERO, zxid } from '../../../../lib/model/zxid.js'
 
 const member = (id: number, address: string, role: Member['role'] = 'participant'): Member => {

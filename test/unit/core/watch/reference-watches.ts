@@ -4,8 +4,7 @@
  */
 import type { ClientId } from '../../../../lib/model/ids.js'
 import type { RemoveWatchType, SetWatchesRequest } from '../../../../lib/model/messages/request.js'
-import type { WatchEvent, WatchEventType } from '../../../../lib/model/messages/watch-event.js'
-import type { TreeChange } from '../../../../lib/model/tree/tree-change.js'
+import type { TreeChange, WatchEvent, WatchEventType } from '../../../../lib/model/messages/watch-event.js'
 import { compareZxid, type Zxid } from '../../../../lib/model/zxid.js'
 
 export type Kind = 'data' | 'children' | 'persistent' | 'persistentRecursive'

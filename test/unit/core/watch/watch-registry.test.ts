@@ -4,7 +4,7 @@ import { WatchRegistry } from '../../../../lib/core/watch/watch-registry.js'
 import type { ClientId } from '../../../../lib/model/ids.js'
 import { InvariantViolation } from '../../../../lib/model/invariant.js'
 import type { SetWatchesRequest } from '../../../../lib/model/messages/request.js'
-import type { TreeChange } from '../../../../lib/model/tree/tree-change.js'
+import type { TreeChange } from '../../../../lib/model/messages/watch-event.js'
 import { zxid } from '../../../../lib/model/zxid.js'
 import { type Kind, ReferenceWatches, type Told } from './reference-watches.js'
 

@@ -1,7 +1,6 @@
 import { expect } from 'chai'
 import { majority } from '../../../../lib/core/quorum/quorum.js'
-import { Handover } from '../../../../lib/core/zab/handover.js'
-import { HandoverPause } from '../../../../lib/core/zab/handover-pause.js'
+import { Handover, HandoverPause } from '../../../../lib/core/zab/handover.js'
 import type { Leadership } from '../../../../lib/core/zab/leadership.js'
 import { LearnerProgress } from '../../../../lib/core/zab/learner-progress.js'
 import { ZERO, type Zxid, zxid } from '../../../../lib/model/zxid.js'

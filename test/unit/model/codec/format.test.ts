@@ -11,7 +11,7 @@ import { decodeSession, decodeZnode, encodeSession, encodeZnode } from '../../..
 import type { PeerId, SessionId } from '../../../../lib/model/ids.js'
 import type { PeerMessage } from '../../../../lib/model/messages/messages.js'
 import { PROTOCOL_LOWEST } from '../../../../lib/model/messages/peer-protocol.js'
-import type { Proposal } from '../../../../lib/model/messages/proposal.js'
+import type { Proposal } from '../../../../lib/model/messages/txn.js'
 import { OPEN_ACL_UNSAFE } from '../../../../lib/model/tree/acl.js'
 import { EPHEMERAL } from '../../../../lib/model/tree/create-mode.js'
 import type { SessionRecord } from '../../../../lib/model/tree/session-record.js'

@@ -1,7 +1,6 @@
 import { expect } from 'chai'
 import { changedMembers, memberChangeErrors } from '../../../../lib/model/members/changed-members.js'
-import { clientAddressOf, memberLines } from '../../../../lib/model/members/member-lines.js'
-import { readConfigText } from '../../../../lib/model/members/server-lines.js'
+import { clientAddressOf, memberLines, readConfigText } from '../../../../lib/model/members/server-lines.js'
 import { memberChange } from '../../../../lib/zookeeper/jute/extensions.js'
 import { JuteReader } from '../../../../lib/zookeeper/jute/reader.js'
 import { changeOf, recordOf } from '../../../../lib/zookeeper/jute/reconfig-text.js'

@@ -1,7 +1,7 @@
 import { expect } from 'chai'
 import fc from 'fast-check'
 import { CborWriter } from '../../../../lib/model/codec/cbor-writer.js'
-import { writeRequest } from '../../../../lib/model/codec/request-codec.js'
+import { requestCodec } from '../../../../lib/model/codec/request-codec.js'
 import type { ForwardableRequest, Request } from '../../../../lib/model/messages/request.js'
 import {
   isTooLarge,
@@ -19,7 +19,7 @@ const create = { kind: 'create', path: '/a', data: null, acl: OPEN_ACL_UNSAFE, m
 const written = (request: Request): number => {
   const writer = new CborWriter()
   writer.begin()
-  writeRequest(writer, request as ForwardableRequest)
+  requestCodec.write(writer, request as ForwardableRequest)
   return writer.finish().length
 }
 
