@@ -27,7 +27,7 @@ export async function openLocalPeer(resolved: ResolvedPeerOptions, opener: strin
   if (!resolved.protocol.reconfigEnabled) return openMember(resolved, opener)
   const { openJoining } = await import('./host/join/open-joining.js')
   return openJoining(resolved, {
-    home: () => homeOf(resolved, opener),
+    home: () => locationOf(resolved, opener),
     lookUp: async (name, signal) => (await import('../transports/tcp/resolve-seeds.js')).resolveSeeds(name, signal),
     open: options => openMember(options, opener),
   })
@@ -87,10 +87,10 @@ function adminServerDependencies(
 }
 
 async function storageOf(resolved: ResolvedPeerOptions, opener: string): Promise<Storage> {
-  return resolved.storage ?? (await homeOf(resolved, opener)).storage(resolved.id)
+  return resolved.storage ?? (await locationOf(resolved, opener)).storage(resolved.id)
 }
 
-async function homeOf(resolved: ResolvedPeerOptions, opener: string): Promise<DataLocation> {
+async function locationOf(resolved: ResolvedPeerOptions, opener: string): Promise<DataLocation> {
   const { dataDir, ensemble, clock } = resolved
   const { logBytesKept, logEntriesKept, logAgeMsKept, logPinnedBytesMax, historyKept } = resolved
   const options = { ensemble, logBytesKept, logEntriesKept, logAgeMsKept, logPinnedBytesMax, historyKept }

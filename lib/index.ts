@@ -63,15 +63,13 @@ export type {
   Metrics,
   ValueMetric,
   ValueSample,
-} from './host/metrics/metric.js'
+} from './host/metrics/catalog.js'
 export type { MetricsOptions } from './host/metrics/metrics-options.js'
-export type { AdminServerOptions } from './host/options/admin-server-options.js'
 export type { AutopilotOptions } from './host/options/autopilot-options.js'
-export type { ClientPortOptions } from './host/options/client-port-options.js'
+export type { AdminServerOptions, ClientPortOptions } from './host/options/client-port-options.js'
 export type { FindSeeds, JoinOptions } from './host/options/join-options.js'
 export type { PeerOptions } from './host/options/peer-options.js'
-export type { AutopilotReport } from './host/status/autopilot-report.js'
-export type { MemberReport, StatusReport } from './host/status/status-report.js'
+export type { AutopilotReport, MemberReport, StatusReport } from './host/status/status-report.js'
 export type { UpgradeReport } from './host/status/upgrade-report.js'
 export {
   type ErrorCode,

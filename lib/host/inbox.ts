@@ -50,7 +50,6 @@ export class Inbox {
     return true
   }
 
-  /** The oldest input, or undefined. */
   take(): Input | undefined {
     if (this.#head === this.#inputs.length) return undefined
     const input = this.#inputs[this.#head++]!

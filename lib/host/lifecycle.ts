@@ -28,7 +28,6 @@ export class Lifecycle {
     return this.#state
   }
 
-  /** Why the peer failed. */
   get error(): ZooKeeperError | undefined {
     return this.#error
   }

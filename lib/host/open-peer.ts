@@ -3,13 +3,9 @@
  * If a step fails, everything that was opened before it is closed.
  */
 import type { Now } from '../core/input.js'
-import type { ProtocolOptions } from '../core/protocol-options.js'
-import type { Access } from '../core/tree/access.js'
+import type { PeerInitial } from '../core/peer.js'
 import { hasCode, ZooKeeperError } from '../model/errors.js'
 import { causeFields } from '../model/health-causes.js'
-import type { PeerId } from '../model/ids.js'
-import type { EnsembleConfig } from '../model/members/ensemble-config.js'
-import type { Random } from '../model/random.js'
 import type { Recovered, Storage } from '../storage/storage.js'
 import { takeTransport } from './links/taken-transports.js'
 import { type RecoveredPeer, recover, repair, withApplied } from './log/recovery.js'
@@ -19,14 +15,7 @@ import type { ResolvedPeerOptions } from './options/peer-options.js'
 import { PeerHost } from './peer-host.js'
 import type { SteppedCore } from './stepped-core.js'
 
-/** The initial state and options of the core. */
-export interface CoreInitial {
-  readonly keepsHistory: boolean
-  readonly peer: PeerId
-  readonly config: EnsembleConfig
-  readonly options: ProtocolOptions
-  readonly random: Random
-  readonly access: Access
+export interface CoreInitial extends Required<PeerInitial> {
   readonly recovered: Omit<Recovered, 'identity'>
 }
 

@@ -29,16 +29,14 @@ export interface Addresses {
   readonly adminServer?: PortAddress | undefined
 }
 
-/** Validated by `certificateChanges`. */
-export type CertificateChanges = Certificates
-
 export interface RunningPeer {
   readonly lifecycle: Pick<Lifecycle, 'ended' | 'refusal'>
   readonly view: ReplicaView
   addresses(): Addresses
   /** @param identities undefined for all rights. */
   channel(identities: Identities | undefined): Channel
-  replaceCertificates(changes: CertificateChanges): Promise<void>
+  /** @param changes validated by `certificateChanges`. */
+  replaceCertificates(changes: Certificates): Promise<void>
   status(): StatusReport
   /** The status as of the last `onChange` notification. Never blocks on another thread. */
   reported(): StatusReport
@@ -59,7 +57,7 @@ interface Endpoints {
     readonly address: PortAddress | undefined
     readonly secureAddress: PortAddress | undefined
     readonly view: PortCounts
-    readonly certificates: { load(changes: CertificateChanges): Promise<void> } | undefined
+    readonly certificates: { load(changes: Certificates): Promise<void> } | undefined
   }
   readonly adminServer?: { readonly address: PortAddress | undefined } | undefined
 }
@@ -99,7 +97,7 @@ export class LocalPeer implements RunningPeer {
     return this.host.channel({ identities })
   }
 
-  async replaceCertificates(changes: CertificateChanges): Promise<void> {
+  async replaceCertificates(changes: Certificates): Promise<void> {
     const certificates = this.#endpoints.clientPort?.certificates
     if (certificates === undefined) throw new ZooKeeperError('BAD_OPTIONS', 'this peer has no clientPort.tls')
     await certificates.load(changes)

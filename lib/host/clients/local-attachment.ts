@@ -98,7 +98,6 @@ export class LocalAttachment implements ChannelAttachment {
     this.#deliveries = new Deliveries<Item>(
       item => this.#dispatch(item),
       error => {
-        // The peer and the other clients are not affected.
         dependencies.logger.error('a client callback threw while handling an event; its attachment is closed', {
           error,
         })

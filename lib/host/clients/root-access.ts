@@ -23,6 +23,9 @@ export interface Credentials {
   readonly address: string
 }
 
+/** Undefined if the client is authorized. */
+type Refusal = 'AUTH_FAILED' | 'NO_AUTH' | undefined
+
 const PERMISSIONS = [Permission.READ, Permission.WRITE, Permission.CREATE, Permission.DELETE, Permission.ADMIN]
 
 export function permitsAll(access: Pick<Access, 'permits'>, acl: Acl, identities: Identities): boolean {
@@ -36,21 +39,13 @@ export class RootAccess {
     this.#dependencies = dependencies
   }
 
-  /** @returns the error code, or undefined if the client is authorized */
-  refusal(operation: string, { scheme, auth, address }: Credentials): 'AUTH_FAILED' | 'NO_AUTH' | undefined {
-    return this.refusalOf(
-      operation,
-      this.#dependencies.authenticator.authenticate(scheme, auth, { address }) ?? [],
-      address,
-    )
+  refusal(operation: string, { scheme, auth, address }: Credentials): Refusal {
+    const identities = this.#dependencies.authenticator.authenticate(scheme, auth, { address }) ?? []
+    return this.refusalOf(operation, identities, address)
   }
 
   /** The same for a client that is already authenticated. */
-  refusalOf(
-    operation: string,
-    identities: Identities,
-    address: string | undefined,
-  ): 'AUTH_FAILED' | 'NO_AUTH' | undefined {
+  refusalOf(operation: string, identities: Identities, address: string | undefined): Refusal {
     const { access, audit, rootAcl } = this.#dependencies
     const permitted = permitsAll(access, rootAcl(), identities)
     const refusal = identities.length === 0 ? 'AUTH_FAILED' : permitted ? undefined : 'NO_AUTH'

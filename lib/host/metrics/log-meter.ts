@@ -5,8 +5,7 @@
  * also for the writes of other members' clients.
  */
 import type { Proposal } from '../../model/messages/proposal.js'
-import { Histogram, histogramOf } from './histogram.js'
-import { histogram, type Reading, summary, value } from './readings.js'
+import { Histogram, histogram, histogramOf, type Reading, summary, value } from './readings.js'
 import { Sampler } from './sampler.js'
 
 interface Timed {

@@ -1,8 +1,7 @@
 /** The options of `peer.metrics()` and `metricsHandler()`, and their checks. */
 
 import { anyValue, type Checks, isRecord, must, oneOf, optionErrors, throwIfAny } from '../../platform/option-checks.js'
-import { OWN_LABELS } from './catalog.js'
-import type { MetricLabels } from './metric.js'
+import { type MetricLabels, OWN_LABELS } from './catalog.js'
 
 export interface MetricsOptions {
   /** 'prometheus' gives the text that Prometheus scrapes. @default 'data' */
@@ -21,8 +20,6 @@ const LABELS_MAX = 16
 const VALUE_LENGTH_MAX = 1024
 const NAME = /^[a-zA-Z]\w{0,63}$/
 const NAME_RULE = 'a letter and up to 63 letters, digits and underscores'
-
-export { OWN_LABELS }
 
 const checks: Checks = {
   format: oneOf(['data', 'prometheus']),

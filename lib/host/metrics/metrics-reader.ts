@@ -8,7 +8,7 @@ import { blockingCause, type Health, healthCodes, healthOf } from '../../model/h
 import type { Clock } from '../../platform/clock.js'
 import type { RunningPeer } from '../running-peer.js'
 import type { StatusReport } from '../status/status-report.js'
-import type { Metrics } from './metric.js'
+import type { Metrics } from './catalog.js'
 import { checkMetricsOptions, type MetricsOptions } from './metrics-options.js'
 import { prometheusText } from './prometheus-text.js'
 import { metricsOf, type Reading, value } from './readings.js'

@@ -11,8 +11,8 @@ import type { HistorySummary } from '../../model/messages/log-summary.js'
 import type { Zxid } from '../../model/zxid.js'
 import type { Clock } from '../../platform/clock.js'
 import type { Logger } from '../../platform/logger.js'
-import { leaderFigures, leaderGauges, peerFigures, peerGauges } from '../status/peer-figures.js'
-import type { StatusSource } from '../status/status-source.js'
+import { type LeaderGauges, leaderGauges, type PeerGauges, peerGauges } from '../status/peer-figures.js'
+import type { StatusSource } from '../status/status-report.js'
 import { type Reading, value } from './readings.js'
 import { TimedRead } from './timed-read.js'
 
@@ -70,11 +70,11 @@ export class PeerReadings {
   *#gauges(): Generator<Reading> {
     const { host, clock } = this.#dependencies
     const { space } = host.monitors
-    const figures = peerFigures(host, clock.now() - this.#openedAt)
-    for (const [name, figure] of peerGauges(figures)) yield value(`zk_${name}`, figure)
-    yield value('zk_num_alive_connections', figures.clients)
-    yield value('zk_outstanding_requests', figures.outstanding)
-    yield value('zk_quorum_size', figures.quorumSize)
+    const { counts, status } = host.core
+    yield* zookeeperGauges(peerGauges(host, clock.now() - this.#openedAt))
+    yield value('zk_num_alive_connections', counts.clients)
+    yield value('zk_outstanding_requests', counts.outstanding)
+    yield value('zk_quorum_size', votersOf(status.appliedList).size)
     if (space.freeBytes !== undefined) {
       yield value('vivarium_disk_free_bytes', space.freeBytes)
       yield value('vivarium_disk_free_min_bytes', space.freeBytesMin)
@@ -90,13 +90,18 @@ export class PeerReadings {
     const { host, clock } = this.#dependencies
     const { leadership, status, log } = host.core
     if (leadership === undefined) return
-    const figures = leaderFigures(host, leadership.learners.length, clock.now())
-    for (const [name, figure] of leaderGauges(figures)) yield value(`zk_${name}`, figure)
+    yield* zookeeperGauges(leaderGauges(host, leadership.learners.length, clock.now()))
     const voters = votersOf(status.appliedList)
     for (const { peer, acked } of leadership.learners)
       if (voters.has(peer))
         yield value('vivarium_member_lag_transactions', entriesAfter(acked, log), { member: String(peer) })
   }
+}
+
+function zookeeperGauges(gauges: PeerGauges | LeaderGauges): Reading[] {
+  return Object.entries(gauges).map(([name, figure]) =>
+    value(`zk_${name as keyof (PeerGauges & LeaderGauges)}`, figure),
+  )
 }
 
 /** The number of log entries after a zxid. Counts only entries that the log still has. */

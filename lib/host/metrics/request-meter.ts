@@ -9,8 +9,7 @@ import type { Input } from '../../core/input.js'
 import type { ErrorCode } from '../../model/errors.js'
 import type { ClientId } from '../../model/ids.js'
 import type { RequestKind } from '../../model/messages/request.js'
-import { Histogram, histogramOf } from './histogram.js'
-import { histogram, type Reading, summary, value } from './readings.js'
+import { Histogram, histogram, histogramOf, type Reading, summary, value } from './readings.js'
 import { Sampler } from './sampler.js'
 
 type Request = Extract<Input, { readonly kind: 'request' }>

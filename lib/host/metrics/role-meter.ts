@@ -3,8 +3,7 @@
  * A synchronization counts when it is complete.
  */
 import type { PeerStatus } from '../../core/peer-status.js'
-import { Histogram } from './histogram.js'
-import { histogram, type Reading, summary, value } from './readings.js'
+import { Histogram, histogram, type Reading, summary, value } from './readings.js'
 
 type Method = 'diff' | 'truncate' | 'snapshot'
 

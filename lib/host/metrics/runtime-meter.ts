@@ -7,8 +7,7 @@
 import { constants, type PerformanceEntry, PerformanceObserver, performance } from 'node:perf_hooks'
 import { getHeapStatistics } from 'node:v8'
 import type { Clock } from '../../platform/clock.js'
-import { Histogram } from './histogram.js'
-import { histogram, type Reading, value } from './readings.js'
+import { Histogram, histogram, type Reading, value } from './readings.js'
 
 const PROBE_MS = 50
 

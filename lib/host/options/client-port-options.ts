@@ -18,13 +18,13 @@ import {
   isRecord,
   isWhole,
   must,
+  nestedOptions,
   nonEmptyString,
   numberIn,
   optionErrors,
   trueOrFalse,
   wholeNumber,
 } from '../../platform/option-checks.js'
-import { type AdminServerOptions, type ResolvedAdminServer, resolveAdminServer } from './admin-server-options.js'
 import { resolveClientSasl, resolveClientTls } from './client-tls-options.js'
 
 const MIB = 1024 * 1024
@@ -172,6 +172,29 @@ export interface ClientPortOptions extends Numbers, Fractions {
   readonly connectionTokenWeights?: { readonly global: number; readonly renew: number; readonly local: number }
 }
 
+/** ZooKeeper's AdminServer. It is off by default, since every client that can connect may use its commands. */
+export interface AdminServerOptions {
+  /** 0 picks a free port, which `peer.adminServer` reports (admin.serverPort). */
+  readonly port: number
+  /**
+   * The address to listen on. `'0.0.0.0'` is every IPv4 address, `'::'` every address (admin.serverAddress).
+   * @default '127.0.0.1'
+   */
+  readonly host?: string
+  /** The path prefix of the commands (admin.commandURL). @default '/commands' */
+  readonly path?: string
+  /** An idle connection is closed after this time (admin.idleTimeout). @default 30_000 */
+  readonly idleTimeoutMs?: number
+  /**
+   * Whether `snapshot` returns all data, in the format of Apache ZooKeeper, to clients with every permission on the
+   * root (admin.snapshot.enabled).
+   * @default false
+   */
+  readonly snapshots?: boolean
+}
+
+type ResolvedAdminServer = Required<AdminServerOptions>
+
 type Weights = ClientPortOptions['connectionTokenWeights']
 
 /** The options without a default. */
@@ -241,6 +264,25 @@ export function resolveClientPort(
   if (port === undefined && needsPort && found.length === 0) found.push('clientPort.port is missing')
   errors.push(...found)
   return found.length === 0 ? { ...resolved, port } : undefined
+}
+
+const ADMIN_DEFAULTS = { host: '127.0.0.1', path: '/commands', idleTimeoutMs: 30_000, snapshots: false }
+
+const adminChecks: Checks<AdminServerOptions> = {
+  port: wholeNumber({ min: 0, max: 65_535 }),
+  host: nonEmptyString,
+  path: must(value => /^(\/[\w.-]+)+$/.test(String(value)), 'a path such as /commands'),
+  idleTimeoutMs: wholeNumber({ min: 1, max: 3_600_000 }),
+  snapshots: trueOrFalse,
+}
+
+/** Undefined for invalid options. Validation errors are added to `errors`. */
+export function resolveAdminServer(given: unknown, errors: string[]): ResolvedAdminServer | undefined {
+  const name = 'clientPort.adminServer'
+  const options = typeof given === 'number' ? { port: given } : given
+  if (!isRecord(options)) return void errors.push(`${name} must be a port, or an object such as { port: 8080 }`)
+  const valid = nestedOptions<AdminServerOptions>(name, options, adminChecks, errors, ['port'])
+  return valid && { ...ADMIN_DEFAULTS, ...valid }
 }
 
 function areWeights(value: unknown): boolean {

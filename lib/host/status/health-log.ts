@@ -11,8 +11,7 @@ import type { Health, HealthCause, HealthCode } from '../../model/health-causes.
 import type { Logger } from '../../platform/logger.js'
 import type { Link } from '../links/link.js'
 import { reportHealth, silentAfterMs } from './health-report.js'
-import { reportStatus, type StatusReport } from './status-report.js'
-import type { StatusSource } from './status-source.js'
+import { reportStatus, type StatusReport, type StatusSource } from './status-report.js'
 
 const CHECK_MS = 500
 const CLEARED_AFTER_MS = 1000
@@ -55,7 +54,6 @@ interface Tracked {
   readonly loggedAs: HealthCode | undefined
 }
 
-/** The input of one check. */
 interface HealthCheck extends Pick<Health, 'causes'> {
   readonly status: StatusReport
   /** Codes that other parts have already logged. */

@@ -20,8 +20,7 @@ import type { PeerId } from '../../model/ids.js'
 import { votersOf } from '../../model/members/ensemble-config.js'
 import { displaced } from '../links/link-errors.js'
 import { linkCauses } from './link-causes.js'
-import { reportStatus, type StatusReport } from './status-report.js'
-import type { StatusSource } from './status-source.js'
+import { reportStatus, type StatusReport, type StatusSource } from './status-report.js'
 
 /** A member counts as silent after four missed pings, with a minimum that allows for a busy machine. */
 const SILENT_TICKS = 2

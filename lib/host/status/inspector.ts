@@ -3,20 +3,44 @@
  *
  * - The caller needs every permission on the root, as for a backup. A refusal is audited.
  * - A path is shown only to a caller that may list its parent (CVE-2024-23944).
+ * - A list has at most ROWS_MAX rows. The search is bounded, since it blocks all clients (CVE-2017-5637).
  */
 
 import type { Access } from '../../core/tree/access.js'
-import type { InspectedMember } from '../../model/messages/inspection.js'
-import { Permission, TRUSTED } from '../../model/tree/acl.js'
+import type { SessionId } from '../../model/ids.js'
+import {
+  bySessionWeight,
+  contenderOf,
+  type InspectedClient,
+  type InspectedMember,
+  type InspectedSession,
+  type Inspections,
+  type OwnedPath,
+  ROWS_MAX,
+  type Rows,
+} from '../../model/messages/inspection.js'
+import { type Identity, Permission, TRUSTED } from '../../model/tree/acl.js'
 import { parentOf } from '../../model/tree/path.js'
 import { formatZxid } from '../../model/zxid.js'
 import type { Audit } from '../clients/audit.js'
 import { permitsAll } from '../clients/root-access.js'
 import { reportHealth } from './health-report.js'
-import { type ListDependencies, listEphemerals, listSessions, listWaitQueues, listWatches } from './inspected-lists.js'
 import type { Inspected, Question } from './peer-inspection.js'
-import { reportStatus } from './status-report.js'
-import type { StatusSource } from './status-source.js'
+import { reportStatus, type StatusSource } from './status-report.js'
+
+/** One search reads at most this many entries, and this many characters of their paths. */
+const ENTRIES_MAX = 100_000
+const CHARACTERS_MAX = 8 * 1024 * 1024
+/** The total length of the paths in one answer. */
+const ANSWER_CHARACTERS_MAX = 256 * 1024
+
+export interface ListDependencies {
+  readonly core: Pick<StatusSource['core'], 'replica' | 'attached'>
+  readonly member: number
+  readonly nameOf: (identity: Identity) => string
+  /** Whether the caller may see this path. */
+  readonly shows: (path: string) => boolean
+}
 
 const lists = { sessions: listSessions, ephemerals: listEphemerals, watches: listWatches, lines: listWaitQueues }
 
@@ -64,4 +88,75 @@ function inspectMember(peer: StatusSource): InspectedMember {
     })),
     roles: peer.monitors.roles.changes,
   }
+}
+
+function listSessions({ core, member, nameOf }: ListDependencies, filter: string): Inspections['sessions'] {
+  const { sessions, tree } = core.replica
+  const clients = new Map<SessionId, InspectedClient>()
+  for (const { session, embedded, identities, watchCount } of core.attached?.() ?? []) {
+    const names = identities.filter(({ scheme }) => scheme !== 'super').map(nameOf)
+    clients.set(session, { member, embedded, identities: names, watches: watchCount })
+  }
+  const ids = new Set(clients.keys())
+  for (const { session } of sessions.all()) if (ids.add(session).size > ENTRIES_MAX) break
+  const wanted = filter.replace(/^0x/, '')
+  const rows: InspectedSession[] = []
+  for (const session of ids) {
+    const client = clients.get(session)
+    if (!session.includes(wanted) && !client?.identities.some(name => name.includes(filter))) continue
+    const ephemerals = tree.ephemerals.of(session).size
+    rows.push({ session, timeoutMs: sessions.get(session)?.timeoutMs, ephemerals, client })
+  }
+  return { rows: rows.sort(bySessionWeight).slice(0, ROWS_MAX), total: rows.length, partial: ids.size > ENTRIES_MAX }
+}
+
+function listEphemerals(dependencies: ListDependencies, filter: string): Inspections['ephemerals'] {
+  const { session, part } = readFilter(filter)
+  return search(ephemeralsOf(dependencies, session), ({ path }) => path.includes(part) && dependencies.shows(path))
+}
+
+export function listWatches({ core, member, shows }: ListDependencies, filter: string): Inspections['watches'] {
+  const { session: only, part } = readFilter(filter)
+  function* all() {
+    for (const { session, watches } of core.attached?.() ?? [])
+      if (only === undefined || session === only)
+        for (const [kind, path] of watches) yield { path, session, kind, member }
+  }
+  return search(all(), ({ path }) => path.includes(part) && shows(path))
+}
+
+function listWaitQueues(dependencies: ListDependencies, filter: string): Inspections['lines'] {
+  const { session, part } = readFilter(filter)
+  const seen = new Set<string>()
+  const found = search(ephemeralsOf(dependencies, session), ({ path }) => {
+    const queue = parentOf(path)
+    if (seen.has(queue) || contenderOf(path) === undefined) return false
+    seen.add(queue)
+    return queue.includes(part) && dependencies.shows(path)
+  })
+  return { ...found, rows: found.rows.map(({ path }) => parentOf(path)) }
+}
+
+function readFilter(filter: string): { readonly session: SessionId | undefined; readonly part: string } {
+  const digits = /^0x([0-9a-f]{15,16})$/.exec(filter)?.[1]
+  return { session: digits?.padStart(16, '0') as SessionId | undefined, part: digits === undefined ? filter : '' }
+}
+
+function* ephemeralsOf({ core }: ListDependencies, only: SessionId | undefined): Iterable<OwnedPath> {
+  const { ephemerals } = core.replica.tree
+  for (const session of only === undefined ? ephemerals.owners() : [only])
+    for (const path of ephemerals.of(session)) yield { path, session }
+}
+
+function search<Row extends OwnedPath>(all: Iterable<Row>, matches: (row: Row) => boolean): Rows<Row> {
+  const rows: Row[] = []
+  let [total, entries, characters, answered] = [0, 0, 0, 0]
+  for (const row of all) {
+    characters += row.path.length
+    if (++entries > ENTRIES_MAX || characters > CHARACTERS_MAX) return { rows, total, partial: true }
+    if (!matches(row)) continue
+    answered += row.path.length
+    if (++total <= ROWS_MAX && answered <= ANSWER_CHARACTERS_MAX) rows.push(row)
+  }
+  return { rows, total, partial: false }
 }

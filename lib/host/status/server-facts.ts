@@ -4,13 +4,12 @@
  */
 import { configText } from '../../core/quorum/config-text.js'
 import type { SessionId } from '../../model/ids.js'
+import { votersOf } from '../../model/members/ensemble-config.js'
 import { sameZxid, ZERO } from '../../model/zxid.js'
 import { openDescriptors, processEnvironment } from '../../platform/process-facts.js'
 import type { StorageSizes } from '../../storage/storage.js'
-import { autopilotLines } from './autopilot-report.js'
-import { leaderFigures, peerFigures } from './peer-figures.js'
-import { reportStatus } from './status-report.js'
-import type { StatusSource } from './status-source.js'
+import { leaderGauges, peerGauges } from './peer-figures.js'
+import { type AutopilotReport, reportStatus, type StatusSource } from './status-report.js'
 
 type Listening = Readonly<Record<'address' | 'secureAddress', { readonly port: number } | undefined>>
 
@@ -34,13 +33,14 @@ export function serverFacts(peer: StatusSource, startedAt: number) {
   const now = peer.options.clock.now()
   const linked = () => peer.links.state.filter(({ connected }) => connected).length
   return {
-    ...peerFigures(peer, now - startedAt),
+    gauges: peerGauges(peer, now - startedAt),
+    quorumSize: votersOf(peer.core.status.appliedList).size,
     version: VERSION,
     mode,
     leader: peer.core.status.leader,
     zxid: peer.core.replica.zxid,
     autopilot: autopilotLines(peer.autopilot),
-    leadership: mode === 'leader' ? leaderFigures(peer, linked(), now) : undefined,
+    leadership: mode === 'leader' ? leaderGauges(peer, linked(), now) : undefined,
   } as const
 }
 
@@ -94,6 +94,16 @@ function* configuration(
   yield ['electionAlg', 3]
   const role = peer.core.status.appliedList.members.find(member => member.id === id)?.role
   yield ['peerType', role === 'observer' ? 1 : 0]
+}
+
+function autopilotLines(report: AutopilotReport | undefined): string[] {
+  if (report?.failuresSurvived === undefined) return []
+  const { voters, failuresSurvived, waiting, decisions } = report
+  return [
+    `voters wanted: ${voters}, further failures survived: ${failuresSurvived}`,
+    ...decisions.map(({ at, reason }) => `${new Date(at).toISOString()} ${reason}`),
+    ...waiting.map(reason => `waits: ${reason}`),
+  ]
 }
 
 function isStandalone({ core }: StatusSource): boolean {

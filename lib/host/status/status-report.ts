@@ -4,12 +4,19 @@ import type { ZooKeeperError } from '../../model/errors.js'
 import type { PeerId } from '../../model/ids.js'
 import type { MemberRole } from '../../model/members/ensemble-config.js'
 import { type MemberList, toMemberList } from '../../model/members/member-entries.js'
-import { sameZxid, zxidToBigint } from '../../model/zxid.js'
-import type { LifecycleState } from '../lifecycle.js'
-import type { AutopilotReport } from './autopilot-report.js'
-import type { CommitTimes } from './commit-watch.js'
-import type { StallTimes } from './stall-watch.js'
-import type { StatusSource } from './status-source.js'
+import { sameZxid, type Zxid, zxidToBigint } from '../../model/zxid.js'
+import type { StorageSizes } from '../../storage/storage.js'
+import type { Lifecycle, LifecycleState } from '../lifecycle.js'
+import type { Links } from '../links/links.js'
+import type { DiskSpace } from '../log/disk-space.js'
+import type { Meters } from '../metrics/meters.js'
+import type { ResolvedPeerOptions } from '../options/peer-options.js'
+import type { SteppedCore } from '../stepped-core.js'
+import type { CommitTimes, CommitWatch } from './commit-watch.js'
+import type { ProposalSizes } from './proposal-sizes.js'
+import type { Symptoms } from './recent-events.js'
+import type { RoleHistory } from './role-history.js'
+import type { StallTimes, StallWatch } from './stall-watch.js'
 import { reportUpgrade, type UpgradeReport } from './upgrade-report.js'
 
 export interface MemberReport {
@@ -22,6 +29,18 @@ export interface MemberReport {
   readonly connected: boolean
   /** The last error of the link, while it is down. */
   readonly trouble: string | undefined
+}
+
+/** The status of autopilot: `status.autopilot`, and its lines in `srvr` and `vivarium status`. */
+export interface AutopilotReport {
+  /** The target number of voters. */
+  readonly voters: number
+  /** How many more voter failures the ensemble tolerates. Undefined unless this peer leads. */
+  readonly failuresSurvived: number | undefined
+  /** Why the member list differs from the target. Empty unless this peer leads. */
+  readonly waiting: readonly string[]
+  /** The last 10 changes that this process has made, the newest last. `at` is in ms since 1970. */
+  readonly decisions: readonly { readonly at: number; readonly reason: string }[]
 }
 
 export interface StatusReport extends Pick<PeerStatus, 'role' | 'phase' | 'leader' | 'epoch'> {
@@ -73,6 +92,38 @@ export interface StatusReport extends Pick<PeerStatus, 'role' | 'phase' | 'leade
   readonly autopilot: AutopilotReport | undefined
   /** The number of clients that are attached to this peer. */
   readonly clients: number
+}
+
+/** The read-only view of a running peer. Status, health, inspection, metrics and four-letter words all read from it. */
+export interface StatusSource {
+  readonly options: Pick<
+    ResolvedPeerOptions,
+    'id' | 'ensemble' | 'config' | 'protocol' | 'clock' | 'dataDir' | 'clientPort' | 'watchesWarnAbove'
+  >
+  readonly core: Omit<SteppedCore, 'step' | 'lookUp'>
+  readonly lifecycle: Pick<Lifecycle, 'state' | 'error' | 'ended'>
+  readonly links: Pick<Links, 'state' | 'known' | 'silenceOf' | 'causeOf'>
+  readonly monitors: {
+    readonly space: Pick<DiskSpace, 'low' | 'freeBytes' | 'freeBytesMin'>
+    readonly commits: Omit<CommitWatch, 'begin'>
+    readonly stalls: Pick<StallWatch, 'times' | 'causes' | 'awakeMs'>
+    readonly symptoms: Pick<Symptoms, 'causes'>
+    readonly roles: Pick<RoleHistory, 'changes'>
+    readonly proposalSizes: Pick<ProposalSizes, 'of'>
+    readonly meters: Pick<Meters, 'read'> | undefined
+  }
+  readonly clientCount: number
+  /** The damage that was found at startup. It may have been repaired since. */
+  readonly damage: string | undefined
+  /** The error that the application's logger threw. */
+  readonly loggerFailure: unknown
+  readonly autopilot: AutopilotReport | undefined
+  /** Whether reads are current. Also false right after a stall, before the core has processed it. */
+  isServing(): boolean
+  /** Bytes on disk; 0 for a storage without a disk. */
+  storageSizes(): Promise<StorageSizes>
+  /** The zxid and time of the last transaction in the last checkpoint. Undefined if there is no checkpoint. */
+  lastCheckpoint(): Promise<{ readonly zxid: Zxid; readonly time: number } | undefined>
 }
 
 export function reportStatus(peer: StatusSource): StatusReport {

@@ -2,6 +2,8 @@
  * Counts what the other thread has not read yet. A message port is unbounded, and the other thread may stall for any
  * time. So each sender of unsolicited messages stops when its backlog is full.
  */
+import type { PeerMailbox } from './mailbox.js'
+
 const MIB = 1024 * 1024
 
 /** Each limit covers all clients of a peer together. Replies need none: `inFlightMax` bounds them. */
@@ -16,7 +18,7 @@ export const backlogLimits = {
   auditEvents: 100_000,
   /** Over the limit, only the latest status is sent (peer-server.ts). */
   statuses: 1000,
-  /** Sent to the peer's thread. Over the limit, none is sent (heartbeat.ts). */
+  /** Sent to the peer's thread. Over the limit, none is sent (thread-attachments.ts). */
   heartbeats: 1000,
 }
 
@@ -25,17 +27,13 @@ export const OVERHEAD_BYTES = 128
 /** An acknowledgement is requested each time this share of the limit has been sent. */
 const ACK_EVERY = 1 / 16
 
-interface Sender {
-  whenRead(callback: () => void): void
-}
-
 export class Backlog {
-  readonly #mailbox: Sender
+  readonly #mailbox: Pick<PeerMailbox, 'whenRead'>
   readonly #limit: number
   #unread = 0
   #sinceBarrier = 0
 
-  constructor(mailbox: Sender, limit: number) {
+  constructor(mailbox: Pick<PeerMailbox, 'whenRead'>, limit: number) {
     this.#mailbox = mailbox
     this.#limit = limit
   }

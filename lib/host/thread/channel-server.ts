@@ -10,12 +10,12 @@ import type { Input } from '../../core/input.js'
 import { invariant } from '../../model/invariant.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import { Backlog, backlogLimits } from './backlog.js'
-import { heartbeatMs } from './heartbeat.js'
 import type { PeerMailbox } from './mailbox.js'
 import type { Of, Rights } from './messages.js'
 import { answerCall } from './promised-calls.js'
 import { ServedAttachment } from './served-attachment.js'
 import { ServedFeed } from './served-feed.js'
+import { heartbeatMs } from './shared-deadline.js'
 
 interface Host {
   push(input: Input): void

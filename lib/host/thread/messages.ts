@@ -10,10 +10,11 @@ import type { Response } from '../../model/messages/response.js'
 import type { WatchEvent } from '../../model/messages/watch-event.js'
 import type { Identities } from '../../model/tree/acl.js'
 import type { Zxid } from '../../model/zxid.js'
+import type { Certificates } from '../../platform/auth/client-tls.js'
 import type { LogLevel } from '../../platform/logger.js'
 import type { RelayedSpan } from '../../platform/tracing/relayed-spans.js'
 import type { AuditEvent } from '../clients/audit.js'
-import type { Addresses, CertificateChanges } from '../running-peer.js'
+import type { Addresses } from '../running-peer.js'
 import type { Packed, PackedStatus } from './packed.js'
 
 type Message<Kind extends string, Fields = unknown> = { readonly kind: Kind } & Readonly<Fields>
@@ -26,7 +27,7 @@ export type Call =
   | Message<'history', { identities: Rights; method: 'at' | 'changes' | 'differences'; given: readonly unknown[] }>
   | Message<'readings'>
   | Message<'leave', { timeoutMs: number }>
-  | Message<'certificates', { changes: CertificateChanges }>
+  | Message<'certificates', { changes: Certificates }>
 
 export type ToPeer =
   /** `now` is on the application's clock. */

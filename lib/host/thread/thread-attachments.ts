@@ -1,30 +1,38 @@
 /**
  * The attachments of the application's clients to a peer in another thread.
  *
- * - The heartbeat runs while there is at least one attachment.
+ * - While there is an attachment, heartbeats signal that the application's thread is running. Only they keep its
+ *   sessions alive, so a stalled application loses its locks.
  * - A receiver that throws loses its attachment, and does not affect the others.
  */
 import type { AttachOptions, ChannelAttachment, ChannelReceiver } from '../../client/channel/channel.js'
 import type { ErrorCode } from '../../model/errors.js'
 import type { ClientRequest, MultiStep } from '../../model/messages/request.js'
-import type { Logger } from '../../platform/logger.js'
-import type { Heartbeat } from './heartbeat.js'
+import type { ClientClock } from '../../platform/clock.js'
+import type { ResolvedPeerOptions } from '../options/peer-options.js'
+import { Backlog, backlogLimits } from './backlog.js'
 import type { ApplicationMailbox } from './mailbox.js'
 import type { Rights } from './messages.js'
-import { SharedDeadline } from './shared-deadline.js'
+import { heartbeatMs, SharedDeadline } from './shared-deadline.js'
+
+export interface ThreadChannelOptions extends Pick<ResolvedPeerOptions, 'protocol' | 'historyKept' | 'logger'> {
+  /** The clock of the application's thread. Its origin may differ from that of the peer's clock. */
+  readonly clock: ClientClock
+}
 
 export class ThreadAttachments {
   readonly #mailbox: ApplicationMailbox
-  readonly #heartbeat: Heartbeat
-  readonly #logger: Logger
+  readonly #options: ThreadChannelOptions
+  readonly #heartbeats: Backlog
   readonly #receivers = new Map<number, ChannelReceiver>()
+  #cancelHeartbeat: (() => void) | undefined
   #lastId = 0
   #ended = false
 
-  constructor(mailbox: ApplicationMailbox, heartbeat: Heartbeat, logger: Logger) {
+  constructor(mailbox: ApplicationMailbox, options: ThreadChannelOptions) {
     this.#mailbox = mailbox
-    this.#heartbeat = heartbeat
-    this.#logger = logger
+    this.#options = options
+    this.#heartbeats = new Backlog(mailbox, backlogLimits.heartbeats)
     mailbox.on({
       attached: ({ id, session }) => this.#dispatch(id, to => to.attached(session)),
       reply: ({ id, cxid, zxid, response }) => this.#dispatch(id, to => to.reply(cxid, zxid, response)),
@@ -43,7 +51,7 @@ export class ThreadAttachments {
     if (this.#ended) this.#mailbox.afterArrived(() => this.#detached(id, 'CLOSED'))
     else {
       // The peer needs a reading of this thread's clock before it can share a deadline.
-      this.#heartbeat.beat()
+      this.#beat()
       this.#mailbox.send({ kind: 'attach', id, identities, options, heldUntil: deadline.memory })
     }
     return {
@@ -57,6 +65,16 @@ export class ThreadAttachments {
   end(): void {
     this.#ended = true
     for (const id of [...this.#receivers.keys()]) this.#detached(id, 'CLOSED')
+  }
+
+  #beat(): void {
+    const { clock, protocol } = this.#options
+    this.#cancelHeartbeat?.()
+    this.#cancelHeartbeat = clock.schedule(heartbeatMs(protocol), () => this.#beat())
+    if (this.#heartbeats.full) return
+    this.#mailbox.send({ kind: 'heartbeat', now: clock.now() })
+    this.#heartbeats.add(1)
+    this.#mailbox.flush()
   }
 
   #send(id: number, cxid: number, request: ClientRequest): void {
@@ -81,7 +99,7 @@ export class ThreadAttachments {
 
   #forget(id: number): boolean {
     const wasKnown = this.#receivers.delete(id)
-    if (this.#receivers.size === 0) this.#heartbeat.stop()
+    if (this.#receivers.size === 0) this.#cancelHeartbeat?.()
     return wasKnown
   }
 
@@ -90,7 +108,7 @@ export class ThreadAttachments {
     try {
       if (receiver !== undefined) call(receiver)
     } catch (error) {
-      this.#logger.error('a client callback threw while handling an event; its attachment is closed', { error })
+      this.#options.logger.error('a client callback threw while handling an event; its attachment is closed', { error })
       this.#detach(id)
     }
   }

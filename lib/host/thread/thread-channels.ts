@@ -8,19 +8,11 @@ import { StopListeners } from '../../client/channel/stop-listeners.js'
 import { UpdateLocks } from '../../client/channel/update-locks.js'
 import type { ChannelHistory } from '../../client/channel/znode-history.js'
 import { isIdentities } from '../../model/messages/request-check.js'
-import type { ClientClock } from '../../platform/clock.js'
-import type { ResolvedPeerOptions } from '../options/peer-options.js'
-import { Heartbeat, heartbeatMs } from './heartbeat.js'
 import type { ApplicationMailbox } from './mailbox.js'
 import type { Rights } from './messages.js'
 import { Calls } from './promised-calls.js'
-import { ThreadAttachments } from './thread-attachments.js'
+import { ThreadAttachments, type ThreadChannelOptions } from './thread-attachments.js'
 import { ThreadFeeds } from './thread-feeds.js'
-
-export interface ThreadChannelOptions extends Pick<ResolvedPeerOptions, 'protocol' | 'historyKept' | 'logger'> {
-  /** The clock of the application's thread. Its origin may differ from that of the peer's clock. */
-  readonly clock: ClientClock
-}
 
 export class ThreadChannels {
   readonly calls: Calls
@@ -32,10 +24,9 @@ export class ThreadChannels {
   readonly #stopListeners = new StopListeners()
 
   constructor(mailbox: ApplicationMailbox, options: ThreadChannelOptions) {
-    const { clock, logger, protocol } = options
     this.#options = options
-    this.#attachments = new ThreadAttachments(mailbox, new Heartbeat(mailbox, clock, heartbeatMs(protocol)), logger)
-    this.#feeds = new ThreadFeeds(mailbox, logger)
+    this.#attachments = new ThreadAttachments(mailbox, options)
+    this.#feeds = new ThreadFeeds(mailbox, options.logger)
     this.calls = new Calls(mailbox)
   }
 

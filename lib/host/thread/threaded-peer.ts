@@ -9,18 +9,20 @@
 import type { Channel } from '../../client/channel/channel.js'
 import type { ZooKeeperError } from '../../model/errors.js'
 import { blockingCause, causeFields, failure, type Health, healthOf, warningCause } from '../../model/health-causes.js'
+import type { Certificates } from '../../platform/auth/client-tls.js'
 import type { ReplicaView } from '../clients/replica-view.js'
 import { refusalOf } from '../lifecycle.js'
 import type { Reading } from '../metrics/readings.js'
 import { TimedRead } from '../metrics/timed-read.js'
-import type { Addresses, CertificateChanges, RunningPeer } from '../running-peer.js'
+import type { Addresses, RunningPeer } from '../running-peer.js'
 import type { Inspected, Question } from '../status/peer-inspection.js'
 import type { StatusReport } from '../status/status-report.js'
 import type { ApplicationMailbox } from './mailbox.js'
 import type { Of, Rights } from './messages.js'
 import { unpackStatus } from './packed.js'
 import { type Ask, threadView } from './synchronous-reads.js'
-import { type ThreadChannelOptions, ThreadChannels } from './thread-channels.js'
+import type { ThreadChannelOptions } from './thread-attachments.js'
+import { ThreadChannels } from './thread-channels.js'
 import { crossingCopy } from './thread-options.js'
 
 /** `error` is what `Peer.open` or `close` rejects with. `death` is set if the thread ended before its peer did. */
@@ -89,7 +91,7 @@ export class ThreadedPeer implements RunningPeer {
     return this.#channels.channel(identities)
   }
 
-  replaceCertificates(changes: CertificateChanges): Promise<void> {
+  replaceCertificates(changes: Certificates): Promise<void> {
     return this.#channels.calls.make({ kind: 'certificates', changes: crossingCopy('certificates', changes) })
   }
 

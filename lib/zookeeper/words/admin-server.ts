@@ -11,10 +11,8 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import { Listener } from '../../platform/transport/listener.js'
 import { addressOf, type ListeningAddress, listen, type Warn } from '../server/listening.js'
 import { type Command, commands } from './commands.js'
-import type { JsonObject } from './json-text.js'
-import { answer, answerJson } from './json-text.js'
-import { isTooLong, TOO_LONG } from './long-lists.js'
-import type { ServerView } from './server-view.js'
+import { answer, answerJson, type JsonObject } from './json-text.js'
+import { isTooLong, type ServerView, TOO_LONG } from './server-view.js'
 import { SnapshotCommand, type SnapshotDependencies } from './snapshot-command.js'
 
 export interface AdminServerOptions extends ListeningAddress {

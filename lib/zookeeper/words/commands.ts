@@ -5,24 +5,24 @@
  * ZooKeeper: Commands.
  */
 
-import type { LeaderFigures } from '../../host/status/peer-figures.js'
 import type { ServerFacts } from '../../host/status/server-facts.js'
+import type { MemberReport } from '../../host/status/status-report.js'
 import { formatZxid } from '../../model/zxid.js'
 import { NO_ZXID } from '../jute/op-codes.js'
-import { leader, observers, votingView, zabState } from './ensemble-answers.js'
+import type { ClientConnection } from '../server/client-connection.js'
+import { hostAndPort } from '../server/listening.js'
 import type { JsonObject } from './json-text.js'
 import { monitored } from './mntr.js'
-import { resetConnectionStats, resetServerStats, type ServerView } from './server-view.js'
 import {
-  briefConnection,
-  connections,
-  dump,
-  fullConnection,
-  watches,
-  watchesByPath,
-  watchSummary,
-} from './session-answers.js'
-import { Fraction, longOfDigest, longOfZxid } from './word-text.js'
+  proposalSizes,
+  resetConnectionStats,
+  resetServerStats,
+  type ServerView,
+  sessionFacts,
+  watchCounts,
+  watchersByPath,
+} from './server-view.js'
+import { Fraction, longOfDigest, longOfSession, longOfZxid } from './word-text.js'
 
 export interface Command {
   /** The first one is the command's name in its answer. */
@@ -53,7 +53,7 @@ export const commands: readonly Command[] = [
   { names: ['is_read_only', 'isro'], answer: (_, { mode }) => ({ read_only: mode === 'read-only' }) },
   { names: ['last_snapshot', 'lsnp'], answer: lastSnapshot },
   { names: ['leader', 'lead'], answer: leader },
-  { names: ['monitor', 'mntr'], answer: async (view, report) => Object.fromEntries(await monitored(view, report)) },
+  { names: ['monitor', 'mntr'], answer: monitored },
   // vivarium keeps no statistics for observer links.
   { names: ['observer_connection_stat_reset', 'orst'], answer: () => ({}) },
   { names: ['observers', 'obsr'], answer: observers },
@@ -121,9 +121,10 @@ async function lastSnapshot({ lists }: ServerView): Promise<JsonObject> {
 
 async function statistics(view: ServerView, report: ServerFacts): Promise<JsonObject> {
   const { traffic, lists, outstanding } = view
+  const { gauges, leadership } = report
   const { min, average, max } = traffic.latency
   const { tree, log } = await lists.sizes()
-  const responses = bufferSizes(traffic.sizes)
+  const responses = bufferSizes(traffic.sizes.last, traffic.sizes.min, traffic.sizes.max)
   return {
     version: report.version,
     read_only: report.mode === 'read-only',
@@ -140,15 +141,15 @@ async function statistics(view: ServerView, report: ServerFacts): Promise<JsonOb
       log_dir_size: log,
       last_processed_zxid: longOfZxid(report.zxid),
       num_alive_client_connections: [...view.connections()].length,
-      uptime: Math.floor(report.uptimeMs),
+      uptime: gauges.uptime,
     },
     client_response: responses,
-    ...(report.leadership === undefined ? {} : { proposal_stats: bufferSizes(report.leadership.proposalSizes) }),
-    node_count: report.znodes,
+    ...(leadership && { proposal_stats: bufferSizes(...proposalSizes(leadership)) }),
+    node_count: gauges.znode_count,
   }
 }
 
-function bufferSizes({ last, min, max }: LeaderFigures['proposalSizes']): JsonObject {
+function bufferSizes(last: number, min: number, max: number): JsonObject {
   return { last_buffer_size: last, min_buffer_size: min, max_buffer_size: max }
 }
 
@@ -162,4 +163,136 @@ function setTraceMask({ trace }: ServerView, _: ServerFacts, query: URLSearchPar
     return { error: `setTraceMask requires long traceMask argument, got ${text}` }
   trace.mask = mask
   return { tracemask: mask }
+}
+
+function connections(
+  view: ServerView,
+  describe: (connection: ClientConnection, view: ServerView) => JsonObject,
+): JsonObject {
+  const all = [...view.connections()]
+  const those = (secure: boolean) => all.filter(({ isSecure }) => isSecure === secure).map(each => describe(each, view))
+  return { connections: those(false), secure_connections: those(true) }
+}
+
+function briefConnection({ origin, interest, outstanding, traffic }: ClientConnection): JsonObject {
+  return {
+    remote_socket_address: origin.remote,
+    interest_ops: interest,
+    outstanding_requests: outstanding,
+    packets_received: traffic.received,
+    packets_sent: traffic.sent,
+  }
+}
+
+function fullConnection(connection: ClientConnection, { wallOf }: ServerView): JsonObject {
+  const facts = sessionFacts(connection, wallOf)
+  return {
+    ...briefConnection(connection),
+    session_id: facts.session === undefined ? 0 : longOfSession(facts.session),
+    last_operation: facts.lastOperation ?? null,
+    established: facts.establishedAt,
+    session_timeout: facts.timeoutMs,
+    last_cxid: facts.lastXid ?? -1,
+    last_zxid: longOfZxid(facts.lastZxid ?? NO_ZXID),
+    last_response_time: facts.lastAnswerAt,
+    last_latency: facts.lastLatencyMs,
+    min_latency: facts.minLatencyMs,
+    avg_latency: facts.averageLatencyMs,
+    max_latency: facts.maxLatencyMs,
+  }
+}
+
+/** Only the leader knows when sessions expire. */
+function dump({ lists, wallOf }: ServerView): JsonObject {
+  const ends = [...(lists.deadlines() ?? [])].map(
+    ([at, sessions]) => [wallOf(at), [...sessions].map(longOfSession)] as const,
+  )
+  const owned = [...lists.ephemerals()].map(([session, paths]) => [String(longOfSession(session)), [...paths]] as const)
+  return {
+    expiry_time_to_session_ids: Object.fromEntries(ends.sort(([a], [b]) => a - b)),
+    session_id_to_ephemeral_paths: Object.fromEntries(owned),
+  }
+}
+
+function watchSummary({ lists }: ServerView): JsonObject {
+  const { connections, paths, watches } = watchCounts(lists)
+  return { num_connections: connections, num_paths: paths, num_total_watches: watches }
+}
+
+function watches({ lists }: ServerView): JsonObject {
+  const all = [...lists.watched()].map(([session, paths]) => [String(longOfSession(session)), [...paths]] as const)
+  return { session_id_to_watched_paths: Object.fromEntries(all) }
+}
+
+function watchesByPath({ lists }: ServerView): JsonObject {
+  const all = [...watchersByPath(lists)].map(([path, sessions]) => [path, sessions.map(longOfSession)] as const)
+  return { path_to_session_ids: Object.fromEntries(all) }
+}
+
+function leader(view: ServerView, report: ServerFacts): JsonObject {
+  const members = membersOf(view, report)
+  if (members.length === 0) return { error: 'server is not initialized' }
+  const leading = members.find(({ id }) => id === report.leader)
+  return {
+    is_leader: leading?.self === true,
+    leader_id: leading?.id ?? -1,
+    leader_ip: leading === undefined ? '' : peerAddress(leading).replace(/:\d+$/, ''),
+  }
+}
+
+/** The observers that are sent every commit. Only the leader knows them. */
+function observers({ lists }: ServerView, { leadership }: ServerFacts): JsonObject {
+  if (leadership === undefined) return { synced_observers: 0, observers: [] }
+  const linked = [...lists.members()].filter(({ role, connected }) => role === 'observer' && connected)
+  return {
+    synced_observers: leadership.synced_observers,
+    observers: linked.map(each => ({ remote_socket_address: peerAddress(each), sid: each.id })),
+  }
+}
+
+/** A peer knows only the address of its own client port. */
+function votingView(view: ServerView, report: ServerFacts): JsonObject {
+  const voters = membersOf(view, report).filter(({ role }) => role === 'participant')
+  const entries = voters.map(each => {
+    const at = [peerAddress(each)]
+    const client = each.self ? clientAddress(view) : ''
+    return [
+      each.id,
+      { server_addresses: at, election_addresses: at, client_address: client, learner_type: each.role },
+    ] as const
+  })
+  return { current_config: Object.fromEntries(entries) }
+}
+
+/** A peer that serves clients is always in the last phase of Zab. */
+function zabState(view: ServerView, report: ServerFacts): JsonObject {
+  const { leader, zxid } = report
+  const own = membersOf(view, report).find(({ self }) => self)
+  if (own === undefined) return { voting: false, zabstate: '' }
+  return {
+    myid: own.id,
+    is_leader: own.id === leader,
+    quorum_address: { all_addresses: [peerAddress(own)] },
+    election_address: { all_addresses: [peerAddress(own)] },
+    client_address: clientAddress(view),
+    voting: own.role === 'participant',
+    last_zxid: formatZxid(zxid),
+    zab_epoch: zxid.epoch,
+    zab_counter: zxid.counter,
+    zabstate: 'broadcast',
+  }
+}
+
+/** In read-only mode a peer answers as if it had no ensemble. */
+function membersOf({ lists }: ServerView, { mode }: ServerFacts): readonly MemberReport[] {
+  return mode === 'read-only' ? [] : [...lists.members()]
+}
+
+function clientAddress({ address }: ServerView): string {
+  return address === undefined ? '' : hostAndPort(address)
+}
+
+/** Without the scheme: `127.0.0.1:2888`. */
+function peerAddress({ address }: MemberReport): string {
+  return address.replace(/^\w+:\/\//, '')
 }

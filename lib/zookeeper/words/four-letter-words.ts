@@ -7,23 +7,23 @@
  *   only if the operator allows them (CVE-2017-5637).
  */
 
-import type { LeaderFigures } from '../../host/status/peer-figures.js'
-import type { ServerFacts } from '../../host/status/server-facts.js'
+import type { ServerFacts, ServerLists } from '../../host/status/server-facts.js'
 import { formatZxid, type Zxid } from '../../model/zxid.js'
 import { NO_ZXID } from '../jute/op-codes.js'
 import type { ClientConnection } from '../server/client-connection.js'
-import { dumped } from './dump.js'
-import { isTooLong, TOO_LONG } from './long-lists.js'
 import { monitored } from './mntr.js'
 import {
+  isTooLong,
+  proposalSizes,
   resetConnectionStats,
   resetServerStats,
   type ServerView,
   sessionFacts,
+  TOO_LONG,
   watchCounts,
   watchersByPath,
 } from './server-view.js'
-import { Fraction, hexOf, indented, lines, longOfDigest } from './word-text.js'
+import { dated, Fraction, hexOf, indented, lines, longOfDigest } from './word-text.js'
 
 const WORD_BYTES = 4
 /** Length of the argument of `stmk`. */
@@ -74,7 +74,7 @@ const words: ReadonlyMap<string, Answer> = new Map<string, Answer>([
   ],
   ['cons', view => `${clients(view, fullConnection)}\n`],
   ['conf', configured],
-  ['mntr', async (view, report) => lines((await monitored(view, report)).map(([key, value]) => `zk_${key}\t${value}`))],
+  ['mntr', async (view, report) => lines(Object.entries(await monitored(view, report)).map(tabbed))],
   ['dump', view => lines(dumped(view))],
   ['dirs', directories],
   [
@@ -114,7 +114,7 @@ function version({ version, mode }: ServerFacts): string {
   return `Zookeeper version: ${version}\n${mode === 'read-only' ? 'READ-ONLY mode; serving only read-only clients\n' : ''}`
 }
 
-function statistics(view: ServerView, { mode, zxid, znodes, leadership, autopilot }: ServerFacts): string {
+function statistics(view: ServerView, { mode, zxid, gauges, leadership, autopilot }: ServerFacts): string {
   const { min, average, max } = view.traffic.latency
   return lines([
     `Latency min/avg/max: ${min}/${new Fraction(average)}/${max}`,
@@ -124,14 +124,14 @@ function statistics(view: ServerView, { mode, zxid, znodes, leadership, autopilo
     `Outstanding: ${view.outstanding}`,
     `Zxid: ${formatZxid(zxid)}`,
     `Mode: ${mode}`,
-    `Node count: ${znodes}`,
-    ...(leadership === undefined ? [] : [`Proposal sizes last/min/max: ${sizes(leadership.proposalSizes)}`]),
+    `Node count: ${gauges.znode_count}`,
+    ...(leadership === undefined ? [] : [`Proposal sizes last/min/max: ${proposalSizes(leadership).join('/')}`]),
     ...autopilot.map(line => `Autopilot: ${line}`),
   ])
 }
 
-function sizes({ last, min, max }: LeaderFigures['proposalSizes']): string {
-  return `${last}/${min}/${max}`
+function tabbed([name, value]: readonly [string, unknown]): string {
+  return `zk_${name}\t${value}`
 }
 
 function clients(view: ServerView, line: (connection: ClientConnection, view: ServerView) => string): string {
@@ -194,4 +194,53 @@ function listed(groups: readonly (readonly [string, readonly string[]])[]): stri
 
 function hexOfZxid(zxid: Zxid): string {
   return formatZxid(zxid).replace(/^0x/, '')
+}
+
+/**
+ * The leader lists when each session expires. Other peers know only the timeouts.
+ * ZooKeeper: SessionTrackerImpl and LearnerSessionTracker, ExpiryQueue.
+ */
+function dumped({ lists, connections, wallOf }: ServerView): string[] {
+  const owners = [...lists.ephemerals()]
+  const deadlines = lists.deadlines()
+  return [
+    'SessionTracker dump:',
+    ...(deadlines === undefined
+      ? timeouts(lists)
+      : sets(
+          'Session',
+          [...deadlines].map(([at, sessions]) => [wallOf(at), [...sessions].map(hexOf)]),
+        )),
+    'ephemeral nodes dump:',
+    `Sessions with Ephemerals (${owners.length}):`,
+    ...owners.flatMap(([session, paths]) => [`${hexOf(session)}:`, ...[...paths].sort().map(indented)]),
+    'Connections dump:',
+    ...sets('Connections', [...bySecond(connections(), wallOf)]),
+  ]
+}
+
+function timeouts(lists: ServerLists): string[] {
+  const sessions = [...lists.sessions()].map(({ session, timeoutMs }) => `${hexOf(session)}\t${timeoutMs}ms`)
+  return [`Global Sessions(${sessions.length}):`, ...sessions.sort()]
+}
+
+function sets(of: string, all: readonly (readonly [wallMs: number, members: readonly string[]])[]): string[] {
+  const count = all.reduce((sum, [, members]) => sum + members.length, 0)
+  return [
+    `${of} Sets (${all.length})/(${count}):`,
+    ...[...all]
+      .sort(([a], [b]) => a - b)
+      .flatMap(([at, members]) => [`${members.length} expire at ${dated(at)}:`, ...members.map(indented)]),
+  ]
+}
+
+function bySecond(connections: Iterable<ClientConnection>, wallOf: ServerView['wallOf']): Map<number, string[]> {
+  const seconds = new Map<number, string[]>()
+  for (const { origin, session, endsAt } of connections) {
+    const second = Math.ceil(wallOf(endsAt) / 1000) * 1000
+    const ending = seconds.get(second) ?? []
+    seconds.set(second, ending)
+    ending.push(`ip: /${origin.remote} sessionId: ${session === undefined ? '0x0' : hexOf(session)}`)
+  }
+  return seconds
 }

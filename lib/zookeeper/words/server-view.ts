@@ -3,6 +3,7 @@
  * AdminServer's commands present the same facts in two formats.
  */
 
+import type { LeaderGauges } from '../../host/status/peer-figures.js'
 import type { ServerFacts, ServerLists } from '../../host/status/server-facts.js'
 import type { SessionId } from '../../model/ids.js'
 import { isAfter, ZERO } from '../../model/zxid.js'
@@ -31,18 +32,19 @@ export interface ServerView {
   wallOf(monotonic: number): number
 }
 
-/** Resets the statistics of each connection. */
 export function resetConnectionStats({ connections }: ServerView): void {
   for (const { traffic } of connections()) traffic.reset()
 }
 
-/** Resets the statistics of the server. */
 export function resetServerStats({ traffic, forgetProposalSizes }: ServerView): void {
   traffic.reset()
   forgetProposalSizes()
 }
 
-/** The sessions that watch each path. */
+export function proposalSizes(leader: LeaderGauges): [last: number, min: number, max: number] {
+  return [leader.last_proposal_size, leader.min_proposal_size, leader.max_proposal_size]
+}
+
 export function watchersByPath(lists: ServerLists): Map<string, SessionId[]> {
   const watchers = new Map<string, SessionId[]>()
   for (const [session, paths] of lists.watched())
@@ -85,4 +87,36 @@ export function sessionFacts(connection: ClientConnection, wallOf: ServerView['w
     averageLatencyMs: Math.floor(latency.average),
     maxLatencyMs: latency.max,
   }
+}
+
+/** Limit of one answer, in characters. */
+const LISTED_MAX = 16 * 1024 * 1024
+/** A session's id, with indentation and the punctuation of JSON. */
+const SESSION_LENGTH = 24
+
+export const TOO_LONG = `The list would be longer than ${LISTED_MAX} characters`
+
+type Groups = Iterable<readonly [string, Iterable<string>]>
+/** By four-letter word. The AdminServer's command has the same name. */
+const groupsOf: ReadonlyMap<string, (lists: ServerLists) => Groups> = new Map([
+  ['dump', (lists: ServerLists): Groups => lists.ephemerals()],
+  ['wchc', (lists: ServerLists): Groups => lists.watched()],
+  ['wchp', (lists: ServerLists): Groups => lists.watched()],
+])
+
+/**
+ * Estimates the length of a list of all ephemerals or watches before its text is built.
+ * Such a list can exhaust the memory, and building it blocks all clients.
+ */
+export function isTooLong(word: string, lists: ServerLists, max: number = LISTED_MAX): boolean {
+  const groups = groupsOf.get(word)?.(lists) ?? []
+  let length = 0
+  for (const [, paths] of groups) {
+    length += SESSION_LENGTH
+    for (const path of paths) {
+      length += SESSION_LENGTH + path.length
+      if (length > max) return true
+    }
+  }
+  return length > max
 }

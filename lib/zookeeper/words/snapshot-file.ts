@@ -48,7 +48,6 @@ export type SnapshotEntry =
 const NO_DIGEST = { zxid: ZERO, version: 2, digest: 0 }
 
 export class SnapshotFile {
-  /** Length of the file. */
   readonly bytes: number
   readonly #source: SnapshotSource
   readonly #sessions: readonly SessionTimeout[]

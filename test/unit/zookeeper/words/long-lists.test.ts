@@ -2,8 +2,7 @@ import { expect } from 'chai'
 import type { ServerLists } from '../../../../lib/host/status/server-facts.js'
 import { AdminServer } from '../../../../lib/zookeeper/words/admin-server.js'
 import { answerWord } from '../../../../lib/zookeeper/words/four-letter-words.js'
-import { isTooLong, TOO_LONG } from '../../../../lib/zookeeper/words/long-lists.js'
-import type { ServerView } from '../../../../lib/zookeeper/words/server-view.js'
+import { isTooLong, type ServerView, TOO_LONG } from '../../../../lib/zookeeper/words/server-view.js'
 
 const MIB = 1024 * 1024
 
