@@ -57,6 +57,7 @@ const checks: Checks<EnsembleOptions> = {
   peer: must(isObject, 'an object, such as { tickMs: 500 }'),
   logger: aFunction('a peer id'),
 }
+const knownNames = checksFor(checks, () => anyValue)
 const sizeCheck = { 'the size': wholeNumber({ min: 1, max: VOTERS_MAX }) }
 const ownOfPeer = ['id', 'dataDir', 'storage', 'transport', 'members', 'clock', 'random', 'logger', 'ensemble']
 
@@ -66,15 +67,13 @@ export function resolveEnsembleOptions(size: number, options: EnsembleOptions): 
   const defaultMs = clock === 'real' ? 0 : 1
   const { networkMs = defaultMs, diskMs = defaultMs } = options
   const given = { seed, observers, clock, networkMs, diskMs, peer, logger }
+  const ofPeer = isObject(peer) ? peer : {}
   throwIfAny('openEnsemble', [
-    ...optionErrors(
-      options,
-      checksFor(checks, () => anyValue),
-    ),
+    ...optionErrors(options, knownNames),
     ...optionErrors({ 'the size': size }, sizeCheck, { required: ['the size'] }),
     ...optionErrors(given, checks),
-    ...ownOfPeer.filter(name => name in peer).map(name => `peer.${name} is not an option: the ensemble has its own`),
-    ...('clientPort' in peer ? ['peer.clientPort is not an option: clients are those of ensemble.client()'] : []),
+    ...ownOfPeer.filter(name => name in ofPeer).map(name => `peer.${name} is not an option: the ensemble has its own`),
+    ...('clientPort' in ofPeer ? ['peer.clientPort is not an option: clients are those of ensemble.client()'] : []),
   ])
   return { ...given, size, peer: { ...(clock === 'real' ? { tickMs: 100 } : {}), ...peer } }
 }

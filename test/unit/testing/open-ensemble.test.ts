@@ -296,6 +296,14 @@ describe('openEnsemble', () => {
     expect(ensemble.peers.size).to.equal(3)
   })
 
+  it('refuses peer options that are not an object', async () => {
+    for (const peer of [null, 5, 'fast', true]) {
+      const error: unknown = await openEnsemble(3, { peer } as never).catch(thrown => thrown)
+      expect(hasCode(error, 'BAD_OPTIONS'), String(peer)).to.equal(true)
+      expect((error as Error).message).to.include('peer must be an object')
+    }
+  })
+
   it('refuses invalid options and arguments', async () => {
     const error: unknown = await openEnsemble(0, {
       seed: 1.5,
