@@ -34,25 +34,19 @@ export const DEFAULT_RETENTION: Required<LogRetention> = {
   logPinnedBytesMax: retentionNumbers.logPinnedBytesMax.byDefault,
 }
 
-/** Size of the log up to the checkpoint. */
-interface KeptLog {
-  readonly bytes: number
-  readonly entries: number
-}
-
-/** Whether the oldest segment may be deleted. `last` and `time` are its last entry's. `kept` includes the segment. */
+/** Whether the oldest segment, given by its last entry, may be deleted. `kept` is the log up to the checkpoint. */
 export function mayPurge(
-  piece: { readonly last: Zxid; readonly time: number },
-  kept: KeptLog,
+  segment: { readonly last: Zxid; readonly time: number },
+  kept: { readonly bytes: number; readonly entries: number },
   checkpointTime: number,
   retention: Required<LogRetention>,
   pins: HistoryPins,
 ): boolean {
   const { logBytesKept, logEntriesKept, logAgeMsKept, logPinnedBytesMax } = retention
   const wanted =
-    kept.bytes <= logBytesKept && kept.entries <= logEntriesKept && checkpointTime - piece.time <= logAgeMsKept
+    kept.bytes <= logBytesKept && kept.entries <= logEntriesKept && checkpointTime - segment.time <= logAgeMsKept
   if (wanted) return false
-  return kept.bytes > logBytesKept + logPinnedBytesMax || !pins.holdBack(piece.last)
+  return kept.bytes > logBytesKept + logPinnedBytesMax || !pins.holdBack(segment.last)
 }
 
 /** The position of each active reader. A reader needs the entries after its position. */

@@ -7,7 +7,7 @@
  */
 
 import { invariant } from '../model/invariant.js'
-import type { EpochRange, HistorySummary } from '../model/messages/log-summary.js'
+import type { EpochRange, Epochs, HistorySummary } from '../model/messages/log-summary.js'
 import type { Proposal, ProposalHeader } from '../model/messages/proposal.js'
 import { formatZxid, isAfter, sameZxid, type Zxid } from '../model/zxid.js'
 import type { LostHistory } from './storage.js'
@@ -138,10 +138,7 @@ export function chainError(group: readonly ProposalHeader[], first: Zxid, last: 
 }
 
 /** Why the epochs on disk are invalid. Undefined if they are consistent and not below the watermark's (Z3, D5). */
-export function epochsError(
-  found: { readonly accepted: number; readonly current: number },
-  marked: { readonly accepted: number; readonly current: number },
-): string | undefined {
+export function epochsError(found: Epochs, marked: Epochs): string | undefined {
   const { accepted, current } = found
   if (accepted >= marked.accepted && current >= marked.current && current <= accepted) return undefined
   return `says accepted ${accepted}, current ${current}, but they had been at least accepted ${marked.accepted}, current ${marked.current}`

@@ -12,11 +12,10 @@ import type { ClientOptions } from '../client/values/client-options.js'
 import type { OpenedPeer } from '../host/peer.js'
 import { ZooKeeperError } from '../model/errors.js'
 import type { PeerId } from '../model/ids.js'
-import { type EnsembleOptions, resolveEnsembleOptions } from './ensemble-options.js'
-import { startEnsemble } from './start-ensemble.js'
-import type { Driver } from './virtual/driver.js'
-import { setImmediate } from './virtual/timeline.js'
-import type { VirtualEnsemble } from './virtual/virtual-ensemble.js'
+import { type EnsembleOptions, type ResolvedEnsembleOptions, resolveEnsembleOptions } from './ensemble-options.js'
+import { type Driver, RealDriver, VirtualDriver } from './virtual/driver.js'
+import { realTimeline, setImmediate, VirtualTime } from './virtual/timeline.js'
+import { VirtualEnsemble } from './virtual/virtual-ensemble.js'
 import type { VirtualPeer } from './virtual/virtual-peer.js'
 
 const LIMIT_MS = 120_000
@@ -291,4 +290,32 @@ export class Ensemble implements AsyncDisposable {
 
 function isPromise<R>(value: unknown): value is Promise<R> {
   return typeof (value as Promise<R> | undefined)?.then === 'function'
+}
+
+/** Builds an ensemble and starts its peers. Resolves when every peer serves. If that fails, the ensemble is closed. */
+export async function startEnsemble<E extends Ensemble>(
+  { size, clock, seed, observers, networkMs, diskMs, peer, logger }: ResolvedEnsembleOptions,
+  make: (world: VirtualEnsemble, driver: Driver) => E,
+): Promise<E> {
+  const driver = clock === 'virtual' ? new VirtualDriver(new VirtualTime()) : new RealDriver(realTimeline())
+  const world = new VirtualEnsemble({
+    timeline: driver.timeline,
+    seed,
+    voters: size,
+    observers,
+    networkMs,
+    diskMs,
+    peer,
+    pace: () => ({ waiting: driver.waiting }),
+    ...(logger === undefined ? {} : { logger: (id: PeerId) => logger(id) }),
+  })
+  const ensemble = make(world, driver)
+  try {
+    await ensemble.run(Promise.all([...world.peers.values()].map(each => each.start())))
+    await ensemble.until(() => world.running.every(({ opened }) => opened!.status.serving))
+  } catch (error) {
+    await ensemble.close()
+    throw error
+  }
+  return ensemble
 }

@@ -16,42 +16,6 @@ import { type HistoryKept, historyLimits } from '../znode-history.js'
 import { beginSettingAside, endSettingAside, findDamagedData, setAside } from './directory/damaged-data.js'
 import { DataDirectory, takeLock } from './directory/data-directory.js'
 import { directoryIdOf } from './directory/directory-owner.js'
-/**
- * How open() handles the states that a crash or a lost write can leave.
- * G, B and C are the checkpoint record's generation, chain base and zxid. Log entries are those of generation G.
- *
- * | log, for a checkpoint at C | result |
- * | --- | --- |
- * | base ≤ C ≤ last, watermark ≤ last | the tree, with the entries after C as suffix |
- * | broken, but intact up to last, with C ≤ last and watermark ≤ last | torn tail: truncated after last |
- * | breaks before C, continues at or before C | shorter log: the base moves to where it continues |
- * | ends before C or the watermark | DATA_CORRUPT: acknowledged entries are lost |
- * | breaks before C or the watermark, continues only after C | DATA_CORRUPT: acknowledged entries are lost |
- * | base > C | DATA_CORRUPT: the checkpoint is lost |
- *
- * | tree, for any log | result |
- * | --- | --- |
- * | journal begun, record not written | the previous checkpoint; the journal is cleared |
- * | record names a journal | the journal is applied, then as above |
- * | entries of G + 1, record not written | the snapshot was aborted; its entries are cleared |
- * | packing interrupted | the tree before or after a step: each step is one batch |
- *
- * | log, for a tree switched to a snapshot in G | result |
- * | --- | --- |
- * | base record and entries of G − 1, C = B | the snapshot, with an empty log from B; the old log is cleared |
- * | log of G, watermark of G − 1 | the snapshot and its log; the watermark is ignored |
- * | base record or watermark of a generation after G | DATA_CORRUPT: the installed snapshot is lost |
- *
- * | directory | result |
- * | --- | --- |
- * | log/ or tree/ is missing, or another peer's | DATA_CORRUPT (D8) |
- * | damaged/ without its `ready` | DATA_CORRUPT: beginRepair must run again |
- * | damaged/ with its `ready` | as above, and reported as damaged |
- * | discarded/ | as above, not damaged; discarded/ is deleted |
- *
- * test/integration/storage/leveldb/crash-pairs.test.ts enumerates the states, and crash-repair.test.ts the last three.
- * crash-table.test.ts kills a store before each write and continues from there.
- */
 import { readIdentity } from './directory/identity.js'
 import { ownDirectory } from './directory/own-directory.js'
 import { deleteZnodeHistory, LevelZnodeHistory } from './history/level-znode-history.js'
@@ -94,6 +58,42 @@ export interface Components {
   readonly znodeHistory: LevelZnodeHistory | undefined
 }
 
+/**
+ * How open() handles the states that a crash or a lost write can leave.
+ * G, B and C are the checkpoint record's generation, chain base and zxid. Log entries are those of generation G.
+ *
+ * | log, for a checkpoint at C | result |
+ * | --- | --- |
+ * | base ≤ C ≤ last, watermark ≤ last | the tree, with the entries after C as suffix |
+ * | broken, but intact up to last, with C ≤ last and watermark ≤ last | torn tail: truncated after last |
+ * | breaks before C, continues at or before C | shorter log: the base moves to where it continues |
+ * | ends before C or the watermark | DATA_CORRUPT: acknowledged entries are lost |
+ * | breaks before C or the watermark, continues only after C | DATA_CORRUPT: acknowledged entries are lost |
+ * | base > C | DATA_CORRUPT: the checkpoint is lost |
+ *
+ * | tree, for any log | result |
+ * | --- | --- |
+ * | journal begun, record not written | the previous checkpoint; the journal is cleared |
+ * | record names a journal | the journal is applied, then as above |
+ * | entries of G + 1, record not written | the snapshot was aborted; its entries are cleared |
+ * | packing interrupted | the tree before or after a step: each step is one batch |
+ *
+ * | log, for a tree switched to a snapshot in G | result |
+ * | --- | --- |
+ * | base record and entries of G − 1, C = B | the snapshot, with an empty log from B; the old log is cleared |
+ * | log of G, watermark of G − 1 | the snapshot and its log; the watermark is ignored |
+ * | base record or watermark of a generation after G | DATA_CORRUPT: the installed snapshot is lost |
+ *
+ * | directory | result |
+ * | --- | --- |
+ * | log/ or tree/ is missing, or another peer's | DATA_CORRUPT (D8) |
+ * | damaged/ without its `ready` | DATA_CORRUPT: beginRepair must run again |
+ * | damaged/ with its `ready` | as above, and reported as damaged |
+ * | discarded/ | as above, not damaged; discarded/ is deleted |
+ *
+ * test/integration/storage/leveldb/crash-pairs.test.ts enumerates the states, and crash-repair.test.ts the last three.
+ * crash-table.test.ts kills a store before each write and continues from there.
+ */
 export class ComponentOpener {
   readonly #options: LevelStorageOptions
   /** The code that created the store, for the message of DATA_DIR_LOCKED. */
@@ -141,11 +141,10 @@ export class ComponentOpener {
       const znodeHistory = await this.#openHistory(location, identity, tree, warnings)
       mark.advance({ epochs })
       const { suffix, history, lost: lostHistory } = scanned
-      const damage = damaged === undefined ? undefined : { reason: damaged.reason }
       const recovered = {
         identity: { ...identity, place: await directoryIdOf(directory.location, identity.incarnation) },
         ...{ epochs, image, suffix, history },
-        ...(damage === undefined ? {} : { damage }),
+        ...(damaged === undefined ? {} : { damage: { reason: damaged.reason } }),
         ...(lostHistory === undefined ? {} : { lostHistory }),
         ...(warnings.length === 0 ? {} : { warnings }),
       }

@@ -7,11 +7,10 @@
 import { mkdir, rename, rm } from 'node:fs/promises'
 import path from 'node:path'
 import type { PeerId } from '../../model/ids.js'
-import type { DataLocation } from '../data-location.js'
-import type { NoteName, Storage, StorageIdentity } from '../storage.js'
+import type { DataLocation, NoteName, Storage, StorageIdentity } from '../storage.js'
 import { claim, declareFirstStart, takeLock, unclaim } from './directory/data-directory.js'
-import type { DirectoryLock } from './directory/directory-lock.js'
 import { hasEntry, move, syncDirectory } from './directory/durable-file.js'
+import type { FileLock } from './directory/file-lock.js'
 import { readIdentity } from './directory/identity.js'
 import { readNote, saveNote } from './directory/metadata-files.js'
 import { METADATA_FILES, ownDirectory } from './directory/own-directory.js'
@@ -30,7 +29,7 @@ export class LevelLocation implements DataLocation {
   readonly #options: LevelLocationOptions
   /** Set while this object has claimed the directory. */
   #location: string | undefined
-  #lock: DirectoryLock | undefined
+  #lock: FileLock | undefined
 
   constructor(options: LevelLocationOptions) {
     this.#options = options

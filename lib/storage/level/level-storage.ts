@@ -34,9 +34,9 @@ import { unlessMissing } from './directory/durable-file.js'
 import { hasDynamicConfig, raiseFormat } from './directory/identity.js'
 import { readNote, saveNote } from './directory/metadata-files.js'
 import { ComponentOpener, type Components, closeComponents, type LevelStorageOptions } from './level-components.js'
-import { clearSlowly, ForeignDatabase } from './leveldb/database.js'
+import { clearSlowly, ForeignDatabase, writeBatch } from './leveldb/database.js'
 import { asStorageError, FailStop } from './leveldb/fail-stop.js'
-import { saveEpochs } from './log/epoch-store.js'
+import { epochsRecords } from './log/epoch-store.js'
 
 export type { LevelStorageOptions }
 
@@ -112,7 +112,7 @@ export class LevelStorage implements Storage {
   saveEpochs(epochs: Epochs): Promise<void> {
     return this.#perform('saving the epochs', async ({ directory, mark }) => {
       requireRising(this.#epochs, epochs)
-      await saveEpochs(directory.log, epochs)
+      await writeBatch(directory.log, epochsRecords(epochs))
       this.#epochs = epochs
       // The watermark records the epochs before the peer promises them, so a promise survives the loss of the log.
       mark.advance({ epochs: this.#epochs })

@@ -1,5 +1,5 @@
 /** The data location of a `:memory:` peer. It is always empty, and discards metadata: no later process reads it. */
-import type { DataLocation } from '../data-location.js'
+import type { DataLocation } from '../storage.js'
 import { MemoryStorage, type MemoryStorageOptions } from './memory-storage.js'
 
 export function memoryLocation(options: Omit<MemoryStorageOptions, 'peer'>): DataLocation {

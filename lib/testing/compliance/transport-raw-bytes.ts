@@ -4,8 +4,7 @@ import type { Duplex } from 'node:stream'
 import { frameHeader } from '../../platform/transport/frame.js'
 import { FIRST_FRAME_BYTES_MAX, FRAME_BYTES_MAX, type Transport } from '../../platform/transport/transport.js'
 import type { CheckGroup } from './check.js'
-import type { Accepted } from './recorder.js'
-import { expectCode, type TransportBench } from './transport-bench.js'
+import { type Accepted, expectCode, type TransportBench } from './transport-bench.js'
 import { turns, until } from './until.js'
 
 export const rawBytes: CheckGroup<TransportBench> = {

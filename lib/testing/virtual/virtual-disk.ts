@@ -14,10 +14,11 @@ import type { Epochs } from '../../model/messages/log-summary.js'
 import type { Proposal } from '../../model/messages/proposal.js'
 import type { ReplicaChanges, ReplicaImage } from '../../model/tree/replica-image.js'
 import { ZERO, type Zxid } from '../../model/zxid.js'
-import type { DataLocation } from '../../storage/data-location.js'
+import { defined } from '../../platform/option-checks.js'
 import type { LogRetention } from '../../storage/log-retention.js'
 import { MemoryStorage } from '../../storage/memory/memory-storage.js'
 import type {
+  DataLocation,
   NoteName,
   Recovered,
   SnapshotHeader,
@@ -26,7 +27,7 @@ import type {
   Storage,
   StorageIdentity,
 } from '../../storage/storage.js'
-import type { HistoryKept, ReplacedQuery, ZnodeHistory } from '../../storage/znode-history.js'
+import type { HistoryKept, ZnodeHistory } from '../../storage/znode-history.js'
 import type { SeededRandom } from '../seeded-random.js'
 import type { Timeline } from './timeline.js'
 import type { VirtualProcess } from './virtual-process.js'
@@ -189,10 +190,7 @@ export class VirtualDisk {
   }
 }
 
-/** A pending operation. */
 interface Operation {
-  readonly what: string
-  /** Performs the whole operation. */
   readonly perform: () => Promise<unknown>
   /** Whether a crash may leave the operation done. A read leaves nothing on the disk. */
   readonly writes: boolean
@@ -268,23 +266,13 @@ export class VirtualStorage implements Storage {
     return this.#write('checkpoint', () => this.#disk.store.checkpoint(changes))
   }
 
-  async *readHistory(after: Zxid): AsyncIterable<readonly Proposal[]> {
-    for await (const batch of this.#disk.store.readHistory(after)) {
-      await this.#read('read', async () => undefined)
-      yield batch
-    }
+  readHistory(after: Zxid): AsyncIterable<readonly Proposal[]> {
+    return this.#readEach(() => this.#disk.store.readHistory(after))
   }
 
   async readSnapshot(): Promise<SnapshotReader> {
     const reader = await this.#read('readSnapshot', () => this.#disk.store.readSnapshot())
-    const later = (): Promise<undefined> => this.#read('read', async () => undefined)
-    async function* chunks(): AsyncGenerator<Uint8Array, void, undefined> {
-      for await (const chunk of reader.chunks) {
-        await later()
-        yield chunk
-      }
-    }
-    return { ...reader, chunks: { [Symbol.asyncIterator]: chunks } }
+    return { ...reader, chunks: { [Symbol.asyncIterator]: () => this.#readEach(() => reader.chunks) } }
   }
 
   async installSnapshot(snapshot: SnapshotHeader): Promise<SnapshotInstaller> {
@@ -302,14 +290,7 @@ export class VirtualStorage implements Storage {
 
   get znodeHistory(): ZnodeHistory | undefined {
     const history = this.#disk.store.znodeHistory
-    const later = (): Promise<undefined> => this.#read('read', async () => undefined)
-    async function* read(query: ReplacedQuery) {
-      for await (const batch of history!.read(query)) {
-        await later()
-        yield batch
-      }
-    }
-    return history && { since: history.since, read }
+    return history && { since: history.since, read: query => this.#readEach(() => history.read(query)) }
   }
 
   logBytesSinceCheckpoint(): number {
@@ -365,6 +346,14 @@ export class VirtualStorage implements Storage {
     })
   }
 
+  /** Each batch of `source` takes one read of the disk. */
+  async *#readEach<T>(source: () => AsyncIterable<T>): AsyncGenerator<T, void, undefined> {
+    for await (const batch of source()) {
+      await this.#read('read', async () => undefined)
+      yield batch
+    }
+  }
+
   #later<T>(what: string, perform: () => Promise<T>, performPart?: () => Promise<unknown>, writes = false): Promise<T> {
     if (this.#gone) return Promise.reject(new ZooKeeperError('CLOSED', 'the store is closed'))
     const { timeline, random, done } = this.#options
@@ -400,7 +389,7 @@ export class VirtualStorage implements Storage {
         stop = timeline.after(this.#disk.latencyMs(), work)
       }
       const cancel = (): void => stop()
-      const operation: Operation = { what, writes, perform, performPart, reject, begin, cancel, happened: false }
+      const operation: Operation = { writes, perform, performPart, reject, begin, cancel, happened: false }
       begin()
       this.#inFlight.add(operation)
     })
@@ -421,10 +410,7 @@ function newIncarnation({ random }: DiskOptions): string {
 }
 
 function newStore(options: DiskOptions, incarnation: string): MemoryStorage {
-  const { ensemble, peer } = options
-  const retention = ['logBytesKept', 'logEntriesKept', 'logAgeMsKept', 'logPinnedBytesMax', 'historyKept'] as const
-  const given = Object.fromEntries(
-    retention.filter(name => options[name] !== undefined).map(name => [name, options[name]]),
-  )
-  return new MemoryStorage({ ensemble, peer, incarnation, ...given })
+  const { ensemble, peer, logBytesKept, logEntriesKept, logAgeMsKept, logPinnedBytesMax, historyKept } = options
+  const retention = { logBytesKept, logEntriesKept, logAgeMsKept, logPinnedBytesMax, historyKept }
+  return new MemoryStorage({ ensemble, peer, incarnation, ...defined(retention) })
 }

@@ -11,6 +11,7 @@ import type { PeerOptions } from '../../host/options/peer-options.js'
 import type { PeerId } from '../../model/ids.js'
 import { invariant } from '../../model/invariant.js'
 import type { Logger } from '../../platform/logger.js'
+import { defined } from '../../platform/option-checks.js'
 import type { LogRetention } from '../../storage/log-retention.js'
 import { SeededRandom } from '../seeded-random.js'
 import { TraceHash } from '../trace-hash.js'
@@ -121,9 +122,8 @@ export class VirtualEnsemble {
     const random = new SeededRandom(seed, `disk ${id}`)
     const { logBytesKept, logEntriesKept, logAgeMsKept, logPinnedBytesMax, historyKept, ...options } = peer
     const retention = { logBytesKept, logEntriesKept, logAgeMsKept, logPinnedBytesMax, historyKept }
-    const given = Object.entries(retention).filter(([, value]) => value !== undefined)
     const disk = new VirtualDisk({
-      ...Object.fromEntries(given),
+      ...defined(retention),
       ensemble: options.ensemble ?? 'vivarium',
       peer: id,
       timeline,

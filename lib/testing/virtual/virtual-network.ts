@@ -12,11 +12,10 @@ import { ZooKeeperError } from '../../model/errors.js'
 import type { PeerId } from '../../model/ids.js'
 import type { Transport } from '../../platform/transport/transport.js'
 import type { SeededRandom } from '../seeded-random.js'
-import { cutFrame, flippedFrame } from './frame-bytes.js'
 import type { Timeline } from './timeline.js'
 import type { VirtualProcess } from './virtual-process.js'
 import { addressOf, type Listener, VirtualTransport } from './virtual-transport.js'
-import { KEEPALIVE_MS, Wire, type WireNetwork } from './wire.js'
+import { cutFrame, flippedFrame, KEEPALIVE_MS, Wire, type WireNetwork } from './wire.js'
 
 export interface NetworkOptions {
   readonly timeline: Timeline

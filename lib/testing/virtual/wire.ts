@@ -8,9 +8,15 @@
  */
 import { ZooKeeperError } from '../../model/errors.js'
 import { invariant } from '../../model/invariant.js'
-import { FRAME_HEADER_BYTES, FrameDecoder } from '../../platform/transport/frame.js'
-import { type Connection, type ConnectionHandlers, FIRST_FRAME_BYTES_MAX, FRAME_BYTES_MAX, SEND_BYTES_MAX } from '../../platform/transport/transport.js'
-import { framed, joined } from './frame-bytes.js'
+import { FRAME_HEADER_BYTES, FrameDecoder, writeFrameHeader } from '../../platform/transport/frame.js'
+import {
+  type Connection,
+  type ConnectionHandlers,
+  FIRST_FRAME_BYTES_MAX,
+  FRAME_BYTES_MAX,
+  SEND_BYTES_MAX,
+} from '../../platform/transport/transport.js'
+import type { SeededRandom } from '../seeded-random.js'
 import type { VirtualProcess } from './virtual-process.js'
 
 const HIGH_WATER_BYTES = 1024 * 1024
@@ -329,4 +335,49 @@ export class Wire implements Connection {
 
 function lost(remote: string): ZooKeeperError {
   return new ZooKeeperError('TRANSPORT_FAILED', `${remote} closed the connection`)
+}
+
+/** One frame with its header. It is a copy of the parts, so sender and receiver share nothing. */
+function framed(parts: readonly Uint8Array[]): Uint8Array {
+  let length = 0
+  for (const part of parts) length += part.length
+  const frame = new Uint8Array(FRAME_HEADER_BYTES + length)
+  writeFrameHeader(frame, 0, length)
+  let offset = FRAME_HEADER_BYTES
+  for (const part of parts) {
+    frame.set(part, offset)
+    offset += part.length
+  }
+  return frame
+}
+
+/** Joins frames with their headers. A single frame is returned as it is. */
+function joined(frames: readonly Uint8Array[]): Uint8Array {
+  if (frames.length === 1) return frames[0]!
+  let length = 0
+  for (const frame of frames) length += frame.length
+  const bytes = new Uint8Array(length)
+  let offset = 0
+  for (const frame of frames) {
+    bytes.set(frame, offset)
+    offset += frame.length
+  }
+  return bytes
+}
+
+/** A shorter frame with a correct header, whose content ends too early. */
+export function cutFrame(frame: Uint8Array, random: SeededRandom): Uint8Array {
+  if (frame.length === FRAME_HEADER_BYTES) return frame
+  const kept = random.below(frame.length - FRAME_HEADER_BYTES)
+  return framed([frame.subarray(FRAME_HEADER_BYTES, FRAME_HEADER_BYTES + kept)])
+}
+
+/**
+ * Flips one bit of a frame's length, so that all later bytes are read at the wrong offset. The content is not changed,
+ * because it has no checksum that would detect that.
+ */
+export function flippedFrame(frame: Uint8Array, random: SeededRandom): Uint8Array {
+  const flipped = frame.slice()
+  flipped[random.below(FRAME_HEADER_BYTES)]! ^= 1 << random.below(8)
+  return flipped
 }

@@ -19,13 +19,13 @@ import {
   requireLabel,
 } from '../leveldb/database.js'
 import { asStorageError, levelCause } from '../leveldb/fail-stop.js'
-import { CHECKPOINT_KEY } from '../leveldb/keys.js'
-import { blankOldBlocks } from '../leveldb/lost-blocks.js'
-import { checkTables, rollBackTornEdit } from '../leveldb/table-check.js'
-import { type CheckpointRecord, decodeCheckpoint } from '../tree/checkpoint-record.js'
-import { type DirectoryLock, isLocked, lockDirectory } from './directory-lock.js'
+import { CHECKPOINT_KEY, groupKey } from '../leveldb/keys.js'
+import { blankOldBlocks, checkTables, rollBackTornEdit } from '../leveldb/table-check.js'
+import { decodeCheckpoint } from '../tree/checkpoint-record.js'
+import { isLocked, lockDirectory } from './directory-lock.js'
 import { describeOwner, inThisProcess, openOriginalOf, writeOwner } from './directory-owner.js'
 import { hasEntry, syncDirectory, writeAtomically, writeDurably } from './durable-file.js'
+import type { FileLock } from './file-lock.js'
 import { encodeIdentity, readIdentity } from './identity.js'
 import { FIRST_START } from './own-directory.js'
 
@@ -38,12 +38,12 @@ export class DataDirectory {
   /** Undefined during a first start, which `complete` ends. */
   readonly identity: StorageIdentity | undefined
 
-  readonly #lock: DirectoryLock
+  readonly #lock: FileLock
   readonly #writeBufferBytes: number | undefined
 
   private constructor(
     location: string,
-    lock: DirectoryLock,
+    lock: FileLock,
     log: Database,
     identity: StorageIdentity | undefined,
     writeBufferBytes: number | undefined,
@@ -140,7 +140,7 @@ export async function declareFirstStart(location: string): Promise<void> {
 }
 
 /** Rejects with DATA_DIR_LOCKED, which names the owner. */
-export async function takeLock(location: string): Promise<DirectoryLock> {
+export async function takeLock(location: string): Promise<FileLock> {
   const lock = await lockDirectory(location).catch(error => {
     throw asStorageError(`cannot lock ${location}`, error)
   })
@@ -165,16 +165,18 @@ async function requireIntactFiles(location: string, { incarnation }: StorageIden
   const damaged = [...inLog, ...inTree]
   if (damaged.length === 0) return
   if (inTree.length > 0) throw damagedFiles(damaged)
-  const checkpoint = await checkpointIn(tree, incarnation).catch(() => undefined)
+  const upTo = await checkpointKeyIn(tree, incarnation).catch(() => undefined)
   // An unreadable checkpoint is not reported here: the damage of log/ comes first.
-  if (checkpoint === undefined || !(await blankOldBlocks(inLog, checkpoint))) throw damagedFiles(damaged)
+  if (upTo === undefined || !(await blankOldBlocks(inLog, upTo))) throw damagedFiles(damaged)
 }
 
-async function checkpointIn(tree: string, incarnation: string): Promise<CheckpointRecord> {
+/** The log's key for the zxid of the checkpoint. */
+async function checkpointKeyIn(tree: string, incarnation: string): Promise<Buffer> {
   const database = await openDatabase(tree, false)
   try {
     await requireLabel(database, incarnation, 'tree')
-    return decodeCheckpoint(await database.get(CHECKPOINT_KEY), 'the checkpoint record')
+    const { generation, zxid } = decodeCheckpoint(await database.get(CHECKPOINT_KEY), 'the checkpoint record')
+    return groupKey(generation, zxid)
   } finally {
     await database.close()
   }

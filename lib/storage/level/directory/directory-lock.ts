@@ -9,17 +9,13 @@ import { mkdir, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { levelCause } from '../leveldb/fail-stop.js'
 import { Level } from '../leveldb/native-level.js'
-import { lockFile } from './file-lock.js'
-
-export interface DirectoryLock {
-  release(): Promise<void>
-}
+import { type FileLock, lockFile } from './file-lock.js'
 
 /** Relative to a data directory. */
 export const HELD = path.join('lock', 'held')
 
 /** Resolves with undefined while another owner has the lock. */
-export async function lockDirectory(directory: string): Promise<DirectoryLock | undefined> {
+export async function lockDirectory(directory: string): Promise<FileLock | undefined> {
   const location = path.join(directory, 'lock')
   await mkdir(location, { recursive: true, mode: 0o700 })
   const held = await lockFile(path.join(directory, HELD), true)

@@ -74,8 +74,7 @@ export async function openOriginalOf(directory: string): Promise<string | undefi
 
 /**
  * The directory id: 32 hexadecimal digits, stable over restarts. Copying the files changes it, cloning the volume does
- * not.
- * The directory must have an identity.
+ * not. The directory must have an identity.
  */
 export async function directoryIdOf(directory: string, incarnation: string): Promise<string> {
   const { ino, birthtimeNs } = await stat(path.join(directory, 'identity'), { bigint: true })

@@ -11,7 +11,7 @@ import { spawn } from 'node:child_process'
 import { closeSync, constants, fstatSync, openSync } from 'node:fs'
 import { createServer } from 'node:net'
 
-interface FileLock {
+export interface FileLock {
   release(): Promise<void>
 }
 

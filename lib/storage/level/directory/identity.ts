@@ -58,12 +58,9 @@ export function decodeIdentity(bytes: Buffer, file: string): Identity {
       `${file}: the data are in format ${version}, this release knows ${DYNAMIC_CONFIG_FORMAT}; start the release that wrote them`,
     )
   }
-  const identity = {
-    ensemble: textOf(fieldOf(ensemble, 'ensemble ')),
-    peer: Number(fieldOf(peer, 'peer ')),
-    incarnation: fieldOf(incarnation, 'incarnation ') ?? '',
-  }
-  const { ensemble: name, peer: id, incarnation: digits } = identity
+  const name = textOf(fieldOf(ensemble, 'ensemble '))
+  const id = Number(fieldOf(peer, 'peer '))
+  const digits = fieldOf(incarnation, 'incarnation ') ?? ''
   if (name === undefined || !isPeerId(id) || !/^[0-9a-f]{32}$/.test(digits)) throw damaged(file)
   const read = { ensemble: name, peer: id, incarnation: digits, ...(version > 1 && { format: version }) }
   // An identity has exactly one encoding. Different spacing, extra lines or invalid UTF-8 mean damage.

@@ -83,11 +83,7 @@ async function holdsData(location: string): Promise<boolean> {
 }
 
 async function namesIn(location: string): Promise<readonly string[]> {
-  try {
-    return await readdir(location)
-  } catch {
-    return []
-  }
+  return readdir(location).catch(() => [])
 }
 
 async function makeDirectory(location: string): Promise<void> {

@@ -6,10 +6,12 @@
 import { asBuffer, CborReader } from '../../../model/codec/cbor-reader.js'
 import { CborWriter } from '../../../model/codec/cbor-writer.js'
 import { openEnvelope } from '../../../model/codec/checksum.js'
-import { readZxid, writeZxid } from '../../../model/codec/field-codec.js'
-import type { PieceSummary } from '../../../model/tree/history-piece.js'
+import { readSession, readZxid, writeZxid } from '../../../model/codec/field-codec.js'
+import { PieceWriter } from '../../../model/codec/history-piece.js'
+import { decodeZnode } from '../../../model/codec/tree-codec.js'
+import type { HistoryPiece, PieceSummary, ReplacedZnode } from '../../../model/tree/history-piece.js'
 import { type Zxid, zxid } from '../../../model/zxid.js'
-import type { Operation } from '../leveldb/database.js'
+import type { Database, Operation, Put } from '../leveldb/database.js'
 import { decodeWords, encodeWords } from '../leveldb/fixed-record.js'
 import { type KeyRange, LABEL_KEY } from '../leveldb/keys.js'
 
@@ -20,6 +22,9 @@ const PIECE = 'M'.charCodeAt(0)
 const PIECE_VERSION = 3
 const FORMER_PIECE_VERSION = 2
 const PIECE_ITEMS = 12
+const STATE_VERSION = 1
+const STATE_ITEMS = 5
+const ZXID_BYTES = 8
 
 const writer = new CborWriter()
 
@@ -32,26 +37,21 @@ export interface StoredPiece extends PieceSummary {
   readonly checksum: number
 }
 
-/** Complete after `since`, up to the checkpoint `until`. */
-interface HistoryRange {
-  readonly since: Zxid
-  readonly until: Zxid
-}
-
 /** Identifies the tree that this history belongs to. A snapshot begins a new generation. */
-export function historyLabel(incarnation: string, generation: number): Operation & { readonly type: 'put' } {
+export function historyLabel(incarnation: string, generation: number): Put {
   const digits = Buffer.from(incarnation, 'hex')
   const words = [0, 4, 8, 12].map(at => digits.readUInt32BE(at))
   return { type: 'put', key: LABEL_KEY, value: encodeWords(VERSION, [...words, 3, generation]) }
 }
 
-export function rangeOperation({ since, until }: HistoryRange): Operation {
+/** The history is complete after `since`, up to the checkpoint `until`. */
+export function rangeOperation(since: Zxid, until: Zxid): Operation {
   const words = [since.epoch, since.counter, until.epoch, until.counter]
   return { type: 'put', key: RANGE_KEY, value: encodeWords(VERSION, words) }
 }
 
-export async function readRange(get: (key: Buffer) => Promise<Buffer | undefined>): Promise<HistoryRange> {
-  const words = decodeWords(await get(RANGE_KEY), VERSION, 4, 'range of the history')
+export async function readRange(database: Database): Promise<{ readonly since: Zxid; readonly until: Zxid }> {
+  const words = decodeWords(await database.get(RANGE_KEY), VERSION, 4, 'range of the history')
   return { since: zxid(words[0]!, words[1]!), until: zxid(words[2]!, words[3]!) }
 }
 
@@ -100,4 +100,37 @@ function pieceKey({ epoch, counter }: Zxid): Buffer {
   key.writeUInt32BE(epoch, 1)
   key.writeUInt32BE(counter, 5)
   return key
+}
+
+/** Reads the first layout, with one entry per state. The bytes of the pieces are valid until the next iteration. */
+export async function* formerPieces(
+  database: Database,
+): AsyncIterable<{ readonly pieces: readonly HistoryPiece[]; readonly deletions: readonly Operation[] }> {
+  const writer = new PieceWriter()
+  for await (const [listKey, list] of database.iterator({ gte: Buffer.from('K'), lt: Buffer.from('L') })) {
+    const reader = readerOf(list, 'keys of the history')
+    const keys = Array.from({ length: reader.array() }, () => asBuffer(reader.bytes()))
+    const values = await database.getMany(keys)
+    for (const [at, key] of keys.entries()) writer.add(decodeState(key, values[at] ?? Buffer.alloc(0)))
+    const summaryKey = Buffer.concat([Buffer.from('M'), listKey.subarray(1)])
+    const pieces = writer.take()
+    yield { pieces, deletions: [...keys, listKey, summaryKey].map(key => ({ type: 'del', key })) }
+    writer.recycle(pieces)
+  }
+}
+
+function decodeState(key: Buffer, value: Buffer): ReplacedZnode {
+  const reader = readerOf(value, 'past state of a znode')
+  reader.arrayOf(STATE_ITEMS)
+  const time = reader.uint53()
+  const session = readSession(reader)
+  const before = reader.isNull() ? undefined : decodeZnode(reader.bytes())
+  reader.finish()
+  const pathEnd = key.length - 1 - ZXID_BYTES
+  const zxid = { epoch: key.readUInt32BE(pathEnd + 1), counter: key.readUInt32BE(pathEnd + 5) }
+  return { path: key.toString('utf8', 1, pathEnd), before, zxid, time, session }
+}
+
+function readerOf(value: Buffer, what: string): CborReader {
+  return new CborReader(value, 1, openEnvelope(value, 0, value.length, STATE_VERSION, what), 'DATA_CORRUPT')
 }

@@ -6,20 +6,22 @@
  * - A peer can run without it, so its tables are not verified at a start.
  */
 
-import { rm } from 'node:fs/promises'
+import { constants, readdir, rename, rm } from 'node:fs/promises'
 import path from 'node:path'
+import { crc32 } from '../../../model/codec/checksum.js'
 import { piecesFor, statesIn } from '../../../model/codec/history-piece.js'
 import { reasonIn, ZooKeeperError } from '../../../model/errors.js'
-import type { ReplacedZnode } from '../../../model/tree/history-piece.js'
+import type { HistoryPiece, ReplacedZnode } from '../../../model/tree/history-piece.js'
 import type { ReplicaChanges } from '../../../model/tree/replica-image.js'
 import { formatZxid, isAfter, later, type Zxid } from '../../../model/zxid.js'
 import { type HistoryLimits, outdated, type ReplacedQuery, type ZnodeHistory } from '../../znode-history.js'
+import { syncDirectory, unlessMissing, withFile } from '../directory/durable-file.js'
 import { type Database, openDatabase, writeBatch } from '../leveldb/database.js'
 import type { CheckpointRecord } from '../tree/checkpoint-record.js'
-import { readPiece, releaseOtherFiles, writePieces } from './history-files.js'
 import {
   allPieces,
   decodePiece,
+  formerPieces,
   historyLabel,
   pieceDeletion,
   pieceOperation,
@@ -27,9 +29,10 @@ import {
   readRange,
   type StoredPiece,
 } from './history-index.js'
-import { formerPieces } from './history-migration.js'
 
 const NAME = 'history'
+const ENDING = '.states'
+const SPARE = 'spare'
 
 type TreePosition = Pick<CheckpointRecord, 'generation' | 'zxid'>
 
@@ -96,7 +99,7 @@ export class LevelZnodeHistory implements ZnodeHistory {
     this.#since = zxid
     this.#pieces = []
     await this.#database.clear()
-    const range = rangeOperation({ since: zxid, until: zxid })
+    const range = rangeOperation(zxid, zxid)
     await writeBatch(this.#database, [historyLabel(this.#incarnation, generation), range])
     await releaseOtherFiles(this.#database.location, [])
   }
@@ -124,7 +127,7 @@ export class LevelZnodeHistory implements ZnodeHistory {
   async #continues({ generation, zxid }: TreePosition): Promise<boolean> {
     const label = historyLabel(this.#incarnation, generation)
     if ((await this.#database.get(label.key))?.equals(label.value) !== true) return false
-    const range = await readRange(key => this.#database.get(key))
+    const range = await readRange(this.#database)
     if (isAfter(zxid, range.until) || isAfter(range.since, zxid)) return false
     this.#since = range.since
     for await (const { pieces, deletions } of formerPieces(this.#database)) {
@@ -143,8 +146,57 @@ export class LevelZnodeHistory implements ZnodeHistory {
 
   /** Updates the index in one batch, then releases the files that the index does not refer to. */
   async #save(until: Zxid, added: readonly StoredPiece[], gone: readonly StoredPiece[]): Promise<void> {
-    const range = rangeOperation({ since: this.#since, until })
+    const range = rangeOperation(this.#since, until)
     await writeBatch(this.#database, [...added.map(pieceOperation), ...gone.map(pieceDeletion), range])
     await releaseOtherFiles(this.#database.location, this.#pieces)
   }
+}
+
+/**
+ * Writes the states of one checkpoint to a file, which is later released whole. Inside LevelDB, compactions would
+ * rewrite them several times.
+ * - A file and its name are durable before the index refers to it.
+ * - The next file overwrites the last released one. Allocating new page-cache pages took two to ten times the CPU time
+ *   (measured).
+ */
+
+async function writePieces(directory: string, pieces: readonly HistoryPiece[]): Promise<StoredPiece[]> {
+  const file = pieces.at(-1)?.last
+  if (file === undefined) return []
+  const stored: StoredPiece[] = []
+  let offset = 0
+  for (const { states, ...summary } of pieces) {
+    stored.push({ ...summary, file, offset, length: states.length, checksum: crc32(states) })
+    offset += states.length
+  }
+  const location = path.join(directory, nameOf(file))
+  await rename(path.join(directory, SPARE), location).catch(unlessMissing)
+  await withFile(location, constants.O_WRONLY | constants.O_CREAT, async handle => {
+    const { bytesWritten } = await handle.writev(pieces.map(({ states }) => states))
+    if (bytesWritten !== offset) throw new Error(`wrote only ${bytesWritten} of ${offset} bytes to ${location}`)
+    await handle.truncate(offset)
+    await handle.sync()
+  })
+  await syncDirectory(directory)
+  return stored
+}
+
+/** The states of a piece. Undefined if they are deleted or damaged. */
+function readPiece(directory: string, piece: StoredPiece): Promise<Uint8Array | undefined> {
+  return withFile(path.join(directory, nameOf(piece.file)), 'r', async handle => {
+    const { buffer } = await handle.read(Buffer.alloc(piece.length), 0, piece.length, piece.offset)
+    return crc32(buffer) === piece.checksum ? buffer : undefined
+  }).catch(unlessMissing)
+}
+
+/** Releases the files that contain none of these pieces. Each becomes the spare file, replacing the previous one. */
+async function releaseOtherFiles(directory: string, kept: readonly StoredPiece[]): Promise<void> {
+  const names = new Set(kept.map(({ file }) => nameOf(file)))
+  for (const name of await readdir(directory))
+    if (name.endsWith(ENDING) && !names.has(name))
+      await rename(path.join(directory, name), path.join(directory, SPARE)).catch(unlessMissing)
+}
+
+function nameOf(file: Zxid): string {
+  return `${formatZxid(file)}${ENDING}`
 }

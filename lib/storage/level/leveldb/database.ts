@@ -59,9 +59,8 @@ export function memoryBytesOf(database: object): number {
   return bytes === '' ? Number.POSITIVE_INFINITY : Number(bytes)
 }
 
-export type Operation =
-  | { readonly type: 'put'; readonly key: Buffer; readonly value: Buffer }
-  | { readonly type: 'del'; readonly key: Buffer }
+export type Put = { readonly type: 'put'; readonly key: Buffer; readonly value: Buffer }
+export type Operation = Put | { readonly type: 'del'; readonly key: Buffer }
 
 /** Without the encodings, `level` copies the options of each write. */
 const SYNCED = { sync: true, keyEncoding: 'buffer', valueEncoding: 'buffer' } as const
@@ -121,7 +120,7 @@ export const WHAT_TO_DO =
   'start this peer with an empty one: it receives everything from the leader. If not, keep the directory: it may hold the only copy.'
 
 /** The label ties a database to its data directory, so a foreign or emptied database is detected (D8). */
-export function labelOf(incarnation: string, name: 'log' | 'tree'): Operation {
+export function labelOf(incarnation: string, name: 'log' | 'tree'): Put {
   const digits = Buffer.from(incarnation, 'hex')
   const words = [0, 4, 8, 12].map(at => digits.readUInt32BE(at))
   return { type: 'put', key: LABEL_KEY, value: encodeWords(LABEL_VERSION, [...words, name === 'log' ? 1 : 2]) }
@@ -137,8 +136,7 @@ export async function requireLabel(database: Database, incarnation: string, name
       cause: error,
     })
   }
-  const wanted = labelOf(incarnation, name)
-  if (wanted.type === 'put' && !wanted.value.equals(found as Buffer)) {
+  if (!labelOf(incarnation, name).value.equals(found as Buffer)) {
     throw new ForeignDatabase('DATA_CORRUPT', `${database.location} comes from another data directory. ${WHAT_TO_DO}`)
   }
 }
@@ -185,9 +183,4 @@ export async function clearSlowly(
       await keys.close()
     }
   }
-}
-
-/** Lets other work run for one turn of the event loop. */
-export function yieldToOthers(): Promise<void> {
-  return new Promise(resolve => setImmediate(resolve))
 }

@@ -21,7 +21,7 @@ export interface Manifest {
   readonly lastSequence: number
 }
 
-export interface ManifestHistory {
+interface ManifestHistory {
   readonly now: Manifest
   /** The state before the last record, which begins at byte `end`. Undefined if there is none. */
   readonly before: (Manifest & { readonly end: number }) | undefined

@@ -29,7 +29,7 @@ export async function* entriesOf(
   yield* slicesOf(entries as unknown as Slices<readonly [Buffer, Buffer]>)
 }
 
-interface Slices<T> {
+export interface Slices<T> {
   nextv(size: number): Promise<T[]>
   close(): Promise<void>
 }

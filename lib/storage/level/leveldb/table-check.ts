@@ -11,8 +11,9 @@ import { readdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { withFile } from '../directory/durable-file.js'
 import { Malformed } from './byte-reader.js'
-import { type Manifest, type ManifestHistory, readManifest, type TableRecord } from './manifest.js'
-import { type DamagedBlock, damagedBlocks } from './table-file.js'
+import { LABEL_KEY } from './keys.js'
+import { type Manifest, readManifest, type TableRecord } from './manifest.js'
+import { blankBlock, type DamagedBlock, damagedBlocks } from './table-file.js'
 
 export interface DamagedFile {
   /** The path, with its directory. */
@@ -78,12 +79,7 @@ export async function currentManifest(location: string): Promise<Manifest | unde
   return (await readCurrent(location, []))?.history.now
 }
 
-interface CurrentManifest {
-  readonly file: string
-  readonly history: ManifestHistory
-}
-
-async function readCurrent(location: string, damaged: DamagedFile[]): Promise<CurrentManifest | undefined> {
+async function readCurrent(location: string, damaged: DamagedFile[]) {
   const current = path.join(location, 'CURRENT')
   const name = await recordingDamage(damaged, current, async () => {
     const [, named] = /^(MANIFEST-\d+)\n$/.exec(await readFile(current, 'latin1')) ?? []
@@ -131,4 +127,43 @@ async function recordingDamage<T>(
     damaged.push({ file, why: missing ? 'it is missing' : (error as Malformed).message })
     return undefined
   }
+}
+
+/**
+ * Blanks the damaged blocks of log/ that can hold only entries from before the checkpoint, whose key is `upTo`.
+ * If any damaged block may hold needed data, it changes nothing and returns false.
+ * LevelDB can then read the table. The log scan (log-scan.ts) finds the gap and drops the log before it.
+ * - All keys of such a block are groups up to the checkpoint, and another such group follows it.
+ * - So none of its groups has an entry after the checkpoint.
+ * - A block that was half blanked in a crash is still damaged, and the next start blanks it again.
+ */
+export async function blankOldBlocks(damaged: readonly DamagedFile[], upTo: Buffer): Promise<boolean> {
+  const writes = damaged.flatMap(({ file, blocks }) =>
+    (blocks ?? [undefined]).map(block => ({
+      file,
+      offset: block?.offset ?? 0,
+      bytes: block !== undefined && isHistory(block, upTo) ? blankBlock(block) : undefined,
+    })),
+  )
+  if (writes.some(({ bytes }) => bytes === undefined)) return false
+  for (const { file, offset, bytes } of writes) {
+    await withFile(file, 'r+', async handle => {
+      await handle.write(bytes!, 0, bytes!.length, offset)
+      await handle.sync()
+    })
+  }
+  return true
+}
+
+/** Whether the block can hold only groups up to `upTo`. Other keys sort up to the label, or after all groups. */
+function isHistory({ before, own, next }: DamagedBlock, upTo: Buffer): boolean {
+  if (before === undefined || next === undefined) return false
+  return (
+    Buffer.compare(userKey(before), LABEL_KEY) > 0 && [own, next].every(key => Buffer.compare(userKey(key), upTo) <= 0)
+  )
+}
+
+/** The key without LevelDB's sequence number and type. */
+function userKey(key: Uint8Array): Uint8Array {
+  return key.subarray(0, Math.max(0, key.length - 8))
 }

@@ -2,7 +2,6 @@
  * Limits how long work on the tree or the log runs before it yields: 4 ms by the host's clock.
  * Some callers also limit entries and bytes (tree-store.ts), but the time that these take depends on the machine.
  */
-import { yieldToOthers } from './database.js'
 
 /** Monotonic milliseconds. */
 export type Now = () => number
@@ -12,9 +11,7 @@ const SLICE_MS = 4
 const CHECK_EVERY_ENTRIES = 16
 const CHECK_EVERY_BYTES = 32 * 1024
 
-/**
- * @example for (const entry of many) { work(entry); if (slice.isOver(entry.length)) await slice.next() }
- */
+/** @example for (const entry of many) { work(entry); if (slice.isOver(entry.length)) await slice.next() } */
 export class TimeSlice {
   readonly #now: Now
   #began: number
@@ -42,7 +39,7 @@ export class TimeSlice {
   }
 
   async next(): Promise<void> {
-    await yieldToOthers()
+    await new Promise(resolve => setImmediate(resolve))
     this.begin()
   }
 }

@@ -7,15 +7,15 @@
  *   newest operations, in the same order.
  * Source: LevelDB db/db_impl.cc, db/log_reader.cc.
  */
-import { hasEntry, syncDirectory } from '../directory/durable-file.js'
 import { copyFile, link, mkdir, readdir, readFile, rename, rm } from 'node:fs/promises'
+import path from 'node:path'
 import { ZooKeeperError } from '../../../model/errors.js'
+import { hasEntry, syncDirectory } from '../directory/durable-file.js'
 import { Malformed } from './byte-reader.js'
 import { viewOf } from './crc32c.js'
 import { recordsIn } from './level-records.js'
 import type { Manifest } from './manifest.js'
 import { currentManifest, numbered } from './table-check.js'
-import path from 'node:path'
 
 export const BACKUP = 'write-ahead-backup'
 /** The folder before it is complete, and while it is being deleted. */

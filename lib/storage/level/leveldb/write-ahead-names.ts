@@ -8,9 +8,7 @@
 import { syncDirectory } from '../directory/durable-file.js'
 import { numberOf, writeAheadFilesOf } from './write-ahead-backup.js'
 
-/**
- * Upper limit for an entry's overhead in LevelDB's buffer: lengths, sequence number, a node of the highest skip list.
- */
+/** Upper limit for an entry's overhead in LevelDB's buffer: lengths, sequence number and skip-list node. */
 const ENTRY_OVERHEAD = 160
 /** Entries up to this size share blocks of 4 KiB, of which up to a quarter may stay unused. */
 const SMALL = 1024

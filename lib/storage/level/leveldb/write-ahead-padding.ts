@@ -6,9 +6,9 @@
  * - Everything else here affects only speed.
  * Source: LevelDB util/env_posix.cc, db/log_reader.cc.
  */
+import path from 'node:path'
 import { withFile } from '../directory/durable-file.js'
 import { numbered } from './table-check.js'
-import path from 'node:path'
 
 export const PADDING_BYTES = 256 * 1024
 /** Padding writes each byte twice. Larger entries would lose more by that than they gain. */

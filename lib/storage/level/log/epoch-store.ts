@@ -9,7 +9,7 @@ import { isPeerId } from '../../../model/ids.js'
 import type { Voter, VoterSet } from '../../../model/members/ensemble-config.js'
 import type { Epochs } from '../../../model/messages/log-summary.js'
 import { epochsError } from '../../log-validator.js'
-import { type Database, type Operation, WHAT_TO_DO, writeBatch } from '../leveldb/database.js'
+import { type Database, type Operation, WHAT_TO_DO } from '../leveldb/database.js'
 import { decodeWords, encodeWords, wordsLength } from '../leveldb/fixed-record.js'
 import { EPOCHS_KEY, VOTERS_KEY } from '../leveldb/keys.js'
 
@@ -25,10 +25,6 @@ export function epochsRecords(epochs: Epochs): readonly Operation[] {
   if (electorates === undefined) return [record]
   const lists = electorates.flatMap(each => [each.length, ...each.flatMap(wordsOf)])
   return [record, { type: 'put', key: VOTERS_KEY, value: encodeWords(VOTERS_VERSION, [current, ...lists]) }]
-}
-
-export function saveEpochs(log: Database, epochs: Epochs): Promise<void> {
-  return writeBatch(log, epochsRecords(epochs))
 }
 
 /** The epochs as saved, not compared with the durable watermark. */

@@ -11,6 +11,7 @@ import type { Proposal } from '../../../model/messages/proposal.js'
 import { formatZxid, isAtMost, sameZxid, type Zxid } from '../../../model/zxid.js'
 import type { Database } from '../leveldb/database.js'
 import { type KeyRange, keyAfter, zxidOfGroupKey } from '../leveldb/keys.js'
+import type { Slices } from '../leveldb/sliced-reads.js'
 import { readGroup } from './log-scan.js'
 
 const BATCH_BYTES = 256 * 1024
@@ -56,7 +57,7 @@ export class LogReader {
     const batch: Proposal[] = []
     let bytes = 0
     let at = last
-    let groups: ReturnType<typeof groupsIn> | undefined
+    let groups: Slices<[Buffer, Buffer]> | undefined
     try {
       for (;;) {
         const entry = this.#entries[this.#next]
@@ -64,7 +65,7 @@ export class LogReader {
           if (this.#groups.length === 0) {
             const reading = this.#range === undefined ? READING : READ_AHEAD
             this.#range ??= await log.rangeFrom(at)
-            groups ??= groupsIn(log.database, this.#range, reading)
+            groups ??= log.database.iterator({ ...this.#range, ...reading })
             const found = await groups.nextv(GROUPS_PER_READ)
             if (found.length === 0) break
             this.#range = { gte: keyAfter(found.at(-1)![0]), lt: this.#range.lt }
@@ -110,8 +111,4 @@ export class LogReader {
     this.#entries = []
     this.#next = 0
   }
-}
-
-function groupsIn(database: Database, range: KeyRange, reading: typeof READING) {
-  return database.iterator({ ...range, ...reading })
 }

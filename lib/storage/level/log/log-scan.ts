@@ -17,10 +17,6 @@ import { entriesOf } from '../leveldb/sliced-reads.js'
 import { type Now, TimeSlice } from '../leveldb/time-slice.js'
 import { LogSegments } from './log-segments.js'
 
-interface ScanRange extends LogBounds {
-  readonly generation: number
-}
-
 export interface ScannedLog {
   readonly last: Zxid
   readonly suffix: readonly Proposal[]
@@ -32,8 +28,12 @@ export interface ScannedLog {
   readonly lost: LostHistory | undefined
 }
 
-export async function scanLog(database: Database, range: ScanRange, now: Now): Promise<ScannedLog> {
-  const { generation, ...bounds } = range
+export async function scanLog(
+  database: Database,
+  generation: number,
+  bounds: LogBounds,
+  now: Now,
+): Promise<ScannedLog> {
   const validator = new LogValidator(bounds)
   const timeSlice = new TimeSlice(now)
   let segments = new LogSegments()

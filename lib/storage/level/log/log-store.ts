@@ -28,6 +28,7 @@ import {
   zxidOfGroupKey,
 } from '../leveldb/keys.js'
 import type { Now } from '../leveldb/time-slice.js'
+import type { TreePosition } from '../tree/checkpoint-record.js'
 import type { DurableWatermark } from './durable-watermark.js'
 import { LogReader, READING } from './log-reader.js'
 import { readGroup, type ScannedLog, scanLog } from './log-scan.js'
@@ -35,13 +36,6 @@ import { LogSegments } from './log-segments.js'
 
 const BASE_VERSION = 1
 const GROUP_SLAB_BYTES = 256 * 1024
-
-/** From the tree's checkpoint: the log entries of `generation` after `chainBase` lead to the tree at `zxid`. */
-interface TreePosition {
-  readonly generation: number
-  readonly chainBase: Zxid
-  readonly zxid: Zxid
-}
 
 export class LogStore {
   readonly #database: Database
@@ -95,7 +89,7 @@ export class LogStore {
       throw new ZooKeeperError('DATA_CORRUPT', `${database.location}: a checkpoint is lost: ${why}. ${WHAT_TO_DO}`)
     }
     const required = marked.generation === generation && isAfter(marked.zxid, checkpoint) ? marked.zxid : checkpoint
-    const scanned = await scanLog(database, { generation, base, checkpoint, required }, now)
+    const scanned = await scanLog(database, generation, { base, checkpoint, required }, now)
     const begin = scanned.lost?.base ?? base
     const operations = scanned.cut.map((key): Operation => ({ type: 'del', key }))
     if (found.generation !== generation || scanned.lost !== undefined) operations.push(baseRecord(generation, begin))

@@ -17,6 +17,7 @@ import { groupsOf, groupsOutside, zxidOfGroupKey } from '../leveldb/keys.js'
 import { eachEntry } from '../leveldb/sliced-reads.js'
 import { readEpochs } from '../log/epoch-store.js'
 import { readBase } from '../log/log-store.js'
+import type { TreePosition } from '../tree/checkpoint-record.js'
 import { type FaultList, Faults } from './examination-faults.js'
 
 interface LogRun {
@@ -47,13 +48,9 @@ export interface LogExamination {
   readonly faults: FaultList
 }
 
-/** From the tree's checkpoint record. Without a tree, the log's own base record is used. */
-export interface TreePosition {
-  readonly generation: number
-  readonly chainBase: Zxid
-  readonly zxid: Zxid
-}
+export type { TreePosition }
 
+/** Without a tree, the log's own base record is used. */
 export async function examineLog(database: Database, tree: TreePosition | undefined): Promise<LogExamination> {
   const faults = new Faults()
   const found = { groups: 0, transactions: 0, bytes: 0, leftovers: 0 }

@@ -22,12 +22,12 @@ import {
 import path from 'node:path'
 import { ZooKeeperError } from '../../../model/errors.js'
 import { claim, lockedByOther, unclaim } from '../directory/data-directory.js'
-import { type DirectoryLock, HELD } from '../directory/directory-lock.js'
+import { HELD, isLocked } from '../directory/directory-lock.js'
 import { unlessMissing } from '../directory/durable-file.js'
-import { lockFile } from '../directory/file-lock.js'
+import { type FileLock, lockFile } from '../directory/file-lock.js'
 import { locateData } from '../directory/own-directory.js'
 import { openDatabase } from '../leveldb/database.js'
-import { asStorageError, levelCause } from '../leveldb/fail-stop.js'
+import { asStorageError } from '../leveldb/fail-stop.js'
 import { rollBackTornEdit } from '../leveldb/table-check.js'
 
 /** Folders with a file LOCK: a peer's lock, and the databases that a peer of an earlier release may have open. */
@@ -36,11 +36,11 @@ const LOCKED = ['lock', 'log', 'tree']
 export class OfflineDirectory {
   readonly location: string
   readonly #scratch: string
-  readonly #locks: readonly DirectoryLock[]
+  readonly #locks: readonly FileLock[]
   readonly #removeScratch: () => void
   #copies = 0
 
-  private constructor(location: string, scratch: string, locks: readonly DirectoryLock[], removeScratch: () => void) {
+  private constructor(location: string, scratch: string, locks: readonly FileLock[], removeScratch: () => void) {
     this.location = location
     this.#scratch = scratch
     this.#locks = locks
@@ -59,7 +59,7 @@ export class OfflineDirectory {
     const scratchFolder = await mkdtemp(path.join(scratch, 'vivarium-'))
     const removeScratch = () => rmSync(scratchFolder, { recursive: true, force: true })
     process.once('exit', removeScratch)
-    const locks: DirectoryLock[] = []
+    const locks: FileLock[] = []
     const directory = new OfflineDirectory(location, scratchFolder, locks, removeScratch)
     try {
       if (toChange) {
@@ -79,7 +79,7 @@ export class OfflineDirectory {
       return directory
     } catch (error) {
       await directory.release()
-      if (levelCause(error)?.code === 'LEVEL_LOCKED') throw await lockedByOther(location, error)
+      if (isLocked(error)) throw await lockedByOther(location, error)
       throw asStorageError(`locking ${location}`, error)
     }
   }
@@ -146,7 +146,7 @@ export class OfflineDirectory {
  * Takes LevelDB's lock on a file LOCK, by an empty database whose LOCK is a symbolic link to that file.
  * Undefined if there is nothing to lock.
  */
-async function lockOf(database: string, scratchFolder: string): Promise<DirectoryLock | undefined> {
+async function lockOf(database: string, scratchFolder: string): Promise<FileLock | undefined> {
   const file = path.join(database, 'LOCK')
   if (!(await isLockable(file))) return undefined
   await mkdir(scratchFolder)

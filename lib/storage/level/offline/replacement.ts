@@ -45,7 +45,7 @@ export class Replacement {
     this.#location = location
   }
 
-  /** The plan of an interrupted replacement, if it got that far. `underWay`: the old identity has been moved away. */
+  /** The plan of an interrupted replacement, if it got that far. `swapBegun`: the old identity has been moved away. */
   static async find(location: string): Promise<{ plan: ReplacementPlan; swapBegun: boolean } | undefined> {
     const names = await readdir(location)
     if (!names.includes(RECOVERING)) return undefined
@@ -56,12 +56,11 @@ export class Replacement {
 
   /** `fromScratch` deletes what an interrupted replacement has built but not moved into place. */
   static async begin(location: string, fromScratch: boolean): Promise<Replacement> {
-    const replacement = new Replacement(location)
-    const newDirectory = path.join(location, RECOVERING)
-    if (fromScratch) await rm(newDirectory, { recursive: true, force: true })
-    await mkdir(newDirectory, { mode: 0o700, recursive: true })
+    const recovering = path.join(location, RECOVERING)
+    if (fromScratch) await rm(recovering, { recursive: true, force: true })
+    await mkdir(recovering, { mode: 0o700, recursive: true })
     await syncDirectory(location)
-    return replacement
+    return new Replacement(location)
   }
 
   /** The path at which the caller builds the new data directory. */

@@ -30,6 +30,9 @@ export interface CheckpointRecord extends SnapshotHeader {
   readonly packed: boolean
 }
 
+/** The log entries of `generation` after `chainBase` lead to the tree at `zxid`. */
+export type TreePosition = Pick<CheckpointRecord, 'generation' | 'chainBase' | 'zxid'>
+
 export function checkpointOperation(record: CheckpointRecord): Operation {
   const { generation, number, journalChunks, zxid, time, digest, chainBase, packed } = record
   const words = [

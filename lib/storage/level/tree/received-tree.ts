@@ -15,8 +15,7 @@ import { nodeKeyOf, packKey, packsOf, sessionKey } from '../leveldb/keys.js'
 import { valuesOf } from '../leveldb/sliced-reads.js'
 import { type Now, TimeSlice } from '../leveldb/time-slice.js'
 import { encodeTreeEntry, requireIntactValue } from './tree-entry.js'
-import { type LoadedTree, loadSessions, loadTree } from './tree-reader.js'
-import { ZnodeLoader } from './znode-loader.js'
+import { type LoadedTree, loadSessions, loadTree, ZnodeLoader } from './tree-reader.js'
 
 export class ReceivedTree {
   readonly #database: Database

@@ -58,12 +58,24 @@ export function keyOfTreeEntry(entry: Buffer, valueAt: number): string {
   return entry.toString('utf8', HEAD_BYTES, valueAt - CRC_BYTES)
 }
 
-/** The same key in UTF-8, as a view of `entry`. */
-export function pathOfTreeEntry(entry: Buffer, valueAt: number): Buffer {
-  return entry.subarray(HEAD_BYTES, valueAt - CRC_BYTES)
-}
-
 export function requireIntactValue(kind: SnapshotEntryKind, key: string, value: Uint8Array): void {
   const version = kind === 'node' ? ZNODE_VERSION : SESSION_VERSION
   openEnvelope(value, 0, value.length, version, kind === 'node' ? `znode ${key}` : 'session', false, 1)
+}
+
+/** A znode under its own key. It overrides the pack's entry for the same path. */
+export interface SingleNode {
+  /** In UTF-8. */
+  readonly path: Buffer
+  /** Empty if the znode is deleted. Its checksum has been verified. */
+  readonly value: Uint8Array
+}
+
+/** Throws DATA_CORRUPT or DATA_TOO_NEW. */
+export function singleNode(entry: Buffer): SingleNode {
+  const valueAt = valueOfTreeEntry('node', entry)
+  const path = entry.subarray(HEAD_BYTES, valueAt - CRC_BYTES)
+  const value = entry.subarray(valueAt)
+  if (value.length > 0) requireIntactValue('node', path.toString(), value)
+  return { path, value }
 }

@@ -5,16 +5,24 @@
  * - Paths in chunks ascend, and none occurs twice.
  * docs/format.md "Tree store".
  */
+import { IndexedZnodes } from '../../../core/tree/indexed-znodes.js'
 import { SnapshotChunkReader, SnapshotChunkWriter } from '../../../model/codec/snapshot-chunk.js'
-import { decodeSession } from '../../../model/codec/tree-codec.js'
+import { decodeSession, decodeStoredZnode, SharedParts } from '../../../model/codec/tree-codec.js'
+import { pathState } from '../../../model/crc32.js'
+import { ZooKeeperError } from '../../../model/errors.js'
 import type { SessionRecord } from '../../../model/tree/session-record.js'
 import type { Database } from '../leveldb/database.js'
-import { nodesOf, packsOf, pathInKey, sessionsOf } from '../leveldb/keys.js'
+import { type KeyRange, nodesOf, packsOf, pathInKey, sessionsOf } from '../leveldb/keys.js'
 import { entriesOf, type TreeSnapshot, valuesOf } from '../leveldb/sliced-reads.js'
 import { type Now, TimeSlice } from '../leveldb/time-slice.js'
-import { requireOwnKey, type SingleNode, SingleNodes } from './single-nodes.js'
-import { decodeTreeEntry, keyOfTreeEntry, requireIntactValue, valueOfTreeEntry } from './tree-entry.js'
-import { ZnodeLoader } from './znode-loader.js'
+import {
+  decodeTreeEntry,
+  keyOfTreeEntry,
+  requireIntactValue,
+  type SingleNode,
+  singleNode,
+  valueOfTreeEntry,
+} from './tree-entry.js'
 
 export interface LoadedTree {
   readonly nodes: ZnodeLoader
@@ -59,7 +67,8 @@ async function loadPacks(
       const reader = new SnapshotChunkReader(value)
       let first = true
       while (reader.next()) {
-        if (first) requireOwnKey(pathInKey(key), reader.keyBytes())
+        if (first && !pathInKey(key).equals(reader.keyBytes()))
+          throw new ZooKeeperError('DATA_CORRUPT', 'a pack of the tree is stored under the wrong key')
         first = false
         nodes.addPacked(reader.key(), reader)
         if (timeSlice.isOver(reader.valueEnd - reader.valueStart)) await timeSlice.next()
@@ -142,18 +151,8 @@ export async function* snapshotChunks(
   if (rest !== undefined) yield rest
 }
 
-interface PackInPlace {
-  readonly first: Buffer
-  /** The first path of the next pack. This pack's range ends there. */
-  readonly next: Buffer | undefined
-  readonly bytes: Buffer
-}
-
-async function* packs(
-  database: Database,
-  generation: number,
-  snapshot: TreeSnapshot,
-): AsyncGenerator<PackInPlace, void, undefined> {
+/** Each pack, with the first path of the next one, where its range ends. */
+async function* packs(database: Database, generation: number, snapshot: TreeSnapshot) {
   let before: { readonly first: Buffer; readonly bytes: Buffer } | undefined
   for await (const slice of entriesOf(database, packsOf(generation), snapshot)) {
     for (const [key, bytes] of slice) {
@@ -171,4 +170,73 @@ function isBefore(path: Uint8Array, other: Uint8Array): boolean {
 
 function isWithin(single: SingleNode | undefined, next: Buffer | undefined): boolean {
   return single !== undefined && (next === undefined || isBefore(single.path, next))
+}
+
+/** Iterates over the single znodes of a range, in the order of their paths. */
+class SingleNodes {
+  readonly #slices: AsyncGenerator<readonly Buffer[], void, undefined>
+  #slice: readonly Buffer[] = []
+  #at = 0
+  /** The current znode. Undefined at the end, and before the first `advance`. */
+  current: SingleNode | undefined
+
+  constructor(database: Database, range: KeyRange, snapshot: TreeSnapshot) {
+    this.#slices = valuesOf(database, range, snapshot)
+  }
+
+  /** Moves to the next znode; false at the end. Returns a promise only when it must read, not for each znode. */
+  advance(): boolean | Promise<boolean> {
+    if (this.#at === this.#slice.length) return this.#read()
+    this.current = singleNode(this.#slice[this.#at++]!)
+    return true
+  }
+
+  async #read(): Promise<boolean> {
+    const { value } = await this.#slices.next()
+    this.current = undefined
+    if (value === undefined) return false
+    this.#slice = value
+    this.#at = 0
+    return this.advance()
+  }
+
+  async close(): Promise<void> {
+    await this.#slices.return()
+  }
+}
+
+/** Decodes the znodes of a tree as they are read from disk, into the table that the replica then uses. */
+
+export class ZnodeLoader extends IndexedZnodes {
+  readonly #shared = new SharedParts()
+  /** Single znodes whose outdated pack entry has not been seen yet. */
+  readonly #singles = new Set<string>()
+  #hasDuplicate = false
+
+  /** Adds the znode entry at the end of `entry`. Singles come before packs. Throws DATA_CORRUPT or DATA_TOO_NEW. */
+  addSingle(path: string, entry: Buffer, start: number): void {
+    if (!this.#add(path, entry, start, entry.length, false)) this.#hasDuplicate = true
+    this.#singles.add(path)
+  }
+
+  /** Adds a chunk's current entry, which its checksum covers, unless a single overrides it. Throws as `addSingle`. */
+  addPacked(path: string, { frame, valueStart, valueEnd }: SnapshotChunkReader): void {
+    if (!this.#add(path, frame, valueStart, valueEnd, true) && !this.#singles.delete(path)) this.#hasDuplicate = true
+  }
+
+  /** For a znode that was deleted after its pack was written. */
+  remove(path: string): void {
+    const znode = this.contents.znodes.get(path)
+    if (znode !== undefined) this.contents.remove(path, znode)
+  }
+
+  #add(path: string, frame: Buffer, start: number, end: number, trusted: boolean): boolean {
+    return this.contents.add(path, decodeStoredZnode(frame, start, end, pathState(path), this.#shared, trusted))
+  }
+
+  /** Called after the last znode. Throws DATA_CORRUPT if a path occurred twice. */
+  end(): void {
+    this.#singles.clear()
+    if (this.#hasDuplicate) throw new ZooKeeperError('DATA_CORRUPT', 'a znode occurs twice')
+  }
 }

@@ -14,11 +14,10 @@ import type { SnapshotHeader } from '../../storage.js'
 import { clearSlowly, type Database, type Operation, putSynced, WHAT_TO_DO, writeBatch } from '../leveldb/database.js'
 import { CHECKPOINT_KEY, journalKey, journalRange, type KeyRange, treeOutside } from '../leveldb/keys.js'
 import { type Now, TimeSlice } from '../leveldb/time-slice.js'
-import { chunksOfChanges, SLICE_BYTES, SLICE_ENTRIES } from './checkpoint-chunks.js'
+import { ChunkApplier, chunksOfChanges, SLICE_BYTES, SLICE_ENTRIES } from './checkpoint-chunks.js'
 import { type CheckpointRecord, checkpointOperation, decodeCheckpoint } from './checkpoint-record.js'
-import { ChunkApplier } from './chunk-applier.js'
+import { TreePacker } from './packs.js'
 import { ReceivedTree } from './received-tree.js'
-import { TreePacker } from './tree-packer.js'
 import { loadTree, snapshotChunks } from './tree-reader.js'
 
 const PACK_FROM_BYTES = 8 * 1024 * 1024
@@ -57,16 +56,14 @@ export class TreeStore {
     database: Database,
     { packBytes = PACK_FROM_BYTES, now = () => 0 }: TreeStoreOptions = {},
   ): Promise<TreeStore> {
-    try {
+    return withAdvice(database, async () => {
       const found = decodeCheckpoint(await database.get(CHECKPOINT_KEY), `${database.location}: the checkpoint record`)
       const store = new TreeStore(database, found, packBytes, now)
       await store.#applyJournal()
       // Clears what an interrupted checkpoint has left.
       await clearSlowly(database, [journalRange], () => false)
       return store
-    } catch (error) {
-      throw withAdvice(database, error)
-    }
+    })
   }
 
   get checkpoint(): CheckpointRecord {
@@ -76,13 +73,11 @@ export class TreeStore {
   /** The whole tree, every checksum verified. */
   async load(): Promise<ReplicaImage> {
     const { generation, packed, zxid, time, digest } = this.#checkpoint
-    try {
+    return withAdvice(this.#database, async () => {
       const { nodes, sessions, singleBytes } = await loadTree(this.#database, generation, packed, this.#now)
       this.#singleBytes = singleBytes
       return { zxid, time, digest, nodes, sessions }
-    } catch (error) {
-      throw withAdvice(this.#database, error)
-    }
+    })
   }
 
   /**
@@ -157,13 +152,11 @@ export class TreeStore {
   /** Reads back and verifies the received tree, before it becomes valid. */
   async loadReceived({ zxid, time, digest }: SnapshotHeader, received: ReceivedTree): Promise<ReplicaImage> {
     await this.#syncReceived()
-    try {
+    return withAdvice(this.#database, async () => {
       const { nodes, sessions, singleBytes } = await received.readBack()
       this.#receivedSingleBytes = singleBytes
       return { zxid, time, digest, nodes, sessions }
-    } catch (error) {
-      throw withAdvice(this.#database, error)
-    }
+    })
   }
 
   /** Makes the received tree valid. The log of the previous generation becomes stale. */
@@ -228,9 +221,10 @@ export class TreeStore {
   }
 }
 
-function withAdvice(database: Database, error: unknown): unknown {
-  if (!(error instanceof ZooKeeperError) || error.code !== 'DATA_CORRUPT') return error
-  return new ZooKeeperError('DATA_CORRUPT', `${database.location} is damaged: ${reasonIn(error)}. ${WHAT_TO_DO}`, {
-    cause: error,
+function withAdvice<T>(database: Database, work: () => Promise<T>): Promise<T> {
+  return work().catch(cause => {
+    if (!(cause instanceof ZooKeeperError) || cause.code !== 'DATA_CORRUPT') throw cause
+    const why = `${database.location} is damaged: ${reasonIn(cause)}. ${WHAT_TO_DO}`
+    throw new ZooKeeperError('DATA_CORRUPT', why, { cause })
   })
 }

@@ -6,7 +6,7 @@ import { type Acl, OPEN_ACL_UNSAFE } from '../../../../../lib/model/tree/acl.js'
 import { EMPTY_DIGEST } from '../../../../../lib/model/tree/digest.js'
 import type { Znode } from '../../../../../lib/model/tree/znode.js'
 import { zxid } from '../../../../../lib/model/zxid.js'
-import { ZnodeLoader } from '../../../../../lib/storage/level/tree/znode-loader.js'
+import { ZnodeLoader } from '../../../../../lib/storage/level/tree/tree-reader.js'
 
 const OWN_ACL: Acl = [{ perms: 3, scheme: 'digest', id: 'me:x' }]
 const data: readonly (Uint8Array | null)[] = [null, new Uint8Array(0), Uint8Array.of(0, 200, 255), new Uint8Array(900)]
