@@ -8,6 +8,6 @@ export {
   type HealthHandlerOptions,
   type HealthSource,
   healthHandler,
+  healthPaths,
 } from './health-handler.js'
 export { type MetricsHandler, type MetricsHandlerOptions, metricsHandler } from './metrics-handler.js'
-export { healthPaths } from './probes.js'

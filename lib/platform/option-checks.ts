@@ -110,6 +110,12 @@ export function chosen<Declared extends Readonly<Record<string, { readonly byDef
   return Object.fromEntries(values) as { [Name in keyof Declared]: number }
 }
 
+/** The checks read own properties only. In this copy, the inherited options (a class's getters, say) are own too. */
+export function withInherited<Given>(given: Given, checks: Checks): Given {
+  if (!isObject(given)) return given
+  return { ...given, ...Object.fromEntries(Object.keys(checks).map(name => [name, Reflect.get(given, name)])) }
+}
+
 /** A copy without the options that are undefined. */
 export function defined(given: object): Record<string, unknown> {
   return Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined))

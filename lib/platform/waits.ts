@@ -1,6 +1,5 @@
 /** Waits that a timeout or a signal ends, and back-off delays. No wait leaves a timer or a listener behind. */
 import type { Random } from '../model/random.js'
-import { onAbort } from './abort-listeners.js'
 import type { ClientClock } from './clock.js'
 
 type Timers = Pick<ClientClock, 'schedule' | 'waiting'>
@@ -112,4 +111,39 @@ export function backOff(attempt: number, first: number, max: number): number {
 /** A random delay from 0 up to `ms`. Draws one number. */
 export function jitter(ms: number, random: Pick<Random, 'uint32'>): number {
   return (ms * random.uint32()) / 2 ** 32
+}
+
+interface Waiting {
+  readonly callbacks: Set<() => void>
+  readonly listener: () => void
+}
+
+const signals = new WeakMap<AbortSignal, Waiting>()
+
+/**
+ * Calls back once when the signal aborts. The callback must not throw. Returns a function that unregisters it.
+ * - All callbacks of a signal share one listener. With one each, Node would warn of a leak from the eleventh on.
+ * - A signal without callbacks has no listener. The map is weak, so it keeps no signal alive.
+ */
+export function onAbort(signal: AbortSignal, callback: () => void): () => void {
+  const waiting = signals.get(signal) ?? listen(signal)
+  // A new function each time, because the same callback may be registered twice.
+  const called = (): void => callback()
+  waiting.callbacks.add(called)
+  return () => {
+    if (!waiting.callbacks.delete(called) || waiting.callbacks.size > 0) return
+    signal.removeEventListener('abort', waiting.listener)
+    if (signals.get(signal) === waiting) signals.delete(signal)
+  }
+}
+
+function listen(signal: AbortSignal): Waiting {
+  const callbacks = new Set<() => void>()
+  const listener = (): void => {
+    for (const callback of [...callbacks]) callback()
+  }
+  const waiting = { callbacks, listener }
+  signal.addEventListener('abort', listener)
+  signals.set(signal, waiting)
+  return waiting
 }

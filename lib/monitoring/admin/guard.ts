@@ -9,13 +9,9 @@ import { createHash, timingSafeEqual } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import { isIPv4 } from 'node:net'
 import { Refusal } from './http-answers.js'
+import type { AdminOptions } from './source.js'
 
-export interface GuardOptions {
-  readonly token: string
-  readonly readOnly?: boolean | undefined
-  readonly allowRemote?: boolean | undefined
-  readonly hosts?: readonly string[] | undefined
-}
+export type GuardOptions = Pick<AdminOptions, 'readOnly' | 'allowRemote' | 'hosts'> & { readonly token: string }
 
 export function isLoopback(host: string): boolean {
   const plain = host.replace(/^::ffff:/, '')

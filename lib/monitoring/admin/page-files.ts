@@ -44,8 +44,8 @@ export class PageFiles {
   async get(name: string): Promise<File> {
     if (name === 'style.css') return ['text/css', STYLE]
     if (name === 'icon.svg') return ['image/svg+xml', ICON]
-    this.#scripts ??= await readScripts().catch((error: Error) => {
-      throw new Refusal(500, 'NO_SCRIPT', `The page needs the built package vivarium on disk (${codeOf(error)}).`)
+    this.#scripts ??= await readScripts().catch(({ code, name }: NodeJS.ErrnoException) => {
+      throw new Refusal(500, 'NO_SCRIPT', `The page needs the built package vivarium on disk (${code ?? name}).`)
     })
     const file = this.#scripts.get(name)
     if (file === undefined) throw new Refusal(404, 'NOT_FOUND', 'There is no such file.')
@@ -68,8 +68,4 @@ function scriptFolder(): URL {
   if (built !== undefined) return new URL('lib/monitoring/admin/page/', built)
   // This file runs from source, or inside an application's bundle.
   return new URL('dist/lib/monitoring/admin/page/', pathToFileURL(createRequire(here).resolve('vivarium/package.json')))
-}
-
-function codeOf(error: NodeJS.ErrnoException): string {
-  return error.code ?? error.name
 }

@@ -3,24 +3,26 @@
  * remaining members if `/zookeeper/config` has their client ports.
  */
 import type { Client } from '../../client/client.js'
-import { ZooKeeperError } from '../../model/errors.js'
+import { hasCode, ZooKeeperError } from '../../model/errors.js'
+import { blockingCause } from '../../model/health-causes.js'
 import { clientAddressOf } from '../../model/members/member-lines.js'
 import { readConfigText } from '../../model/members/server-lines.js'
-import type { Inspections } from '../../model/messages/inspection.js'
+import type { InspectedMember, Inspections, RoleChange, Topic } from '../../model/messages/inspection.js'
+import { INSPECT_PATHS } from '../../model/messages/peer-paths.js'
 import type { Clock } from '../../platform/clock.js'
 import { type ConnectOptions, resolveConnectOptions } from '../../zookeeper/client/connect-options.js'
 import { parseConnectString, type Server } from '../../zookeeper/client/connect-string.js'
-import { type QueryOptions, queryServer } from '../../zookeeper/client/member-status.js'
+import { type MemberStatus, type QueryOptions, queryServer } from '../../zookeeper/client/member-status.js'
 import { openConnection } from '../../zookeeper/client/open-connection.js'
 import { systemDependencies } from '../../zookeeper/client/system-dependencies.js'
-import { ANSWER_TIMEOUT_MS, notInspectable, RemoteMember } from './remote-member.js'
-import { CALL_TIMEOUT_MS, LazySession, type ListTopic, type MemberAnswer, type Source } from './source.js'
+import type { Problem } from './page/answers.js'
+import { CALL_TIMEOUT_MS, LazySession, type ListTopic, type MemberAnswer, notPermitted, type Source } from './source.js'
 
 export class RemoteMembers implements Source {
   readonly #servers: readonly Server[]
   readonly #options: ConnectOptions
   readonly #clock: Clock
-  readonly #asking: QueryOptions
+  readonly #queryOptions: QueryOptions
   readonly #closing = new AbortController()
   readonly #session: LazySession
   /** By the name that `queryServer` gives. */
@@ -36,7 +38,11 @@ export class RemoteMembers implements Source {
     this.#servers = wire.servers
     this.#options = options
     this.#clock = clock
-    this.#asking = { ports: systemDependencies(wire.tls), timeoutMs: ANSWER_TIMEOUT_MS, signal: this.#closing.signal }
+    this.#queryOptions = {
+      ports: systemDependencies(wire.tls),
+      timeoutMs: ANSWER_TIMEOUT_MS,
+      signal: this.#closing.signal,
+    }
     const limits = { timeout: CALL_TIMEOUT_MS, connectTimeoutMs: CALL_TIMEOUT_MS }
     this.#session = new LazySession(signal =>
       openConnection(servers, { ...limits, ...options, onExpiry: 'renew', signal }),
@@ -73,7 +79,7 @@ export class RemoteMembers implements Source {
 
   async #query(servers: readonly Server[]): Promise<MemberAnswer[]> {
     const { signal } = this.#closing
-    const statuses = await Promise.all(servers.map(server => queryServer(server, this.#asking))).catch(error => {
+    const statuses = await Promise.all(servers.map(server => queryServer(server, this.#queryOptions))).catch(error => {
       if (signal.aborted) return []
       throw error
     })
@@ -102,4 +108,90 @@ export class RemoteMembers implements Source {
     const { members } = readConfigText(new TextDecoder().decode(value))
     return new Map(members.map(member => [member.id, clientAddressOf(member, Boolean(this.#options.tls))]))
   }
+}
+
+/** A member that does not answer within this time is shown as unreachable. */
+const ANSWER_TIMEOUT_MS = 3000
+const ROLES_MAX = 400
+const roleNames = new Map([
+  ['leader', 'leading'],
+  ['standalone', 'leading'],
+  ['follower', 'following'],
+  ['observer', 'observing'],
+  ['unreachable', 'unreachable'],
+])
+
+/**
+ * One member, queried through its client port. `srvr` reports its role without a session, even for Apache ZooKeeper.
+ * A serving vivarium peer reports the rest over a session that is pinned to it.
+ */
+class RemoteMember {
+  readonly #session: LazySession
+  readonly #clock: Pick<Clock, 'wall'>
+  #id: number | undefined
+  #roles: readonly RoleChange[] = []
+  /** Whether it is a vivarium peer, and serves. */
+  isInspectable = false
+
+  /** @param server as `MemberStatus` names it: `host:port`, then the address in brackets if the host is a name. */
+  constructor(server: string, options: ConnectOptions, clock: Pick<Clock, 'wall'>) {
+    const [, name = server, address] = /^(\S+) \((\S+)\)$/.exec(server) ?? []
+    const dependencies = address === undefined ? {} : { resolve: async () => [address] }
+    const limits = { timeout: ANSWER_TIMEOUT_MS, connectTimeoutMs: ANSWER_TIMEOUT_MS }
+    this.#clock = clock
+    this.#session = new LazySession(signal =>
+      openConnection(name, { ...options, ...limits, learnServers: false, onExpiry: 'renew', signal }, dependencies),
+    )
+  }
+
+  async inspect<T extends Topic>(topic: T, filter: string): Promise<Inspections[T]> {
+    const path = `${INSPECT_PATHS}${topic}${filter && `/${Buffer.from(filter).toString('hex')}`}`
+    const { value } = await (await this.#session.get()).get(path).catch(error => {
+      if (hasCode(error, 'NO_NODE')) throw notInspectable()
+      throw hasCode(error, 'NO_AUTH') ? notPermitted() : error
+    })
+    return JSON.parse(new TextDecoder().decode(value))
+  }
+
+  async query(status: MemberStatus): Promise<MemberAnswer> {
+    const role = roleNames.get(status.role) ?? 'looking'
+    this.isInspectable = role !== 'looking' && status.version?.includes('vivarium') === true
+    let problem = problemOf(status)
+    let report: InspectedMember | undefined
+    try {
+      report = this.isInspectable ? await this.inspect('member', '') : undefined
+    } catch (error) {
+      const next = 'Check the credentials of the admin page, and the release of this member'
+      problem = { code: 'not-inspected', message: (error as Error).message, next, blocking: false }
+    }
+    this.#id = report?.id ?? this.#id
+    this.#roles = (report === undefined ? this.#observed(role, status) : this.#reported(report.roles)).slice(-ROLES_MAX)
+    return { id: this.#id, report, status, problem, roles: this.#roles }
+  }
+
+  close(): Promise<void> {
+    return this.#session.close()
+  }
+
+  /** Appends the roles that the member reports to those recorded before its last restart. */
+  #reported(roles: readonly RoleChange[]): readonly RoleChange[] {
+    return [...this.#roles.filter(({ at }) => at < (roles[0]?.at ?? 0)), ...roles]
+  }
+
+  #observed(role: string, { epoch = 0 }: MemberStatus): readonly RoleChange[] {
+    const last = this.#roles.at(-1)
+    const isSame = last?.role === role && (role !== 'leading' || last.epoch >= epoch)
+    return isSame ? this.#roles : [...this.#roles, { at: this.#clock.wall(), role, epoch }]
+  }
+}
+
+function notInspectable(): ZooKeeperError {
+  return new ZooKeeperError('UNIMPLEMENTED', 'this list needs a member that serves and runs this release of vivarium')
+}
+
+function problemOf({ role, problem = '' }: MemberStatus): Problem | undefined {
+  if (role === 'unreachable') return blockingCause('member-down', `its client port does not answer: ${problem}`)
+  if (role === 'looking' || role === 'read-only') return blockingCause('no-quorum', 'not serving: it has no leader')
+  if (role !== 'unknown') return undefined
+  return { code: 'not-inspected', message: problem, next: 'Allow the four-letter word srvr', blocking: false }
 }

@@ -63,14 +63,16 @@ export class LazySession {
 
   async get(): Promise<Client> {
     if (this.#closing.signal.aborted) throw new ZooKeeperError('CLOSED', 'the peer or the admin page is closed')
+    const forget = (): void => {
+      this.#client = undefined
+    }
     this.#client ??= this.#open(this.#closing.signal).then(
       client => {
-        const forget = () => this.#forget()
         client.state$.subscribe({ error: forget, complete: forget })
         return client
       },
       error => {
-        this.#forget()
+        forget()
         throw error
       },
     )
@@ -81,10 +83,6 @@ export class LazySession {
     this.#closing.abort()
     // A failed open has already rejected for its callers, and leaves nothing to close.
     await (await this.#client?.catch(() => undefined))?.close()
-  }
-
-  #forget(): void {
-    this.#client = undefined
   }
 }
 

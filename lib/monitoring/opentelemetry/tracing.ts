@@ -18,7 +18,7 @@ import {
   type TracerProvider,
   trace,
 } from '@opentelemetry/api'
-import { checkOptions, must, trueOrFalse } from '../../platform/option-checks.js'
+import { checkOptions, must, trueOrFalse, withInherited } from '../../platform/option-checks.js'
 import { type CallSpan, callChannel, type LeaderSpan, leaderChannel } from '../../platform/tracing/spans.js'
 
 /** Options of `bridgeTracing`. */
@@ -50,7 +50,7 @@ const checks = {
  * const stop = bridgeTracing({ requireParentSpan: true })
  */
 export function bridgeTracing(options: TracingBridgeOptions = {}): () => void {
-  checkOptions('bridgeTracing', options, checks)
+  checkOptions('bridgeTracing', withInherited(options, checks), checks)
   const { tracerProvider = trace.getTracerProvider(), requireParentSpan = false, paths = true } = options
   const tracer = tracerProvider.getTracer('vivarium')
   const stops = [

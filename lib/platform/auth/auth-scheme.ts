@@ -2,7 +2,7 @@
  * The interface of an authentication scheme. `authenticate` turns what a client sends into identities. The rest says
  * what these identities mean in an ACL (model/tree/id-scheme.ts).
  *
- * - Implementations: authenticator.ts, ip.ts, and those of an application (`Peer.open({ authSchemes })`).
+ * - Implementations: authenticator.ts, and those of an application (`Peer.open({ authSchemes })`).
  * - All peers of an ensemble have the same schemes. The peer that a client is connected to authenticates it.
  * - The identities go with each later request of the connection.
  * ZooKeeper: AuthenticationProvider.

@@ -1,6 +1,8 @@
 /** Publishes the spans of a leader on `vivarium:leader`. A span that began without a subscriber is not kept. */
+
+import type { ErrorCode } from '../../model/errors.js'
 import { sessionIdToBigint } from '../../model/ids.js'
-import type { SpanBegan, SpanEnded } from '../../model/messages/span-events.js'
+import type { SpanBegan, SpanEnded, SpanOutcome } from '../../model/messages/span-events.js'
 import { zxidToBigint } from '../../model/zxid.js'
 import { finish, type LeaderSpan, leaderChannel, type Open } from './spans.js'
 
@@ -48,6 +50,39 @@ export class LeaderSpans {
 }
 
 /** Publishes the first events of a span. */
-export function announce(span: LeaderSpan): void {
+function announce(span: LeaderSpan): void {
   leaderChannel.start.runStores(span, () => leaderChannel.end.publish(span))
+}
+
+/**
+ * A span that the peer's thread relays to the application's by structured clone, since each thread has its own
+ * channels. It is sent once, when it has ended. So a dropped message or a dead thread leaves no span open.
+ */
+export interface RelayedSpan extends Omit<LeaderSpan, 'error'> {
+  readonly outcome: SpanOutcome
+  readonly code: ErrorCode | undefined
+}
+
+/** For the peer's thread. It listens until the thread ends. */
+export function onFinishedSpan(send: (span: RelayedSpan) => void): void {
+  leaderChannel.asyncEnd.subscribe(message => {
+    const { error, ...span } = message as LeaderSpan
+    send({ ...span, outcome: span.outcome!, code: error?.code })
+  })
+}
+
+/** For the application's thread. Publishes all events of the span at once. */
+export function republish({ outcome, code, zxid, durationMs, ...begun }: RelayedSpan): void {
+  if (!leaderChannel.hasSubscribers) return
+  const span: Open<LeaderSpan> = {
+    ...begun,
+    durationMs: undefined,
+    zxid: undefined,
+    outcome: undefined,
+    error: undefined,
+  }
+  announce(span)
+  span.durationMs = durationMs
+  span.zxid = zxid
+  finish(leaderChannel, span, outcome, code)
 }

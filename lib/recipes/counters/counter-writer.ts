@@ -12,9 +12,8 @@ import { type Codec, text } from '../../client/values/codec.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { joinPath } from '../../model/tree/path.js'
 import { inDoubt } from '../lease/once.js'
-import { uuid } from '../lease/protected-names.js'
 import { answered, untilDone } from '../lease/scope.js'
-import { type AnyClient, inContainers } from '../lease/znodes.js'
+import { type AnyClient, inContainers, uuid } from '../lease/znodes.js'
 
 /** Removes the batches of crashed processes. Retries stop after half of this time, so they still find their znode. */
 const BATCH_TTL_MS = 1_200_000
@@ -63,15 +62,15 @@ export class CounterWriter {
 
   /** Adds the amounts in one write and resolves with the previous value. An error has the outcome of the batch. */
   async write(amounts: readonly number[]): Promise<number> {
-    const ports = internalsOf(this.#zk)
-    const mine = joinPath(this.#znode.path, `${BATCH}${uuid(ports.random)}`)
+    const internals = internalsOf(this.#zk)
+    const mine = joinPath(this.#znode.path, `${BATCH}${uuid(internals.random)}`)
     /** The time since which the batch may have been applied unnoticed. */
     let doubtSince: number | undefined
     const attempt = async (): Promise<number | undefined> => {
       const { value = 0, stat } = await this.#read()
       const own = doubtSince === undefined ? undefined : await this.#batchAt(mine)
       if (typeof own === 'number') return own
-      const now = ports.clock.now()
+      const now = internals.clock.now()
       if (doubtSince !== undefined && now - doubtSince > BATCH_TTL_MS / 2) return undefined
       const known = (own === undefined ? 0 : 1) + (this.#last === undefined ? 0 : 1)
       const others = stat.numChildren > known ? await this.#requests(mine) : []
@@ -90,7 +89,7 @@ export class CounterWriter {
       }
     }
     try {
-      const before = await untilDone(ports, undefined, attempt)
+      const before = await untilDone(internals, undefined, attempt)
       if (before === undefined)
         throw new ZooKeeperError('OPERATION_TIMEOUT', `${this.#znode.path}: timed out retrying an unanswered addition`)
       this.#last = mine

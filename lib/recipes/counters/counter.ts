@@ -3,12 +3,12 @@ import { map, type Observable } from 'rxjs'
 import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { isTtl } from '../../model/tree/owner.js'
+import { onAbort } from '../../platform/waits.js'
 import { writeWithin } from '../lease/once.js'
 import { checkedPath, checkNames } from '../lease/recipe-options.js'
 import { untilDone, type WaitOptions, within } from '../lease/scope.js'
 import type { AnyClient } from '../lease/znodes.js'
-import { add } from './additions.js'
-import { type CountedZnode, count } from './counter-writer.js'
+import { type CountedZnode, CounterWriter, count, valuesAfter } from './counter-writer.js'
 
 export interface CounterOptions {
   /** In ms. The counter is deleted after this time without an addition. @default never */
@@ -22,7 +22,7 @@ export interface CounterOptions {
  */
 export class Counter {
   readonly path: string
-  readonly #ports: ClientInternals
+  readonly #internals: ClientInternals
   readonly #znode: CountedZnode
 
   /** @param path of the counter. It is created on demand, with the value 0. */
@@ -32,7 +32,7 @@ export class Counter {
     const { ttl } = options
     if (ttl !== undefined && !isTtl(ttl))
       throw new ZooKeeperError('BAD_ARGUMENTS', `Counter ${path}: ttl must be a whole number of milliseconds`, { path })
-    this.#ports = internalsOf(zk)
+    this.#internals = internalsOf(zk)
     this.#znode = { zk, path, ttl }
   }
 
@@ -50,14 +50,14 @@ export class Counter {
   async add(amount = 1, options: WaitOptions = {}): Promise<number> {
     if (!Number.isSafeInteger(amount))
       throw new ZooKeeperError('BAD_ARGUMENTS', `Counter ${this.path}: amount must be a safe integer, not ${amount}`)
-    return writeWithin(this.#ports, `adding to ${this.path}`, options, signal => add(this.#znode, amount, signal))
+    return writeWithin(this.#internals, `adding to ${this.path}`, options, signal => add(this.#znode, amount, signal))
   }
 
   /** The value, including every addition before this call. @example const total = await counter.get() */
   get(options: WaitOptions = {}): Promise<number> {
     const zk = this.#znode.zk.withCodec(count)
-    return within(this.#ports, `reading ${this.path}`, options, signal =>
-      untilDone(this.#ports, signal, async () => {
+    return within(this.#internals, `reading ${this.path}`, options, signal =>
+      untilDone(this.#internals, signal, async () => {
         await zk.sync(this.path, { signal })
         try {
           return (await zk.get(this.path, { signal })).value ?? 0
@@ -72,5 +72,79 @@ export class Counter {
   /** The value now and after changes. @example counter.value$.subscribe(console.log) */
   get value$(): Observable<number> {
     return this.#znode.zk.at(this.path, count).data$.pipe(map(({ value }) => value ?? 0))
+  }
+}
+
+interface Addition {
+  readonly amount: number
+  readonly resolve: (value: number) => void
+  readonly reject: (error: unknown) => void
+}
+
+/** The counters with a write in flight, by client and path. */
+const busy = new WeakMap<AnyClient, Map<string, Additions>>()
+
+/**
+ * Resolves with the value just after this addition. When `signal` aborts, rejects with an outcome: `unknown` if the
+ * addition is already part of a write.
+ */
+function add(znode: CountedZnode, amount: number, signal: AbortSignal): Promise<number> {
+  const { zk, path } = znode
+  const paths = busy.get(zk) ?? new Map<string, Additions>()
+  busy.set(zk, paths)
+  let additions = paths.get(path)
+  if (additions === undefined) {
+    additions = new Additions(znode)
+    paths.set(path, additions)
+    additions.run(() => paths.delete(path))
+  }
+  return additions.join(amount, signal)
+}
+
+/** Batches additions to one znode: those that a process makes while a write is in flight go into the next write. */
+class Additions {
+  readonly #path: string
+  readonly #writer: CounterWriter
+  readonly #waiting = new Set<Addition>()
+
+  constructor(znode: CountedZnode) {
+    this.#path = znode.path
+    this.#writer = new CounterWriter(znode)
+  }
+
+  join(amount: number, signal: AbortSignal): Promise<number> {
+    return new Promise((resolve, reject) => {
+      const addition = { amount, resolve, reject }
+      this.#waiting.add(addition)
+      onAbort(signal, () => {
+        const outcome = this.#waiting.delete(addition) ? 'not-applied' : 'unknown'
+        reject(new ZooKeeperError('ABORTED', `${this.#path}: the addition was aborted`, { outcome }))
+      })
+    })
+  }
+
+  /** Writes batches until no addition waits, then calls `over`. Later additions go to a new instance. */
+  async run(over: () => void): Promise<void> {
+    // Additions of the same event-loop turn join the first batch.
+    await undefined
+    while (this.#waiting.size > 0) {
+      const batch = [...this.#waiting]
+      this.#waiting.clear()
+      const amounts = batch.map(({ amount }) => amount)
+      try {
+        const { each } = valuesAfter(amounts, await this.#writer.write(amounts))
+        for (const [index, addition] of batch.entries()) this.#settle(addition, each[index])
+      } catch (error) {
+        for (const { reject } of batch) reject(error)
+      }
+    }
+    over()
+    this.#writer.end()
+  }
+
+  #settle({ amount, resolve, reject }: Addition, value: number | undefined): void {
+    const refusal = `Counter ${this.#path}: adding ${amount} would exceed the safe integer range`
+    if (value === undefined) reject(new ZooKeeperError('BAD_ARGUMENTS', refusal, { path: this.#path }))
+    else resolve(value)
   }
 }

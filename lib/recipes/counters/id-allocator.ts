@@ -5,8 +5,8 @@
 
 import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
 import { badArguments } from '../../client/values/client-options.js'
-import { onAbort } from '../../platform/abort-listeners.js'
 import { isWhole } from '../../platform/option-checks.js'
+import { onAbort } from '../../platform/waits.js'
 import { checkNames } from '../lease/recipe-options.js'
 import { type WaitOptions, within } from '../lease/scope.js'
 import type { AnyClient } from '../lease/znodes.js'
@@ -25,7 +25,7 @@ const BLOCK_MAX = 1_000_000
  * const id = await ids.next()
  */
 export class IdAllocator {
-  readonly #ports: ClientInternals
+  readonly #internals: ClientInternals
   readonly #counter: Counter
   readonly #block: number
   readonly #waiting = new Set<{ readonly resolve: (id: number) => void; readonly reject: (error: unknown) => void }>()
@@ -44,7 +44,7 @@ export class IdAllocator {
     const block: unknown = options.block ?? 100
     if (!isWhole(block, 1, BLOCK_MAX))
       throw badArguments(`IdAllocator ${path}: block must be a whole number from 1 to ${BLOCK_MAX}`)
-    this.#ports = internalsOf(zk)
+    this.#internals = internalsOf(zk)
     this.#block = block
   }
 
@@ -56,7 +56,7 @@ export class IdAllocator {
    * @example const id = await ids.next({ timeout: 5_000 })
    */
   next(options: WaitOptions = {}): Promise<number> {
-    return within(this.#ports, `waiting for an id of ${this.#counter.path}`, options, async signal => {
+    return within(this.#internals, `waiting for an id of ${this.#counter.path}`, options, async signal => {
       if (this.#waiting.size === 0 && this.#next <= this.#last) return this.#next++
       return new Promise<number>((resolve, reject) => {
         const waiter = { resolve, reject }

@@ -6,8 +6,7 @@ import { map, type Observable } from 'rxjs'
 import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
 import type { ExistsState } from '../../client/streams/streams.js'
 import { checkedPath } from '../lease/recipe-options.js'
-import { untilDone, type WaitOptions, within } from '../lease/scope.js'
-import { stateWhere } from '../lease/state-where.js'
+import { stateWhere, untilDone, type WaitOptions, within } from '../lease/scope.js'
 import { type AnyClient, inContainers } from '../lease/znodes.js'
 
 /**
@@ -19,27 +18,27 @@ import { type AnyClient, inContainers } from '../lease/znodes.js'
 export class Barrier {
   readonly path: string
   readonly #zk: AnyClient
-  readonly #ports: ClientInternals
+  readonly #internals: ClientInternals
 
   /** @param path of the barrier's znode. Missing ancestors become containers. */
   constructor(zk: AnyClient, path: string) {
     this.path = checkedPath('Barrier', path)
     this.#zk = zk
-    this.#ports = internalsOf(zk)
+    this.#internals = internalsOf(zk)
   }
 
   /** Sets the barrier, unless it is already set. @example await barrier.set({ timeout: 5_000 }) */
   set(options: WaitOptions = {}): Promise<void> {
-    return within(this.#ports, `setting ${this.path}`, options, async signal => {
+    return within(this.#internals, `setting ${this.path}`, options, async signal => {
       const create = () => this.#zk.create(this.path, undefined, { ifMissing: true, signal })
-      await untilDone(this.#ports, signal, () => inContainers(this.#zk, this.path, signal, create))
+      await untilDone(this.#internals, signal, () => inContainers(this.#zk, this.path, signal, create))
     })
   }
 
   /** Removes the barrier, if it is set, and so releases all waiters. @example await barrier.remove() */
   remove(options: WaitOptions = {}): Promise<void> {
-    return within(this.#ports, `removing ${this.path}`, options, signal =>
-      untilDone(this.#ports, signal, () => this.#zk.delete(this.path, { ifExists: true, signal })),
+    return within(this.#internals, `removing ${this.path}`, options, signal =>
+      untilDone(this.#internals, signal, () => this.#zk.delete(this.path, { ifExists: true, signal })),
     )
   }
 
@@ -51,9 +50,9 @@ export class Barrier {
    * @example await barrier.wait({ signal, timeout: 60_000 })
    */
   wait(options: WaitOptions = {}): Promise<void> {
-    return within(this.#ports, `waiting at ${this.path}`, options, async signal => {
+    return within(this.#internals, `waiting at ${this.path}`, options, async signal => {
       // The sync makes an earlier `set()` visible, even one at another peer.
-      await untilDone(this.#ports, signal, () => this.#zk.sync(this.path, { signal }))
+      await untilDone(this.#internals, signal, () => this.#zk.sync(this.path, { signal }))
       let set: bigint | undefined
       const removed = (state: ExistsState): boolean => {
         if (!state.exists) return true

@@ -14,8 +14,7 @@ import { isWhole } from '../../platform/option-checks.js'
 import { createContender, type OwnContender } from '../lease/contender.js'
 import { Lease } from '../lease/lease.js'
 import { contenderName, type RecipeOptions } from '../lease/recipe-options.js'
-import { answered, unlessAborted, untilDone, untilEnd, type WaitOptions, within } from '../lease/scope.js'
-import { stateWhere } from '../lease/state-where.js'
+import { answered, stateWhere, unlessAborted, untilDone, untilEnd, type WaitOptions, within } from '../lease/scope.js'
 import { type LineMember, membersBelow } from '../lease/wait-queue-view.js'
 import { type AnyClient, childrenOf } from '../lease/znodes.js'
 
@@ -40,7 +39,7 @@ const MEMBERS_MAX = 10_000
 export class DoubleBarrier {
   readonly path: string
   readonly #zk: AnyClient
-  readonly #ports: ClientInternals
+  readonly #internals: ClientInternals
   readonly #name: string
   readonly #members: number
   #member: Lease | 'entering' | 'leaving' | undefined
@@ -55,7 +54,7 @@ export class DoubleBarrier {
       throw this.#refusal(path, `members must be a whole number from 1 to ${MEMBERS_MAX}`)
     this.path = path
     this.#zk = zk
-    this.#ports = internalsOf(zk)
+    this.#internals = internalsOf(zk)
     this.#members = members
   }
 
@@ -74,8 +73,8 @@ export class DoubleBarrier {
     this.#endsRound = false
     let lease: Lease | undefined
     try {
-      lease = await within(this.#ports, `entering ${this.path}`, options, signal =>
-        untilDone(this.#ports, signal, () => this.#enter(signal)),
+      lease = await within(this.#internals, `entering ${this.path}`, options, signal =>
+        untilDone(this.#internals, signal, () => this.#enter(signal)),
       )
       return lease
     } finally {
@@ -95,7 +94,7 @@ export class DoubleBarrier {
     if (!(member instanceof Lease)) throw this.#refusal(this.path, 'this object has not entered')
     this.#member = 'leaving'
     try {
-      await within(this.#ports, `leaving ${this.path}`, options, signal => this.#leave(member, signal))
+      await within(this.#internals, `leaving ${this.path}`, options, signal => this.#leave(member, signal))
     } finally {
       this.#member = undefined
       await member.release()
@@ -112,14 +111,14 @@ export class DoubleBarrier {
   async #enter(signal: AbortSignal): Promise<Lease> {
     const ready = joinPath(this.path, READY)
     for (;;) {
-      const before = await childrenOf(this.#zk, this.#ports, this.path, signal)
+      const before = await childrenOf(this.#zk, this.path, signal)
       if (before.length === 1 && before[0] === READY)
-        await answered(this.#ports, signal, () => this.#zk.delete(ready, { ifExists: true, signal }))
+        await answered(this.#internals, signal, () => this.#zk.delete(ready, { ifExists: true, signal }))
       const contender = await createContender(this.#zk, this.path, '-member-', this.#name, signal)
       try {
         const present = await this.#present(signal)
         if (present.length >= this.#members)
-          await answered(this.#ports, signal, () => this.#zk.create(ready, undefined, { ifMissing: true, signal }))
+          await answered(this.#internals, signal, () => this.#zk.create(ready, undefined, { ifMissing: true, signal }))
         else if (await this.#isLate(contender, signal)) {
           await unlessAborted(signal, contender.leave())
           const ended = ({ children }: { readonly children: readonly string[] }): boolean =>
@@ -146,7 +145,7 @@ export class DoubleBarrier {
 
   /** Whether a round began before this member entered. The members of that round may be dead. */
   async #isLate({ stat }: OwnContender, signal: AbortSignal): Promise<boolean> {
-    const ready = await answered(this.#ports, signal, () => this.#zk.exists(joinPath(this.path, READY), { signal }))
+    const ready = await answered(this.#internals, signal, () => this.#zk.exists(joinPath(this.path, READY), { signal }))
     return ready !== undefined && ready.czxid < stat.czxid
   }
 
@@ -154,13 +153,13 @@ export class DoubleBarrier {
     member.signal.throwIfAborted()
     const mine = nameOf(member.path)
     // Members that enter later belong to the next round.
-    const round = await untilDone(this.#ports, signal, () => this.#present(signal))
+    const round = await untilDone(this.#internals, signal, () => this.#present(signal))
     if (!round.includes(mine)) throw (await member.lost) ?? member.signal.reason
     const last = round[0] === mine
     if (!last) await member.release()
     const over = last ? AbortSignal.any([signal, member.signal]) : signal
     for (;;) {
-      const present = new Set(await untilDone(this.#ports, over, () => this.#present(over)))
+      const present = new Set(await untilDone(this.#internals, over, () => this.#present(over)))
       const others = round.filter(name => name !== mine && present.has(name))
       const next = last ? others.at(-1) : others[0]
       if (next === undefined) break
@@ -175,7 +174,7 @@ export class DoubleBarrier {
     const steps = [op.delete(path), op.delete(joinPath(this.path, READY))]
     try {
       await untilEnd(session, async over => {
-        await answered(this.#ports, over, () => this.#zk.multi(steps, { signal: over }))
+        await answered(this.#internals, over, () => this.#zk.multi(steps, { signal: over }))
       })
     } catch (error) {
       // A kazoo member deleted `ready`, or an unanswered attempt took effect.
@@ -186,7 +185,7 @@ export class DoubleBarrier {
 
   /** The names of all members, sorted as Curator and kazoo sort them. */
   async #present(signal: AbortSignal): Promise<string[]> {
-    const names = await childrenOf(this.#zk, this.#ports, this.path, signal)
+    const names = await childrenOf(this.#zk, this.path, signal)
     return names.filter(name => name !== READY).sort()
   }
 

@@ -12,11 +12,9 @@ import type { Stat } from '../../client/values/stat.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { joinPath } from '../../model/tree/path.js'
 import { isWhole } from '../../platform/option-checks.js'
-import { uuid } from '../lease/protected-names.js'
 import { checkedPath, checkNames } from '../lease/recipe-options.js'
-import { untilDone, type WaitOptions, within } from '../lease/scope.js'
-import { stateWhere } from '../lease/state-where.js'
-import { type AnyClient, inContainers } from '../lease/znodes.js'
+import { stateWhere, untilDone, type WaitOptions, within } from '../lease/scope.js'
+import { type AnyClient, inContainers, uuid } from '../lease/znodes.js'
 
 export interface LatchOptions {
   /** How many parts open the latch, from 1 to 100,000. All users of one latch must give the same number. */
@@ -42,7 +40,7 @@ const COUNT_MAX = 100_000
 export class Latch {
   readonly path: string
   readonly #zk: AnyClient
-  readonly #ports: ClientInternals
+  readonly #internals: ClientInternals
   readonly #count: number
 
   /** @param path of the latch. It stays until it is deleted: `zk.delete(path, { recursive: true })`. */
@@ -53,7 +51,7 @@ export class Latch {
     if (!isWhole(count, 1, COUNT_MAX))
       throw new ZooKeeperError('BAD_ARGUMENTS', `Latch ${path}: count must be a whole number from 1 to ${COUNT_MAX}`)
     this.#zk = zk
-    this.#ports = internalsOf(zk)
+    this.#internals = internalsOf(zk)
     this.#count = count
   }
 
@@ -66,14 +64,14 @@ export class Latch {
    */
   countDown(options: PartOptions = {}): Promise<number> {
     return within(
-      this.#ports,
+      this.#internals,
       `counting down ${this.path}`,
       options,
       async signal => {
-        const part = joinPath(this.path, `part-${options.part ?? uuid(this.#ports.random)}`)
+        const part = joinPath(this.path, `part-${options.part ?? uuid(this.#internals.random)}`)
         if (part.lastIndexOf('/') !== this.path.length)
           throw new ZooKeeperError('BAD_ARGUMENTS', `Latch ${this.path}: part must not have a slash: ${options.part}`)
-        return untilDone(this.#ports, signal, () => this.#report(part, signal))
+        return untilDone(this.#internals, signal, () => this.#report(part, signal))
       },
       ['part'],
     )
@@ -86,7 +84,7 @@ export class Latch {
    * @example await latch.wait({ signal })
    */
   wait(options: WaitOptions = {}): Promise<void> {
-    return within(this.#ports, `waiting for ${this.path}`, options, async signal => {
+    return within(this.#internals, `waiting for ${this.path}`, options, async signal => {
       await stateWhere(this.#zk.exists$(joinPath(this.path, 'open')), ({ exists }) => exists, signal)
     })
   }

@@ -5,7 +5,7 @@
  * - It never runs two functions for one share, even if it has lost its member znode and rejoined.
  */
 import { combineLatest, type Observable, Subject, startWith } from 'rxjs'
-import { onAbort } from '../../platform/abort-listeners.js'
+import { onAbort } from '../../platform/waits.js'
 import { createContender } from '../lease/contender.js'
 import { Lease } from '../lease/lease.js'
 import type { AnyClient } from '../lease/znodes.js'

@@ -10,8 +10,7 @@ import type { Client } from '../../client/client.js'
 import { type ClientInternals, type HeldSession, internalsOf } from '../../client/session/client-internals.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import type { Acl } from '../../model/tree/acl.js'
-import { onAbort } from '../../platform/abort-listeners.js'
-import { waitFor } from '../../platform/waits.js'
+import { onAbort, waitFor } from '../../platform/waits.js'
 import { checkedPath, checkNames } from '../lease/recipe-options.js'
 import { answered, untilEnd, type WaitOptions, within } from '../lease/scope.js'
 import { createContainers } from '../lease/znodes.js'
@@ -39,7 +38,7 @@ interface Change<T> {
 export class PersistentNode<T> implements AsyncDisposable {
   readonly path: string
   readonly #zk: Client<T>
-  readonly #ports: ClientInternals
+  readonly #internals: ClientInternals
   readonly #acl: Acl | undefined
   readonly #present = new BehaviorSubject(false)
   readonly #closing = new AbortController()
@@ -60,7 +59,7 @@ export class PersistentNode<T> implements AsyncDisposable {
     this.path = checkedPath('PersistentNode', path)
     checkNames(`PersistentNode ${path}`, options, ['acl'])
     this.#zk = zk
-    this.#ports = internalsOf(zk)
+    this.#internals = internalsOf(zk)
     this.#acl = options.acl
     this.#value = value
     this.#kept = this.#keep().catch((error: unknown) => this.#finish(error))
@@ -84,9 +83,9 @@ export class PersistentNode<T> implements AsyncDisposable {
    * @example await online.present({ timeout: 5_000 })
    */
   present(options: WaitOptions = {}): Promise<void> {
-    return within(this.#ports, `waiting for ${this.path}`, options, signal =>
+    return within(this.#internals, `waiting for ${this.path}`, options, signal =>
       waitFor<void>(
-        this.#ports.clock,
+        this.#internals.clock,
         { signal },
         () => signal.throwIfAborted(),
         (resolve, reject) => {
@@ -133,13 +132,13 @@ export class PersistentNode<T> implements AsyncDisposable {
   async #leave(): Promise<void> {
     this.#closing.abort(this.#closedError())
     await this.#kept
-    const { session } = this.#ports
+    const { session } = this.#internals
     if (session === undefined) return
     await untilEnd(session, async signal => {
       // An unanswered create may still be in flight through another server.
-      const stat = await answered(this.#ports, signal, () => this.#zk.exists(this.path, { signal, fresh: true }))
+      const stat = await answered(this.#internals, signal, () => this.#zk.exists(this.path, { signal, fresh: true }))
       if (stat?.ephemeralOwner !== session.id) return
-      await answered(this.#ports, signal, () => this.#zk.delete(this.path, { ifExists: true, signal }))
+      await answered(this.#internals, signal, () => this.#zk.delete(this.path, { ifExists: true, signal }))
     })
   }
 
@@ -151,14 +150,14 @@ export class PersistentNode<T> implements AsyncDisposable {
   async #keep(): Promise<never> {
     const { signal } = this.#closing
     for (;;) {
-      const session = await this.#ports.nextSession({ signal })
+      const session = await this.#internals.nextSession({ signal })
       try {
         // No watch is set during the write, so the connection state has to report a disconnect.
         const states = this.#zk.state$.subscribe(state => state === 'connected' || this.#present.next(false))
         const owner = await this.#settle(session).finally(() => states.unsubscribe())
         await this.#nextChange(session, owner)
       } catch (error) {
-        if (signal.aborted || this.#ports.session === session) throw error
+        if (signal.aborted || this.#internals.session === session) throw error
       }
     }
   }
@@ -177,16 +176,16 @@ export class PersistentNode<T> implements AsyncDisposable {
     const { signal } = this.#closing
     let written = false
     for (;;) {
-      const stat = await answered(this.#ports, signal, () => this.#zk.exists(this.path, { signal }))
+      const stat = await answered(this.#internals, signal, () => this.#zk.exists(this.path, { signal }))
       if (stat?.ephemeralOwner !== session.id) this.#present.next(false)
       const change = this.#change
       if (stat !== undefined && stat.ephemeralOwner !== session.id) return stat.ephemeralOwner
       if (stat !== undefined && written && change === undefined) return session.id
       const { value, calls } = change ?? { value: this.#value, calls: 0 }
       try {
-        written = await answered(this.#ports, signal, () => this.#write(value, stat !== undefined))
+        written = await answered(this.#internals, signal, () => this.#write(value, stat !== undefined))
       } catch (error) {
-        if (change === undefined || signal.aborted || this.#ports.session !== session) throw error
+        if (change === undefined || signal.aborted || this.#internals.session !== session) throw error
         this.#change = undefined
         change.reject(error)
         continue

@@ -2,14 +2,13 @@
  * A contender's znode: ephemeral and sequential, with a unique prefix.
  * If the answer to the create is lost, the prefix identifies the znode. So it is never created twice or left behind.
  */
-import { type ClientInternals, type HeldSession, internalsOf } from '../../client/session/client-internals.js'
+import { type HeldSession, internalsOf } from '../../client/session/client-internals.js'
 import { text } from '../../client/values/codec.js'
 import type { Stat } from '../../client/values/stat.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { joinPath, nameOf } from '../../model/tree/path.js'
-import { settledPaths, uuid } from './protected-names.js'
 import { answered, untilEnd } from './scope.js'
-import { type AnyClient, createContainers } from './znodes.js'
+import { type AnyClient, createContainers, settledPaths, uuid } from './znodes.js'
 
 export interface OwnContender {
   /** The name of the znode below its parent. */
@@ -33,23 +32,23 @@ export async function createContender(
   data: string,
   signal: AbortSignal,
 ): Promise<OwnContender> {
-  const ports = internalsOf(zk)
+  const internals = internalsOf(zk)
   for (;;) {
-    const session = await ports.nextSession({ signal })
-    const prefix = `_c_${uuid(ports.random)}${label}`
+    const session = await internals.nextSession({ signal })
+    const prefix = `_c_${uuid(internals.random)}${label}`
     let path: string | undefined
     const leave = (): Promise<void> =>
       untilEnd(session, async over => {
-        const paths = path === undefined ? await settledPaths(zk, ports, parent, prefix, over) : [path]
-        for (const own of paths) await answered(ports, over, () => zk.delete(own, { ifExists: true, signal: over }))
+        const paths = path === undefined ? await settledPaths(zk, parent, prefix, over) : [path]
+        for (const own of paths) await answered(internals, over, () => zk.delete(own, { ifExists: true, signal: over }))
       })
     try {
-      path = await create(zk, ports, parent, prefix, data, signal)
+      path = await create(zk, parent, prefix, data, signal)
       const created = path
-      const stat = await answered(ports, signal, () => zk.exists(created, { signal }))
+      const stat = await answered(internals, signal, () => zk.exists(created, { signal }))
       if (stat?.ephemeralOwner === session.id) return { name: nameOf(created), path: created, stat, session, leave }
       // The session ended meanwhile. Delete the znode if the next session created it.
-      if (stat !== undefined) await answered(ports, signal, () => zk.delete(created, { ifExists: true, signal }))
+      if (stat !== undefined) await answered(internals, signal, () => zk.delete(created, { ifExists: true, signal }))
     } catch (error) {
       leave().catch(() => undefined)
       if (!hasCode(error, 'SESSION_EXPIRED')) throw error
@@ -60,14 +59,13 @@ export async function createContender(
 /** Creates the znode, or finds the one that an unanswered attempt created. */
 async function create(
   zk: AnyClient,
-  ports: ClientInternals,
   parent: string,
   prefix: string,
   data: string,
   signal: AbortSignal,
 ): Promise<string> {
   const path = joinPath(parent, prefix)
-  return answered(ports, signal, async () => {
+  return answered(internalsOf(zk), signal, async () => {
     try {
       return await zk.at(path, text).create(data, { ephemeral: true, sequential: true, signal })
     } catch (error) {
@@ -76,7 +74,7 @@ async function create(
         throw new ZooKeeperError('CONNECTION_LOSS', `${parent}: was missing`, { cause: error })
       }
       if (!(error instanceof ZooKeeperError) || error.outcome !== 'unknown') throw error
-      const found = (await settledPaths(zk, ports, parent, prefix, signal))[0]
+      const found = (await settledPaths(zk, parent, prefix, signal))[0]
       if (found === undefined) throw error
       return found
     }

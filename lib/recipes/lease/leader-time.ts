@@ -24,11 +24,11 @@ export class LeaderTime {
   }
 
   async now(signal: AbortSignal): Promise<TimeBounds> {
-    const ports = internalsOf(this.#zk)
-    const { clock } = ports
+    const internals = internalsOf(this.#zk)
+    const { clock } = internals
     let reading = this.#reading
     if (reading === undefined || clock.now() - reading.answeredAt > READING_MS_MAX) {
-      const { mtime, sentAt } = await answered(ports, signal, async () => {
+      const { mtime, sentAt } = await answered(internals, signal, async () => {
         const sentAt = clock.now()
         const { mtime } = await this.#zk.set(this.#path, undefined, { signal })
         return { mtime, sentAt }

@@ -12,14 +12,14 @@ import { answered, type WaitOptions, within } from './scope.js'
  * @param again the error code of the first step if the write has already taken effect
  */
 export async function once(
-  ports: ClientInternals,
+  internals: ClientInternals,
   signal: AbortSignal,
   again: ErrorCode,
   write: () => Promise<unknown>,
 ): Promise<void> {
   let unanswered = false
   try {
-    await answered(ports, signal, async () => {
+    await answered(internals, signal, async () => {
       try {
         await write()
       } catch (error) {
@@ -37,15 +37,15 @@ export async function once(
  * Wraps a write of `once` whose first step creates an ephemeral. The next session cannot see whether an unanswered
  * attempt took effect, because the ephemeral is gone. So a retry in that session rejects with SESSION_EXPIRED.
  */
-export function inOneSession(ports: ClientInternals, write: () => Promise<unknown>): () => Promise<unknown> {
+export function inOneSession(internals: ClientInternals, write: () => Promise<unknown>): () => Promise<unknown> {
   let unanswered: { readonly session: HeldSession | undefined } | undefined
   return async () => {
-    if (unanswered !== undefined && (ports.session === undefined || ports.session !== unanswered.session))
+    if (unanswered !== undefined && (internals.session === undefined || internals.session !== unanswered.session))
       throw new ZooKeeperError('SESSION_EXPIRED', 'the session ended before the write was answered')
     try {
       return await write()
     } catch (error) {
-      if (isUnknown(error)) unanswered = { session: ports.session }
+      if (isUnknown(error)) unanswered = { session: internals.session }
       throw error
     }
   }
@@ -53,14 +53,14 @@ export function inOneSession(ports: ClientInternals, write: () => Promise<unknow
 
 /** Like `within`, for calls that write with `once`: the error keeps the outcome of the write. */
 export async function writeWithin<R>(
-  ports: ClientInternals,
+  internals: ClientInternals,
   what: string,
   options: WaitOptions,
   work: (signal: AbortSignal) => Promise<R>,
 ): Promise<R> {
   let unknown = false
   try {
-    return await within(ports, what, options, signal =>
+    return await within(internals, what, options, signal =>
       work(signal).catch(error => {
         unknown = isUnknown(error)
         throw error

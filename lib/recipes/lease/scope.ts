@@ -1,10 +1,10 @@
-/** The limits (signal and timeout) and the retries of a recipe's calls. */
+/** The waits and retries of a recipe's calls, and their limits: a signal and a timeout. */
 
+import { type Observable, Subscription } from 'rxjs'
 import { isTransient } from '../../client/channel/retry.js'
 import type { ClientInternals, HeldSession } from '../../client/session/client-internals.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
-import { onAbort } from '../../platform/abort-listeners.js'
-import { backOff, jitter, onLimits, waitFor } from '../../platform/waits.js'
+import { backOff, jitter, onAbort, onLimits, waitFor } from '../../platform/waits.js'
 import { checkNames } from './recipe-options.js'
 
 /** How long a call of a recipe may wait. */
@@ -70,21 +70,21 @@ const LONGEST_MS = 1000
 
 /** Retries an idempotent call until it is answered. Rejects with a permanent error, such as the end of the session. */
 export async function answered<R>(
-  ports: ClientInternals,
+  internals: ClientInternals,
   signal: AbortSignal | undefined,
   call: () => Promise<R>,
 ): Promise<R> {
   for (let attempt = 0; ; attempt++) {
-    const { session } = ports
+    const { session } = internals
     try {
       return await call()
     } catch (error) {
       // An answer can report the expiry before the client has ended the session. Leases must abort first.
-      if (hasCode(error, 'SESSION_EXPIRED') && session !== undefined && session === ports.session)
-        await pause(ports, session.timeoutMs, signal)
+      if (hasCode(error, 'SESSION_EXPIRED') && session !== undefined && session === internals.session)
+        await pause(internals, session.timeoutMs, signal)
       if (signal?.aborted === true || !(error instanceof ZooKeeperError) || !isTransient(error.code)) throw error
     }
-    await pause(ports, backOff(attempt, FIRST_MS, LONGEST_MS), signal)
+    await pause(internals, backOff(attempt, FIRST_MS, LONGEST_MS), signal)
   }
 }
 
@@ -96,31 +96,31 @@ const ROUNDS_MAX = 16
  * another session. So `attempt` must be idempotent. Rejects with every other error.
  */
 export async function untilDone<R>(
-  ports: ClientInternals,
+  internals: ClientInternals,
   signal: AbortSignal | undefined,
   attempt: () => Promise<R>,
 ): Promise<R> {
   for (let conflicts = 0; ; ) {
-    const began = ports.clock.now()
+    const began = internals.clock.now()
     try {
-      return await answered(ports, signal, attempt)
+      return await answered(internals, signal, attempt)
     } catch (error) {
       if (hasCode(error, 'SESSION_EXPIRED')) {
-        await ports.nextSession({ signal })
+        await internals.nextSession({ signal })
         continue
       }
       if (!hasCode(error, 'BAD_VERSION')) throw error
     }
-    const longest = (ports.clock.now() - began) * backOff(conflicts++, 1, ROUNDS_MAX)
-    await pause(ports, jitter(longest, ports.random), signal)
+    const longest = (internals.clock.now() - began) * backOff(conflicts++, 1, ROUNDS_MAX)
+    await pause(internals, jitter(longest, internals.random), signal)
   }
 }
 
 /** Waits on the client's clock. Ends early when the signal aborts, or the session or the client ends. */
-export function pause(ports: ClientInternals, ms: number, signal?: AbortSignal): Promise<void> {
-  const onEnd = (ended: () => void) => ports.session?.onEnd(ended) ?? onNextEnd(ports, ended)
+export function pause(internals: ClientInternals, ms: number, signal?: AbortSignal): Promise<void> {
+  const onEnd = (ended: () => void) => internals.session?.onEnd(ended) ?? onNextEnd(internals, ended)
   return waitFor<void>(
-    ports.clock,
+    internals.clock,
     { ms, signal },
     () => undefined,
     resolve => onEnd(() => resolve()),
@@ -128,10 +128,10 @@ export function pause(ports: ClientInternals, ms: number, signal?: AbortSignal):
 }
 
 /** `onEnd` for a client without a session: calls back when its next session ends, or when the client ends first. */
-function onNextEnd(ports: ClientInternals, ended: () => void): () => void {
+function onNextEnd(internals: ClientInternals, ended: () => void): () => void {
   const forgotten = new AbortController()
   const { signal } = forgotten
-  ports.nextSession({ signal }).then(
+  internals.nextSession({ signal }).then(
     session => signal.aborted || onAbort(signal, session.onEnd(ended)),
     () => signal.aborted || ended(),
   )
@@ -157,4 +157,37 @@ export async function untilEnd(session: HeldSession, work: (over: AbortSignal) =
   } finally {
     forget()
   }
+}
+
+/**
+ * Resolves with the first state of a client's stream that `fits`, and with undefined when `session` ends.
+ * If the client renews its sessions, the streams survive an expiry, and so does the wait.
+ * Rejects with the reason of `signal`, with the error of the stream, and with CLOSED when the client is closed.
+ */
+export function stateWhere<S>(
+  states$: Observable<S>,
+  fits: (state: S) => boolean,
+  signal: AbortSignal,
+  session?: HeldSession,
+): Promise<S | undefined> {
+  return new Promise((resolve, reject) => {
+    const watch = new Subscription()
+    const end = (settle: () => void): void => {
+      watch.unsubscribe()
+      settle()
+    }
+    const fail = (error: unknown): void => end(() => reject(error))
+    if (signal.aborted) return fail(signal.reason)
+    watch.add(onAbort(signal, () => fail(signal.reason)))
+    if (session !== undefined) watch.add(session.onEnd(() => end(() => resolve(undefined))))
+    watch.add(
+      states$.subscribe({
+        next: state => {
+          if (fits(state)) end(() => resolve(state))
+        },
+        error: fail,
+        complete: () => fail(new ZooKeeperError('CLOSED', 'the client was closed')),
+      }),
+    )
+  })
 }

@@ -8,8 +8,7 @@ import { hasCode } from '../../model/errors.js'
 import { joinPath } from '../../model/tree/path.js'
 import { createContender, type OwnContender } from './contender.js'
 import { Lease } from './lease.js'
-import { type ScopeOptions, unlessAborted, untilDone, type WaitOptions, within } from './scope.js'
-import { stateWhere } from './state-where.js'
+import { type ScopeOptions, stateWhere, unlessAborted, untilDone, type WaitOptions, within } from './scope.js'
 import { type AnyClient, childrenOf } from './znodes.js'
 
 export interface Contender {
@@ -96,9 +95,9 @@ export function tryGrant(
   data: string,
   options: WaitOptions,
 ): Promise<Lease | undefined> {
-  const ports = internalsOf(zk)
+  const internals = internalsOf(zk)
   const attempt = async (signal: AbortSignal): Promise<Lease | undefined> => {
-    const present = contendersIn(await childrenOf(zk, ports, queue.path, signal), queue.labels)
+    const present = contendersIn(await childrenOf(zk, queue.path, signal), queue.labels)
     if (queue.blocker(present, { name: '', label: queue.label, number: Number.POSITIVE_INFINITY })) return undefined
     const contender = await createContender(zk, queue.path, queue.label, data, signal)
     try {
@@ -110,7 +109,9 @@ export function tryGrant(
     await unlessAborted(signal, contender.leave())
     return undefined
   }
-  return within(ports, `trying ${queue.path}`, options, signal => untilDone(ports, signal, () => attempt(signal)))
+  return within(internals, `trying ${queue.path}`, options, signal =>
+    untilDone(internals, signal, () => attempt(signal)),
+  )
 }
 
 /** `lost`: the contender's znode was deleted, or its session has ended. */
@@ -122,7 +123,7 @@ async function positionOf(
   contender: OwnContender,
   signal: AbortSignal,
 ): Promise<Position> {
-  const contenders = contendersIn(await childrenOf(zk, internalsOf(zk), queue.path, signal), queue.labels)
+  const contenders = contendersIn(await childrenOf(zk, queue.path, signal), queue.labels)
   const index = contenders.findIndex(({ name }) => name === contender.name)
   const mine = contenders[index]
   if (mine === undefined) return 'lost'

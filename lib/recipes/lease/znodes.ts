@@ -1,8 +1,10 @@
-/** Calls that several recipes share: creating containers, and listing children. */
+/** Calls that several recipes share: creating containers, listing children, and finding their own znodes. */
+
+import type { ClientRandom } from '../../client/channel/retry.js'
 import type { Client } from '../../client/client.js'
-import type { ClientInternals } from '../../client/session/client-internals.js'
+import { internalsOf } from '../../client/session/client-internals.js'
 import { hasCode } from '../../model/errors.js'
-import { parentOf } from '../../model/tree/path.js'
+import { joinPath, parentOf } from '../../model/tree/path.js'
 import { answered } from './scope.js'
 
 // biome-ignore lint/suspicious/noExplicitAny: recipes encode what they write themselves, so any client will do
@@ -36,16 +38,40 @@ export async function inContainers<R>(
 }
 
 /** The names of a znode's children. Empty if it does not exist. */
-export async function childrenOf(
-  zk: AnyClient,
-  ports: ClientInternals,
-  parent: string,
-  signal: AbortSignal,
-): Promise<string[]> {
+export async function childrenOf(zk: AnyClient, parent: string, signal: AbortSignal): Promise<string[]> {
   try {
-    return await answered(ports, signal, () => zk.getChildren(parent, { signal }))
+    return await answered(internalsOf(zk), signal, () => zk.getChildren(parent, { signal }))
   } catch (error) {
     if (hasCode(error, 'NO_NODE')) return []
     throw error
   }
+}
+
+/**
+ * A random UUID for a znode name, as in Curator's protected mode: `_c_<uuid>-lock-0000000007`.
+ * A client finds its znode by the UUID if the answer to the create was lost.
+ */
+export function uuid(random: ClientRandom): string {
+  const hex = Array.from({ length: 4 }, () => random.uint32().toString(16).padStart(8, '0')).join('')
+  return [hex.slice(0, 8), hex.slice(8, 12), `4${hex.slice(13, 16)}`, `a${hex.slice(17, 20)}`, hex.slice(20)].join('-')
+}
+
+/**
+ * Like `ownPaths`, after an unanswered create. The create may still be in flight when the client has reattached.
+ * After a sync it has taken effect, or never will.
+ */
+export async function settledPaths(
+  zk: AnyClient,
+  parent: string,
+  prefix: string,
+  signal: AbortSignal,
+): Promise<string[]> {
+  await answered(internalsOf(zk), signal, () => zk.sync(parent, { signal }))
+  return ownPaths(zk, parent, prefix, signal)
+}
+
+/** The children of `parent` whose names begin with `prefix`. */
+export async function ownPaths(zk: AnyClient, parent: string, prefix: string, signal: AbortSignal): Promise<string[]> {
+  const names = await childrenOf(zk, parent, signal)
+  return names.filter(name => name.startsWith(prefix)).map(name => joinPath(parent, name))
 }

@@ -7,7 +7,7 @@
 import { distinctUntilChanged, map, type Observable } from 'rxjs'
 import { internalsOf } from '../../client/session/client-internals.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
-import { onAbort } from '../../platform/abort-listeners.js'
+import { onAbort } from '../../platform/waits.js'
 import type { Lease } from '../lease/lease.js'
 import { checkedPath, contenderName, type RecipeOptions } from '../lease/recipe-options.js'
 import { checkWait } from '../lease/scope.js'

@@ -1,11 +1,82 @@
 /**
- * A distributed mutex, granted in FIFO order.
+ * A distributed mutex, granted in FIFO order. Each contender watches one other.
  * The layout is that of Curator's InterProcessMutex. kazoo's `Lock` takes part with `extra_lock_patterns=['-lock-']`.
  */
 
+import { distinctUntilChanged, map, type Observable } from 'rxjs'
+import { internalsOf } from '../../client/session/client-internals.js'
+import { badArguments } from '../../client/values/client-options.js'
+import { holding, type Lease } from '../lease/lease.js'
 import { contenderName, type RecipeOptions } from '../lease/recipe-options.js'
+import type { WaitOptions } from '../lease/scope.js'
+import { tryGrant, type WaitQueue, waitForGrant } from '../lease/wait-queue.js'
+import { type LineMember, members$, type QueueMembers, sameMembers } from '../lease/wait-queue-view.js'
 import type { AnyClient } from '../lease/znodes.js'
-import { FairLock } from './fair-lock.js'
+
+/** The methods of `Lock`, and of each side of a `ReadWriteLock`. */
+export class FairLock {
+  readonly #zk: AnyClient
+  readonly #queue: WaitQueue
+  readonly #name: string
+  readonly #shown: readonly string[]
+
+  /** Internal. @param shown the labels of the contenders that `holders$` and `waiters$` list. @default all */
+  constructor(zk: AnyClient, queue: WaitQueue, name: string, shown: readonly string[] = queue.labels) {
+    internalsOf(zk)
+    this.#zk = zk
+    this.#queue = queue
+    this.#name = name
+    this.#shown = shown
+  }
+
+  /**
+   * Waits for the lock. Rejects with OPERATION_TIMEOUT after `timeout` ms, with ABORTED by its signal, and with
+   * SESSION_EXPIRED or CLOSED when the client has ended.
+   *
+   * @example const lease = await lock.acquire({ signal, timeout: 5_000 })
+   */
+  acquire(options: WaitOptions = {}): Promise<Lease> {
+    return waitForGrant(this.#zk, this.#queue, this.#name, options)
+  }
+
+  /**
+   * Waits for the lock, runs `work` with the lease, and releases it. Settles as `work` does, or rejects as `acquire`
+   * does. If the lease is lost meanwhile, `lease.signal` aborts, and `work` must end.
+   *
+   * @example await lock.run(lease => writeReport({ signal: lease.signal }), { timeout: 5_000 })
+   */
+  async run<R>(work: (lease: Lease) => R | Promise<R>, options: WaitOptions = {}): Promise<R> {
+    if (typeof work !== 'function') throw badArguments('run: work must be a function', this.#queue.path)
+    return holding(await this.acquire(options), work)
+  }
+
+  /**
+   * Takes the lock if that needs no waiting, and otherwise resolves with undefined.
+   *
+   * @example await using lease = await lock.tryAcquire(); if (lease === undefined) return
+   */
+  tryAcquire(options: WaitOptions = {}): Promise<Lease | undefined> {
+    return tryGrant(this.#zk, this.#queue, this.#name, options)
+  }
+
+  /**
+   * The holders, oldest first, now and after every change. While the client is disconnected, the last list stays.
+   *
+   * @example lock.holders$.subscribe(([holder]) => console.log(holder?.name, holder?.since))
+   */
+  get holders$(): Observable<readonly LineMember[]> {
+    return this.#members$(({ holders }) => holders)
+  }
+
+  /** Like `holders$`, for the waiters in queue order. @example lock.waiters$.subscribe(({ length }) => log(length)) */
+  get waiters$(): Observable<readonly LineMember[]> {
+    return this.#members$(({ waiters }) => waiters)
+  }
+
+  #members$(which: (members: QueueMembers) => readonly LineMember[]): Observable<readonly LineMember[]> {
+    return members$(this.#zk, this.#queue, this.#shown).pipe(map(which), distinctUntilChanged(sameMembers))
+  }
+}
 
 /** Curator's label, and kazoo's. */
 export const LOCK = '-lock-'

@@ -12,11 +12,9 @@ import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { joinPath } from '../../model/tree/path.js'
 import type { OwnContender } from '../lease/contender.js'
 import { Lease } from '../lease/lease.js'
-import { ownPaths, settledPaths, uuid } from '../lease/protected-names.js'
-import { answered, untilEnd } from '../lease/scope.js'
-import { stateWhere } from '../lease/state-where.js'
+import { answered, stateWhere, untilEnd } from '../lease/scope.js'
 import { type LineMember, membersBelow } from '../lease/wait-queue-view.js'
-import { type AnyClient, inContainers } from '../lease/znodes.js'
+import { type AnyClient, inContainers, ownPaths, settledPaths, uuid } from '../lease/znodes.js'
 
 export interface PermitMember extends LineMember {
   /** How many permits it holds or waits for. */
@@ -30,13 +28,13 @@ const AGREEMENT = 1
 export class Permits {
   readonly path: string
   readonly #zk: AnyClient
-  readonly #ports: ClientInternals
+  readonly #internals: ClientInternals
   readonly #total: number
   readonly #leases: string
 
   constructor(zk: AnyClient, path: string, total: number) {
     this.#zk = zk
-    this.#ports = internalsOf(zk)
+    this.#internals = internalsOf(zk)
     this.path = path
     this.#total = total
     this.#leases = joinPath(path, 'leases')
@@ -66,13 +64,13 @@ export class Permits {
   /** Atomically reads how many permits are taken, and the children of `locks`. */
   async usage(locks: string, signal: AbortSignal): Promise<{ taken: number; locks: readonly string[] }> {
     const reads = [op.getChildren(this.#leases), op.getChildren(locks)] as const
-    const [taken, contenders] = (await answered(this.#ports, signal, () => this.#zk.multiRead(reads, { signal }))).map(
-      found => {
-        if (hasCode(found, 'NO_NODE')) return []
-        if (found instanceof ZooKeeperError) throw found
-        return (found as { readonly children: readonly string[] }).children
-      },
-    )
+    const [taken, contenders] = (
+      await answered(this.#internals, signal, () => this.#zk.multiRead(reads, { signal }))
+    ).map(found => {
+      if (hasCode(found, 'NO_NODE')) return []
+      if (found instanceof ZooKeeperError) throw found
+      return (found as { readonly children: readonly string[] }).children
+    })
     return { taken: taken!.length, locks: contenders! }
   }
 
@@ -82,7 +80,9 @@ export class Permits {
    */
   async agreement(signal: AbortSignal): Promise<number | undefined> {
     try {
-      const { value, stat } = await answered(this.#ports, signal, () => this.#zk.at(this.#leases, text).get({ signal }))
+      const { value, stat } = await answered(this.#internals, signal, () =>
+        this.#zk.at(this.#leases, text).get({ signal }),
+      )
       if (value === undefined || value === '') return undefined
       if (value === `${this.#total}`) return stat.version
       const message = `Semaphore ${this.path}: it has ${value} permits, and this client says ${this.#total}. All must agree`
@@ -128,7 +128,7 @@ export class Permits {
         const { value, stat } = await leases.get({ signal })
         if (value === undefined || value === '') await leases.set(total, { version: stat.version, signal })
       }
-      await answered(this.#ports, signal, () => inContainers(this.#zk, this.#leases, signal, writeTotal))
+      await answered(this.#internals, signal, () => inContainers(this.#zk, this.#leases, signal, writeTotal))
     }
   }
 
@@ -139,8 +139,8 @@ export class Permits {
     version: number,
     signal: AbortSignal,
   ): Promise<Lease | undefined> {
-    const [zk, ports, leases] = [this.#zk, this.#ports, this.#leases]
-    const prefix = `_c_${uuid(ports.random)}${LEASE}`
+    const [zk, internals, leases] = [this.#zk, this.#internals, this.#leases]
+    const prefix = `_c_${uuid(internals.random)}${LEASE}`
     const permit = op.create(joinPath(leases, prefix), name, { ephemeral: true, sequential: true })
     // The second step is AGREEMENT.
     const steps = [
@@ -150,23 +150,25 @@ export class Permits {
     ]
     let taken: readonly string[] | undefined
     const remove = async (over: AbortSignal): Promise<void> => {
-      const paths = taken ?? (await settledPaths(zk, ports, leases, prefix, over))
-      const removals = paths.map(path => answered(ports, over, () => zk.delete(path, { ifExists: true, signal: over })))
+      const paths = taken ?? (await settledPaths(zk, leases, prefix, over))
+      const removals = paths.map(path =>
+        answered(internals, over, () => zk.delete(path, { ifExists: true, signal: over })),
+      )
       await Promise.all(removals)
     }
     const leave = (): Promise<void> => untilEnd(contender.session, remove)
     try {
-      taken = await answered(ports, signal, async () => {
+      taken = await answered(internals, signal, async () => {
         try {
           await zk.withCodec(text).multi(steps, { signal })
         } catch (error) {
           // If an unanswered attempt took effect, the contender's znode is gone and the permits exist.
           if (!hasCode(error, 'NO_NODE') || (error as ZooKeeperError).index !== 0) throw error
         }
-        return ownPaths(zk, ports, leases, prefix, signal)
+        return ownPaths(zk, leases, prefix, signal)
       })
       const [path, ...others] = taken
-      const stat = path === undefined ? undefined : await answered(ports, signal, () => zk.exists(path, { signal }))
+      const stat = path === undefined ? undefined : await answered(internals, signal, () => zk.exists(path, { signal }))
       if (path !== undefined && stat?.ephemeralOwner === contender.session.id) {
         return new Lease({ zk, path, stat, others, session: contender.session, leave })
       }

@@ -8,8 +8,7 @@
 import { contenderName, type RecipeOptions } from '../lease/recipe-options.js'
 import type { Contender, WaitQueue } from '../lease/wait-queue.js'
 import type { AnyClient } from '../lease/znodes.js'
-import { FairLock } from './fair-lock.js'
-import { KAZOO_LOCK } from './lock.js'
+import { FairLock, KAZOO_LOCK } from './lock.js'
 
 const READERS = ['-__READ__', '__rlock__']
 const WRITERS = ['-__WRIT__', KAZOO_LOCK]

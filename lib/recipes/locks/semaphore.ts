@@ -116,21 +116,21 @@ export class Semaphore {
     options: PermitOptions,
     work: (wanted: number, signal: AbortSignal) => Promise<R>,
   ): Promise<R> {
-    const ports = internalsOf(this.#zk)
+    const internals = internalsOf(this.#zk)
     return within(
-      ports,
+      internals,
       `${what} ${this.#permits.path}`,
       options,
       signal => {
         const most = Math.min(this.#total, PERMITS_AT_ONCE_MAX)
         const wanted = checkedPermits(this.#permits.path, options.permits ?? 1, most)
-        return untilDone(ports, signal, () => work(wanted, signal))
+        return untilDone(internals, signal, () => work(wanted, signal))
       },
       ['permits'],
     )
   }
 
-  /** @param patient waits for permits; otherwise resolves with undefined if there are not enough */
+  /** @param waits if false, resolves with undefined when there are not enough permits */
   async #take(wanted: number, signal: AbortSignal, waits: boolean): Promise<Lease | undefined> {
     for (;;) {
       await this.#permits.agreement(signal)

@@ -31,25 +31,17 @@ const LETTERS_AT_ONCE = 20
 
 /** All letters, those of the highest priority first. */
 export async function readLetters<T>({ zk, layout }: QueueContext, signal: AbortSignal): Promise<DeadLetter<T>[]> {
-  const ports = internalsOf(zk)
+  const internals = internalsOf(zk)
   const letters: DeadLetter<T>[] = []
-  const ids = await childrenOf(zk, ports, layout.dead, signal)
+  const ids = await childrenOf(zk, layout.dead, signal)
   for (let first = 0; first < ids.length; first += LETTERS_AT_ONCE) {
     const some = ids.slice(first, first + LETTERS_AT_ONCE)
+    const reasonReads = some.map(id => op.get(layout.letter(id)))
+    const valueReads = some.map(id => op.get(layout.entry(id)))
     const [reasons, items, values] = await Promise.all([
-      answered(ports, signal, () =>
-        zk.withCodec(json).multiRead(
-          some.map(id => op.get(layout.letter(id))),
-          { signal },
-        ),
-      ),
-      answered(ports, signal, () => Promise.all(some.map(id => zk.exists(layout.entry(id), { signal })))),
-      answered(ports, signal, () =>
-        zk.multiRead(
-          some.map(id => op.get(layout.entry(id))),
-          { signal },
-        ),
-      ),
+      answered(internals, signal, () => zk.withCodec(json).multiRead(reasonReads, { signal })),
+      answered(internals, signal, () => Promise.all(some.map(id => zk.exists(layout.entry(id), { signal })))),
+      answered(internals, signal, () => zk.multiRead(valueReads, { signal })),
     ])
     for (const [index, id] of some.entries()) {
       const why = reasons[index]!

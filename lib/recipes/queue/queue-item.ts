@@ -184,17 +184,17 @@ export async function giveBack(
   signal: AbortSignal,
   stat?: Stat,
 ): Promise<void> {
-  const ports = internalsOf(zk)
+  const internals = internalsOf(zk)
   const lock = layout.lock(id)
   try {
-    await once(ports, signal, 'NO_NODE', () => zk.multi([op.delete(path), op.delete(lock)], { signal }))
+    await once(internals, signal, 'NO_NODE', () => zk.multi([op.delete(path), op.delete(lock)], { signal }))
   } catch (error) {
     if (!hasCode(error, 'NO_NODE')) throw error
     // One of the two was deleted by hand. Delete the other, unless it is the lock of the next taker.
-    await answered(ports, signal, () => zk.delete(path, { ifExists: true, signal }))
-    const locked = await answered(ports, signal, () => zk.exists(lock, { signal }))
+    await answered(internals, signal, () => zk.delete(path, { ifExists: true, signal }))
+    const locked = await answered(internals, signal, () => zk.exists(lock, { signal }))
     if (locked !== undefined && locked.czxid === stat?.czxid)
-      await answered(ports, signal, () => zk.delete(lock, { ifExists: true, signal }))
+      await answered(internals, signal, () => zk.delete(lock, { ifExists: true, signal }))
   }
 }
 

@@ -11,7 +11,7 @@
  */
 
 import { type MultiOp, op } from '../../client/calls/transaction.js'
-import type { ClientInternals } from '../../client/session/client-internals.js'
+import { internalsOf } from '../../client/session/client-internals.js'
 import type { Stat } from '../../client/values/stat.js'
 import { joinPath } from '../../model/tree/path.js'
 import { answered } from '../lease/scope.js'
@@ -39,9 +39,10 @@ export class QueueLayout {
   }
 
   /** None is a container: the entries' sequence numbers would restart, and kazoo creates its folders only once. */
-  async create(zk: AnyClient, ports: ClientInternals, signal: AbortSignal): Promise<void> {
+  async create(zk: AnyClient, signal: AbortSignal): Promise<void> {
+    const internals = internalsOf(zk)
     for (const path of [this.taken, this.delayed, this.dead, this.takers, this.puts, this.entries])
-      await answered(ports, signal, () => zk.create(path, undefined, { parents: true, ifMissing: true, signal }))
+      await answered(internals, signal, () => zk.create(path, undefined, { parents: true, ifMissing: true, signal }))
   }
 
   entry(id: string): string {

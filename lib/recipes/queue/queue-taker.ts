@@ -10,14 +10,12 @@ import { internalsOf } from '../../client/session/client-internals.js'
 import { text } from '../../client/values/codec.js'
 import { hasCode } from '../../model/errors.js'
 import { joinPath } from '../../model/tree/path.js'
-import { onAbort } from '../../platform/abort-listeners.js'
-import { jitter } from '../../platform/waits.js'
+import { jitter, onAbort } from '../../platform/waits.js'
 import { READING_MS_MAX } from '../lease/leader-time.js'
 import { once } from '../lease/once.js'
-import { uuid } from '../lease/protected-names.js'
-import { answered, unlessAborted, untilEnd } from '../lease/scope.js'
-import { stateWhere } from '../lease/state-where.js'
+import { answered, stateWhere, unlessAborted, untilEnd } from '../lease/scope.js'
 import { type WaitQueue, waitForGrant } from '../lease/wait-queue.js'
+import { uuid } from '../lease/znodes.js'
 import { giveBack, type QueueContext, QueueItem } from './queue-item.js'
 import { delayOf, deliveriesOf, priorityOf } from './queue-layout.js'
 import { after, followQueue, type QueueView } from './queue-view.js'
@@ -144,29 +142,29 @@ export class QueueTaker<T> {
 
   async #endDelay(name: string, signal: AbortSignal): Promise<void> {
     const { zk, layout } = this.#context
-    const ports = internalsOf(zk)
+    const internals = internalsOf(zk)
     const delay = joinPath(layout.delayed, name)
     const steps = [op.delete(delay), op.delete(layout.lock(delayOf(name).id))]
     try {
-      await answered(ports, signal, () => zk.multi(steps, { signal }))
+      await answered(internals, signal, () => zk.multi(steps, { signal }))
     } catch (error) {
       if (!hasCode(error, 'NO_NODE')) throw error
       // Another taker was faster, or the lock was deleted by hand.
-      await answered(ports, signal, () => zk.delete(delay, { ifExists: true, signal }))
+      await answered(internals, signal, () => zk.delete(delay, { ifExists: true, signal }))
     }
   }
 
   /** Resolves with undefined if the item is gone, is held by another taker, or has become a dead letter. */
   async #claim(id: string, signal: AbortSignal): Promise<QueueItem<T> | undefined> {
     const { zk, layout, name } = this.#context
-    const ports = internalsOf(zk)
-    const path = joinPath(layout.entry(id), uuid(ports.random))
+    const internals = internalsOf(zk)
+    const path = joinPath(layout.entry(id), uuid(internals.random))
     const steps = [
       op.create(path, undefined, { ephemeral: true }),
       op.create(layout.lock(id), name, { ephemeral: true }),
     ]
     try {
-      await once(ports, signal, 'NODE_EXISTS', () => zk.withCodec(text).multi(steps, { signal }))
+      await once(internals, signal, 'NODE_EXISTS', () => zk.withCodec(text).multi(steps, { signal }))
       this.#choice = Math.max(1, this.#choice - 1)
       return await this.#deliver(id, path, signal)
     } catch (error) {
@@ -174,7 +172,7 @@ export class QueueTaker<T> {
         this.#choice += CHOICE_GROWS
         return undefined
       }
-      const { session } = ports
+      const { session } = internals
       if (session !== undefined)
         untilEnd(session, over => giveBack(this.#context, id, path, over)).catch(() => undefined)
       if (hasCode(error, 'NO_NODE') || hasCode(error, 'LEASE_LOST')) return undefined
@@ -184,18 +182,18 @@ export class QueueTaker<T> {
 
   async #deliver(id: string, path: string, signal: AbortSignal): Promise<QueueItem<T> | undefined> {
     const { zk, layout, deliveriesMax } = this.#context
-    const ports = internalsOf(zk)
+    const internals = internalsOf(zk)
     const entry = layout.entry(id)
     let unreadable: unknown
     const [stat, item, value] = await Promise.all([
-      answered(ports, signal, () => zk.exists(path, { signal })),
-      answered(ports, signal, () => zk.exists(entry, { signal })),
-      answered(ports, signal, () => zk.get(entry, { signal })).catch(error => {
+      answered(internals, signal, () => zk.exists(path, { signal })),
+      answered(internals, signal, () => zk.exists(entry, { signal })),
+      answered(internals, signal, () => zk.get(entry, { signal })).catch(error => {
         if (!hasCode(error, 'CODEC_ERROR') && !hasCode(error, 'INVALID_DATA')) throw error
         unreadable = error
       }),
     ])
-    const { session } = ports
+    const { session } = internals
     // If the taker's znodes are gone or belong to an earlier session, the item is delivered again.
     if (stat === undefined || item === undefined || stat.ephemeralOwner !== session?.id) return undefined
     const deliveries = deliveriesOf(item)

@@ -17,33 +17,29 @@ const KEPT_MS = 10_000
 
 /** The names of one folder, sorted. */
 class Names {
-  readonly #sorted: string[]
+  readonly sorted: string[]
 
   constructor(names: readonly string[]) {
-    this.#sorted = [...names].sort()
-  }
-
-  get all(): readonly string[] {
-    return this.#sorted
+    this.sorted = [...names].sort()
   }
 
   has(name: string): boolean {
-    return this.#sorted[this.#indexOf(name)] === name
+    return this.sorted[this.#indexOf(name)] === name
   }
 
   set(name: string, present: boolean): void {
     const index = this.#indexOf(name)
-    const found = this.#sorted[index] === name
-    if (present && !found) this.#sorted.splice(index, 0, name)
-    else if (!present && found) this.#sorted.splice(index, 1)
+    const found = this.sorted[index] === name
+    if (present && !found) this.sorted.splice(index, 0, name)
+    else if (!present && found) this.sorted.splice(index, 1)
   }
 
   #indexOf(name: string): number {
     let low = 0
-    let high = this.#sorted.length
+    let high = this.sorted.length
     while (low < high) {
       const middle = (low + high) >>> 1
-      if (this.#sorted[middle]! < name) low = middle + 1
+      if (this.sorted[middle]! < name) low = middle + 1
       else high = middle
     }
     return low
@@ -76,17 +72,17 @@ export class QueueView {
 
   /** The items that can be taken, in order. */
   get free(): readonly string[] {
-    return this.#free.all
+    return this.#free.sorted
   }
 
   /** Ordered by due time. */
   get delayed(): readonly string[] {
-    return this.#delayed.all
+    return this.#delayed.sorted
   }
 
   /** The number of waiting takers. */
   get waiting(): number {
-    return this.#takers.all.length
+    return this.#takers.sorted.length
   }
 
   apply({ type, path }: ZnodeEvent): void {
@@ -147,15 +143,14 @@ export function after(clock: ClientClock, ms: number): Observable<undefined> {
 }
 
 async function readLists(zk: AnyClient, layout: QueueLayout, signal: AbortSignal): Promise<string[][]> {
-  const ports = internalsOf(zk)
   const steps = [layout.entries, layout.taken, layout.delayed, layout.takers].map(op.getChildren)
   for (;;) {
     const lists: string[][] = []
-    for (const list of await answered(ports, signal, () => zk.multiRead(steps, { signal }))) {
+    for (const list of await answered(internalsOf(zk), signal, () => zk.multiRead(steps, { signal }))) {
       if (!(list instanceof ZooKeeperError)) lists.push([...list.children])
       else if (!hasCode(list, 'NO_NODE')) throw list
     }
     if (lists.length === steps.length) return lists
-    await layout.create(zk, ports, signal)
+    await layout.create(zk, signal)
   }
 }

@@ -9,19 +9,19 @@ import type { Client } from '../../client/client.js'
 import { internalsOf } from '../../client/session/client-internals.js'
 import { badArguments } from '../../client/values/client-options.js'
 import { text } from '../../client/values/codec.js'
-import { ZooKeeperError } from '../../model/errors.js'
+import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { joinPath, nameOf } from '../../model/tree/path.js'
 import { isWhole } from '../../platform/option-checks.js'
+import { backOff, onAbort } from '../../platform/waits.js'
 import { LeaderTime } from '../lease/leader-time.js'
 import { inOneSession, once, writeWithin } from '../lease/once.js'
-import { uuid } from '../lease/protected-names.js'
 import { checkNames, contenderName, type RecipeOptions } from '../lease/recipe-options.js'
-import { answered, type WaitOptions, within } from '../lease/scope.js'
+import { answered, checkWait, type WaitOptions, within } from '../lease/scope.js'
+import { uuid } from '../lease/znodes.js'
 import { type DeadLetter, discard, idOf, putBack, readLetters } from './dead-letters.js'
 import { checkDelay, type QueueContext, type QueueItem } from './queue-item.js'
 import { delayedEntry, entryPrefix, priorityOf, QueueLayout } from './queue-layout.js'
 import { QueueTaker } from './queue-taker.js'
-import { type WorkOptions, workOn } from './queue-worker.js'
 
 export interface QueueOptions extends RecipeOptions {
   /** After this many deliveries without `done()`, an item becomes a dead letter. At least 1. @default 10 */
@@ -108,21 +108,21 @@ export class Queue<T> {
     if (values.length === 0) return
     await this.#write('putting into', limits, async signal => {
       const { zk, layout } = this.#context
-      const ports = internalsOf(zk)
+      const internals = internalsOf(zk)
       await this.#makeRoom(values.length, signal)
-      const receipt = joinPath(layout.puts, uuid(ports.random))
+      const receipt = joinPath(layout.puts, uuid(internals.random))
       const steps = [
         op.create(receipt, undefined, { ephemeral: true }),
         ...(delay === 0
           ? values.map(value => op.create(layout.entry(entryPrefix(priority)), value, { sequential: true }))
           : await this.#delayed(values, priority, delay, signal)),
       ]
-      const write = inOneSession(ports, () => zk.multi(steps, { signal }))
+      const write = inOneSession(internals, () => zk.multi(steps, { signal }))
       try {
-        await once(ports, signal, 'NODE_EXISTS', write)
+        await once(internals, signal, 'NODE_EXISTS', write)
       } finally {
         // If this fails, the receipt goes with the session.
-        answered(ports, undefined, () => zk.delete(receipt, { ifExists: true })).catch(() => undefined)
+        answered(internals, undefined, () => zk.delete(receipt, { ifExists: true })).catch(() => undefined)
       }
     })
   }
@@ -218,14 +218,71 @@ export class Queue<T> {
   /** Creates the queue if it is missing. Rejects with QUEUE_FULL if it has no room for more items. */
   async #makeRoom(more: number, signal: AbortSignal): Promise<void> {
     const { zk, layout } = this.#context
-    const ports = internalsOf(zk)
-    const exists = (path: string) => answered(ports, signal, () => zk.exists(path, { signal }))
+    const exists = (path: string) => answered(internalsOf(zk), signal, () => zk.exists(path, { signal }))
     // kazoo creates `entries`, but not `puts`.
     const [stat, puts] = await Promise.all([exists(layout.entries), exists(layout.puts)])
-    if (stat === undefined || puts === undefined) await layout.create(zk, ports, signal)
+    if (stat === undefined || puts === undefined) await layout.create(zk, signal)
     const size = stat?.numChildren ?? 0
     if (size + more <= this.#sizeMax) return
     const message = `${layout.root} has ${size} items, dead letters included. No room for ${more} more: sizeMax is`
     throw new ZooKeeperError('QUEUE_FULL', `${message} ${this.#sizeMax}`, { path: layout.root })
   }
+}
+
+export interface WorkOptions {
+  /** Stops taking items. Those in progress are finished. */
+  readonly signal?: AbortSignal | undefined
+  /** How many items are processed at once, from 1 to 1000. @default 1 */
+  readonly concurrency?: number | undefined
+}
+
+const CONCURRENCY_MAX = 1000
+const FIRST_RETRY_MS = 1000
+const LONGEST_RETRY_MS = 60_000
+
+/** Resolves when `signal` has aborted and no item is in progress. Rejects when the client has ended. */
+async function workOn<T>(
+  take: (options: WaitOptions) => Promise<QueueItem<T>>,
+  handle: (item: QueueItem<T>) => unknown,
+  options: WorkOptions,
+): Promise<void> {
+  checkNames('work', options, ['signal', 'concurrency'])
+  const { signal, concurrency = 1 } = options
+  checkWait('work', signal, undefined)
+  if (typeof handle !== 'function') throw badArguments('work: handle must be a function')
+  if (!isWhole(concurrency, 1, CONCURRENCY_MAX))
+    throw badArguments(`work: concurrency must be a whole number from 1 to ${CONCURRENCY_MAX}`)
+  const stop = new AbortController()
+  const unlisten = signal && onAbort(signal, () => stop.abort())
+  if (signal?.aborted === true) stop.abort()
+  const work = async (): Promise<void> => {
+    while (!stop.signal.aborted) {
+      try {
+        await workOnOne(await take({ signal: stop.signal }), handle)
+      } catch (error) {
+        if (stop.signal.aborted && hasCode(error, 'ABORTED')) return
+        // An item whose lease is lost is delivered again.
+        if (!hasCode(error, 'LEASE_LOST')) throw error
+      }
+    }
+  }
+  try {
+    await Promise.all(Array.from({ length: concurrency }, work))
+  } finally {
+    stop.abort()
+    unlisten?.()
+  }
+}
+
+async function workOnOne<T>(item: QueueItem<T>, handle: (item: QueueItem<T>) => unknown): Promise<void> {
+  const { lease, deliveries } = item
+  try {
+    await handle(item)
+  } catch (reason) {
+    const delay = backOff(deliveries - 1, FIRST_RETRY_MS, LONGEST_RETRY_MS)
+    if (!lease.signal.aborted) await item.retry({ delay, reason })
+    return
+  }
+  // The handler may have ended the item itself.
+  if (!lease.signal.aborted) await item.done()
 }

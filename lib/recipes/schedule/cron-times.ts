@@ -25,7 +25,7 @@ export async function cronTimes(expression: string, timeZone: string): Promise<C
       return new Cron(expression, { timezone: timeZone, paused: true })
     } catch (error) {
       const why = error instanceof Error ? error.message.replace(/^\w+: /, '') : error
-      throw badArguments(`Schedule: '${expression}' is no cron expression: ${why}`)
+      throw badArguments(`Schedule: '${expression}' is not a cron expression: ${why}`)
     }
   }
   const cron = read()

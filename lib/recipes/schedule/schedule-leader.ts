@@ -44,14 +44,14 @@ const ERROR_LENGTH_MAX = 1000
 
 export class ScheduleLeader {
   readonly #context: ScheduleContext
-  readonly #ports: ClientInternals
+  readonly #internals: ClientInternals
   readonly #state: string
   readonly #time: LeaderTime
 
   constructor(context: ScheduleContext) {
     const { zk, path } = context
     this.#context = context
-    this.#ports = internalsOf(zk)
+    this.#internals = internalsOf(zk)
     this.#state = joinPath(path, 'state')
     this.#time = new LeaderTime(zk, joinPath(path, 'leader'))
   }
@@ -68,7 +68,7 @@ export class ScheduleLeader {
         if ('run' in step)
           state = await this.#run(lease, job, state, { ...step.run, began: now, by: this.#context.name })
         else if ('settle' in step) state = await this.#save(lease, step.settle)
-        else await pause(this.#ports, Math.min(RECHECK_MS, (step.wait ?? Number.POSITIVE_INFINITY) - now), signal)
+        else await pause(this.#internals, Math.min(RECHECK_MS, (step.wait ?? Number.POSITIVE_INFINITY) - now), signal)
       }
     } catch (error) {
       if (!signal.aborted) throw error
@@ -77,7 +77,7 @@ export class ScheduleLeader {
 
   async #run(lease: Lease, job: ScheduledJob, before: SavedState, running: SavedRun): Promise<SavedState> {
     const { due, attempt, began } = running
-    const { clock } = this.#ports
+    const { clock } = this.#internals
     const begun = { ...(before.running?.due === due ? before : interrupted(before, began)), since: due, running }
     await this.#save(lease, begun)
     const start = clock.now()
@@ -102,7 +102,7 @@ export class ScheduleLeader {
   async #read(lease: Lease): Promise<SavedState> {
     const { zk, cron, timeZone } = this.#context
     const { signal } = lease
-    const saved = await answered(this.#ports, signal, async () => {
+    const saved = await answered(this.#internals, signal, async () => {
       try {
         return readState((await zk.at(this.#state, text).get({ signal })).value)
       } catch (error) {
@@ -119,7 +119,7 @@ export class ScheduleLeader {
   async #save(lease: Lease, state: SavedState): Promise<SavedState> {
     const zk = this.#context.zk.withCodec(text)
     const value = JSON.stringify(state)
-    await answered(this.#ports, undefined, async () => {
+    await answered(this.#internals, undefined, async () => {
       try {
         await zk.multi([lease.check(), op.set(this.#state, value)])
       } catch (error) {

@@ -78,7 +78,7 @@ describe('healthHandler', function () {
   it('refuses wrong arguments', () => {
     for (const source of [undefined, null, {}, 'peer'])
       expect(() => healthHandler(source as unknown as HealthSource)).to.throw(/BAD_OPTIONS/)
-    for (const options of [null, { ready: true }, { details: 'no' }, { path: '/' }])
+    for (const options of [null, { ready: true }, { details: 'no' }, { path: '/' }, Object.create({ details: 1 })])
       expect(() => healthHandler(lonely, options as object)).to.throw(/BAD_OPTIONS/)
   })
 

@@ -105,6 +105,7 @@ describe('bridgeTracing', () => {
     stop = bridgeTracing()
     await zk.sync()
     stop()
+    expect(() => bridgeTracing(Object.create({ paths: 1 }))).to.throw('paths must be true or false')
     expect(() => bridgeTracing({ paths: 1, tracer: 1, tracerProvider: null } as never)).to.throw(
       /^BAD_OPTIONS: .*paths must .*tracer is not an option.*tracerProvider must /,
     )

@@ -1,6 +1,13 @@
 import { expect } from 'chai'
 import { reasonIn, ZooKeeperError } from '../../../lib/model/errors.js'
-import { checkOptions, defined, oneOf, optionErrors, wholeNumber } from '../../../lib/platform/option-checks.js'
+import {
+  checkOptions,
+  defined,
+  oneOf,
+  optionErrors,
+  wholeNumber,
+  withInherited,
+} from '../../../lib/platform/option-checks.js'
 
 describe('option checks', () => {
   const checks = { port: wholeNumber({ min: 0, max: 9 }), mode: oneOf(['a', 'b', 3]) }
@@ -19,6 +26,15 @@ describe('option checks', () => {
     expect(optionErrors({}, checks, { required: ['port'] })).to.have.length(1)
     expect(optionErrors({ prot: undefined }, checks)).to.deep.equal(['prot is not an option'])
     expect(optionErrors(defined({ prot: undefined }), checks)).to.deep.equal([])
+  })
+
+  it('checks inherited options only in a copy that has them, and ignores other inherited names', () => {
+    const given = Object.create({ port: 10, other: 1 })
+    expect(optionErrors(given, checks)).to.deep.equal([])
+    expect(optionErrors(withInherited(given, checks), checks)).to.deep.equal([
+      'port must be a whole number from 0 to 9',
+    ])
+    expect(withInherited(null, checks)).to.equal(null)
   })
 
   it('throws one error that names the caller', () => {

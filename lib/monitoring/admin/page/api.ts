@@ -4,7 +4,7 @@ import type { Parameters } from './route.js'
 
 const KEY = `vivarium token ${location.pathname}`
 
-export class Failed extends Error implements Failure {
+class Failed extends Error implements Failure {
   readonly code: string
 
   constructor({ code, message }: Failure) {
@@ -31,7 +31,7 @@ export function takeTokenFromLink(): void {
 }
 
 /** @throws Failed */
-export async function request(name: string, parameters: Parameters, init: RequestInit = {}): Promise<Response> {
+async function request(name: string, parameters: Parameters, init: RequestInit = {}): Promise<Response> {
   const headers = { authorization: `Bearer ${sessionStorage.getItem(KEY)}` }
   const response = await fetch(`-/api/${name}?${new URLSearchParams(parameters)}`, { ...init, headers }).catch(() => {
     const doubt = init.method === 'POST' ? ' The change may have taken effect.' : ''
@@ -49,4 +49,67 @@ export async function read<Name extends keyof Answers>(name: Name, parameters: P
 
 export async function change(name: 'set' | 'create' | 'delete', parameters: Parameters, base64 = ''): Promise<void> {
   await request(name, parameters, { method: 'POST', body: base64 })
+}
+
+const RETRY_MS = 1500
+/** The server sends something every 3 s. */
+const SILENCE_MS = 8000
+
+interface Listener {
+  event(name: string, data: object): void
+  lost(failure: Failure): void
+}
+
+/**
+ * Reads the server-sent events of one screen, and reconnects when the stream ends or times out.
+ * It uses `fetch`, because an EventSource cannot send the token in a header. Returns a function that stops it.
+ */
+export function listen(parameters: Parameters, listener: Listener): () => void {
+  let attempt: AbortController
+  let timer: number | undefined
+  let isOver = false
+  const after = (ms: number, act: () => void): void => {
+    clearTimeout(timer)
+    timer = setTimeout(act, ms)
+  }
+  const heard = () => after(SILENCE_MS, () => attempt.abort())
+
+  const connect = async (): Promise<void> => {
+    attempt = new AbortController()
+    heard()
+    let failure: Failure = { code: 'NO_ANSWER', message: 'The connection to the server of this page has ended.' }
+    try {
+      const { body } = await request('live', parameters, { signal: attempt.signal })
+      for await (const [, name, data] of eventsIn(body!, heard)) if (!isOver) listener.event(name!, JSON.parse(data!))
+    } catch (error) {
+      if (error instanceof Failed) failure = error
+      else if (!attempt.signal.aborted) failure = { code: 'NO_ANSWER', message: `${error}` }
+      attempt.abort()
+    }
+    if (isOver) return
+    after(RETRY_MS, connect)
+    listener.lost(failure)
+  }
+  void connect()
+  return () => {
+    isOver = true
+    clearTimeout(timer)
+    attempt.abort()
+  }
+}
+
+async function* eventsIn(body: ReadableStream<Uint8Array>, heard: () => void): AsyncIterable<RegExpExecArray> {
+  const reader = body.getReader()
+  const decoder = new TextDecoder()
+  let rest = ''
+  for (let part = await reader.read(); !part.done; part = await reader.read()) {
+    heard()
+    const blocks = (rest + decoder.decode(part.value, { stream: true })).split('\n\n')
+    rest = blocks.pop()!
+    for (const block of blocks) {
+      // With the flag s, a dot also matches U+2028, which JSON leaves as it is.
+      const event = /^event: (\w+)\ndata: (.*)$/s.exec(block)
+      if (event !== null) yield event
+    }
+  }
 }

@@ -1,10 +1,27 @@
-/** A screen with a heading, a filter, and a part for each of its views. */
-import type { Answers } from './answers.js'
+/** The screens that list sessions, ephemerals, watches, and locks. A session id in the filter selects it. */
+
+import type { InspectedSession } from '../../../model/messages/inspection.js'
+import type { Answers, Contender, LockView } from './answers.js'
 import { type Content, h, update } from './dom.js'
 import type { Screen } from './route.js'
-import { filterField, heading } from './widgets.js'
+import {
+  badge,
+  card,
+  count,
+  duration,
+  filterField,
+  heading,
+  pathLink,
+  remainder,
+  sessionLink,
+  soft,
+  table,
+  time,
+  typed,
+} from './widgets.js'
 
-export function listScreen(title: string, filter: string, parts: Parts): Screen {
+/** A screen with a heading, a filter, and a part for each of its views. */
+function listScreen(title: string, filter: string, parts: Parts): Screen {
   const field = filterField(filter)
   const views = Object.keys(parts) as (keyof Parts)[]
   const sections = new Map(views.map(name => [name as string, h('div', { class: 'stack' })]))
@@ -22,3 +39,82 @@ export function listScreen(title: string, filter: string, parts: Parts): Screen 
 }
 
 type Parts = { readonly [Name in keyof Answers]?: (view: Answers[Name]) => Content }
+
+export function sessionsScreen(): Screen {
+  return listScreen('Sessions', 'Filter by session, identity or path', { sessions, ephemerals })
+}
+
+export function watchesScreen(): Screen {
+  return listScreen('Watches', 'Filter by path or session', { watches })
+}
+
+/** The member that a session's client is attached to, and the client's identities. */
+export function clientOf({ client }: InspectedSession): Content {
+  if (client === undefined) return h('span', { class: 'soft' }, 'not at a member that was asked')
+  const names = client.identities.map(name => [', ', typed(name)])
+  return [`${client.embedded ? 'in the process of' : 'at'} member ${client.member}`, names]
+}
+
+function sessions(list: Answers['sessions']): Content {
+  const rows = list.rows.map(row => [
+    sessionLink(row.session),
+    clientOf(row),
+    row.timeoutMs === undefined ? 'local' : duration(row.timeoutMs),
+    count(row.ephemerals),
+    row.client?.watches ? sessionLink(row.session, 'watches', count(row.client.watches)) : count(row.client?.watches),
+  ])
+  return card(
+    h('h2', {}, `${count(list.total)} ${list.total === 1 ? 'session' : 'sessions'}`),
+    rows.length > 0 && table('Sessions', ['Session', 'Client', '#Timeout', '#Ephemerals', '#Watches'], rows),
+    remainder(list, 'No session matches.'),
+  )
+}
+
+function ephemerals(list: Answers['ephemerals']): Content {
+  const rows = list.rows.map(({ path, session }) => [pathLink(path), sessionLink(session)])
+  return card(
+    h('h2', {}, 'Ephemeral znodes'),
+    rows.length > 0 && table('Ephemeral znodes', ['Path', 'Owner'], rows),
+    remainder(list, 'No ephemeral znode matches.'),
+  )
+}
+
+function watches(list: Answers['watches']): Content {
+  const rows = list.rows.map(row => [
+    pathLink(row.path),
+    badge('info', row.kind),
+    sessionLink(row.session),
+    `${row.member}`,
+  ])
+  return card(
+    rows.length > 0 && table('Watches', ['Path', 'Kind', 'Session', '#Member'], rows),
+    remainder(list, 'No watch matches.'),
+    soft('A watch is known only to the member at which its client is attached.'),
+  )
+}
+
+export function locksScreen(): Screen {
+  return listScreen('Locks', 'Filter by path or session', {
+    locks: list => [list.rows.map(lockCard), remainder(list, 'No lock is held that matches.')],
+  })
+}
+
+export function lockCard({ path, kind, holders, waiters }: LockView): Content {
+  const rowOf = (position: Content, contender: Contender) => [
+    pathLink(contender.path, contender.name || '(no name)'),
+    [position, contender.mode !== undefined && [' ', badge('plain', contender.mode)]],
+    contender.session !== undefined && sessionLink(contender.session),
+    time(contender.since),
+  ]
+  const rows = [
+    ...holders.rows.map(holder => rowOf(badge('good', 'holds'), holder)),
+    ...waiters.rows.map((waiter, index) => rowOf(badge('warn', `waits, no. ${index + 1}`), waiter)),
+  ]
+  const summary = `${kind}: ${count(holders.total)} holding, ${count(waiters.total)} waiting`
+  const hidden = holders.total + waiters.total - rows.length
+  return card(
+    h('div', { class: 'row' }, h('h2', {}, pathLink(path)), h('span', { class: 'push soft' }, summary)),
+    table(`Contenders of ${path}`, ['Contender', 'Position', 'Session', 'Queued since'], rows),
+    hidden > 0 && soft(`${count(hidden)} more are not shown.`),
+  )
+}

@@ -3,14 +3,12 @@
  * A paused or hidden page holds no stream, since a browser has only six connections for one server.
  */
 import type { Failure } from './answers.js'
-import { hasToken, keepToken, takeTokenFromLink } from './api.js'
+import { hasToken, keepToken, listen, takeTokenFromLink } from './api.js'
 import { electionsScreen } from './elections-screen.js'
 import { Frame, showSignIn } from './frame.js'
-import { listen } from './live.js'
-import { locksScreen } from './locks-screen.js'
+import { locksScreen, sessionsScreen, watchesScreen } from './list-screen.js'
 import { membersScreen } from './members-screen.js'
 import { currentRoute, type Screen, type Update } from './route.js'
-import { sessionsScreen, watchesScreen } from './sessions-screen.js'
 import { treeScreen } from './tree-screen.js'
 
 const screens = new Map<string, readonly [title: string, make: () => Screen]>([

@@ -3,11 +3,6 @@ import type { Answers, Failure } from './answers.js'
 
 export type Parameters = Readonly<Record<string, string>>
 
-export interface Route {
-  readonly name: string
-  readonly query: URLSearchParams
-}
-
 /** One event of the live stream. */
 export type Update = { [Name in keyof Answers]: { readonly name: Name; readonly view: Answers[Name] } }[keyof Answers]
 
@@ -23,7 +18,7 @@ export interface Screen {
   fail?(name: string, failure: Failure): void
 }
 
-export function currentRoute(): Route {
+export function currentRoute(): { readonly name: string; readonly query: URLSearchParams } {
   const [, name = 'members', query] = /^#\/(\w+)(?:\?(.*))?$/.exec(location.hash) ?? []
   return { name, query: new URLSearchParams(query) }
 }

@@ -1,24 +1,24 @@
 /** The screen of one znode: its breadcrumbs, children, value and stat, and the lock that its children form. */
-import type { TreeView } from './answers.js'
+import type { Failure, TreeView } from './answers.js'
+import { change } from './api.js'
 import { childrenPanel } from './children-panel.js'
-import { button, type Content, form, h, update } from './dom.js'
-import { lockCard } from './locks-screen.js'
+import { button, type Content, form, h, replace, update } from './dom.js'
+import { clientOf, lockCard } from './list-screen.js'
 import { currentRoute, hrefOf, type Screen } from './route.js'
-import { clientOf } from './sessions-screen.js'
+import { toBase64 } from './value-forms.js'
 import { ValuePanel } from './value-panel.js'
-import { card, facts, heading, sessionLink, size, time, typed } from './widgets.js'
-import { askToCreate, askToDelete } from './znode-dialogs.js'
+import { announce, card, facts, failureNote, heading, sessionLink, size, time, typed } from './widgets.js'
 
 export function treeScreen(): Screen {
   const path = currentRoute().query.get('path') ?? '/'
   let shown: TreeView | undefined
   const children = childrenPanel(
     path,
-    button('New child', () => askToCreate(path), { class: 'push changes' }),
+    button('New child', () => showCreateDialog(path), { class: 'push changes' }),
   )
   const value = ValuePanel.of(path)
   const [about, lock] = [h('div', {}), h('div', {})]
-  const remove = button('Delete', () => shown && askToDelete(shown), { class: 'push danger changes' })
+  const remove = button('Delete', () => shown && showDeleteDialog(shown), { class: 'push danger changes' })
   const stat = card(h('div', { class: 'row' }, h('h2', {}, 'Znode'), remove), about)
   const details = h('div', { class: 'stack' }, value.element, stat)
   const columns = h('div', { class: 'columns', hidden: true }, children.element, details)
@@ -76,4 +76,56 @@ function statOf({ stat, acl, owner }: TreeView): Content {
     ['Owner', stat.owner !== undefined && [sessionLink(stat.owner), owner && h('p', {}, clientOf(owner))]],
     ['ACL', acl.map(entry => h('p', {}, typed(entry)))],
   ])
+}
+
+function showCreateDialog(parent: string): void {
+  const name = h('input', { required: true, autocapitalize: 'off', spellcheck: 'false' })
+  const value = h('textarea', { rows: 5, spellcheck: 'false' })
+  const fields = [h('label', {}, 'Name', name), h('label', {}, 'Value as text', value)]
+  const warning = h('p', { class: 'soft' }, 'It is persistent, and its ACL is open to every client.')
+  showDialog(['New child of ', typed(parent)], [fields, warning], 'Create', async () => {
+    const path = `${parent === '/' ? '' : parent}/${name.value}`
+    await change('create', { path }, toBase64(new TextEncoder().encode(value.value)))
+    announce(`Created ${path}.`)
+    return path
+  })
+}
+
+function showDeleteDialog({ path, stat: { version, mzxid, owner } }: TreeView): void {
+  const owned = owner !== undefined && ' It is ephemeral: its owner may lose a lock.'
+  const warning = h('p', {}, `This deletes version ${version}, and cannot be undone.`, owned)
+  showDialog(['Delete ', typed(path), '?'], warning, 'Delete it', async () => {
+    await change('delete', { path, version: `${version}`, mzxid })
+    announce(`Deleted ${path}.`)
+    return path.slice(0, path.lastIndexOf('/')) || '/'
+  })
+}
+
+/** @param act resolves with the znode to show next. */
+function showDialog(title: Content, content: Content, verb: string, act: () => Promise<string>): void {
+  const alert = h('div', { role: 'alert' })
+  const confirm = h('button', { class: 'primary' }, verb)
+  const submit = async (): Promise<void> => {
+    confirm.disabled = true
+    try {
+      const path = await act()
+      dialog.close()
+      location.assign(hrefOf('tree', { path }))
+    } catch (error) {
+      replace(alert, failureNote(error as Failure))
+      confirm.disabled = false
+      confirm.focus()
+    }
+  }
+  const buttons = h(
+    'div',
+    { class: 'row' },
+    button('Cancel', () => dialog.close(), { class: 'push' }),
+    confirm,
+  )
+  const fields = form(submit, { class: 'stack' }, h('h2', { id: 'asked' }, title), content, alert, buttons)
+  const dialog = h('dialog', { class: 'card', 'aria-labelledby': 'asked' }, fields)
+  dialog.addEventListener('close', () => dialog.remove())
+  document.body.append(dialog)
+  dialog.showModal()
 }

@@ -9,10 +9,10 @@ import type { Clock } from '../../../platform/clock.js'
 import { Refusal } from '../http-answers.js'
 import type { Readers } from '../live-streams.js'
 import type { ListTopic, MemberAnswer, Source } from '../source.js'
-import { ChildNames } from './child-names.js'
 import { electionsView, ensembleView } from './ensemble-view.js'
 import { locksView } from './lock-view.js'
 import { mergedSessions, mergedWatches } from './merged-lists.js'
+import { ChildNames } from './tree-reads.js'
 import { treeView, valueView } from './tree-view.js'
 
 const SHARED_FOR_MS = 500

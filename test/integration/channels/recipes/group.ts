@@ -2,8 +2,7 @@
 import { expect } from 'chai'
 import type { Client } from '../../../../lib/client/client.js'
 import { raw, text } from '../../../../lib/client/values/codec.js'
-import { Group } from '../../../../lib/recipes/groups/group.js'
-import type { GroupMember } from '../../../../lib/recipes/groups/group-member.js'
+import { Group, type GroupMember } from '../../../../lib/recipes/groups/group.js'
 import { codeOf } from '../observations.js'
 import { suite } from '../suite.js'
 

@@ -1,7 +1,13 @@
 import { expect } from 'chai'
-import { DIGEST_URI, inUtf8, proofsOf, REALM, readDirectives } from '../../../../lib/platform/auth/digest-md5.js'
-import { DigestMd5Client } from '../../../../lib/platform/auth/digest-md5-client.js'
-import { DigestMd5Server } from '../../../../lib/platform/auth/digest-md5-server.js'
+import {
+  DIGEST_URI,
+  DigestMd5Client,
+  DigestMd5Server,
+  inUtf8,
+  proofsOf,
+  REALM,
+  readDirectives,
+} from '../../../../lib/platform/auth/digest-md5.js'
 
 function sides(username = 'bob', password = 'secret') {
   const server = new DigestMd5Server(new Map([[username, password]]), Buffer.alloc(18, 1))

@@ -3,12 +3,12 @@ import type { AuthScheme } from '../../../../lib/platform/auth/auth-scheme.js'
 import {
   Authenticator,
   digestScheme,
+  ipIdentities,
+  ipScheme,
   standardSchemes,
   x509Scheme,
 } from '../../../../lib/platform/auth/authenticator.js'
-import { digestOf, isDigestAlgorithm } from '../../../../lib/platform/auth/digest.js'
-import { ipIdentities, ipScheme } from '../../../../lib/platform/auth/ip.js'
-import { sameText } from '../../../../lib/platform/auth/same-text.js'
+import { digestOf, isDigestAlgorithm, sameText } from '../../../../lib/platform/auth/digest.js'
 import { bytes } from '../../../support/fake-channel.js'
 
 const nowhere = { address: undefined }
