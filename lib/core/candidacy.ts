@@ -1,6 +1,6 @@
 /**
  * This peer's eligibility in an election: whether it is a candidate, whether its vote counts, and what blocks it.
- * - A voter with a damaged log does not count (election/damaged-voter.ts).
+ * - A voter with a damaged log does not count (election/vote.ts).
  * - Nor does a voter that has never synced with a leader, except at bootstrap (election/first-start.ts).
  * - An ensemble whose log contains a configuration never bootstraps again (quorum/member-lists.ts).
  */
@@ -9,10 +9,16 @@ import type { OperationNumber, PeerId } from '../model/ids.js'
 import type { MemberRole } from '../model/members/ensemble-config.js'
 import { DYNAMIC_CONFIG_SINCE, INITIAL_VOTERS_SINCE } from '../model/messages/peer-protocol.js'
 import { MAX_EPOCH, sameZxid, ZERO } from '../model/zxid.js'
-import { Bootstrap } from './election/bootstrap.js'
 import type { VoterState } from './election/fast-leader-election.js'
-import { type DiskState, describeWait, diskStateOf, isFirstStart } from './election/first-start.js'
-import type { HeardNotifications, VoterStates } from './election/heard-notifications.js'
+import {
+  Bootstrap,
+  type DiskState,
+  describeWait,
+  diskStateOf,
+  isFirstStart,
+  type VoterStates,
+} from './election/first-start.js'
+import type { HeardNotifications } from './election/heard-notifications.js'
 import type { Vote } from './election/vote.js'
 import type { LinkTable } from './link-table.js'
 import type { Outbox } from './outbox.js'

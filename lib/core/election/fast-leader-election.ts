@@ -14,9 +14,8 @@ import type { Notification } from '../../model/messages/messages.js'
 import type { ProtocolOptions } from '../protocol-options.js'
 import { isQuorumInEach } from '../quorum/list-change.js'
 import type { Quorum } from '../quorum/quorum.js'
-import { BallotBox } from './ballot-box.js'
 import type { DiskState } from './first-start.js'
-import { hasCandidate, isBetter, sameVote, type Vote, VotingRules, voteOf } from './vote.js'
+import { BallotBox, hasCandidate, isBetter, sameVote, type Vote, VotingRules, voteOf } from './vote.js'
 
 interface ElectionPeers {
   /** To every linked member. */
@@ -35,7 +34,7 @@ export interface Decision {
 export interface VoterState {
   readonly own: DiskState
   isFirstStart(): boolean
-  /** The voters are persisting the bootstrap marker (bootstrap.ts). The election is not decided meanwhile. */
+  /** The voters are persisting the bootstrap marker (first-start.ts). The election is not decided meanwhile. */
   isBootstrapping?(now: number): boolean
 }
 
@@ -114,13 +113,8 @@ export class FastLeaderElection {
   notification(): Notification {
     const role = this.#repairing ? 'repairing' : 'looking'
     const lists = this.#vote.electorates ? undefined : this.#lists()
-    const announced = {
-      kind: 'notification',
-      role,
-      ...this.#vote,
-      round: this.#round,
-      ...this.#voterState.own,
-    } as const
+    const { own } = this.#voterState
+    const announced = { kind: 'notification', role, ...this.#vote, round: this.#round, ...own } as const
     return lists === undefined ? announced : { ...announced, lists }
   }
 

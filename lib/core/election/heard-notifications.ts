@@ -3,20 +3,11 @@
  * which have never synced, and what blocks the bootstrap (Z29). The derived states are cached, because every step reads
  * them and they seldom change.
  */
+
 import type { PeerId } from '../../model/ids.js'
 import type { Notification } from '../../model/messages/messages.js'
-import type { FirstStartWait } from '../peer-status.js'
-import { isDamaged } from './damaged-voter.js'
-import { type DiskState, waitsForFirstStart } from './first-start.js'
-
-/** Ids in ascending order. */
-export interface VoterStates {
-  /** They count in no quorum. */
-  readonly damaged: readonly PeerId[]
-  /** They have never synced with a leader. */
-  readonly fresh: readonly PeerId[]
-  readonly firstStart: FirstStartWait
-}
+import { type DiskState, type VoterStates, waitsForFirstStart } from './first-start.js'
+import { isDamaged } from './vote.js'
 
 export class HeardNotifications {
   readonly #self: PeerId

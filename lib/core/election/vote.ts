@@ -1,4 +1,5 @@
 /**
+ * Votes: their order, which of them count, and their tally.
  * A vote names a candidate and the end of its log. All peers use the same total order on votes (E1): the later epoch
  * wins, then the higher zxid, then the larger id. ZooKeeper: totalOrderPredicate.
  */
@@ -6,6 +7,7 @@
 import type { PeerId } from '../../model/ids.js'
 import type { VoterSet } from '../../model/members/ensemble-config.js'
 import type { FormerVoterSets } from '../../model/messages/log-summary.js'
+import type { Notification } from '../../model/messages/messages.js'
 import { compareZxid, sameZxid, type Zxid } from '../../model/zxid.js'
 import { type Quorum, quorumInEach } from '../quorum/quorum.js'
 
@@ -79,5 +81,64 @@ export class VotingRules {
   /** Once a configuration is committed, a log without one is out of date. */
   canWin(vote: Vote): boolean {
     return vote.electorates === undefined ? !this.#listCommitted : hasCandidate(vote)
+  }
+}
+
+/**
+ * True when a voter announces that it is damaged: as 'repairing' without a leader, as 'observing' with one. Call it for
+ * voters only, since configured observers announce 'observing' too.
+ *
+ * A damaged voter has kept its epochs but lost log entries that it had acknowledged (D3, E7).
+ * - It does not vote, and its promises and acknowledgements do not count. It syncs as an observer.
+ * - So only intact voters elect a leader. One of them has each entry that the damaged voter helped to commit.
+ * - While a majority is damaged, no new leader can be elected.
+ * - It is repaired once it has persisted the committed log of an established leader, and then that leader's epoch.
+ *
+ * A repaired voter may count again, because its log has every entry for which its acknowledgement ever counted.
+ * - Older epochs: the leader's initial history is committed by then, and contains all that they committed. The quorum
+ *   that follows the leader commits nothing more in them.
+ * - The same epoch: an acknowledgement counts at the moment of the commit, and the leader sends all committed entries.
+ *
+ * The disk then equals that of a voter that has acknowledged NEWLEADER. The damage flag is cleared only after the log
+ * is durable, so an earlier crash leaves the voter damaged.
+ */
+export function isDamaged(voter: Pick<Notification, 'role'> | undefined): boolean {
+  return voter?.role === 'repairing' || voter?.role === 'observing'
+}
+
+/** A tally with the latest vote of each voter (E5). ZooKeeper: recvset and outofelection in FastLeaderElection. */
+export class BallotBox {
+  readonly #quorum: Quorum
+  readonly #ballots = new Map<PeerId, Notification>()
+
+  constructor(quorum: Quorum) {
+    this.#quorum = quorum
+  }
+
+  /**
+   * Ignores votes from and for non-voters, unless the vote carries its own voter sets. The vote of a damaged voter is
+   * removed (E7).
+   */
+  put(from: PeerId, ballot: Notification): void {
+    if (isDamaged(ballot)) this.#ballots.delete(from)
+    else if (ballot.electorates !== undefined) this.#ballots.set(from, ballot)
+    else if (this.#quorum.voters.has(from) && this.#quorum.voters.has(ballot.leader)) this.#ballots.set(from, ballot)
+  }
+
+  get(from: PeerId): Notification | undefined {
+    return this.#ballots.get(from)
+  }
+
+  remove(from: PeerId): void {
+    this.#ballots.delete(from)
+  }
+
+  clear(): void {
+    this.#ballots.clear()
+  }
+
+  /** The voters whose vote passes the test. */
+  agreeing(test: (ballot: Notification) => boolean): PeerId[] {
+    return [...this.#ballots].filter(([, ballot]) => test(ballot)).map(([peer]) => peer)
   }
 }

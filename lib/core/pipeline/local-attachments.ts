@@ -1,6 +1,6 @@
 /**
  * Attachments that need no leader: those of local sessions, which only this peer knows, and of clients that accept
- * read-only service while there is no leader (read-only.ts).
+ * read-only service while there is no leader.
  * - A local session is upgraded to a global one before its first ephemeral (S10).
  * - A client that is served without a leader is detached as soon as there is one.
  * - A local session ends when its client was silent for its timeout.
@@ -13,7 +13,6 @@ import type { Identities } from '../../model/tree/acl.js'
 import type { ProtocolOptions } from '../protocol-options.js'
 import { LocalSessions } from '../session/local-sessions.js'
 import type { AttachedClient, ClientTable, Outstanding } from './clients.js'
-import { ReadOnlyMode } from './read-only.js'
 
 /** The operations that all attachments share, implemented by attachments.ts. */
 export interface AttachmentHooks {
@@ -155,4 +154,60 @@ export class LocalAttachments {
 function wantsEphemeral(request: Request): boolean {
   if (request.kind === 'multi') return request.steps.some(wantsEphemeral)
   return request.kind === 'create' && request.mode.ephemeral
+}
+
+/**
+ * Decides whether this peer serves reads without a leader (C15).
+ * - It does so only for clients that accept it, after `readOnlyAfterMs`, and from a state without a known fault.
+ * - It accepts no writes and opens only local sessions.
+ * - When there is a leader again, these clients are detached and reconnect to a working ensemble.
+ */
+export class ReadOnlyMode {
+  readonly #afterMs: number
+  /** When the leader was lost. Undefined while there is one. */
+  #alone: number | undefined
+  /** The time without a leader was long enough when `begins` was last called. */
+  #due = false
+  #on = false
+
+  constructor({ readOnlyModeEnabled, readOnlyAfterMs, tickMs }: ProtocolOptions, now: number) {
+    this.#afterMs = readOnlyModeEnabled ? Math.max(readOnlyAfterMs, tickMs) : Number.POSITIVE_INFINITY
+    this.#alone = now
+  }
+
+  get on(): boolean {
+    return this.#on
+  }
+
+  alone(now: number): void {
+    this.#alone ??= now
+  }
+
+  led(): void {
+    this.#alone = undefined
+    this.#due = false
+    this.#on = false
+  }
+
+  /**
+   * @param sound the state has no known fault.
+   * @returns true when read-only mode begins.
+   */
+  begins(now: number, sound: boolean): boolean {
+    this.#due = this.#alone !== undefined && now - this.#alone >= this.#afterMs
+    const on = sound && this.#due
+    const begun = on && !this.#on
+    this.#on = on
+    return begun
+  }
+
+  /** When to call `begins` next. */
+  get nextAt(): number {
+    return this.#due || this.#alone === undefined ? Number.POSITIVE_INFINITY : this.#alone + this.#afterMs
+  }
+}
+
+/** Read-only mode accepts only reads and closeSession. */
+export function isRefusedReadOnly({ kind }: Request, isRead: boolean): boolean {
+  return !isRead && kind !== 'closeSession'
 }

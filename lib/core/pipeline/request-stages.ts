@@ -28,7 +28,7 @@ import type { AttachmentLifecycle } from './attachments.js'
 import { auditedRead, denied } from './audit-rules.js'
 import type { AttachedClient, ClientTable, Outstanding } from './clients.js'
 import { refusedEagerly } from './eager-acl-check.js'
-import { isRefusedReadOnly } from './read-only.js'
+import { isRefusedReadOnly } from './local-attachments.js'
 
 export interface StagesDependencies {
   readonly options: ProtocolOptions

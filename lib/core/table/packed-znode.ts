@@ -3,8 +3,7 @@
  * may change freely. ACL, owner and long data stay objects, beside the record.
  */
 import type { Acl } from '../../model/tree/acl.js'
-import type { Owner } from '../../model/tree/owner.js'
-import type { StoredZnode } from '../../model/tree/znode.js'
+import type { Owner, StoredZnode } from '../../model/tree/znode.js'
 import type { Zxid } from '../../model/zxid.js'
 import type { Slab } from './slabs.js'
 

@@ -10,18 +10,16 @@
 import { invariant } from '../../model/invariant.js'
 import type { Acl } from '../../model/tree/acl.js'
 import type { Digest } from '../../model/tree/digest.js'
-import type { Owner } from '../../model/tree/owner.js'
 import { parentOf } from '../../model/tree/path.js'
 import type { ImageNodes } from '../../model/tree/replica-image.js'
-import { type Stat, type StoredZnode, statFrom, type Znode } from '../../model/tree/znode.js'
+import { type Owner, type Stat, type StoredZnode, statFrom, type Znode } from '../../model/tree/znode.js'
 import { dataOfText, keepData } from '../../model/tree/znode-data.js'
 import { isAfter, later, type Zxid } from '../../model/zxid.js'
 import type { ZnodeTable } from '../table/znode-table.js'
 import { CONFIG_PATH, contentState, isCounted } from './digest.js'
-import type { Ephemerals } from './ephemerals.js'
 import { Quotas } from './quotas.js'
 import { isSystemPath, SYSTEM_PATHS, sizeOfData, stored, systemZnode, withChild } from './stored-znode.js'
-import { IndexedZnodes, type TreeContents } from './tree-contents.js'
+import { type Ephemerals, IndexedZnodes, type TreeContents } from './tree-contents.js'
 
 interface NewZnode {
   readonly data: Uint8Array | null

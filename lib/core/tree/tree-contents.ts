@@ -3,16 +3,16 @@
  * - All of these agree with the znodes after every call.
  * - It enforces no rules of txns. A child may be added before its parent.
  */
+
+import type { SessionId } from '../../model/ids.js'
 import { invariant } from '../../model/invariant.js'
-import { isSentinel } from '../../model/tree/owner.js'
+import { type Acl, OPEN_ACL_UNSAFE, READ_ACL_UNSAFE } from '../../model/tree/acl.js'
 import type { ImageNodes } from '../../model/tree/replica-image.js'
-import type { StoredZnode, Znode } from '../../model/tree/znode.js'
+import { isSentinel, type StoredZnode, type Znode } from '../../model/tree/znode.js'
 import { Children } from '../table/children.js'
 import { NO_ROW } from '../table/column.js'
 import { ZnodeTable } from '../table/znode-table.js'
-import { AclTable } from './acl-table.js'
 import { contentState, TreeDigest } from './digest.js'
-import { Ephemerals } from './ephemerals.js'
 import { sizeOf, sizeOfData, stored } from './stored-znode.js'
 
 export class TreeContents {
@@ -89,4 +89,97 @@ function copied(nodes: ImageNodes): TreeContents {
     invariant(isNew, 'an image has each path once')
   }
   return contents
+}
+
+const NONE: ReadonlySet<string> = new Set()
+
+/**
+ * The ephemeral znodes of each session, which closing the session deletes.
+ * - The index is derived from the znodes, so it is the same on every replica (S4, S5).
+ * - No session has an empty set.
+ */
+export class Ephemerals {
+  readonly #paths = new Map<SessionId, Set<string>>()
+  #count = 0
+
+  add(owner: SessionId, path: string): void {
+    const paths = this.#paths.get(owner) ?? new Set()
+    if (paths.size === 0) this.#paths.set(owner, paths)
+    if (paths.has(path)) return
+    paths.add(path)
+    this.#count += 1
+  }
+
+  remove(owner: SessionId, path: string): void {
+    const paths = this.#paths.get(owner)
+    if (!paths?.delete(path)) return
+    this.#count -= 1
+    if (paths.size === 0) this.#paths.delete(owner)
+  }
+
+  /** A live view, in no promised order. */
+  of(owner: SessionId): ReadonlySet<string> {
+    return this.#paths.get(owner) ?? NONE
+  }
+
+  owners(): Iterable<SessionId> {
+    return this.#paths.keys()
+  }
+
+  /** Znodes that a session owns. */
+  get count(): number {
+    return this.#count
+  }
+
+  /** Sessions that own something. */
+  get size(): number {
+    return this.#paths.size
+  }
+}
+
+const KEPT_MAX = 4096
+
+/**
+ * Interns ACLs, since a million znodes mostly share a handful of lists.
+ * - The table is a bounded cache. After an eviction equal lists may be two objects, which costs only memory.
+ * - Returned lists are frozen. A list that was not frozen is copied, so its caller cannot change a znode's ACL.
+ */
+export class AclTable {
+  readonly #byKey = new Map<string, Acl>()
+  #last: Acl = OPEN_ACL_UNSAFE
+
+  constructor() {
+    this.#reset()
+  }
+
+  intern(acl: Acl): Acl {
+    if (acl === OPEN_ACL_UNSAFE || acl === READ_ACL_UNSAFE || acl === this.#last) return acl
+    const key = keyOf(acl)
+    let interned = this.#byKey.get(key)
+    if (interned === undefined) {
+      if (this.#byKey.size >= KEPT_MAX) this.#reset()
+      interned = isFrozen(acl)
+        ? acl
+        : Object.freeze(acl.map(({ perms, scheme, id }) => Object.freeze({ perms, scheme, id })))
+      this.#byKey.set(key, interned)
+    }
+    this.#last = interned
+    return interned
+  }
+
+  #reset(): void {
+    this.#byKey.clear()
+    for (const acl of [OPEN_ACL_UNSAFE, READ_ACL_UNSAFE]) this.#byKey.set(keyOf(acl), acl)
+  }
+}
+
+function isFrozen(acl: Acl): boolean {
+  return Object.isFrozen(acl) && acl.every(Object.isFrozen)
+}
+
+/** Each string has a length prefix, so no two lists have the same key. */
+function keyOf(acl: Acl): string {
+  let key = ''
+  for (const { perms, scheme, id } of acl) key += `${perms},${scheme.length},${scheme}${id.length},${id}`
+  return key
 }

@@ -10,11 +10,11 @@
 import type { SessionId } from '../../model/ids.js'
 import { invariant } from '../../model/invariant.js'
 import type { Acl } from '../../model/tree/acl.js'
-import { type Owner, sessionOf } from '../../model/tree/owner.js'
 import { parentOf } from '../../model/tree/path.js'
+import { type Owner, sessionOf } from '../../model/tree/znode.js'
 import { isAtMost, type Zxid } from '../../model/zxid.js'
 import type { DataTree } from './data-tree.js'
-import { Ephemerals } from './ephemerals.js'
+import { Ephemerals } from './tree-contents.js'
 
 /** The state of a znode that checks use. */
 interface NodeState {

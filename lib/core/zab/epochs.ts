@@ -55,7 +55,7 @@ export class EpochKeeper {
   }
 
   /**
-   * Writes the bootstrap marker (election/bootstrap.ts).
+   * Writes the bootstrap marker (election/first-start.ts).
    * @param epoch saved as the accepted epoch, unless a higher one is accepted.
    */
   saveBootstrapMarker(epoch: number): void {

@@ -43,7 +43,7 @@ interface LearnerDependencies {
   readonly epochs: EpochKeeper
   readonly checksums: StateChecksums
   readonly options: ProtocolOptions
-  /** This peer's log is damaged. It syncs as an observer, then rejoins in its own role (election/damaged-voter.ts). */
+  /** This peer's log is damaged. It syncs as an observer, then rejoins in its own role (election/vote.ts). */
   readonly repairing?: boolean
   /** The ensemble bootstraps from the data of an origin, so the promise of an unsynced voter counts (Z29). */
   readonly firstStart: boolean

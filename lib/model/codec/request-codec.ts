@@ -4,11 +4,17 @@
  */
 
 import { isMemberChange, parseExactlyAs } from '../members/member-list.js'
-import type { CreateRequest, ForwardableRequest, MultiStep, ObservedState } from '../messages/request.js'
-import { isTraceable, traceOf } from '../messages/request.js'
+import {
+  type CreateRequest,
+  type ForwardableRequest,
+  isTraceable,
+  type MultiStep,
+  type ObservedState,
+  traceOf,
+} from '../messages/request.js'
 import { isTraceContext } from '../messages/trace-context.js'
 import { createModeFlag, createModeFromFlag, type Lifetime } from '../tree/create-mode.js'
-import { isTtl } from '../tree/owner.js'
+import { isTtl } from '../tree/znode.js'
 import type { CborReader } from './cbor-reader.js'
 import type { CborWriter } from './cbor-writer.js'
 import {

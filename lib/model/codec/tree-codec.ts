@@ -7,9 +7,8 @@
 
 import { crcBytes } from '../crc32.js'
 import { type Acl, OPEN_ACL_UNSAFE, READ_ACL_UNSAFE } from '../tree/acl.js'
-import { isSentinel } from '../tree/owner.js'
 import type { SessionRecord } from '../tree/session-record.js'
-import type { StoredZnode, Znode } from '../tree/znode.js'
+import { isSentinel, type StoredZnode, type Znode } from '../tree/znode.js'
 import { DATA_AS_STRING_MAX, keepData, type ZnodeData } from '../tree/znode-data.js'
 import type { Zxid } from '../zxid.js'
 import { asBuffer, CborReader } from './cbor-reader.js'

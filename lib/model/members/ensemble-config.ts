@@ -94,7 +94,7 @@ const isWhole = (value: unknown, min: number, max: number): boolean =>
 const isLine = (value: unknown, lengthMax: number): boolean =>
   typeof value === 'string' && value.length <= lengthMax && /^[^\p{Cc}\p{Cs}]+$/u.test(value)
 const isShare = (value: unknown): boolean => isWhole(value, 0, SHARE_MAX)
-const isSwitch = (value: unknown): boolean => typeof value === 'boolean'
+export const isSwitch = (value: unknown): boolean => typeof value === 'boolean'
 
 const optionalFields: readonly Rule[] = [
   ['weight', isShare, `a whole number from 0 to ${SHARE_MAX}`],

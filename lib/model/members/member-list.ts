@@ -6,7 +6,7 @@
 
 import { isPeerId, MAX_PEER_ID, type PeerId } from '../ids.js'
 import { compareZxid, isZxid, type Zxid } from '../zxid.js'
-import type { EnsembleConfig, Member } from './ensemble-config.js'
+import { type EnsembleConfig, isSwitch, type Member } from './ensemble-config.js'
 
 /** Only a reconfig writes this znode. */
 export const MEMBERS_PATH = '/zookeeper/vivarium-members'
@@ -95,7 +95,6 @@ type Check = (value: unknown) => boolean
 const isMembers = listOf(isMember)
 export const isText: Check = value => typeof value === 'string' && /^\P{Cc}+$/u.test(value)
 const isCount: Check = value => typeof value === 'number' && value >>> 0 === value
-const isSwitch: Check = value => typeof value === 'boolean'
 
 function oneOf(...words: readonly unknown[]): Check {
   return value => words.includes(value)

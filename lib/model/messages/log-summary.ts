@@ -29,7 +29,7 @@ export interface Epochs {
    * The voter sets whose quorums the current epoch depends on. The last one established the epoch.
    * Earlier sets precede it until the epoch is known to be established.
    * Absent on an empty disk, and in stores that earlier releases wrote.
-   * With `current` 0 it records a bootstrap and holds the initial voters (core/election/bootstrap.ts).
+   * With `current` 0 it records a bootstrap and holds the initial voters (core/election/first-start.ts).
    */
   readonly electorates?: readonly VoterSet[]
 }

@@ -4,7 +4,7 @@
  * - A leader proposes no transaction that a linked peer cannot read, or that a member could not on its last link.
  * docs/format.md has the encodings.
  */
-import { isSentinel } from '../tree/owner.js'
+import { isSentinel } from '../tree/znode.js'
 import type { ForwardableRequest } from './request.js'
 import type { Txn } from './txn.js'
 

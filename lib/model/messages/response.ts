@@ -25,32 +25,10 @@ export interface ChildrenResponse {
   readonly children: readonly string[]
   readonly stat: Stat
 }
-export interface AclResponse {
-  readonly kind: 'acl'
-  readonly acl: Acl
-  readonly stat: Stat
-}
-export interface PathsResponse {
-  readonly kind: 'paths'
-  readonly paths: readonly string[]
-}
-export interface CountResponse {
-  readonly kind: 'count'
-  readonly count: number
-}
 /** An identity of a client: its scheme, and the name that the scheme shows. */
 export interface ClientIdentity {
   readonly scheme: string
   readonly user: string
-}
-export interface IdentitiesResponse {
-  readonly kind: 'identities'
-  readonly identities: readonly ClientIdentity[]
-}
-/** One result per step, in order. A failed step does not affect the others. */
-export interface MultiReadResponse {
-  readonly kind: 'multiRead'
-  readonly results: readonly ReadStepResponse[]
 }
 /**
  * One result per step, in order. In a failed multi, the steps before the failed one have OK.
@@ -76,14 +54,15 @@ export type Response =
   | StatResponse
   | DataResponse
   | ChildrenResponse
-  | AclResponse
-  | PathsResponse
-  | CountResponse
-  | IdentitiesResponse
-  | MultiReadResponse
   | MultiResponse
   | DoneResponse
   | ErrorResponse
+  | { readonly kind: 'acl'; readonly acl: Acl; readonly stat: Stat }
+  | { readonly kind: 'paths'; readonly paths: readonly string[] }
+  | { readonly kind: 'count'; readonly count: number }
+  | { readonly kind: 'identities'; readonly identities: readonly ClientIdentity[] }
+  /** One result per step, in order. A failed step does not affect the others. */
+  | { readonly kind: 'multiRead'; readonly results: readonly ReadStepResponse[] }
 
 /** An answer, with the last zxid that the replica had applied. */
 export interface ResponseAt {

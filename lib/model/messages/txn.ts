@@ -7,8 +7,8 @@ import type { ReplyCode } from '../errors.js'
 import type { SessionId } from '../ids.js'
 import type { DynamicConfig } from '../members/member-list.js'
 import type { Acl } from '../tree/acl.js'
-import type { Owner } from '../tree/owner.js'
 import type { SessionRecord } from '../tree/session-record.js'
+import type { Owner } from '../tree/znode.js'
 import type { Zxid } from '../zxid.js'
 
 export interface CreateTxn {

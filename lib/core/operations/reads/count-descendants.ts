@@ -4,21 +4,19 @@
  */
 
 import type { CountDescendantsRequest } from '../../../model/messages/request.js'
-import { errorResponse, type Response } from '../../../model/messages/response.js'
+import { errorResponse } from '../../../model/messages/response.js'
 import { Permission } from '../../../model/tree/acl.js'
 import type { DataTree } from '../../tree/data-tree.js'
-import { NO_NODE, type ReadContext, type ReadOperation } from '../operation.js'
+import { NO_NODE, type ReadOperation } from '../operation.js'
 
-export const countDescendants: ReadOperation<CountDescendantsRequest> = { kind: 'read', answer: answerCount }
-
-function answerCount(
-  { path }: CountDescendantsRequest,
-  { replica: { tree }, access, identities }: ReadContext,
-): Response {
-  const znode = tree.get(path)
-  if (znode === undefined) return NO_NODE
-  if (!access.permits(znode.acl, identities, Permission.READ)) return errorResponse('NO_AUTH')
-  return { kind: 'count', count: countBelow(tree, path) }
+export const countDescendants: ReadOperation<CountDescendantsRequest> = {
+  kind: 'read',
+  answer({ path }, { replica: { tree }, access, identities }) {
+    const znode = tree.get(path)
+    if (znode === undefined) return NO_NODE
+    if (!access.permits(znode.acl, identities, Permission.READ)) return errorResponse('NO_AUTH')
+    return { kind: 'count', count: countBelow(tree, path) }
+  },
 }
 
 /** A subtree up to this size is walked. A larger one is summed over the znodes that have children, which are few. */

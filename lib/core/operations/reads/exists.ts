@@ -4,23 +4,21 @@
  */
 
 import type { ExistsRequest } from '../../../model/messages/request.js'
-import { errorResponse, type Response } from '../../../model/messages/response.js'
+import { errorResponse } from '../../../model/messages/response.js'
 import { Permission } from '../../../model/tree/acl.js'
-import { NO_NODE, type ReadContext, type ReadOperation } from '../operation.js'
+import { NO_NODE, type ReadOperation } from '../operation.js'
 
-export const exists: ReadOperation<ExistsRequest> = { kind: 'read', answer: answerExists }
-
-function answerExists(
-  { path, watch }: ExistsRequest,
-  { replica: { tree }, access, identities, watches }: ReadContext,
-): Response {
-  if (path.includes('\0')) return errorResponse('BAD_ARGUMENTS')
-  const znode = tree.get(path)
-  if (znode === undefined) {
-    if (watch) watches.watchExist(path)
-    return NO_NODE
-  }
-  if (!access.permits(znode.acl, identities, Permission.READ)) return errorResponse('NO_AUTH')
-  if (watch) watches.watchData(path)
-  return { kind: 'stat', stat: tree.statOf(path, znode) }
+export const exists: ReadOperation<ExistsRequest> = {
+  kind: 'read',
+  answer({ path, watch }, { replica: { tree }, access, identities, watches }) {
+    if (path.includes('\0')) return errorResponse('BAD_ARGUMENTS')
+    const znode = tree.get(path)
+    if (znode === undefined) {
+      if (watch) watches.watchExist(path)
+      return NO_NODE
+    }
+    if (!access.permits(znode.acl, identities, Permission.READ)) return errorResponse('NO_AUTH')
+    if (watch) watches.watchData(path)
+    return { kind: 'stat', stat: tree.statOf(path, znode) }
+  },
 }

@@ -1,15 +1,16 @@
 /** getAcl: needs READ or ADMIN. Without ADMIN the password hashes of `digest` entries are masked. */
 
 import type { GetAclRequest } from '../../../model/messages/request.js'
-import { errorResponse, type Response } from '../../../model/messages/response.js'
+import { errorResponse } from '../../../model/messages/response.js'
 import { Permission } from '../../../model/tree/acl.js'
-import { NO_NODE, type ReadContext, type ReadOperation } from '../operation.js'
+import { NO_NODE, type ReadOperation } from '../operation.js'
 
-export const getAcl: ReadOperation<GetAclRequest> = { kind: 'read', answer: answerGetAcl }
-
-function answerGetAcl({ path }: GetAclRequest, { replica: { tree }, access, identities }: ReadContext): Response {
-  const znode = tree.get(path)
-  if (znode === undefined) return NO_NODE
-  if (!access.permits(znode.acl, identities, Permission.READ | Permission.ADMIN)) return errorResponse('NO_AUTH')
-  return { kind: 'acl', acl: access.masked(znode.acl, identities), stat: tree.statOf(path, znode) }
+export const getAcl: ReadOperation<GetAclRequest> = {
+  kind: 'read',
+  answer({ path }, { replica: { tree }, access, identities }) {
+    const znode = tree.get(path)
+    if (znode === undefined) return NO_NODE
+    if (!access.permits(znode.acl, identities, Permission.READ | Permission.ADMIN)) return errorResponse('NO_AUTH')
+    return { kind: 'acl', acl: access.masked(znode.acl, identities), stat: tree.statOf(path, znode) }
+  },
 }

@@ -3,18 +3,16 @@
  * The prefix is a text, not a path: `/a` matches `/ab`. A blank prefix and `/` match all.
  */
 import type { GetEphemeralsRequest } from '../../../model/messages/request.js'
-import { ANSWER_TOO_LARGE, type Answer, type ReadContext, type ReadOperation } from '../operation.js'
+import { ANSWER_TOO_LARGE, type ReadOperation } from '../operation.js'
 import { textsBytes } from './answer-size.js'
 
-export const getEphemerals: ReadOperation<GetEphemeralsRequest> = { kind: 'read', answer: answerGetEphemerals }
-
-function answerGetEphemerals(
-  { prefix }: GetEphemeralsRequest,
-  { replica, session, answerBytesMax }: ReadContext,
-): Answer {
-  const owned = replica.tree.ephemerals.of(session)
-  if (textsBytes(owned, answerBytesMax) > answerBytesMax) return ANSWER_TOO_LARGE
-  const own = [...owned]
-  const all = prefix === '/' || prefix.trim() === ''
-  return { kind: 'paths', paths: all ? own : own.filter(path => path.startsWith(prefix)) }
+export const getEphemerals: ReadOperation<GetEphemeralsRequest> = {
+  kind: 'read',
+  answer({ prefix }, { replica, session, answerBytesMax }) {
+    const owned = replica.tree.ephemerals.of(session)
+    if (textsBytes(owned, answerBytesMax) > answerBytesMax) return ANSWER_TOO_LARGE
+    const own = [...owned]
+    const all = prefix === '/' || prefix.trim() === ''
+    return { kind: 'paths', paths: all ? own : own.filter(path => path.startsWith(prefix)) }
+  },
 }

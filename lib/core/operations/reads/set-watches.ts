@@ -5,20 +5,18 @@
  */
 
 import type { SetWatchesRequest } from '../../../model/messages/request.js'
-import { DONE, type Response } from '../../../model/messages/response.js'
+import { DONE } from '../../../model/messages/response.js'
 import { Permission } from '../../../model/tree/acl.js'
-import type { ReadContext, ReadOperation } from '../operation.js'
+import type { ReadOperation } from '../operation.js'
 
-export const setWatches: ReadOperation<SetWatchesRequest> = { kind: 'read', answer: answerSetWatches }
-
-function answerSetWatches(
-  request: SetWatchesRequest,
-  { replica: { tree }, watches, access, identities }: ReadContext,
-): Response {
-  const mayRead = (path: string) => {
-    const znode = tree.get(path)
-    return znode === undefined || access.permits(znode.acl, identities, Permission.READ)
-  }
-  watches.restore(request, path => tree.get(path), mayRead)
-  return DONE
+export const setWatches: ReadOperation<SetWatchesRequest> = {
+  kind: 'read',
+  answer(request, { replica: { tree }, watches, access, identities }) {
+    const mayRead = (path: string) => {
+      const znode = tree.get(path)
+      return znode === undefined || access.permits(znode.acl, identities, Permission.READ)
+    }
+    watches.restore(request, path => tree.get(path), mayRead)
+    return DONE
+  },
 }

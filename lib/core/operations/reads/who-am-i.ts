@@ -1,13 +1,13 @@
 /** whoAmI: the client's identities in the order in which it got them, with the names that their schemes show. */
 import type { WhoAmIRequest } from '../../../model/messages/request.js'
-import type { Response } from '../../../model/messages/response.js'
-import type { ReadContext, ReadOperation } from '../operation.js'
+import type { ReadOperation } from '../operation.js'
 
-export const whoAmI: ReadOperation<WhoAmIRequest> = { kind: 'read', answer: answerWhoAmI }
-
-function answerWhoAmI(_request: WhoAmIRequest, { access, identities }: ReadContext): Response {
-  return {
-    kind: 'identities',
-    identities: identities.map(identity => ({ scheme: identity.scheme, user: access.userName(identity) })),
-  }
+export const whoAmI: ReadOperation<WhoAmIRequest> = {
+  kind: 'read',
+  answer(_request, { access, identities }) {
+    return {
+      kind: 'identities',
+      identities: identities.map(identity => ({ scheme: identity.scheme, user: access.userName(identity) })),
+    }
+  },
 }

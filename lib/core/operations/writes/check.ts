@@ -1,6 +1,6 @@
 /**
  * check: makes a multi depend on a znode's version or, with −1, on its existence. Needs READ.
- * With a ObservedState, it depends on what a transaction has read: the data, the list of children, or that it is missing.
+ * With `read`, it depends on what a transaction has read: the data, the list of children, or that it is missing.
  * It compares zxids then, because a znode that was deleted and recreated can have the same versions.
  * Outside a multi it is refused: it has no result, and in ZooKeeper it corrupted the order (ZOOKEEPER-2623).
  */

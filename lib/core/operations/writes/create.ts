@@ -13,8 +13,8 @@ import type { CreateRequest } from '../../../model/messages/request.js'
 import { errorResponse, type StepResponse } from '../../../model/messages/response.js'
 import type { CreateTxn, ErrorTxn } from '../../../model/messages/txn.js'
 import { Permission } from '../../../model/tree/acl.js'
-import { CONTAINER_SENTINEL, isTtl, type Owner, sessionOf, ttlSentinel } from '../../../model/tree/owner.js'
 import { parentOf, sequenceSuffix, validatePath } from '../../../model/tree/path.js'
+import { CONTAINER_SENTINEL, isTtl, type Owner, sessionOf, ttlSentinel } from '../../../model/tree/znode.js'
 import {
   type AppliedOperation,
   type ApplyContext,
@@ -63,10 +63,10 @@ export function prepareCreate(request: CreateRequest, context: PrepareContext): 
 /** Checked before the session, the path and the tree: a TTL mode needs a TTL, and no other mode may have one. */
 function lifetimeError({ mode, lifetime }: CreateRequest, limits: PreparationLimits): ReplyCode | undefined {
   if (mode.unknown) return 'BAD_ARGUMENTS'
-  const asked = lifetime?.kind === 'ttl'
-  if (mode.ttl === undefined) return asked ? 'BAD_ARGUMENTS' : undefined
+  const hasTtl = lifetime?.kind === 'ttl'
+  if (mode.ttl === undefined) return hasTtl ? 'BAD_ARGUMENTS' : undefined
   if (!limits.extendedTypesEnabled) return 'UNIMPLEMENTED'
-  return asked && isTtl(lifetime.ttlMs) ? undefined : 'BAD_ARGUMENTS'
+  return hasTtl && isTtl(lifetime.ttlMs) ? undefined : 'BAD_ARGUMENTS'
 }
 
 function ownerFor({ mode, lifetime }: CreateRequest, session: SessionId): Owner | undefined {

@@ -8,7 +8,7 @@
 
 import type { ReapRequest } from '../../../model/messages/request.js'
 import type { DeleteTxn, ErrorTxn } from '../../../model/messages/txn.js'
-import { isSentinel } from '../../../model/tree/owner.js'
+import { isSentinel } from '../../../model/tree/znode.js'
 import { sameZxid } from '../../../model/zxid.js'
 import { errorTxn, type PrepareContext, type WriteOperation } from '../operation.js'
 

@@ -1,16 +1,32 @@
 /**
  * reconfig: changes the members, one change at a time (Z28). The checks run in ZooKeeper's order.
- * ZooKeeper: PrepRequestProcessor, OpCode.reconfig.
+ * Every reconfig txn writes the znode with the member list. The first txn of a change also writes `/zookeeper/config`.
+ * quorum/member-lists.ts explains the effect on quorums. ZooKeeper: PrepRequestProcessor, OpCode.reconfig.
  */
 
+import { MAX_PEER_ID, type PeerId } from '../../../model/ids.js'
 import { changedMembers, memberChangeErrors } from '../../../model/members/changed-members.js'
+import { type Member, sameVoterSet, voterSetOf } from '../../../model/members/ensemble-config.js'
+import { bytesOfList, type DynamicConfig, MEMBERS_PATH } from '../../../model/members/member-list.js'
+import { configText } from '../../../model/members/server-lines.js'
 import type { ReconfigRequest } from '../../../model/messages/request.js'
+import { DONE, type Response } from '../../../model/messages/response.js'
 import type { ErrorTxn, ReconfigTxn } from '../../../model/messages/txn.js'
-import { Permission } from '../../../model/tree/acl.js'
-import { sameZxid } from '../../../model/zxid.js'
+import { Permission, READ_ACL_UNSAFE } from '../../../model/tree/acl.js'
+import { parentOf } from '../../../model/tree/path.js'
+import { sameZxid, ZERO, type Zxid } from '../../../model/zxid.js'
 import { CONFIG_PATH } from '../../tree/digest.js'
-import { type AppliedOperation, errorTxn, type PrepareContext } from '../operation.js'
-import { applyList, beginChange } from './list-txn.js'
+import type { TreeOverlay } from '../../tree/tree-overlay.js'
+import {
+  type AppliedOperation,
+  type ApplyContext,
+  errorTxn,
+  type LeaderMembers,
+  type PrepareContext,
+} from '../operation.js'
+import { applyCreate } from './create.js'
+import { applySetData } from './set-data.js'
+import { nextVersion } from './write-checks.js'
 
 export const reconfig: AppliedOperation<ReconfigRequest, ReconfigTxn> = {
   kind: 'write',
@@ -38,4 +54,71 @@ function prepareReconfig({ change }: ReconfigRequest, context: PrepareContext): 
   if (!access.permits(acl, requester.identities, Permission.WRITE)) return errorTxn('NO_AUTH')
   if (!leader.mayLog(members)) return errorTxn('UNIMPLEMENTED')
   return beginChange(leader, members, context)
+}
+
+const READ_ONLY = { acl: READ_ACL_UNSAFE, owner: undefined }
+/** The version of `/zookeeper/config`, as in ZooKeeper. */
+const CONFIG_VERSION = -1
+
+interface ListContext {
+  readonly overlay: TreeOverlay
+  readonly zxid: Zxid
+}
+
+/** Begins a change: with a joint configuration if the voters change, otherwise with the final one. */
+export function beginChange(leader: LeaderMembers, members: readonly Member[], context: ListContext): ReconfigTxn {
+  const { list: before } = leader
+  const added = members.filter(({ id }) => !before.members.some(each => each.id === id))
+  const list: DynamicConfig = {
+    version: context.zxid,
+    members,
+    ...(sameVoterSet(voterSetOf(before), voterSetOf({ members })) ? {} : { former: before.members }),
+    lastId: added.map(({ id }) => id).reduce(laterId, before.lastId ?? before.members.at(-1)!.id),
+    founding: before.founding ?? leader.newBootstrapId(),
+  }
+  context.overlay.dataSet(CONFIG_PATH, configData(list).length, CONFIG_VERSION, context.zxid)
+  return listTxn(list, before.version, context)
+}
+
+/** Ids wrap around. A returning member must not move `lastId` back: the next ids belong to others that may return. */
+function laterId(last: PeerId, id: PeerId): PeerId {
+  return (id - last + MAX_PEER_ID) % MAX_PEER_ID <= MAX_PEER_ID / 2 ? id : last
+}
+
+/** Leaves the joint configuration, once that is committed. */
+export function endChange({ former: _, ...list }: DynamicConfig, context: ListContext): ReconfigTxn {
+  return listTxn(list, list.version, context)
+}
+
+export function endsChange({ list, follows }: ReconfigTxn): boolean {
+  return sameZxid(list.version, follows)
+}
+
+export function configData(list: DynamicConfig): Uint8Array {
+  return new TextEncoder().encode(configText(list))
+}
+
+function listTxn(list: DynamicConfig, follows: Zxid, { overlay, zxid }: ListContext): ReconfigTxn {
+  const dataLength = bytesOfList(list).length
+  const stored = overlay.state(MEMBERS_PATH)
+  if (stored === undefined) {
+    const { cversion } = overlay.state(parentOf(MEMBERS_PATH))!
+    overlay.created(MEMBERS_PATH, { ...READ_ONLY, dataLength }, (cversion + 1) | 0, zxid)
+  } else overlay.dataSet(MEMBERS_PATH, dataLength, nextVersion(stored.version), zxid)
+  return { kind: 'reconfig', list, replaces: stored?.mzxid ?? ZERO, follows }
+}
+
+function applyList(txn: ReconfigTxn, context: ApplyContext): Response {
+  const { tree } = context.replica
+  const { list, replaces, follows } = txn
+  const written = { path: MEMBERS_PATH, data: bytesOfList(list) }
+  const stored = tree.get(MEMBERS_PATH)
+  if (stored === undefined) {
+    const parentCversion = (tree.get(parentOf(MEMBERS_PATH))!.cversion + 1) | 0
+    applyCreate({ kind: 'create', ...written, ...READ_ONLY, parentCversion }, context)
+  } else applySetData({ kind: 'setData', ...written, version: nextVersion(stored.version), replaces }, context)
+  if (endsChange(txn)) return DONE
+  const data = configData(list)
+  applySetData({ kind: 'setData', path: CONFIG_PATH, data, version: CONFIG_VERSION, replaces: follows }, context)
+  return { kind: 'data', data, stat: tree.stat(CONFIG_PATH)! }
 }

@@ -124,14 +124,8 @@ export class LeaderRequests implements Submission {
     } else if (!this.#prepare.ownedBy(from, session)) {
       this.#refuse(from, request, span, 'SESSION_MOVED')
     } else {
-      this.#barrier.add({
-        from,
-        session,
-        cxid,
-        zxid: this.#leader.lastProposed,
-        proof: this.#leader.proof(now.monotonic),
-        span,
-      })
+      const zxid = this.#leader.lastProposed
+      this.#barrier.add({ from, session, cxid, zxid, proof: this.#leader.proof(now.monotonic), span })
       this.advanced()
     }
   }
@@ -191,10 +185,8 @@ export class LeaderRequests implements Submission {
     const proved = this.#revalidations.filter(each => each.proof <= confirmedPing)
     if (proved.length > 0) this.#revalidations = this.#revalidations.filter(each => each.proof > confirmedPing)
     for (const { from, revalidate } of proved) this.#answerRevalidate(from, revalidate)
-    for (const { from, session, cxid, zxid, span } of this.#barrier.take(
-      this.#leader.committed,
-      this.#leader.confirmedPing,
-    )) {
+    const ready = this.#barrier.take(this.#leader.committed, this.#leader.confirmedPing)
+    for (const { from, session, cxid, zxid, span } of ready) {
       this.#spans.end(span, { outcome: 'ok', zxid })
       this.#answers.answer(from, { kind: 'synced', session, cxid, zxid })
     }

@@ -18,7 +18,7 @@ import type { Now } from '../../input.js'
 import type { LeaderMembers, Requester } from '../../operations/operation.js'
 import { needsSpace } from '../../operations/operations.js'
 import { Preparation } from '../../operations/preparation.js'
-import { beginChange, endChange } from '../../operations/writes/list-txn.js'
+import { beginChange, endChange } from '../../operations/writes/reconfig.js'
 import type { Outbox } from '../../outbox.js'
 import type { ProtocolOptions } from '../../protocol-options.js'
 import type { Replica } from '../../replica.js'
@@ -173,10 +173,8 @@ export class PrepareStage {
   #warnOfQuota(message: string, now: number): void {
     const count = this.#quotaWarnings.admit(now)
     if (count === 0) return
-    this.#outbox.report(
-      'warn',
-      count === 1 ? message : `${message} (and ${count - 1} more reports like this since the last)`,
-    )
+    const suppressed = count === 1 ? '' : ` (and ${count - 1} more reports like this since the last)`
+    this.#outbox.report('warn', message + suppressed)
   }
 
   #propose(cxid: number, request: WriteRequest, requester: Requester, now: Now): void {

@@ -9,7 +9,7 @@
  */
 
 import type { ReapRequest } from '../../../model/messages/request.js'
-import { CONTAINER_SENTINEL, isSentinel, ttlOf } from '../../../model/tree/owner.js'
+import { CONTAINER_SENTINEL, isSentinel, ttlOf } from '../../../model/tree/znode.js'
 import type { ProtocolOptions } from '../../protocol-options.js'
 import type { DataTree } from '../../tree/data-tree.js'
 import type { LifetimeAges } from '../../tree/lifetime-ages.js'

@@ -7,7 +7,7 @@ import {
   type Lifetime,
   PERSISTENT_WITH_TTL,
 } from '../../../../lib/model/tree/create-mode.js'
-import { CONTAINER_SENTINEL, ttlSentinel } from '../../../../lib/model/tree/owner.js'
+import { CONTAINER_SENTINEL, ttlSentinel } from '../../../../lib/model/tree/znode.js'
 import { Bench, codeOf, create, OTHER, SESSION } from './bench.js'
 
 const container: Partial<CreateRequest> = { mode: CONTAINER, lifetime: { kind: 'container' } }

@@ -7,7 +7,7 @@
 import type { MultiStep, WriteRequest } from '../../../../lib/model/messages/request.js'
 import type { Acl } from '../../../../lib/model/tree/acl.js'
 import type { CreateMode, Lifetime } from '../../../../lib/model/tree/create-mode.js'
-import type { Owner } from '../../../../lib/model/tree/owner.js'
+import type { Owner } from '../../../../lib/model/tree/znode.js'
 
 interface Node {
   data: number[] | null

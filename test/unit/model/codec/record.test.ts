@@ -8,16 +8,16 @@ import {
   encodeGroup,
   recordOf,
 } from '../../../../lib/model/codec/record.js'
-import { decodeTxn, encodeTxn } from '../../../../lib/model/codec/txn-codec.js'
 import { hasCode, ZooKeeperError } from '../../../../lib/model/errors.js'
 import type { SessionId } from '../../../../lib/model/ids.js'
 import { InvariantViolation } from '../../../../lib/model/invariant.js'
 import { PROTOCOL_HIGHEST } from '../../../../lib/model/messages/peer-protocol.js'
 import type { Proposal, Txn } from '../../../../lib/model/messages/txn.js'
-import { CONTAINER_SENTINEL, TTL_MAX_MS, ttlSentinel } from '../../../../lib/model/tree/owner.js'
+import { CONTAINER_SENTINEL, TTL_MAX_MS, ttlSentinel } from '../../../../lib/model/tree/znode.js'
 import { DATA_AS_STRING_MAX } from '../../../../lib/model/tree/znode-data.js'
 import { ZERO, zxid } from '../../../../lib/model/zxid.js'
 import { proposal, txns } from '../../../support/arbitraries.js'
+import { decodeTxn, encodeTxn } from './txn-bytes.js'
 
 const sample = (txn?: Txn): Proposal => ({
   zxid: zxid(1, 2),

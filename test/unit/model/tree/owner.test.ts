@@ -8,7 +8,7 @@ import {
   TTL_MAX_MS,
   ttlOf,
   ttlSentinel,
-} from '../../../../lib/model/tree/owner.js'
+} from '../../../../lib/model/tree/znode.js'
 
 describe('owner of a znode', () => {
   it("has ZooKeeper's bits for a TTL: 0xFF, 16 bits of 0, 40 bits of milliseconds", () => {

@@ -4,7 +4,7 @@ import { DataTree } from '../../../../../lib/core/tree/data-tree.js'
 import { LifetimeAges } from '../../../../../lib/core/tree/lifetime-ages.js'
 import type { TreeChange } from '../../../../../lib/model/messages/watch-event.js'
 import { OPEN_ACL_UNSAFE } from '../../../../../lib/model/tree/acl.js'
-import { CONTAINER_SENTINEL, type Owner, ttlSentinel } from '../../../../../lib/model/tree/owner.js'
+import { CONTAINER_SENTINEL, type Owner, ttlSentinel } from '../../../../../lib/model/tree/znode.js'
 import { zxid } from '../../../../../lib/model/zxid.js'
 
 const FAR = 4_000_000_000_000
