@@ -10,7 +10,7 @@ const INPUT_BYTES_MAX = 64 * 1024 * 1024
 /** The bytes of a file, or of standard input for `-`. Rejects with FOLDER_UNREADABLE, DATA_TOO_LARGE. */
 export async function readInput(call: Omit<Call, 'flags'>, file: string): Promise<Buffer> {
   if (file !== '-') return readAll(addAbortSignal(call.signal, createReadStream(file)), file)
-  if (isTerminal(call.stdin)) call.out.remark({ kind: 'reading' }, 'reading standard input; Ctrl-D ends it')
+  if (isTerminal(call.stdin)) call.out.diagnostic({ kind: 'reading' }, 'reading standard input; Ctrl-D ends it')
   return readAll(addAbortSignal(call.signal, call.stdin), 'standard input')
 }
 

@@ -40,12 +40,12 @@ export class Output {
   }
 
   /** Like `result`, on standard error. */
-  remark(record: { readonly kind: string; readonly [field: string]: unknown }, text: string): void {
+  diagnostic(record: { readonly kind: string; readonly [field: string]: unknown }, text: string): void {
     this.stderr.write(`${printable(this.isJson ? jsonOf(record) : text)}\n`)
   }
 
   warn(message: string): void {
-    this.remark({ kind: 'warning', message }, message)
+    this.diagnostic({ kind: 'warning', message }, message)
   }
 
   line(text: string): void {

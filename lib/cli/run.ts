@@ -8,12 +8,11 @@ import { type ErrorCode, ZooKeeperError } from '../model/errors.js'
 import { connect } from '../zookeeper/client/connect.js'
 import { parseConnectString } from '../zookeeper/client/connect-string.js'
 import { type Call, type Command, type CommandTable, commandsOf, refuse } from './command.js'
-import { connectionOf } from './connection.js'
 import { exitCodeOf, exitCodeOfSignal, USAGE } from './exit-codes.js'
 import { helpOf, usageOf } from './help.js'
 import { Output, OutputFailed, type OutStream } from './output.js'
 import { commandsNamed, nearest, type Parsed, parse, split } from './parse.js'
-import { DEFAULT_SERVER } from './server-flags.js'
+import { connectionOf, DEFAULT_SERVER } from './server-flags.js'
 import type { Stop } from './stop-signal.js'
 
 /** The environment in which a command runs. */
@@ -116,7 +115,7 @@ async function perform(
 export function report(error: unknown, out: Output, advice: readonly string[] = []): void {
   const message = error instanceof Error ? error.message : String(error)
   const { code = 'INTERNAL', path, index, outcome } = error instanceof ZooKeeperError ? error : {}
-  out.remark({ kind: 'error', code, message, path, index, outcome }, [message, ...advice].join('\n'))
+  out.diagnostic({ kind: 'error', code, message, path, index, outcome }, [message, ...advice].join('\n'))
 }
 
 interface ErrorContext {

@@ -6,10 +6,9 @@
 import type { Client } from '../../client/client.js'
 import { connect } from '../../zookeeper/client/connect.js'
 import { type Call, command, commandsOf } from '../command.js'
-import { connectionOf } from '../connection.js'
 import { readInput } from '../input.js'
 import { commandsNamed, flagValues, split } from '../parse.js'
-import { connectionFlags, variableOf } from '../server-flags.js'
+import { connectionFlags, connectionOf, variableOf } from '../server-flags.js'
 import { COMPLETION_TIMEOUT_MS, candidatesFor } from '../shell/completions.js'
 import { scan, typedAs } from '../shell/words.js'
 

@@ -26,7 +26,7 @@ export async function backup(call: BackupCall): Promise<void> {
     summary = yield* takeBackup(zk, secret, signal)
   }
   await (file === '-' ? print(bytes(), out) : saveFile(bytes(), file, signal))
-  out[file === '-' ? 'remark' : 'result']({ kind: 'saved', ...summary }, `saved: ${describe(summary)}`)
+  out[file === '-' ? 'diagnostic' : 'result']({ kind: 'saved', ...summary }, `saved: ${describe(summary)}`)
 }
 
 export async function verify(call: BackupCall): Promise<void> {

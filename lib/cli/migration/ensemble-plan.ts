@@ -14,11 +14,13 @@ import {
   hasSystemZnodes,
   isWithin,
   noteOn,
+  sameAcl,
+  sameData,
+  showsAcl,
   type TreeCopy,
   withoutSystemZnodes,
   type Znodes,
 } from './tree-copy.js'
-import { sameAcl, sameData, showsAcl } from './znode-comparison.js'
 
 interface PlanOptions extends ReadingOptions {
   /** Deletes the znodes below the root that the copy does not have. Ephemerals and `/zookeeper` stay. */

@@ -16,8 +16,7 @@ import type { Znode } from '../../model/tree/znode.js'
 import { keepData } from '../../model/tree/znode-data.js'
 import { isAfter, later, type Zxid, zxidFromBigint } from '../../model/zxid.js'
 import { pipelined } from './pipelined.js'
-import { hasSystemZnodes, noteOn, type TreeCopy } from './tree-copy.js'
-import { isMasked } from './znode-comparison.js'
+import { hasSystemZnodes, isMasked, noteOn, type TreeCopy } from './tree-copy.js'
 
 export interface ReadingOptions {
   /** False: ACLs are not read, and every znode counts as open. */

@@ -1,14 +1,15 @@
 /**
- * Executes an import plan on a running ensemble, and reads every znode back.
+ * Checks and executes an import plan on a running ensemble, and reads every znode back.
  * - A new znode with a restrictive ACL belongs to the importing client until all data is written and verified. So it is
  *   never open, and its own ACL cannot lock the import out.
  * - A write to an existing znode is conditional on the planned version, so it never overwrites a later change.
  * - The import is not atomic. After a failure, a new plan has the remaining writes.
  */
 
-import { op } from '../../client/calls/transaction.js'
+import { type CreateStepOptions, op } from '../../client/calls/transaction.js'
+import { isTransient } from '../../client/channel/retry.js'
 import type { Client } from '../../client/client.js'
-import { hasCode } from '../../model/errors.js'
+import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { type Acl, CREATOR_ALL_ACL, Permission } from '../../model/tree/acl.js'
 import { CONTAINER_SENTINEL, isSentinel, ttlOf } from '../../model/tree/owner.js'
 import { joinPath } from '../../model/tree/path.js'
@@ -17,8 +18,7 @@ import { bytesOfData } from '../../model/tree/znode-data.js'
 import { type EnsemblePlan, isUntouched, type Write } from './ensemble-plan.js'
 import { type ReadingOptions, readSubtree } from './ensemble-reader.js'
 import { pipelined } from './pipelined.js'
-import { hasSystemZnodes, isWithin } from './tree-copy.js'
-import { sameData, showsAcl } from './znode-comparison.js'
+import { hasSystemZnodes, isWithin, sameData, showsAcl } from './tree-copy.js'
 
 /** Created and deleted in one multi, so no client can read it. */
 const COUNTER_STEP = 'vivarium-import-step'
@@ -48,16 +48,16 @@ export async function performPlan(zk: Client, plan: EnsemblePlan, options: Readi
   return wrong
 }
 
-export function isGuarded(acl: Acl): boolean {
+function isGuarded(acl: Acl): boolean {
   return !acl.some(({ scheme, perms }) => scheme === 'world' && perms === Permission.ALL)
 }
 
-export function lifetimeOf({ owner }: Znode): { readonly container?: true; readonly ttl?: number } {
+function lifetimeOf({ owner }: Znode): { readonly container?: true; readonly ttl?: number } {
   if (!isSentinel(owner)) return {}
   return owner === CONTAINER_SENTINEL ? { container: true } : { ttl: ttlOf(owner) }
 }
 
-export function sizeOf({ znode }: Write): number {
+function sizeOf({ znode }: Write): number {
   return znode.data?.length ?? 0
 }
 
@@ -110,4 +110,59 @@ async function hasAcl(zk: Client, path: string, acl: Acl): Promise<boolean> {
     if (hasCode(error, 'NO_AUTH')) return true
     throw error
   }
+}
+
+interface Probe extends CreateStepOptions {
+  readonly what: string
+  readonly bytes?: number
+}
+
+/** An upper bound on the overhead of a multi with a check over a plain create, excluding the path. */
+const MULTI_BYTES = 48
+
+/**
+ * Probes whether the target accepts each kind of znode in a plan: each ACL, a container, a TTL, the largest data.
+ * Each probe is a multi whose last step must fail, so no znode changes and no watch fires.
+ * Rejects with the code of the target's refusal, such as NO_AUTH, INVALID_ACL or UNIMPLEMENTED.
+ */
+export async function preflightCheck(
+  zk: Client,
+  { creates }: EnsemblePlan,
+  signal: AbortSignal | undefined,
+): Promise<void> {
+  // The parent of the first new znode exists.
+  const probePath = creates[0]?.path
+  if (probePath === undefined) return
+  const probe = async ({ what, bytes = 0, ...options }: Probe) => {
+    try {
+      await zk.multi([op.create(probePath, new Uint8Array(bytes), options), op.check(probePath, { version: 1 })])
+    } catch (cause) {
+      if (!(cause instanceof ZooKeeperError) || (isTransient(cause.code) && bytes === 0)) throw cause
+      if (cause.index !== 1) throw new ZooKeeperError(cause.code, `the target refuses ${what}`, { cause })
+    }
+  }
+  await probe({ what: `to create ${probePath}` })
+  await pipelined(probesFor(creates), { signal }, probe)
+  // Alone and last, because a server closes the connection after a request that is too large.
+  const largest = creates.reduce((a, b) => (sizeOf(b) > sizeOf(a) ? b : a))
+  const bytes = Math.max(0, sizeOf(largest) - MULTI_BYTES - Buffer.byteLength(probePath))
+  await probe({
+    what: `the ${sizeOf(largest)} bytes of ${largest.path}. A request holds at most 1 MB, or a lower jute.maxbuffer`,
+    bytes,
+  })
+}
+
+function probesFor(creates: readonly Write[]): Iterable<Probe> {
+  const probes = new Map<Acl | string, Probe>()
+  for (const { path, znode } of creates) {
+    const { acl } = znode
+    const { container, ttl } = lifetimeOf(znode)
+    if (container) probes.set('container', { what: `the container ${path}`, container })
+    if (ttl) probes.set('ttl', { what: `the TTL znode ${path}. Set extendedTypesEnabled=true`, ttl })
+    if (probes.has(acl)) continue
+    probes.set(acl, { what: `the ACL of ${path}. Add its scheme, or leave ACLs out with --no-acl`, acl })
+    const what = `to guard ${path} during the import. Log in, for example with --auth digest:import:PASSWORD`
+    if (isGuarded(acl)) probes.set('guard', { what, acl: CREATOR_ALL_ACL })
+  }
+  return probes.values()
 }

@@ -12,8 +12,7 @@ import { parentOf, validatePath } from '../../model/tree/path.js'
 import type { Znode } from '../../model/tree/znode.js'
 import { bytesOfData, keepData, type ZnodeData } from '../../model/tree/znode-data.js'
 import { formatZxid, later, type Zxid, zxidFromBigint } from '../../model/zxid.js'
-import type { TreeCopy } from './tree-copy.js'
-import { sameAcl } from './znode-comparison.js'
+import { sameAcl, type TreeCopy } from './tree-copy.js'
 
 const FORMAT = 'vivarium-export'
 const VERSION = 1

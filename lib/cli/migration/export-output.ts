@@ -17,10 +17,6 @@ export async function printLines(lines: Iterable<string>, out: Output, signal: A
   }
 }
 
-export function saveLines(lines: Iterable<string>, file: string, signal: AbortSignal): Promise<void> {
-  return saveFile(blocksOf(lines), file, signal)
-}
-
 /** Replaces the file atomically, with mode 0600 since it may hold secrets. Rejects with STORAGE_FAILED. */
 export async function saveFile(
   content: Iterable<string> | AsyncIterable<Uint8Array>,
@@ -46,7 +42,7 @@ export async function saveFile(
   }
 }
 
-function* blocksOf(lines: Iterable<string>): Generator<string> {
+export function* blocksOf(lines: Iterable<string>): Generator<string> {
   let block = ''
   for (const line of lines) {
     block += `${line}\n`

@@ -3,11 +3,10 @@
 import { ZooKeeperError } from '../../model/errors.js'
 import { formatZxid } from '../../model/zxid.js'
 import { type EnsemblePlan, planImport } from './ensemble-plan.js'
-import { performPlan } from './ensemble-writer.js'
+import { performPlan, preflightCheck } from './ensemble-writer.js'
 import { DEFAULT_COUNTER_GAP_MAX, type ImportCall } from './import-flags.js'
 import type { Source } from './import-source.js'
 import { checkLimits, directoryTarget, unwritable, writeNewDirectory } from './new-directory.js'
-import { preflightCheck } from './preflight-check.js'
 import { listed, type TreeCopy } from './tree-copy.js'
 
 const DIFFERS = 1
@@ -62,11 +61,11 @@ function showPlan(call: ImportCall, { deletes, sets, creates, raises, setAcls, n
 }
 
 function note({ out }: ImportCall, messages: readonly string[]): void {
-  for (const message of messages) out.remark({ kind: 'note', message }, message)
+  for (const message of messages) out.diagnostic({ kind: 'note', message }, message)
 }
 
 function differ({ out }: ImportCall, message: string, paths: readonly string[]): number {
-  out.remark({ kind: 'difference', message, paths }, `${message}: ${listed(paths)}`)
+  out.diagnostic({ kind: 'difference', message, paths }, `${message}: ${listed(paths)}`)
   return DIFFERS
 }
 

@@ -6,7 +6,7 @@
  */
 import { existsSync, readFileSync } from 'node:fs'
 import { mkdir, mkdtemp, readdir, rename, rm } from 'node:fs/promises'
-import path, { join } from 'node:path'
+import path from 'node:path'
 import { Replica } from '../../core/replica.js'
 import { peerNumbers } from '../../host/options/peer-options.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
@@ -24,6 +24,7 @@ import type { directoryFlags } from './import-flags.js'
 import {
   ancestorsOf,
   BLANK_ZNODE,
+  differingPaths,
   forgetMembers,
   isQuotaUsage,
   listed,
@@ -31,7 +32,6 @@ import {
   type TreeCopy,
   type Znodes,
 } from './tree-copy.js'
-import { differingPaths } from './znode-comparison.js'
 
 interface NewDirectory {
   readonly dataDir: string
@@ -50,7 +50,7 @@ async function requireUnused(dataDir: string): Promise<void> {
   if ((await namesIn(path.join(dataDir, BELOW))).length > 0) used.push(BELOW)
   if (used.length === 0) return
   const remedy = 'Name a new directory, or move this one away. Only import can also write to a running ensemble'
-  throw new ZooKeeperError('BAD_ARGUMENTS', `${dataDir} may hold the data of a peer (${listed(used)}). ${remedy}`)
+  refuse(`${dataDir} may hold the data of a peer (${listed(used)}). ${remedy}`)
 }
 
 /**
@@ -145,7 +145,7 @@ export function unwritable(dataDir: string): (cause: Error) => never {
 }
 
 function peerOf(flags: DirectoryFlags, dataDir: string): PeerId {
-  const myid = join(dataDir, 'myid')
+  const myid = path.join(dataDir, 'myid')
   const id = flags.id ?? (existsSync(myid) ? Number(readFileSync(myid, 'utf8')) : 1)
   return isPeerId(id) ? id : refuse(`${myid} has no id from 1 to ${MAX_PEER_ID}. Name one with --id`)
 }

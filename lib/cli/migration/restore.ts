@@ -28,7 +28,7 @@ export async function restore(call: Call<typeof restoreFlags>): Promise<void> {
     refuse(`the backup is of the ensemble ${name}. Give the new one another name, so that it refuses the old members`)
   const copy = restoredTree(znodes, restoredZxid(backup, Date.now(), after))
   znodes.clear()
-  for (const message of [...copy.notes, ...checkLimits(copy)]) out.remark({ kind: 'note', message }, message)
+  for (const message of [...copy.notes, ...checkLimits(copy)]) out.diagnostic({ kind: 'note', message }, message)
   await writeNewDirectory(copy, target, signal).catch(unwritable(target.dataDir))
   const zxid = formatZxid(copy.zxid)
   out.result({ kind: 'restored', ...target, zxid, backup }, [

@@ -10,10 +10,11 @@ import { checkTables, type DamagedFile } from '../../storage/level/leveldb/table
 import { decodeWatermark } from '../../storage/level/log/durable-watermark.js'
 import type { OfflineDirectory } from '../../storage/level/offline/offline-directory.js'
 import type { StorageIdentity } from '../../storage/storage.js'
+import { refuse } from '../command.js'
 import { type ExaminedLog, type ExaminedTree, Examiner, type Unreadable } from './examiner.js'
 
 export type FileFault = { readonly fault: string; readonly tooNew?: true }
-export type Mark = NonNullable<ReturnType<typeof decodeWatermark>>
+export type Watermark = NonNullable<ReturnType<typeof decodeWatermark>>
 
 /** A log and the tree that belongs to it. */
 export interface DataSet {
@@ -46,7 +47,7 @@ export interface Examination {
   readonly owner: string | undefined
   /** Set if this directory is a copy of one that a peer had open. */
   readonly original: string | undefined
-  readonly mark: Mark | FileFault
+  readonly mark: Watermark | FileFault
   readonly data: DataSet
   /** Present while the member is being repaired. `data` is then what the repair has received so far. */
   readonly damaged: { readonly reason: string | undefined; readonly ready: boolean; readonly data: DataSet } | undefined
@@ -64,9 +65,8 @@ export async function examine(directory: OfflineDirectory, shared: Examiner | un
 
 async function examineWith(directory: OfflineDirectory, examiner: Examiner): Promise<Examination> {
   const names = await directory.list()
-  if (!['identity', 'log', 'tree', 'mark', 'first-start', RECOVERING].some(name => names.includes(name))) {
-    throw new ZooKeeperError('BAD_ARGUMENTS', `${directory.location} is not the data directory of a peer`)
-  }
+  if (!['identity', 'log', 'tree', 'mark', 'first-start', RECOVERING].some(name => names.includes(name)))
+    refuse(`${directory.location} is not the data directory of a peer`)
   const identity = await fileOf(directory, 'identity', bytes => decodeIdentity(bytes, 'identity'))
   const incarnation = 'fault' in identity ? undefined : identity.incarnation
   const mark = await fileOf(directory, 'mark', bytes => decodeWatermark(bytes) ?? { fault: 'both halves are damaged' })
@@ -74,10 +74,10 @@ async function examineWith(directory: OfflineDirectory, examiner: Examiner): Pro
   const owner = (await directory.read('owner'))?.toString('utf8')
   const common = { names, identity, owner, original: await openOriginalOf(directory.location), mark, data }
   if (!names.includes('damaged')) return { ...common, damaged: undefined }
-  const aside = await directory.list('damaged')
-  const ready = aside.includes('ready')
+  const moved = await directory.list('damaged')
+  const ready = moved.includes('ready')
   // Until `ready` exists, a database that has not been moved yet is still at its original path.
-  const pathOf = (name: string) => (ready || aside.includes(name) ? ['damaged', name] : [name])
+  const pathOf = (name: string) => (ready || moved.includes(name) ? ['damaged', name] : [name])
   const places = { log: pathOf('log'), tree: pathOf('tree') }
   const reason = (await directory.read('damaged', 'reason'))?.toString('utf8')
   const set = await examineSet(directory, examiner, places, incarnation)
@@ -90,28 +90,22 @@ async function examineSet(
   { log, tree }: Pick<DataSet, 'log' | 'tree'>,
   incarnation: string | undefined,
 ): Promise<DataSet> {
-  const files: LevelFiles = { damaged: [], tornEdits: [] }
+  const files = { damagedFiles: [], tornEdits: [] }
   const examinedTree = await withCopy(directory, tree, files, copy =>
     examiner.examine({ name: 'tree', copy, incarnation }),
   )
-  const says = 'checkpoint' in examinedTree ? examinedTree.checkpoint : undefined
+  const checkpoint = 'checkpoint' in examinedTree ? examinedTree.checkpoint : undefined
   const examinedLog = await withCopy(directory, log, files, copy =>
-    examiner.examine({ name: 'log', copy, incarnation, tree: says }),
+    examiner.examine({ name: 'log', copy, incarnation, tree: checkpoint }),
   )
-  const { damaged: damagedFiles, tornEdits } = files
   const lastIntact = lastIntactOf(examinedLog, examinedTree)
-  return { log, tree, examinedLog, examinedTree, damagedFiles, tornEdits, lastIntact }
-}
-
-interface LevelFiles {
-  readonly damaged: DamagedFile[]
-  readonly tornEdits: string[]
+  return { log, tree, examinedLog, examinedTree, ...files, lastIntact }
 }
 
 async function withCopy<T>(
   directory: OfflineDirectory,
   place: readonly string[],
-  files: LevelFiles,
+  files: { readonly damagedFiles: DamagedFile[]; readonly tornEdits: string[] },
   work: (copy: string) => Promise<T>,
 ): Promise<T | Unreadable> {
   const names = await directory.list(...place)
@@ -120,7 +114,7 @@ async function withCopy<T>(
   const { copy, tornEdit } = await directory.copyOf(...place)
   try {
     const damaged = await checkTables(copy)
-    files.damaged.push(...damaged.map(({ file, why }) => ({ file: join(...place, relative(copy, file)), why })))
+    files.damagedFiles.push(...damaged.map(({ file, why }) => ({ file: join(...place, relative(copy, file)), why })))
     if (tornEdit) files.tornEdits.push(place.join('/'))
     return await work(copy)
   } finally {

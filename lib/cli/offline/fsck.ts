@@ -3,12 +3,12 @@
  * It changes nothing in the directory. Scripts may parse the lines, and `recover` stores them in its record.
  */
 import { tmpdir } from 'node:os'
-import { ZooKeeperError } from '../../model/errors.js'
 import { formatDigest } from '../../model/tree/digest.js'
 import { formatZxid, isAfter, later, zxid } from '../../model/zxid.js'
 import { isLeftByTool, METADATA_FILES, RECOVERING } from '../../storage/level/directory/own-directory.js'
 import { OfflineDirectory } from '../../storage/level/offline/offline-directory.js'
 import { BACKUP_PREFIX, RECORDS } from '../../storage/level/offline/replacement.js'
+import { refuse } from '../command.js'
 import { type DataSet, type Examination, examine } from './examination.js'
 import type { ExaminedLog, ExaminedTree, Examiner } from './examiner.js'
 
@@ -40,7 +40,7 @@ export async function takeOffline(directory: string, opener: string, toChange = 
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException
     if (code !== 'ENOENT' && code !== 'ENOTDIR') throw error
-    throw new ZooKeeperError('BAD_ARGUMENTS', `${directory} is not a directory`)
+    refuse(`${directory} is not a directory`)
   }
 }
 
@@ -49,7 +49,7 @@ class ReportBuilder {
   readonly lines: string[] = []
   readonly #found: Record<Exclude<Verdict, 'sound'>, string[]> = { mendable: [], damaged: [] }
 
-  say(line: string): void {
+  add(line: string): void {
     this.lines.push(line)
   }
 
@@ -61,27 +61,27 @@ class ReportBuilder {
     const { damaged, mendable } = this.#found
     const verdict = damaged.length > 0 ? 'damaged' : mendable.length > 0 ? 'mendable' : 'sound'
     const what = [...damaged, ...mendable].join('; ')
-    this.say(verdict === 'sound' ? 'verdict: sound' : `verdict: ${verdict}: ${what}`)
+    this.add(verdict === 'sound' ? 'verdict: sound' : `verdict: ${verdict}: ${what}`)
     return { verdict, lines: this.lines }
   }
 }
 
-const REPAIR_HINT = 'a member of several is repaired by the others when it starts, one that is alone refuses'
+const REPAIR_HINT = 'at startup the other members repair it; a standalone peer refuses to start'
 
 export function report(examination: Examination): FsckReport {
   const builder = new ReportBuilder()
   const firstStart = examination.names.includes('first-start') && !examination.names.includes('identity')
   describeFiles(examination, builder, firstStart)
-  if (firstStart) builder.find('mendable', 'a first start that was broken off: the next one begins it again')
+  if (firstStart) builder.find('mendable', 'the first start was interrupted: the next start repeats it')
   const { data, damaged } = examination
   const place = damaged?.ready === true ? 'mendable' : undefined
   describeSet(examination, data, firstStart || damaged?.ready === false ? undefined : (place ?? 'full'), builder)
   if (damaged !== undefined) {
-    builder.say(
-      `damaged/: ${damaged.ready ? 'being repaired' : 'setting aside was begun'}: ${damaged.reason ?? 'no reason is written down'}`,
+    builder.add(
+      `damaged/: ${damaged.ready ? 'being repaired' : 'quarantine is unfinished'}: ${damaged.reason ?? 'no reason is recorded'}`,
     )
     describeSet(examination, damaged.data, undefined, builder)
-    builder.find('mendable', `it was found damaged; ${REPAIR_HINT}`)
+    builder.find('mendable', `damage was found earlier; ${REPAIR_HINT}`)
   }
   return builder.end()
 }
@@ -89,34 +89,34 @@ export function report(examination: Examination): FsckReport {
 function describeFiles(examination: Examination, builder: ReportBuilder, firstStart: boolean): void {
   const { names, identity, owner, original, mark } = examination
   if ('fault' in identity) {
-    builder.say(`identity: ${identity.fault}`)
-    if (names.includes(RECOVERING))
-      builder.find('damaged', 'a recovery has not come to its end: give its command again')
-    else if (!firstStart) builder.find('damaged', identity.tooNew ? TOO_NEW : 'the owner of these data is unknown')
+    builder.add(`identity: ${identity.fault}`)
+    if (names.includes(RECOVERING)) builder.find('damaged', 'a recovery is unfinished: run the same command again')
+    else if (!firstStart) builder.find('damaged', identity.tooNew ? TOO_NEW : 'the owner of this data is unknown')
   } else {
     const { peer, ensemble, incarnation } = identity
-    builder.say(`identity: peer ${peer} of the ensemble ${JSON.stringify(ensemble)}, incarnation ${incarnation}`)
+    builder.add(`identity: peer ${peer} of the ensemble ${JSON.stringify(ensemble)}, incarnation ${incarnation}`)
     if ('format' in identity)
-      builder.say(`format: ${identity.format}, for a logged member list; earlier releases refuse it`)
+      builder.add(`format: ${identity.format}, for a logged member list; earlier releases refuse it`)
   }
-  builder.say(`owner: ${owner === undefined ? 'none' : `none now; not closed by ${owner}`}`)
+  builder.add(`owner: ${owner === undefined ? 'none' : `none now; not closed by ${owner}`}`)
   if (original !== undefined)
-    builder.say(`copied while a peer had the original open (${original}): a start refuses it while that may be open`)
+    builder.add(`copied while a peer had the original open (${original}): startup refuses it while that may be open`)
   if ('fault' in mark) {
-    builder.say(`mark: ${mark.fault}`)
+    builder.add(`mark: ${mark.fault}`)
     if (!firstStart)
-      builder.find('damaged', mark.tooNew ? TOO_NEW : 'the durable mark is lost, and the epochs are in doubt')
+      builder.find('damaged', mark.tooNew ? TOO_NEW : 'the durable watermark is lost, and the epochs are in doubt')
   } else {
     const { generation, zxid, epochs } = mark.mark
     const halves = mark.intact ? '' : '; one of its halves is damaged'
-    builder.say(
+    builder.add(
       `mark: ${formatZxid(zxid)} of generation ${generation}, epochs accepted ${epochs.accepted}, current ${epochs.current}${halves}`,
     )
-    if (!mark.intact) builder.find('mendable', 'one half of the durable mark is damaged: the next write replaces it')
+    if (!mark.intact)
+      builder.find('mendable', 'one half of the durable watermark is damaged: the next write replaces it')
   }
-  if (names.includes(RECORDS)) builder.say(`${RECORDS}: it has been made the beginning of another ensemble`)
+  if (names.includes(RECORDS)) builder.add(`${RECORDS}: a recovery bootstrapped a new ensemble from this data`)
   const others = names.filter(name => !KNOWN.has(name) && !isLeftByTool(name) && !name.startsWith(BACKUP_PREFIX))
-  if (others.length > 0) builder.say(`besides: ${others.join(', ')}`)
+  if (others.length > 0) builder.add(`besides: ${others.join(', ')}`)
 }
 
 /** Names that the report covers elsewhere, or that mean nothing to an operator. */
@@ -125,7 +125,7 @@ const KNOWN: ReadonlySet<string> = new Set([
   ...METADATA_FILES,
   RECORDS,
 ])
-const TOO_NEW = 'a later release wrote it: start that one'
+const TOO_NEW = 'a later release wrote it: use that release'
 
 /** @param weight how its faults count: in full, as repairable (data that a repair has received), or not at all */
 function describeSet(
@@ -151,28 +151,28 @@ function describeSet(
     [set.tree, tree],
   ] as const) {
     if ('unreadable' in part) {
-      builder.say(`${named(place)}: ${part.unreadable}`)
+      builder.add(`${named(place)}: ${part.unreadable}`)
       lost(`${named(place)} cannot be ${part.aborted ? 'read' : 'opened'}`)
     } else if (part.label === "another directory's") {
-      builder.say(`${named(place)}: comes from another data directory`)
+      builder.add(`${named(place)}: comes from another data directory`)
       find('damaged', 'directories were mixed up')
     } else if (part.label === 'damaged') lost(`the label of ${named(place)} is damaged`)
   }
   for (const place of set.tornEdits)
-    find('mendable', `a power cut has left the MANIFEST of ${place} ahead of its tables: a start takes that back`)
-  for (const { file, why } of set.damagedFiles) builder.say(`${file}: ${why}`)
+    find('mendable', `a power cut left the MANIFEST of ${place} ahead of its tables: startup rolls it back`)
+  for (const { file, why } of set.damagedFiles) builder.add(`${file}: ${why}`)
   if (set.damagedFiles.length > 0) lost(`${set.damagedFiles.map(({ file }) => file).join(', ')} damaged`)
   if (!('unreadable' in log)) describeLog(named(set.log), log, builder)
   if (!('unreadable' in tree)) describeTree(named(set.tree), tree, builder)
   for (const part of [log, tree]) {
     if (!('unreadable' in part) && part.faults.tooNew !== undefined) find('damaged', TOO_NEW)
   }
-  if (!('unreadable' in tree) && !tree.whole) lost('the tree is not whole')
+  if (!('unreadable' in tree) && !tree.whole) lost('the tree is incomplete')
   if (!('unreadable' in log)) checkLog(examination, log, 'unreadable' in tree ? undefined : tree, find, lost)
   if (!('unreadable' in tree) && tree.journalChunks > 0)
-    find('mendable', 'a checkpoint is not carried over yet: a start does it')
+    find('mendable', 'the journal of a checkpoint is not applied yet: startup applies it')
   const how = lastIntact?.from === 'empty tree' ? ', from the log alone' : ''
-  builder.say(`last intact: ${lastIntact === undefined ? 'nothing' : formatZxid(lastIntact.zxid)}${how}`)
+  builder.add(`last intact: ${lastIntact === undefined ? 'nothing' : formatZxid(lastIntact.zxid)}${how}`)
 }
 
 /** Applies the same rules as startup (storage/level/log/log-scan.ts). */
@@ -190,7 +190,7 @@ function checkLog(
     marked !== undefined &&
     (log.epochs.accepted < marked.epochs.accepted || log.epochs.current < marked.epochs.current)
   )
-    lost('the log has older epochs than were promised')
+    lost('the log has older epochs than the durable watermark')
   const first = log.runs[0]
   if (first === undefined || !log.complete) lost('the log cannot be read to its end')
   else if (checkpoint !== undefined) {
@@ -199,16 +199,16 @@ function checkLog(
     else if (isAfter(first.from, zxid)) lost('a checkpoint is lost')
     else {
       const required = marked?.generation === generation ? later(marked.zxid, zxid) : zxid
-      const behind = `what lies behind ${formatZxid(first.to)} in the log`
+      const tail = `the log after ${formatZxid(first.to)}`
       // As at startup: if the chain resumes before the checkpoint, only znode history is lost.
       const onward = log.runs.findLast(run => run !== first && !isAfter(run.from, zxid) && !isAfter(first.to, run.from))
       if (isAfter(zxid, first.to) && onward !== undefined && !isAfter(required, onward.to)) {
         const upTo = formatZxid(onward.from)
-        find('mendable', `history up to ${upTo} is damaged, and the tree does without it: a start lets go of it`)
+        find('mendable', `history up to ${upTo} is damaged, and the tree does not need it: startup discards it`)
       } else if (isAfter(required, first.to))
-        lost(`${behind}, acknowledged up to ${formatZxid(required)}, is lost or unreadable`)
+        lost(`${tail}, acknowledged up to ${formatZxid(required)}, is lost or unreadable`)
       else if (log.runs.length > 1 || log.faults.count > 0) {
-        find('mendable', `${behind} is torn, but was never promised: a start cuts it`)
+        find('mendable', `${tail} is torn, but was never acknowledged: startup truncates it`)
       }
     }
   }
@@ -218,20 +218,20 @@ function describeLog(name: string, log: ExaminedLog, builder: ReportBuilder): vo
   const { epochs, base, groups, transactions, bytes, runs, leftovers, faults } = log
   if (epochs !== undefined) {
     const { accepted, current, origin } = epochs
-    builder.say(
+    builder.add(
       `${name}: epochs accepted ${accepted}, current ${current}${origin ? ', the origin of its ensemble' : ''}`,
     )
   }
   if (base !== undefined) {
-    builder.say(
-      `${name}: behind ${formatZxid(base)}, ${transactions} transactions in ${groups} groups, ${bytes} bytes; checksums and chain ` +
+    builder.add(
+      `${name}: after ${formatZxid(base)}, ${transactions} transactions in ${groups} groups, ${bytes} bytes; checksums and chain ` +
         `${faults.count === 0 ? 'hold' : 'are broken'}`,
     )
   }
   for (const run of runs) {
-    if (run !== runs[0]) builder.say(`${name}: goes on behind ${formatZxid(run.from)}`)
+    if (run !== runs[0]) builder.add(`${name}: resumes after ${formatZxid(run.from)}`)
     for (const { epoch, first, last } of run.ranges) {
-      builder.say(`  epoch ${epoch}: ${formatZxid(zxid(epoch, first))} to ${formatZxid(zxid(epoch, last))}`)
+      builder.add(`  epoch ${epoch}: ${formatZxid(zxid(epoch, first))} to ${formatZxid(zxid(epoch, last))}`)
     }
   }
   describeRest(name, leftovers, faults, builder)
@@ -242,19 +242,19 @@ function describeTree(name: string, tree: ExaminedTree, builder: ReportBuilder):
   if (checkpoint !== undefined) {
     const { zxid, generation, number } = checkpoint
     const counts = `${znodes} znodes, ${sessions} sessions`
-    builder.say(`${name}: checkpoint ${number} at ${formatZxid(zxid)}, generation ${generation}: ${counts}`)
-    if (journalChunks > 0) builder.say(`${name}: ${journalChunks} journal chunks, to be carried over`)
+    builder.add(`${name}: checkpoint ${number} at ${formatZxid(zxid)}, generation ${generation}: ${counts}`)
+    if (journalChunks > 0) builder.add(`${name}: ${journalChunks} journal chunks, to be applied`)
     if (znodes > 0) {
       const found = digest === undefined ? 'cannot be computed' : formatDigest(digest)
       const saved = whole ? 'as saved' : `saved as ${formatDigest(checkpoint.digest)}`
-      builder.say(`${name}: digest ${found}, ${saved}`)
+      builder.add(`${name}: digest ${found}, ${saved}`)
     }
   }
   describeRest(name, leftovers, faults, builder)
 }
 
 function describeRest(name: string, leftovers: number, faults: ExaminedLog['faults'], builder: ReportBuilder): void {
-  if (leftovers > 0) builder.say(`${name}: ${leftovers} void entries, which will be cleared when there is time`)
-  for (const fault of faults.named) builder.say(`  ${fault}`)
-  if (faults.count > faults.named.length) builder.say(`  and ${faults.count - faults.named.length} more`)
+  if (leftovers > 0) builder.add(`${name}: ${leftovers} obsolete entries, which are deleted in the background`)
+  for (const fault of faults.named) builder.add(`  ${fault}`)
+  if (faults.count > faults.named.length) builder.add(`  and ${faults.count - faults.named.length} more`)
 }

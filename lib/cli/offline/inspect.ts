@@ -7,7 +7,6 @@
  */
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { ZooKeeperError } from '../../model/errors.js'
 import { type Member, votersOf } from '../../model/members/ensemble-config.js'
 import type { Proposal } from '../../model/messages/proposal.js'
 import type { StepTxn, Txn } from '../../model/messages/txn.js'
@@ -16,6 +15,7 @@ import { formatZxid, zxid } from '../../model/zxid.js'
 import { decodeIdentity } from '../../storage/level/directory/identity.js'
 import { locateData } from '../../storage/level/directory/own-directory.js'
 import { LevelStorage } from '../../storage/level/level-storage.js'
+import { refuse } from '../command.js'
 
 /**
  * @example for await (const line of inspect('./data/1', { log: true })) console.log(line)
@@ -30,7 +30,7 @@ export async function* inspect(directory: string, options: { readonly log: boole
     yield `epochs: accepted ${epochs.accepted}, current ${epochs.current}${epochs.origin ? ', the origin of its ensemble' : ''}`
     const [znodes, sessions] = [[...image.nodes].length, [...image.sessions].length]
     yield `checkpoint: ${formatZxid(image.zxid)}, ${znodes} znodes, ${sessions} sessions`
-    yield `log: behind ${formatZxid(history.base)}, ${suffix.length} transactions behind the checkpoint`
+    yield `log: after ${formatZxid(history.base)}, ${suffix.length} transactions after the checkpoint`
     for (const { epoch, first, last } of history.ranges) {
       yield `  epoch ${epoch}: ${formatZxid(zxid(epoch, first))} to ${formatZxid(zxid(epoch, last))}`
     }
@@ -48,10 +48,7 @@ async function identityOf(directory: string) {
     return decodeIdentity(await readFile(file), file)
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
-    throw new ZooKeeperError(
-      'BAD_ARGUMENTS',
-      `${directory} is not the data directory of a peer: it has no identity file`,
-    )
+    refuse(`${directory} is not the data directory of a peer: it has no identity file`)
   }
 }
 

@@ -16,6 +16,7 @@ import { LevelStorage } from '../../storage/level/level-storage.js'
 import type { OfflineDirectory } from '../../storage/level/offline/offline-directory.js'
 import { BACKUP_PREFIX, RECORDS, Replacement, type ReplacementPlan } from '../../storage/level/offline/replacement.js'
 import type { StorageIdentity } from '../../storage/storage.js'
+import { refuse } from '../command.js'
 import { versionOfPackage } from '../version.js'
 import { type DataSet, type Examination, examine } from './examination.js'
 import type { Examiner } from './examiner.js'
@@ -56,15 +57,15 @@ export async function* recover(
     if (begun?.plan.incarnation === identity.incarnation) {
       // The new data is in place. Only the recovery's working folder is left to remove.
       await (await Replacement.begin(taken.location, true)).abandon()
-      return yield `this recovery had come to its end: ${describe(begun.plan)}`
+      return yield `this recovery was already complete: ${describe(begun.plan)}`
     }
     await requireNewName(taken, identity, options.ensemble)
     const examination = await examine(taken, examiner)
     const set = chooseSet(examination, accepted)
     const from = `${formatZxid(accepted)}, of ${set.lastIntact!.from === 'checkpoint' ? set.tree.join('/') : 'an empty tree'} and ${set.log.join('/')}`
     yield `peer ${identity.peer} of the ensemble ${JSON.stringify(identity.ensemble)}: everything up to ${from}, begins the ensemble ${JSON.stringify(options.ensemble)}`
-    yield `whatever was acknowledged behind ${formatZxid(accepted)} is given up, and so is the ensemble ${JSON.stringify(identity.ensemble)}`
-    if (!options.yes) return yield 'nothing has been changed: --yes does it'
+    yield `transactions acknowledged after ${formatZxid(accepted)} are given up, and so is the ensemble ${JSON.stringify(identity.ensemble)}`
+    if (!options.yes) return yield 'nothing has been changed: --yes performs the recovery'
     yield* replace(taken, examination, identity, set, options)
   } finally {
     await taken.release()
@@ -78,10 +79,10 @@ async function* resume(
 ): AsyncGenerator<string> {
   if (plan.ensemble !== ensemble || !sameZxid(parseZxid(plan.acceptLossAfter), parseZxid(acceptLossAfter))) {
     const why = `a recovery was begun with --accept-loss-after ${plan.acceptLossAfter} --ensemble ${plan.ensemble}: finish it first`
-    throw new ZooKeeperError('BAD_ARGUMENTS', why)
+    refuse(why)
   }
-  yield 'a recovery was begun and has not come to its end'
-  if (!yes) return yield 'nothing has been changed: --yes carries it on'
+  yield 'an earlier recovery is unfinished'
+  if (!yes) return yield 'nothing has been changed: --yes resumes the recovery'
   await (await Replacement.begin(taken.location, false)).carryOut(plan)
   yield `done: ${describe(plan)}`
 }
@@ -132,7 +133,7 @@ async function requireDataDirectory(directory: string): Promise<void> {
     .then(place => readdir(place))
     .catch((): string[] => [])
   if (names.includes('identity') || names.includes(RECOVERING)) return
-  throw new ZooKeeperError('BAD_ARGUMENTS', `${directory} is not the data directory of a peer: it has no identity file`)
+  refuse(`${directory} is not the data directory of a peer: it has no identity file`)
 }
 
 async function identityOf(taken: OfflineDirectory): Promise<StorageIdentity> {
@@ -150,12 +151,12 @@ function chooseSet({ data, damaged }: Examination, accepted: Zxid): DataSet {
     throw new ZooKeeperError('DATA_TOO_NEW', `${part.faults.tooNew}; start the release that wrote it`)
   }
   const useful = sets.filter(({ lastIntact }) => lastIntact !== undefined && !sameZxid(lastIntact.zxid, ZERO))
-  if (useful.length === 0) throw new ZooKeeperError('DATA_CORRUPT', 'no state is whole here: nothing can be recovered')
+  if (useful.length === 0)
+    throw new ZooKeeperError('DATA_CORRUPT', 'the directory has no complete state: nothing can be recovered')
   const meant = useful.find(({ lastIntact }) => sameZxid(lastIntact!.zxid, accepted))
   if (meant !== undefined) return meant
   const there = useful.map(({ log, lastIntact }) => `${formatZxid(lastIntact!.zxid)} (${log.join('/')})`).join(' and ')
-  throw new ZooKeeperError(
-    'BAD_ARGUMENTS',
+  refuse(
     `the last transaction that is intact here is ${there}, not ${formatZxid(accepted)}. See vivarium fsck; nothing has been changed`,
   )
 }
@@ -163,13 +164,12 @@ function chooseSet({ data, damaged }: Examination, accepted: Zxid): DataSet {
 /** Refuses the name of any ensemble that this data has belonged to, so that its members cannot join the new one. */
 async function requireNewName(taken: OfflineDirectory, identity: StorageIdentity, name: string): Promise<void> {
   const bytes = Buffer.byteLength(name)
-  if (bytes < 1 || bytes > 255) throw new ZooKeeperError('BAD_ARGUMENTS', 'the name of an ensemble has 1 to 255 bytes')
+  if (bytes < 1 || bytes > 255) refuse('the name of an ensemble has 1 to 255 bytes')
   const records = (await taken.read(RECORDS))?.toString('utf8') ?? ''
   const former = [...records.matchAll(/^(?:from|to) ensemble (".*"), incarnation [0-9a-f]+$/gm)].map(found => found[1])
   if (name !== identity.ensemble && !former.includes(JSON.stringify(name))) return
-  throw new ZooKeeperError(
-    'BAD_ARGUMENTS',
-    `the new ensemble must not be called ${JSON.stringify(name)}: members of the old one of that name would be taken for its own`,
+  refuse(
+    `the new ensemble must not be called ${JSON.stringify(name)}: it would accept members of the old ensemble with that name`,
   )
 }
 
@@ -199,16 +199,12 @@ function recordOf(
 }
 
 function describe({ ensemble, acceptLossAfter, backup }: ReplacementPlan): string {
-  return `the ensemble ${JSON.stringify(ensemble)} begins with ${acceptLossAfter}; what was here before is in ${backup}, a record in ${RECORDS}`
+  return `the ensemble ${JSON.stringify(ensemble)} begins with ${acceptLossAfter}; the previous data is in ${backup}, a record in ${RECORDS}`
 }
 
 /** As formatZxid writes it. */
 function parseZxid(text: string): Zxid {
-  if (!/^0x[0-9a-f]{1,16}$/i.test(text)) {
-    throw new ZooKeeperError(
-      'BAD_ARGUMENTS',
-      `${JSON.stringify(text)} is not a zxid; fsck prints them, like 0x20000000c`,
-    )
-  }
+  if (!/^0x[0-9a-f]{1,16}$/i.test(text))
+    refuse(`${JSON.stringify(text)} is not a zxid; fsck prints them, like 0x20000000c`)
   return zxidFromBigint(BigInt(text))
 }

@@ -4,14 +4,24 @@ import { type CompleterResult, createInterface } from 'node:readline'
 import { skip } from 'rxjs'
 import type { Client } from '../../client/client.js'
 import { ZooKeeperError } from '../../model/errors.js'
-import { type Call, type CommandTable, commandsOf, refuse } from '../command.js'
+import {
+  type Call,
+  type Command,
+  type CommandTable,
+  command,
+  commandsOf,
+  OPTIONAL_PATH,
+  PATH,
+  refuse,
+} from '../command.js'
+import { help } from '../commands/help.js'
+import { statOf } from '../commands/znodes/read.js'
 import { exitCodeOf } from '../exit-codes.js'
 import { isTerminal } from '../input.js'
 import { report, run } from '../run.js'
-import type { serverFlags } from '../server-flags.js'
+import { connectionFlags, jsonFlag, type serverFlags } from '../server-flags.js'
 import { Stop } from '../stop-signal.js'
 import { COMPLETION_TIMEOUT_MS, candidatesFor } from './completions.js'
-import { type ShellState, shellTable } from './shell-commands.js'
 import { HISTORY_LINES, ShellHistory } from './shell-history.js'
 import { scan, typedAs, wordsOf } from './words.js'
 
@@ -52,7 +62,7 @@ export class Shell {
       const exitCode = await this.#perform(line)
       if (this.#state.hasEnded || signal.aborted) break
       if (isTyped || exitCode === 0) continue
-      out.remark({ kind: 'failed', line: number, exitCode }, `the script ends at line ${number}`)
+      out.diagnostic({ kind: 'failed', line: number, exitCode }, `the script ends at line ${number}`)
       return exitCode
     }
     signal.throwIfAborted()
@@ -122,7 +132,7 @@ export class Shell {
       for (const name of ['e', 'u']) editor.write(null, { ctrl: true, name })
     })
     try {
-      out.remark({ kind: 'connected' }, 'Connected. "help" lists the commands, Tab completes, Ctrl-D ends.')
+      out.diagnostic({ kind: 'connected' }, 'Connected. "help" lists the commands, Tab completes, Ctrl-D ends.')
       prompt()
       for await (const line of editor) {
         history.add(line)
@@ -145,3 +155,71 @@ export class Shell {
     return [words.map(word => typed + typedAs(word.slice(last.length), quote) + end), typed]
   }
 }
+
+interface ShellState {
+  workingPath: string
+  hasEnded: boolean
+}
+
+/** The commands of `vivarium shell`: those of the main table that need a session, and the shell's built-ins. */
+function shellTable(table: CommandTable, state: ShellState): CommandTable {
+  const shared = [...table].map(([title, commands]) => {
+    const remote = commands.filter(({ flags, outsideShell }) => 'server' in flags && !outsideShell)
+    return [title, remote.map(withoutConnection)] as const
+  })
+  return new Map([...shared, ['The shell', [...navigationCommands(state), addauth, ephemerals, help]]])
+}
+
+function withoutConnection(command: Command): Command {
+  const flags = Object.entries(command.flags).filter(([name]) => !(name in connectionFlags))
+  return { ...command, flags: Object.fromEntries(flags) }
+}
+
+function navigationCommands(state: ShellState): Command[] {
+  const plain = { operands: [], flags: {}, examples: [] }
+  const end = async (): Promise<void> => {
+    state.hasEnded = true
+  }
+  return [
+    command({
+      ...plain,
+      name: 'cd',
+      summary: 'changes the working znode, by default to the root',
+      operands: [{ ...PATH, optional: true }],
+      async run({ operands: [path = '/'], connect, signal }) {
+        await statOf(await connect(), path, signal)
+        state.workingPath = path
+      },
+    }),
+    command({
+      ...plain,
+      name: 'pwd',
+      summary: 'prints the working znode',
+      run: async ({ out }) => out.result({ path: state.workingPath }, state.workingPath),
+    }),
+    command({ ...plain, name: 'exit', summary: 'ends the session and the shell, as Ctrl-D does', run: end }),
+    command({ ...plain, name: 'quit', summary: 'is the same as exit', run: end }),
+  ]
+}
+
+const addauth = command({
+  name: 'addauth',
+  summary: 'adds an identity to the session',
+  operands: [{ name: 'SCHEME' }, { name: 'PROOF' }],
+  flags: {},
+  examples: ['addauth digest alice:secret'],
+  run: async ({ operands: [scheme, proof], connect, signal }) => (await connect()).addAuth(scheme!, proof!, { signal }),
+})
+
+const ephemerals = command({
+  name: 'ephemerals',
+  knownAs: ['getEphemerals'],
+  summary: 'lists the ephemeral znodes of the session',
+  operands: [OPTIONAL_PATH],
+  flags: jsonFlag,
+  examples: ['ephemerals /members'],
+  async run({ operands: [path], connect, signal, out }) {
+    const paths = await (await connect()).getEphemerals(path, { signal })
+    out.result({ paths }, paths)
+  },
+})

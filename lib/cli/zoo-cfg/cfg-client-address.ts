@@ -7,13 +7,9 @@
  * Source: QuorumPeerConfig.setupClientPort.
  */
 import { isIP, SocketAddress } from 'node:net'
+import type { HostAndPort } from '../../../transports/tcp/tcp-address.js'
 import { type CfgServer, listeningHost } from './cfg-members.js'
 import type { CfgValues } from './cfg-values.js'
-
-interface ClientAddress {
-  readonly host: string
-  readonly port: number
-}
 
 type PortKey = 'clientPort' | 'secureClientPort'
 
@@ -22,7 +18,7 @@ export function readClientAddress(
   values: CfgValues,
   own: CfgServer | undefined,
   key: PortKey,
-): ClientAddress | undefined {
+): HostAndPort | undefined {
   const [main, listed] = [readAddress(values, key), own?.[key]]
   if (own === undefined || listed === undefined) return main
   const client = { host: listeningHost(listed.host), port: listed.port }
@@ -36,7 +32,7 @@ export function readClientAddress(
 }
 
 /** Reads a port key together with its `…Address` key. */
-function readAddress(values: CfgValues, key: PortKey): ClientAddress | undefined {
+function readAddress(values: CfgValues, key: PortKey): HostAndPort | undefined {
   const port = values.number(key)
   const host = values.raw(`${key}Address`)
   if (host === '') values.warnings.push(`${key}Address has no value: it is 127.0.0.1, as in ZooKeeper`)
@@ -65,6 +61,6 @@ function bare(host: string | undefined): string | undefined {
   return host?.replace(/^\[|\]$/g, '')
 }
 
-function textOf({ host, port }: ClientAddress): string {
+function textOf({ host, port }: HostAndPort): string {
   return `${isAny(host) ? '0.0.0.0' : host}:${port}`
 }

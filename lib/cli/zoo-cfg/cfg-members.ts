@@ -8,17 +8,12 @@ import { isHostAndPort, isPort } from '../../model/members/member-rules.js'
 import { readMembers, SERVER_FORM } from '../../model/members/server-lines.js'
 import { type CfgValues, given } from './cfg-values.js'
 
-interface Address {
-  /** Without brackets. */
-  readonly host: string
-  readonly port: number
-}
-
-export interface CfgServer extends Address {
+/** Hosts have no brackets. */
+export interface CfgServer extends HostAndPort {
   readonly id: number
   readonly observer: boolean
-  readonly clientPort: Address | undefined
-  readonly secureClientPort: Address | undefined
+  readonly clientPort: HostAndPort | undefined
+  readonly secureClientPort: HostAndPort | undefined
   readonly entry: MemberOptions
 }
 
@@ -40,11 +35,7 @@ export function readServers(values: CfgValues): CfgServer[] {
   })
 }
 
-export function membersOf(servers: readonly CfgServer[]): Record<number, MemberOptions> {
-  return Object.fromEntries(servers.map(({ id, entry }) => [id, entry]))
-}
-
-export function addressOf({ host, port }: Address): string {
+export function addressOf({ host, port }: HostAndPort): string {
   return `tcp://${host.includes(':') ? `[${host}]` : host}:${port}`
 }
 
@@ -65,7 +56,7 @@ function entryOf({ id: _, electionPort, clientAddress, secureClientAddress, ...e
   }
 }
 
-function parseAddress(text: string | undefined): Address | undefined {
+function parseAddress(text: string | undefined): HostAndPort | undefined {
   if (text === undefined) return undefined
   const colon = text.lastIndexOf(':')
   return { host: text.slice(0, colon).replace(/^\[|\]$/g, ''), port: Number(text.slice(colon + 1)) }

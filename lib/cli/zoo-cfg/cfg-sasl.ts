@@ -2,8 +2,9 @@
  * Reads the zoo.cfg keys for client SASL as the option `clientPort.sasl`.
  * Source: ServerCnxnFactory, SaslServerCallbackHandler.
  */
+
+import { ZooKeeperError } from '../../model/errors.js'
 import type { ClientSaslOptions } from '../../platform/auth/client-tls.js'
-import { readJaasUsers } from './cfg-jaas.js'
 import type { CfgValues } from './cfg-values.js'
 import { inFile } from './properties.js'
 
@@ -40,4 +41,103 @@ function checkProviders(values: CfgValues, hasUsers: boolean): void {
 
 function numbered(values: CfgValues, prefix: string): (readonly [string, string])[] {
   return [...values.of(prefix), ...values.of(`zookeeper.${prefix}`)]
+}
+
+const USER = 'user_'
+const LENGTH_MAX = 1024 * 1024
+const FLAGS = ['required', 'requisite', 'sufficient', 'optional']
+const escapes = new Map(Object.entries({ a: '\x07', b: '\b', f: '\f', n: '\n', r: '\r', t: '\t', v: '\v' }))
+
+/**
+ * Passwords by user name, from a JAAS file: the options `user_NAME="password"` of all login modules in one section.
+ *
+ *     Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_bob="secret"; };
+ *
+ * Empty without that section. An error names the line and never its content, which may be a password.
+ * Source: javax.security.auth.login.Configuration; ZooKeeper, ServerCnxnFactory.
+ * @throws BAD_OPTIONS
+ */
+export function readJaasUsers(text: string, section: string): Map<string, string> {
+  if (text.length > LENGTH_MAX) throw new ZooKeeperError('BAD_OPTIONS', `it has more than ${LENGTH_MAX} characters`)
+  const tokens = new Tokens(text)
+  const users = new Map<string, string>()
+  while (!tokens.isOver) {
+    const isWanted = tokens.word('the name of a section') === section
+    tokens.expect('{')
+    while (!tokens.takes('}'))
+      for (const [name, value] of moduleOptions(tokens)) {
+        if (!isWanted || !name.startsWith(USER)) continue
+        // Java would substitute a system property. Its name must not become the password.
+        if (value.includes('${')) throw tokens.error('a password without a system property')
+        users.set(name.slice(USER.length), value)
+      }
+    tokens.expect(';')
+  }
+  return users
+}
+
+function* moduleOptions(tokens: Tokens): Generator<readonly [name: string, value: string]> {
+  tokens.word("a login module or '}'")
+  const flag = `one of ${FLAGS.join(', ')}`
+  if (!FLAGS.includes(tokens.word(flag).toLowerCase())) throw tokens.error(flag)
+  while (!tokens.takes(';')) {
+    const name = tokens.word("an option or ';'")
+    tokens.expect('=')
+    yield [name, tokens.word('a value')]
+  }
+}
+
+class Tokens {
+  readonly #text: string
+  #at = 0
+
+  constructor(text: string) {
+    this.#text = text
+  }
+
+  get isOver(): boolean {
+    this.#skipBlanks()
+    return this.#at === this.#text.length
+  }
+
+  takes(sign: string): boolean {
+    this.#skipBlanks()
+    if (this.#text[this.#at] !== sign) return false
+    this.#at += 1
+    return true
+  }
+
+  expect(sign: string): void {
+    if (!this.takes(sign)) throw this.error(`'${sign}'`)
+  }
+
+  /** Reads a bare word, or a quoted one with Java's escapes. */
+  word(expected: string): string {
+    this.#skipBlanks()
+    const found = this.#match(/"(?:[^"\\\n]|\\.)*"|[^\s{};="'/#]+/y)
+    if (found === undefined) throw this.error(expected)
+    if (!found.startsWith('"')) return found
+    return found
+      .slice(1, -1)
+      .replaceAll(/\\(?:([0-3][0-7]{2}|[0-7]{1,2})|(.))/g, (_, octal: string | undefined, sign: string) =>
+        octal === undefined ? (escapes.get(sign) ?? sign) : String.fromCharCode(Number.parseInt(octal, 8)),
+      )
+  }
+
+  error(expected: string): ZooKeeperError {
+    const line = this.#text.slice(0, this.#at).split('\n').length
+    return new ZooKeeperError('BAD_OPTIONS', `line ${line}: expected ${expected}`)
+  }
+
+  /** Skips white space and comments. */
+  #skipBlanks(): void {
+    while (this.#match(/\s+|\/\/[^\r\n]*|\/\*.*?\*\//sy) !== undefined);
+  }
+
+  #match(pattern: RegExp): string | undefined {
+    pattern.lastIndex = this.#at
+    const found = pattern.exec(this.#text)?.[0]
+    this.#at += found?.length ?? 0
+    return found
+  }
 }

@@ -11,12 +11,7 @@ import { defined } from '../../platform/option-checks.js'
 import { type CfgKey, cfgKeys, namesOf, whyIgnored } from './cfg-keys.js'
 
 /** What an operator probably means by these words. ZooKeeper may parse them differently. */
-const meant: ReadonlyMap<string, boolean> = new Map([
-  ['true', true],
-  ['yes', true],
-  ['false', false],
-  ['no', false],
-])
+const meant = new Map(Object.entries({ true: true, yes: true, false: false, no: false }))
 
 export interface Bounds {
   readonly min: number
@@ -46,7 +41,7 @@ export class CfgValues implements ServerLines {
     // Without its secret, a peer would accept any peer as a member. Without its CRLs, it would accept revoked clients.
     if (cfgKeys[key] === 'file' || key === 'vivarium.secretFile' || key === 'vivarium.crlFile')
       this.errors.push(`${key} has no value; give it one, or remove the line`)
-    else this.warnings.push(`${key} has no value: the default holds`)
+    else this.warnings.push(`${key} has no value: the default applies`)
     return undefined
   }
 

@@ -65,12 +65,7 @@ function backslashesAtEnd(line: string): number {
   return line.length - at
 }
 
-const ESCAPES: ReadonlyMap<string, string> = new Map([
-  ['n', '\n'],
-  ['t', '\t'],
-  ['r', '\r'],
-  ['f', '\f'],
-])
+const ESCAPES = new Map(Object.entries({ n: '\n', t: '\t', r: '\r', f: '\f' }))
 
 /** @param key names the line in an error; its value may be a secret */
 function unescaped(text: string, key: string): string {

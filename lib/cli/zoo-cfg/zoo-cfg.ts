@@ -12,18 +12,11 @@ import { peerNumbers as bounds, type PeerOptions } from '../../host/options/peer
 import { ZooKeeperError } from '../../model/errors.js'
 import { peerOf } from '../../model/members/server-lines.js'
 import { readableByJava } from '../../model/tree/znode-data.js'
+import { standardSchemes } from '../../platform/auth/authenticator.js'
 import { readClientPort } from './cfg-client-port.js'
-import { checkClientSecurity, checkPeerSecurity, enforcedSchemes, skipsAcl } from './cfg-guards.js'
 import type { CfgKey } from './cfg-keys.js'
-import {
-  addressOf,
-  type CfgServer,
-  listeningHost,
-  MEMBER_KEYS,
-  membersOf,
-  readJoin,
-  readServers,
-} from './cfg-members.js'
+import { addressOf, type CfgServer, listeningHost, MEMBER_KEYS, readJoin, readServers } from './cfg-members.js'
+import { JAAS_FILE } from './cfg-sasl.js'
 import { CfgValues, given } from './cfg-values.js'
 import { inFile, readProperties } from './properties.js'
 
@@ -59,175 +52,162 @@ export function readZooCfg(
   myid: (dataDir: string) => string | undefined,
   textIn: (file: string) => string,
 ): ZooCfg {
-  return new CfgReader(new CfgValues(readProperties(text))).result(myid, textIn)
+  const values = new CfgValues(readProperties(text))
+  const dataDir = values.text('dataDir')
+  if (values.raw('dataDir') === undefined) values.errors.push('dataDir is missing')
+  const logDir = values.raw('dataLogDir')
+  if (logDir !== undefined && logDir !== '' && logDir !== dataDir)
+    values.warnings.push('dataLogDir: the log is stored in dataDir')
+  const servers = serversOf(values, textIn)
+  const id = readId(values, servers, dataDir === undefined || dataDir === MEMORY ? undefined : myid(dataDir))
+  const own = servers.find(server => server.id === id)
+  const reconfigEnabled = values.strictFlag('reconfigEnabled')
+  const standaloneEnabled = values.strictFlag('standaloneEnabled') ?? true
+  const standalone = servers.length < (reconfigEnabled && !standaloneEnabled ? 1 : 2)
+  const join = readJoin(values, servers.length > 0)
+  const options = {
+    ...join.options,
+    ...readTiming(values, standalone),
+    ...(reconfigEnabled && { reconfigEnabled, standaloneEnabled }),
+    ...readLimits(values),
+    ...readAutopilot(values),
+    ...readPermissions(values),
+    ...readClientPort(values, own, textIn),
+    ...(standalone ? {} : { members: Object.fromEntries(servers.map(({ id, entry }) => [id, entry])) }),
+  }
+  // As in ZooKeeper, a standalone peer needs no `server.N` line of its own.
+  const needsNoLine = standalone && standaloneEnabled && values.text('dynamicConfigFile') === undefined
+  if (own === undefined && servers.length > 0 && !needsNoLine)
+    values.errors.push(`there is no server.${id}, the id in myid`)
+  if (standalone && own?.observer === true)
+    values.errors.push(`server.${id} is an observer, and there is no participant`)
+  const type = values.text('peerType')?.toLowerCase()
+  if (type !== undefined && type !== 'observer' && type !== 'participant')
+    values.errors.push(`peerType=${type} is neither participant nor observer`)
+  if (type === 'observer' && own?.observer !== true && !standalone) {
+    values.warnings.push(`peerType: server.${id} says participant, which takes precedence`)
+  }
+  const secretFile = values.text('vivarium.secretFile')
+  if ((values.number('electionAlg') ?? ELECTION_ALGORITHM) !== ELECTION_ALGORITHM)
+    values.errors.push('electionAlg must be 3, or left out')
+  const insecure = values.strictFlag('vivarium.insecure') ?? false
+  const audit = values.flag('audit.enable') ?? false
+  const listening = standalone ? join.own : own
+  const quorum = listening && readQuorum(values, listening)
+  if (quorum !== undefined) checkPeerSecurity(values, secretFile)
+  values.warnOfUnknown()
+  const errors = [...new Set(values.errors)]
+  if (errors.length > 0) throw new ZooKeeperError('BAD_OPTIONS', errors.join('; '))
+  const warnings = [...new Set(values.warnings)]
+  return { id: join.own ? undefined : id, options, dataDir: dataDir!, quorum, secretFile, insecure, audit, warnings }
 }
 
-class CfgReader {
-  readonly #values: CfgValues
-  /** Whether a peer that no `server.N` line names may run standalone, as in ZooKeeper. */
-  #mayBeStandalone = true
-
-  constructor(values: CfgValues) {
-    this.#values = values
-  }
-
-  result(myid: (dataDir: string) => string | undefined, textIn: (file: string) => string): ZooCfg {
-    const dataDir = this.#values.text('dataDir')
-    if (this.#values.raw('dataDir') === undefined) this.#values.errors.push('dataDir is missing')
-    const logDir = this.#values.raw('dataLogDir')
-    if (logDir !== undefined && logDir !== '' && logDir !== dataDir)
-      this.#values.warnings.push('dataLogDir: the log lies in dataDir')
-    const servers = this.#servers(textIn)
-    const id = this.#id(servers, dataDir === undefined || dataDir === MEMORY ? undefined : myid(dataDir))
-    const own = servers.find(server => server.id === id)
-    const reconfigEnabled = this.#values.strictFlag('reconfigEnabled')
-    const standaloneEnabled = this.#values.strictFlag('standaloneEnabled') ?? true
-    const standalone = servers.length < (reconfigEnabled && !standaloneEnabled ? 1 : 2)
-    const join = readJoin(this.#values, servers.length > 0)
-    const options = {
-      ...join.options,
-      ...this.#timing(standalone),
-      ...(reconfigEnabled && { reconfigEnabled, standaloneEnabled }),
-      ...this.#limits(),
-      ...readAutopilot(this.#values),
-      ...this.#permissions(),
-      ...readClientPort(this.#values, own, textIn),
-      ...(standalone ? {} : { members: membersOf(servers) }),
-    }
-    if (own === undefined && servers.length > 0 && !(standalone && this.#mayBeStandalone))
-      this.#values.errors.push(`there is no server.${id}, which myid says this is`)
-    if (standalone && own?.observer === true)
-      this.#values.errors.push(`server.${id} is an observer, and there is no participant`)
-    const type = this.#values.text('peerType')?.toLowerCase()
-    if (type !== undefined && type !== 'observer' && type !== 'participant')
-      this.#values.errors.push(`peerType=${type} is neither participant nor observer`)
-    if (type === 'observer' && own?.observer !== true && !standalone) {
-      this.#values.warnings.push(`peerType: server.${id} says participant, and counts`)
-    }
-    const secretFile = this.#values.text('vivarium.secretFile')
-    if ((this.#values.number('electionAlg') ?? ELECTION_ALGORITHM) !== ELECTION_ALGORITHM)
-      this.#values.errors.push('electionAlg is 3, or not given')
-    const insecure = this.#values.strictFlag('vivarium.insecure') ?? false
-    const audit = this.#values.flag('audit.enable') ?? false
-    const listening = standalone ? join.own : own
-    const quorum = listening && this.#quorum(listening)
-    if (quorum !== undefined) checkPeerSecurity(this.#values, secretFile)
-    this.#values.warnOfUnknown()
-    const errors = [...new Set(this.#values.errors)]
-    if (errors.length > 0) throw new ZooKeeperError('BAD_OPTIONS', errors.join('; '))
-    const warnings = [...new Set(this.#values.warnings)]
-    return { id: join.own ? undefined : id, options, dataDir: dataDir!, quorum, secretFile, insecure, audit, warnings }
-  }
-
-  #servers(textIn: (file: string) => string): readonly CfgServer[] {
-    const file = this.#values.text('dynamicConfigFile')
-    const isEnsemble = this.#values.strictFlag('standaloneEnabled') === false
-    this.#mayBeStandalone = file === undefined && !isEnsemble
-    // A key without a value is refused anyway, so it does not matter where the members are read.
-    if (file === undefined) {
-      const servers = readServers(this.#values)
-      if (servers.length === 0 && isEnsemble)
-        this.#values.errors.push('standaloneEnabled=false needs at least one line server.N')
-      return servers
-    }
-    for (const prefix of MEMBER_KEYS)
-      for (const [key] of this.#values.of(prefix))
-        this.#values.errors.push(`${prefix}.${key} must be in ${file}, as dynamicConfigFile says`)
-    const text = textIn(file)
-    const values = new CfgValues(inFile(file, () => readProperties(text)))
+function serversOf(values: CfgValues, textIn: (file: string) => string): readonly CfgServer[] {
+  const file = values.text('dynamicConfigFile')
+  const isEnsemble = values.strictFlag('standaloneEnabled') === false
+  // A key without a value is refused anyway, so it does not matter where the members are read.
+  if (file === undefined) {
     const servers = readServers(values)
-    values.text('version')
-    if (servers.length === 0) {
-      const cause = text.trim() === '' ? 'the file is empty' : 'the file has no valid line server.N'
-      values.errors.push(`${cause}, and dynamicConfigFile must name the members; it may have been cut off`)
-    }
-    this.#values.warnings.push(...values.warnings.map(warning => `${file}: ${warning}`))
-    this.#values.errors.push(
-      ...values.errors.map(error => `${file}: ${error}`),
-      ...values.unknown.map(key => `${key} has no meaning in ${file}`),
-    )
+    if (servers.length === 0 && isEnsemble)
+      values.errors.push('standaloneEnabled=false needs at least one line server.N')
     return servers
   }
-
-  #quorum({ host, port }: Pick<CfgServer, 'host' | 'port'>): ZooCfg['quorum'] {
-    const everywhere = this.#values.strictFlag('quorumListenOnAllIPs') === true
-    return { host: listeningHost(everywhere ? undefined : host), port, advertise: addressOf({ host, port }) }
+  for (const prefix of MEMBER_KEYS)
+    for (const [key] of values.of(prefix))
+      values.errors.push(`${prefix}.${key} must be in ${file}, as dynamicConfigFile says`)
+  const text = textIn(file)
+  const dynamic = new CfgValues(inFile(file, () => readProperties(text)))
+  const servers = readServers(dynamic)
+  dynamic.text('version')
+  if (servers.length === 0) {
+    const cause = text.trim() === '' ? 'the file is empty' : 'the file has no valid line server.N'
+    dynamic.errors.push(`${cause}, and dynamicConfigFile must name the members; it may have been cut off`)
   }
+  values.warnings.push(...dynamic.warnings.map(warning => `${file}: ${warning}`))
+  values.errors.push(
+    ...dynamic.errors.map(error => `${file}: ${error}`),
+    ...dynamic.unknown.map(key => `${key} has no meaning in ${file}`),
+  )
+  return servers
+}
 
-  #timing(standalone: boolean): Partial<PeerOptions> {
-    const [init, sync] = [this.#ticks('initLimit', standalone), this.#ticks('syncLimit', standalone)]
-    return given({
-      tickMs: this.#positive('tickTime', bounds.tickMs) ?? DEFAULT_TICK_MS,
-      initLimitTicks: init,
-      syncLimitTicks: sync,
-      sessionTimeoutMinMs: this.#sessionTimeout('minSessionTimeout'),
-      sessionTimeoutMaxMs: this.#sessionTimeout('maxSessionTimeout'),
-    })
-  }
+function readQuorum(values: CfgValues, { host, port }: Pick<CfgServer, 'host' | 'port'>): ZooCfg['quorum'] {
+  const everywhere = values.strictFlag('quorumListenOnAllIPs') === true
+  return { host: listeningHost(everywhere ? undefined : host), port, advertise: addressOf({ host, port }) }
+}
 
-  /** Required in an ensemble, optional for a standalone peer. */
-  #ticks(key: 'initLimit' | 'syncLimit', standalone: boolean): number | undefined {
-    if (standalone)
-      return (this.#values.number(key) ?? 0) > 0 ? this.#values.within(key, bounds[`${key}Ticks`]) : undefined
-    if (this.#values.raw(key) === undefined) this.#values.errors.push(`${key} is missing`)
-    return this.#positive(key, bounds[`${key}Ticks`])
-  }
+function readTiming(values: CfgValues, standalone: boolean): Partial<PeerOptions> {
+  const [init, sync] = [readTicks(values, 'initLimit', standalone), readTicks(values, 'syncLimit', standalone)]
+  return given({
+    tickMs: readPositive(values, 'tickTime', bounds.tickMs) ?? DEFAULT_TICK_MS,
+    initLimitTicks: init,
+    syncLimitTicks: sync,
+    sessionTimeoutMinMs: readSessionTimeout(values, 'minSessionTimeout'),
+    sessionTimeoutMaxMs: readSessionTimeout(values, 'maxSessionTimeout'),
+  })
+}
 
-  /** ZooKeeper treats 0 as a missing key and refuses the file. */
-  #positive(key: CfgKey, { max }: { readonly max: number }): number | undefined {
-    const number = this.#values.number(key)
-    if (number !== undefined && number <= 0) this.#values.errors.push(`${key}=${number} must be above 0`)
-    return this.#values.within(key, { min: 1, max })
-  }
+/** Required in an ensemble, optional for a standalone peer. */
+function readTicks(values: CfgValues, key: 'initLimit' | 'syncLimit', standalone: boolean): number | undefined {
+  if (standalone) return (values.number(key) ?? 0) > 0 ? values.within(key, bounds[`${key}Ticks`]) : undefined
+  if (values.raw(key) === undefined) values.errors.push(`${key} is missing`)
+  return readPositive(values, key, bounds[`${key}Ticks`])
+}
 
-  /** −1 means the default number of ticks, as in ZooKeeper. */
-  #sessionTimeout(key: 'minSessionTimeout' | 'maxSessionTimeout'): number | undefined {
-    return this.#values.number(key) === -1 ? undefined : this.#values.within(key, bounds.sessionTimeoutMaxMs)
-  }
+/** ZooKeeper treats 0 as a missing key and refuses the file. */
+function readPositive(values: CfgValues, key: CfgKey, { max }: { readonly max: number }): number | undefined {
+  const number = values.number(key)
+  if (number !== undefined && number <= 0) values.errors.push(`${key}=${number} must be above 0`)
+  return values.within(key, { min: 1, max })
+}
 
-  #limits(): Partial<PeerOptions> {
-    return given({
-      ...this.#values.declared(bounds),
-      extendedTypesEnabled: this.#values.flag('extendedTypesEnabled') ?? false,
-      dataBytesMax: this.#dataBytesMax(),
-      enforceQuota: this.#values.flag('enforceQuota'),
-    })
-  }
+/** −1 means the default number of ticks, as in ZooKeeper. */
+function readSessionTimeout(values: CfgValues, key: 'minSessionTimeout' | 'maxSessionTimeout'): number | undefined {
+  return values.number(key) === -1 ? undefined : values.within(key, bounds.sessionTimeoutMaxMs)
+}
 
-  /** The largest znode data that clients with the same `jute.maxbuffer` can read back, capped at a peer's limit. */
-  #dataBytesMax(): number | undefined {
-    const given = this.#values.number('jute.maxbuffer')
-    if (given === undefined) return undefined
-    const bytes = readableByJava(given)
-    if (bytes <= DATA_BYTES_MAX) return bytes
-    this.#values.warnings.push(`jute.maxbuffer: the data of a znode are ${DATA_BYTES_MAX} bytes at most`)
-    return DATA_BYTES_MAX
-  }
+function readLimits(values: CfgValues): Partial<PeerOptions> {
+  return given({
+    ...values.declared(bounds),
+    extendedTypesEnabled: values.flag('extendedTypesEnabled') ?? false,
+    dataBytesMax: readDataBytesMax(values),
+    enforceQuota: values.flag('enforceQuota'),
+  })
+}
 
-  #permissions(): Partial<PeerOptions> {
-    checkClientSecurity(this.#values)
-    return given({
-      superDigest: this.#values.text('superDigest') ?? this.#values.text('DigestAuthenticationProvider.superDigest'),
-      digestAlgorithm: hashName(this.#values.text('DigestAuthenticationProvider.digestAlg')),
-      skipAcl: skipsAcl(this.#values),
-      eagerAclCheck: this.#values.flag('enableEagerACLCheck'),
-      enforceAuthSchemes: enforcedSchemes(this.#values),
-      localSessionsEnabled: this.#values.strictFlag('localSessionsEnabled'),
-      localSessionsUpgradingEnabled: this.#values.strictFlag('localSessionsUpgradingEnabled'),
-      readOnlyModeEnabled: this.#values.flag('readonlymode.enabled'),
-    })
-  }
+/** The largest znode data that clients with the same `jute.maxbuffer` can read back, capped at a peer's limit. */
+function readDataBytesMax(values: CfgValues): number | undefined {
+  const given = values.number('jute.maxbuffer')
+  if (given === undefined) return undefined
+  const bytes = readableByJava(given)
+  if (bytes <= DATA_BYTES_MAX) return bytes
+  values.warnings.push(`jute.maxbuffer: the data of a znode are ${DATA_BYTES_MAX} bytes at most`)
+  return DATA_BYTES_MAX
+}
 
-  #id(servers: readonly CfgServer[], myid: string | undefined): number {
-    const text = this.#values.text('vivarium.myid') ?? myid?.trim()
-    if (text !== undefined) {
-      const id = peerOf(text)
-      if (id === undefined) this.#values.errors.push(`myid must be a number from 0 to 254, not ${text}`)
-      return id ?? 0
-    }
-    if (servers.length > 1) this.#values.errors.push('myid is missing: a file in dataDir, or vivarium.myid')
-    return servers[0]?.id ?? 1
+function readPermissions(values: CfgValues): Partial<PeerOptions> {
+  checkClientSecurity(values)
+  return given({
+    superDigest: values.text('superDigest') ?? values.text('DigestAuthenticationProvider.superDigest'),
+    digestAlgorithm: hashName(values.text('DigestAuthenticationProvider.digestAlg')),
+    skipAcl: skipsAcl(values),
+    eagerAclCheck: values.flag('enableEagerACLCheck'),
+    enforceAuthSchemes: enforcedSchemes(values),
+    localSessionsEnabled: values.strictFlag('localSessionsEnabled'),
+    localSessionsUpgradingEnabled: values.strictFlag('localSessionsUpgradingEnabled'),
+    readOnlyModeEnabled: values.flag('readonlymode.enabled'),
+  })
+}
+
+function readId(values: CfgValues, servers: readonly CfgServer[], myid: string | undefined): number {
+  const text = values.text('vivarium.myid') ?? myid?.trim()
+  if (text !== undefined) {
+    const id = peerOf(text)
+    if (id === undefined) values.errors.push(`myid must be a number from 0 to 254, not ${text}`)
+    return id ?? 0
   }
+  if (servers.length > 1) values.errors.push('myid is missing: a file in dataDir, or vivarium.myid')
+  return servers[0]?.id ?? 1
 }
 
 /** Java's SHA-256 is sha256 elsewhere; SHA3-256 keeps its hyphen. */
@@ -246,4 +226,41 @@ function readAutopilot(values: CfgValues): Pick<PeerOptions, 'autopilot'> {
   for (const name of Object.keys(autopilot))
     values.warnings.push(`vivarium.autopilot.${name} has no effect without vivarium.autopilot=true`)
   return {}
+}
+
+/** Ignoring an unsupported security key would admit clients or peers that ZooKeeper rejects, so it is an error. */
+function checkClientSecurity(values: CfgValues): void {
+  if (values.flag('DigestAuthenticationProvider.enabled') === false)
+    values.errors.push('DigestAuthenticationProvider.enabled: the digest scheme cannot be disabled')
+}
+
+/** A client must authenticate by one of these schemes before its first request. Undefined if it need not. */
+function enforcedSchemes(values: CfgValues): readonly string[] | undefined {
+  const listed = values.list('enforce.auth.schemes')
+  const onlySasl = values.flag('sessionRequireClientSASLAuth') === true
+  if (values.flag('enforce.auth.enabled') !== true && !onlySasl) return undefined
+  const schemes = onlySasl ? ['sasl'] : listed
+  if (schemes?.includes('sasl') && !values.raw(JAAS_FILE))
+    values.errors.push(`SASL is required, but has no users; name the JAAS file by a line ${JAAS_FILE}=FILE`)
+  if (schemes === undefined) values.errors.push('enforce.auth.schemes is missing')
+  const known = standardSchemes().map(({ name }) => name)
+  for (const scheme of schemes ?? [])
+    if (!known.includes(scheme)) values.errors.push(`enforce.auth.schemes: there is no scheme ${scheme} here`)
+  return schemes
+}
+
+/** `skipACL=yes` gets a warning, since the line is easily overlooked. */
+function skipsAcl(values: CfgValues): boolean | undefined {
+  const skips = values.onlyOnBy('skipACL', 'yes')
+  if (skips) values.warnings.push('skipACL: every client may do everything')
+  return skips
+}
+
+/** Applies only to a peer that listens for other members. */
+function checkPeerSecurity(values: CfgValues, secretFile: string | undefined): void {
+  if (values.strictFlag('sslQuorum') === true)
+    values.errors.push('sslQuorum: peers configured by a file do not use TLS; they authenticate by vivarium.secretFile')
+  for (const key of ['quorum.auth.serverRequireSasl', 'quorum.auth.learnerRequireSasl'] as const)
+    if (values.strictFlag(key) === true && secretFile === undefined)
+      values.errors.push(`${key}: there is no SASL between peers; they authenticate by vivarium.secretFile`)
 }

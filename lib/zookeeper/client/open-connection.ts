@@ -7,8 +7,7 @@ import { ZooKeeperError } from '../../model/errors.js'
 import { readableByJava } from '../../model/tree/znode-data.js'
 import type { ClientClock } from '../../platform/clock.js'
 import { type ConnectOptions, resolveConnectOptions, type WireOptions } from './connect-options.js'
-import { learnServers } from './listed-servers.js'
-import { ServerList } from './server-list.js'
+import { learnServers, ServerList } from './server-list.js'
 import type { ClientState } from './server-search.js'
 import { SessionLease } from './session-lease.js'
 import { systemDependencies } from './system-dependencies.js'
@@ -26,7 +25,7 @@ export async function openConnection<T = Uint8Array>(
   const channel = new EnsembleChannel(wire, deps)
   const opening = openResolved(channel, { ...client, chroot: '/' }, deps.random, wire.connectTimeoutMs)
   const whole = await opening.catch((error: ZooKeeperError) => {
-    throw isFinal(error.code) ? new ZooKeeperError(error.code, `opening a client: ${channel.failures}`) : error
+    throw isFinal(error.code) ? new ZooKeeperError(error.code, `opening a client: ${channel.servers.failures}`) : error
   })
   learnServers(whole, channel.servers, wire)
   return whole.chroot(client.chroot)
@@ -40,6 +39,7 @@ class EnsembleChannel implements Channel {
   readonly watchPathsMax: number
   readonly clock: ClientClock
   readonly warn: Channel['warn']
+  readonly servers: ServerList
   readonly #state: ClientState
 
   constructor(options: WireOptions, deps: WireDependencies) {
@@ -48,25 +48,12 @@ class EnsembleChannel implements Channel {
     this.watchPathsMax = Math.floor(this.dataBytesMax / 5)
     this.clock = deps.clock
     this.warn = options.logger.warn
-    this.#state = {
-      options,
-      deps,
-      servers: new ServerList(options.servers, deps),
-      lease: new SessionLease(deps.clock),
-    }
-  }
-
-  get servers(): ServerList {
-    return this.#state.servers
-  }
-
-  /** Each address that was tried, and why it failed. */
-  get failures(): string {
-    return this.#state.servers.failures
+    this.servers = new ServerList(options.servers, deps)
+    this.#state = { options, deps, servers: this.servers, lease: new SessionLease(deps.clock) }
   }
 
   blockingCause(): string {
-    return `no server answers: ${this.failures}`
+    return `no server answers: ${this.servers.failures}`
   }
 
   attach(options: AttachOptions, receiver: ChannelReceiver): ChannelAttachment {

@@ -1,6 +1,6 @@
 /** Converts single values between Jute records and `model/`. */
 
-import { ZooKeeperError } from '../../model/errors.js'
+import { type ErrorCode, type ReplyCode, ZooKeeperError, zookeeperCodes } from '../../model/errors.js'
 import type { CreateRequest, SetDataRequest } from '../../model/messages/request.js'
 import type { WatchEvent, WatchEventType } from '../../model/messages/watch-event.js'
 import type { Acl, AclEntry } from '../../model/tree/acl.js'
@@ -62,4 +62,24 @@ export function eventOf({ type, path }: { readonly type: number; readonly path: 
   const kind = types[type - 1]
   if (kind === undefined) throw new ZooKeeperError('PROTOCOL_ERROR', `no such event: ${type}`)
   return { type: kind, path, zxid: sameZxid(zxid, NO_ZXID) ? undefined : zxid }
+}
+
+/**
+ * The reply code for a request that was rejected before it took effect. A ZooKeeper client never sees vivarium's own
+ * codes: a limit that ZooKeeper lacks maps to the nearest code. Undefined if none fits; the connection must then close.
+ */
+export function replyCodeOf(code: ErrorCode): ReplyCode | undefined {
+  return ourLimits.get(code) ?? (Object.hasOwn(zookeeperCodes, code) ? (code as ReplyCode) : undefined)
+}
+
+const ourLimits: ReadonlyMap<ErrorCode, ReplyCode> = new Map([
+  ['STORAGE_LOW', 'QUOTA_EXCEEDED'],
+  ['DATA_TOO_LARGE', 'BAD_ARGUMENTS'],
+  ['ANSWER_TOO_LARGE', 'BAD_ARGUMENTS'],
+  ['IDENTITY_LIMIT', 'BAD_ARGUMENTS'],
+])
+
+/** Whether the code is from a vivarium limit. These fail only the request and leave the session intact. */
+export function isOurLimit(code: ErrorCode): boolean {
+  return ourLimits.has(code)
 }

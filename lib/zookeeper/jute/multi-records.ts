@@ -7,11 +7,11 @@
  * - Results come in the order of the steps.
  */
 
+import { zookeeperCodes } from '../../model/errors.js'
 import { unreachable } from '../../model/invariant.js'
 import type { CreateRequest, MultiStep, ReadStep } from '../../model/messages/request.js'
 import type { ErrorResponse, ReadStepResponse, StepResponse } from '../../model/messages/response.js'
 import { CONTAINER, type CreateMode, createModeFromFlag, type Lifetime } from '../../model/tree/create-mode.js'
-import { numberOfCode } from './error-codes.js'
 import { CHECK_READ, checkReadStep } from './extensions.js'
 import { createOf, setDataOf, statRecord, watchedOf } from './model-values.js'
 import { OpCode } from './op-codes.js'
@@ -158,7 +158,7 @@ function writeHeader(writer: JuteWriter, type: number, err = 0): void {
 }
 
 function writeError(writer: JuteWriter, { code }: ErrorResponse): void {
-  const err = numberOfCode(code)
+  const err = zookeeperCodes[code]
   writeHeader(writer, OpCode.error, err)
   records.errorResponse.write(writer, { err })
 }

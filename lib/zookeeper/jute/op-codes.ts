@@ -1,4 +1,5 @@
-/** ZooKeeper's opcodes and reserved xids. */
+/** ZooKeeper's opcodes, reserved xids and numbered watch modes. */
+import type { AddWatchMode, RemoveWatchType } from '../../model/messages/request.js'
 import type { Zxid } from '../../model/zxid.js'
 
 export const OpCode = {
@@ -88,3 +89,7 @@ export const NO_ZXID: Zxid = Object.freeze({ counter: 0xffffffff, epoch: 0xfffff
 
 /** Reserved xids. A client numbers its requests from 1. */
 export const Xid = { notification: -1, ping: -2, auth: -4, setWatches: -8 } as const
+
+export const addWatchModes: readonly AddWatchMode[] = ['persistent', 'persistentRecursive']
+/** Counted from 1. */
+export const watchTypes: readonly RemoveWatchType[] = ['children', 'data', 'any', 'persistent', 'persistentRecursive']

@@ -3,10 +3,10 @@
  * Names follow ZooKeeper's IDL, zookeeper.jute. translate.ts maps them to `model/`.
  */
 import type { SessionId } from '../../model/ids.js'
-import type { Zxid } from '../../model/zxid.js'
 import {
   bool,
   buffer,
+  type Decoded,
   data,
   int,
   type Jute,
@@ -26,24 +26,6 @@ export const PASSWORD_BYTES = 16
 
 // --- connection
 
-export interface ConnectRequest {
-  readonly protocolVersion: number
-  readonly lastZxidSeen: Zxid
-  readonly timeOut: number
-  readonly sessionId: SessionId
-  readonly passwd: Uint8Array | null
-  /** Undefined for clients before 3.4, which do not send it. The response then omits it too. */
-  readonly readOnly: boolean | undefined
-}
-export interface ConnectResponse {
-  readonly protocolVersion: number
-  /** 0: the session is refused. */
-  readonly timeOut: number
-  readonly sessionId: SessionId
-  readonly passwd: Uint8Array | null
-  readonly readOnly: boolean | undefined
-}
-
 /** The last field of a record. Older versions do not send it. */
 const optionalBool: Jute<boolean | undefined> = {
   bytesMin: 0,
@@ -53,43 +35,34 @@ const optionalBool: Jute<boolean | undefined> = {
   },
 }
 
-export const connectRequest = record<ConnectRequest>({
+export const connectRequest = record({
   protocolVersion: int,
   lastZxidSeen: zxid,
   timeOut: int,
   sessionId: session,
   passwd: buffer,
+  /** Undefined for clients before 3.4, which do not send it. The response then omits it too. */
   readOnly: optionalBool,
 })
-export const connectResponse = record<ConnectResponse>({
+export type ConnectRequest = Decoded<typeof connectRequest>
+
+export const connectResponse = record({
   protocolVersion: int,
+  /** 0: the session is refused. */
   timeOut: int,
   sessionId: session,
   passwd: buffer,
   readOnly: optionalBool,
 })
+export type ConnectResponse = Decoded<typeof connectResponse>
 
-export const requestHeader = record<{ xid: number; type: number }>({ xid: int, type: int })
-export const replyHeader = record<{ xid: number; zxid: Zxid; err: number }>({ xid: int, zxid, err: int })
-export const watcherEvent = record<{ type: number; state: number; path: string }>({ type: int, state: int, path: text })
+export const requestHeader = record({ xid: int, type: int })
+export const replyHeader = record({ xid: int, zxid, err: int })
+export const watcherEvent = record({ type: int, state: int, path: text })
 
 // --- shared
 
-export interface StatRecord {
-  readonly czxid: Zxid
-  readonly mzxid: Zxid
-  readonly ctime: number
-  readonly mtime: number
-  readonly version: number
-  readonly cversion: number
-  readonly aversion: number
-  /** NO_SESSION if the znode is not ephemeral. */
-  readonly ephemeralOwner: SessionId
-  readonly dataLength: number
-  readonly numChildren: number
-  readonly pzxid: Zxid
-}
-export const stat = record<StatRecord>({
+export const stat = record({
   czxid: zxid,
   mzxid: zxid,
   ctime: long,
@@ -97,22 +70,17 @@ export const stat = record<StatRecord>({
   version: int,
   cversion: int,
   aversion: int,
+  /** NO_SESSION if the znode is not ephemeral. */
   ephemeralOwner: session,
   dataLength: int,
   numChildren: int,
   pzxid: zxid,
 })
+export type StatRecord = Decoded<typeof stat>
 
-interface IdRecord {
-  readonly scheme: string | null
-  readonly id: string | null
-}
-const id = record<IdRecord>({ scheme: ustring, id: ustring })
-export interface AclRecord {
-  readonly perms: number
-  readonly id: IdRecord
-}
-export const acl = record<AclRecord>({ perms: int, id })
+const id = record({ scheme: ustring, id: ustring })
+export const acl = record({ perms: int, id })
+export type AclRecord = Decoded<typeof acl>
 
 // --- requests
 
@@ -120,99 +88,67 @@ const path = text
 const strings = list(text)
 const paths = present(text)
 
-export const ephemeralsRequest = record<{ prefixPath: string | null }>({ prefixPath: ustring })
-export const pathRequest = record<{ path: string }>({ path })
-export const watchRequest = record<{ path: string; watch: boolean }>({ path, watch: bool })
-export const versionRequest = record<{ path: string; version: number }>({ path, version: int })
-export interface SetDataRecord {
-  readonly path: string | null
-  readonly data: Uint8Array | null
-  readonly version: number
-}
-export const setDataRequest = record<SetDataRecord>({ path: ustring, data, version: int })
-export const setAclRequest = record<{ path: string | null; acl: readonly AclRecord[]; version: number }>({
-  path: ustring,
-  acl: list(acl),
-  version: int,
-})
+export const ephemeralsRequest = record({ prefixPath: ustring })
+export const pathRequest = record({ path })
+export const watchRequest = record({ path, watch: bool })
+export const versionRequest = record({ path, version: int })
+export const setDataRequest = record({ path: ustring, data, version: int })
+export type SetDataRecord = Decoded<typeof setDataRequest>
 
-export interface CreateRecord {
-  readonly path: string
-  readonly data: Uint8Array | null
-  readonly acl: readonly AclRecord[]
-  readonly flags: number
-}
+export const setAclRequest = record({ path: ustring, acl: list(acl), version: int })
+
 const createFields = { path, data, acl: list(acl), flags: int }
-export const createRequest = record<CreateRecord>(createFields)
+export const createRequest = record(createFields)
+export type CreateRecord = Decoded<typeof createRequest>
+
 /**
  * The steps of a multi. A null ACL is kept, and the multi is rejected before it gets a zxid.
  * A null path makes the multi malformed.
  */
-export const createStep = record<Omit<CreateRecord, 'acl'> & { readonly acl: readonly AclRecord[] | null }>({
-  ...createFields,
-  acl: vector(acl),
-})
-export const setDataStep = record<SetDataRecord>({ path, data, version: int })
-export const createTtlRequest = record<CreateRecord & { readonly ttl: number }>({ ...createFields, ttl: long })
+export const createStep = record({ ...createFields, acl: vector(acl) })
+export const setDataStep = record({ path, data, version: int })
+export const createTtlRequest = record({ ...createFields, ttl: long })
 
-export interface ReconfigRecord {
-  readonly joiningServers: string | null
-  readonly leavingServers: string | null
-  readonly newMembers: string | null
-  readonly curConfigId: Zxid
-}
-export const reconfigRequest = record<ReconfigRecord>({
+export const reconfigRequest = record({
   joiningServers: ustring,
   leavingServers: ustring,
   newMembers: ustring,
   curConfigId: zxid,
 })
-export const syncRequest = record<{ path: string | null }>({ path: ustring })
-export const addWatchRequest = record<{ path: string | null; mode: number }>({ path: ustring, mode: int })
-export const watchesOfType = record<{ path: string | null; type: number }>({ path: ustring, type: int })
+export type ReconfigRecord = Decoded<typeof reconfigRequest>
 
-interface SetWatchesRecord {
-  readonly relativeZxid: Zxid
-  readonly dataWatches: readonly string[]
-  readonly existWatches: readonly string[]
-  readonly childWatches: readonly string[]
-}
-export interface SetWatches2Record extends SetWatchesRecord {
-  readonly persistentWatches: readonly string[]
-  readonly persistentRecursiveWatches: readonly string[]
-}
+export const syncRequest = record({ path: ustring })
+export const addWatchRequest = record({ path: ustring, mode: int })
+export const watchesOfType = record({ path: ustring, type: int })
+
 const oneShotWatches = { relativeZxid: zxid, dataWatches: paths, existWatches: paths, childWatches: paths }
-export const setWatchesRequest = record<SetWatchesRecord>(oneShotWatches)
-export const setWatches2Request = record<SetWatches2Record>({
+export const setWatchesRequest = record(oneShotWatches)
+export const setWatches2Request = record({
   ...oneShotWatches,
   persistentWatches: paths,
   persistentRecursiveWatches: paths,
 })
+export type SetWatches2Record = Decoded<typeof setWatches2Request>
 
-export interface AuthPacket {
-  readonly type: number
-  readonly scheme: string | null
-  readonly auth: Uint8Array | null
-}
-export const authPacket = record<AuthPacket>({ type: int, scheme: ustring, auth: buffer })
+export const authPacket = record({ type: int, scheme: ustring, auth: buffer })
 
 /** Precedes each step of a multi and each result. With `done` it ends the list. */
-export const multiHeader = record<{ type: number; done: boolean; err: number }>({ type: int, done: bool, err: int })
+export const multiHeader = record({ type: int, done: bool, err: int })
 export const MULTI_END = { type: -1, done: true, err: -1 } as const
 
 // --- responses
 
-export const pathResponse = record<{ path: string | null }>({ path: ustring })
-export const createdResponse = record<{ path: string; stat: StatRecord }>({ path, stat })
-export const statResponse = record<{ stat: StatRecord }>({ stat })
-export const dataResponse = record<{ data: Uint8Array | null; stat: StatRecord }>({ data: buffer, stat })
-export const childrenResponse = record<{ children: readonly string[] }>({ children: strings })
-export const children2Response = record<{ children: readonly string[]; stat: StatRecord }>({ children: strings, stat })
-export const aclResponse = record<{ acl: readonly AclRecord[]; stat: StatRecord }>({ acl: list(acl), stat })
+export const pathResponse = record({ path: ustring })
+export const createdResponse = record({ path, stat })
+export const statResponse = record({ stat })
+export const dataResponse = record({ data: buffer, stat })
+export const childrenResponse = record({ children: strings })
+export const children2Response = record({ children: strings, stat })
+export const aclResponse = record({ acl: list(acl), stat })
 /** In both directions of a SASL exchange. */
-export const saslToken = record<{ token: Uint8Array | null }>({ token: buffer })
-export const errorResponse = record<{ err: number }>({ err: int })
-export const countResponse = record<{ totalNumber: number }>({ totalNumber: int })
-export const clientInfos = record<{ clientInfo: readonly { authScheme: string; user: string }[] }>({
-  clientInfo: list(record<{ authScheme: string; user: string }>({ authScheme: text, user: text })),
+export const saslToken = record({ token: buffer })
+export const errorResponse = record({ err: int })
+export const countResponse = record({ totalNumber: int })
+export const clientInfos = record({
+  clientInfo: list(record({ authScheme: text, user: text })),
 })

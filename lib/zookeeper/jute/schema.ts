@@ -16,6 +16,9 @@ export interface Jute<T> {
   write(writer: JuteWriter, value: T): void
 }
 
+/** The values that a Jute type reads and writes. */
+export type Decoded<J extends Jute<unknown>> = Readonly<ReturnType<J['read']>>
+
 export const bool: Jute<boolean> = { bytesMin: 1, read: r => r.bool(), write: (w, value) => w.bool(value) }
 export const int: Jute<number> = { bytesMin: 4, read: r => r.int(), write: (w, value) => w.int(value) }
 export const long: Jute<number> = { bytesMin: 8, read: r => r.long(), write: (w, value) => w.long(value) }

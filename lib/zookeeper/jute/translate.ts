@@ -8,13 +8,13 @@
 
 import { hasCode, type ReplyCode, ZooKeeperError } from '../../model/errors.js'
 import { invariant } from '../../model/invariant.js'
-import type { AddWatchMode, ClientRequest, RemoveWatchType, Request } from '../../model/messages/request.js'
+import type { ClientRequest, Request } from '../../model/messages/request.js'
 import type { Response } from '../../model/messages/response.js'
 import { ZERO, type Zxid } from '../../model/zxid.js'
 import { memberChange, vivariumMark } from './extensions.js'
 import { aclOf, aclRecord, asSeen, createOf, rootOr, setDataOf, statRecord, watchedOf } from './model-values.js'
 import { readMulti, readMultiRead, writeMultiResults, writeReadResults } from './multi-records.js'
-import { NO_ZXID, OpCode } from './op-codes.js'
+import { addWatchModes, NO_ZXID, OpCode, watchTypes } from './op-codes.js'
 import type { JuteReader } from './reader.js'
 import { changeOf } from './reconfig-text.js'
 import * as records from './records.js'
@@ -34,10 +34,6 @@ export interface Translated {
   /** Writes the body of a successful response. */
   answer(writer: JuteWriter, response: Response): void
 }
-
-const addWatchModes: readonly AddWatchMode[] = ['persistent', 'persistentRecursive']
-/** Counted from 1. */
-const watchTypes: readonly RemoveWatchType[] = ['children', 'data', 'any', 'persistent', 'persistentRecursive']
 
 type Row = (reader: JuteReader) => Translated
 
@@ -87,10 +83,6 @@ function answer<K extends Response['kind']>(kind: K, write: (writer: JuteWriter,
 
 function read<B>(body: Jute<B>, request: (body: B) => Request, answer: Translated['answer'] = nothing): Row {
   return reader => ({ request: request(body.read(reader)), answer })
-}
-
-function bare(request: Request): Row {
-  return () => ({ request, answer: nothing })
 }
 
 const path = answer('created', (w, { path }) => records.pathResponse.write(w, { path }))
@@ -231,7 +223,7 @@ const rows: ReadonlyMap<number, Row> = new Map<number, Row>([
   [OpCode.whoAmI, whoAmI],
   [OpCode.auth, auth],
   [OpCode.sync, sync],
-  [OpCode.ping, bare({ kind: 'ping' })],
+  [OpCode.ping, () => ({ request: { kind: 'ping' }, answer: nothing })],
   [
     OpCode.addWatch,
     read(

@@ -10,19 +10,20 @@ import type { ProvedByConnection } from '../../platform/auth/auth-scheme.js'
 import { ClientConnection } from './client-connection.js'
 import type { ConnectionDependencies, Origin } from './connection-dependencies.js'
 import { TLS_HANDSHAKE } from './incoming-frames.js'
+import type { Admission, Sessionless } from './limits/admission.js'
 import type { ListenerKind } from './listeners.js'
 import { remoteOf } from './listening.js'
 import type { TlsHandshakes } from './tls/tls-handshakes.js'
 
 export interface SocketDependencies extends ConnectionDependencies {
   readonly handshakes: TlsHandshakes | undefined
+  readonly admission: Pick<Admission, 'promote'>
 }
 
-const NOT_TLS = 'a client speaks no TLS at a port that requires it: its connection is closed'
+const NOT_TLS = 'a client sent plaintext to a TLS port: its connection is closed'
 
-export class AcceptedSocket implements Origin {
+export class AcceptedSocket implements Origin, Sessionless {
   readonly address: string
-  /** When the socket was accepted, before any TLS handshake. */
   readonly openedAt: number
   readonly proved: ProvedByConnection = {}
   isTls = false
@@ -63,6 +64,10 @@ export class AcceptedSocket implements Origin {
     if (socket !== this.#socket) endOnError(socket)
     if (x509 !== undefined) this.proved.x509 = x509
     this.connection = new ClientConnection(socket, this, this.#deps)
+  }
+
+  connectRequested(): void {
+    this.#deps.admission.promote(this)
   }
 
   abort(): void {

@@ -15,10 +15,9 @@ import type { ClientRequest } from '../../model/messages/request.js'
 import type { Response } from '../../model/messages/response.js'
 import type { WatchEvent } from '../../model/messages/watch-event.js'
 import { ZERO, type Zxid } from '../../model/zxid.js'
-import { isOurLimit, replyCodeOf } from '../jute/error-codes.js'
+import { isOurLimit, replyCodeOf } from '../jute/model-values.js'
 import { OpCode } from '../jute/op-codes.js'
 import type { JuteWriter } from '../jute/writer.js'
-import { writeChallenge, writeConnectResponse, writeEvent, writeRefusal, writeResponse } from './answer-frames.js'
 import type { ConnectionDependencies, Origin } from './connection-dependencies.js'
 import { type FrameConsumer, IncomingFrames } from './incoming-frames.js'
 import type { Refusal } from './limits/client-port-limits.js'
@@ -32,7 +31,16 @@ import {
 } from './outstanding-requests.js'
 import type { SaslExchange } from './tls/sasl-exchange.js'
 import { Traffic } from './traffic.js'
-import { readConnectRequest, readRequest, readSaslToken } from './wire-request.js'
+import {
+  readConnectRequest,
+  readRequest,
+  readSaslToken,
+  writeChallenge,
+  writeConnectResponse,
+  writeEvent,
+  writeRefusal,
+  writeResponse,
+} from './wire-frames.js'
 
 export class ClientConnection implements ChannelReceiver, FrameConsumer, RequestOwner {
   readonly traffic = new Traffic()
@@ -142,7 +150,7 @@ export class ClientConnection implements ChannelReceiver, FrameConsumer, Request
     const isNew = options.resume === undefined
     if (!tokens.take(isNew ? (localSessions ? 'local' : 'global') : 'renew')) return this.abort('connectionTokensMax')
     this.#stage = 'attaching'
-    this.#deps.connectRequested(this.origin)
+    this.origin.connectRequested()
     this.#hasReadOnlyField = readOnly !== undefined
     this.#frames.established()
     this.#readOnly = readOnly === true && this.#deps.readOnly()

@@ -164,7 +164,7 @@ export class ClientPort {
       word: received => this.#word(received),
       refused: (limit, { address }) => this.#admission.refuse(limit, address),
       warn: this.#warnLimited,
-      connectRequested: origin => this.#admission.promote(origin),
+      admission: this.#admission,
     }
   }
 

@@ -3,7 +3,6 @@
 import type { Channel } from '../../client/channel/channel.js'
 import type { ProvedByConnection } from '../../platform/auth/auth-scheme.js'
 import type { ClientClock } from '../../platform/clock.js'
-import type { Sessionless } from './limits/admission.js'
 import type { ClientPortLimits, Refusal } from './limits/client-port-limits.js'
 import type { ConnectionTokens } from './limits/token-bucket.js'
 import type { Warn } from './listening.js'
@@ -13,12 +12,16 @@ import type { SaslExchange } from './tls/sasl-exchange.js'
 import type { Traffic } from './traffic.js'
 
 /** Where a connection comes from. */
-export interface Origin extends Sessionless {
+export interface Origin {
   /** The client's IP address, or `UNIX`. */
   readonly address: string
   /** The address and port, for logs and reports: `10.0.0.1:4321`. */
   readonly remote: string
+  /** When the socket was accepted, before any TLS handshake. */
+  readonly openedAt: number
   readonly proved: ProvedByConnection
+  /** Called when the connection has sent its connect request. */
+  connectRequested(): void
 }
 
 export interface ConnectionDependencies extends RequestDependencies {
@@ -40,6 +43,4 @@ export interface ConnectionDependencies extends RequestDependencies {
   refused(limit: Refusal, origin: Origin): void
   /** Logs each message at most once a minute, with a count. */
   readonly warn: Warn
-  /** Called when the connection has sent its connect request. */
-  connectRequested(origin: Origin): void
 }

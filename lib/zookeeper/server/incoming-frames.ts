@@ -27,7 +27,7 @@ export interface FrameConsumer extends LimitedConnection {
 
 /** Separate messages have separate rate limits, so a frequent probe does not hide malformed client requests. */
 const NO_CLIENT = 'a connection does not begin like one of a ZooKeeper client: it is closed'
-const TLS_CLIENT = 'a client speaks TLS at a port without it: its connection is closed'
+const TLS_CLIENT = 'a client sent TLS to a plaintext port: its connection is closed'
 const UNREADABLE = 'a request is too long or cannot be read: the connection of its client is closed'
 
 export class IncomingFrames {

@@ -14,7 +14,7 @@ import type { ClientPortLimits } from './limits/client-port-limits.js'
 import type { RequestThrottle, Throttled } from './limits/request-throttle.js'
 import type { SharedLimits } from './limits/shared-limits.js'
 import type { Traffic } from './traffic.js'
-import type { WireRequest } from './wire-request.js'
+import type { WireRequest } from './wire-frames.js'
 
 export interface RequestDependencies {
   readonly limits: Pick<ClientPortLimits, 'throttledOpWaitMs'>

@@ -1,7 +1,7 @@
 /** The hints that commands print after a server error, and the warning about a digest that is not a hash. */
 import { expect } from 'chai'
-import { connectionOf } from '../../../lib/cli/connection.js'
 import { adviceFor } from '../../../lib/cli/run.js'
+import { connectionOf } from '../../../lib/cli/server-flags.js'
 import { digestOf } from '../../../lib/index.js'
 import { Workplace } from './servers.js'
 

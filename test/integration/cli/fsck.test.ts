@@ -53,7 +53,7 @@ describe('vivarium fsck', () => {
       'owner: none',
       'mark: 0x20000000c of generation 1, epochs accepted 2, current 2',
       'log: epochs accepted 2, current 2',
-      'log: behind 0x0, 24 transactions in 24 groups, …; checksums and chain hold',
+      'log: after 0x0, 24 transactions in 24 groups, …; checksums and chain hold',
       '  epoch 1: 0x100000001 to 0x10000000c',
       '  epoch 2: 0x200000001 to 0x20000000c',
       'tree: checkpoint 1 at 0x10000000c, generation 1: 11 znodes, 0 sessions',
@@ -93,7 +93,7 @@ describe('vivarium fsck', () => {
     const { verdict, text } = await look()
     expect(text)
       .to.match(/digest \w{16}, saved as \w{16}/)
-      .and.to.include('the tree is not whole')
+      .and.to.include('the tree is incomplete')
     expect(verdict).to.equal('mendable')
   })
 
@@ -104,7 +104,7 @@ describe('vivarium fsck', () => {
     expect(text).to.include('after 0x20000000c, at 0x20000000d: group: checksum mismatch')
     expect(text)
       .to.include('last intact: 0x20000000c')
-      .and.to.match(/behind 0x20000000c .* is torn/)
+      .and.to.match(/the log after 0x20000000c is torn/)
     expect(await startsAlone()).to.equal(true)
     expect((await look()).verdict).to.equal('sound')
   })
@@ -117,10 +117,12 @@ describe('vivarium fsck', () => {
     const { verdict, text } = await look()
     expect(verdict).to.equal('mendable')
     expect(text).to.include('  epoch 2: 0x200000001 to 0x200000004')
-    expect(text).to.include('log: goes on behind 0x200000005\n  epoch 2: 0x200000006 to 0x20000000c')
+    expect(text).to.include('log: resumes after 0x200000005\n  epoch 2: 0x200000006 to 0x20000000c')
     expect(text).to.include('after 0x200000004, at 0x200000005: group: checksum mismatch')
     expect(text).to.include('last intact: 0x200000004\n')
-    expect(text).to.match(/verdict: .* acknowledged up to 0x20000000c, is lost or unreadable; a member of several/)
+    expect(text).to.match(
+      /verdict: .* acknowledged up to 0x20000000c, is lost or unreadable; at startup the other members/,
+    )
     expect(await startsAlone()).to.equal(false)
   })
 
@@ -131,7 +133,7 @@ describe('vivarium fsck', () => {
     expect(text)
       .to.include('0x100000006 follows 0x100000005, not 0x100000004')
       .and.to.include('last intact: 0x20000000c')
-      .and.to.include('history up to 0x100000005 is damaged, and the tree does without it')
+      .and.to.include('history up to 0x100000005 is damaged, and the tree does not need it')
     expect(await startsAlone()).to.equal(true)
     expect((await look()).verdict).to.equal('sound')
   })
@@ -150,7 +152,7 @@ describe('vivarium fsck', () => {
     const missing = await look()
     expect(missing.text)
       .to.match(/digest \w{16}, saved as \w{16}/)
-      .and.to.include('the tree is not whole')
+      .and.to.include('the tree is incomplete')
     expect(missing.verdict).to.equal('mendable')
     await data.raw('log', database => database.del(groupKey(1, zxid(1, 1))))
     expect((await look()).text).to.include('last intact: nothing')
@@ -175,7 +177,7 @@ describe('vivarium fsck', () => {
     await edit(data.file('identity'), identity => flipped(identity, 30))
     const both = await look()
     expect(both.verdict).to.equal('damaged')
-    expect(both.text).to.include('the owner of these data is unknown')
+    expect(both.text).to.include('the owner of this data is unknown')
   })
 
   it('D8: says which files of LevelDB are missing, and that a database is another directory’s', async () => {
@@ -250,7 +252,7 @@ describe('vivarium fsck', () => {
     await writeFile(data.file('owner'), '{"pid":1}')
     const { verdict, text } = await look()
     expect(verdict).to.equal('sound')
-    expect(text).to.include('tree: 1 void entries').and.to.include('owner: none now; not closed by {"pid":1}')
+    expect(text).to.include('tree: 1 obsolete entries').and.to.include('owner: none now; not closed by {"pid":1}')
 
     await data.raw('log', database => database.clear({ gte: groupKey(1, zxid(2, 1)) }))
     const storage = new LevelStorage({ dataDir: data.location, ensemble: 'shop', peer: 1 as PeerId })
@@ -259,16 +261,16 @@ describe('vivarium fsck', () => {
     const repairing = await look()
     expect(repairing.verdict).to.equal('mendable')
     expect(repairing.text).to.include('damaged/: being repaired: ')
-    expect(repairing.text).to.include('damaged/log: behind 0x0').and.to.include('last intact: 0x10000000c')
+    expect(repairing.text).to.include('damaged/log: after 0x0').and.to.include('last intact: 0x10000000c')
     await rm(data.file('damaged', 'ready'))
-    expect((await look()).text).to.include('damaged/: setting aside was begun')
+    expect((await look()).text).to.include('damaged/: quarantine is unfinished')
 
     await rm(data.location, { recursive: true })
     await mkdir(data.location)
     await writeFile(data.file('first-start'), '')
     const begun = await look()
     expect(begun.verdict).to.equal('mendable')
-    expect(begun.text).to.include('a first start that was broken off')
+    expect(begun.text).to.include('the first start was interrupted')
   })
 
   it('reports a table on which LevelDB aborts, and continues with the rest', async () => {

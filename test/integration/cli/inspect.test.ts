@@ -45,7 +45,7 @@ describe('vivarium inspect', () => {
     expect(lines[0]).to.match(/^peer 7 of the ensemble "shop", incarnation [0-9a-f]{32}$/)
     expect(lines[1]).to.equal('epochs: accepted 1, current 1')
     expect(lines[2]).to.equal('checkpoint: 0x0, 0 znodes, 0 sessions')
-    expect(lines[3]).to.equal('log: behind 0x0, 6 transactions behind the checkpoint')
+    expect(lines[3]).to.equal('log: after 0x0, 6 transactions after the checkpoint')
     expect(lines[4]).to.equal('  epoch 1: 0x100000001 to 0x100000006')
     const transactions = lines
       .slice(5)

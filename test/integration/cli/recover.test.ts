@@ -94,7 +94,7 @@ describe('vivarium recover', () => {
     const { verdict, lines: found } = await fsck(data.location, examiner)
     expect(verdict, found.join('\n')).to.equal('sound')
     expect(found.join('\n')).to.include('log: epochs accepted 2, current 0, the origin of its ensemble')
-    expect(found.join('\n')).to.include('recovered: it has been made the beginning of another ensemble')
+    expect(found.join('\n')).to.include('recovered: a recovery bootstrapped a new ensemble from this data')
   })
 
   it('is a dry run without --yes', async () => {
@@ -179,7 +179,7 @@ describe('vivarium recover', () => {
     await new DataDir(copy).raw('log', database => database.del(groupKey(1, zxid(1, 1))))
     const error = await run(LAST, 'shop-2', true, copy).catch((reason: unknown) => reason)
     expect(error).to.have.property('code', 'DATA_CORRUPT')
-    expect(String(error)).to.include('no state is whole here')
+    expect(String(error)).to.include('the directory has no complete state')
     await rm(copy, { recursive: true })
   })
 

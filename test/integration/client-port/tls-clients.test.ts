@@ -144,14 +144,14 @@ describe('TLS at the client port', () => {
     it('serves no plain client by default', async () => {
       const peer = await open()
       expect(await word(peer.clientPort!.port, 'srvr')).to.equal('')
-      await fixture.logged('speaks no TLS')
+      await fixture.logged('sent plaintext to a TLS port')
     })
 
     it('has a plain and a secure one side by side, and reports both', async () => {
       const peer = await open({ port: 0 }, { fourLetterWords: ['conf'], adminServer: 0 })
       const [plain, secure] = [peer.clientPort!.port, peer.secureClientPort!.port]
       expect([await admits(peer, alice), await admits(peer, { ...alice, port: plain })]).to.deep.equal([true, false])
-      await fixture.logged('speaks TLS at a port without it')
+      await fixture.logged('sent TLS to a plaintext port')
       const answer = await fetch(`http://127.0.0.1:${peer.adminServer!.port}/commands/connections`)
       expect(await answer.json())
         .to.have.property('secure_connections')

@@ -16,11 +16,11 @@ export const exportTree = command({
     const [path = call.workingPath ?? '/', file = '-'] = call.operands
     const { copyFromEnsemble } = await import('../../migration/ensemble-reader.js')
     const { exportLines } = await import('../../migration/export-file.js')
-    const { printLines, saveLines } = await import('../../migration/export-output.js')
+    const { blocksOf, printLines, saveFile } = await import('../../migration/export-output.js')
     const copy = await copyFromEnsemble(await call.connect(), path, { acls: !call.flags['no-acl'], signal })
-    for (const message of copy.notes) out.remark({ kind: 'note', message }, message)
+    for (const message of copy.notes) out.diagnostic({ kind: 'note', message }, message)
     if (file === '-') return printLines(exportLines(copy), out, signal)
-    await saveLines(exportLines(copy), file, signal)
+    await saveFile(blocksOf(exportLines(copy)), file, signal)
     const znodes = copy.znodes.size
     out.result({ path, file, znodes }, `exported ${path} to ${file}; znodes: ${znodes}`)
   },

@@ -93,14 +93,14 @@ async function showUpgrade(
   for (const { server } of candidates) {
     // A name may resolve to several members. The address in parentheses picks one, and TLS still checks the name.
     const [, name = server, address] = /^(\S+) \((\S+)\)$/.exec(server) ?? []
-    const ports = address === undefined ? {} : { resolve: async () => [address] }
-    const report = await openConnection(name, { ...connection().options, signal }, ports)
+    const deps = address === undefined ? {} : { resolve: async () => [address] }
+    const report = await openConnection(name, { ...connection().options, signal }, deps)
       .then(zk => readUpgrade(zk, { signal }).finally(() => zk.close()))
       // The upgrade report is optional.
       .catch(() => signal.throwIfAborted())
     if (report === undefined) continue
     if (report.heldBackBy.some(({ protocol = 0 }) => protocol < report.protocol))
-      out.remark({ kind: 'upgrade', ...report }, describeUpgrade(report))
+      out.diagnostic({ kind: 'upgrade', ...report }, describeUpgrade(report))
     return
   }
 }

@@ -17,7 +17,7 @@ export function startProgram(
     child.once('exit', (code, signal) => resolve(code ?? exitCodeOfSignal(signal!)))
   }).catch(({ code }: NodeJS.ErrnoException) => {
     const message = code === 'ENOENT' ? `${name}: command not found` : `${name} cannot be run: ${code}`
-    out.remark({ kind: 'error', code, message }, message)
+    out.diagnostic({ kind: 'error', code, message }, message)
     return code === 'ENOENT' ? 127 : 126
   })
   return { child: child?.pid === undefined ? undefined : child, exitCode }

@@ -126,8 +126,6 @@ function send(target: number | undefined, signal: NodeJS.Signals | 0): boolean {
 /**
  * Aborts with LEASE_LOST when the lease is lost, or has only `aheadMs` left. An expiring lease itself aborts only
  * just before the next holder may start, and a program needs time to stop. The timer ends with the lease.
- *
- * @example const ending = warningOf(lease, internalsOf(zk), 1000)
  */
 export function warningOf(
   { path, signal }: Pick<Lease, 'path' | 'signal'>,

@@ -49,7 +49,6 @@ Runs until SIGINT or SIGTERM. It has no default server.`,
     if (workingPath === undefined && !(flags.server ?? env[variableOf('server')]))
       refuse('vivarium sync needs --server, the client port of a member, like 127.0.0.1:2181')
     const { 'dry-run': dryRun = false, values = false } = flags
-    const printer = new Printer(out, { dryRun, values })
     const { syncFolder } = await import('../../../client/folder/sync-folder.js')
     const { problems } = await syncFolder(await connect({ onExpiry: 'renew' }), folder!, path!, {
       direction: flags['to-folder'] ? 'toFolder' : 'toTree',
@@ -58,7 +57,7 @@ Runs until SIGINT or SIGTERM. It has no default server.`,
       allowEmpty: flags['allow-empty'] ?? false,
       settleMs: flags.settle ?? 50,
       signal,
-      report: pass => printer.pass(pass),
+      report: printer(out, { dryRun, values }),
     })
     // A service manager treats a non-zero code as a failed stop.
     const isStopped = signal.aborted && !flags.once && !dryRun
@@ -71,41 +70,33 @@ interface Style {
   readonly values: boolean
 }
 
-class Printer {
-  readonly #out: Output
-  readonly #style: Style
-  #isFirst = true
-
-  constructor(out: Output, style: Style) {
-    this.#out = out
-    this.#style = style
-  }
-
-  pass({ changes, problems, kept }: FolderPass): void {
-    for (const change of changes) this.#out.result(this.#asJson(change), this.#asText(change))
-    for (const problem of problems) this.#out.remark({ kind: 'problem', ...problem }, problem.message)
+/** Returns the callback that prints each pass. */
+function printer(out: Output, style: Style): (pass: FolderPass) => void {
+  let isFirst = true
+  return ({ changes, problems, kept }) => {
+    for (const change of changes) out.result(asJson(change, style), asText(change, style))
+    for (const problem of problems) out.diagnostic({ kind: 'problem', ...problem }, problem.message)
     for (const path of kept)
-      this.#out.remark({ kind: 'kept', path }, `${path} was changed there, and stays until its source changes`)
-    if (this.#isFirst && changes.length + problems.length + kept.length === 0)
-      this.#out.remark({ kind: 'in step' }, 'in sync: nothing to change')
-    this.#isFirst = false
+      out.diagnostic({ kind: 'kept', path }, `${path} was changed there, and stays until its source changes`)
+    if (isFirst && changes.length + problems.length + kept.length === 0)
+      out.diagnostic({ kind: 'in step' }, 'in sync: nothing to change')
+    isFirst = false
   }
+}
 
-  #asJson({ before, after, ...change }: FolderChange): object {
-    const parts = valueChanges(before, after)
-    const values = this.#style.values ? { before, after } : {}
-    return { ...change, dryRun: this.#style.dryRun, changed: parts.map(({ name }) => name), ...values }
-  }
+function asJson({ before, after, ...change }: FolderChange, { dryRun, values }: Style): object {
+  const changed = valueChanges(before, after).map(({ name }) => name)
+  return { ...change, dryRun, changed, ...(values && { before, after }) }
+}
 
-  #asText({ kind, path, before, after, overwrites }: FolderChange): string {
-    const parts = valueChanges(before, after).map(({ name, before = 'none', after = 'none' }) =>
-      this.#style.values ? `${name} ${before} -> ${after}`.trim() : name,
-    )
-    const verb = this.#style.dryRun ? `would be ${kind}` : kind
-    const hasDetails = kind === 'changed' || (this.#style.values && parts.length > 0)
-    const shown = hasDetails ? `: ${parts.join(', ') || 'its form'}` : ''
-    return `${path} ${verb}${shown}${overwrites ? ' (overwrites a change made there)' : ''}`
-  }
+function asText({ kind, path, before, after, overwrites }: FolderChange, { dryRun, values }: Style): string {
+  const parts = valueChanges(before, after).map(({ name, before = 'none', after = 'none' }) =>
+    values ? `${name} ${before} -> ${after}`.trim() : name,
+  )
+  const verb = dryRun ? `would be ${kind}` : kind
+  const hasDetails = kind === 'changed' || (values && parts.length > 0)
+  const shown = hasDetails ? `: ${parts.join(', ') || 'its form'}` : ''
+  return `${path} ${verb}${shown}${overwrites ? ' (overwrites a change made there)' : ''}`
 }
 
 const TEXT_MAX = 60

@@ -36,7 +36,7 @@ If COMMAND fails, nothing is written, and its exit code is passed on.`,
       out.result({ path, ...valueFields(value), stat })
     } catch (error) {
       if (failure === 0) throw error
-      out.remark({ kind: 'failed', path, exitCode: failure }, (error as Error).message)
+      out.diagnostic({ kind: 'failed', path, exitCode: failure }, (error as Error).message)
     } finally {
       running?.kill('SIGKILL')
       running?.stdout?.destroy()

@@ -28,8 +28,8 @@ The znode need not exist. Of a burst of changes, or those during a lost connecti
     const zk = await connect({ onExpiry: 'renew' })
     let changes = 0
     for await (const line of (flags.events ? eventLines : stateLines)(zk, path!, flags, signal)) {
-      if (line === 'watching') out.remark({ kind: line, path }, `watching ${path}`)
-      else if (line === 'stale') out.remark({ kind: line, path }, 'the connection is lost; trying again')
+      if (line === 'watching') out.diagnostic({ kind: line, path }, `watching ${path}`)
+      else if (line === 'stale') out.diagnostic({ kind: line, path }, 'the connection is lost; trying again')
       else {
         const { value, ...fields } = line
         out.result({ ...fields, ...(line.stat && valueFields(value)) }, withValue(`${line.type} ${line.path}`, value))

@@ -63,7 +63,7 @@ export const create = command({
     const path = await zk.create(operands[0]!, value, options)
     out.result({ path }, path)
     if (!flags.ephemeral || call.workingPath !== undefined) return
-    out.remark({ kind: 'holding', path }, `${path} exists until this command ends`)
+    out.diagnostic({ kind: 'holding', path }, `${path} exists until this command ends`)
     await keepSession(zk, signal)
   },
 })

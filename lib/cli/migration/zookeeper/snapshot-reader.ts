@@ -22,16 +22,7 @@ import { aclOf } from '../../../zookeeper/jute/model-values.js'
 import { JuteReader } from '../../../zookeeper/jute/reader.js'
 import { NO_SESSION } from '../../../zookeeper/jute/records.js'
 import { list, text } from '../../../zookeeper/jute/schema.js'
-import {
-  END,
-  header,
-  MAGIC,
-  nodeFields,
-  numberedAcl,
-  OPEN,
-  SEAL_BYTES,
-  timeout,
-} from '../../../zookeeper/jute/snapshot-records.js'
+import * as format from '../../../zookeeper/jute/snapshot-records.js'
 import { readTreeDigest } from './tree-digest.js'
 
 /** A placeholder for an ACL that was first used after the snapshot wrote its ACL cache. The log has the real one. */
@@ -45,15 +36,15 @@ export interface Snapshot {
   readonly digest: Digest | undefined
 }
 
-const LAST_ZXID_BYTES = 8 + SEAL_BYTES
+const LAST_ZXID_BYTES = 8 + format.SEAL_BYTES
 
 /** Rejects with DATA_TOO_LARGE, or with PROTOCOL_ERROR for a damaged or unfinished file. */
 export async function readSnapshot(file: string): Promise<Snapshot> {
   const bytes = await readDecompressed(file)
   const reader = new JuteReader(bytes)
   const readSeal = sealReader(bytes, reader)
-  if (header.read(reader).magic !== MAGIC) reader.fail('no header of a snapshot')
-  list(timeout).read(reader)
+  if (format.header.read(reader).magic !== format.MAGIC) reader.fail('no header of a snapshot')
+  list(format.timeout).read(reader)
   const znodes = readZnodes(reader)
   readSeal()
   let reaches = ZERO
@@ -75,11 +66,11 @@ export async function readSnapshot(file: string): Promise<Snapshot> {
 }
 
 function readZnodes(reader: JuteReader): Map<string, Znode> {
-  const acls = new Map<number, Acl>([[OPEN, OPEN_ACL_UNSAFE]])
-  for (const { number, acl } of list(numberedAcl).read(reader)) acls.set(number, aclOf(acl))
+  const acls = new Map<number, Acl>([[format.OPEN, OPEN_ACL_UNSAFE]])
+  for (const { number, acl } of list(format.numberedAcl).read(reader)) acls.set(number, aclOf(acl))
   const znodes = new Map<string, Znode>()
-  for (let path = text.read(reader); path !== END; path = text.read(reader)) {
-    const { data, acl, czxid, mzxid, pzxid, ephemeralOwner, ...numbers } = nodeFields.read(reader)
+  for (let path = text.read(reader); path !== format.END; path = text.read(reader)) {
+    const { data, acl, czxid, mzxid, pzxid, ephemeralOwner, ...numbers } = format.nodeFields.read(reader)
     // Its mzxid is the version of the member list, which need not be a txn.
     if (path === '/zookeeper/config') continue
     // Present in snapshots that vivarium wrote for ZooKeeper.
@@ -106,7 +97,7 @@ function sealReader(bytes: Buffer, reader: JuteReader): () => void {
     const end = bytes.length - reader.remaining
     checksum = adler32(bytes.subarray(summed, end), checksum)
     summed = end
-    if (reader.long() !== checksum || reader.text() !== END) reader.fail('a wrong checksum')
+    if (reader.long() !== checksum || reader.text() !== format.END) reader.fail('a wrong checksum')
   }
 }
 

@@ -1,11 +1,11 @@
 /** Encodes client requests in ZooKeeper's protocol. translate.ts decodes them at the server. */
 
 import type { MemberChange } from '../../../model/members/member-list.js'
-import type { AddWatchMode, ClientRequest, ReadStep, RemoveWatchType } from '../../../model/messages/request.js'
+import type { ClientRequest, ReadStep } from '../../../model/messages/request.js'
 import { errorResponse, type ReadStepResponse } from '../../../model/messages/response.js'
 import { memberChange, vivariumMark } from '../../jute/extensions.js'
 import { aclRecord } from '../../jute/model-values.js'
-import { OpCode } from '../../jute/op-codes.js'
+import { addWatchModes, OpCode, watchTypes } from '../../jute/op-codes.js'
 import type { JuteReader } from '../../jute/reader.js'
 import { recordOf } from '../../jute/reconfig-text.js'
 import * as records from '../../jute/records.js'
@@ -13,15 +13,6 @@ import { Level, type ServerCapabilities } from '../dialects/server-capabilities.
 import * as answers from './wire-answers.js'
 import { bareCall, call, type WireCall } from './wire-call.js'
 import { multiCall, stepCall, writeSteps } from './write-calls.js'
-
-const addWatchModes: Record<AddWatchMode, number> = { persistent: 0, persistentRecursive: 1 }
-const watchTypes: Record<RemoveWatchType, number> = {
-  children: 1,
-  data: 2,
-  any: 3,
-  persistent: 4,
-  persistentRecursive: 5,
-}
 
 /** Undefined if the protocol has no such request. */
 export function wireCall(request: ClientRequest, capabilities: ServerCapabilities): WireCall | undefined {
@@ -58,10 +49,13 @@ export function wireCall(request: ClientRequest, capabilities: ServerCapabilitie
     case 'whoAmI':
       return bareCall(OpCode.whoAmI, answers.readIdentities)
     case 'addWatch':
-      return call(OpCode.addWatch, records.addWatchRequest, { ...request, mode: addWatchModes[request.mode] })
+      return call(OpCode.addWatch, records.addWatchRequest, { ...request, mode: addWatchModes.indexOf(request.mode) })
     case 'removeWatches':
     case 'checkWatches':
-      return call(OpCode[request.kind], records.watchesOfType, { ...request, type: watchTypes[request.type] })
+      return call(OpCode[request.kind], records.watchesOfType, {
+        ...request,
+        type: watchTypes.indexOf(request.type) + 1,
+      })
     case 'setWatches':
       return call(OpCode.setWatches2, records.setWatches2Request, {
         relativeZxid: request.since,

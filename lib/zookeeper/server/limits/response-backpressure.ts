@@ -7,7 +7,7 @@
  * - A read that can have a large response always counts as large. A `multiRead` runs alone.
  */
 import { OpCode } from '../../jute/op-codes.js'
-import type { WireRequest } from '../wire-request.js'
+import type { WireRequest } from '../wire-frames.js'
 import type { SharedLimits } from './shared-limits.js'
 
 interface HeldRequest {

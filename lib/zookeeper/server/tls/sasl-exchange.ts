@@ -18,7 +18,7 @@ import type { Translated } from '../../jute/translate.js'
 import type { Warn } from '../listening.js'
 
 const NO_SASL =
-  'a client asks for SASL, and this peer has no users: set clientPort.sasl, or zookeeper.sasl.client=false at the client'
+  'a client requests SASL, and this peer has no users: set clientPort.sasl, or zookeeper.sasl.client=false at the client'
 const FAILED = 'a client has failed to authenticate by SASL: its connection is closed'
 const NONCE_BYTES = 30
 

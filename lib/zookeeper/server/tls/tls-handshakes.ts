@@ -75,7 +75,8 @@ export class TlsHandshakes {
 
   #identitiesOf(socket: TLSSocket, pinned: PinnedCertificates): Identities | undefined {
     const certificate = socket.getPeerX509Certificate()
-    if (certificate === undefined && this.#options.clientAuth === 'need') throw new Error('the client has shown none')
+    if (certificate === undefined && this.#options.clientAuth === 'need')
+      throw new Error('the client sent no certificate')
     if (certificate === undefined) return undefined
     if (!socket.authorized && !pinned.accepts(certificate, this.#clock.wall()))
       throw new Error(String(socket.authorizationError))

@@ -1,6 +1,6 @@
 /** The keys of zoo.cfg for TLS, SASL and the Unix socket, and the JAAS file. */
 import { expect } from 'chai'
-import { readJaasUsers } from '../../../../lib/cli/zoo-cfg/cfg-jaas.js'
+import { readJaasUsers } from '../../../../lib/cli/zoo-cfg/cfg-sasl.js'
 import { readZooCfg } from '../../../../lib/cli/zoo-cfg/zoo-cfg.js'
 import { resolvePeerOptions } from '../../../../lib/host/options/peer-options.js'
 

@@ -299,7 +299,7 @@ describe('zoo.cfg', () => {
     errorOf('# server.1=a:1:2\n').to.include('zoo.dynamic: the file has no valid line server.N')
     errorOf('server.1=a:2888:3888\nserver.2=b:28').to.include('zoo.dynamic: server.2=b:28 is no host:port:port')
     errorOf('server.1=a:2888:3888\nserv').to.include('serv has no meaning in zoo.dynamic')
-    errorOf('server.1=a:2888:3888\n').to.include('there is no server.2, which myid says this is')
+    errorOf('server.1=a:2888:3888\n').to.include('there is no server.2, the id in myid')
     errorOf('server.2=\\u12').to.include('zoo.dynamic: server.2: \\u must be followed by')
   })
 
@@ -525,7 +525,7 @@ describe('zoo.cfg', () => {
     expect(both.options.clientPort).to.deep.include({ connectionsMax: 5, frameBytesMax: 2000 })
   })
 
-  it('refuses a key without a value where ZooKeeper does, and else warns that the default holds', () => {
+  it('refuses a key without a value where ZooKeeper does, and else warns that the default applies', () => {
     const lines = ['dataDir=/d', 'clientPort=2181']
     const empty = ['clientPort', 'tickTime', 'maxClientCnxns', 'minSessionTimeout', 'localSessionsEnabled', 'peerType']
     for (const key of [...empty, 'dataDir', 'dynamicConfigFile', 'vivarium.secretFile'])
@@ -534,8 +534,8 @@ describe('zoo.cfg', () => {
     expect(options).to.deep.include({ clientPort: { port: 2181, host: '127.0.0.1' } })
     expect([...warnings].sort()).to.deep.equal([
       'clientPortAddress has no value: it is 127.0.0.1, as in ZooKeeper',
-      'maxCnxns has no value: the default holds',
-      'skipACL has no value: the default holds',
+      'maxCnxns has no value: the default applies',
+      'skipACL has no value: the default applies',
     ])
   })
 
@@ -545,7 +545,7 @@ describe('zoo.cfg', () => {
       const { warnings, ...rest } = read('dataDir=/d', 'clientPort=2181', `${key}=`)
       const { warnings: none, ...without } = read('dataDir=/d', 'clientPort=2181')
       expect(rest, key).to.deep.equal(without)
-      expect(warnings).to.deep.equal([...none, `${key} has no value: the default holds`])
+      expect(warnings).to.deep.equal([...none, `${key} has no value: the default applies`])
     }
   })
 

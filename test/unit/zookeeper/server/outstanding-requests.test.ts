@@ -6,7 +6,7 @@ import { RequestThrottle } from '../../../../lib/zookeeper/server/limits/request
 import { SharedLimits } from '../../../../lib/zookeeper/server/limits/shared-limits.js'
 import { OutstandingRequests } from '../../../../lib/zookeeper/server/outstanding-requests.js'
 import { Traffic } from '../../../../lib/zookeeper/server/traffic.js'
-import type { WireRequest } from '../../../../lib/zookeeper/server/wire-request.js'
+import type { WireRequest } from '../../../../lib/zookeeper/server/wire-frames.js'
 import { VirtualClock } from '../../../support/virtual-clock.js'
 
 const nothing = (): void => {}
