@@ -69,8 +69,7 @@ export type { AutopilotOptions } from './host/options/autopilot-options.js'
 export type { AdminServerOptions, ClientPortOptions } from './host/options/client-port-options.js'
 export type { FindSeeds, JoinOptions } from './host/options/join-options.js'
 export type { PeerOptions } from './host/options/peer-options.js'
-export type { AutopilotReport, MemberReport, StatusReport } from './host/status/status-report.js'
-export type { UpgradeReport } from './host/status/upgrade-report.js'
+export type { AutopilotReport, MemberReport, StatusReport, UpgradeReport } from './host/status/status-report.js'
 export {
   type ErrorCode,
   hasCode,

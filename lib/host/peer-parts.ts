@@ -39,7 +39,7 @@ import { ProposalSizes } from './status/proposal-sizes.js'
 import { Symptoms } from './status/recent-events.js'
 import { LeaderLog, RoleHistory } from './status/role-history.js'
 import { StallWatch } from './status/stall-watch.js'
-import { reportUpgrade } from './status/upgrade-report.js'
+import { reportUpgrade } from './status/status-report.js'
 import type { SteppedCore } from './stepped-core.js'
 
 interface PartsDependencies extends Pick<LocalChannelDependencies, 'push' | 'offer' | 'heldUntil' | 'lookUp'> {
@@ -64,7 +64,6 @@ export class PeerParts implements EffectTargets {
   readonly rootAccess: RootAccess
   readonly channels: LocalChannels
   readonly feeds: SubtreeFeeds
-  /** Undefined without `historyKept`. */
   readonly znodeHistory: ZnodeHistoryService | undefined
   readonly links: Links
   readonly checkpointer: Checkpointer
@@ -78,7 +77,6 @@ export class PeerParts implements EffectTargets {
   readonly symptoms: Symptoms
   readonly roles: RoleHistory
   readonly spans = new LeaderSpans()
-  /** Undefined with `metrics: false`. */
   readonly meters: Meters | undefined
   readonly alarm: Alarm
   readonly stop: EffectTargets['stop']

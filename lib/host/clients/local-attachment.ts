@@ -50,7 +50,6 @@ export interface LocalChannelDependencies {
   readonly enforceAuthSchemes: readonly string[]
 }
 
-/** The dependencies that all attachments share. */
 export interface AttachmentDependencies extends LocalChannelDependencies {
   readonly refusals: RateLimit
 }
@@ -222,14 +221,11 @@ export class LocalAttachment implements ChannelAttachment {
         this.#peerReads?.take(item.cxid)
         this.#receiver.failed(item.cxid, item.code, item.outcome)
         return
-      case 'attached':
-        this.#receiver.attached({
-          session: item.session,
-          password: item.password,
-          timeoutMs: item.timeoutMs,
-          readOnly: item.readOnly,
-        })
+      case 'attached': {
+        const { session, password, timeoutMs, readOnly } = item
+        this.#receiver.attached({ session, password, timeoutMs, readOnly })
         return
+      }
       case 'serving':
         this.#receiver.serving(item.serving, item.confirming)
         return

@@ -37,12 +37,8 @@ export interface AuthOptions {
   readonly audit?: AuditListener
 }
 
-export interface ResolvedAuthOptions {
+export interface ResolvedAuthOptions extends Required<Omit<AuthOptions, 'superDigest' | 'audit'>> {
   readonly superDigest: string | undefined
-  readonly digestAlgorithm: string
-  readonly authSchemes: readonly AuthScheme[]
-  readonly enforceAuthSchemes: readonly string[]
-  readonly skipAcl: boolean
   readonly audit: AuditListener | undefined
 }
 

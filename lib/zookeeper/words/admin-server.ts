@@ -12,7 +12,7 @@ import { Listener } from '../../platform/transport/listener.js'
 import { addressOf, type ListeningAddress, listen, type Warn } from '../server/listening.js'
 import { type Command, commands } from './commands.js'
 import { answer, answerJson, type JsonObject } from './json-text.js'
-import { isTooLong, type ServerView, TOO_LONG } from './server-view.js'
+import { isTooLong, NOT_SERVING, type ServerView, TOO_LONG } from './server-view.js'
 import { SnapshotCommand, type SnapshotDependencies } from './snapshot-command.js'
 
 export interface AdminServerOptions extends ListeningAddress {
@@ -30,7 +30,6 @@ export interface AdminServerDependencies {
 }
 
 const CONNECTIONS_MAX = 100
-const NOT_SERVING = 'This ZooKeeper instance is not currently serving requests'
 /** ZooKeeper's names for the command that streams a snapshot, and for one that vivarium does not have. */
 const SNAPSHOT = ['snapshot', 'snap']
 const RESTORE = ['restore', 'rest']

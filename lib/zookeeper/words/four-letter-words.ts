@@ -14,6 +14,7 @@ import type { ClientConnection } from '../server/client-connection.js'
 import { monitored } from './mntr.js'
 import {
   isTooLong,
+  NOT_SERVING,
   proposalSizes,
   resetConnectionStats,
   resetServerStats,
@@ -29,7 +30,6 @@ const WORD_BYTES = 4
 /** Length of the argument of `stmk`. */
 const MASK_BYTES = 8
 
-const NOT_SERVING = 'This ZooKeeper instance is not currently serving requests\n'
 /** Answered even while the peer serves no clients. */
 const always: ReadonlySet<string> = new Set(['ruok', 'envi', 'isro', 'gtmk', 'stmk'])
 
@@ -54,7 +54,7 @@ export function answerWord(
   view.traffic.received += 1
   if (!isAllowed) return Promise.resolve(`${word} is not executed because it is not in the whitelist.\n`)
   const report = view.report()
-  if (report.mode === undefined && !always.has(word)) return Promise.resolve(NOT_SERVING)
+  if (report.mode === undefined && !always.has(word)) return Promise.resolve(`${NOT_SERVING}\n`)
   if (isTooLong(word, view.lists)) return Promise.resolve(`${TOO_LONG}\n`)
   return new Promise(resolve => resolve(answer(view, report, bytes.subarray(WORD_BYTES))))
 }

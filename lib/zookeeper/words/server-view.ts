@@ -94,6 +94,7 @@ const LISTED_MAX = 16 * 1024 * 1024
 /** A session's id, with indentation and the punctuation of JSON. */
 const SESSION_LENGTH = 24
 
+export const NOT_SERVING = 'This ZooKeeper instance is not currently serving requests'
 export const TOO_LONG = `The list would be longer than ${LISTED_MAX} characters`
 
 type Groups = Iterable<readonly [string, Iterable<string>]>
