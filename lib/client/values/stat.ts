@@ -1,6 +1,6 @@
 /**
  * A znode's Stat for applications. Zxids and the owner are bigints, and 0n means no owner.
- * ZooKeeper: the Stat record. model/tree/stat.ts has the replica's own form.
+ * ZooKeeper: the Stat record. model/tree/znode.ts has the replica's own form.
  */
 import { sessionIdToBigint } from '../../model/ids.js'
 import type { Stat as ModelStat } from '../../model/tree/stat.js'

@@ -1,6 +1,15 @@
 /** The options of `peer.metrics()` and `metricsHandler()`, and their checks. */
 
-import { anyValue, type Checks, isRecord, must, oneOf, optionErrors, throwIfAny } from '../../platform/option-checks.js'
+import {
+  anyValue,
+  type Checks,
+  isRecord,
+  must,
+  oneOf,
+  optionErrors,
+  throwIfAny,
+  withInherited,
+} from '../../platform/option-checks.js'
 import { type MetricLabels, OWN_LABELS } from './catalog.js'
 
 export interface MetricsOptions {
@@ -33,7 +42,7 @@ const checks: Checks = {
 export function checkMetricsOptions(options: MetricsOptions, known: readonly string[]): void {
   if (!isRecord(options)) throwIfAny('', ['options must be an object'])
   const allowed = Object.fromEntries(known.map(name => [name, checks[name] ?? anyValue]))
-  throwIfAny('', [...optionErrors(options, allowed), ...labelErrors(options.labels)])
+  throwIfAny('', [...optionErrors(withInherited(options, allowed), allowed), ...labelErrors(options.labels)])
 }
 
 function* labelErrors(labels: unknown = {}): Generator<string> {

@@ -30,7 +30,7 @@ import { resolveClientSasl, resolveClientTls } from './client-tls-options.js'
 const MIB = 1024 * 1024
 /** The usual secureClientPort. */
 const TLS_PORT = 2281
-/** The size of `sun_path`, less the 7 extra bytes of the socket's temporary name (zookeeper/server/unix-socket.ts). */
+/** The size of `sun_path`, less the 7 extra bytes of the socket's temporary name (zookeeper/server/listeners.ts). */
 const PATH_BYTES_MAX = process.platform === 'linux' ? 100 : 96
 
 /** The limits that are whole numbers. `cfg` is the key in a configuration file. */

@@ -1,6 +1,6 @@
 /**
  * The interface of an authentication scheme. `authenticate` turns what a client sends into identities. The rest says
- * what these identities mean in an ACL (model/tree/id-scheme.ts).
+ * what these identities mean in an ACL (model/tree/acl.ts).
  *
  * - Implementations: authenticator.ts, and those of an application (`Peer.open({ authSchemes })`).
  * - All peers of an ensemble have the same schemes. The peer that a client is connected to authenticates it.

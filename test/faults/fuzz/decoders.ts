@@ -24,7 +24,6 @@ import {
   encodeZnode,
   SharedParts,
 } from '../../../lib/model/codec/tree-codec.js'
-import { decodeTxn, encodeTxn } from '../../../lib/model/codec/txn-codec.js'
 import { type ErrorCode, ZooKeeperError } from '../../../lib/model/errors.js'
 import type { PeerMessage } from '../../../lib/model/messages/messages.js'
 import type { Proposal } from '../../../lib/model/messages/proposal.js'
@@ -58,6 +57,7 @@ import { SecretExchange } from '../../../transports/tcp/secret-exchange.js'
 import { SharedSecret } from '../../../transports/tcp/shared-secret.js'
 import * as arbitrary from '../../support/arbitraries.js'
 import { juteRequests, juteValues } from '../../support/zookeeper/jute-values.js'
+import { decodeTxn, encodeTxn } from '../../unit/model/codec/txn-bytes.js'
 import { authDecoders } from './auth-decoders.js'
 import { backupDecoders } from './backup-decoders.js'
 import { joinDecoders } from './join-decoders.js'

@@ -151,7 +151,7 @@ describe('a rolling upgrade', function () {
     }
     await ensemble.start(3, present)
     await ensemble.stop(3)
-    expect((await vivarium(['inspect', ensemble.directory(3)])).stdout).to.match(/log: behind 0x[1-9]/)
+    expect((await vivarium(['inspect', ensemble.directory(3)])).stdout).to.match(/log: after 0x[1-9]/)
     expect(await codeOf(ensemble.open(3, old))).to.equal('DATA_TOO_NEW')
   })
 

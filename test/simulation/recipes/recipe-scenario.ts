@@ -55,7 +55,7 @@ export const recipeFaultKinds: readonly HostFaultKind[] = [
 ]
 
 /**
- * Half of the 1 % by which the clocks of two processes may drift apart (lib/model/clock-drift.ts). One may be fast and
+ * Half of the 1 % by which the clocks of two processes may drift apart (lib/model/tree/session-record.ts). One may be fast and
  * the other slow.
  */
 const DRIFT_MAX = 0.0049
