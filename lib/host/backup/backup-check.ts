@@ -48,7 +48,6 @@ export class BackupCheck {
   #head: BackupHead | undefined
   #znodes = 0
 
-  /** @param collected receives every znode */
   constructor(collected?: Map<string, Znode>) {
     this.#collected = collected
     // A checkpoint leaves out the system znodes that never changed.

@@ -7,18 +7,14 @@
  */
 import type { CommittedChange, CommittedTransaction } from '../../client/channel/subtree-feed.js'
 import { hasCode } from '../../model/errors.js'
-import type { HistorySummary } from '../../model/messages/log-summary.js'
 import type { Proposal } from '../../model/messages/proposal.js'
 import type { TouchedZnode } from '../../model/tree/znode.js'
 import { isAfter, sameZxid, type Zxid } from '../../model/zxid.js'
-import type { Storage } from '../../storage/storage.js'
-import { entryBefore, LoggedValues, type Wanted } from './logged-values.js'
+import { entryBefore, LoggedValues, type LogSource, type Wanted } from './logged-values.js'
 import { type Subscription, transactionOf } from './subscription.js'
 import { loggedChanges } from './txn-changes.js'
 
-export interface LogReplayDependencies {
-  readonly storage: Pick<Storage, 'readHistory'>
-  readonly log: () => HistorySummary
+export interface LogReplayDependencies extends LogSource {
   /** The last txn that this replica has applied. */
   readonly applied: () => Zxid
   /** Resolves after the next group commit (the log may have grown), or when the log has stopped. */
@@ -41,7 +37,7 @@ export class LogReplay {
     this.#dependencies = dependencies
     this.#subscription = subscription
     this.#joins = joins
-    this.#values = new LoggedValues(dependencies.storage, dependencies.log, path => subscription.covers(path), since)
+    this.#values = new LoggedValues(dependencies, path => subscription.covers(path), since)
   }
 
   /** Undefined if the subscription has ended meanwhile. */

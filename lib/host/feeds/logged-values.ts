@@ -26,9 +26,13 @@ export interface Wanted {
   readonly change: { previous: Uint8Array | null | undefined }
 }
 
+export interface LogSource {
+  readonly storage: Pick<Storage, 'readHistory'>
+  readonly log: () => HistorySummary
+}
+
 export class LoggedValues {
-  readonly #storage: Pick<Storage, 'readHistory'>
-  readonly #log: () => HistorySummary
+  readonly #source: LogSource
   readonly #covers: (path: string) => boolean
   /** All entries after this one have been scanned or replayed. */
   #passed: Zxid
@@ -37,14 +41,8 @@ export class LoggedValues {
   #lookUps = 0
 
   /** @param since where the replay begins. */
-  constructor(
-    storage: Pick<Storage, 'readHistory'>,
-    log: () => HistorySummary,
-    covers: (path: string) => boolean,
-    since: Zxid,
-  ) {
-    this.#storage = storage
-    this.#log = log
+  constructor(source: LogSource, covers: (path: string) => boolean, since: Zxid) {
+    this.#source = source
     this.#covers = covers
     this.#passed = since
   }
@@ -66,7 +64,7 @@ export class LoggedValues {
 
   /** Looks up values that are not cached. */
   async find(wanted: readonly Wanted[]): Promise<void> {
-    const { base } = this.#log()
+    const { base } = this.#source.log()
     const kept = wanted.filter(({ replaces }) => isAfter(replaces, base))
     this.#lookUps += kept.length
     if (this.#lookUps <= LOOK_UPS_MAX) for (const each of kept) await this.#lookUp(each)
@@ -74,9 +72,9 @@ export class LoggedValues {
   }
 
   async #lookUp({ path, replaces, change }: Wanted): Promise<void> {
-    const before = entryBefore(this.#log(), replaces)
+    const before = entryBefore(this.#source.log(), replaces)
     if (before === undefined) return
-    for await (const [entry] of this.#storage.readHistory(before)) {
+    for await (const [entry] of this.#source.storage.readHistory(before)) {
       if (entry === undefined || !sameZxid(entry.zxid, replaces)) return
       const last = loggedChanges(entry.txn)?.findLast(each => each.path === path)
       if (last?.data !== undefined) change.previous = last.data
@@ -89,10 +87,10 @@ export class LoggedValues {
     const end = this.#passed
     const older = wanted.filter(({ replaces }) => isAtMost(replaces, end))
     if (older.length === 0) return
-    const log = this.#log()
+    const log = this.#source.log()
     this.#passed = entryBefore(log, older.map(({ replaces }) => replaces).reduce(earlier)) ?? log.base
     const asked = new Map(older.map(each => [each.path, each]))
-    for await (const batch of this.#storage.readHistory(this.#passed)) {
+    for await (const batch of this.#source.storage.readHistory(this.#passed)) {
       for (const { zxid, txn } of batch) {
         if (isAfter(zxid, end)) break
         for (const { path, data } of loggedChanges(txn) ?? []) {

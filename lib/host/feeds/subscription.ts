@@ -83,7 +83,6 @@ export class Subscription {
     if (list.length > 0) this.#deliver(() => this.#receiver.transactions(list))
   }
 
-  /** Delivers the queued txns. */
   flush(): void {
     if (this.#queue.length === 0) return
     const list = this.#queue

@@ -13,8 +13,8 @@ import { Admission } from './admission.js'
 import { discoverer, type LookUp } from './discovery.js'
 import { describePeer } from './entries.js'
 import { EntryKeeper } from './entry-keeper.js'
+import { JoinListener } from './exchange.js'
 import { MembershipSearch } from './find-membership.js'
-import { JoinListener } from './join-listener.js'
 
 interface JoinDependencies {
   readonly home: () => Promise<DataLocation>

@@ -85,7 +85,6 @@ export class Dialer {
     this.#cancel = this.#dependencies.clock.schedule(pause, () => this.#dial())
   }
 
-  /** The link with the peer at this address has ended after `livedMs`. */
   linkEnded(livedMs: number): void {
     this.#redial.ended(livedMs)
   }
@@ -164,7 +163,6 @@ export class Dialers {
     }
   }
 
-  /** The link with this peer has ended after `livedMs`. */
   linkEnded(peer: PeerId, livedMs: number): void {
     for (const [address, dialer] of this.#dialers)
       if (this.#targets.get(address)?.peer === peer) dialer.linkEnded(livedMs)

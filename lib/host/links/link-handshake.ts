@@ -43,7 +43,6 @@ import {
 } from './link-errors.js'
 import type { MembershipViews } from './membership-views.js'
 
-/** The information that the handshake has exchanged. */
 export interface HandshakeResult {
   readonly hello: Hello
   /** The version that both sides speak. */

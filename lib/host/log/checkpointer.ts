@@ -85,7 +85,6 @@ export class Checkpointer {
     this.#inFlight ??= this.#run()
   }
 
-  /** Resolves when no checkpoint is in progress. */
   async settled(): Promise<void> {
     await this.#inFlight
   }

@@ -50,7 +50,6 @@ export class LogWriter {
     return this.#waitingBytes >= CONGESTED_BYTES
   }
 
-  /** True if no operation is queued or in flight. */
   get idle(): boolean {
     return this.#queue.length === 0 && this.#inFlight === undefined
   }

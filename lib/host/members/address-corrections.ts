@@ -79,7 +79,6 @@ export class AddressCorrections {
   }
 }
 
-/** The entries that change. */
 export function correctedEntries(members: readonly Member[], moves: ReadonlyMap<PeerId, Move>): readonly Member[] {
   return members.flatMap(member => {
     const { address = member.address, left = [] } = moves.get(member.id) ?? {}

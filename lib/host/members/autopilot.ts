@@ -13,7 +13,7 @@ import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { AutopilotReport } from '../status/autopilot-report.js'
 import { decide, type Step } from './decide.js'
 import { type ChangeOptions, type MemberHost, submitChange } from './member-changes.js'
-import { MemberHealthTracker } from './member-health.js'
+import { MemberHealthTracker } from './voter-safety.js'
 
 type PeerOptions = ChangeOptions & Pick<ResolvedPeerOptions, 'id' | 'clock' | 'protocol' | 'autopilot'>
 

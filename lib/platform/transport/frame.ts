@@ -19,7 +19,6 @@ export function frameHeader(length: number): Uint8Array {
   return header
 }
 
-/** Writes the same four bytes into an existing buffer. */
 export function writeFrameHeader(target: Uint8Array, offset: number, length: number): void {
   target[offset] = length >>> 24
   target[offset + 1] = length >>> 16

@@ -30,7 +30,6 @@ export interface Hello {
   readonly role: MemberRole
 }
 
-/** The reason why a link is refused, as sent to the other side. */
 export interface Refusal {
   readonly code: RefusalCode
   /** At most 500 characters are sent. */
@@ -55,23 +54,13 @@ type HelloCheck =
   | { readonly accepted: true; readonly protocol: number }
   | { readonly accepted: false; readonly code: RefusalCode; readonly reason: string }
 
-interface HelloCheckOptions {
-  /**
-   * Whether a different member list is a reason to refuse. False while only one side may know of a reconfiguration.
-   * @default true
-   */
-  readonly sameMembers?: boolean
-}
-
 /**
  * Decides from both hellos whether there is a link.
  *
  * @param expected the peer that was dialled. Undefined on the accepting side.
- * @example
- * const check = checkHello(own, decodeHello(firstFrame), expected)
- * if (!check.accepted) connection.send([encodeRefusal(check)])
+ * @param sameMembers whether different member lists are refused. False while only one side may know of a change.
  */
-export function checkHello(own: Hello, theirs: Hello, expected?: PeerId, options: HelloCheckOptions = {}): HelloCheck {
+export function checkHello(own: Hello, theirs: Hello, expected?: PeerId, { sameMembers = true } = {}): HelloCheck {
   const protocol = Math.min(own.protocolHighest, theirs.protocolHighest)
   if (protocol < Math.max(own.protocolLowest, theirs.protocolLowest)) {
     return refuse('PROTOCOL_ERROR', `no common protocol version: ${versionsOf(own)} here, ${versionsOf(theirs)} there`)
@@ -85,7 +74,7 @@ export function checkHello(own: Hello, theirs: Hello, expected?: PeerId, options
   if (expected !== undefined && theirs.peer !== expected) {
     return refuse('HANDSHAKE_REFUSED', `peer ${expected} was dialled, peer ${theirs.peer} answered`)
   }
-  if (options.sameMembers !== false && own.membersHash !== theirs.membersHash) {
+  if (sameMembers && own.membersHash !== theirs.membersHash) {
     return refuse('MEMBERS_MISMATCH', `peers ${own.peer} and ${theirs.peer} have different lists of members`)
   }
   return { accepted: true, protocol }

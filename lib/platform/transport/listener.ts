@@ -40,9 +40,6 @@ export class Listener {
   }
 
   /**
-   * @example
-   * const places = [{ host: '127.0.0.1', port: 2181 }, { host: '::1', port: 2181 }]
-   * const leftOut = await listener.listen('clientPort', places)
    * @param name the prefix of an error message
    * @param places one for each address. The host `::` means all IPv4 and IPv6 addresses that the machine has.
    * @returns the hosts that were skipped

@@ -22,12 +22,7 @@ describe('the values before replayed changes', () => {
       }
     }
     const summary = { base: ZERO, ranges: [{ epoch: 1, first: 1, last: 5000 }] }
-    const values = new LoggedValues(
-      { readHistory },
-      () => summary,
-      () => true,
-      zxid(1, 5000),
-    )
+    const values = new LoggedValues({ storage: { readHistory }, log: () => summary }, () => true, zxid(1, 5000))
     values.written('/500', zxid(1, 5001), dataOf(5001))
     for (const first of [4701, 4101]) {
       const counters = Array.from({ length: 200 }, (_, at) => first + at)

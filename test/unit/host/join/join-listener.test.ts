@@ -1,6 +1,6 @@
 /** Connections to a peer that has no id yet: bad ones get a refusal or are closed, and reach no handler. */
 import { expect } from 'chai'
-import { JoinListener } from '../../../../lib/host/join/join-listener.js'
+import { JoinListener } from '../../../../lib/host/join/exchange.js'
 import { encodeJoinMessage } from '../../../../lib/host/join/message-codec.js'
 import type { PeerId } from '../../../../lib/model/ids.js'
 import { VirtualProcess } from '../../../../lib/testing/virtual/virtual-process.js'

@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import type { LearnerStatus } from '../../../../lib/core/peer-status.js'
-import { MemberHealthTracker } from '../../../../lib/host/members/member-health.js'
+import { MemberHealthTracker } from '../../../../lib/host/members/voter-safety.js'
 import type { PeerId } from '../../../../lib/model/ids.js'
 import { ZERO, zxidFromBigint } from '../../../../lib/model/zxid.js'
 
