@@ -22,7 +22,7 @@ import type { ClientSession } from './api/session.js'
 import type { ClientStreams } from './api/streams.js'
 import type { ClientWrites, CreateOptions, DeleteOptions, SetOptions, VersionOptions } from './api/writes.js'
 import { create, remove, set, walkSubtree } from './calls/composite-calls.js'
-import { freshnessOf, type ReadOptions, readFreshly } from './calls/freshness.js'
+import { type ReadOptions, readFreshly } from './calls/freshness.js'
 import {
   type HistoryOptions,
   type PastData,
@@ -42,8 +42,7 @@ import type { Channel } from './channel/channel.js'
 import type { ClientRandom } from './channel/retry.js'
 import { SharedMirrors } from './channel/shared-mirrors.js'
 import { ClientClass, clientMembers } from './client-base.js'
-import type { Mirror } from './mirror/mirror.js'
-import { type MirrorOptions, openMirror } from './mirror/open-mirror.js'
+import { type Mirror, type MirrorDependencies, type MirrorOptions, openMirror } from './mirror/mirror.js'
 import { attachInternals, type ClientInternals } from './session/client-internals.js'
 import { Session } from './session/session.js'
 import type { CallScope, ClientState, SessionInfo } from './session/session-types.js'
@@ -89,12 +88,8 @@ const mirrorNames = new Set([...callNames, 'codec', 'wait'])
 const changesNames = new Set(['since', 'recursive'])
 
 /** The state that all views of one session share. */
-interface Shared {
-  readonly session: Session
-  readonly streams: Streams
+interface Shared extends MirrorDependencies {
   readonly updates: Updates
-  readonly internals: ClientInternals
-  readonly mirrors: SharedMirrors
 }
 
 /**
@@ -281,10 +276,10 @@ export class Client<T = Uint8Array>
   reconfigure(options: ReconfigureOptions): Promise<MemberList> {
     const { session } = this.#shared
     const span = this.#span('reconfigure', undefined)
-    const call = async (): Promise<MemberList> =>
-      toMemberList(
-        await changeMembers(session, readChange(options), session.scope(options.signal, options.timeout, span)),
-      )
+    const call = async (): Promise<MemberList> => {
+      const change = readChange(options)
+      return toMemberList(await changeMembers(session, change, session.scope(options.signal, options.timeout, span)))
+    }
     return span === undefined ? call() : traced(span, call)
   }
 
@@ -399,7 +394,7 @@ export class Client<T = Uint8Array>
     return this.#call(operation, path, options, readNames, scope => {
       const { atLeast, fresh } = options
       if (atLeast === undefined && fresh !== true) return act(scope)
-      return readFreshly(this.#shared.session, freshnessOf(options), scope, act)
+      return readFreshly(this.#shared.session, options, scope, act)
     })
   }
 
@@ -414,7 +409,7 @@ export class Client<T = Uint8Array>
 
   #withHistory<R>(path: string, scope: CallScope, read: (reader: ZnodeHistoryReader<T>) => Promise<R>): Promise<R> {
     const { session } = this.#shared
-    const reader = new ZnodeHistoryReader(session.history, this.#requests, this.#codec, this.#chroot)
+    const reader = new ZnodeHistoryReader(session.channel.history, this.#requests, this.#codec)
     return session.within(read(reader), path, scope)
   }
 
@@ -430,8 +425,6 @@ fillKnownClass(ClientClass, Client)
 /**
  * Opens a client over a channel. Internal: `peer.client` and `connect` call it. Rejects with BAD_OPTIONS, and with
  * CONNECTION_LOSS if there is no session within `timeout`.
- *
- * @example const client = await openClient(channel, { codec: json }, random)
  */
 export async function openClient<T = Uint8Array>(
   channel: Channel,
@@ -448,9 +441,9 @@ export async function openResolved<T>(
   random: ClientRandom,
   openTimeoutMs = resolved.timeoutMs,
 ): Promise<Client<T>> {
-  const session = new Session(channel, { ...resolved, openTimeoutMs }, random)
+  const session = new Session(channel, resolved, random)
   const watches = new Watches(session)
-  await session.open(watches, session.scope(resolved.signal, openTimeoutMs))
+  await session.open(watches, session.scope(resolved.signal, openTimeoutMs), openTimeoutMs)
   const streams = new Streams(session, watches)
   const updates = new Updates(session, channel, random)
   const mirrors = channel.mirrors ?? new SharedMirrors()

@@ -1,7 +1,6 @@
 /** The observables and mirrors of a `Client`. */
 import type { Observable } from 'rxjs'
-import type { Mirror } from '../mirror/mirror.js'
-import type { MirrorOptions } from '../mirror/open-mirror.js'
+import type { Mirror, MirrorOptions } from '../mirror/mirror.js'
 import type { ChangeRecord, ChangesOptions } from '../streams/changes.js'
 import type { ChildrenState, DataState, ExistsState, SubtreeState, ZnodeEvent } from '../streams/streams.js'
 

@@ -61,7 +61,7 @@ async function createWithParents(
     const created = await except('NO_NODE', requests.create(path, data, options, scope, finalPath))
     if (created !== undefined) return created
     // Go bottom-up: the client may lack the CREATE permission on ancestors that already exist.
-    const parent = parentOf(requests.serverPath(path))
+    const parent = parentOf(requests.chroot.toServer(path))
     await except('NODE_EXISTS', createWithParents(requests.whole, parent, null, { acl: options.acl }, scope))
   }
 }

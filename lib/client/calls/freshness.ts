@@ -29,27 +29,18 @@ export interface ReadOptions extends CallOptions {
   readonly fresh?: boolean | undefined
 }
 
-interface Freshness {
-  readonly atLeast: Zxid | undefined
-  readonly fresh: boolean
-}
-
 const ZXID_MAX = (BigInt(MAX_COUNTER) << 32n) | BigInt(MAX_COUNTER)
 
-/** Throws BAD_ARGUMENTS. */
-export function freshnessOf({ atLeast, fresh = false }: ReadOptions): Freshness {
-  if (atLeast !== undefined && (typeof atLeast !== 'bigint' || atLeast < 0n || atLeast > ZXID_MAX))
-    throw badArguments('atLeast must be a zxid: a bigint, as in `stat.mzxid`')
-  return { atLeast: atLeast === undefined ? undefined : zxidFromBigint(atLeast), fresh }
-}
-
-/** Runs a read that satisfies `atLeast` and `fresh`. `read` may be called several times. */
+/** Runs a read that satisfies `atLeast` and `fresh`. `read` may be called several times. Throws BAD_ARGUMENTS. */
 export function readFreshly<R>(
   session: Session,
-  { atLeast, fresh }: Freshness,
+  { atLeast: given, fresh }: ReadOptions,
   scope: CallScope,
   read: (scope: CallScope) => Promise<R>,
 ): Promise<R> {
+  if (given !== undefined && (typeof given !== 'bigint' || given < 0n || given > ZXID_MAX))
+    throw badArguments('atLeast must be a zxid: a bigint, as in `stat.mzxid`')
+  const atLeast = given === undefined ? undefined : zxidFromBigint(given)
   if (atLeast !== undefined && isAfter(atLeast, session.lastZxidSeen)) session.refreshZxid(scope)
   if (atLeast !== undefined && isAfter(atLeast, session.lastZxidSeen)) return readReached(session, atLeast, scope, read)
   return fresh ? readSynced(session, ZERO, scope, read) : read(scope)

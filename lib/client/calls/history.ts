@@ -11,7 +11,6 @@ import { parentOf } from '../../model/tree/path.js'
 import { formatZxid, type Zxid, zxidFromBigint, zxidToBigint } from '../../model/zxid.js'
 import type { ChannelHistory, PastZnode, ZnodeDifference } from '../channel/znode-history.js'
 import type { CallScope } from '../session/session-types.js'
-import type { Chroot } from '../values/chroot.js'
 import { badArguments, type CallOptions } from '../values/client-options.js'
 import { type Codec, tryDecode } from '../values/codec.js'
 import type { Stat } from '../values/stat.js'
@@ -67,13 +66,14 @@ export class ZnodeHistoryReader<T> {
   readonly #history: ChannelHistory
   readonly #requests: Requests
   readonly #codec: Codec<T>
-  readonly #chroot: Chroot
 
-  constructor(history: ChannelHistory, requests: Requests, codec: Codec<T>, chroot: Chroot) {
+  /** Throws UNIMPLEMENTED if the replica keeps no history. */
+  constructor(history: ChannelHistory | undefined, requests: Requests, codec: Codec<T>) {
+    const why = 'this connection has no history of znodes. A peer in this process keeps one with its option historyKept'
+    if (history === undefined) throw new ZooKeeperError('UNIMPLEMENTED', why)
     this.#history = history
     this.#requests = requests
     this.#codec = codec
-    this.#chroot = chroot
   }
 
   async changes(path: string, { limit = LIMIT }: HistoryOptions): Promise<ZnodeChange<T>[]> {
@@ -108,20 +108,19 @@ export class ZnodeHistoryReader<T> {
     const isGone = differences.some(each => each.path === server && this.#restoring(each)?.kind === 'create')
     const ancestors = isGone ? await this.#missingAncestors(path, then, scope) : []
     const found = [...ancestors, ...differences.filter(each => recursive || each.path === server)]
-    const steps: (readonly [string, MultiStep])[] = []
+    const steps: MultiStep[] = []
     for (const each of found) {
       const step = this.#restoring(each)
       if (step === undefined) continue
       // Parents are created before their children, and deleted after them.
-      if (step.kind === 'delete') steps.unshift([this.#chroot.toClient(each.path), step])
-      else steps.push([this.#chroot.toClient(each.path), step])
+      if (step.kind === 'delete') steps.unshift(step)
+      else steps.push(step)
     }
-    const paths = steps.map(([changed]) => changed)
-    const multi = steps.map(([, step]) => step)
+    const paths = steps.map(step => this.#requests.chroot.toClient(step.path))
     try {
-      if (multi.length > 0) await this.#requests.multi(multi, paths, scope)
+      if (steps.length > 0) await this.#requests.multi(steps, paths, scope)
     } catch (error) {
-      throw hasCode(error, 'NOT_EMPTY') ? keptByChildren(error as ZooKeeperError, then, recursive) : error
+      throw hasCode(error, 'NOT_EMPTY') ? notEmptyError(error as ZooKeeperError, then, recursive) : error
     }
     return paths
   }
@@ -129,9 +128,9 @@ export class ZnodeHistoryReader<T> {
   /** Returns the missing ancestors as they were at `then`, top-down. Empty new parents would lose the ACLs. */
   async #missingAncestors(path: string, then: Zxid, scope: CallScope): Promise<ZnodeDifference[]> {
     const missing: ZnodeDifference[] = []
-    const whole = this.#requests.whole
-    for (let at = parentOf(this.#chroot.toServer(path)); !(await whole.exists(at, scope)); at = parentOf(at)) {
-      if (at.length < this.#chroot.prefix.length) {
+    const { whole, chroot } = this.#requests
+    for (let at = parentOf(chroot.toServer(path)); !(await whole.exists(at, scope)); at = parentOf(at)) {
+      if (at.length < chroot.prefix.length) {
         const why = 'the parent of the chroot is missing. Restore with a client without that chroot'
         throw new ZooKeeperError('NO_NODE', `restoreAt ${path}: ${why}`, { path })
       }
@@ -143,14 +142,14 @@ export class ZnodeHistoryReader<T> {
   #restoring({ path: server, before, after }: ZnodeDifference): MultiStep | undefined {
     // An ephemeral znode belongs to its session, so it is neither restored nor deleted.
     if (sessionOf(before?.owner) !== undefined || sessionOf(after?.owner) !== undefined) return undefined
-    const path = this.#chroot.toClient(server)
+    const path = this.#requests.chroot.toClient(server)
     if (before === undefined) return this.#requests.deleteStep(path, after!.version)
     if (after === undefined) return this.#requests.createStep(path, before.data, kindOf(before))
     return sameBytes(before.data, after.data) ? undefined : this.#requests.setStep(path, before.data, after.version)
   }
 
   #diff({ path: server, before, after }: ZnodeDifference): ZnodeDiff<T> {
-    const path = this.#chroot.toClient(server)
+    const path = this.#requests.chroot.toClient(server)
     const isSet = before?.mzxid.epoch !== after?.mzxid.epoch || before?.mzxid.counter !== after?.mzxid.counter
     const kind = before === undefined ? 'created' : after === undefined ? 'deleted' : isSet ? 'changed' : 'aclChanged'
     return { kind, path, before: before && this.#data(path, before), after: after && this.#data(path, after) }
@@ -168,7 +167,7 @@ export class ZnodeHistoryReader<T> {
   }
 }
 
-function keptByChildren({ path, index }: ZooKeeperError, then: Zxid, recursive: boolean): ZooKeeperError {
+function notEmptyError({ path, index }: ZooKeeperError, then: Zxid, recursive: boolean): ZooKeeperError {
   const remedy = recursive
     ? 'They are ephemeral, unreadable for this client, or just created. Delete them first'
     : 'With recursive: true, they are deleted too'

@@ -44,6 +44,6 @@ export function textIn(data: Data): string {
   return new TextDecoder().decode(data ?? undefined)
 }
 
-function listIn([logged, config]: readonly Data[]): DynamicConfig {
-  return parseAs(isDynamicConfig, textIn(logged)) ?? readConfigText(textIn(config))
+function listIn([dynamic, config]: readonly Data[]): DynamicConfig {
+  return parseAs(isDynamicConfig, textIn(dynamic)) ?? readConfigText(textIn(config))
 }

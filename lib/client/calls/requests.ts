@@ -54,11 +54,11 @@ const statOf = ({ stat }: Reply<'stat'>): Stat => toStat(stat)
 
 export class Requests {
   readonly #session: Session
-  readonly #chroot: Chroot
+  readonly chroot: Chroot
 
   constructor(session: Session, chroot: Chroot) {
     this.#session = session
-    this.#chroot = chroot
+    this.chroot = chroot
   }
 
   create<R>(
@@ -70,7 +70,7 @@ export class Requests {
     fallback?: Fallback<R>,
   ): Promise<R> {
     const answered = (reply: Reply<'created'>): R =>
-      read({ path: this.#chroot.toClient(reply.path), stat: toStat(reply.stat) })
+      read({ path: this.chroot.toClient(reply.path), stat: toStat(reply.stat) })
     return this.#send(this.createStep(path, data, options), path, scope, 'created', answered, fallback)
   }
 
@@ -115,18 +115,13 @@ export class Requests {
     const inside = path === '/' ? '/' : `${path}/`
     return this.#send({ kind: 'getEphemerals', prefix: path }, prefix, scope, 'paths', response => {
       const own = response.paths.filter(each => each === path || each.startsWith(inside))
-      return own.map(each => this.#chroot.toClient(each)).sort()
+      return own.map(each => this.chroot.toClient(each)).sort()
     })
   }
 
   countDescendants(path: string, scope: CallScope): Promise<number> {
-    return this.#send(
-      { kind: 'countDescendants', path: this.path(path) },
-      path,
-      scope,
-      'count',
-      response => response.count,
-    )
+    const request: Request = { kind: 'countDescendants', path: this.path(path) }
+    return this.#send(request, path, scope, 'count', response => response.count)
   }
 
   whoAmI(scope: CallScope): Promise<ClientIdentity[]> {
@@ -168,14 +163,12 @@ export class Requests {
   }
 
   multi(steps: readonly MultiStep[], paths: readonly string[], scope: CallScope): Promise<StepResult[]> {
-    this.#checkSize(
-      steps.reduce((sum, step) => sum + ('data' in step ? (step.data?.length ?? 0) : 0), 0),
-      undefined,
-    )
+    const bytes = steps.reduce((sum, step) => sum + ('data' in step ? (step.data?.length ?? 0) : 0), 0)
+    this.#checkSize(bytes, undefined)
     return this.#send({ kind: 'multi', steps }, undefined, scope, 'multi', response => {
       if (response.failed) throw failedStep(response.results, steps, paths)
       return response.results.map(result => {
-        if (result.kind === 'created') return { path: this.#chroot.toClient(result.path), stat: toStat(result.stat) }
+        if (result.kind === 'created') return { path: this.chroot.toClient(result.path), stat: toStat(result.stat) }
         return result.kind === 'stat' ? toStat(result.stat) : undefined
       })
     })
@@ -189,7 +182,7 @@ export class Requests {
         : 'a path must be a string'
     if (wrong !== undefined) throw badArguments(`create: ${wrong}`, path)
     this.#checkSize(data?.length ?? 0, path)
-    const made = { kind: 'create', path: this.#chroot.toServer(path), data, acl: checkedAcl(acl, path) } as const
+    const made = { kind: 'create', path: this.chroot.toServer(path), data, acl: checkedAcl(acl, path) } as const
     if (container) return { ...made, mode: CONTAINER, lifetime: { kind: 'container' } }
     if (ttl === undefined) return { ...made, mode: { ephemeral, sequential } }
     const mode = sequential ? PERSISTENT_SEQUENTIAL_WITH_TTL : PERSISTENT_WITH_TTL
@@ -220,11 +213,7 @@ export class Requests {
   path(path: string): string {
     const wrong = typeof path === 'string' ? validatePath(path) : 'a path must be a string'
     if (wrong !== undefined) throw badArguments(wrong, path)
-    return this.#chroot.toServer(path)
-  }
-
-  serverPath(path: string): string {
-    return this.#chroot.toServer(path)
+    return this.chroot.toServer(path)
   }
 
   get mayLackZxidChecks(): boolean {
@@ -255,7 +244,7 @@ export class Requests {
 
   /** The whole request must fit into one message, including its paths, its ACLs and all steps of a multi. */
   #checkWhole(request: Request, path: string | undefined): void {
-    const most = this.#session.dataBytesMax
+    const most = this.#session.channel.dataBytesMax
     if (!isTooLarge(request, most)) return
     const bytes = requestBytes(request)
     throw new ZooKeeperError(
@@ -266,7 +255,7 @@ export class Requests {
   }
 
   #checkSize(bytes: number, path: string | undefined): void {
-    const most = this.#session.dataBytesMax
+    const most = this.#session.channel.dataBytesMax
     if (bytes > most) throw new ZooKeeperError('DATA_TOO_LARGE', `${bytes} bytes of data; at most ${most}`, { path })
   }
 }

@@ -118,7 +118,7 @@ async function commitByVersions(
 }
 
 function conflictAt(requests: Requests, path: string): Conflict {
-  return { conflictAt: requests.serverPath(path), path }
+  return { conflictAt: requests.chroot.toServer(path), path }
 }
 
 async function send(

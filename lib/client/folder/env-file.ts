@@ -6,7 +6,7 @@
  * - What those programs silently skip or truncate is an error here: a line without `=`, an open quote, text after a
  *   closing quote, and a `#` within an unquoted value.
  */
-import { FileFault, positionOf } from './file-fault.js'
+import { FileFault, faultAt } from './file-fault.js'
 
 const BLANK = /[ \t]*(?:#[^\n]*)?(?:\n|$)/y
 const NAME = /[ \t]*(?:export[ \t]+)?([\w.-]+)[ \t]*=[ \t]*/y
@@ -28,8 +28,7 @@ export function parseEnv(text: string): Record<string, string> {
     return found
   }
   const fail = (cause: string): never => {
-    const { line, column } = positionOf(text, at)
-    throw new FileFault(cause, line, column)
+    throw faultAt(text, at, cause)
   }
   while (at < text.length) {
     if (match(BLANK) !== null) continue

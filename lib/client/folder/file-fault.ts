@@ -23,8 +23,8 @@ export class FileFault extends Error {
   }
 }
 
-/** The line and column of a character, counted from 1. Line ends are LF, CRLF or CR. */
-export function positionOf(text: string, offset: number): { readonly line: number; readonly column: number } {
+/** The error at the character `offset` of a text. Line ends are LF, CRLF or CR. */
+export function faultAt(text: string, offset: number, cause: string): FileFault {
   const lines = text.slice(0, offset).split(/\r\n?|\n/)
-  return { line: lines.length, column: lines.at(-1)!.length + 1 }
+  return new FileFault(cause, lines.length, lines.at(-1)!.length + 1)
 }

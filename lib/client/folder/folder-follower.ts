@@ -10,9 +10,8 @@ import { join } from 'node:path'
 import type { ClientClock } from '../../platform/clock.js'
 import { waitFor } from '../../platform/waits.js'
 import type { Client } from '../client.js'
-import { type FolderPass, problemOf } from './folder-pass.js'
-import type { FolderSide } from './folder-side.js'
-import type { FolderSync } from './folder-sync.js'
+import { listFolder } from './folder-listing.js'
+import { type FolderPass, type FolderSync, problemOf } from './folder-sync.js'
 
 /** The folder is listed this often, even if no watcher reports a change. */
 const POLL_MS = 1000
@@ -23,7 +22,7 @@ const NOTHING: FolderPass = { changes: [], problems: [], kept: [] }
 
 export class FolderFollower {
   readonly #sync: FolderSync
-  readonly #files: FolderSide
+  readonly #root: string
   readonly #clock: ClientClock
   readonly #report: (pass: FolderPass) => void
   #isTreeChanged = false
@@ -31,16 +30,16 @@ export class FolderFollower {
   #endPause = noop
   #lastWarnings = ''
 
-  constructor(sync: FolderSync, files: FolderSide, clock: ClientClock, report: (pass: FolderPass) => void) {
+  constructor(sync: FolderSync, root: string, clock: ClientClock, report: (pass: FolderPass) => void) {
     this.#sync = sync
-    this.#files = files
+    this.#root = root
     this.#clock = clock
     this.#report = report
   }
 
   /** Resolves with the last pass when `signal` aborts. Rejects with the error that ends the client. */
   async run(client: Client<unknown>, watchedPath: string | undefined, signal: AbortSignal | undefined) {
-    const watchers = new FolderWatchers(this.#files.root, () => this.#wake())
+    const watchers = new FolderWatchers(this.#root, () => this.#wake())
     const treeChanged = (): void => {
       this.#isTreeChanged = true
       this.#wake()
@@ -73,7 +72,7 @@ export class FolderFollower {
       if (signal?.aborted === true) return undefined
       if (hasEnded(client)) throw error
       this.#sync.state = undefined
-      return { ...NOTHING, problems: [problemOf(error, this.#files.root)] }
+      return { ...NOTHING, problems: [problemOf(error, this.#root)] }
     }
   }
 
@@ -93,7 +92,7 @@ export class FolderFollower {
     const { state } = this.#sync
     while (signal?.aborted !== true && !this.#isTreeChanged) {
       const began = this.#clock.now()
-      const listing = await this.#files.list().catch(() => undefined)
+      const listing = await listFolder(this.#root).catch(() => undefined)
       if (listing !== undefined) watchers.follow(listing.folders)
       if (state !== undefined && listing?.state !== state) return
       const ms = Math.max(POLL_MS, PAUSE_PER_LISTING * (this.#clock.now() - began))

@@ -10,7 +10,7 @@ import { readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { validatePath } from '../../model/tree/path.js'
 import { FileFault } from './file-fault.js'
-import { formatOf, isConfigurationFolder } from './file-names.js'
+import { formatOf, isConfigurationFolder } from './file-formats.js'
 
 /** More entries suggest a wrong folder, or links that form cycles. */
 const ENTRIES_MAX = 100_000
@@ -26,12 +26,7 @@ export interface Listing {
   readonly unreadable: ReadonlyMap<string, string>
 }
 
-/**
- * Lists a folder recursively, sorted by name.
- *
- * @example [...(await listFolder('./config')).files.keys()] // ['gateway/limits.json', 'logging.json']
- * @throws the error of Node.js when the folder itself is missing or cannot be read
- */
+/** Lists a folder recursively, sorted by name. Throws the error of Node.js if the folder itself cannot be read. */
 export async function listFolder(root: string): Promise<Listing> {
   const folders = new Map<string, string>()
   const files = new Map<string, string>()
@@ -54,7 +49,7 @@ export async function listFolder(root: string): Promise<Listing> {
   }
   const failed = (path: string, error: unknown): void => {
     if (error instanceof FileFault) throw error
-    if (!isMissing(error)) unreadable.set(path, reasonOf(error))
+    if (!isMissing(error)) unreadable.set(path, (error as Error).message)
   }
 
   await enter('', await stat(root, { bigint: true }), [])
@@ -72,7 +67,7 @@ async function inspect(location: string, name: string): Promise<BigIntStats | st
     if (wrong !== undefined) return `no znode can have this name: ${wrong}`
     return found.isDirectory() || found.isFile() ? found : 'neither a file nor a folder'
   } catch (error) {
-    return isMissing(error) ? undefined : reasonOf(error)
+    return isMissing(error) ? undefined : (error as Error).message
   }
 }
 
@@ -83,8 +78,4 @@ export function fingerprintOf(stats: BigIntStats): string {
 /** True for an entry that was deleted after its folder was read, and for a dangling link. */
 export function isMissing(error: unknown): boolean {
   return (error as NodeJS.ErrnoException).code === 'ENOENT'
-}
-
-function reasonOf(error: unknown): string {
-  return (error as Error).message
 }

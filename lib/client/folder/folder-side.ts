@@ -9,8 +9,7 @@
 import { mkdir, readFile, realpath, rename, rmdir, stat, unlink, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { FileFault } from './file-fault.js'
-import { fileText, jsonOf } from './file-formats.js'
-import { formatOf } from './file-names.js'
+import { fileText, formatOf, jsonOf } from './file-formats.js'
 import { fingerprintOf, isMissing, type Listing, listFolder } from './folder-listing.js'
 import type { Contents, PlannedChange } from './sync-plan.js'
 
@@ -49,20 +48,16 @@ export class FolderSide {
     this.#pause = pause
   }
 
-  async list(): Promise<Listing> {
-    return listFolder(this.root)
-  }
-
   /** The content of the folder at one moment. */
   async read(): Promise<FolderContent> {
-    let before = await this.list()
+    let before = await listFolder(this.root)
     for (let attempt = 1; ; attempt++) {
       await this.#pause()
-      const listing = await this.list()
+      const listing = await listFolder(this.root)
       const isLast = attempt === ATTEMPTS_MAX
       if (listing.state === before.state || isLast) {
         const found = await this.#readFiles(listing, isLast ? before : listing)
-        before = await this.list()
+        before = await listFolder(this.root)
         if (before.state === listing.state || isLast) return found
       } else before = listing
     }

@@ -18,9 +18,8 @@ import { waitFor } from '../../platform/waits.js'
 import type { Client } from '../client.js'
 import { internalsOf } from '../session/client-internals.js'
 import { FolderFollower } from './folder-follower.js'
-import type { FolderPass } from './folder-pass.js'
 import { FolderSide } from './folder-side.js'
-import { FolderSync } from './folder-sync.js'
+import { type FolderPass, FolderSync } from './folder-sync.js'
 import { TreeSide } from './tree-side.js'
 
 export interface SyncFolderOptions {
@@ -67,7 +66,7 @@ export async function runSync(
   const sync = new FolderSync(files, new TreeSide(client, path, acl), { direction, dryRun, allowEmpty, signal })
   if (options.once !== true && !dryRun) {
     const watched = direction === 'toFolder' ? path : undefined
-    return new FolderFollower(sync, files, clock, report).run(client, watched, signal)
+    return new FolderFollower(sync, folder, clock, report).run(client, watched, signal)
   }
   const pass = await sync.pass()
   report(pass)

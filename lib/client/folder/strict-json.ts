@@ -3,7 +3,7 @@
  * - An error names the line and the cause, the same in every version of Node.js.
  * - A number that JavaScript would change is an error, because the change would go unnoticed.
  */
-import { FileFault, positionOf } from './file-fault.js'
+import { faultAt } from './file-fault.js'
 
 const NUMBER = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y
 const WORD = /true|false|null/y
@@ -76,8 +76,8 @@ class Checker {
     const literal = this.#match(NUMBER)
     if (literal === undefined) return this.#fail('a value')
     if (isKept(literal)) return
-    this.#at = start
-    this.#refuse(`JavaScript would change the number ${literal} to ${Number(literal)}; write it as a string`)
+    const cause = `JavaScript would change the number ${literal} to ${Number(literal)}; write it as a string`
+    throw faultAt(this.#text, start, cause)
   }
 
   #take(character: string): boolean {
@@ -96,16 +96,9 @@ class Checker {
   #fail(expected: string): never {
     const start = this.#at
     const found = this.#match(FOUND)
-    this.#at = start
     const comment = found === '//' || found === '/*' ? ' (JSON has no comments)' : ''
-    return this.#refuse(
-      `expected ${expected}, found ${found === undefined ? 'the end of the file' : JSON.stringify(found)}${comment}`,
-    )
-  }
-
-  #refuse(cause: string): never {
-    const { line, column } = positionOf(this.#text, this.#at)
-    throw new FileFault(cause, line, column)
+    const shown = found === undefined ? 'the end of the file' : JSON.stringify(found)
+    throw faultAt(this.#text, start, `expected ${expected}, found ${shown}${comment}`)
   }
 }
 

@@ -1,7 +1,7 @@
 /** `syncFolder` loads its implementation on the first call. docs/configuration-files.md has the rules of a sync. */
 
 import type { Client } from '../client.js'
-import type { FolderPass } from './folder-pass.js'
+import type { FolderPass } from './folder-sync.js'
 import type { SyncFolderOptions } from './run-sync.js'
 
 export type { SyncFolderOptions }

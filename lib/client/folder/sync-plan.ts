@@ -26,10 +26,7 @@ export interface SyncPlan {
   readonly equal: ReadonlyMap<string, string>
 }
 
-/**
- * @param agreed what both sides had after the last pass; undefined in the first
- * @example planSync(new Map([['a.json', '2']]), new Map([['a.json', '1']]), undefined).changes[0].kind // 'changed'
- */
+/** @param agreed what both sides had after the last pass; undefined in the first */
 export function planSync(source: Contents, target: Contents, agreed: Contents | undefined): SyncPlan {
   const changes: PlannedChange[] = []
   const kept: string[] = []

@@ -88,13 +88,13 @@ export class MirrorCopy<T> implements DecodedZnodes {
     this.zxid = zxid
     this.znodes.change(changes)
     const invalid = new Map(this.invalid)
-    let isOther = false
+    let hasChanged = false
     for (const [name, znode] of changes) {
       if (znode?.invalid !== undefined) invalid.set(name, znode.invalid)
       else if (!invalid.delete(name)) continue
-      isOther = true
+      hasChanged = true
     }
-    if (isOther) this.invalid = invalid
+    if (hasChanged) this.invalid = invalid
     return new Set(changes.keys())
   }
 

@@ -20,18 +20,14 @@ const RECORDS_READ_MAX = 16
 const KEYS_MIN = 64
 
 export class VersionedMap<V> {
-  /** The live map, for look-ups without overhead. */
-  readonly present: ReadonlyMap<string, V>
   readonly #present = new Map<string, V>()
+  /** The live map, for look-ups without overhead. */
+  readonly present: ReadonlyMap<string, V> = this.#present
   /** The snapshots that read undo records, oldest first, each with the value of `#changed` when it was taken. */
   readonly #readers: { readonly snapshot: WeakRef<MapSnapshot<V>>; readonly since: number }[] = []
   #undo: UndoRecord<V> = {}
   /** The number of keys changed so far. */
   #changed = 0
-
-  constructor() {
-    this.present = this.#present
-  }
 
   /** Applies changes atomically. Undefined deletes a key. */
   change(changes: ReadonlyMap<string, V | undefined>): void {

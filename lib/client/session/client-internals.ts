@@ -58,11 +58,7 @@ export function attachInternals(client: object, internals: ClientInternals): voi
   Object.defineProperty(client, INTERNALS, { value: internals })
 }
 
-/**
- * Throws BAD_ARGUMENTS if the argument is not a client.
- *
- * @example const { session, clock } = internalsOf(zk)
- */
+/** Throws BAD_ARGUMENTS if the argument is not a client. */
 export function internalsOf(client: object): ClientInternals {
   const internals = (client as { readonly [INTERNALS]?: ClientInternals } | null | undefined)?.[INTERNALS]
   if (internals === undefined)

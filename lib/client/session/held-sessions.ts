@@ -15,21 +15,17 @@ import type { SessionInfo } from './session-types.js'
 
 class Held implements HeldSession {
   readonly id: bigint
+  timeoutMs: number
   readonly #clock: ClientClock
   readonly #listeners = new Set<(error: ZooKeeperError) => void>()
-  #timeoutMs: number
   #until: () => number
   #end: ZooKeeperError | undefined
 
   constructor({ id, timeoutMs }: SessionInfo, until: () => number, clock: ClientClock) {
     this.id = id
-    this.#timeoutMs = timeoutMs
+    this.timeoutMs = timeoutMs
     this.#until = until
     this.#clock = clock
-  }
-
-  get timeoutMs(): number {
-    return this.#timeoutMs
   }
 
   get heldUntil(): number {
@@ -51,7 +47,7 @@ class Held implements HeldSession {
 
   /** The session continues on a new attachment. */
   continues({ timeoutMs }: SessionInfo, until: () => number): void {
-    this.#timeoutMs = timeoutMs
+    this.timeoutMs = timeoutMs
     this.#until = until
   }
 

@@ -7,19 +7,20 @@
  * - `lastZxidSeen` never decreases, even across sessions. Only ordinary replies change it (C3).
  */
 
+import { leaseMs } from '../../model/clock-drift.js'
 import type { ErrorCode } from '../../model/errors.js'
 import { type SessionId, sessionIdToBigint } from '../../model/ids.js'
 import type { AuthRequest, ClientRequest, LookUpRequest } from '../../model/messages/request.js'
 import type { ResponseAt } from '../../model/messages/response.js'
 import { later, ZERO, type Zxid } from '../../model/zxid.js'
-import type { Channel } from '../channel/channel.js'
+import type { AttachOptions, Channel } from '../channel/channel.js'
 import { isTransient } from '../channel/retry.js'
+import type { ResolvedOptions } from '../values/client-options.js'
 import { FeedGate } from './feed-gate.js'
-import { closeFormer } from './former-session.js'
 import { LiveAttachment } from './live-attachment.js'
 import { type PendingCall, PendingCalls } from './pending-calls.js'
 import { isFinal, whyEnded } from './session-end.js'
-import type { ClientState, SessionInfo, SessionListener, SessionOptions } from './session-types.js'
+import type { ClientState, SessionInfo, SessionListener } from './session-types.js'
 
 /** The callbacks into the session. */
 interface ReconnectorDependencies {
@@ -54,7 +55,7 @@ export class Reconnector {
   lastZxidSeen: Zxid = ZERO
   lastLoss: ErrorCode | undefined
   readonly #channel: Channel
-  readonly #options: SessionOptions
+  readonly #options: ResolvedOptions<unknown>
   readonly #session: ReconnectorDependencies
   /** The credentials from `addAuth`. Every attachment gets them first, also that of a renewed session. */
   #credentials: readonly AuthRequest[] = []
@@ -71,7 +72,7 @@ export class Reconnector {
   #cancelBackOff: (() => void) | undefined
   #cancelExpiry: (() => void) | undefined
 
-  constructor(channel: Channel, options: SessionOptions, session: ReconnectorDependencies) {
+  constructor(channel: Channel, options: ResolvedOptions<unknown>, session: ReconnectorDependencies) {
     this.#channel = channel
     this.#options = options
     this.#session = session
@@ -96,7 +97,6 @@ export class Reconnector {
     return !this.#exists && !isAttaching && this.pending.count === 0
   }
 
-  /** Sends the queued calls. */
   flush(): void {
     if (this.attached) this.pending.sendWaiting(this.#send)
   }
@@ -293,4 +293,45 @@ export class Reconnector {
 
 function isSame(a: AuthRequest, b: AuthRequest): boolean {
   return a.scheme === b.scheme && a.auth.length === b.auth.length && a.auth.every((byte, at) => byte === b.auth[at])
+}
+
+/**
+ * Closes a session that the client considers expired. The client's deadline is conservative, so the ensemble may still
+ * have the session and its ephemeral znodes. They must be gone before the next session begins (S11).
+ * @param options with the negotiated timeout of the session.
+ * @param over is called once, unless the client leaves the attachment. No code means that the session was closed.
+ * SESSION_EXPIRED means that it had already ended.
+ */
+function closeFormer(
+  channel: Channel,
+  options: AttachOptions,
+  identities: readonly AuthRequest[],
+  over: (code?: ErrorCode) => void,
+): LiveAttachment {
+  const last = identities.length + 1
+  const { clock } = channel
+  const since = clock.now()
+  const ended = (code?: ErrorCode): void => {
+    // After a whole lease without confirmation, the peer reports expiry on its own. Only the leader knows whether
+    // the session has ended, so the client retries.
+    const isGuess = code === 'SESSION_EXPIRED' && clock.now() - since >= leaseMs(options.timeoutMs)
+    over(isGuess ? 'CONNECTION_LOSS' : code)
+  }
+  const answered = (cxid: number, code?: ErrorCode): void => {
+    if (cxid !== last) return
+    attachment.leave()
+    ended(code)
+  }
+  const attachment = new LiveAttachment(channel, options, {
+    attached: () => {
+      for (const [index, credentials] of identities.entries()) attachment.send(index + 1, credentials)
+      attachment.send(last, { kind: 'closeSession' })
+    },
+    reply: cxid => answered(cxid),
+    failed: answered,
+    event: () => undefined,
+    serving: () => undefined,
+    detached: ended,
+  })
+  return attachment
 }

@@ -53,7 +53,7 @@ export class SessionCalls {
     return new Promise<R>((resolve, reject) => {
       const end = this.#endOf(scope)
       if (end !== undefined) throw end
-      const over = this.#isOver(scope)
+      const over = this.#limitReached(scope)
       if (over !== undefined)
         throw new ZooKeeperError(over, 'before it was sent', { path, cause: scope.signal?.reason })
       const { signal, deadline } = scope
@@ -113,7 +113,6 @@ export class SessionCalls {
     return call
   }
 
-  /** Awaits `work` in the middle of a call. The call's deadline, signal and session still apply. */
   within<R>(work: PromiseLike<R>, path: string | undefined, scope: CallScope): Promise<R> {
     const end = this.#endOf(scope)
     if (end !== undefined) {
@@ -155,7 +154,7 @@ export class SessionCalls {
     return this.#end() ?? (session === this.#reconnector.renewals ? undefined : endedBy('SESSION_EXPIRED'))
   }
 
-  #isOver(scope: CallScope): ErrorCode | undefined {
+  #limitReached(scope: CallScope): ErrorCode | undefined {
     if (scope.signal?.aborted === true) return 'ABORTED'
     return scope.deadline <= this.#clock.now() ? 'CONNECTION_LOSS' : undefined
   }

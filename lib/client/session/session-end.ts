@@ -7,9 +7,8 @@ const ends = {
   AUTH_FAILED: 'the ensemble refused an identity of the client',
   SESSION_CLOSED_REQUIRE_SASL_AUTH: 'the client must authenticate before it sends a request',
 } as const
-type FinalCode = keyof typeof ends
 
-export function isFinal(code: ErrorCode): code is FinalCode {
+export function isFinal(code: ErrorCode): code is keyof typeof ends {
   return Object.hasOwn(ends, code)
 }
 

@@ -23,10 +23,6 @@ export class SessionTimers {
     return cancel
   }
 
-  scheduleAt(deadline: number, callback: () => void): () => void {
-    return this.schedule(deadline - this.#clock.now(), callback)
-  }
-
   cancelAll(): void {
     for (const cancel of [...this.#running]) cancel()
   }
@@ -55,7 +51,7 @@ export class DeadlineTimer {
     if (deadline >= this.#at || this.#ended) return
     this.#cancel()
     this.#at = deadline
-    this.#cancel = this.#timers.scheduleAt(deadline, () => {
+    this.#cancel = this.#timers.schedule(deadline - this.#clock.now(), () => {
       this.#at = Number.POSITIVE_INFINITY
       const now = this.#clock.now()
       const next = this.#expire(now)

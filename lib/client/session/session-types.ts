@@ -32,17 +32,6 @@ export interface SessionListener {
   ended(error: ZooKeeperError | undefined): void
 }
 
-export interface SessionOptions {
-  readonly sessionTimeoutMs: number
-  readonly timeoutMs: number
-  /** @default timeoutMs */
-  readonly openTimeoutMs?: number
-  readonly pendingCallsMax: number
-  readonly pendingBytesMax: number
-  readonly inFlightMax: number
-  readonly onExpiry: 'end' | 'renew'
-}
-
 /** The context of one call, shared by all its steps. */
 export interface CallScope {
   readonly signal: AbortSignal | undefined

@@ -11,7 +11,7 @@ import type { Zxid } from '../../model/zxid.js'
 import type { TracedCall } from '../../platform/tracing/call-spans.js'
 import type { Channel } from '../channel/channel.js'
 import { backOffMs, type ClientRandom } from '../channel/retry.js'
-import type { ChannelHistory } from '../channel/znode-history.js'
+import type { ResolvedOptions } from '../values/client-options.js'
 import type { FeedGate } from './feed-gate.js'
 import { HeldSessions } from './held-sessions.js'
 import type { PendingCall } from './pending-calls.js'
@@ -19,33 +19,33 @@ import { Reconnector } from './reconnector.js'
 import { SessionCalls } from './session-calls.js'
 import { endedBy } from './session-end.js'
 import { SessionTimers } from './session-timers.js'
-import type { CallScope, ClientState, SessionInfo, SessionListener, SessionOptions } from './session-types.js'
+import type { CallScope, ClientState, SessionInfo, SessionListener } from './session-types.js'
 import { withTraceContext } from './traced-calls.js'
 
 export class Session {
   readonly channel: Channel
-  readonly #options: SessionOptions
+  readonly held: HeldSessions
+  readonly #options: ResolvedOptions<unknown>
   readonly #random: ClientRandom
   readonly #state = new BehaviorSubject<ClientState>('connecting')
   readonly #timers: SessionTimers
-  readonly #held: HeldSessions
   readonly #reconnector: Reconnector
   readonly #calls: SessionCalls
   #listener: SessionListener | undefined
   #end: ZooKeeperError | undefined
   #closed: Promise<void> | undefined
 
-  constructor(channel: Channel, options: SessionOptions, random: ClientRandom) {
+  constructor(channel: Channel, options: ResolvedOptions<unknown>, random: ClientRandom) {
     this.channel = channel
     this.#options = options
     this.#random = random
     this.#timers = new SessionTimers(channel.clock)
-    this.#held = new HeldSessions(channel.clock)
+    this.held = new HeldSessions(channel.clock)
     this.#reconnector = new Reconnector(channel, options, {
       listener: () => this.#listener,
       retryLater: (attempt, callback) => this.retryLater(attempt, callback),
       changed: state => this.#setState(state),
-      held: until => this.#held.attached(this.info, until),
+      held: until => this.held.attached(this.info, until),
       expired: () => this.#expired(),
       close: () => void this.close(),
       ended: code => this.#finish(endedBy(code)),
@@ -53,11 +53,10 @@ export class Session {
     this.#calls = new SessionCalls(this.#reconnector, this.#timers, channel.clock, () => this.end)
   }
 
-  /** Resolves when attached. Rejects after a final error, at the deadline, or by the signal. */
-  async open(listener: SessionListener, scope: CallScope): Promise<void> {
-    const withinMs = this.#options.openTimeoutMs ?? this.#options.timeoutMs
+  /** Resolves when attached. Rejects after a final error, by the signal, or at the deadline, `withinMs` from now. */
+  async open(listener: SessionListener, scope: CallScope, withinMs = this.#options.timeoutMs): Promise<void> {
     this.#listener = listener
-    const opened = this.#held.next(scope)
+    const opened = this.held.next(scope)
     if (scope.signal?.aborted !== true) this.#reconnector.attach()
     try {
       await opened
@@ -87,24 +86,8 @@ export class Session {
     return this.#reconnector.info
   }
 
-  get held(): Pick<HeldSessions, 'present' | 'next' | 'session$'> {
-    return this.#held
-  }
-
-  /** Throws UNIMPLEMENTED if the replica keeps no history. */
-  get history(): ChannelHistory {
-    const { history } = this.channel
-    if (history !== undefined) return history
-    const why = 'this connection has no history of znodes. A peer in this process keeps one with its option historyKept'
-    throw new ZooKeeperError('UNIMPLEMENTED', why)
-  }
-
   get gate(): FeedGate {
     return this.#reconnector.gate
-  }
-
-  get dataBytesMax(): number {
-    return this.channel.dataBytesMax
   }
 
   /** True if a request would be sent at once. */
@@ -145,7 +128,7 @@ export class Session {
     scope: CallScope,
     read: (answer: ResponseAt) => R,
   ): Promise<R> {
-    const sent = scope.span === undefined ? request : withTraceContext(request, scope.span, this.dataBytesMax)
+    const sent = scope.span === undefined ? request : withTraceContext(request, scope.span, this.channel.dataBytesMax)
     return this.#calls.request(sent, path, scope, read, false)
   }
 
@@ -196,7 +179,7 @@ export class Session {
         resolve()
         return
       }
-      this.#held.clientEnded(endedBy('CLOSED'))
+      this.held.clientEnded(endedBy('CLOSED'))
       this.#listener?.ended(undefined)
       const over = this.channel.clock.waiting?.()
       const finish = (): void => {
@@ -220,7 +203,7 @@ export class Session {
   }
 
   #expired(): void {
-    this.#held.ended(endedBy('SESSION_EXPIRED'))
+    this.held.ended(endedBy('SESSION_EXPIRED'))
     this.#calls.expired()
     this.#setState('connecting')
     this.#listener?.suspended()
@@ -231,7 +214,7 @@ export class Session {
     this.#end ??= end
     this.#reconnector.end()
     this.#timers.cancelAll()
-    this.#held.clientEnded(endedBy(this.#end.code))
+    this.held.clientEnded(endedBy(this.#end.code))
     this.#calls.end(this.#end.code)
     const orderly = this.#reconnector.closing || end.code === 'CLOSED'
     this.#listener?.ended(orderly ? undefined : this.#end)

@@ -7,7 +7,7 @@
  * - A value is text. If the schema rejects the text, it is tried as JSON and as a boolean.
  */
 import { badArguments } from '../values/client-options.js'
-import type { MergedSources } from './given.js'
+import type { MergedSources } from './merged-sources.js'
 
 export type Variables = Readonly<Record<string, string | undefined>>
 

@@ -5,6 +5,7 @@
  *   gets a mix of old and new values.
  * - Objects are frozen, and unchanged parts keep their identity.
  */
+
 import { distinctUntilChanged, map, Observable } from 'rxjs'
 import { ZooKeeperError } from '../../model/errors.js'
 import type { Mirror, MirrorState } from '../mirror/mirror.js'
@@ -13,13 +14,10 @@ import type { ClientInternals } from '../session/client-internals.js'
 import { AwaitableStream } from '../streams/awaitable-stream.js'
 import { badArguments } from '../values/client-options.js'
 import { invalidData } from '../values/codec.js'
-import { deepFreeze } from '../values/frozen.js'
+import { deepFreeze, isPlainObject, withSameParts } from '../values/frozen.js'
 import type { StandardSchema } from '../values/schema.js'
-import { type Explanation, explain } from './explanation.js'
-import { validateMerged } from './fitting.js'
-import { MergedSources } from './given.js'
-import { withSameParts } from './plain-object.js'
-import type { Secrets } from './secrets.js'
+import { MergedSources, type Origin, validateMerged } from './merged-sources.js'
+import { HIDDEN, type Secrets } from './secrets.js'
 import { type Content, putTree } from './tree-source.js'
 
 interface SettingsDependencies<T> {
@@ -137,9 +135,9 @@ export class Settings<T> implements AsyncDisposable {
     const { path, schema, secrets, mirror, putDefaults, putEnvironment } = this.#dependencies
     const given = new MergedSources()
     putDefaults(given)
-    const wrong = putTree(given, mirror.snapshot(), path)
+    const errors = putTree(given, mirror.snapshot(), path)
     putEnvironment(given)
-    if (wrong.length > 0) throw invalidData(wrong, path)
+    if (errors.length > 0) throw invalidData(errors, path)
     let result: ReturnType<typeof validateMerged<T>>
     try {
       result = validateMerged(given, schema)
@@ -171,4 +169,57 @@ export class Settings<T> implements AsyncDisposable {
     })
     return new AwaitableStream(source, () => (this.#end === undefined ? undefined : closed()))
   }
+}
+
+/** The source of one setting's value. */
+export interface Explanation {
+  /** The setting, such as `tls.port`. */
+  readonly name: string
+  /** `[secret]` for a secret. If there are any secrets, also for each unused setting. */
+  readonly value: unknown
+  /** `schema`: a default of the schema itself. */
+  readonly from: Origin['from'] | 'schema'
+  /** The path of the znode, or the name of the variable. */
+  readonly at?: string
+  /** When the znode was last set. Values from other sources are fixed since the start of the process. */
+  readonly since?: Date
+  /** The schema has dropped the setting. Its name may be misspelt. */
+  readonly unused?: true
+}
+
+/** One row for each value, and one for each setting that the schema has dropped, sorted by name. */
+function explain(value: unknown, given: MergedSources, secrets: Secrets): Explanation[] {
+  const values = valuesOf(value, [])
+  const parts = given.parts()
+  const row = (path: readonly string[], value: unknown, origin: Origin | undefined): Explanation => ({
+    name: path.join('.'),
+    value: secrets.has(path) ? HIDDEN : value,
+    from: origin?.from ?? 'schema',
+    ...(origin?.at === undefined ? {} : { at: origin.at }),
+    ...(origin?.sinceMs === undefined ? {} : { since: new Date(origin.sinceMs) }),
+  })
+  const used = values.map(([path, value]) => row(path, value, parts.find(([of]) => sharePrefix(of, path))?.[1].origin))
+  const unused = parts
+    .filter(([of]) => !values.some(([path]) => sharePrefix(of, path)))
+    // It may be a secret under a misspelt name.
+    .map(
+      ([path, { value, origin }]): Explanation => ({
+        ...row(path, secrets.any ? HIDDEN : value, origin),
+        unused: true,
+      }),
+    )
+  return [...used, ...unused].sort((a, b) => (a.name < b.name ? -1 : 1))
+}
+
+/** All leaf values, each with its path. */
+function valuesOf(value: unknown, path: readonly string[]): (readonly [readonly string[], unknown])[] {
+  const fields = isPlainObject(value) ? Object.entries(value) : []
+  if (fields.length === 0) return path.length === 0 ? [] : [[path, value]]
+  return fields.flatMap(([name, part]) => valuesOf(part, [...path, name]))
+}
+
+/** Whether one path is a prefix of the other. */
+function sharePrefix(a: readonly string[], b: readonly string[]): boolean {
+  const length = Math.min(a.length, b.length)
+  return a.slice(0, length).every((name, index) => name === b[index])
 }

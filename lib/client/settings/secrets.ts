@@ -5,7 +5,7 @@
  * - Some schema libraries quote the value in a message. A message that contains a prefix of a secret is replaced.
  */
 import type { SchemaIssue } from '../../model/errors.js'
-import type { MergedSources } from './given.js'
+import type { MergedSources } from './merged-sources.js'
 
 export const HIDDEN = '[secret]'
 /** Only a prefix is compared, because a message may truncate the value. */

@@ -10,13 +10,13 @@ import type { SchemaIssue } from '../../model/errors.js'
 import { joinPath } from '../../model/tree/path.js'
 import type { MirrorSnapshot } from '../mirror/mirror-snapshot.js'
 import type { Codec } from '../values/codec.js'
-import type { MergedSources, Origin } from './given.js'
-import { isPlainObject } from './plain-object.js'
+import { isPlainObject } from '../values/frozen.js'
+import type { MergedSources, Origin } from './merged-sources.js'
 
 /** The decoded content of a znode with its alternative readings, or a validation error. */
 export type Content =
-  | { readonly value: unknown; readonly alternatives?: readonly unknown[]; readonly wrong?: undefined }
-  | { readonly wrong: string }
+  | { readonly value: unknown; readonly alternatives?: readonly unknown[]; readonly error?: undefined }
+  | { readonly error: string }
 
 export const jsonOrText: Codec<Content> = contentOf('JSON or text', bytes => {
   const text = new TextDecoder('utf-8', { fatal: true }).decode(bytes)
@@ -39,7 +39,7 @@ function contentOf(name: string, read: (bytes: Uint8Array) => Content): Codec<Co
     try {
       return read(bytes)
     } catch {
-      return { wrong: `is not ${name}` }
+      return { error: `is not ${name}` }
     }
   }
   const encode = (): never => {
@@ -58,13 +58,10 @@ export function putTree(given: MergedSources, tree: MirrorSnapshot<Content>, pat
     const names = name === '' ? [] : name.split('/')
     const at = name === '' ? path : joinPath(path, name)
     const origin: Origin = { from: 'znode', at, sinceMs: znode.stat.mtime }
-    const wrong = content.wrong ?? (name === '' && !isObject(content.value) ? 'has no object' : undefined)
-    if (wrong !== undefined) issues.push({ path: names, message: `the znode ${at} ${wrong}` })
-    else if (content.wrong === undefined) given.put(names, content.value, origin, content.alternatives)
+    if (content.error !== undefined) issues.push({ path: names, message: `the znode ${at} ${content.error}` })
+    else if (name === '' && content.value !== undefined && !isPlainObject(content.value))
+      issues.push({ path: names, message: `the znode ${at} has no object` })
+    else given.put(names, content.value, origin, content.alternatives)
   }
   return issues
-}
-
-function isObject(value: unknown): boolean {
-  return value === undefined || isPlainObject(value)
 }

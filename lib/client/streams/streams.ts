@@ -84,19 +84,19 @@ export class Streams {
     this.#resubscriptions = new Resubscriptions(session)
   }
 
-  data<T>(path: string, codec: Codec<T>, shownPath: string): Observable<DataState<T>> {
+  data<T>(path: string, codec: Codec<T>, clientPath: string): Observable<DataState<T>> {
     const states = this.#observe(path, 'data$').pipe(
       map(({ state, zxid, stale }): DataState<T> => {
         if (state === undefined) return { exists: false, value: undefined, stat: undefined, ...origin(zxid, stale) }
         return {
           exists: true,
-          ...decodeState(codec, state.data, shownPath),
+          ...decodeState(codec, state.data, clientPath),
           stat: toStat(state.stat),
           ...origin(zxid, stale),
         }
       }),
     )
-    return this.#shown(`data$ ${path}`, states)
+    return this.#exposed(`data$ ${path}`, states)
   }
 
   exists(path: string): Observable<ExistsState> {
@@ -106,7 +106,7 @@ export class Streams {
         return { exists: true, stat: toStat(state.stat), ...origin(zxid, stale) }
       }),
     )
-    return this.#shown(`exists$ ${path}`, states)
+    return this.#exposed(`exists$ ${path}`, states)
   }
 
   children(path: string): Observable<ChildrenState> {
@@ -116,7 +116,7 @@ export class Streams {
         return { exists: true, children: [...state.children], stat: toStat(state.stat), ...origin(zxid, stale) }
       }),
     )
-    return this.#shown(`children$ ${path}`, states)
+    return this.#exposed(`children$ ${path}`, states)
   }
 
   /** Starts the channel's own feed, or else a watch-based one. Returns a function that stops it. */
@@ -141,19 +141,19 @@ export class Streams {
         map(({ state, zxid, stale }): SubtreeState<T> => {
           const znodes = new Map<string, SubtreeZnode<T>>()
           for (const [serverPath, entry] of state) {
-            const shown = chroot.toClient(serverPath)
+            const clientPath = chroot.toClient(serverPath)
             let znode = decoded.get(entry)
             if (znode === undefined) {
-              znode = { ...decodeState(codec, entry.data, shown), stat: toStat(entry.stat) }
+              znode = { ...decodeState(codec, entry.data, clientPath), stat: toStat(entry.stat) }
               decoded.set(entry, znode)
             }
-            znodes.set(shown, znode)
+            znodes.set(clientPath, znode)
           }
           return { znodes, ...origin(zxid, stale) }
         }),
       )
     })
-    return this.#shown(`subtree$ ${path}`, states)
+    return this.#exposed(`subtree$ ${path}`, states)
   }
 
   events(path: string, recursive: boolean, chroot: Chroot): Observable<ZnodeEvent> {
@@ -173,14 +173,14 @@ export class Streams {
         ended: error => (error === undefined ? sink.complete() : sink.error(error)),
       })
     })
-    return this.#shown(`events$ ${mode} ${path}`, events)
+    return this.#exposed(`events$ ${mode} ${path}`, events)
   }
 
   changes<T>(target: FeedTarget<T>, options: ChangesOptions): Observable<ChangeRecord<T>> {
     const records = this.#started<ChangeRecord<T>>(sink =>
       followChanges(this.#session, this.follow.bind(this), target, options, sink),
     )
-    return this.#shown(`changes$ ${target.path}`, records)
+    return this.#exposed(`changes$ ${target.path}`, records)
   }
 
   #observe<P extends Projection>(path: string, projection: P): Observable<Observed<ZnodeState<P>>> {
@@ -207,12 +207,9 @@ export class Streams {
       }
     }
     return this.#unlessEnded(() => {
-      if (!this.#running.has(key))
-        this.#running.set(
-          key,
-          sharedState(start, () => this.#running.delete(key)),
-        )
-      return this.#running.get(key) as Observable<V>
+      const running = this.#running.get(key) ?? sharedState(start, () => this.#running.delete(key))
+      this.#running.set(key, running)
+      return running as Observable<V>
     })
   }
 
@@ -230,7 +227,7 @@ export class Streams {
   }
 
   /** Rate-limits resubscriptions, and gives `firstValueFrom` the error that ended the session. */
-  #shown<V>(name: string, source: Observable<V>): Observable<V> {
+  #exposed<V>(name: string, source: Observable<V>): Observable<V> {
     return new AwaitableStream(this.#resubscriptions.paced(name, source), () => this.#session.end)
   }
 }

@@ -71,13 +71,7 @@ export class SubtreeStream implements WatchObserver, StateSource<Observed<Subtre
     this.#dirty.clear()
     this.#incomplete = true
     this.#watched = true
-    this.#start({
-      ...this.#begun(),
-      todo: dataAndChildrenOf(this.#root),
-      entries: new Map(),
-      whole: true,
-      changed: true,
-    })
+    this.#start(dataAndChildrenOf(this.#root), true)
   }
 
   suspended(lost: boolean): void {
@@ -117,15 +111,13 @@ export class SubtreeStream implements WatchObserver, StateSource<Observed<Subtre
   #readDirty(): void {
     const todo = [...this.#dirty].map(dataOf)
     this.#dirty.clear()
-    const entries = new Map(this.#last?.state)
-    this.#start({ ...this.#begun(), todo, entries, whole: false, changed: false })
+    this.#start(todo, false)
   }
 
-  #begun(): Pick<Round, 'covered' | 'inFlight' | 'zxid'> {
-    return { covered: this.#sink.subscriptions, inFlight: 0, zxid: this.#last?.zxid ?? ZERO }
-  }
-
-  #start(round: Round): void {
+  #start(todo: ReadStep[], whole: boolean): void {
+    const entries = new Map(whole ? undefined : this.#last?.state)
+    const zxid = this.#last?.zxid ?? ZERO
+    const round = { todo, entries, whole, covered: this.#sink.subscriptions, inFlight: 0, changed: whole, zxid }
     this.#round = round
     this.#readOn(round)
   }
@@ -174,11 +166,11 @@ export class SubtreeStream implements WatchObserver, StateSource<Observed<Subtre
     this.#retry.succeeded()
     const stale = !this.#session.current
     const changed = round.whole ? !sameEntries(this.#last?.state, round.entries) : round.changed
-    const isNews = changed || this.#last?.stale !== stale
+    const isNewState = changed || this.#last?.stale !== stale
     this.#incomplete &&= !round.whole
     const covered = this.#behind ? round.covered : this.#sink.subscriptions
     this.#last = { state: changed ? round.entries : this.#last!.state, zxid: round.zxid, stale }
-    if (isNews) this.#sink.next(this.#last, covered)
+    if (isNewState) this.#sink.next(this.#last, covered)
     else this.#sink.confirm(this.#last, covered)
     if (this.#round === undefined && this.#dirty.size > 0) this.#readDirty()
   }

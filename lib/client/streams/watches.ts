@@ -167,10 +167,8 @@ export class Watches implements SessionListener {
     const refused = ({ code }: { readonly code: ErrorCode }): void => {
       if (!this.#session.attached || !isTransient(code)) return
       cancelRetry()
-      retries.set(
-        path,
-        this.#session.retryLater(attempt, () => this.#deregister(path, mode, attempt + 1)),
-      )
+      const retry = (): void => this.#deregister(path, mode, attempt + 1)
+      retries.set(path, this.#session.retryLater(attempt, retry))
     }
     this.#session.sendInternal(
       { kind: 'removeWatches', path, type: mode },

@@ -62,18 +62,8 @@ export interface CallOptions {
   readonly timeout?: number | undefined
 }
 
-export interface ResolvedOptions<T> {
-  readonly codec: Codec<T>
-  readonly sessionTimeoutMs: number
-  readonly onExpiry: 'end' | 'renew'
-  readonly timeoutMs: number
-  readonly chroot: string
-  readonly pendingCallsMax: number
-  readonly pendingBytesMax: number
-  readonly inFlightMax: number
-  readonly identities: Identities | undefined
-  readonly signal: AbortSignal | undefined
-}
+/** The options of a client, with their defaults filled in. */
+export type ResolvedOptions<T> = Readonly<ReturnType<typeof resolveClientOptions<T>>>
 
 const TIMER_MS_MAX = 2 ** 31 - 1
 const positive = wholeNumber({ min: 1, max: TIMER_MS_MAX })
@@ -94,7 +84,7 @@ const checks: Checks<ClientOptions> = {
 }
 
 /** @param errors validation errors that the caller has found in its own options. */
-export function resolveClientOptions<T>(options: ClientOptions<T>, errors: readonly string[] = []): ResolvedOptions<T> {
+export function resolveClientOptions<T>(options: ClientOptions<T>, errors: readonly string[] = []) {
   if (!isObject(options)) throw new ZooKeeperError('BAD_OPTIONS', 'options must be an object')
   const values = {
     codec: options.codec ?? (raw as unknown as Codec<T>),
@@ -113,11 +103,8 @@ export function resolveClientOptions<T>(options: ClientOptions<T>, errors: reado
   return { ...others, timeoutMs }
 }
 
-/** Names of the options of every call. */
 export const callNames: ReadonlySet<string> = new Set(['signal', 'timeout'])
-/** Names of the options of every read. */
 export const readNames: ReadonlySet<string> = new Set([...callNames, 'atLeast', 'fresh'])
-/** Options that are true or false. */
 const flags = new Set(['fresh', 'ephemeral', 'sequential', 'parents', 'ifMissing', 'upsert', 'recursive', 'ifExists'])
 
 /** Validates the options of a call. It runs on every call, so it avoids the table-driven checker. */

@@ -61,7 +61,7 @@ export const text: Codec<string> = Object.freeze({
     if (typeof value !== 'string') throw new TypeError('not a string')
     return encoder.encode(value)
   },
-  decode: decodeUtf8,
+  decode: (bytes: Uint8Array) => decoder.decode(bytes),
 })
 
 /** Values as JSON. `json as Codec<MyType>` declares their type without checking it. */
@@ -74,7 +74,7 @@ export const json: Codec<any> = Object.freeze({
     return encoder.encode(encoded)
   },
   // A znode may have zero bytes, which is not JSON: `/`, and znodes that other clients create without a value.
-  decode: (bytes: Uint8Array): unknown => (bytes.length === 0 ? undefined : JSON.parse(decodeUtf8(bytes))),
+  decode: (bytes: Uint8Array): unknown => (bytes.length === 0 ? undefined : JSON.parse(decoder.decode(bytes))),
 })
 
 /** Encodes a value. Throws CODEC_ERROR and INVALID_DATA. */
@@ -138,10 +138,6 @@ export function decodeOwnValue<T>(codec: Codec<T>, data: Uint8Array | null, path
 
 function isInvalid(cause: unknown): cause is ZooKeeperError & { readonly issues: readonly SchemaIssue[] } {
   return hasCode(cause, 'INVALID_DATA') && Array.isArray((cause as ZooKeeperError).issues)
-}
-
-function decodeUtf8(bytes: Uint8Array): string {
-  return decoder.decode(bytes)
 }
 
 /** The maximum number of issues in a message. `error.issues` has all. */

@@ -8,8 +8,7 @@
  */
 
 import { type SchemaIssue, ZooKeeperError } from '../../model/errors.js'
-import type { Codec } from './codec.js'
-import { invalidData, isThenable } from './codec.js'
+import { type Codec, invalidData, isThenable } from './codec.js'
 
 /**
  * The part of the Standard Schema interface, version 1, that a codec uses. Declared here to avoid a dependency: its

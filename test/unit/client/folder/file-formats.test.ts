@@ -3,8 +3,7 @@ import { parseEnv as parseAsNode } from 'node:util'
 import { expect } from 'chai'
 import fc from 'fast-check'
 import { parseEnv } from '../../../../lib/client/folder/env-file.js'
-import { fileText, jsonOf } from '../../../../lib/client/folder/file-formats.js'
-import { type FileFormat, formatOf } from '../../../../lib/client/folder/file-names.js'
+import { type FileFormat, fileText, formatOf, jsonOf } from '../../../../lib/client/folder/file-formats.js'
 
 const read = async (text: string | Buffer, format: FileFormat): Promise<unknown> =>
   JSON.parse(await jsonOf(Buffer.from(text as string), format))

@@ -14,7 +14,7 @@ describe('timers of a session', () => {
     const rung: string[] = []
     timers.schedule(10, () => rung.push('first'))
     timers.schedule(10, () => rung.push('cancelled'))()
-    timers.scheduleAt(clock.now() + 20, () => rung.push('second'))
+    timers.schedule(20, () => rung.push('second'))
     timers.schedule(30, () => rung.push('too late'))
     await clock.advance(20)
     timers.cancelAll()
