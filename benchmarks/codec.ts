@@ -8,7 +8,7 @@ import { decodeGroup, decodeRecord, encodeGroup, recordOf } from '../lib/model/c
 import { decodeZnode, encodeZnode, SharedParts } from '../lib/model/codec/tree-codec.js'
 import type { SessionId } from '../lib/model/ids.js'
 import type { PeerMessage } from '../lib/model/messages/messages.js'
-import type { Proposal } from '../lib/model/messages/proposal.js'
+import type { Proposal } from '../lib/model/messages/txn.js'
 import { OPEN_ACL_UNSAFE, TRUSTED } from '../lib/model/tree/acl.js'
 import type { Znode } from '../lib/model/tree/znode.js'
 import { zxid } from '../lib/model/zxid.js'

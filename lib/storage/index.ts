@@ -3,7 +3,7 @@
 export { piecesFor, statesIn } from '../model/codec/history-piece.js'
 export { decodeRecord as decodeProposal, recordOf as encodeProposal } from '../model/codec/record.js'
 export type { Epochs, HistorySummary } from '../model/messages/log-summary.js'
-export type { Proposal } from '../model/messages/proposal.js'
+export type { Proposal } from '../model/messages/txn.js'
 export type { HistoryPiece, ReplacedZnode } from '../model/tree/history-piece.js'
 export type { ReplicaChanges, ReplicaImage } from '../model/tree/replica-image.js'
 export { isAfter, sameZxid, type Zxid } from '../model/zxid.js'

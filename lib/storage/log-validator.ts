@@ -8,7 +8,7 @@
 
 import { invariant } from '../model/invariant.js'
 import type { EpochRange, Epochs, HistorySummary } from '../model/messages/log-summary.js'
-import type { Proposal, ProposalHeader } from '../model/messages/proposal.js'
+import type { Proposal, ProposalHeader } from '../model/messages/txn.js'
 import { formatZxid, isAfter, sameZxid, type Zxid } from '../model/zxid.js'
 import type { LostHistory } from './storage.js'
 

@@ -11,7 +11,7 @@
 import type { PeerId } from '../model/ids.js'
 import { invariant } from '../model/invariant.js'
 import type { Epochs, HistorySummary } from '../model/messages/log-summary.js'
-import type { Proposal } from '../model/messages/proposal.js'
+import type { Proposal } from '../model/messages/txn.js'
 import type { StateDigest } from '../model/tree/digest.js'
 import type { ReplicaChanges, ReplicaImage } from '../model/tree/replica-image.js'
 import { formatZxid, isAfter, sameZxid, type Zxid } from '../model/zxid.js'

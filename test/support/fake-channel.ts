@@ -20,7 +20,7 @@ import { DONE, errorResponse, type Response, type StepResponse } from '../../lib
 import type { WatchEvent } from '../../lib/model/messages/watch-event.js'
 import type { Acl } from '../../lib/model/tree/acl.js'
 import { joinPath, nameOf, parentOf, sequenceSuffix } from '../../lib/model/tree/path.js'
-import type { Stat } from '../../lib/model/tree/stat.js'
+import type { Stat } from '../../lib/model/tree/znode.js'
 import { isAfter, sameZxid, type Zxid, zxid } from '../../lib/model/zxid.js'
 import type { VirtualClock } from './virtual-clock.js'
 

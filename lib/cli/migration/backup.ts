@@ -2,7 +2,7 @@
 import { createReadStream, existsSync, statSync } from 'node:fs'
 import { addAbortSignal } from 'node:stream'
 import type { BackupSummary } from '../../host/backup/backup-check.js'
-import { secretOf } from '../../host/backup/backup-key.js'
+import { secretOf } from '../../host/backup/backup-header.js'
 import { readBackup } from '../../host/backup/read-backup.js'
 import { takeBackup } from '../../host/backup/take-backup.js'
 import { ZooKeeperError } from '../../model/errors.js'

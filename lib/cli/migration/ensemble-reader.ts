@@ -5,8 +5,8 @@
  * - The protocol shows containers and TTL znodes as persistent ones.
  */
 import type { Client } from '../../client/client.js'
-import { AclTable } from '../../core/tree/acl-table.js'
 import { CONFIG_PATH } from '../../core/tree/digest.js'
+import { AclTable } from '../../core/tree/tree-contents.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { sessionIdFromBigint } from '../../model/ids.js'
 import { MEMBERS_PATH } from '../../model/members/member-list.js'

@@ -5,7 +5,7 @@
  * - A znode's line needs only `path`, so scripts can easily write lines. docs/zookeeper.md has the fields.
  */
 import { isUtf8 } from 'node:buffer'
-import { AclTable } from '../../core/tree/acl-table.js'
+import { AclTable } from '../../core/tree/tree-contents.js'
 import { ZooKeeperError } from '../../model/errors.js'
 import { type Acl, type AclEntry, OPEN_ACL_UNSAFE } from '../../model/tree/acl.js'
 import { parentOf, validatePath } from '../../model/tree/path.js'

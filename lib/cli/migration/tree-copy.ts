@@ -4,7 +4,7 @@
  * - It has no ephemeral znodes, since sessions are not migrated, and no member list.
  */
 import { CONFIG_PATH } from '../../core/tree/digest.js'
-import { systemZnode } from '../../core/tree/system-znodes.js'
+import { systemZnode } from '../../core/tree/stored-znode.js'
 import { ZooKeeperError } from '../../model/errors.js'
 import { MEMBERS_PATH } from '../../model/members/member-list.js'
 import { type Acl, OPEN_ACL_UNSAFE } from '../../model/tree/acl.js'

@@ -8,7 +8,7 @@
  */
 import type { ZooKeeperError } from '../../model/errors.js'
 import type { SessionId } from '../../model/ids.js'
-import type { Stat } from '../../model/tree/stat.js'
+import type { Stat } from '../../model/tree/znode.js'
 import type { Zxid } from '../../model/zxid.js'
 
 /** One change of one znode. */

@@ -7,7 +7,7 @@
 
 import type { SessionId } from '../../model/ids.js'
 import type { Acl } from '../../model/tree/acl.js'
-import type { Owner } from '../../model/tree/owner.js'
+import type { Owner } from '../../model/tree/znode.js'
 import type { Zxid } from '../../model/zxid.js'
 
 /** A past state of a znode, without its children. */

@@ -4,9 +4,10 @@
  * - After `leave` or `detached`, no callback reaches the session.
  * - It tracks the session's lease, and estimates it if the channel does not report one.
  */
-import { leaseMs } from '../../model/clock-drift.js'
+
 import type { ClientRequest, LookUpRequest } from '../../model/messages/request.js'
 import type { ResponseAt } from '../../model/messages/response.js'
+import { leaseMs } from '../../model/tree/session-record.js'
 import type { ClientClock } from '../../platform/clock.js'
 import type { AttachOptions, Channel, ChannelAttachment, ChannelReceiver } from '../channel/channel.js'
 

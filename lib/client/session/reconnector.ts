@@ -7,11 +7,11 @@
  * - `lastZxidSeen` never decreases, even across sessions. Only ordinary replies change it (C3).
  */
 
-import { leaseMs } from '../../model/clock-drift.js'
 import type { ErrorCode } from '../../model/errors.js'
 import { type SessionId, sessionIdToBigint } from '../../model/ids.js'
 import type { AuthRequest, ClientRequest, LookUpRequest } from '../../model/messages/request.js'
 import type { ResponseAt } from '../../model/messages/response.js'
+import { leaseMs } from '../../model/tree/session-record.js'
 import { later, ZERO, type Zxid } from '../../model/zxid.js'
 import type { AttachOptions, Channel } from '../channel/channel.js'
 import { isTransient } from '../channel/retry.js'

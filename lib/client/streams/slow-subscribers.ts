@@ -8,7 +8,7 @@
  */
 import type { Observable, Subscription } from 'rxjs'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
-import { onAbort } from '../../platform/abort-listeners.js'
+import { onAbort } from '../../platform/waits.js'
 
 /**
  * What a reader gets of the values that arrive while it is busy.

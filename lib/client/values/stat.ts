@@ -3,7 +3,7 @@
  * ZooKeeper: the Stat record. model/tree/znode.ts has the replica's own form.
  */
 import { sessionIdToBigint } from '../../model/ids.js'
-import type { Stat as ModelStat } from '../../model/tree/stat.js'
+import type { Stat as ModelStat } from '../../model/tree/znode.js'
 import { zxidToBigint } from '../../model/zxid.js'
 
 /** The metadata of a znode. */

@@ -5,15 +5,15 @@
  */
 
 import { isCounted, TreeDigest } from '../../core/tree/digest.js'
-import { SYSTEM_PATHS, systemZnode } from '../../core/tree/system-znodes.js'
+import { SYSTEM_PATHS, systemZnode } from '../../core/tree/stored-znode.js'
 import { SnapshotChunkReader } from '../../model/codec/snapshot-chunk.js'
 import { decodeStoredZnode, SharedParts } from '../../model/codec/tree-codec.js'
 import { pathState } from '../../model/crc32.js'
 import { hasCode } from '../../model/errors.js'
 import { addDigests, type StateDigest, sameDigest } from '../../model/tree/digest.js'
-import { sessionOf } from '../../model/tree/owner.js'
 import { parentOf, validatePath } from '../../model/tree/path.js'
 import type { StoredZnode, Znode } from '../../model/tree/znode.js'
+import { sessionOf } from '../../model/tree/znode.js'
 import { sameZxid, ZERO, zxidToBigint } from '../../model/zxid.js'
 import { damaged } from './backup-frames.js'
 import type { BackupHead, BackupRecord } from './backup-records.js'

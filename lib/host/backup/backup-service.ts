@@ -5,7 +5,7 @@
  * - A checkpoint is released when its client has finished, has left, or has been idle for too long.
  */
 
-import { sessionChecksum } from '../../core/session/session-checksum.js'
+import { sessionChecksum } from '../../core/session/session-table.js'
 import type { Access } from '../../core/tree/access.js'
 import { SnapshotChunkReader, SnapshotChunkWriter } from '../../model/codec/snapshot-chunk.js'
 import { decodeSession, decodeZnode, SharedParts } from '../../model/codec/tree-codec.js'

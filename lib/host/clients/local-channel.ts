@@ -1,8 +1,8 @@
 /** Attaches clients to the core of a peer in this process, without a socket. */
 
 import type { AttachOptions, Channel, ChannelAttachment, ChannelReceiver } from '../../client/channel/channel.js'
+import { StopListeners } from '../../client/channel/channel.js'
 import { SharedMirrors } from '../../client/channel/shared-mirrors.js'
-import { StopListeners } from '../../client/channel/stop-listeners.js'
 import { UpdateLocks } from '../../client/channel/update-locks.js'
 import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
 import { type ClientId, isSessionId } from '../../model/ids.js'
@@ -10,7 +10,7 @@ import { RateLimit } from '../../model/rate-limit.js'
 import { type Identities, TRUSTED } from '../../model/tree/acl.js'
 import { isZxid } from '../../model/zxid.js'
 import type { ConnectionInfo } from '../../platform/auth/auth-scheme.js'
-import { ipIdentities } from '../../platform/auth/ip.js'
+import { ipIdentities } from '../../platform/auth/authenticator.js'
 import type { ClientClock } from '../../platform/clock.js'
 import {
   type AttachmentDependencies,

@@ -7,7 +7,7 @@
  */
 import type { CommittedChange, CommittedTransaction } from '../../client/channel/subtree-feed.js'
 import { hasCode } from '../../model/errors.js'
-import type { Proposal } from '../../model/messages/proposal.js'
+import type { Proposal } from '../../model/messages/txn.js'
 import type { TouchedZnode } from '../../model/tree/znode.js'
 import { isAfter, sameZxid, type Zxid } from '../../model/zxid.js'
 import { entryBefore, LoggedValues, type LogSource, type Wanted } from './logged-values.js'

@@ -6,13 +6,13 @@
  *   reveals or hides it.
  */
 import type { CommittedChange } from '../../client/channel/subtree-feed.js'
-import { configData, endsChange } from '../../core/operations/writes/list-txn.js'
+import { configData, endsChange } from '../../core/operations/writes/reconfig.js'
 import { CONFIG_PATH } from '../../core/tree/digest.js'
 import { bytesOfList, MEMBERS_PATH } from '../../model/members/member-list.js'
 import type { ReconfigTxn, StepTxn, Txn } from '../../model/messages/txn.js'
 import type { Acl } from '../../model/tree/acl.js'
-import { type Stat, statFrom } from '../../model/tree/stat.js'
 import type { TouchedZnode, Znode } from '../../model/tree/znode.js'
+import { type Stat, statFrom } from '../../model/tree/znode.js'
 import { bytesOfData } from '../../model/tree/znode-data.js'
 import { sameZxid, ZERO, type Zxid } from '../../model/zxid.js'
 

@@ -3,7 +3,7 @@
  * - Each direction has two frames, a head and the message, because a first frame is limited to 4 KiB.
  * - Both sides close the connection within a deadline.
  */
-import { onAbort } from '../../platform/abort-listeners.js'
+
 import {
   encodeRefusal,
   HANDSHAKE_HEAD_BYTES,
@@ -13,7 +13,7 @@ import {
   writeHandshakeHead,
 } from '../../platform/transport/handshake.js'
 import type { Connection, ConnectionHandlers, Transport } from '../../platform/transport/transport.js'
-import { within } from '../../platform/waits.js'
+import { onAbort, within } from '../../platform/waits.js'
 import { provesHost } from '../links/link-errors.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import { decodeJoinRequest, decodeJoinResponse, encodeJoinMessage } from './message-codec.js'

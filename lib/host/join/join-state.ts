@@ -3,7 +3,7 @@
  * - `value` shows a change only once it is durable, so no other peer sees a promise that a crash could undo.
  * - Changes are written one at a time. After one has failed, all later ones fail.
  */
-import type { DataLocation } from '../../storage/data-location.js'
+import type { DataLocation } from '../../storage/storage.js'
 import type { AcceptorState, Ballot, BootstrapProposal, Membership } from './messages.js'
 
 export interface StoredJoinState {

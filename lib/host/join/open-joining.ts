@@ -6,7 +6,7 @@
 import { sameZxid, ZERO } from '../../model/zxid.js'
 import { guardLogger } from '../../platform/logger.js'
 import { takeTransport } from '../../platform/transport/transport.js'
-import type { DataLocation } from '../../storage/data-location.js'
+import type { DataLocation } from '../../storage/storage.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { LocalPeer } from '../running-peer.js'
 import { Admission } from './admission.js'

@@ -9,7 +9,7 @@
 import type { Effect } from '../../core/effect.js'
 import type { Input } from '../../core/input.js'
 import { invariant, unreachable } from '../../model/invariant.js'
-import type { Proposal } from '../../model/messages/proposal.js'
+import type { Proposal } from '../../model/messages/txn.js'
 import type { Storage } from '../../storage/storage.js'
 import { storageFailed } from './storage-failure.js'
 

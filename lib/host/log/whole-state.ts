@@ -6,7 +6,7 @@
  * - Passwords of sessions are left out.
  */
 
-import { SYSTEM_PATHS, systemZnode } from '../../core/tree/system-znodes.js'
+import { SYSTEM_PATHS, systemZnode } from '../../core/tree/stored-znode.js'
 import { decodeSnapshotChunk } from '../../model/codec/snapshot-chunk.js'
 import { decodeSession, decodeZnode, SharedParts } from '../../model/codec/tree-codec.js'
 import type { SessionId } from '../../model/ids.js'

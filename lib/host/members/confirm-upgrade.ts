@@ -4,7 +4,7 @@ import type { CallOptions } from '../../client/values/client-options.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { parseAs } from '../../model/members/member-list.js'
 import { UPGRADE_PATH } from '../../model/messages/peer-paths.js'
-import { describeUpgrade, type UpgradeReport } from '../status/upgrade-report.js'
+import { describeUpgrade, type UpgradeReport } from '../status/status-report.js'
 
 /** Errors that may be caused by an older member or by a concurrent confirmation. */
 const EXPLAINED = ['UNIMPLEMENTED', 'BAD_VERSION', 'RECONFIG_IN_PROGRESS'] as const

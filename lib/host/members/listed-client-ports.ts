@@ -4,7 +4,7 @@
  * - A member that was added through `join` reports its own ports.
  */
 import type { EnsembleConfig } from '../../model/members/ensemble-config.js'
-import { hostAndPortOf } from '../../model/members/member-lines.js'
+import { hostAndPortOf } from '../../model/members/server-lines.js'
 import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { MemberHost } from './member-changes.js'
 

@@ -4,7 +4,7 @@
  * The stage `log` lasts from the effect `append` until the entry is durable on this peer. Every member measures it,
  * also for the writes of other members' clients.
  */
-import type { Proposal } from '../../model/messages/proposal.js'
+import type { Proposal } from '../../model/messages/txn.js'
 import { Histogram, histogram, histogramOf, type Reading, summary, value } from './readings.js'
 import { Sampler } from './sampler.js'
 

@@ -5,7 +5,7 @@
 
 import { Access } from '../../core/tree/access.js'
 import { isText } from '../../model/messages/request-check.js'
-import { RESERVED_SCHEMES } from '../../model/tree/id-scheme.js'
+import { RESERVED_SCHEMES } from '../../model/tree/acl.js'
 import type { AuthScheme } from '../../platform/auth/auth-scheme.js'
 import { standardSchemes } from '../../platform/auth/authenticator.js'
 import { DIGEST_ALGORITHM, isDigestAlgorithm } from '../../platform/auth/digest.js'

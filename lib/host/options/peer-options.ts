@@ -8,9 +8,14 @@ import {
 } from '../../core/protocol-options.js'
 import { ZooKeeperError } from '../../model/errors.js'
 import { isPeerId, MAX_PEER_ID, type PeerId } from '../../model/ids.js'
-import { type EnsembleConfig, type Member, votersOf } from '../../model/members/ensemble-config.js'
+import {
+  type EnsembleConfig,
+  isPlain,
+  type Member,
+  memberListErrors,
+  votersOf,
+} from '../../model/members/ensemble-config.js'
 import { type MemberEntries, type MemberOptions, readEntries } from '../../model/members/member-entries.js'
-import { isPlain, memberListErrors } from '../../model/members/member-rules.js'
 import { isText } from '../../model/messages/request-check.js'
 import type { Random } from '../../model/random.js'
 import { ZERO } from '../../model/zxid.js'

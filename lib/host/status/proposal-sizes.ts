@@ -3,7 +3,7 @@
  * holds only its own proposals. Sizes are counted when a group is durable, since each record is encoded by then.
  */
 import { ByteSizes } from '../../model/byte-sizes.js'
-import type { Proposal } from '../../model/messages/proposal.js'
+import type { Proposal } from '../../model/messages/txn.js'
 
 const NONE: Readonly<ByteSizes> = new ByteSizes()
 

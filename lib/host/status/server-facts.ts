@@ -2,9 +2,10 @@
  * What a peer reports to four-letter words and to the AdminServer. The facts come from counters. The cost of the lists
  * grows with the data, so only the commands that print a list request it.
  */
-import { configText } from '../../core/quorum/config-text.js'
+
 import type { SessionId } from '../../model/ids.js'
 import { votersOf } from '../../model/members/ensemble-config.js'
+import { configText } from '../../model/members/server-lines.js'
 import { sameZxid, ZERO } from '../../model/zxid.js'
 import { openDescriptors, processEnvironment } from '../../platform/process-facts.js'
 import type { StorageSizes } from '../../storage/storage.js'

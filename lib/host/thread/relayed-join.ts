@@ -1,5 +1,5 @@
 /** Both ends of the relay for the options `signal` and `join` as a function, which stay in the application's thread. */
-import { onAbort } from '../../platform/abort-listeners.js'
+import { onAbort } from '../../platform/waits.js'
 import type { FindSeeds, JoinOptions } from '../options/join-options.js'
 import type { ApplicationMailbox, PeerMailbox } from './mailbox.js'
 import { crossingCopy } from './thread-options.js'

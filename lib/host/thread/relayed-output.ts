@@ -4,7 +4,7 @@
  */
 
 import type { LogFields, Logger, LogLevel } from '../../platform/logger.js'
-import { onFinishedSpan, republish } from '../../platform/tracing/relayed-spans.js'
+import { onFinishedSpan, republish } from '../../platform/tracing/leader-spans.js'
 import type { AuditListener } from '../clients/audit.js'
 import { Backlog, backlogLimits } from './backlog.js'
 import type { ApplicationMailbox, PeerMailbox } from './mailbox.js'

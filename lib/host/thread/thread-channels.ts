@@ -3,8 +3,8 @@
  * does, except synchronous look-ups.
  */
 import type { Channel } from '../../client/channel/channel.js'
+import { StopListeners } from '../../client/channel/channel.js'
 import { SharedMirrors } from '../../client/channel/shared-mirrors.js'
-import { StopListeners } from '../../client/channel/stop-listeners.js'
 import { UpdateLocks } from '../../client/channel/update-locks.js'
 import type { ChannelHistory } from '../../client/channel/znode-history.js'
 import { isIdentities } from '../../model/messages/request-check.js'

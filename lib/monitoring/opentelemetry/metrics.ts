@@ -11,8 +11,8 @@ import {
   metrics,
   type Observable,
 } from '@opentelemetry/api'
+import type { Metric, MetricLabels } from '../../host/metrics/catalog.js'
 import { catalog } from '../../host/metrics/catalog.js'
-import type { Metric, MetricLabels } from '../../host/metrics/metric.js'
 import { checkMetricsOptions } from '../../host/metrics/metrics-options.js'
 import { seriesOf } from '../../host/metrics/prometheus-text.js'
 import type { OpenedPeer } from '../../host/peer.js'

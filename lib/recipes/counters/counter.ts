@@ -2,7 +2,7 @@
 import { map, type Observable } from 'rxjs'
 import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
-import { isTtl } from '../../model/tree/owner.js'
+import { isTtl } from '../../model/tree/znode.js'
 import { onAbort } from '../../platform/waits.js'
 import { writeWithin } from '../lease/once.js'
 import { checkedPath, checkNames } from '../lease/recipe-options.js'

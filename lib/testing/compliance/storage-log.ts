@@ -1,7 +1,7 @@
 /** Checks of a storage's log, of its retention (log-retention.ts), and of the epochs beside it. */
 import assert from 'node:assert/strict'
 import type { PeerId } from '../../model/ids.js'
-import type { Proposal } from '../../model/messages/proposal.js'
+import type { Proposal } from '../../model/messages/txn.js'
 import { ZERO, zxid } from '../../model/zxid.js'
 import type { CheckGroup } from './check.js'
 import { refuses, rejects, type StorageBench } from './storage-bench.js'

@@ -1,7 +1,7 @@
 /** Test data for the storage checks: short proposals, znodes and sessions, each derived from a number. */
 
 import type { SessionId } from '../../model/ids.js'
-import type { Proposal } from '../../model/messages/proposal.js'
+import type { Proposal } from '../../model/messages/txn.js'
 import { OPEN_ACL_UNSAFE } from '../../model/tree/acl.js'
 import type { Digest } from '../../model/tree/digest.js'
 import type { ReplicaChanges, ReplicaImage } from '../../model/tree/replica-image.js'

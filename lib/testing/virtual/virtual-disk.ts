@@ -11,7 +11,7 @@
 import { ZooKeeperError } from '../../model/errors.js'
 import type { PeerId } from '../../model/ids.js'
 import type { Epochs } from '../../model/messages/log-summary.js'
-import type { Proposal } from '../../model/messages/proposal.js'
+import type { Proposal } from '../../model/messages/txn.js'
 import type { ReplicaChanges, ReplicaImage } from '../../model/tree/replica-image.js'
 import { ZERO, type Zxid } from '../../model/zxid.js'
 import { defined } from '../../platform/option-checks.js'

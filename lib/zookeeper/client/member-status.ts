@@ -3,8 +3,7 @@
  * default. It needs no session, so it works without a quorum.
  */
 import { isIP } from 'node:net'
-import { clientAddressOf } from '../../model/members/member-lines.js'
-import { readConfigText } from '../../model/members/server-lines.js'
+import { clientAddressOf, readConfigText } from '../../model/members/server-lines.js'
 import { waitFor } from '../../platform/waits.js'
 import { formatServer, type Server } from './connect-string.js'
 import type { Endpoint, WireDependencies } from './wire-dependencies.js'

@@ -6,8 +6,8 @@
  * - Any other session expires locally when no server has sent anything for the session timeout.
  */
 
-import { leaseMs } from '../../model/clock-drift.js'
 import type { SessionId } from '../../model/ids.js'
+import { leaseMs } from '../../model/tree/session-record.js'
 import type { ClientClock } from '../../platform/clock.js'
 
 /** A session from a connect response. */

@@ -5,7 +5,7 @@ import type { CreateRequest, SetDataRequest } from '../../model/messages/request
 import type { WatchEvent, WatchEventType } from '../../model/messages/watch-event.js'
 import type { Acl, AclEntry } from '../../model/tree/acl.js'
 import { createModeFromFlag, type Lifetime } from '../../model/tree/create-mode.js'
-import type { Stat } from '../../model/tree/stat.js'
+import type { Stat } from '../../model/tree/znode.js'
 import { sameZxid, ZERO, type Zxid } from '../../model/zxid.js'
 import { NO_ZXID } from './op-codes.js'
 import { type AclRecord, type CreateRecord, NO_SESSION, type SetDataRecord, type StatRecord } from './records.js'

@@ -8,10 +8,9 @@
 
 import type { PeerId } from '../../model/ids.js'
 import type { Member } from '../../model/members/ensemble-config.js'
-import { memberLines } from '../../model/members/member-lines.js'
+import { isHostAndPort, isPlain, memberErrors } from '../../model/members/ensemble-config.js'
 import type { MemberChange } from '../../model/members/member-list.js'
-import { isHostAndPort, isPlain, memberErrors } from '../../model/members/member-rules.js'
-import { linesIn, parseServer, peerOf, readMembers } from '../../model/members/server-lines.js'
+import { linesIn, memberLines, parseServer, peerOf, readMembers } from '../../model/members/server-lines.js'
 import { sameZxid } from '../../model/zxid.js'
 import { NO_ZXID } from './op-codes.js'
 import type { ReconfigRecord } from './records.js'

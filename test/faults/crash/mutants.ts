@@ -10,7 +10,7 @@
 import { ConflatedRead } from '../../../lib/client/streams/observe.js'
 import { Leader } from '../../../lib/core/zab/leader.js'
 import type { Epochs } from '../../../lib/model/messages/log-summary.js'
-import type { Proposal } from '../../../lib/model/messages/proposal.js'
+import type { Proposal } from '../../../lib/model/messages/txn.js'
 import type { ReplicaChanges } from '../../../lib/model/tree/replica-image.js'
 import type { Zxid } from '../../../lib/model/zxid.js'
 import type { Recovered, Storage } from '../../../lib/storage/storage.js'

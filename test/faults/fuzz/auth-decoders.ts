@@ -4,10 +4,9 @@
  */
 import { X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
-import { readJaasUsers } from '../../../lib/cli/zoo-cfg/cfg-jaas.js'
+import { readJaasUsers } from '../../../lib/cli/zoo-cfg/cfg-sasl.js'
 import { hasCode } from '../../../lib/model/errors.js'
-import { DigestMd5Client } from '../../../lib/platform/auth/digest-md5-client.js'
-import { DigestMd5Server } from '../../../lib/platform/auth/digest-md5-server.js'
+import { DigestMd5Client, DigestMd5Server } from '../../../lib/platform/auth/digest-md5.js'
 import { pemBlocks } from '../../../lib/platform/auth/key-store.js'
 import { readPkcs12 } from '../../../lib/platform/auth/pkcs12.js'
 import { subjectOf } from '../../../lib/platform/auth/x509-subject.js'

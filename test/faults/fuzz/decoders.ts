@@ -26,7 +26,7 @@ import {
 } from '../../../lib/model/codec/tree-codec.js'
 import { type ErrorCode, ZooKeeperError } from '../../../lib/model/errors.js'
 import type { PeerMessage } from '../../../lib/model/messages/messages.js'
-import type { Proposal } from '../../../lib/model/messages/proposal.js'
+import type { Proposal } from '../../../lib/model/messages/txn.js'
 import { FrameDecoder, frameHeader } from '../../../lib/platform/transport/frame.js'
 import {
   decodeHello,

@@ -4,7 +4,7 @@
  */
 import { recordOf } from '../../../lib/model/codec/record.js'
 import type { SessionId } from '../../../lib/model/ids.js'
-import type { Proposal } from '../../../lib/model/messages/proposal.js'
+import type { Proposal } from '../../../lib/model/messages/txn.js'
 import type { ReplicaChanges } from '../../../lib/model/tree/replica-image.js'
 import type { Znode } from '../../../lib/model/tree/znode.js'
 import { isAfter, isAtMost, sameZxid, ZERO, type Zxid } from '../../../lib/model/zxid.js'

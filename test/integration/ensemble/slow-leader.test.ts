@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import type { PeerId } from '../../../lib/model/ids.js'
-import type { Proposal } from '../../../lib/model/messages/proposal.js'
+import type { Proposal } from '../../../lib/model/messages/txn.js'
 import { MemoryStorage } from '../../../lib/storage/memory/memory-storage.js'
 import { TappedStorage } from '../../support/tapped-storage.js'
 import { TestEnsemble } from '../../support/test-ensemble.js'

@@ -8,7 +8,7 @@ import { TRACE_BYTES_MAX, type TraceContext, traceContextOf } from '../../../lib
 import { traceTrailer } from '../../../lib/zookeeper/jute/extensions.js'
 import { OpCode } from '../../../lib/zookeeper/jute/op-codes.js'
 import { JuteWriter } from '../../../lib/zookeeper/jute/writer.js'
-import { readRequest } from '../../../lib/zookeeper/server/wire-request.js'
+import { readRequest } from '../../../lib/zookeeper/server/wire-frames.js'
 import { TRACEPARENT, TRACESTATE } from './recorder.js'
 
 const trace: TraceContext = { traceparent: TRACEPARENT, tracestate: TRACESTATE }

@@ -14,7 +14,7 @@ import {
 } from '../../../lib/platform/transport/handshake.js'
 import { FIRST_FRAME_BYTES_MAX, type Transport } from '../../../lib/platform/transport/transport.js'
 import { transportChecks } from '../../../lib/testing/compliance/index.js'
-import { Recorder } from '../../../lib/testing/compliance/recorder.js'
+import { Recorder } from '../../../lib/testing/compliance/transport-bench.js'
 import { until } from '../../../lib/testing/compliance/until.js'
 import { StreamLink } from '../../../transports/stream-link.js'
 import { type TcpOptions, tcp } from '../../../transports/tcp/index.js'

@@ -2,7 +2,7 @@
 import type { Effect } from '../../../lib/core/effect.js'
 import type { Input, Now } from '../../../lib/core/input.js'
 import type { PeerId } from '../../../lib/model/ids.js'
-import type { Proposal } from '../../../lib/model/messages/proposal.js'
+import type { Proposal } from '../../../lib/model/messages/txn.js'
 import { formatZxid, isAfter, isAtMost, sameZxid, type Zxid } from '../../../lib/model/zxid.js'
 import { isQuorum } from '../faults/quorum.js'
 import type { SimulatedPeer } from '../world/simulated-peer.js'

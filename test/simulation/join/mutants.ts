@@ -1,5 +1,5 @@
 /** Mutants of joining and bootstrap, most with a seed of first-start.ts that kills them. */
-import { BootstrapBallot } from '../../../lib/host/join/ballot.js'
+import { BootstrapBallot } from '../../../lib/host/join/initial-voters.js'
 import { JoinState } from '../../../lib/host/join/join-state.js'
 import { Probe, type ProbeResult } from '../../../lib/host/join/probe.js'
 import { VirtualStorage } from '../../../lib/testing/virtual/virtual-disk.js'

@@ -1,7 +1,7 @@
 /** Mutants that trust a voter without a history too much (Z29). Only runs with wiped disks find them. */
 
-import { Bootstrap } from '../../../lib/core/election/bootstrap.js'
 import { FastLeaderElection } from '../../../lib/core/election/fast-leader-election.js'
+import { Bootstrap } from '../../../lib/core/election/first-start.js'
 import { HeardNotifications } from '../../../lib/core/election/heard-notifications.js'
 import { Leader } from '../../../lib/core/zab/leader.js'
 import { LeaderDiscovery } from '../../../lib/core/zab/leader-discovery.js'

@@ -1,5 +1,5 @@
 /** Mutants that give a learner another history than the leader's, and elections that count wrongly. */
-import { BallotBox } from '../../../lib/core/election/ballot-box.js'
+import { BallotBox } from '../../../lib/core/election/vote.js'
 import { Outbox } from '../../../lib/core/outbox.js'
 import { ZabLog } from '../../../lib/core/zab/zab-log.js'
 import type { PeerId } from '../../../lib/model/ids.js'

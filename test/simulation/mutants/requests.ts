@@ -5,7 +5,7 @@ import { LeaderRequests } from '../../../lib/core/pipeline/leader/leader-request
 import { PrepareStage } from '../../../lib/core/pipeline/leader/prepare.js'
 import { SyncBarrier, type WaitingSync } from '../../../lib/core/pipeline/leader/sync-barrier.js'
 import { RequestPipeline } from '../../../lib/core/pipeline/request-pipeline.js'
-import { Ephemerals } from '../../../lib/core/tree/ephemerals.js'
+import { Ephemerals } from '../../../lib/core/tree/tree-contents.js'
 import { TreeOverlay } from '../../../lib/core/tree/tree-overlay.js'
 import { ClientWatches } from '../../../lib/core/watch/client-watches.js'
 import { LeaderSynchronization } from '../../../lib/core/zab/leader-synchronization.js'

@@ -1,7 +1,6 @@
 /** Mutants of how slow or stalled peers behave. */
 import { RequestPipeline } from '../../../lib/core/pipeline/request-pipeline.js'
-import { Handover } from '../../../lib/core/zab/handover.js'
-import { HandoverPause } from '../../../lib/core/zab/handover-pause.js'
+import { Handover, HandoverPause } from '../../../lib/core/zab/handover.js'
 import { LogLatency } from '../../../lib/core/zab/log-latency.js'
 import { evenlySlow, slowLeader, stalls } from '../scenario.js'
 import { type Mutant, replaceMethod } from './mutant.js'

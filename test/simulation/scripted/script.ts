@@ -7,7 +7,7 @@
 import type { Effect } from '../../../lib/core/effect.js'
 import type { PeerId } from '../../../lib/model/ids.js'
 import type { PeerMessage } from '../../../lib/model/messages/messages.js'
-import type { Proposal } from '../../../lib/model/messages/proposal.js'
+import type { Proposal } from '../../../lib/model/messages/txn.js'
 import { compareZxid, sameZxid, type Zxid } from '../../../lib/model/zxid.js'
 import { type Check, makeCheckers } from '../checkers/checkers.js'
 import type { Ledger } from '../checkers/ledger.js'

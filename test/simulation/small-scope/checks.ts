@@ -5,7 +5,7 @@
  */
 import type { PeerId } from '../../../lib/model/ids.js'
 import type { DynamicConfig } from '../../../lib/model/members/member-list.js'
-import type { Proposal } from '../../../lib/model/messages/proposal.js'
+import type { Proposal } from '../../../lib/model/messages/txn.js'
 import { formatZxid, isAfter, isAtMost, ZERO } from '../../../lib/model/zxid.js'
 import { isQuorumAmong } from '../faults/quorum.js'
 import { describeMembers } from '../world/member-lists.js'

@@ -3,7 +3,7 @@ import type { PeerStatus } from '../../../lib/core/peer-status.js'
 import type { PeerId } from '../../../lib/model/ids.js'
 import type { EnsembleConfig } from '../../../lib/model/members/ensemble-config.js'
 import type { DynamicConfig, MemberChange } from '../../../lib/model/members/member-list.js'
-import type { Proposal } from '../../../lib/model/messages/proposal.js'
+import type { Proposal } from '../../../lib/model/messages/txn.js'
 import { ZERO, zxid } from '../../../lib/model/zxid.js'
 import { memberOf } from '../world/member-lists.js'
 

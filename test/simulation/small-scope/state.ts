@@ -6,7 +6,7 @@ import type { Effect } from '../../../lib/core/effect.js'
 import type { ClientId, LinkId, PeerId, SessionId } from '../../../lib/model/ids.js'
 import type { Epochs } from '../../../lib/model/messages/log-summary.js'
 import type { PeerMessage } from '../../../lib/model/messages/messages.js'
-import type { Proposal } from '../../../lib/model/messages/proposal.js'
+import type { Proposal } from '../../../lib/model/messages/txn.js'
 import { describe } from './describe-state.js'
 import type { Local } from './local-states.js'
 

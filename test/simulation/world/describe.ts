@@ -2,9 +2,8 @@
 import type { Effect } from '../../../lib/core/effect.js'
 import type { Input } from '../../../lib/core/input.js'
 import type { PeerMessage } from '../../../lib/model/messages/messages.js'
-import type { Proposal } from '../../../lib/model/messages/proposal.js'
 import type { Response } from '../../../lib/model/messages/response.js'
-import type { Txn } from '../../../lib/model/messages/txn.js'
+import type { Proposal, Txn } from '../../../lib/model/messages/txn.js'
 import { formatZxid, type Zxid } from '../../../lib/model/zxid.js'
 import { describeList } from './member-lists.js'
 

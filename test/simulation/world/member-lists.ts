@@ -6,7 +6,7 @@
 import type { PeerId } from '../../../lib/model/ids.js'
 import type { Member } from '../../../lib/model/members/ensemble-config.js'
 import type { DynamicConfig } from '../../../lib/model/members/member-list.js'
-import type { Proposal } from '../../../lib/model/messages/proposal.js'
+import type { Proposal } from '../../../lib/model/messages/txn.js'
 import { isAfter, isAtMost, ZERO, type Zxid } from '../../../lib/model/zxid.js'
 import { votersIn } from '../faults/quorum.js'
 

@@ -14,7 +14,7 @@ import { defaultProtocolOptions, type ProtocolOptions } from '../../../lib/core/
 import type { LinkId, PeerId } from '../../../lib/model/ids.js'
 import type { EnsembleConfig, Member } from '../../../lib/model/members/ensemble-config.js'
 import type { DynamicConfig } from '../../../lib/model/members/member-list.js'
-import type { Proposal } from '../../../lib/model/messages/proposal.js'
+import type { Proposal } from '../../../lib/model/messages/txn.js'
 import type { ReplicaImage } from '../../../lib/model/tree/replica-image.js'
 import { ZERO } from '../../../lib/model/zxid.js'
 import { EventQueue } from '../../../lib/testing/event-queue.js'

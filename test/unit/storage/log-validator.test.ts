@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import type { SessionId } from '../../../lib/model/ids.js'
-import type { Proposal } from '../../../lib/model/messages/proposal.js'
+import type { Proposal } from '../../../lib/model/messages/txn.js'
 import { ZERO, type Zxid, zxid } from '../../../lib/model/zxid.js'
 import { epochsError, LogValidator } from '../../../lib/storage/log-validator.js'
 

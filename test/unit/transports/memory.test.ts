@@ -1,7 +1,7 @@
 import { expect } from 'chai'
 import { hasCode } from '../../../lib/model/errors.js'
 import { transportChecks } from '../../../lib/testing/compliance/index.js'
-import { Recorder } from '../../../lib/testing/compliance/recorder.js'
+import { Recorder } from '../../../lib/testing/compliance/transport-bench.js'
 import { memory, memoryNetwork } from '../../../transports/memory/index.js'
 import { runChecks } from '../../support/run-checks.js'
 

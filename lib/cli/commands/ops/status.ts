@@ -1,6 +1,6 @@
 /** `vivarium status`: the role, epoch, zxid and lag of each member. */
 import { readUpgrade } from '../../../host/members/confirm-upgrade.js'
-import { describeUpgrade } from '../../../host/status/upgrade-report.js'
+import { describeUpgrade } from '../../../host/status/status-report.js'
 import { connect } from '../../../zookeeper/client/connect.js'
 import type { ConnectOptions } from '../../../zookeeper/client/connect-options.js'
 import { formatServer, parseConnectString, type Server } from '../../../zookeeper/client/connect-string.js'

@@ -1,6 +1,6 @@
 /** `vivarium upgrade status` and `vivarium upgrade confirm`. */
 import { confirmUpgrade, readUpgrade } from '../../../host/members/confirm-upgrade.js'
-import { describeUpgrade } from '../../../host/status/upgrade-report.js'
+import { describeUpgrade } from '../../../host/status/status-report.js'
 import { command } from '../../command.js'
 import { serverFlags } from '../../server-flags.js'
 

@@ -87,7 +87,7 @@ export const leader = command({
   async run(call) {
     const [{ leader$ }, { stateWhere }] = await Promise.all([
       import('../../../recipes/locks/lead.js'),
-      import('../../../recipes/lease/state-where.js'),
+      import('../../../recipes/lease/scope.js'),
     ])
     const path = call.operands[0]!
     const found = await stateWhere(leader$(await reader(call), path), () => true, call.signal)

@@ -2,7 +2,7 @@
  * `vivarium sync FOLDER PATH`: `syncFolder` as a command, over the client port of any member.
  * Changes go to standard output. Everything else goes to standard error.
  */
-import type { FolderChange, FolderPass } from '../../../client/folder/folder-pass.js'
+import type { FolderChange, FolderPass } from '../../../client/folder/folder-sync.js'
 import { type ErrorCode, ZooKeeperError } from '../../../model/errors.js'
 import { command, PATH, refuse } from '../../command.js'
 import { UNAVAILABLE, USAGE } from '../../exit-codes.js'

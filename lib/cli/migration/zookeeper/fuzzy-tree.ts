@@ -7,13 +7,12 @@
  * core/tree/data-tree.ts does not allow.
  * ZooKeeper: DataTree.processTxn.
  */
-import { AclTable } from '../../../core/tree/acl-table.js'
-import { Ephemerals } from '../../../core/tree/ephemerals.js'
+import { AclTable, Ephemerals } from '../../../core/tree/tree-contents.js'
 import type { SessionId } from '../../../model/ids.js'
 import type { CreateTxn } from '../../../model/messages/txn.js'
-import { CONTAINER_SENTINEL, type LifetimeSentinel, ttlOf, ttlSentinel } from '../../../model/tree/owner.js'
 import { parentOf } from '../../../model/tree/path.js'
 import type { Znode } from '../../../model/tree/znode.js'
+import { CONTAINER_SENTINEL, type LifetimeSentinel, ttlOf, ttlSentinel } from '../../../model/tree/znode.js'
 import { keepData } from '../../../model/tree/znode-data.js'
 import { later, type Zxid } from '../../../model/zxid.js'
 import type { Change, LoggedTxn } from './logged-txn.js'

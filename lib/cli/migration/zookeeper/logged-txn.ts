@@ -6,7 +6,7 @@
 import type { SessionId } from '../../../model/ids.js'
 import type { CreateTxn, DeleteTxn, SetAclTxn, SetDataTxn } from '../../../model/messages/txn.js'
 import type { Digest } from '../../../model/tree/digest.js'
-import { CONTAINER_SENTINEL, ttlSentinel } from '../../../model/tree/owner.js'
+import { CONTAINER_SENTINEL, ttlSentinel } from '../../../model/tree/znode.js'
 import type { Zxid } from '../../../model/zxid.js'
 import { aclOf } from '../../../zookeeper/jute/model-values.js'
 import { OpCode } from '../../../zookeeper/jute/op-codes.js'

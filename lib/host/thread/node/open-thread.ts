@@ -1,7 +1,7 @@
 /** `Peer.open({ thread: true })`, in the application's thread. If it rejects, the peer's thread has ended. */
 import { listensAt } from '../../../../transports/blueprint.js'
 import { guardLogger } from '../../../platform/logger.js'
-import { takeTransport } from '../../links/taken-transports.js'
+import { takeTransport } from '../../../platform/transport/transport.js'
 import { type PeerOptions, resolvePeerOptions } from '../../options/peer-options.js'
 import { OpenedPeer } from '../../peer.js'
 import { serveJoin } from '../relayed-join.js'

@@ -7,7 +7,7 @@
  */
 import { recordOf } from '../../../model/codec/record.js'
 import { ZooKeeperError } from '../../../model/errors.js'
-import type { Proposal } from '../../../model/messages/proposal.js'
+import type { Proposal } from '../../../model/messages/txn.js'
 import { formatZxid, isAtMost, sameZxid, type Zxid } from '../../../model/zxid.js'
 import type { Database } from '../leveldb/database.js'
 import { type KeyRange, keyAfter, zxidOfGroupKey } from '../leveldb/keys.js'

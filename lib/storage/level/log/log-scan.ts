@@ -7,7 +7,7 @@
 import { decodeGroup, decodeGroupHeaders } from '../../../model/codec/record.js'
 import { reasonIn, ZooKeeperError } from '../../../model/errors.js'
 import type { HistorySummary } from '../../../model/messages/log-summary.js'
-import type { Proposal, ProposalHeader } from '../../../model/messages/proposal.js'
+import type { Proposal, ProposalHeader } from '../../../model/messages/txn.js'
 import { formatZxid, isAfter, isAtMost, type Zxid } from '../../../model/zxid.js'
 import { chainError, type LogBounds, LogValidator } from '../../log-validator.js'
 import type { LostHistory } from '../../storage.js'

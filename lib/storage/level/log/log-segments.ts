@@ -3,7 +3,7 @@
  * Retention can then delete the oldest segments without reading them, and without an object per group.
  * Segments exist only in memory. The scan of the log rebuilds them when the store opens.
  */
-import type { ProposalHeader } from '../../../model/messages/proposal.js'
+import type { ProposalHeader } from '../../../model/messages/txn.js'
 import { isAfter, isAtMost, type Zxid } from '../../../model/zxid.js'
 import { type HistoryPins, type LogRetention, mayPurge } from '../../log-retention.js'
 

@@ -9,7 +9,7 @@
 
 import { decodeGroup } from '../../../model/codec/record.js'
 import type { EpochRange, Epochs } from '../../../model/messages/log-summary.js'
-import type { Proposal } from '../../../model/messages/proposal.js'
+import type { Proposal } from '../../../model/messages/txn.js'
 import { formatZxid, isAfter, isAtMost, sameZxid, type Zxid } from '../../../model/zxid.js'
 import { chainError, HistoryRanges } from '../../log-validator.js'
 import type { Database } from '../leveldb/database.js'

@@ -5,7 +5,7 @@
  * - Paths in chunks ascend, and none occurs twice.
  * docs/format.md "Tree store".
  */
-import { IndexedZnodes } from '../../../core/tree/indexed-znodes.js'
+import { IndexedZnodes } from '../../../core/tree/tree-contents.js'
 import { SnapshotChunkReader, SnapshotChunkWriter } from '../../../model/codec/snapshot-chunk.js'
 import { decodeSession, decodeStoredZnode, SharedParts } from '../../../model/codec/tree-codec.js'
 import { pathState } from '../../../model/crc32.js'

@@ -2,7 +2,7 @@
 import { type ReplyCode, zookeeperCodes } from '../../../model/errors.js'
 import { type SessionId, sessionIdFromWords } from '../../../model/ids.js'
 import type { CreatedResponse, DataResponse, Response, StatResponse } from '../../../model/messages/response.js'
-import type { Stat } from '../../../model/tree/stat.js'
+import type { Stat } from '../../../model/tree/znode.js'
 import { aclOf } from '../../jute/model-values.js'
 import type { JuteReader } from '../../jute/reader.js'
 import * as records from '../../jute/records.js'

@@ -9,7 +9,7 @@
 import type { AddWatchMode, ClientRequest } from '../../../model/messages/request.js'
 import type { WatchEvent, WatchEventType } from '../../../model/messages/watch-event.js'
 import { joinPath, parentOf } from '../../../model/tree/path.js'
-import type { Stat } from '../../../model/tree/stat.js'
+import type { Stat } from '../../../model/tree/znode.js'
 import { compareZxid, isAfter, sameZxid, ZERO } from '../../../model/zxid.js'
 import type { Answer } from '../wire-connection.js'
 

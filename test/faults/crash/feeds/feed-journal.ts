@@ -5,7 +5,7 @@
 import { existsSync, readFileSync, truncateSync } from 'node:fs'
 import type { ChangeRecord } from '../../../../lib/index.js'
 import type { SessionId } from '../../../../lib/model/ids.js'
-import type { Proposal } from '../../../../lib/model/messages/proposal.js'
+import type { Proposal } from '../../../../lib/model/messages/txn.js'
 import { zxidToBigint } from '../../../../lib/model/zxid.js'
 
 /** The token, a tab, and the content of the record. */

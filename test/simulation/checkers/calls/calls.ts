@@ -8,7 +8,7 @@ import type { MultiStep, Request, WriteRequest } from '../../../../lib/model/mes
 import type { Response, StepResponse } from '../../../../lib/model/messages/response.js'
 import type { StepTxn, Txn } from '../../../../lib/model/messages/txn.js'
 import { Permission } from '../../../../lib/model/tree/acl.js'
-import { sessionOf } from '../../../../lib/model/tree/owner.js'
+import { sessionOf } from '../../../../lib/model/tree/znode.js'
 import { bytesOfData, keepData, type ZnodeData } from '../../../../lib/model/tree/znode-data.js'
 import { formatZxid, isAfter, later, sameZxid, ZERO, type Zxid } from '../../../../lib/model/zxid.js'
 import type { Call, ClientEvent } from '../../world/simulated-client.js'

@@ -2,7 +2,7 @@
  * C12: the fields of a Stat agree with the znode and with each other after every change. The time of txns never goes
  * back.
  */
-import { sessionOf } from '../../../../lib/model/tree/owner.js'
+import { sessionOf } from '../../../../lib/model/tree/znode.js'
 import { formatZxid, isAfter } from '../../../../lib/model/zxid.js'
 import type { Committed, Ledger, LedgerListener } from '../ledger.js'
 import { Violation } from '../violation.js'

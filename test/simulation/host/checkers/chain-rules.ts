@@ -7,9 +7,9 @@
  */
 import type { Replica } from '../../../../lib/core/replica.js'
 import { sessionIdToBigint } from '../../../../lib/model/ids.js'
-import { sessionOf } from '../../../../lib/model/tree/owner.js'
+import type { TreeChange } from '../../../../lib/model/messages/watch-event.js'
 import { parentOf } from '../../../../lib/model/tree/path.js'
-import type { TreeChange } from '../../../../lib/model/tree/tree-change.js'
+import { sessionOf } from '../../../../lib/model/tree/znode.js'
 import { zxidToBigint } from '../../../../lib/model/zxid.js'
 import { Violation } from '../../checkers/violation.js'
 

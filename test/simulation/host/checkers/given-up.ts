@@ -2,7 +2,7 @@
  * C16 and S12 for applications in the process of a peer: the peer gives up their sessions before the leader ends them,
  * even if its machine has slept.
  */
-import { leaseMs } from '../../../../lib/model/clock-drift.js'
+import { leaseMs } from '../../../../lib/model/tree/session-record.js'
 import { Violation } from '../../checkers/violation.js'
 import type { Chain } from './chain.js'
 import type { SessionHistory } from './session-history.js'

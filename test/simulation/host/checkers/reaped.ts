@@ -4,7 +4,7 @@
  * - Its time is over, at least by the fastest possible clock.
  * - In the end none is left over.
  */
-import { CONTAINER_SENTINEL, isSentinel, ttlOf } from '../../../../lib/model/tree/owner.js'
+import { CONTAINER_SENTINEL, isSentinel, ttlOf } from '../../../../lib/model/tree/znode.js'
 import { Violation } from '../../checkers/violation.js'
 import type { Chain, Committed } from './chain.js'
 

@@ -1,7 +1,7 @@
 /** Mutants of change feeds, and of reads with `fresh` or `atLeast`. */
 import { Session } from '../../../../lib/client/session/session.js'
+import { RecentTxns } from '../../../../lib/host/feeds/log-replay.js'
 import { LoggedValues } from '../../../../lib/host/feeds/logged-values.js'
-import { RecentTxns } from '../../../../lib/host/feeds/recent-txns.js'
 import { Subscription } from '../../../../lib/host/feeds/subscription.js'
 import { SubtreeFeeds } from '../../../../lib/host/feeds/subtree-feeds.js'
 import { DONE } from '../../../../lib/model/messages/response.js'

@@ -2,7 +2,7 @@
  * Sessions that end while their requests are in flight, and the ephemerals that end with them. Peer 3 of three leads at
  * first.
  */
-import { Ephemerals } from '../../../../lib/core/tree/ephemerals.js'
+import { Ephemerals } from '../../../../lib/core/tree/tree-contents.js'
 import type { SessionId } from '../../../../lib/model/ids.js'
 import { changeEffects, replaceMethod } from '../../mutants/mutant.js'
 import { type Bug, mutant, plays } from '../played.js'

@@ -9,7 +9,7 @@
 import type { SessionId } from '../../../../lib/model/ids.js'
 import { invariant } from '../../../../lib/model/invariant.js'
 import type { Epochs } from '../../../../lib/model/messages/log-summary.js'
-import type { Proposal } from '../../../../lib/model/messages/proposal.js'
+import type { Proposal } from '../../../../lib/model/messages/txn.js'
 import { EMPTY_DIGEST } from '../../../../lib/model/tree/digest.js'
 import type { ReplicaChanges, ReplicaImage } from '../../../../lib/model/tree/replica-image.js'
 import type { SessionRecord } from '../../../../lib/model/tree/session-record.js'

@@ -6,7 +6,7 @@
  *   database missing (store-3), or a wrong value (store-4).
  */
 import type { Epochs } from '../../../../lib/model/messages/log-summary.js'
-import type { Proposal } from '../../../../lib/model/messages/proposal.js'
+import type { Proposal } from '../../../../lib/model/messages/txn.js'
 import type { ReplicaChanges } from '../../../../lib/model/tree/replica-image.js'
 import type { SeededRandom } from '../../../../lib/testing/seeded-random.js'
 import { type Checkpoint, type DiskContent, emptyCheckpoint } from './disk-content.js'

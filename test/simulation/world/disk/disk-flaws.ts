@@ -7,7 +7,7 @@
  */
 import { ZooKeeperError } from '../../../../lib/model/errors.js'
 import type { Epochs } from '../../../../lib/model/messages/log-summary.js'
-import type { Proposal } from '../../../../lib/model/messages/proposal.js'
+import type { Proposal } from '../../../../lib/model/messages/txn.js'
 import type { Znode } from '../../../../lib/model/tree/znode.js'
 import { isAfter, isAtMost, ZERO, type Zxid } from '../../../../lib/model/zxid.js'
 import type { Checkpoint, DiskContent } from './disk-content.js'

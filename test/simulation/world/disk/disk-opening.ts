@@ -8,7 +8,7 @@
  */
 import { ZooKeeperError } from '../../../../lib/model/errors.js'
 import type { Epochs, HistorySummary } from '../../../../lib/model/messages/log-summary.js'
-import type { Proposal } from '../../../../lib/model/messages/proposal.js'
+import type { Proposal } from '../../../../lib/model/messages/txn.js'
 import { formatZxid, isAfter, type Zxid } from '../../../../lib/model/zxid.js'
 import { epochsError, LogValidator } from '../../../../lib/storage/log-validator.js'
 import type { Checkpoint, DiskContent } from './disk-content.js'

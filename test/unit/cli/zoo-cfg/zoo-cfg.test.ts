@@ -1,10 +1,10 @@
 import { expect } from 'chai'
 import { readProperties, textOf } from '../../../../lib/cli/zoo-cfg/properties.js'
 import { readZooCfg } from '../../../../lib/cli/zoo-cfg/zoo-cfg.js'
-import { configText } from '../../../../lib/core/quorum/config-text.js'
 import type { ClientPortOptions } from '../../../../lib/host/options/client-port-options.js'
 import { resolvePeerOptions } from '../../../../lib/host/options/peer-options.js'
 import { hasCode } from '../../../../lib/model/errors.js'
+import { configText } from '../../../../lib/model/members/server-lines.js'
 import { ZERO } from '../../../../lib/model/zxid.js'
 import { tcp } from '../../../../transports/tcp/index.js'
 

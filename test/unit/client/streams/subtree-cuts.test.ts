@@ -3,7 +3,7 @@ import { expect } from 'chai'
 import { SubtreeCuts } from '../../../../lib/client/streams/subtree-cuts.js'
 import type { ReadStep } from '../../../../lib/model/messages/request.js'
 import type { ReadStepResponse } from '../../../../lib/model/messages/response.js'
-import type { Stat } from '../../../../lib/model/tree/stat.js'
+import type { Stat } from '../../../../lib/model/tree/znode.js'
 import { zxid } from '../../../../lib/model/zxid.js'
 import { SeededRandom } from '../../../../lib/testing/seeded-random.js'
 

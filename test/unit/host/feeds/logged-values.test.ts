@@ -1,6 +1,6 @@
 import { expect } from 'chai'
 import { LoggedValues, type Wanted } from '../../../../lib/host/feeds/logged-values.js'
-import type { Proposal } from '../../../../lib/model/messages/proposal.js'
+import type { Proposal } from '../../../../lib/model/messages/txn.js'
 import { ZERO, type Zxid, zxid } from '../../../../lib/model/zxid.js'
 import { proposals } from '../../../../lib/testing/compliance/storage-values.js'
 

@@ -3,7 +3,7 @@ import type { Input } from '../../../../lib/core/input.js'
 import { type LogOperation, LogWriter } from '../../../../lib/host/log/log-writer.js'
 import { ZooKeeperError } from '../../../../lib/model/errors.js'
 import type { LinkId, OperationNumber, SessionId } from '../../../../lib/model/ids.js'
-import type { Proposal } from '../../../../lib/model/messages/proposal.js'
+import type { Proposal } from '../../../../lib/model/messages/txn.js'
 import { zxid } from '../../../../lib/model/zxid.js'
 import { settle } from '../settle.js'
 

@@ -1,7 +1,7 @@
 import { expect } from 'chai'
 import { ProposalSizes } from '../../../../lib/host/status/proposal-sizes.js'
 import type { SessionId } from '../../../../lib/model/ids.js'
-import type { Proposal } from '../../../../lib/model/messages/proposal.js'
+import type { Proposal } from '../../../../lib/model/messages/txn.js'
 import { ZERO, zxid } from '../../../../lib/model/zxid.js'
 
 const proposal = (epoch: number, bytes: number | undefined): Proposal => ({

@@ -1,1 +1,0 @@
-export { differingPaths } from './tree-copy.js'

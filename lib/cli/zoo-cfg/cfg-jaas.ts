@@ -1,1 +1,0 @@
-export { readJaasUsers } from './cfg-sasl.js'

@@ -1,1 +1,0 @@
-export { StopListeners } from './channel.js'

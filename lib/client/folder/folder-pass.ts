@@ -1,1 +1,0 @@
-export type { FolderChange, FolderPass, FolderProblem } from './folder-sync.js'

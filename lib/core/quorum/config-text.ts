@@ -1,1 +1,0 @@
-export * from '../../model/members/server-lines.js'

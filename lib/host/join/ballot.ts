@@ -1,1 +1,0 @@
-export * from './initial-voters.js'

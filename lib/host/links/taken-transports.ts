@@ -1,1 +1,0 @@
-export * from '../../platform/transport/transport.js'

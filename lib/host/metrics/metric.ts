@@ -1,1 +1,0 @@
-export type { Metric, MetricLabels } from './catalog.js'

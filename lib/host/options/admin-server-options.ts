@@ -1,1 +1,0 @@
-export { resolveAdminServer } from './client-port-options.js'

@@ -1,1 +1,0 @@
-export { describeUpgrade, type UpgradeReport } from './status-report.js'

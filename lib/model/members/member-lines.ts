@@ -1,1 +1,0 @@
-export * from './server-lines.js'

@@ -1,1 +1,0 @@
-export * from './ensemble-config.js'

@@ -1,1 +1,0 @@
-export * from '../messages/watch-event.js'

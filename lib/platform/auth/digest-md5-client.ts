@@ -1,1 +1,0 @@
-export * from './digest-md5.js'

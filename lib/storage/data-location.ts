@@ -1,1 +1,0 @@
-export type { DataLocation } from './storage.js'

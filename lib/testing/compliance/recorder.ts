@@ -1,1 +1,0 @@
-export { Recorder } from './transport-bench.js'

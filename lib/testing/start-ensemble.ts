@@ -1,1 +1,0 @@
-export { startEnsemble } from './open-ensemble.js'

@@ -1,1 +1,0 @@
-export { readRequest } from './wire-frames.js'
