@@ -5,8 +5,7 @@
 
 import { isDynamicConfig, parseExactlyAs } from '../members/member-list.js'
 import type { StepTxn, Txn } from '../messages/txn.js'
-import { asBuffer, CborReader } from './cbor-reader.js'
-import { CborWriter } from './cbor-writer.js'
+import type { CborReader } from './cbor-reader.js'
 import {
   readAcl,
   readData,
@@ -164,16 +163,4 @@ export function readTxn(reader: CborReader): Txn {
   const txn = txnCodec.read(reader)
   reader.finish()
   return txn
-}
-
-export function encodeTxn(txn: Txn): Uint8Array {
-  const writer = new CborWriter()
-  writer.begin()
-  txnCodec.write(writer, txn)
-  return writer.finish()
-}
-
-/** Throws DATA_CORRUPT. */
-export function decodeTxn(bytes: Uint8Array): Txn {
-  return readTxn(new CborReader(asBuffer(bytes), 0, bytes.length, 'DATA_CORRUPT'))
 }
