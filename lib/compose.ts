@@ -26,7 +26,7 @@ export async function openLocalPeer(resolved: ResolvedPeerOptions, opener: strin
   if (!resolved.protocol.reconfigEnabled) return openMember(resolved, opener)
   const { openJoining } = await import('./host/join/open-joining.js')
   return openJoining(resolved, {
-    home: () => locationOf(resolved, opener),
+    location: () => locationOf(resolved, opener),
     lookUp: async (name, signal) => (await import('../transports/tcp/resolve-seeds.js')).resolveSeeds(name, signal),
     open: options => openMember(options, opener),
   })
@@ -62,7 +62,7 @@ export function clientPortDependencies(host: PeerHost, resolved: ResolvedPeerOpt
     report: () => serverFacts(host, startedAt),
     lists: serverLists(host),
     forgetProposalSizes: () => host.parts.proposalSizes.reset(),
-    refused: (limit, address) => host.parts.symptoms.clientRefused(limit, address),
+    refused: (limit, address) => host.parts.recentEvents.clientRefused(limit, address),
     random: () => random.uint32() / 2 ** 32,
     localSessions: protocol.localSessionsEnabled,
     info: (message, fields) => host.logger.info(message, fields),

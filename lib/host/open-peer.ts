@@ -59,7 +59,7 @@ export async function openHost(
     const { reason } = recovered.damage
     const message = 'damaged data: this peer does not vote or serve clients until it is repaired'
     host.logger.error(message, { reason, ...causeFields('disk-damaged') })
-    host.parts.symptoms.dataDamaged(reason)
+    host.parts.recentEvents.dataDamaged(reason)
   }
   await host.start()
   if (options.protocol.reconfigEnabled) await host.openEndpoint(new AddressCorrections(host, options))

@@ -36,7 +36,7 @@ import type { EffectTargets } from './perform.js'
 import { CommitWatch } from './status/commit-watch.js'
 import type { Inspect } from './status/peer-inspection.js'
 import { ProposalSizes } from './status/proposal-sizes.js'
-import { Symptoms } from './status/recent-events.js'
+import { RecentEvents } from './status/recent-events.js'
 import { LeaderLog, RoleHistory } from './status/role-history.js'
 import { StallWatch } from './status/stall-watch.js'
 import { reportUpgrade } from './status/status-report.js'
@@ -74,7 +74,7 @@ export class PeerParts implements EffectTargets {
   readonly commits: CommitWatch
   readonly stalls: StallWatch
   readonly proposalSizes = new ProposalSizes()
-  readonly symptoms: Symptoms
+  readonly recentEvents: RecentEvents
   readonly roles: RoleHistory
   readonly spans = new LeaderSpans()
   readonly meters: Meters | undefined
@@ -94,7 +94,7 @@ export class PeerParts implements EffectTargets {
     this.stop = host.stop
     this.#onStatusChanged = host.statusChanged
     this.#leaderLog = new LeaderLog(logger)
-    this.symptoms = new Symptoms(clock)
+    this.recentEvents = new RecentEvents(clock)
     this.roles = new RoleHistory(clock)
     const meters = options.metrics ? new Meters(clock) : undefined
     this.meters = meters
@@ -137,7 +137,7 @@ export class PeerParts implements EffectTargets {
       authenticator,
       enforceAuthSchemes: options.enforceAuthSchemes,
     })
-    watchHistory(recovered, { storage, logger, input: push, symptoms: this.symptoms })
+    watchHistory(recovered, { storage, logger, input: push, recentEvents: this.recentEvents })
     this.checkpointer = new Checkpointer({
       clock,
       storage,

@@ -65,7 +65,7 @@ export class FastLeaderElection {
   #finalizeAt: number | undefined
 
   constructor(
-    setup: {
+    parameters: {
       self: PeerId
       quorum: Quorum
       peers: ElectionPeers
@@ -81,19 +81,19 @@ export class FastLeaderElection {
     round: number,
     now: number,
   ) {
-    this.#self = setup.self
-    this.#rules = new VotingRules(setup.quorum, setup.listCommitted ?? false)
-    this.#peers = setup.peers
-    this.#options = setup.options
-    this.#repairing = setup.repairing ?? false
-    this.#voterState = setup.voterState ?? ALWAYS_COUNTS
-    this.#lists = setup.lists ?? NO_LISTS
+    this.#self = parameters.self
+    this.#rules = new VotingRules(parameters.quorum, parameters.listCommitted ?? false)
+    this.#peers = parameters.peers
+    this.#options = parameters.options
+    this.#repairing = parameters.repairing ?? false
+    this.#voterState = parameters.voterState ?? ALWAYS_COUNTS
+    this.#lists = parameters.lists ?? NO_LISTS
     this.#ownVote = ownVote
     this.#vote = ownVote
     this.#round = round
-    this.#ballots = new BallotBox(setup.quorum)
-    this.#established = new BallotBox(setup.quorum)
-    this.#resend = new ResendTimer(setup.options.notificationMinMs, setup.options.notificationMaxMs, now)
+    this.#ballots = new BallotBox(parameters.quorum)
+    this.#established = new BallotBox(parameters.quorum)
+    this.#resend = new ResendTimer(parameters.options.notificationMinMs, parameters.options.notificationMaxMs, now)
   }
 
   /** Whether this peer's vote counts. Can change during an election, when the last voter joins a bootstrap. */

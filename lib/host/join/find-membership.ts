@@ -22,7 +22,7 @@ import { Probe } from './probe.js'
 
 interface MembershipSearchDependencies {
   readonly options: ExchangeDependencies & Pick<ResolvedPeerOptions, 'join' | 'random'>
-  readonly home: DataLocation
+  readonly location: DataLocation
   readonly listener: JoinListener
   readonly discover: Discover
   readonly logger: Logger
@@ -41,23 +41,23 @@ export class MembershipSearch {
   }
 
   async run(): Promise<StoredMembership> {
-    const { home, logger } = this.#dependencies
+    const { location, logger } = this.#dependencies
     try {
-      for (let identity = await home.take(); ; identity = undefined) {
+      for (let identity = await location.take(); ; identity = undefined) {
         const membership = await this.#find(identity)
         if (membership !== undefined) return membership
         logger.warn('these data belong to no member; moving them to before-rejoin/ and joining with a new id')
-        await home.setAside()
+        await location.setAside()
       }
     } finally {
-      await home.release()
+      await location.release()
     }
   }
 
   /** Undefined if the directory's data must be set aside first. */
   async #find(identity: StorageIdentity | undefined): Promise<StoredMembership | undefined> {
     const stored = await this.#read(identity)
-    const metadata = identity && (await readMemberMetadata(this.#dependencies.home.storage(identity.peer)))
+    const metadata = identity && (await readMemberMetadata(this.#dependencies.location.storage(identity.peer)))
     const known = metadata?.incarnation === stored.incarnation ? metadata.list : undefined
     const membership = identity && known ? { id: identity.peer, list: known } : stored.seat
     const member = membership && { ...stored, seat: membership }
@@ -68,8 +68,8 @@ export class MembershipSearch {
   }
 
   async #read(identity: StorageIdentity | undefined): Promise<StoredJoinState> {
-    const { home, options, logger } = this.#dependencies
-    const text = await home.readNote('join').catch(error => {
+    const { location, options, logger } = this.#dependencies
+    const text = await location.readNote('join').catch(error => {
       if (identity === undefined || !hasCode(error, 'DATA_CORRUPT')) throw error
       logger.warn("the metadata file 'join' is damaged; this peer takes its membership from its data", { error })
       return undefined
@@ -83,11 +83,11 @@ export class MembershipSearch {
 
   /** Undefined for a store that was never part of an ensemble. */
   async #examine(identity: StorageIdentity): Promise<EarlierData | undefined> {
-    const { home, options } = this.#dependencies
-    await home.release()
-    const storage = home.storage(identity.peer)
+    const { location, options } = this.#dependencies
+    await location.release()
+    const storage = location.storage(identity.peer)
     const { epochs } = await storage.open().finally(() => storage.close())
-    await home.take()
+    await location.take()
     if (epochs.origin && options.join!.expect === undefined)
       throw new ZooKeeperError('BAD_OPTIONS', 'bootstrap is missing: restored data begin a new ensemble')
     const isEmpty = epochs.accepted === 0 && !epochs.origin && epochs.electorates === undefined
@@ -111,12 +111,12 @@ export class MembershipSearch {
   }
 
   async #wait(stored: StoredJoinState, data: EarlierData | undefined): Promise<StoredMembership | undefined> {
-    const { options, home, listener, discover, logger } = this.#dependencies
+    const { options, location, listener, discover, logger } = this.#dependencies
     const { clock, random } = options
     const { timeoutMs, signal: outer } = options.join!
-    const state = new JoinState(home, stored)
+    const state = new JoinState(location, stored)
     if (data !== undefined && !data.epochs.origin) await state.learn({ witness: true })
-    const joiningPeer = new JoiningPeer({ options, discover, state, data, volatile: home.volatile })
+    const joiningPeer = new JoiningPeer({ options, discover, state, data, volatile: location.volatile })
     const [pauses, log] = [new Redial(random), waitLog(clock, logger, 'waiting to join')]
     let why = 'no peer has answered yet'
     const isOver = await within(clock, timeoutMs, outer, async signal => {

@@ -14,12 +14,12 @@ export interface StoredJoinState {
 }
 
 export class JoinState {
-  readonly #home: Pick<DataLocation, 'saveNote'>
+  readonly #location: Pick<DataLocation, 'saveNote'>
   #value: StoredJoinState
   #last: Promise<void> = Promise.resolve()
 
-  constructor(home: Pick<DataLocation, 'saveNote'>, value: StoredJoinState) {
-    this.#home = home
+  constructor(location: Pick<DataLocation, 'saveNote'>, value: StoredJoinState) {
+    this.#location = location
     this.#value = value
   }
 
@@ -54,7 +54,7 @@ export class JoinState {
     this.#last = this.#last.then(async () => {
       const value = { ...this.#value, ...change(this.#value.pledges) }
       const text = JSON.stringify(value)
-      if (text !== JSON.stringify(this.#value)) await this.#home.saveNote('join', text)
+      if (text !== JSON.stringify(this.#value)) await this.#location.saveNote('join', text)
       this.#value = value
     })
     return this.#last

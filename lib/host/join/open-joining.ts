@@ -17,7 +17,7 @@ import { JoinListener } from './exchange.js'
 import { MembershipSearch } from './find-membership.js'
 
 interface JoinDependencies {
-  readonly home: () => Promise<DataLocation>
+  readonly location: () => Promise<DataLocation>
   readonly lookUp: LookUp
   /** Opens a peer whose options have an id and a list. */
   readonly open: (options: ResolvedPeerOptions) => Promise<LocalPeer>
@@ -52,11 +52,11 @@ export async function openJoining(given: ResolvedPeerOptions, dependencies: Join
     loggerFailure = error
   })
   try {
-    const home = await dependencies.home()
-    const search = new MembershipSearch({ options: given, home, listener, discover, logger })
+    const location = await dependencies.location()
+    const search = new MembershipSearch({ options: given, location, listener, discover, logger })
     const { incarnation, pledges: acceptor, seat: membership } = await search.run()
     const { id, list } = membership
-    const storage = home.storage(id, incarnation)
+    const storage = location.storage(id, incarnation)
     const options = { ...given, id, config: list, storage, transport: listener }
     const peer = await open(options)
     const { host } = peer

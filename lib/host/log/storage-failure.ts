@@ -5,7 +5,7 @@ import { causeFields } from '../../model/health-causes.js'
 import { formatZxid } from '../../model/zxid.js'
 import type { Logger } from '../../platform/logger.js'
 import type { LostHistory, Recovered, Storage } from '../../storage/storage.js'
-import type { Symptoms } from '../status/recent-events.js'
+import type { RecentEvents } from '../status/recent-events.js'
 
 export function storageFailed(error: unknown): Input {
   const code = error instanceof ZooKeeperError ? error.code : 'STORAGE_FAILED'
@@ -15,7 +15,7 @@ export function storageFailed(error: unknown): Input {
 interface LostHistoryDependencies {
   readonly storage: Pick<Storage, 'onHistoryLost'>
   readonly logger: Logger
-  readonly symptoms?: Pick<Symptoms, 'historyLost'>
+  readonly recentEvents?: Pick<RecentEvents, 'historyLost'>
   readonly input: (input: Input) => void
 }
 
@@ -28,7 +28,7 @@ export function watchHistory(
   dependencies: LostHistoryDependencies,
 ): void {
   const report = ({ base, reason }: LostHistory): void => {
-    dependencies.symptoms?.historyLost(reason)
+    dependencies.recentEvents?.historyLost(reason)
     dependencies.logger.warn(
       'history before the checkpoint is damaged and was dropped; the tree is complete, but the disk may be failing',
       { reason, upTo: formatZxid(base), ...causeFields('disk-damaged') },

@@ -113,7 +113,7 @@ function linkWarnings({ role, phase, leader, members }: StatusReport, host: Stat
 }
 
 function* peerWarnings({ state }: StatusReport, host: StatusSource): Generator<HealthCause> {
-  const { space, commits, stalls, symptoms } = host.monitors
+  const { space, commits, stalls, recentEvents } = host.monitors
   const { watchesWarnAbove } = host.options
   if (space.low) {
     const [free, least] = [space.freeBytes ?? 0, space.freeBytesMin].map(mebibytes)
@@ -124,7 +124,7 @@ function* peerWarnings({ state }: StatusReport, host: StatusSource): Generator<H
     const slow = commits.cause ?? commits.stuck(stalls.awakeMs)
     if (slow !== undefined) yield slow
     yield* stalls.causes
-    yield* symptoms.causes
+    yield* recentEvents.causes
     const { watches } = host.core.counts
     if (watchesWarnAbove > 0 && watches > watchesWarnAbove) {
       const figures = `${watches} at this peer, more than ${watchesWarnAbove} (watchesWarnAbove)`

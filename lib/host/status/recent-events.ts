@@ -22,7 +22,7 @@ interface Recorded {
   readonly cause: HealthCause
 }
 
-export class Symptoms {
+export class RecentEvents {
   readonly #clock: Pick<Clock, 'now' | 'wall'>
   readonly #recorded = new Map<HealthCause['code'], Recorded>()
   #lastCheck: { readonly at: number; readonly wallLead: number }

@@ -15,7 +15,7 @@ import type { ResolvedPeerOptions } from '../options/peer-options.js'
 import type { SteppedCore } from '../stepped-core.js'
 import type { CommitTimes, CommitWatch } from './commit-watch.js'
 import type { ProposalSizes } from './proposal-sizes.js'
-import type { Symptoms } from './recent-events.js'
+import type { RecentEvents } from './recent-events.js'
 import type { RoleHistory } from './role-history.js'
 import type { StallTimes, StallWatch } from './stall-watch.js'
 
@@ -122,7 +122,7 @@ export interface StatusSource {
     readonly space: Pick<DiskSpace, 'low' | 'freeBytes' | 'freeBytesMin'>
     readonly commits: Omit<CommitWatch, 'begin'>
     readonly stalls: Pick<StallWatch, 'times' | 'causes' | 'awakeMs'>
-    readonly symptoms: Pick<Symptoms, 'causes'>
+    readonly recentEvents: Pick<RecentEvents, 'causes'>
     readonly roles: Pick<RoleHistory, 'changes'>
     readonly proposalSizes: Pick<ProposalSizes, 'of'>
     readonly meters: Pick<Meters, 'read'> | undefined

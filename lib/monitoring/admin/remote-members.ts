@@ -38,7 +38,7 @@ export class RemoteMembers implements Source {
     this.#options = options
     this.#clock = clock
     this.#queryOptions = {
-      ports: systemDependencies(wire.tls),
+      dependencies: systemDependencies(wire.tls),
       timeoutMs: ANSWER_TIMEOUT_MS,
       signal: this.#closing.signal,
     }

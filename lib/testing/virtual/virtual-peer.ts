@@ -118,8 +118,8 @@ export class VirtualPeer {
     this.isSilent = false
     try {
       const open = (member: ResolvedPeerOptions) => this.#open(member, process)
-      const home = async () => this.disk.location(process, options.dataDir === ':memory:')
-      await (resolved.protocol.reconfigEnabled ? openJoining(resolved, { home, open, lookUp: noDns }) : open(resolved))
+      const location = async () => this.disk.location(process, options.dataDir === ':memory:')
+      await (resolved.protocol.reconfigEnabled ? openJoining(resolved, { location, open, lookUp: noDns }) : open(resolved))
       return this.#opened!
     } catch (error) {
       if (joins && !process.alive) throw new ZooKeeperError('CLOSED', `peer ${this.id} has crashed`, { cause: error })

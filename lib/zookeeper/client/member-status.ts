@@ -25,7 +25,7 @@ export interface MemberStatus {
 }
 
 export interface QueryOptions {
-  readonly ports: WireDependencies
+  readonly dependencies: WireDependencies
   readonly timeoutMs: number
   readonly signal: AbortSignal
 }
@@ -35,7 +35,7 @@ export async function queryServer(server: Server, options: QueryOptions): Promis
   if ('path' in server) return [await query(server, options)]
   let addresses: readonly string[]
   try {
-    addresses = [...new Set(await options.ports.resolve(server.host))].sort()
+    addresses = [...new Set(await options.dependencies.resolve(server.host))].sort()
   } catch (error) {
     return [{ server: formatServer(server), role: 'unreachable', problem: (error as Error).message }]
   }
@@ -67,7 +67,7 @@ export function isAt({ server }: MemberStatus, address: string): boolean {
   return [server.split(' ')[0], resolved && formatServer({ host: resolved, port: Number(port) })].includes(address)
 }
 
-function query(endpoint: Endpoint, { ports, timeoutMs, signal }: QueryOptions): Promise<MemberStatus> {
+function query(endpoint: Endpoint, { dependencies, timeoutMs, signal }: QueryOptions): Promise<MemberStatus> {
   signal.throwIfAborted()
   let answer = ''
   const statusWith = (problem: string): MemberStatus => ({
@@ -75,9 +75,9 @@ function query(endpoint: Endpoint, { ports, timeoutMs, signal }: QueryOptions): 
     ...(answer ? statusIn(answer) : { role: 'unreachable', problem }),
   })
   const atLimit = (limit: string) => statusWith(limit === 'signal' ? 'interrupted' : `no answer within ${timeoutMs} ms`)
-  return waitFor(ports.clock, { ms: timeoutMs, signal }, atLimit, resolve => {
+  return waitFor(dependencies.clock, { ms: timeoutMs, signal }, atLimit, resolve => {
     const end = (problem: string): void => resolve(statusWith(problem))
-    const socket = ports.dial(endpoint, {
+    const socket = dependencies.dial(endpoint, {
       opened: () => socket.write(Buffer.from('srvr')),
       data: bytes => {
         answer += Buffer.from(bytes).toString()

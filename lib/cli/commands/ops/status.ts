@@ -55,7 +55,7 @@ async function queryMembers({ connection, out, signal }: Call<typeof serverFlags
   const { systemDependencies } = await import('../../../zookeeper/client/system-dependencies.js')
   const { resolveConnectOptions } = await import('../../../zookeeper/client/connect-options.js')
   const { servers, tls, connectTimeoutMs } = resolveConnectOptions(server, options).wire
-  const queryOptions = { ports: systemDependencies(tls), timeoutMs: connectTimeoutMs, signal }
+  const queryOptions = { dependencies: systemDependencies(tls), timeoutMs: connectTimeoutMs, signal }
   const query = (servers: readonly Server[]) => Promise.all(servers.map(server => queryServer(server, queryOptions)))
 
   const first = await query(servers)
