@@ -1,4 +1,3 @@
-
 /**
  * The data of a znode in memory. Short data is a string with one code unit per byte, which V8 stores compactly.
  *

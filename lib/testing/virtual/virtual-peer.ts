@@ -119,7 +119,9 @@ export class VirtualPeer {
     try {
       const open = (member: ResolvedPeerOptions) => this.#open(member, process)
       const location = async () => this.disk.location(process, options.dataDir === ':memory:')
-      await (resolved.protocol.reconfigEnabled ? openJoining(resolved, { location, open, lookUp: noDns }) : open(resolved))
+      await (resolved.protocol.reconfigEnabled
+        ? openJoining(resolved, { location, open, lookUp: noDns })
+        : open(resolved))
       return this.#opened!
     } catch (error) {
       if (joins && !process.alive) throw new ZooKeeperError('CLOSED', `peer ${this.id} has crashed`, { cause: error })
