@@ -134,6 +134,11 @@ export class ZooKeeperError extends Error {
   get reason(): string {
     return reasonIn(this)
   }
+
+  /** An application that adds its own `reason` to a caught error gets an ordinary property, not a TypeError. */
+  set reason(value: string) {
+    Object.defineProperty(this, 'reason', { value, writable: true, enumerable: true, configurable: true })
+  }
 }
 
 // `instanceof` also recognises errors of another copy of this package (known-class.ts). Subclasses recognise only their

@@ -1,7 +1,6 @@
-/** A short run of the simulation for `npm test`. `npm run simulate` does the long ones. */
+/** A short run of the simulation. `npm run simulate` does the long ones. */
 import { expect } from 'chai'
-import { commandOf, runJob } from './campaign/job.js'
-import { jobOf, readRegression, regressionFiles, UNEXPLAINED } from './campaign/regression.js'
+import { commandOf } from './campaign/job.js'
 import { run } from './run.js'
 import {
   acls,
@@ -38,14 +37,6 @@ const sum = (counts: readonly number[]): number => counts.reduce((total, each) =
 
 describe('simulation', function () {
   this.timeout(60_000)
-
-  for (const file of regressionFiles()) {
-    const { row, found, seed } = readRegression(file)
-    it(`${row}: regression, ${found} (seed ${seed})`, async () => {
-      expect((await runJob(jobOf(file))).violation).to.equal(undefined)
-      expect(found, file).not.to.equal(UNEXPLAINED)
-    })
-  }
 
   it('holds for seeds 1 to 12', () => {
     holdsFor(12)

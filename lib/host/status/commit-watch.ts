@@ -146,8 +146,8 @@ export class CommitWatch {
     switch (cause) {
       case 'pool':
         return (
-          `they wait for one of the ${this.#dependencies.probe.threads} threads of libuv's pool, which other calls ` +
-          'of this process keep busy (crypto, dns.lookup, files, zlib). ' +
+          `they wait for one of the ${this.#dependencies.probe.threads} ` +
+          "threads of libuv's pool, which other calls of this process keep busy (crypto, dns.lookup, files, zlib). " +
           'Start it with UV_THREADPOOL_SIZE above the number of such concurrent calls'
         )
       case 'loop':

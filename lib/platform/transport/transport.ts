@@ -1,7 +1,7 @@
 /**
  * The network interface of a peer: ordered frames between two addresses.
  * Implementations are in transports/. transports/README.md explains how to write one.
- * testing/compliance/transport-checks.ts checks that an implementation follows this contract.
+ * `transportChecks` of `vivarium/testing/compliance` checks that an implementation follows this contract.
  *
  * - A connection delivers frames in order and without gaps until it closes. Only the last ones may be lost.
  * - A network failure never throws: a failed dial rejects, a failed connection closes.

@@ -66,7 +66,7 @@ export async function lead<R>(
 /**
  * The leader, now and after every change. Undefined while there is none. Ends as the client's own streams end.
  *
- * @example leader$(zk, '/jobs/import').subscribe(leader => console.log(leader?.name ?? 'nobody', 'leads'))
+ * @example leader$(zk, '/jobs/import').subscribe(leader => console.log(leader?.name ?? 'no process', 'leads'))
  */
 export function leader$(zk: AnyClient, path: string): Observable<LineMember | undefined> {
   internalsOf(zk)

@@ -2,6 +2,7 @@
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect } from 'chai'
+import { silenceReasons } from '../../../lib/model/health-causes.js'
 import { sourcesIn } from '../../architecture/source-files.js'
 import { root } from '../../support/built.js'
 import { filesNamedIn, programsOf, proseOf } from '../markdown.js'
@@ -68,8 +69,9 @@ describe('docs/troubleshooting.md', () => {
     const blocks = [...textOf('docs/troubleshooting.md').matchAll(/^```log\n([^`]+)\n```$/gm)]
     const quoted = blocks.flatMap(([, all]) => all!.split('\n'))
     const withoutComments = [...sourcesIn('lib', 'transports')]
-      .filter(([path]) => !path.endsWith('health-causes.ts'))
-      .map(([, source]) => source.replace(/^ *(\/\/|\/?\*).*$/gm, ''))
+      // The advice in health-causes.ts repeats words of the log. Only its `silenceReasons` are logged.
+      .map(([path, source]) => (path.endsWith('health-causes.ts') ? Object.values(silenceReasons).join('\n') : source))
+      .map(source => source.replace(/^ *(\/\/|\/?\*).*$/gm, ''))
     const isLogged = (line: string) => withoutComments.some(text => line.split('…').every(part => text.includes(part)))
     expect(quoted).to.not.deep.equal([])
     expect(quoted.filter(line => !isLogged(line))).to.deep.equal([])

@@ -140,7 +140,7 @@ describe('from an ensemble with a logged list to a new one', function () {
     await ends(65, `restore - ${into} new`, /^BACKUP_TRUNCATED/, { stdin: bytes.subarray(0, -1) })
     await ends(65, `restore - ${into} new`, /^BACKUP_DAMAGED/, { stdin: bytes.fill(0, 5000, 5512) })
     await ends(64, `restore @saved ${into} shop`, /another name/)
-    await ends(64, `restore @saved ${into} new --after soon`, /no zxid/)
+    await ends(64, `restore @saved ${into} new --after soon`, /is not a zxid/)
     await ends(64, 'restore @saved --data-dir @shop --ensemble new', /data of a peer/)
     expect(await readdir(folder)).to.deep.equal(names)
   })

@@ -1,5 +1,5 @@
 /**
- * The simulation at the depth of hosts, codec, clients and observables. `npm test` runs a few seeds, `npm run simulate`
+ * The simulation at the depth of hosts, codec, clients and observables. This file runs a few seeds, `npm run simulate`
  * more.
  */
 import { execFile } from 'node:child_process'

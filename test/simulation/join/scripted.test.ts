@@ -35,7 +35,7 @@ describe('the first start without a list', function () {
     'join has failed: registry down': () => ({ bootstrap: 'single', join: fails }),
     'it has found no address': () => ({ bootstrap: 'single', join: () => [] }),
     'no answer within 10000 ms': () => ({ bootstrap: 'single', join: () => new Promise(() => undefined) }),
-    "'10.0.0.1' is no address": () => ({ bootstrap: 'single', join: () => ['10.0.0.1'] }),
+    "'10.0.0.1' must be an address": () => ({ bootstrap: 'single', join: () => ['10.0.0.1'] }),
   }
   for (const [why, own] of Object.entries(waits)) {
     it(`does not bootstrap, and reports: ${why}`, async () => {

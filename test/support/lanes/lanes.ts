@@ -9,12 +9,25 @@ export const lanes = {
   unit: ['architecture/', 'unit/'],
   /** `npm test` adds these: disks, ports, processes and the build. They need only Node.js. */
   integration: ['docs/', 'integration/', 'release/golden/', 'simulation/'],
-  /** `npm run test:extended`: they need other programs, the registry or the history of Git, or they replay mutants. */
+  /** `npm run test:extended`: they search, or need other programs, the registry or the history of Git. */
   extended: [
     'faults/',
     'release/',
     'zookeeper/',
+    // These search many seeds or states, or inject a fault at every point.
+    'simulation/campaign/shrink',
+    'simulation/channels/',
+    'simulation/fleet/',
+    'simulation/host/host',
+    'simulation/members/',
     'simulation/mutants/',
+    'simulation/recipes/',
+    'simulation/seeds',
+    'simulation/small-scope/',
+    'integration/process/many-cycles',
+    'integration/storage/leveldb/crash-',
+    'integration/storage/leveldb/kill',
+    // These use ZooKeeper, Chromium, OpenSSL, promtool or other shells.
     'docs/certificates-page',
     'docs/client-tls-page',
     'docs/feature-flags',
