@@ -1,6 +1,6 @@
 /**
  * Loads the built package through its `exports`, in each way that Node.js has.
- * `npm test` does the same with the packed package. Packing and installing take long and are the same in all versions.
+ * package.test.ts does the same with the packed package. Packing takes long, and is the same in all versions.
  */
 import { execFile } from 'node:child_process'
 import { mkdtemp, readFile, rm } from 'node:fs/promises'

@@ -1,7 +1,7 @@
 /**
  * npm run test:node-versions -- [--versions 22,24.1.0] [--all]
  *
- * Runs the tests of selection.ts with each version of Node.js, or with `--all` those of `npm test`.
+ * Runs the tests of selection.ts with each version of Node.js, or with `--all` every test file.
  * - The version is first in PATH, so npm and the programs that the tests start use it too.
  * - A version that cannot be installed is skipped with its reason. A failed test fails the run.
  */

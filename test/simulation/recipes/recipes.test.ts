@@ -1,5 +1,5 @@
 /**
- * The simulation of leases and recipes. `npm test` runs a few seeds, `npm run simulate` more.
+ * The simulation of leases and recipes. This file runs a few seeds, `npm run simulate` more.
  * Each mutant is found by the row that it breaks.
  */
 import { expect } from 'chai'

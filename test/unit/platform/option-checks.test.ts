@@ -51,4 +51,9 @@ describe('the reason of an error', () => {
     expect(JSON.stringify(error)).not.to.include('reason')
     expect([error, new Error('EIO: read'), 7].map(reasonIn)).to.deep.equal(['get: /a', 'EIO: read', '7'])
   })
+
+  it("can be replaced by an application's own", () => {
+    const error = Object.assign(new ZooKeeperError('NO_NODE', 'get: /a'), { reason: 'the order is unknown' })
+    expect(error.reason).to.equal('the order is unknown')
+  })
 })
