@@ -162,7 +162,7 @@ function wantsEphemeral(request: Request): boolean {
  * - It accepts no writes and opens only local sessions.
  * - When there is a leader again, these clients are detached and reconnect to a working ensemble.
  */
-export class ReadOnlyMode {
+class ReadOnlyMode {
   readonly #afterMs: number
   /** When the leader was lost. Undefined while there is one. */
   #alone: number | undefined

@@ -139,7 +139,7 @@ function operations(place: Workplace): void {
     expect(await told('ls /s')).to.deep.equal([0])
   })
 
-  it('shows each member, and says when it was not told of all', async () => {
+  it('shows each member, and says when --server does not name all', async () => {
     const members = await json('status')
     expect(members.map(({ role }) => role)).to.have.members(['leader', 'follower', 'follower'])
     for (const { epoch, zxid, lag } of members) {

@@ -22,7 +22,7 @@ const code = (call: Promise<unknown>): Promise<ErrorCode | 'OK'> =>
     (error: { code: ErrorCode }) => error.code,
   )
 
-describe('three peers whose clients are somebody', () => {
+describe('three peers with authenticated clients', () => {
   let ensemble: Ensemble
   let events: AuditEvent[]
   let logged: string[]

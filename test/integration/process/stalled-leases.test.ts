@@ -10,7 +10,7 @@ import { VirtualTime } from '../../../lib/testing/virtual/timeline.js'
 import { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.js'
 import type { VirtualPeer } from '../../../lib/testing/virtual/virtual-peer.js'
 
-describe('a lease whose holder stood still', () => {
+describe('a lease whose holder has stalled', () => {
   let time: VirtualTime
   let ensemble: VirtualEnsemble
   let holder: VirtualPeer

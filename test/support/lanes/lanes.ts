@@ -3,62 +3,71 @@ import { readdirSync } from 'node:fs'
 import { join, sep } from 'node:path'
 import { root } from '../built.js'
 
-/** Beginnings of paths below test/. The longest one that matches decides. */
+/**
+ * Beginnings of paths below test/. The longest one that matches decides. Files run in this order, so slow ones come first
+ * in their lane.
+ */
 export const lanes = {
-  /** `npm run test:unit`: in memory and from source. */
-  unit: ['architecture/', 'unit/'],
-  /** `npm test` adds these: disks, ports, processes and the build. They need only Node.js. */
-  integration: ['docs/', 'integration/', 'release/golden/', 'simulation/'],
-  /** `npm run test:extended`: they search, or need other programs, the registry or the history of Git. */
+  /** `.ci/run --full`: soak tests, and the real-time run of suites that `extended` runs on virtual time. */
+  long: ['integration/channels/real-time', 'integration/process/many-cycles', 'integration/storage/leveldb/crash-'],
+  /** `npm run test:extended`: mutants, whole suites, and tests that need other programs, the registry or Git. */
   extended: [
-    'faults/',
+    'simulation/host/',
     'release/',
+    'integration/channels/',
+    'simulation/',
+    'faults/',
     'zookeeper/',
-    // These search many seeds or states, or inject a fault at every point.
-    'simulation/campaign/shrink',
-    'simulation/channels/',
-    'simulation/fleet/',
-    'simulation/host/host',
-    'simulation/members/',
-    'simulation/mutants/',
-    'simulation/recipes/',
-    'simulation/seeds',
-    'simulation/small-scope/',
-    'integration/process/many-cycles',
-    'integration/storage/leveldb/crash-',
-    'integration/storage/leveldb/kill',
-    // These use ZooKeeper, Chromium, OpenSSL, promtool or other shells.
+    'integration/admin/',
+    'integration/backup/',
+    'integration/cli/',
+    'integration/client-port/key-store',
+    'integration/connect/dialects',
+    'integration/storage/directory-lock',
+    'integration/storage/leveldb/',
+    'integration/storage/tree-packs',
     'docs/certificates-page',
     'docs/client-tls-page',
     'docs/feature-flags',
     'docs/monitoring',
-    'integration/admin/browser',
-    'integration/channels/apache-faults',
-    'integration/channels/real-time',
-    'integration/cli/operations',
-    'integration/cli/serve',
-    'integration/cli/terminal',
-    'integration/client-port/key-store',
-    'integration/connect/dialects',
   ],
+  /** `npm test` runs these and `unit`. They use disks, ports, processes and the build, and need only Node.js. */
+  integration: [
+    'simulation/regressions',
+    'docs/',
+    'integration/',
+    'release/golden/',
+    'simulation/scripted/',
+    'simulation/transcripts/',
+  ],
+  /** `npm run test:unit`: in memory and from source. */
+  unit: ['architecture/', 'unit/'],
   /** `npm run lint`: rules for the text of pages and comments. */
   prose: ['docs/prose/'],
 } satisfies Record<string, readonly string[]>
 
 export type Lane = keyof typeof lanes
 
-/** @param path below test/, with slashes */
-export function laneOf(path: string): Lane | undefined {
-  return Object.entries(lanes)
-    .flatMap(([lane, beginnings]) => beginnings.map(beginning => ({ lane: lane as Lane, beginning })))
-    .filter(({ beginning }) => path.startsWith(beginning))
-    .sort((a, b) => b.beginning.length - a.beginning.length)[0]?.lane
+const entries = Object.entries(lanes).flatMap(([lane, beginnings]) =>
+  beginnings.map(beginning => ({ lane: lane as Lane, beginning })),
+)
+
+function entryOf(path: string) {
+  const matching = entries.filter(({ beginning }) => path.startsWith(beginning))
+  return matching.sort((a, b) => b.beginning.length - a.beginning.length)[0]
 }
 
-/** All test files, by their paths below test/. */
+/** @param path below test/, with slashes */
+export function laneOf(path: string): Lane | undefined {
+  return entryOf(path)?.lane
+}
+
+/** All test files in the order of `lanes`, by their paths below test/. */
 export function testFiles(): string[] {
+  const rankOf = (path: string) => entries.indexOf(entryOf(path)!)
   return readdirSync(join(root, 'test'), { recursive: true, encoding: 'utf8' })
     .filter(path => path.endsWith('.test.ts'))
     .map(path => path.replaceAll(sep, '/'))
     .sort()
+    .sort((a, b) => rankOf(a) - rankOf(b))
 }

@@ -3,7 +3,7 @@
  *
  *   main.ts LANE[,LANE] [PATH…] [OPTIONS OF MOCHA]
  *
- * With paths, it runs only the files of these lanes that begin with one of them.
+ * With paths, it runs the files that begin with one of them. `unit` alone never runs a file of another lane.
  */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -20,17 +20,17 @@ const firstOption = rest.findIndex(word => word.startsWith('-'))
 const options = firstOption < 0 ? [] : rest.splice(firstOption)
 const paths = rest.map(path => relative(join(root, 'test'), path).replaceAll(sep, '/'))
 
-const matching = testFiles().filter(file => paths.length === 0 || paths.some(path => file.startsWith(path)))
-const files = matching.filter(file => chosen.includes(laneOf(file) ?? ''))
+const isChosen = (file: string) => chosen.includes(laneOf(file) ?? '')
+const named = testFiles().filter(file => paths.some(path => file.startsWith(path)))
+const files = paths.length === 0 ? testFiles().filter(isChosen) : names === 'unit' ? named.filter(isChosen) : named
 if (files.length === 0) {
-  const others = [...new Set(matching.map(laneOf))]
-  const hint = others.length > 0 ? ` The files there are in the lane ${others.join(' or ')}: see CONTRIBUTING.md.` : ''
-  console.error(`No test file of the lane ${chosen.join(' or ')} begins with ${rest.join(' or ')}.${hint}`)
+  const hint = named.length > 0 ? ' These tests need the build or the machine: run them with npm test.' : ''
+  console.error(`No ${names === 'unit' ? 'unit ' : ''}test file begins with ${rest.join(' or ')}.${hint}`)
   process.exit(2)
 }
 
 // Tests on real time mostly wait, so four workers fit on two cores.
-const jobs = chosen.includes('integration') || chosen.includes('extended') ? 4 : 2
+const jobs = names === 'unit' || names === 'prose' ? 2 : 4
 const args = [MOCHA, ...files.map(file => join('test', file)), '--require', './test/support/lanes/setup.ts']
 // Only new workers load changed ES modules, so --watch needs them for a single file too.
 if (files.length > 1 || options.includes('--watch')) args.push('--parallel', '--jobs', `${jobs}`)

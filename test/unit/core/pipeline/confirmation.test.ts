@@ -7,7 +7,7 @@ import { create, PipelineWorld } from './pipeline-world.js'
 
 const read = { kind: 'exists', path: '/a', watch: false } as const
 
-describe('a peer whose process stood still', () => {
+describe('a peer whose process has stalled', () => {
   let world: PipelineWorld
   let session: SessionId
   beforeEach(() => {

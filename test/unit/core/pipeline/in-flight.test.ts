@@ -3,7 +3,7 @@ import type { SessionId } from '../../../../lib/model/ids.js'
 import type { Request } from '../../../../lib/model/messages/request.js'
 import { create, PipelineWorld } from './pipeline-world.js'
 
-describe('requests under way to the leader', () => {
+describe('requests in flight to the leader', () => {
   let world: PipelineWorld
   let sessions: SessionId[]
   /** Two of these are too many, and 100 bytes are small. */

@@ -4,7 +4,7 @@ import { Bench } from '../core-bench.js'
 /** The epochs of peers that have started before, so that a majority of them is enough (Z29). */
 const BEFORE = { accepted: 1, current: 1 }
 
-describe('leader election and discovery: nobody waits for initLimit', () => {
+describe('leader election and discovery: no peer waits for initLimit', () => {
   it('three cores elect a leader and serve at once', () => {
     const bench = new Bench(3)
     bench.startAll()

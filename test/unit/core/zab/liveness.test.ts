@@ -11,7 +11,7 @@ function ensemble(): Bench {
   return bench
 }
 
-describe('a peer that has stood still', () => {
+describe('a peer that has stalled', () => {
   for (const [id, role] of [
     [3, 'leading'],
     [1, 'following'],

@@ -141,8 +141,8 @@ describe('links', () => {
   it('Z31: send a peer of an earlier release no digest that it does not know', async () => {
     const one = side(1)
     await started(one)
-    const older = await stranger(2, 7, 'memory://1', 2)
-    const newer = await stranger(3, 8, 'memory://1', 3)
+    const older = await rawPeer(2, 7, 'memory://1', 2)
+    const newer = await rawPeer(3, 8, 'memory://1', 3)
     await until('linked', () => one.told.length === 2)
     const mark = { zxid: ZERO, digest: { high: 0, low: 1, system: { high: 0, low: 2 } } }
     for (const id of [2, 3]) one.links.send(one.linkTo(id), { kind: 'pong', number: 1, touched: [], mark })
@@ -201,7 +201,7 @@ describe('links', () => {
   it('E9: replace the old link when the same incarnation comes again', async () => {
     const one = side(1)
     await one.links.start()
-    const [first, second] = [await stranger(2, 2), await stranger(2, 2)]
+    const [first, second] = [await rawPeer(2, 2), await rawPeer(2, 2)]
     await until('replaced', () => one.told.length === 3)
     expect(one.told).to.deep.equal(['linked 2', 'unlinked 2', 'linked 2'])
     await until('the old one is closed', () => first.closed)
@@ -214,7 +214,7 @@ describe('links', () => {
     const replace = async (times: number) => {
       for (let n = 0; n < times; n++) {
         const before = one.told.length
-        await stranger(2, 2)
+        await rawPeer(2, 2)
         await until('linked', () => one.told.length > before && one.told.at(-1) === 'linked 2')
         clock.advance(1000)
       }
@@ -231,16 +231,16 @@ describe('links', () => {
   it('refuse another incarnation while the old link lives, and take it afterwards', async () => {
     const one = side(1)
     await one.links.start()
-    const first = await stranger(2, 2)
+    const first = await rawPeer(2, 2)
     await until('linked', () => one.told.length === 1)
-    const other = await stranger(2, 99)
+    const other = await rawPeer(2, 99)
     await until('refused', () => other.closed)
     expect(one.told).to.deep.equal(['linked 2'])
     expect(one.links.state.find(({ peer }) => peer === 2)?.connected).to.equal(true)
     expect(one.warnings.join()).to.match(/DUPLICATE_PEER/)
     first.connection.close()
     await until('unlinked', () => one.told.length === 2)
-    await stranger(2, 99)
+    await rawPeer(2, 99)
     await until('linked', () => one.told.length === 3)
   })
 
@@ -248,8 +248,8 @@ describe('links', () => {
     const two = side(2)
     await started(two)
     await until('the dial has failed', () => two.failed.length === 1)
-    const smaller = await stranger(1, 1, 'memory://2')
-    const same = await stranger(2, 5, 'memory://2')
+    const smaller = await rawPeer(1, 1, 'memory://2')
+    const same = await rawPeer(2, 5, 'memory://2')
     await until('both refused', () => smaller.closed && same.closed)
     expect(two.told).to.deep.equal([])
     expect(two.warnings.join('\n'))
@@ -321,12 +321,12 @@ describe('links', () => {
     it('end its link once a list is committed, and ask for an upgrade', async () => {
       const one = side(1)
       await one.links.start()
-      const linked = await stranger(2, 2, 'memory://1', 4)
+      const linked = await rawPeer(2, 2, 'memory://1', 4)
       await until('linked', () => one.told.length === 1)
       expect(one.links.state[0]).to.include({ connected: true, protocolHighest: 4 })
       const { status } = one.links.known
       one.links.follow({ ...status, appliedList: { ...status.list, version: zxid(1, 1) } })
-      const again = await stranger(2, 2, 'memory://1', 4)
+      const again = await rawPeer(2, 2, 'memory://1', 4)
       await until('both are refused', () => linked.closed && again.closed)
       for (const { frames } of [linked, again])
         expect(decodeRefusal(frames.at(-1)!).reason).to.include('upgrade peer 2')
@@ -336,7 +336,7 @@ describe('links', () => {
     it('refuse it, and say so when it closes', async () => {
       const one = side(1, { members: { 1: 'memory://1', 2: 'memory://two' } })
       await one.links.start()
-      const two = await stranger(2, 2)
+      const two = await rawPeer(2, 2)
       await until('refused', () => two.frames.length > 0)
       const { code, reason } = decodeRefusal(two.frames[0]!)
       expect(code).to.equal('MEMBERS_MISMATCH')
@@ -393,7 +393,7 @@ describe('links', () => {
   it('end when the other side sends an invalid message', async () => {
     const one = side(1)
     await one.links.start()
-    const other = await stranger(2, 2)
+    const other = await rawPeer(2, 2)
     await until('linked', () => one.told.length === 1)
     other.connection.send([Uint8Array.of(1, 2, 3)])
     await until('unlinked', () => one.told.length === 2)
@@ -403,7 +403,7 @@ describe('links', () => {
   it('R2, L4: end when the other side does not read and the queue passes its limit', async () => {
     const one = side(1)
     await one.links.start()
-    const other = await stranger(2, 2)
+    const other = await rawPeer(2, 2)
     await until('linked', () => one.told.length === 1)
     other.connection.pause()
     const chunk: PeerMessage = { kind: 'snapshotChunk', bytes: new Uint8Array(256 * 1024) }
@@ -424,8 +424,8 @@ describe('links', () => {
    * Dials peer 1, or `address`, and sends a hello as `id`. Records the received frames and whether the connection is
    * closed.
    */
-  async function stranger(id: number, incarnation: number, address = 'memory://1', protocol = 1) {
-    const transport = memory({ network, name: `stranger ${id} ${Math.random()}` })
+  async function rawPeer(id: number, incarnation: number, address = 'memory://1', protocol = 1) {
+    const transport = memory({ network, name: `raw peer ${id} ${Math.random()}` })
     const connection: Connection = await transport.dial(address, { signal: new AbortController().signal })
     const { config } = resolvePeerOptions({ id: 1, dataDir: ':memory:', members, transport })
     const frames: Uint8Array[] = []
