@@ -74,11 +74,11 @@ const deep = {
 }
 const changing = new Campaign([...memberFaultKinds, ...coveredFaults], MEMBERS)
 const campaigns = [campaign, changing, deep.host, deep.recipes]
-let told = 0
+let reported = 0
 const add = (result: JobResult) => {
   const { depth, mode } = result.job
   ;(mode === MEMBERS ? changing : depth === undefined ? campaign : deep[depth]).add(result)
-  if (values.budget && spentMinutes() >= told + 5) tellProgress()
+  if (values.budget && spentMinutes() >= reported + 5) tellProgress()
 }
 // Throws for an unknown cell before any run begins.
 if (sought !== undefined) seek(sought)
@@ -134,10 +134,10 @@ function spentMinutes(): number {
 
 /** Reports progress, because a campaign takes long. */
 function tellProgress(): void {
-  told = Math.floor(spentMinutes())
+  reported = Math.floor(spentMinutes())
   const { seeds, events, faults } = totals()
   const empty = campaign.emptyCells.length
-  console.log(`${told} min: ${seeds} seeds, ${events} events, ${faults} faults, ${empty} cells empty`)
+  console.log(`${reported} min: ${seeds} seeds, ${events} events, ${faults} faults, ${empty} cells empty`)
 }
 
 /** Whether another seed is to be run. */

@@ -79,8 +79,8 @@ describe('the views of the admin page', function () {
       links: [link(1), link(2, '0x200000002'), link(3, '0x1000000ff'), link(4)],
     }
     const { members } = ensembleView([{ id: 1, report, roles: [] }], false)
-    const told = members.map(({ role, lag }) => `${role} ${lag}`)
-    expect(told).to.deep.equal(['leader 0', 'follower 7', 'follower 9', 'looking undefined'])
+    const reported = members.map(({ role, lag }) => `${role} ${lag}`)
+    expect(reported).to.deep.equal(['leader 0', 'follower 7', 'follower 9', 'looking undefined'])
   })
 
   it('of vivarium admin merge the reports of all members, including the time before it started', async () => {

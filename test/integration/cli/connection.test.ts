@@ -17,7 +17,7 @@ describe('the connection of a command', function () {
     return { connectString: `unix:${clientPort.path}`, stop: () => peer.close() }
   })
   let port: number
-  const { told } = place
+  const { reported } = place
   const file = (name: string, text: string): string => {
     writeFileSync(join(place.folder, name), text)
     return join(place.folder, name)
@@ -27,19 +27,24 @@ describe('the connection of a command', function () {
     const { key, cert } = authority.issue({ commonName: 'carol' })
     const untrusting = `-s 127.0.0.1:${port} --tls-key ${file('key', key)} --tls-cert ${file('cert', cert)}`
     const flags = `${untrusting} --tls-ca ${file('ca', authority.cert)}`
-    expect(await told(`whoami ${flags}`)).to.include('x509:CN=carol')
-    expect((await told(`status ${flags}`)).join()).to.match(/^0,SERVER.*standalone/)
-    expect((await told(`status ${untrusting}`)).join()).to.match(/^69,.*certificate/)
+    expect(await reported(`whoami ${flags}`)).to.include('x509:CN=carol')
+    expect((await reported(`status ${flags}`)).join()).to.match(/^0,SERVER.*standalone/)
+    expect((await reported(`status ${untrusting}`)).join()).to.match(/^69,.*certificate/)
     mkdirSync(join(place.folder, 'config'))
     file('config/a.json', '1')
-    expect(await told(`sync ${place.folder}/config /c --once ${flags}`)).to.deep.equal([0, '/c/a.json created'])
+    expect(await reported(`sync ${place.folder}/config /c --once ${flags}`)).to.deep.equal([0, '/c/a.json created'])
   })
 
   it('takes secrets from files and variables, and prefers the flag', async () => {
     const env = { VIVARIUM_AUTH: 'digest:env:x', VIVARIUM_SASL_FILE: file('sasl', '\uFEFFbob:pass word\r\n\r\n') }
-    expect(await told('whoami', { env })).to.have.members([0, 'digest:env', 'sasl:bob'])
+    expect(await reported('whoami', { env })).to.have.members([0, 'digest:env', 'sasl:bob'])
     const auth = file('auth', 'digest:a:x\n\ndigest:b:x')
-    expect(await told(`whoami --auth-file ${auth}`, { env })).to.have.members([0, 'digest:a', 'digest:b', 'sasl:bob'])
+    expect(await reported(`whoami --auth-file ${auth}`, { env })).to.have.members([
+      0,
+      'digest:a',
+      'digest:b',
+      'sasl:bob',
+    ])
   })
 
   it('shows no secret when it is refused', async () => {
@@ -48,7 +53,7 @@ describe('the connection of a command', function () {
       ['--auth hunter2', 64],
       ['--sals=hunter2', 64],
     ] as const)
-      expect((await told(`ls ${flag}`)).join())
+      expect((await reported(`ls ${flag}`)).join())
         .to.match(new RegExp(`^${code},`))
         .and.not.include('hunter2')
   })

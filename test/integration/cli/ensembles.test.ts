@@ -9,7 +9,7 @@ import { startDev, Workplace } from './servers.js'
 describe('vivarium dev and status', function () {
   this.timeout(60_000)
   const place = new Workplace()
-  const { run, told } = place
+  const { run, reported } = place
   const dev = async (...words: string[]) => {
     const started = await startDev(...words)
     place.atEnd(started.stop)
@@ -24,14 +24,14 @@ describe('vivarium dev and status', function () {
     await watch.line(/^watching/)
     expect(await stop()).to.include({ code: 0 })
     await watch.line(/connection is lost/)
-    expect((await told(`dev 3 --port 0 --data-dir ${place.folder}`)).join()).to.match(/^64,.*vivarium dev 1/)
+    expect((await reported(`dev 3 --port 0 --data-dir ${place.folder}`)).join()).to.match(/^64,.*vivarium dev 1/)
     await dev(...words)
     await run(`set /kept 2 -s ${server}`)
     expect(await watch.ended).to.include({ code: 0, stdout: 'present /kept = 1\nchanged /kept = 2\n' })
   })
 
   it('says what to do about a port in use', async () => {
-    expect((await told(`dev 1 --port ${place.server.split(':')[1]}`)).join()).to.match(/^6,PORT_IN_USE.*--port 0/)
+    expect((await reported(`dev 1 --port ${place.server.split(':')[1]}`)).join()).to.match(/^6,PORT_IN_USE.*--port 0/)
   })
 
   it('shows members that are down or have no leader', async () => {

@@ -19,7 +19,7 @@ describe('the commands against Apache ZooKeeper', function () {
 })
 
 function operations(place: Workplace): void {
-  const { run, start, told } = place
+  const { run, start, reported } = place
   const codes = async (...lines: string[]): Promise<number[]> => {
     const all = []
     for (const line of lines) all.push((await run(line)).code)
@@ -45,20 +45,20 @@ function operations(place: Workplace): void {
     const malformed = ['set /c/d', 'set /c/d ! --base64', `set /c/d -f ${place.folder}/no`, 'delete -r /c/']
     expect(await codes(...malformed)).to.deep.equal([64, 65, 66, 64])
     expect((await run('set /c/d', { stdin: Buffer.alloc(2 ** 21) })).code).to.equal(65)
-    expect(await told('get /c/d')).to.deep.equal([0, '-5'])
+    expect(await reported('get /c/d')).to.deep.equal([0, '-5'])
     const accepted = ['create /c --if-missing', 'delete -r /c', 'delete /c --if-exists', 'set /c 1 --upsert', 'sync /c']
     expect(await codes(...accepted)).to.deep.equal([0, 0, 0, 0, 0])
   })
 
   it('lists and counts', async () => {
     await codes('create /t/a/x 1 -p', 'create /t/b')
-    expect(await told('ls /t')).to.deep.equal([0, 'a', 'b'])
-    expect(await told(`ls -r -s ${place.server}/t`)).to.deep.equal([0, '/a', '/a/x', '/b'])
-    expect(await told('tree /t --values')).to.deep.equal([0, '/t', '├── a', '│   └── x = 1', '└── b'])
-    expect(await told('tree /t --depth 1')).to.deep.equal([0, '/t', '├── a', '└── b'])
-    expect(await told('count /t')).to.deep.equal([0, '3'])
+    expect(await reported('ls /t')).to.deep.equal([0, 'a', 'b'])
+    expect(await reported(`ls -r -s ${place.server}/t`)).to.deep.equal([0, '/a', '/a/x', '/b'])
+    expect(await reported('tree /t --values')).to.deep.equal([0, '/t', '├── a', '│   └── x = 1', '└── b'])
+    expect(await reported('tree /t --depth 1')).to.deep.equal([0, '/t', '├── a', '└── b'])
+    expect(await reported('count /t')).to.deep.equal([0, '3'])
     expect((await json('stat /t'))[0].stat).to.include({ numChildren: 2, ephemeralOwner: '0x0' })
-    expect(await told('create /t/ --sequential')).to.deep.equal([0, '/t/0000000002'])
+    expect(await reported('create /t/ --sequential')).to.deep.equal([0, '/t/0000000002'])
   })
 
   it('keeps an ephemeral znode until its signal', async () => {
@@ -73,19 +73,19 @@ function operations(place: Workplace): void {
     await codes('create /p/z -p', `create /p/own --acl auth::ra ${alice}`)
     expect(await codes('get /p/own', `get /p/own ${alice}`)).to.deep.equal([77, 0])
     expect(await run('ls -r /p')).to.include({ code: 77, stdout: '/p/own\n/p/z\n' })
-    expect(await told(`whoami ${alice}`)).to.include('digest:alice')
+    expect(await reported(`whoami ${alice}`)).to.include('digest:alice')
     await run(`acl /p/own world:anyone:r,ip:127.0.0.1:wc ${alice}`)
-    expect(await told('acl /p/own')).to.deep.equal([0, 'world:anyone:r', 'ip:127.0.0.1:cw'])
+    expect(await reported('acl /p/own')).to.deep.equal([0, 'world:anyone:r', 'ip:127.0.0.1:cw'])
   })
 
   it('performs all steps or none', async () => {
     const stdin = '\uFEFFcreate /m "a b"\r\n\r\n# why\r\n["create", "/m/n", "x\\ny"]\r\n'
-    expect(await told('multi', { stdin: `${stdin}set /m` })).to.deep.equal([
+    expect(await reported('multi', { stdin: `${stdin}set /m` })).to.deep.equal([
       64,
       'BAD_ARGUMENTS: line 5: VALUE is missing',
     ])
     expect((await run('multi', { stdin: `${stdin}check /m -v 9` })).code).to.equal(4)
-    expect(await told('multi', { stdin })).to.deep.equal([0, '/m', '/m/n'])
+    expect(await reported('multi', { stdin })).to.deep.equal([0, '/m', '/m/n'])
     const read = await run(['multi', 'get /m', 'get /no', 'ls /m', 'get /m/n'])
     expect(read).to.include({ code: 2, stdout: '/m = a b\n/m: n\n/m/n = "x\\ny"\n' })
   })
@@ -94,7 +94,7 @@ function operations(place: Workplace): void {
     await run('create /u 0')
     await Promise.all([1, 2, 3].map(() => run(['update', '/u', '--', 'sh', '-c', 'echo $(($(cat) + 1))'])))
     expect(await codes('update /u -- false', 'update /u -- no-such-program')).to.deep.equal([1, 127])
-    expect(await told('get /u')).to.deep.equal([0, '3'])
+    expect(await reported('get /u')).to.deep.equal([0, '3'])
   })
 
   it('prints changes as they come', async () => {
@@ -124,7 +124,7 @@ function operations(place: Workplace): void {
     const holder = place.spawn('lock', '/l', '--name', 'first', '--', 'sh', '-c', 'echo held; exec sleep 600')
     await holder.line(/held/)
     expect(await codes('lock /l -w 0 -- true', 'lock /l -w 50 -- true')).to.deep.equal([75, 75])
-    expect(await told('leader /l')).to.deep.equal([0, 'first'])
+    expect(await reported('leader /l')).to.deep.equal([0, 'first'])
     const next = run(['elect', '/l', '--', 'sh', '-c', 'exit 9'])
     holder.signal('SIGTERM')
     expect([(await holder.ended).code, (await next).code]).to.deep.equal([143, 9])
@@ -136,7 +136,7 @@ function operations(place: Workplace): void {
     const ended = await run('shell', { stdin })
     expect(ended).to.include({ code: 2, stdout: '/s\n/s/a b\n1\n/s/a b\n' })
     expect(ended.stderr).to.include('line 7')
-    expect(await told('ls /s')).to.deep.equal([0])
+    expect(await reported('ls /s')).to.deep.equal([0])
   })
 
   it('shows each member, and says when --server does not name all', async () => {

@@ -55,7 +55,7 @@ export class Workplace {
   readonly run = (...given: Parameters<Workplace['start']>) => this.start(...given).ended
 
   /** The exit code, then the lines. */
-  readonly told = async (...given: Parameters<Workplace['start']>): Promise<(number | string)[]> => {
+  readonly reported = async (...given: Parameters<Workplace['start']>): Promise<(number | string)[]> => {
     const { code, lines } = await this.run(...given)
     return [code, ...lines]
   }

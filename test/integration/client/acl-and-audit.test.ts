@@ -29,7 +29,7 @@ describe('three peers with authenticated clients', () => {
   let follower: number
   const client = (id: number, options: ClientOptions<string> = {}): Promise<Client<string>> =>
     ensemble.client(id, { codec: text, ...options })
-  const told = (from = 3): string[] =>
+  const reported = (from = 3): string[] =>
     events.slice(from).map(({ operation, result, path, identities }) => {
       const who = identities.map(({ scheme, user }) => `${scheme}:${user}`).join('+')
       return `${operation} ${path ?? ''} ${result} ${who}`
@@ -100,7 +100,7 @@ describe('three peers with authenticated clients', () => {
     await code(mallory.addAuth('kerberos', PASSWORD))
     await alice.close()
     await ensemble.advance(60_000)
-    expect(told()).to.deep.equal([
+    expect(reported()).to.deep.equal([
       'addAuth  OK digest:alice',
       'getData /hers NO_AUTH ',
       'setData /hers NO_AUTH ',
@@ -137,7 +137,7 @@ describe('three peers with authenticated clients', () => {
     await alice.setAcl('/e', CREATOR_ALL_ACL)
     await alice.close()
     await ensemble.advance(1000)
-    expect(told(0)).to.deep.equal([
+    expect(reported(0)).to.deep.equal([
       ...Array(3).fill('serverStart  OK '),
       'create /a0000000000 OK digest:alice',
       'create /e OK digest:alice',

@@ -37,18 +37,18 @@ async function work(): Promise<void> {
   process.send!(outcomes)
 }
 
-async function told(worker: Worker): Promise<unknown> {
+async function reported(worker: Worker): Promise<unknown> {
   const [message] = await once(worker, 'message')
   return message
 }
 
 if (cluster.isPrimary) {
   const workers = [cluster.fork(), cluster.fork()]
-  await Promise.all(workers.map(told))
+  await Promise.all(workers.map(reported))
   const outcomes: unknown[] = []
   for (const worker of workers) {
     worker.send('open')
-    outcomes.push(await told(worker))
+    outcomes.push(await reported(worker))
   }
   process.send!(outcomes)
   for (const worker of workers) worker.process.kill('SIGKILL')

@@ -16,7 +16,7 @@ describe('a lease whose holder has stalled', () => {
   let holder: VirtualPeer
   let zk: Client
   let lease: Lease
-  let told: boolean
+  let reported: boolean
 
   const of = async <T>(call: Promise<T>): Promise<T> => {
     let over = false
@@ -38,9 +38,9 @@ describe('a lease whose holder has stalled', () => {
     holder = ensemble.running.find(({ opened }) => opened!.status.role === 'following')!
     zk = await of(holder.opened!.client({ sessionTimeoutMs: 4000 }))
     lease = await of(new Lock(zk, '/lock').acquire())
-    told = false
+    reported = false
     lease.signal.addEventListener('abort', () => {
-      told = true
+      reported = true
     })
   })
   afterEach(async () => {
@@ -53,7 +53,7 @@ describe('a lease whose holder has stalled', () => {
     // Between two heartbeats.
     await pass(700)
     const seen: boolean[] = []
-    for (let ms = 201; ms < 2000; ms += 100) holder.process!.clock.schedule(ms, () => seen.push(told))
+    for (let ms = 201; ms < 2000; ms += 100) holder.process!.clock.schedule(ms, () => seen.push(reported))
     holder.process!.pause()
     await pass(20_000)
     holder.process!.resume('block')
@@ -67,6 +67,6 @@ describe('a lease whose holder has stalled', () => {
     holder.process!.resume()
     zk.exists('/lock').catch(() => undefined)
     await Promise.resolve()
-    expect(told).to.equal(true)
+    expect(reported).to.equal(true)
   })
 })

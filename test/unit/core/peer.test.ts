@@ -165,8 +165,8 @@ describe('peer', () => {
       expect(answer(step({ kind: 'epochsSaved', op: op(2) }))).to.include('ackNewLeader')
       // New peers find the leader through what its followers say.
       const says = { role: 'following', leader: second, epoch: 2 }
-      const told = hear({ kind: 'upToDate', committed: last })
-      expect(told[0]).to.have.property('message').that.deep.includes(says)
+      const reported = hear({ kind: 'upToDate', committed: last })
+      expect(reported[0]).to.have.property('message').that.deep.includes(says)
       expect(core.status).to.deep.include({ role: 'following', applied: zxid(1, applyAtOnce), serving: false })
 
       expect(answer(hear({ kind: 'ping', number: 1, heard: 0 }))).to.deep.equal(['pong'])

@@ -98,16 +98,16 @@ describe('peer host', () => {
     host = await openHost(resolve(more), storage, () => core)
     return host
   }
-  const attach = (told: string[], more: Partial<ChannelReceiver> = {}) =>
+  const attach = (reported: string[], more: Partial<ChannelReceiver> = {}) =>
     host!.parts.channels.channel().attach(
       { timeoutMs: 1000, resume: undefined, lastZxidSeen: ZERO },
       {
         attached() {},
-        reply: cxid => told.push(`reply ${cxid}`),
-        failed: cxid => told.push(`failed ${cxid}`),
+        reply: cxid => reported.push(`reply ${cxid}`),
+        failed: cxid => reported.push(`failed ${cxid}`),
         event() {},
         serving() {},
-        detached: code => told.push(`detached ${code}`),
+        detached: code => reported.push(`detached ${code}`),
         ...more,
       },
     )
@@ -173,8 +173,8 @@ describe('peer host', () => {
     it(`fails with INTERNAL when a step throws ${error.name}: notifies clients, closes the store, stops`, async () => {
       await open()
       const peer = new OpenedPeer(new LocalPeer(host!, resolve()), resolve())
-      const told: string[] = []
-      attach(told).send(1, { kind: 'ping' })
+      const reported: string[] = []
+      attach(reported).send(1, { kind: 'ping' })
       await settle()
       core.react = () => {
         throw error
@@ -186,7 +186,7 @@ describe('peer host', () => {
       const { state, error: failure } = peer.status
       expect(state).to.equal('failed')
       expect(failure).to.include({ code: 'INTERNAL', cause: error })
-      expect(told).to.deep.equal(['detached CLOSED'])
+      expect(reported).to.deep.equal(['detached CLOSED'])
       const steps = core.inputs.length
       host!.push({ kind: 'tick' })
       await settle()
@@ -220,8 +220,8 @@ describe('peer host', () => {
 
   it('closes when the core has stopped: gracefully, once, the same promise for all', async () => {
     await open()
-    const told: string[] = []
-    attach(told)
+    const reported: string[] = []
+    attach(reported)
     await settle()
     let release = () => {}
     core.react = input => (input.kind === 'tick' ? [stop] : [])
@@ -234,7 +234,7 @@ describe('peer host', () => {
     release()
     await closed
     expect(host!.lifecycle.state).to.equal('closed')
-    expect(told).to.deep.equal(['detached CLOSED'])
+    expect(reported).to.deep.equal(['detached CLOSED'])
     expect(storageClosed).to.equal(1)
   })
 

@@ -130,30 +130,30 @@ describe('the clock of a machine that sleeps', () => {
   })
   it('notifies its listeners once, at the next reading or poll', async () => {
     timer('regular', 60_000)
-    let told = 0
+    let reported = 0
     const stop = machine.clock.onStall(() => {
-      told += 1
+      reported += 1
       machine.clock.now()
     })
     await machine.awake.advance(1000)
     machine.awake.stall(3000)
     machine.clock.now()
-    expect(told).to.equal(0)
+    expect(reported).to.equal(0)
     await Promise.resolve()
-    expect(told).to.equal(1)
+    expect(reported).to.equal(1)
     machine.sleptMs += 5000
     machine.clock.now()
     await Promise.resolve()
-    expect(told).to.equal(2)
+    expect(reported).to.equal(2)
     await machine.awake.advance(1000)
     machine.awake.stall(3000)
-    const before = told
+    const before = reported
     await machine.awake.advance(1000)
-    expect(told).to.equal(before + 1)
+    expect(reported).to.equal(before + 1)
     stop()
     machine.awake.stall(3000)
     await machine.awake.advance(1000)
-    expect(told).to.equal(before + 1)
+    expect(reported).to.equal(before + 1)
   })
   it('keeps the longest stall until it is taken, although the last timer has fired', async () => {
     timer('first', 500)

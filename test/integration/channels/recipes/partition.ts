@@ -12,7 +12,7 @@ import { suite } from '../suite.js'
 interface Member {
   readonly zk: Client
   readonly held: Map<string, Lease>
-  readonly told: (readonly string[])[]
+  readonly reported: (readonly string[])[]
   readonly running: Promise<unknown>
   readonly stop: () => void
 }
@@ -37,7 +37,7 @@ export const partitionSuite = suite('Partition', ({ bench, it, simulated, before
     const clock = bench.clockOf(id)
     const stopping = new AbortController()
     const held = new Map<string, Lease>()
-    const told: (readonly string[])[] = []
+    const reported: (readonly string[])[] = []
     const work = async (lease: Lease, share: string): Promise<void> => {
       const before = holders.get(share)
       if (before?.signal.aborted === false) violations.push(`${share} has two holders`)
@@ -51,9 +51,9 @@ export const partitionSuite = suite('Partition', ({ bench, it, simulated, before
     }
     const partition = new Partition(zk, '/partitions/a', shares, { name: `${id}` })
     const running = partition
-      .run(work, { signal: stopping.signal, onShares: shares => told.push(shares) })
+      .run(work, { signal: stopping.signal, onShares: shares => reported.push(shares) })
       .catch((error: ZooKeeperError) => error.code)
-    return { zk, held, told, running, stop: () => stopping.abort() }
+    return { zk, held, reported, running, stop: () => stopping.abort() }
   }
   const sizes = (members: readonly Member[]): number[] => members.map(({ held }) => held.size)
   const balanced = (members: readonly Member[], expected: readonly number[]): Promise<void> =>
@@ -77,7 +77,7 @@ export const partitionSuite = suite('Partition', ({ bench, it, simulated, before
     expect(await bench.run(one.running)).to.equal(undefined)
     await balanced([one, two, three], [0, 5, 5])
     expect(begun).to.have.length(4)
-    expect(two.told.at(-1)).to.deep.equal([...two.held.keys()].sort())
+    expect(two.reported.at(-1)).to.deep.equal([...two.held.keys()].sort())
   })
 
   simulated('begins a share when the function of its last holder has ended', async () => {
@@ -94,8 +94,8 @@ export const partitionSuite = suite('Partition', ({ bench, it, simulated, before
     const one = await join(1, ['a'])
     await balanced([one], [1])
     const two = await join(2, ['a'])
-    await bench.until(() => two.told.length > 0)
-    expect([one.told, two.told]).to.deep.equal([[['a']], [[]]])
+    await bench.until(() => two.reported.length > 0)
+    expect([one.reported, two.reported]).to.deep.equal([[['a']], [[]]])
     await bench.settle()
     const members$ = new Partition(two.zk, '/partitions/a', ['a']).members$
     const members = await bench.run(firstValueFrom(members$))
@@ -105,7 +105,7 @@ export const partitionSuite = suite('Partition', ({ bench, it, simulated, before
     ])
     one.stop()
     await balanced([one, two], [0, 1])
-    expect(two.told).to.deep.equal([[], ['a']])
+    expect(two.reported).to.deep.equal([[], ['a']])
   })
 
   it('K2, K3: moves the shares of a member that is killed, or cut off', { faults: [1, 2] }, async () => {
@@ -122,7 +122,7 @@ export const partitionSuite = suite('Partition', ({ bench, it, simulated, before
     bench.cut(2)
     await bench.until(() => again.held.size + three.held.size === 9)
     expect(two.held.size).to.equal(0)
-    expect(two.told.at(-1)).to.deep.equal([])
+    expect(two.reported.at(-1)).to.deep.equal([])
     bench.heal()
     await balanced([again, two, three], [3, 3, 3])
   })

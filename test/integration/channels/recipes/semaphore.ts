@@ -160,10 +160,10 @@ export const semaphoreSuite = suite('Semaphore', ({ bench, it, simulated }) => {
   simulated('loses all permits of a lease when one is deleted', async () => {
     const lease = await (await semaphoreAt(1)).acquire({ permits: 3 })
     const zk = await bench.client(2)
-    const told: boolean[] = []
+    const reported: boolean[] = []
     const original = Client.prototype.delete
     Client.prototype.delete = function (this: Client, ...args) {
-      told.push(lease.signal.aborted)
+      reported.push(lease.signal.aborted)
       return original.apply(this, args)
     }
     try {
@@ -175,7 +175,7 @@ export const semaphoreSuite = suite('Semaphore', ({ bench, it, simulated }) => {
     }
     expect(await contentOf(zk, '/sem/leases')).to.deep.equal([])
     // Others can have the permits as soon as they are deleted.
-    expect(told).to.include(true).and.not.include(false)
+    expect(reported).to.include(true).and.not.include(false)
   })
 
   it("counts the permits of Curator's clients, and waits while one of them is first", async () => {

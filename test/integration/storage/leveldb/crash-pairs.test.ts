@@ -241,9 +241,9 @@ describe('every pair of a log and a tree', function () {
 
 /** Adds a state unless it differs from a known one only in what the table ignores. */
 function addNew<State extends LogState | TreeState>(states: State[], state: State): void {
-  const told = (one: State) =>
+  const reported = (one: State) =>
     JSON.stringify({ ...one, from: '', ...('entries' in one ? { entries: [...one.entries] } : {}) })
-  if (!states.some(known => told(known) === told(state))) states.push(state)
+  if (!states.some(known => reported(known) === reported(state))) states.push(state)
 }
 
 /** The words after the version byte. */

@@ -28,8 +28,8 @@ describe('Subscribers', () => {
   }
 
   it('yields after 5 ms, reaches every subscriber, and never emits an older state', () => {
-    const told = Array.from({ length: many }, () => [] as number[])
-    for (const values of told) {
+    const reported = Array.from({ length: many }, () => [] as number[])
+    for (const values of reported) {
       stream.subscribe(value => {
         values.push(value)
         now += 0.01
@@ -38,7 +38,7 @@ describe('Subscribers', () => {
     now = 0
     become(1)
     expect(now).to.be.within(5, 5.2)
-    expect(told.filter(values => values.includes(1)).length).to.be.within(500, 600)
+    expect(reported.filter(values => values.includes(1)).length).to.be.within(500, 600)
     let slices = 0
     for (let timer = timers.shift(); timer !== undefined; timer = timers.shift()) {
       slices++
@@ -48,23 +48,23 @@ describe('Subscribers', () => {
       expect(now).to.be.at.most(5.2)
     }
     expect(slices).to.be.within(15, 40)
-    for (const values of told) {
+    for (const values of reported) {
       expect(values.at(-1)).to.equal(2)
       expect(values).to.deep.equal([...new Set(values)].sort())
     }
     expect(
-      told.some(values => !values.includes(1)),
+      reported.some(values => !values.includes(1)),
       'those that were late got only the newest',
     ).to.equal(true)
   })
 
   it('notifies a few subscribers synchronously, and emits no value twice', () => {
-    const told: number[] = []
-    stream.subscribe(value => told.push(value))
+    const reported: number[] = []
+    stream.subscribe(value => reported.push(value))
     become(1)
     become(1)
     become(2)
-    expect(told).to.deep.equal([0, 1, 2])
+    expect(reported).to.deep.equal([0, 1, 2])
   })
 
   it('copes with subscribers that come, go and change the state while they are notified', () => {

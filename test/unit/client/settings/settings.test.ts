@@ -104,8 +104,8 @@ describe('settings', () => {
       w.ensemble.set('/config/gateway', `{ "tls": { "port": "${secret}`)
       await settled()
       const invalid = record(gateway.invalid$).values[0]!
-      const told = [error, error.stack, error.issues, error.cause, invalid, invalid.cause, invalid.message]
-      const shown = JSON.stringify([...told, w.channel.warnings, gateway.explain(), gateway])
+      const reported = [error, error.stack, error.issues, error.cause, invalid, invalid.cause, invalid.message]
+      const shown = JSON.stringify([...reported, w.channel.warnings, gateway.explain(), gateway])
       expect(w.channel.warnings).to.have.length(2)
       expect(shown).not.to.match(/hunter|4711/)
       expect(gateway.explain()).to.deep.equal([{ name: 'tls.port', value: '[secret]', from: 'default' }])

@@ -510,9 +510,9 @@ describe('state streams', () => {
         some.channel.release()
         await some.clock.advance(10_000)
         const { znodes, stale } = tree.values.at(-1)!
-        const told = new Map([...znodes].map(([path, { value }]) => [path, value]))
+        const reported = new Map([...znodes].map(([path, { value }]) => [path, value]))
         const real = contents(some.ensemble, '/r')
-        expect([...told].sort(), `seed ${seed}`).to.deep.equal([...real].sort())
+        expect([...reported].sort(), `seed ${seed}`).to.deep.equal([...real].sort())
         expect(stale).to.equal(false)
         await some.zk.close()
         expect(some.clock.pending).to.equal(0)

@@ -40,20 +40,20 @@ describe('what is accounted for', () => {
     const all = { ...usual, all: true }
     const done = { kind: 'create', path: '/a0000000001', data: null, acl: OPEN_ACL_UNSAFE, owner: undefined } as const
     const created = { ...done, parentCversion: 1 }
-    const told = (...args: Parameters<typeof auditedWrite>) =>
+    const reported = (...args: Parameters<typeof auditedWrite>) =>
       auditedWrite(...args).map(({ operation, result, path }) => `${operation} ${path} ${result}`)
-    expect(told(create, who, at, created, all)).to.deep.equal(['create /a0000000001 OK'])
-    expect(told(create, who, at, error('NODE_EXISTS'), all)).to.deep.equal(['create /a NODE_EXISTS'])
+    expect(reported(create, who, at, created, all)).to.deep.equal(['create /a0000000001 OK'])
+    expect(reported(create, who, at, error('NODE_EXISTS'), all)).to.deep.equal(['create /a NODE_EXISTS'])
     const check = { kind: 'check', path: '/c', version: 1 } as const
     const multi: MultiRequest = { kind: 'multi', steps: [check, create, create] }
-    expect(told(multi, who, at, { kind: 'multi', steps: [check, created, created] }, all)).to.have.length(2)
+    expect(reported(multi, who, at, { kind: 'multi', steps: [check, created, created] }, all)).to.have.length(2)
     const failed = [error('BAD_VERSION'), error('RUNTIME_INCONSISTENCY'), error('RUNTIME_INCONSISTENCY')]
-    expect(told(multi, who, at, { kind: 'multi', steps: failed }, all)).to.deep.equal(['check /c BAD_VERSION'])
+    expect(reported(multi, who, at, { kind: 'multi', steps: failed }, all)).to.deep.equal(['check /c BAD_VERSION'])
     expect(
-      told({ kind: 'invalid', code: 'MARSHALLING_ERROR' }, who, at, error('MARSHALLING_ERROR'), all),
+      reported({ kind: 'invalid', code: 'MARSHALLING_ERROR' }, who, at, error('MARSHALLING_ERROR'), all),
     ).to.deep.equal([])
     expect(
-      told(
+      reported(
         { kind: 'closeSession' },
         who,
         at,
@@ -68,11 +68,11 @@ describe('what is accounted for', () => {
     expect(auditedRead(read('/a'), who, errorResponse('NO_NODE'))).to.deep.equal([])
     const steps = [read('/a'), read('/b'), read('/c')]
     const results = [errorResponse('NO_AUTH'), errorResponse('NO_NODE'), errorResponse('NO_AUTH')]
-    const told = [
+    const reported = [
       ...auditedRead(read('/d'), who, errorResponse('NO_AUTH')),
       ...auditedRead({ kind: 'multiRead', steps }, who, { kind: 'multiRead', results }),
     ]
-    expect(told.map(({ operation, path }) => `${operation} ${path}`)).to.deep.equal([
+    expect(reported.map(({ operation, path }) => `${operation} ${path}`)).to.deep.equal([
       'getData /d',
       'getData /a',
       'getData /c',

@@ -68,8 +68,8 @@ describe('identities of an attachment', () => {
     w.ask(1, 2, { kind: 'authenticated', identities: [alice] })
     set(3)
     expect(session).to.not.equal(other)
-    const told = w.said().filter(line => line.startsWith('1: '))
-    expect(told).to.deep.equal(['1: 1 done', '1: 2 done', '1: dataChanged /mine'])
+    const reported = w.said().filter(line => line.startsWith('1: '))
+    expect(reported).to.deep.equal(['1: 1 done', '1: 2 done', '1: dataChanged /mine'])
   })
 
   it('are not the session’s: another attachment of it begins with its own', () => {

@@ -167,7 +167,7 @@ describe('watches, when a txn is applied', () => {
       world.ask(1, index + 1, request)
       world.apply(writer, index + 1, txn)
     }
-    const told = world.said().filter(line => !line.startsWith('1') && !line.endsWith('done'))
-    expect(told).to.deep.equal(['3: created /p', '3: childrenChanged /p'])
+    const reported = world.said().filter(line => !line.startsWith('1') && !line.endsWith('done'))
+    expect(reported).to.deep.equal(['3: created /p', '3: childrenChanged /p'])
   })
 })

@@ -42,8 +42,8 @@ export class ReferenceWatches {
     const groups: Told[][] = []
     const tell = (event: WatchEventType, at: string, hears: (r: Registration) => boolean, except: Set<ClientId>) => {
       const clients = new Set(this.registrations.filter(hears).map(r => r.client))
-      const told = [...clients].filter(client => !except.has(client) && mayRead(client, at))
-      groups.push(told.map(client => [client, { type: event, path: at, zxid }]))
+      const reported = [...clients].filter(client => !except.has(client) && mayRead(client, at))
+      groups.push(reported.map(client => [client, { type: event, path: at, zxid }]))
       return clients
     }
     const hearsNode = (r: Registration) =>

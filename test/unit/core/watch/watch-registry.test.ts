@@ -14,14 +14,14 @@ const Z = zxid(1, 7)
 
 /** A registry whose events are recorded as 'client type path'. */
 function listening() {
-  const told: Told[] = []
-  const registry = new WatchRegistry((client, event) => told.push([client, event]))
-  const heard = () => told.splice(0).map(([client, { type, path }]) => `${client} ${type} ${path}`)
+  const reported: Told[] = []
+  const registry = new WatchRegistry((client, event) => reported.push([client, event]))
+  const heard = () => reported.splice(0).map(([client, { type, path }]) => `${client} ${type} ${path}`)
   const fire = (type: TreeChange['type'], path: string) => {
     registry.fire([{ type, path }], Z)
     return heard()
   }
-  return { registry, told, heard, fire }
+  return { registry, reported, heard, fire }
 }
 
 const anyone = () => true
@@ -43,10 +43,10 @@ describe('watch registry', () => {
   })
 
   it('gives events the zxid of their txn', () => {
-    const { registry, told } = listening()
+    const { registry, reported } = listening()
     registry.forClient(A).watchExist('/a')
     registry.fire([{ type: 'created', path: '/a' }], Z)
-    expect(told).to.deep.equal([[A, { type: 'created', path: '/a', zxid: Z }]])
+    expect(reported).to.deep.equal([[A, { type: 'created', path: '/a', zxid: Z }]])
   })
 
   it('W5: a data watch hears nothing of children, a child watch nothing of data', () => {
@@ -186,22 +186,22 @@ describe('setWatches', () => {
   for (const [list, seen, event] of cases) {
     const state = seen ? `mzxid ${seen.mzxid.counter}, pzxid ${seen.pzxid.counter}` : 'missing'
     it(`W4: ${list}, znode ${state}, last seen 7: ${event ?? 'stands again'}`, () => {
-      const { registry, told } = listening()
+      const { registry, reported } = listening()
       registry.forClient(A).restore(setWatches({ [list]: ['/a'] }), () => seen, anyone)
-      expect(told).to.deep.equal(event ? [[A, { type: event, path: '/a', zxid: undefined }]] : [])
+      expect(reported).to.deep.equal(event ? [[A, { type: event, path: '/a', zxid: undefined }]] : [])
       expect(registry.size).to.equal(event ? 0 : 1)
     })
   }
 
   it('W7: sends no event for a znode that the client may not read, and keeps no watch that would have fired', () => {
-    const { registry, told } = listening()
+    const { registry, reported } = listening()
     const lists = setWatches({ data: ['/old', '/new'], exist: ['/new'], child: ['/old', '/new'] })
     registry.forClient(A).restore(
       lists,
       path => (path === '/new' ? present(9, 9) : present(1, 1)),
       () => false,
     )
-    expect(told).to.deep.equal([])
+    expect(reported).to.deep.equal([])
     expect(registry.nodePathsOf(A)).to.deep.equal(new Set(['/old']))
     expect(registry.size).to.equal(2)
   })
@@ -259,7 +259,7 @@ describe('watch registry against the plain rules', () => {
   it('W3, W5, W6, W7, W8, W9: sends the same events to the same clients in the same order, and keeps the same registrations', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 40 }), steps => {
-        const { registry, told } = listening()
+        const { registry, reported } = listening()
         const reference = new ReferenceWatches()
         const byClient = (a: Told, b: Told) => a[0] - b[0]
         for (const s of steps) {
@@ -282,16 +282,16 @@ describe('watch registry against the plain rules', () => {
               return found && { czxid: zxid(1, 0), mzxid: zxid(1, found[0]), pzxid: zxid(1, found[1]) }
             }
             registry.forClient(s.client).restore(setWatches(s.lists), look, anyone)
-            expect(told.splice(0)).to.deep.equal(reference.restore(s.client, setWatches(s.lists), look))
+            expect(reported.splice(0)).to.deep.equal(reference.restore(s.client, setWatches(s.lists), look))
           } else {
             const mayRead = (who: ClientId, at: string) => who !== s.blind || at !== s.hidden
             registry.fire(s.changes, Z, mayRead)
             for (const change of s.changes) {
               for (const group of reference.fire(change, Z, mayRead)) {
-                expect(told.splice(0, group.length).sort(byClient)).to.deep.equal(group.sort(byClient))
+                expect(reported.splice(0, group.length).sort(byClient)).to.deep.equal(group.sort(byClient))
               }
             }
-            expect(told).to.deep.equal([])
+            expect(reported).to.deep.equal([])
           }
           expect(registry.size).to.equal(reference.registrations.length)
           for (const who of [1, 2, 3] as ClientId[]) {

@@ -20,7 +20,7 @@ const ping = (number: number): PeerMessage => ({ kind: 'ping', number, heard: 0 
 /** The links of one peer, with a record of everything they report. */
 interface Side {
   readonly links: Links
-  readonly told: string[]
+  readonly reported: string[]
   readonly warnings: string[]
   readonly messages: PeerMessage[]
   readonly chunks: number[]
@@ -62,7 +62,7 @@ describe('links', () => {
       },
       close: () => transport.close(),
     }
-    const told: string[] = []
+    const reported: string[] = []
     const warnings: string[] = []
     const messages: PeerMessage[] = []
     const chunks: number[] = []
@@ -83,10 +83,10 @@ describe('links', () => {
       listCommitted: () => {},
       logger: { ...silentLogger, warn: (message, { why } = {}) => warnings.push(`${message} ${why}`) },
       linked: (peer, link) => {
-        told.push(`linked ${peer}`)
+        reported.push(`linked ${peer}`)
         open.set(peer, link)
       },
-      unlinked: peer => told.push(`unlinked ${peer}`),
+      unlinked: peer => reported.push(`unlinked ${peer}`),
       message: (_, message) => messages.push(message),
       snapshots: {
         begin: () => chunks.push(-1),
@@ -97,7 +97,7 @@ describe('links', () => {
     }
     const made: Side = {
       links: new Links(dependencies),
-      told,
+      reported,
       warnings,
       messages,
       chunks,
@@ -117,7 +117,7 @@ describe('links', () => {
   it('E9: are dialled only by the larger id of each pair', async () => {
     const [one, two, three] = [side(1), side(2), side(3)]
     await started(one, two, three)
-    await until('all linked', () => [one, two, three].every(({ told }) => told.length === 2))
+    await until('all linked', () => [one, two, three].every(({ reported }) => reported.length === 2))
     expect(one.dialled).to.deep.equal([])
     expect(two.dialled).to.deep.equal(['memory://1'])
     expect(three.dialled).to.deep.equal(['memory://1', 'memory://2'])
@@ -126,7 +126,7 @@ describe('links', () => {
   it('carry messages in order both ways, and snapshot chunks past the core', async () => {
     const [one, two] = [side(1), side(2)]
     await started(one, two)
-    await until('linked', () => one.told.length === 1 && two.told.length === 1)
+    await until('linked', () => one.reported.length === 1 && two.reported.length === 1)
     for (let n = 0; n < 50; n++) one.links.send(one.linkTo(2), ping(n))
     two.links.send(two.linkTo(1), { kind: 'snapshotBegin', zxid: ZERO, time: 0, digest: { high: 0, low: 0 } })
     two.links.send(two.linkTo(1), { kind: 'snapshotChunk', bytes: Uint8Array.of(7) })
@@ -143,7 +143,7 @@ describe('links', () => {
     await started(one)
     const older = await rawPeer(2, 7, 'memory://1', 2)
     const newer = await rawPeer(3, 8, 'memory://1', 3)
-    await until('linked', () => one.told.length === 2)
+    await until('linked', () => one.reported.length === 2)
     const mark = { zxid: ZERO, digest: { high: 0, low: 1, system: { high: 0, low: 2 } } }
     for (const id of [2, 3]) one.links.send(one.linkTo(id), { kind: 'pong', number: 1, touched: [], mark })
     // The hello is the first frame.
@@ -171,39 +171,39 @@ describe('links', () => {
     await one.links.start()
     await until('linked', () => {
       clock.advance(100)
-      return one.told.includes('linked 2') && two.told.includes('linked 1')
+      return one.reported.includes('linked 2') && two.reported.includes('linked 1')
     })
   })
 
   it('report unlinked on both sides when one disconnects, with no message after it, and link again', async () => {
     const [one, two] = [side(1), side(2)]
     await started(one, two)
-    await until('linked', () => one.told.length === 1 && two.told.length === 1)
+    await until('linked', () => one.reported.length === 1 && two.reported.length === 1)
     const former = one.linkTo(2)
     two.links.send(two.linkTo(1), ping(1))
     const drained = one.links.drained(former)
     one.links.disconnect(former, 'the role has ended')
     await drained
-    expect(one.told).to.deep.equal(['linked 2', 'unlinked 2'])
+    expect(one.reported).to.deep.equal(['linked 2', 'unlinked 2'])
     await until('linked again', () => {
       clock.advance(1)
-      return one.told.length === 3 && two.told.length === 3
+      return one.reported.length === 3 && two.reported.length === 3
     })
     expect(one.messages).to.deep.equal([])
     expect(one.linkTo(2)).to.not.equal(former)
     one.links.send(former, ping(2))
     for (let turn = 0; turn < 5; turn++) await settle()
     expect(two.messages).to.deep.equal([])
-    expect(one.told).to.deep.equal(['linked 2', 'unlinked 2', 'linked 2'])
-    expect(two.told).to.deep.equal(['linked 1', 'unlinked 1', 'linked 1'])
+    expect(one.reported).to.deep.equal(['linked 2', 'unlinked 2', 'linked 2'])
+    expect(two.reported).to.deep.equal(['linked 1', 'unlinked 1', 'linked 1'])
   })
 
   it('E9: replace the old link when the same incarnation comes again', async () => {
     const one = side(1)
     await one.links.start()
     const [first, second] = [await rawPeer(2, 2), await rawPeer(2, 2)]
-    await until('replaced', () => one.told.length === 3)
-    expect(one.told).to.deep.equal(['linked 2', 'unlinked 2', 'linked 2'])
+    await until('replaced', () => one.reported.length === 3)
+    expect(one.reported).to.deep.equal(['linked 2', 'unlinked 2', 'linked 2'])
     await until('the old one is closed', () => first.closed)
     expect(second.closed).to.equal(false)
   })
@@ -213,9 +213,9 @@ describe('links', () => {
     await one.links.start()
     const replace = async (times: number) => {
       for (let n = 0; n < times; n++) {
-        const before = one.told.length
+        const before = one.reported.length
         await rawPeer(2, 2)
-        await until('linked', () => one.told.length > before && one.told.at(-1) === 'linked 2')
+        await until('linked', () => one.reported.length > before && one.reported.at(-1) === 'linked 2')
         clock.advance(1000)
       }
     }
@@ -232,16 +232,16 @@ describe('links', () => {
     const one = side(1)
     await one.links.start()
     const first = await rawPeer(2, 2)
-    await until('linked', () => one.told.length === 1)
+    await until('linked', () => one.reported.length === 1)
     const other = await rawPeer(2, 99)
     await until('refused', () => other.closed)
-    expect(one.told).to.deep.equal(['linked 2'])
+    expect(one.reported).to.deep.equal(['linked 2'])
     expect(one.links.state.find(({ peer }) => peer === 2)?.connected).to.equal(true)
     expect(one.warnings.join()).to.match(/DUPLICATE_PEER/)
     first.connection.close()
-    await until('unlinked', () => one.told.length === 2)
+    await until('unlinked', () => one.reported.length === 2)
     await rawPeer(2, 99)
-    await until('linked', () => one.told.length === 3)
+    await until('linked', () => one.reported.length === 3)
   })
 
   it('refuse a peer that ought to be dialled, and one that has this very id', async () => {
@@ -251,7 +251,7 @@ describe('links', () => {
     const smaller = await rawPeer(1, 1, 'memory://2')
     const same = await rawPeer(2, 5, 'memory://2')
     await until('both refused', () => smaller.closed && same.closed)
-    expect(two.told).to.deep.equal([])
+    expect(two.reported).to.deep.equal([])
     expect(two.warnings.join('\n'))
       .to.match(/peer 2 dials peer 1/)
       .and.match(/DUPLICATE_PEER/)
@@ -269,8 +269,8 @@ describe('links', () => {
       expect(two.warnings[0]).to.contain(code)
       expect(two.links.state[0]).to.include({ peer: 1, connected: false })
       expect(two.links.state[0]?.lastError).to.contain(code)
-      expect(one.told).to.deep.equal([])
-      expect(two.told).to.deep.equal([])
+      expect(one.reported).to.deep.equal([])
+      expect(two.reported).to.deep.equal([])
       await until('tried again', () => {
         clock.advance(10)
         return two.dialled.length > 4
@@ -322,7 +322,7 @@ describe('links', () => {
       const one = side(1)
       await one.links.start()
       const linked = await rawPeer(2, 2, 'memory://1', 4)
-      await until('linked', () => one.told.length === 1)
+      await until('linked', () => one.reported.length === 1)
       expect(one.links.state[0]).to.include({ connected: true, protocolHighest: 4 })
       const { status } = one.links.known
       one.links.follow({ ...status, appliedList: { ...status.list, version: zxid(1, 1) } })
@@ -330,7 +330,7 @@ describe('links', () => {
       await until('both are refused', () => linked.closed && again.closed)
       for (const { frames } of [linked, again])
         expect(decodeRefusal(frames.at(-1)!).reason).to.include('upgrade peer 2')
-      expect(one.told).to.deep.equal(['linked 2', 'unlinked 2'])
+      expect(one.reported).to.deep.equal(['linked 2', 'unlinked 2'])
     })
 
     it('refuse it, and say so when it closes', async () => {
@@ -356,7 +356,7 @@ describe('links', () => {
     it('are made', async () => {
       const [one, two] = [side(1, first), side(2, second)]
       await started(one, two)
-      await until('linked', () => one.told.length === 1 && two.told.length === 1)
+      await until('linked', () => one.reported.length === 1 && two.reported.length === 1)
       expect([...one.warnings, ...two.warnings]).to.deep.equal([])
     })
 
@@ -394,9 +394,9 @@ describe('links', () => {
     const one = side(1)
     await one.links.start()
     const other = await rawPeer(2, 2)
-    await until('linked', () => one.told.length === 1)
+    await until('linked', () => one.reported.length === 1)
     other.connection.send([Uint8Array.of(1, 2, 3)])
-    await until('unlinked', () => one.told.length === 2)
+    await until('unlinked', () => one.reported.length === 2)
     expect(one.messages).to.deep.equal([])
   })
 
@@ -404,7 +404,7 @@ describe('links', () => {
     const one = side(1)
     await one.links.start()
     const other = await rawPeer(2, 2)
-    await until('linked', () => one.told.length === 1)
+    await until('linked', () => one.reported.length === 1)
     other.connection.pause()
     const chunk: PeerMessage = { kind: 'snapshotChunk', bytes: new Uint8Array(256 * 1024) }
     let waits = 0
@@ -412,7 +412,7 @@ describe('links', () => {
     await until('unlinked', () => {
       if (!one.links.stream(one.linkTo(2), chunk)) waits++
       sentMib += 0.25
-      return one.told.includes('unlinked 2')
+      return one.reported.includes('unlinked 2')
     })
     expect(waits).to.be.above(0)
     expect(sentMib).to.be.within(2, 2.5)

@@ -29,29 +29,29 @@ const view: MembershipView = {
 
 /** Peer 1, which neither listens nor dials. */
 function first(reconfigEnabled = true) {
-  const told: string[] = []
+  const reported: string[] = []
   const dependencies = {
     options: optionsOf(reconfigEnabled),
     members: { incarnation: 'a', hasHistory: true },
     storage: {},
     logger: silentLogger,
-    listCommitted: () => told.push('listCommitted'),
+    listCommitted: () => reported.push('listCommitted'),
   }
   const known = new KnownMembers(dependencies)
   const views = new MembershipViews(dependencies, known, new Map())
   const take = (peer: PeerId, name: string, more: Partial<MembershipView> = {}) =>
     views.take(peer, { ...view, ...more }, { identity: [name] })?.code
-  return { known, told, take }
+  return { known, reported, take }
 }
 
 describe('rosters', () => {
   it('E10: report a committed list to the core once, and never go back to an older one', () => {
-    const { known, told, take } = first()
+    const { known, reported, take } = first()
     const later = { ...list, version: zxid(1, 5) }
     const joint = { ...later, former: list.members }
     for (const each of [list, joint, later, joint, list]) take(TWO, 'two.test', { list: each })
     expect(known.committed).to.equal(later)
-    expect(told).to.deep.equal(['listCommitted'])
+    expect(reported).to.deep.equal(['listCommitted'])
   })
 
   it('without reconfigEnabled, take neither a link nor a list from a certificate for an unlisted host', () => {

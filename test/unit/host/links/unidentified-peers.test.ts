@@ -6,24 +6,24 @@ import { ManualClock } from '../manual-clock.js'
 
 describe('refused strangers', () => {
   const clock = new ManualClock()
-  const told: string[] = []
+  const reported: string[] = []
   const unidentified = new UnidentifiedPeers({
     clock,
     logger: {
       ...silentLogger,
-      warn: (message, { why } = {}) => told.push(`warn ${message} ${why}`),
-      debug: (message, { why } = {}) => told.push(`debug ${message} ${why}`),
+      warn: (message, { why } = {}) => reported.push(`warn ${message} ${why}`),
+      debug: (message, { why } = {}) => reported.push(`debug ${message} ${why}`),
     },
     awaited: () => [
       { peer: 2 as PeerId, host: 'two' },
       { peer: 3 as PeerId, host: 'three' },
     ],
-    recordError: (peer, { text }, level) => told.push(`${level} ${peer}: ${text}`),
+    recordError: (peer, { text }, level) => reported.push(`${level} ${peer}: ${text}`),
   })
   const refused = (names: readonly string[], message: string) => {
-    told.length = 0
+    reported.length = 0
     unidentified.refused('10.0.0.9', names, { code: 'HANDSHAKE_REFUSED', message })
-    return told.join()
+    return reported.join()
   }
 
   it('become the last error of the member that they name, with one warning a minute', () => {

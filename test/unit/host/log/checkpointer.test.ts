@@ -79,8 +79,8 @@ describe('checkpointer', () => {
     expect(running).to.have.length(2)
     running[1]!.resolve()
     await settle()
-    const told = [1, 2].map(op => ({ kind: 'checkpointed', op, zxid: zxid(1, op), base: zxid(1, 0) }))
-    expect(inputs, 'and asks for the log that came meanwhile').to.deep.equal([...told, { kind: 'checkpointDue' }])
+    const reported = [1, 2].map(op => ({ kind: 'checkpointed', op, zxid: zxid(1, op), base: zxid(1, 0) }))
+    expect(inputs, 'and asks for the log that came meanwhile').to.deep.equal([...reported, { kind: 'checkpointDue' }])
   })
 
   it('D2: reports a failure as a storage failure', async () => {

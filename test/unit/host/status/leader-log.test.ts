@@ -43,9 +43,9 @@ describe('the log', () => {
       await Promise.all(peers.map(peer => peer.serving({ timeout: 8000 })))
       const { leader } = peers[0]!.status
       for (const [at, { lines }] of logs.entries()) {
-        const told = lines.filter(line => line.startsWith('serving: '))
+        const reported = lines.filter(line => line.startsWith('serving: '))
         const who = leader === at + 1 ? 'this peer leads 1 leading' : `peer ${leader} leads 1 following`
-        expect(told).to.deep.equal([`serving: ${who}`])
+        expect(reported).to.deep.equal([`serving: ${who}`])
       }
     } finally {
       await Promise.all(peers.map(peer => peer.close()))

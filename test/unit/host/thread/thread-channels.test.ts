@@ -93,8 +93,8 @@ describe('a channel to a peer in another thread', () => {
       zk.changes$('/a').subscribe(record => records.push(record))
       await flood()
       await flood()
-      const told = records.map(record => (record.type === 'transaction' ? record.changes[0]!.value : record.type))
-      expect(told).to.deep.equal(['snapshot', ...numbers, ...numbers])
+      const reported = records.map(record => (record.type === 'transaction' ? record.changes[0]!.value : record.type))
+      expect(reported).to.deep.equal(['snapshot', ...numbers, ...numbers])
     })
 
     it('queued changes are bounded; a mirror is stale, and then catches up', async () => {

@@ -166,13 +166,15 @@ describe('translation of requests', () => {
   })
 
   it('counts the root among its own descendants for the empty path', () => {
-    for (const [path, told] of [
+    for (const [path, reported] of [
       ['/', 5],
       ['', 6],
     ] as const) {
       const translated = asked(OpCode.getAllChildrenNumber, records.pathRequest, { path })
       expect(translated.request).to.deep.equal({ kind: 'countDescendants', path: '/' })
-      expect(records.countResponse.read(answered(translated, { kind: 'count', count: 5 })).totalNumber).to.equal(told)
+      expect(records.countResponse.read(answered(translated, { kind: 'count', count: 5 })).totalNumber).to.equal(
+        reported,
+      )
     }
   })
 
