@@ -16,8 +16,8 @@ export const BUDGET = {
 } as const
 /** Fifteen minutes of two cores. This is processor time, because wall time depends on the load of a shared machine. */
 export const CPU_MINUTES = 30
-/** No run begins after this. The margin is there because shared caches make processor time longer, too. */
-export const CPU_MINUTES_MAX = 45
+/** No run begins after this. A slow or shared machine needs up to twice the processor time. */
+export const CPU_MINUTES_MAX = 75
 
 export interface Totals {
   readonly seeds: number
