@@ -450,6 +450,7 @@ export async function openResolved<T>(
   const internals: ClientInternals = {
     clock: channel.clock,
     random,
+    acl: resolved.acl,
     warn: (message, fields) => channel.warn?.(message, fields),
     get session() {
       return session.held.present

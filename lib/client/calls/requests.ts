@@ -26,7 +26,7 @@ import { failedStep, replyError, unexpectedReply } from '../session/reply-error.
 import type { Session } from '../session/session.js'
 import type { CallScope } from '../session/session-types.js'
 import { Chroot } from '../values/chroot.js'
-import { badArguments } from '../values/client-options.js'
+import { badArguments, copyAcl } from '../values/client-options.js'
 import { type Codec, encodeValue } from '../values/codec.js'
 import { type Stat, toStat } from '../values/stat.js'
 import type { Created, CreateStepOptions, ReadOp } from './transaction.js'
@@ -175,7 +175,8 @@ export class Requests {
   }
 
   createStep(path: string, data: Uint8Array | null, options: CreateStepOptions): MultiStep {
-    const { ephemeral = false, sequential = false, container = false, ttl, acl = OPEN_ACL_UNSAFE } = options
+    const { ephemeral = false, sequential = false, container = false, ttl } = options
+    const { acl = this.#session.acl ?? OPEN_ACL_UNSAFE } = options
     const wrong =
       typeof path === 'string'
         ? (validatePathForCreate(path, sequential) ?? conflictingOptions(options))
@@ -270,10 +271,6 @@ function checkedAcl(acl: Acl, path: string): Acl {
   if (!isAcl(acl) || acl.length === 0)
     throw new ZooKeeperError('INVALID_ACL', 'an ACL is a list of { perms, scheme, id }, not empty', { path })
   return copyAcl(acl)
-}
-
-function copyAcl(acl: Acl): Acl {
-  return acl.map(({ perms, scheme, id }) => ({ perms, scheme, id }))
 }
 
 /** Returns a validation error if the options of a `create` contradict each other. */

@@ -49,7 +49,7 @@ export interface CreateStepOptions {
   readonly container?: boolean | undefined
   /** In ms. The znode is deleted once it is childless and unmodified this long. Excludes `ephemeral`. @default never */
   readonly ttl?: number | undefined
-  /** @default every client has all rights */
+  /** @default the client's `acl`; without one, every client has all rights */
   readonly acl?: Acl | undefined
 }
 export interface VersionOption {

@@ -3,6 +3,7 @@
  * lease of its session.
  */
 import { ZooKeeperError } from '../../model/errors.js'
+import type { Acl } from '../../model/tree/acl.js'
 import type { ClientClock } from '../../platform/clock.js'
 import type { ClientRandom } from '../channel/retry.js'
 
@@ -37,6 +38,8 @@ export type LeaseLoss = 'session' | 'deadline' | 'deleted' | 'unwatched'
 export interface ClientInternals {
   readonly clock: ClientClock
   readonly random: ClientRandom
+  /** The client's option `acl`, which each create without an `acl` of its own gets. */
+  readonly acl?: Acl | undefined
   /** Writes a warning to the peer's logger. */
   warn(message: string, fields: Readonly<Record<string, unknown>>): void
   /** Counts a lost lease. Set by the peer that opened the client. */

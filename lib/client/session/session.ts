@@ -7,6 +7,7 @@ import { BehaviorSubject, defer, type Observable, of } from 'rxjs'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import type { AuthRequest, Request } from '../../model/messages/request.js'
 import type { ResponseAt } from '../../model/messages/response.js'
+import type { Acl } from '../../model/tree/acl.js'
 import type { Zxid } from '../../model/zxid.js'
 import type { TracedCall } from '../../platform/tracing/call-spans.js'
 import type { Channel } from '../channel/channel.js'
@@ -84,6 +85,11 @@ export class Session {
   /** The current session, or the last one while there is none. */
   get info(): SessionInfo {
     return this.#reconnector.info
+  }
+
+  /** The client's default ACL, if it has one. */
+  get acl(): Acl | undefined {
+    return this.#options.acl
   }
 
   get gate(): FeedGate {

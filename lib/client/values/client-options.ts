@@ -4,8 +4,8 @@
  */
 
 import { ZooKeeperError } from '../../model/errors.js'
-import { isIdentities, isInt32 } from '../../model/messages/request-check.js'
-import type { Identities } from '../../model/tree/acl.js'
+import { isAcl, isIdentities, isInt32 } from '../../model/messages/request-check.js'
+import type { Acl, Identities } from '../../model/tree/acl.js'
 import { validatePath } from '../../model/tree/path.js'
 import {
   abortSignal,
@@ -50,6 +50,14 @@ export interface ClientOptions<T = Uint8Array> {
    * @default all rights, as scheme `super`
    */
   readonly identities?: Identities | undefined
+  /**
+   * The ACL of each znode that this client creates without an `acl` of the call: also of missing parents, and in
+   * `multi`, `transact`, `upsert`, `syncFolder` and the recipes.
+   *
+   * @example await connect('zk1:2181', { auth: [{ scheme: 'digest', credentials }], acl: CREATOR_ALL_ACL })
+   * @default every client has all rights
+   */
+  readonly acl?: Acl | undefined
   /** Aborts opening. */
   readonly signal?: AbortSignal | undefined
 }
@@ -80,6 +88,7 @@ const checks: Checks<ClientOptions> = {
   pendingBytesMax: positive,
   inFlightMax: positive,
   identities: must(isIdentities, 'an array of { scheme, id }'),
+  acl: must(value => isAcl(value) && value.length > 0, 'a list of { perms, scheme, id }, not empty'),
   signal: abortSignal,
 }
 
@@ -100,7 +109,11 @@ export function resolveClientOptions<T>(options: ClientOptions<T>, errors: reado
   }
   throwIfAny('', [...errors, ...optionErrors({ ...options, ...values }, checks)])
   const { timeout: timeoutMs, ...others } = values
-  return { ...others, timeoutMs }
+  return { ...others, timeoutMs, acl: options.acl && copyAcl(options.acl) }
+}
+
+export function copyAcl(acl: Acl): Acl {
+  return acl.map(({ perms, scheme, id }) => ({ perms, scheme, id }))
 }
 
 export const callNames: ReadonlySet<string> = new Set(['signal', 'timeout'])
