@@ -6,9 +6,11 @@ import { type HeldSession, internalsOf } from '../../client/session/client-inter
 import { text } from '../../client/values/codec.js'
 import type { Stat } from '../../client/values/stat.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
+import type { Acl } from '../../model/tree/acl.js'
 import { joinPath, nameOf } from '../../model/tree/path.js'
+import { aclFor } from './protection.js'
 import { answered, untilEnd } from './scope.js'
-import { type AnyClient, createContainers, settledPaths, uuid } from './znodes.js'
+import { type AnyClient, inContainers, settledPaths, uuid } from './znodes.js'
 
 export interface OwnContender {
   /** The name of the znode below its parent. */
@@ -24,6 +26,8 @@ export interface OwnContender {
  * Creates a contender's znode in `parent`, which becomes a container if it is missing. `label` precedes the number.
  * If the session ends meanwhile, it retries with the next one. Rejects when the client has ended, or with the reason of
  * `signal`, and then leaves no znode behind.
+ *
+ * @param option the recipe's option `acl`
  */
 export async function createContender(
   zk: AnyClient,
@@ -31,6 +35,7 @@ export async function createContender(
   label: string,
   data: string,
   signal: AbortSignal,
+  option?: Acl,
 ): Promise<OwnContender> {
   const internals = internalsOf(zk)
   for (;;) {
@@ -43,7 +48,7 @@ export async function createContender(
         for (const own of paths) await answered(internals, over, () => zk.delete(own, { ifExists: true, signal: over }))
       })
     try {
-      path = await create(zk, parent, prefix, data, signal)
+      path = await create(zk, parent, prefix, data, signal, await aclFor(zk, parent, signal, option))
       const created = path
       const stat = await answered(internals, signal, () => zk.exists(created, { signal }))
       if (stat?.ephemeralOwner === session.id) return { name: nameOf(created), path: created, stat, session, leave }
@@ -63,16 +68,14 @@ async function create(
   prefix: string,
   data: string,
   signal: AbortSignal,
+  acl: Acl,
 ): Promise<string> {
   const path = joinPath(parent, prefix)
+  const attempt = () => zk.withCodec(text).create(path, data, { ephemeral: true, sequential: true, acl, signal })
   return answered(internalsOf(zk), signal, async () => {
     try {
-      return await zk.at(path, text).create(data, { ephemeral: true, sequential: true, signal })
+      return await inContainers(zk, path, signal, attempt, acl)
     } catch (error) {
-      if (hasCode(error, 'NO_NODE')) {
-        await createContainers(zk, parent, signal)
-        throw new ZooKeeperError('CONNECTION_LOSS', `${parent}: was missing`, { cause: error })
-      }
       if (!(error instanceof ZooKeeperError) || error.outcome !== 'unknown') throw error
       const found = (await settledPaths(zk, parent, prefix, signal))[0]
       if (found === undefined) throw error

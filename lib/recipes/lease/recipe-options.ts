@@ -1,10 +1,23 @@
 /** The options that all recipes take, and their validation. */
 import { hostname } from 'node:os'
 import { badArguments } from '../../client/values/client-options.js'
+import { isAcl } from '../../model/messages/request-check.js'
+import type { Acl } from '../../model/tree/acl.js'
 import { validatePath } from '../../model/tree/path.js'
 import { anyValue, checkOptions } from '../../platform/option-checks.js'
 
-export interface RecipeOptions {
+export interface AclOptions {
+  /**
+   * The ACL of the recipe's znodes, and of the parents that it creates. Every process that takes part needs READ,
+   * WRITE, CREATE and DELETE.
+   *
+   * @default the client's option `acl`, or else the ACL of the nearest existing znode at or above the recipe's path
+   * @example new Lock(zk, '/locks/report', { acl: CREATOR_ALL_ACL })
+   */
+  readonly acl?: Acl | undefined
+}
+
+export interface RecipeOptions extends AclOptions {
   /** The name under which others see this process. @default host name and process id, such as `web-1:4711` */
   readonly name?: string | undefined
 }
@@ -12,7 +25,7 @@ export interface RecipeOptions {
 /**
  * Validates the path and the options of a recipe, and returns the name of this process. Throws BAD_ARGUMENTS.
  *
- * @param own the names of the recipe's options other than `name`
+ * @param own the names of the recipe's options other than `name` and `acl`
  */
 export function contenderName(
   recipe: string,
@@ -21,10 +34,17 @@ export function contenderName(
   own: readonly string[] = [],
 ): string {
   checkedPath(recipe, path)
-  checkNames(recipe, options, ['name', ...own])
+  checkNames(recipe, options, ['name', 'acl', ...own])
   const { name } = options
   if (name !== undefined && typeof name !== 'string') throw badArguments(`${recipe}: name must be a string`, path)
   return name ?? `${hostname()}:${process.pid}`
+}
+
+/** A copy of the option `acl`. Throws BAD_ARGUMENTS if it is invalid. */
+export function aclOption(recipe: string, { acl }: AclOptions): Acl | undefined {
+  if (acl === undefined) return undefined
+  if (isAcl(acl) && acl.length > 0) return acl.map(({ perms, scheme, id }) => ({ perms, scheme, id }))
+  throw badArguments(`${recipe}: acl must be a list of { perms, scheme, id }, not empty`)
 }
 
 /** Throws BAD_ARGUMENTS for an unknown option, since a misspelt one would silently have no effect. */

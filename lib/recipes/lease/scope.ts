@@ -1,4 +1,8 @@
-/** The waits and retries of a recipe's calls, and their limits: a signal and a timeout. */
+/**
+ * The waits and retries of a recipe's calls, and their limits: a signal and a timeout.
+ * - A failure is retried only if it can pass: a lost answer, a conflict with another client, or an expiry.
+ * - Repeated failures back off. A call that times out meanwhile has the last failure as its cause.
+ */
 
 import { type Observable, Subscription } from 'rxjs'
 import { isTransient } from '../../client/channel/retry.js'
@@ -20,6 +24,9 @@ export interface ScopeOptions extends WaitOptions {
   /** This wait does not advance virtual time. @default false */
   readonly background?: boolean | undefined
 }
+
+/** The failure that a call is retrying, by the signal of the call. */
+const failures = new WeakMap<AbortSignal, unknown>()
 
 /**
  * Runs `work` with one signal that aborts at either limit. After that, the call rejects with the limit's error.
@@ -43,7 +50,7 @@ export async function within<R>(
   const cleanUp = onLimits(clock, { ms: timeout, signal, isAwaited: !background }, limit =>
     limit === 'signal'
       ? end('ABORTED', 'aborted by its signal', signal?.reason)
-      : end('OPERATION_TIMEOUT', `after ${timeout} ms`),
+      : end('OPERATION_TIMEOUT', `after ${timeout} ms`, failures.get(limits.signal)),
   )
   try {
     limits.signal.throwIfAborted()
@@ -68,6 +75,39 @@ export function checkWait(what: string, signal: unknown, timeout: unknown): void
 const FIRST_MS = 20
 const LONGEST_MS = 1000
 
+/**
+ * The back-off of one loop. The first retry follows at once, as after a lost race. The next ones wait from 20 ms to 1 s.
+ *
+ * @example for (const retry = new Retry(internals, signal); ; ) await attempt().catch(error => retry.after(error))
+ */
+export class Retry {
+  readonly #internals: ClientInternals
+  readonly #signal: AbortSignal | undefined
+  #retries = 0
+
+  constructor(internals: ClientInternals, signal: AbortSignal | undefined) {
+    this.#internals = internals
+    this.#signal = signal
+  }
+
+  /** Resolves when the next attempt is due. Rejects with the reason of the signal. */
+  async after(cause: unknown): Promise<void> {
+    if (this.#retries > 0) await backOffAfter(cause, this.#internals, this.#retries - 1, this.#signal)
+    this.#retries += 1
+    this.#signal?.throwIfAborted()
+  }
+}
+
+function backOffAfter(
+  cause: unknown,
+  internals: ClientInternals,
+  attempt: number,
+  signal?: AbortSignal,
+): Promise<void> {
+  if (signal !== undefined) failures.set(signal, cause)
+  return pause(internals, backOff(attempt, FIRST_MS, LONGEST_MS), signal)
+}
+
 /** Retries an idempotent call until it is answered. Rejects with a permanent error, such as the end of the session. */
 export async function answered<R>(
   internals: ClientInternals,
@@ -77,14 +117,16 @@ export async function answered<R>(
   for (let attempt = 0; ; attempt++) {
     const { session } = internals
     try {
-      return await call()
+      const result = await call()
+      if (attempt > 0 && signal !== undefined) failures.delete(signal)
+      return result
     } catch (error) {
       // An answer can report the expiry before the client has ended the session. Leases must abort first.
       if (hasCode(error, 'SESSION_EXPIRED') && session !== undefined && session === internals.session)
         await pause(internals, session.timeoutMs, signal)
       if (signal?.aborted === true || !(error instanceof ZooKeeperError) || !isTransient(error.code)) throw error
+      await backOffAfter(error, internals, attempt, signal)
     }
-    await pause(internals, backOff(attempt, FIRST_MS, LONGEST_MS), signal)
   }
 }
 
@@ -110,6 +152,7 @@ export async function untilDone<R>(
         continue
       }
       if (!hasCode(error, 'BAD_VERSION')) throw error
+      if (signal !== undefined) failures.set(signal, error)
     }
     const longest = (internals.clock.now() - began) * backOff(conflicts++, 1, ROUNDS_MAX)
     await pause(internals, jitter(longest, internals.random), signal)

@@ -5,10 +5,12 @@
  */
 import { internalsOf } from '../../client/session/client-internals.js'
 import { hasCode } from '../../model/errors.js'
+import type { Acl } from '../../model/tree/acl.js'
 import { joinPath } from '../../model/tree/path.js'
 import { createContender, type OwnContender } from './contender.js'
 import { Lease } from './lease.js'
 import { type ScopeOptions, stateWhere, unlessAborted, untilDone, type WaitOptions, within } from './scope.js'
+import { compareSequence, sequenceOf } from './sequence.js'
 import { type AnyClient, childrenOf } from './znodes.js'
 
 export interface Contender {
@@ -25,6 +27,8 @@ export interface WaitQueue {
   readonly label: string
   /** The labels of all contenders. */
   readonly labels: readonly string[]
+  /** The recipe's option `acl`. */
+  readonly acl?: Acl | undefined
   /** The contender among the earlier ones that `mine` waits for. Undefined if `mine` has the grant. */
   readonly blocker: (earlier: readonly Contender[], mine: Contender) => Contender | undefined
 }
@@ -35,10 +39,10 @@ export function contendersIn(names: readonly string[], labels: readonly string[]
   for (const name of names)
     for (const label of labels) {
       const at = name.lastIndexOf(label)
-      const number = at < 0 ? '' : name.slice(at + label.length)
-      if (/^-?\d{10}$/.test(number)) contenders.push({ name, label, number: Number(number) })
+      const number = at < 0 ? undefined : sequenceOf(name.slice(at + label.length))
+      if (number !== undefined) contenders.push({ name, label, number })
     }
-  return contenders.sort((a, b) => a.number - b.number)
+  return contenders.sort((a, b) => compareSequence(a.number, b.number))
 }
 
 /**
@@ -56,7 +60,7 @@ export function waitForGrant(
 ): Promise<Lease> {
   return within(internalsOf(zk), `waiting for ${queue.path}`, options, async signal => {
     for (;;) {
-      const contender = await createContender(zk, queue.path, queue.label, data, signal)
+      const contender = await createContender(zk, queue.path, queue.label, data, signal, queue.acl)
       try {
         if (await reachFront(zk, queue, contender, signal))
           return new Lease({ zk, ...contender, leave: () => leaveAfter(beforeLeaving, contender) })
@@ -99,7 +103,7 @@ export function tryGrant(
   const attempt = async (signal: AbortSignal): Promise<Lease | undefined> => {
     const present = contendersIn(await childrenOf(zk, queue.path, signal), queue.labels)
     if (queue.blocker(present, { name: '', label: queue.label, number: Number.POSITIVE_INFINITY })) return undefined
-    const contender = await createContender(zk, queue.path, queue.label, data, signal)
+    const contender = await createContender(zk, queue.path, queue.label, data, signal, queue.acl)
     try {
       if ((await positionOf(zk, queue, contender, signal)) === 'granted') return new Lease({ zk, ...contender })
     } catch (error) {

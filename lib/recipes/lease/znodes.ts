@@ -3,9 +3,10 @@
 import type { ClientRandom } from '../../client/channel/retry.js'
 import type { Client } from '../../client/client.js'
 import { internalsOf } from '../../client/session/client-internals.js'
-import { hasCode } from '../../model/errors.js'
+import { hasCode, ZooKeeperError } from '../../model/errors.js'
+import type { Acl } from '../../model/tree/acl.js'
 import { joinPath, parentOf } from '../../model/tree/path.js'
-import { answered } from './scope.js'
+import { answered, Retry } from './scope.js'
 
 // biome-ignore lint/suspicious/noExplicitAny: recipes encode what they write themselves, so any client will do
 export type AnyClient = Client<any>
@@ -13,26 +14,37 @@ export type AnyClient = Client<any>
 /**
  * Creates a znode and its missing ancestors as containers, which are deleted some time after their last child.
  * It works bottom-up, because the client may lack the permission to create the ancestors that exist.
+ *
+ * @param acl from `aclFor`
  */
-export async function createContainers(zk: AnyClient, path: string, signal: AbortSignal): Promise<void> {
-  const create = () => zk.create(path, undefined, { container: true, ifMissing: true, signal })
-  // At the top, NO_NODE means that the client's chroot is missing.
-  await (path.lastIndexOf('/') === 0 ? create() : inContainers(zk, path, signal, create))
+export async function createContainers(zk: AnyClient, path: string, signal: AbortSignal, acl?: Acl): Promise<void> {
+  const create = () => zk.create(path, undefined, { container: true, ifMissing: true, acl, signal })
+  await inContainers(zk, path, signal, create, acl)
 }
 
-/** Runs `create`. If the parent of `path` is missing, creates the ancestors as containers and retries. */
+/**
+ * Runs `create`. If the parent of `path` is missing, creates the ancestors as containers and retries.
+ * Rejects with NO_NODE if the client's chroot is missing.
+ *
+ * @param acl of the ancestors, from `aclFor`
+ */
 export async function inContainers<R>(
   zk: AnyClient,
   path: string,
   signal: AbortSignal,
   create: () => Promise<R>,
+  acl?: Acl,
 ): Promise<R> {
+  const retry = new Retry(internalsOf(zk), signal)
   for (;;) {
     try {
       return await create()
     } catch (error) {
       if (!hasCode(error, 'NO_NODE')) throw error
-      await createContainers(zk, parentOf(path), signal)
+      if (path.lastIndexOf('/') === 0 && (await zk.exists('/', { signal })) === undefined)
+        throw new ZooKeeperError('NO_NODE', `${path}: the client's chroot does not exist`, { path, cause: error })
+      await retry.after(error)
+      if (path.lastIndexOf('/') > 0) await createContainers(zk, parentOf(path), signal, acl)
     }
   }
 }

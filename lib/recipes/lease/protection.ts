@@ -1,0 +1,110 @@
+/**
+ * The ACL of a recipe's znodes. ZooKeeper inherits nothing, so a recipe copies the ACL of the nearest existing znode.
+ * - The recipe's option comes first, then the client's default ACL. Neither costs a request.
+ * - An entry that may create there may also read, write and delete in the copy, because no recipe works with less.
+ * - What the client cannot read, it cannot copy. Then a warning names the consequence and the remedy.
+ */
+import type { Client } from '../../client/client.js'
+import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
+import { hasCode } from '../../model/errors.js'
+import { RateLimit } from '../../model/rate-limit.js'
+import { type Acl, type AclEntry, CREATOR_ALL_ACL, OPEN_ACL_UNSAFE, Permission } from '../../model/tree/acl.js'
+import { parentOf } from '../../model/tree/path.js'
+import { answered } from './scope.js'
+
+const USE = Permission.READ | Permission.WRITE | Permission.CREATE | Permission.DELETE
+/** What a client without ADMIN sees in place of a password hash. */
+const HIDDEN = ':x'
+const WARNING_INTERVAL_MS = 3_600_000
+
+/**
+ * The ACL for the znodes that a recipe creates at or below `path`, and for their missing ancestors.
+ *
+ * @param option the recipe's option `acl`
+ */
+export async function aclFor(
+  zk: Client<unknown>,
+  path: string,
+  signal: AbortSignal | undefined,
+  option: Acl | undefined,
+): Promise<Acl> {
+  const internals = internalsOf(zk)
+  const given = option ?? internals.acl
+  if (given !== undefined) return given
+  for (let at = path; ; at = parentOf(at)) {
+    try {
+      const { acl } = await answered(internals, signal, () => zk.getAcl(at, { signal }))
+      const copy = acl.map(entry => (mayCreate(entry) ? { ...entry, perms: entry.perms | USE } : entry))
+      if (copy.some(isHidden)) return await withoutHidden(zk, at, copy, signal)
+      return copy.length === 0 ? OPEN_ACL_UNSAFE : copy
+    } catch (error) {
+      if (hasCode(error, 'NO_AUTH')) return forUnreadable(zk, at, signal)
+      if (!hasCode(error, 'NO_NODE')) throw error
+      // The chroot is missing.
+      if (at === '/') return OPEN_ACL_UNSAFE
+    }
+  }
+}
+
+/** Replaces the client's own hidden entries by `auth`, and drops those of other users. */
+async function withoutHidden(zk: Client<unknown>, path: string, acl: Acl, signal?: AbortSignal): Promise<Acl> {
+  const shown = acl.filter(entry => !isHidden(entry))
+  if (shown.some(entry => entry.scheme === 'world' && mayCreate(entry))) return shown
+  const hidden = acl.filter(isHidden)
+  const creators = hidden.filter(entry => mayCreate(entry) && (entry.perms & Permission.ADMIN) === 0)
+  // A server before 3.7 does not say who the client is. One of these entries lets it create.
+  const users = (await identitiesOf(zk, signal))?.flatMap(({ scheme, user }) => (scheme === 'digest' ? user : []))
+  const own = hidden.filter(entry => users?.includes(userOf(entry)) ?? entry === creators[0])
+  const others = hidden.filter(entry => !own.includes(entry))
+  const cause = `without ADMIN on ${path}, this client cannot copy the entries of ${others.map(userOf).join(', ')}`
+  // These users probably share the recipe. An ACL without them would stop their processes.
+  if (others.some(entry => creators.includes(entry))) return warned(zk, path, cause, 'all clients', OPEN_ACL_UNSAFE)
+  const copy = [...shown, ...own.map(({ perms }) => ({ perms, scheme: 'auth', id: '' }))]
+  // The client may not create here, and its create is refused with NO_AUTH.
+  if (copy.length === 0) return OPEN_ACL_UNSAFE
+  return others.length === 0 ? copy : warned(zk, path, cause, 'the other entries only', copy)
+}
+
+async function forUnreadable(zk: Client<unknown>, path: string, signal?: AbortSignal): Promise<Acl> {
+  const cause = `this client may not read the ACL of ${path}`
+  // An address does not authenticate, so `auth` would be an invalid ACL.
+  return (await identitiesOf(zk, signal))?.some(({ scheme }) => scheme !== 'ip')
+    ? warned(zk, path, cause, 'its own identities only', CREATOR_ALL_ACL)
+    : warned(zk, path, cause, 'all clients', OPEN_ACL_UNSAFE)
+}
+
+/** Undefined if the server does not know the request. */
+function identitiesOf(zk: Client<unknown>, signal: AbortSignal | undefined) {
+  return answered(internalsOf(zk), signal, () => zk.whoAmI({ signal })).catch(error => {
+    if (!hasCode(error, 'UNIMPLEMENTED')) throw error
+    return undefined
+  })
+}
+
+const warnings = new WeakMap<ClientInternals, RateLimit<string>>()
+
+/** Warns that the ACL differs from that of `path`, and returns it. */
+function warned(zk: Client<unknown>, path: string, cause: string, openTo: string, acl: Acl): Acl {
+  const internals = internalsOf(zk)
+  const limit = warnings.get(internals) ?? new RateLimit<string>(WARNING_INTERVAL_MS)
+  warnings.set(internals, limit)
+  if (limit.admit(internals.clock.now(), openTo) > 0)
+    internals.warn(
+      `Znodes that a recipe creates below ${path} are open to ${openTo}: ${cause}. ` +
+        'Give the recipe or the client the option `acl`.',
+      { path },
+    )
+  return acl
+}
+
+function mayCreate({ perms }: AclEntry): boolean {
+  return (perms & Permission.CREATE) !== 0
+}
+
+function isHidden({ scheme, id }: AclEntry): boolean {
+  return scheme === 'digest' && id.endsWith(HIDDEN)
+}
+
+function userOf({ id }: AclEntry): string {
+  return id.slice(0, -HIDDEN.length)
+}
