@@ -74,7 +74,7 @@ describe('architecture', () => {
 
   it('names in its table only layers that exist there', () => {
     const names = new Set(layers.map(layer => layer.name))
-    const packages = ['@opentelemetry/api', 'cbor-x', 'croner', 'level', 'rxjs', 'smol-toml', 'yaml']
+    const packages = ['@opentelemetry/api', 'cbor-x', 'classic-level', 'croner', 'rxjs', 'smol-toml', 'yaml']
     const used = layers.flatMap(layer => [...layer.may, ...(layer.mayAsType ?? [])])
     const known = (name: string) => names.has(name) || name.endsWith('*') || name.startsWith('node:')
     expect(used.filter(name => !known(name) && !packages.includes(name))).to.deep.equal([])

@@ -1,6 +1,6 @@
 /** Loads LevelDB at run time. Its native part lies beside its package, so a bundler must not inline the package. */
 import { createRequire } from 'node:module'
-import type * as LevelPackage from 'level'
+import type * as LevelPackage from 'classic-level'
 import { ZooKeeperError } from '../../../model/errors.js'
 
 /** `import.meta` is empty in a CommonJS bundle. */
@@ -18,7 +18,7 @@ function requireOfPackage(): NodeJS.Require {
 
 function load(): typeof LevelPackage {
   try {
-    return requireOfPackage()('level') as typeof LevelPackage
+    return requireOfPackage()('classic-level') as typeof LevelPackage
   } catch (cause) {
     const { message } = cause as Error
     throw new ZooKeeperError(
@@ -29,5 +29,5 @@ function load(): typeof LevelPackage {
   }
 }
 
-export const { Level } = load()
-export type Level<K = string, V = string> = LevelPackage.Level<K, V>
+export const { ClassicLevel: Level } = load()
+export type Level<K = string, V = string> = LevelPackage.ClassicLevel<K, V>
