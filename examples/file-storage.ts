@@ -1,7 +1,9 @@
 // A custom storage for small trees. It keeps all data in one file and rewrites that file on every change.
 import { randomBytes } from 'node:crypto'
-import { mkdir, open, readFile, rename } from 'node:fs/promises'
+import { fsync } from 'node:fs'
+import { mkdir, open, readFile, rename, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { promisify } from 'node:util'
 import { deserialize, serialize } from 'node:v8'
 import { ZooKeeperError } from 'vivarium'
 import {
@@ -177,12 +179,13 @@ export class FileStorage implements Storage {
   async #write(bytes: Uint8Array): Promise<void> {
     try {
       const next = join(this.#directory, 'state.next')
-      await using file = await open(next, 'w')
-      await file.writeFile(bytes)
-      await file.sync()
+      await writeFile(next, bytes, { flush: true })
       await rename(next, join(this.#directory, 'state'))
+      // Windows cannot sync a directory.
+      if (process.platform === 'win32') return
       await using directory = await open(this.#directory)
-      await directory.sync()
+      // `directory.sync()` throws under Yarn's Plug'n'Play.
+      await promisify(fsync)(directory.fd)
     } catch (cause) {
       throw new ZooKeeperError('STORAGE_FAILED', 'the state is not on disk', { cause, outcome: 'unknown' })
     }

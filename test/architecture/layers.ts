@@ -101,6 +101,7 @@ export const layers: readonly Layer[] = [
       'level',
       'node:crypto',
       'node:module',
+      'node:timers/promises',
       ...FILES,
     ],
     reason: 'core/tree: a start fills the table of the replica while it reads; node:module finds LevelDB in a bundle',
@@ -256,6 +257,7 @@ export const mayUseClockAndRandom: ReadonlyMap<string, string> = new Map([
   ['lib/platform/random.ts', 'randomness'],
   ['lib/cli/', 'the simulation does not run it'],
   ['lib/monitoring/admin/page/', 'it runs in a browser'],
+  ['lib/storage/level/directory/durable-file.ts', 'waits for a file that is in use on Windows'],
   ['lib/storage/level/log/durable-watermark.ts', 'delays a write by some 50 ms; no decision of a peer depends on it'],
 ])
 

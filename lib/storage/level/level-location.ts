@@ -4,12 +4,12 @@
  * - Data are set aside into `rejoining/`, which becomes `before-rejoin/` at the end. After a crash, `take` continues.
  */
 
-import { mkdir, rename, rm } from 'node:fs/promises'
+import { mkdir } from 'node:fs/promises'
 import path from 'node:path'
 import type { PeerId } from '../../model/ids.js'
 import type { DataLocation, NoteName, Storage, StorageIdentity } from '../storage.js'
 import { claim, declareFirstStart, takeLock, unclaim } from './directory/data-directory.js'
-import { hasEntry, move, syncDirectory } from './directory/durable-file.js'
+import { hasEntry, move, removeEntry, renameEntry, syncDirectory } from './directory/durable-file.js'
 import type { FileLock } from './directory/file-lock.js'
 import { readIdentity } from './directory/identity.js'
 import { readNote, saveNote } from './directory/metadata-files.js'
@@ -78,8 +78,8 @@ export class LevelLocation implements DataLocation {
       await declareFirstStart(location)
       for (const name of DATA) await move(location, name, moving)
       await deleteZnodeHistory(location)
-      await rm(moved, { recursive: true, force: true })
-      await rename(moving, moved)
+      await removeEntry(moved)
+      await renameEntry(moving, moved)
       await syncDirectory(location)
     } catch (error) {
       throw asStorageError(`setting the data of ${location} aside`, error)

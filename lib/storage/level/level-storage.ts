@@ -339,6 +339,11 @@ export class LevelStorage implements Storage {
 /** The total size of a directory's files. LevelDB deletes files all the time: one that disappears counts as 0. */
 async function directorySize(directory: string): Promise<number> {
   const names = await readdir(directory).catch(unlessMissing)
-  const sizes = await Promise.all((names ?? []).map(name => stat(path.join(directory, name)).catch(unlessMissing)))
+  const sizes = await Promise.all((names ?? []).map(name => stat(path.join(directory, name)).catch(unlessDeleted)))
   return sizes.reduce((sum, stats) => sum + (stats?.size ?? 0), 0)
+}
+
+/** Windows answers EPERM for a file that is being deleted. */
+function unlessDeleted(error: NodeJS.ErrnoException): undefined {
+  return process.platform === 'win32' && error.code === 'EPERM' ? undefined : unlessMissing(error)
 }

@@ -8,9 +8,9 @@
  * docs/format.md "Damaged data".
  */
 
-import { mkdir, readdir, readFile, rename, rm } from 'node:fs/promises'
+import { mkdir, readdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
-import { hasEntry, syncDirectory, writeAtomically } from './durable-file.js'
+import { hasEntry, removeEntry, renameEntry, syncDirectory, writeAtomically } from './durable-file.js'
 
 const DAMAGED = 'damaged'
 /** The name of `damaged/` between the end of the repair and its deletion. */
@@ -36,7 +36,7 @@ export async function beginSettingAside(location: string, reason: string): Promi
   await mkdir(folder, { mode: 0o700, recursive: true })
   await syncDirectory(location)
   const names = await readdir(folder)
-  await rm(path.join(folder, 'ready'), { force: true })
+  await removeEntry(path.join(folder, 'ready'))
   // An interrupted attempt keeps its original reason.
   if (!names.includes('ready') && names.includes('reason')) return
   await writeAtomically(path.join(folder, 'reason'), Buffer.from(reason))
@@ -49,8 +49,8 @@ export async function beginSettingAside(location: string, reason: string): Promi
 export async function setAside(location: string, name: 'log' | 'tree'): Promise<void> {
   const folder = path.join(location, DAMAGED)
   if (!(await hasEntry(location, name))) return
-  if (await hasEntry(folder, name)) await rm(path.join(location, name), { recursive: true })
-  else await rename(path.join(location, name), path.join(folder, name))
+  if (await hasEntry(folder, name)) await removeEntry(path.join(location, name))
+  else await renameEntry(path.join(location, name), path.join(folder, name))
   await syncDirectory(folder)
   await syncDirectory(location)
 }
@@ -63,11 +63,11 @@ export async function endSettingAside(location: string): Promise<void> {
 /** Ends the repair with one rename. */
 export async function markRepaired(location: string): Promise<void> {
   await clearDiscarded(location)
-  await rename(path.join(location, DAMAGED), path.join(location, DISCARDED))
+  await renameEntry(path.join(location, DAMAGED), path.join(location, DISCARDED))
   await syncDirectory(location)
 }
 
 /** Also called at a start, since a crash may have left the folder. */
 export async function clearDiscarded(location: string): Promise<void> {
-  await rm(path.join(location, DISCARDED), { recursive: true, force: true })
+  await removeEntry(path.join(location, DISCARDED))
 }

@@ -6,7 +6,6 @@
  * - After the first start, the files of a database are verified before LevelDB opens them.
  */
 
-import { rm } from 'node:fs/promises'
 import path from 'node:path'
 import { ZooKeeperError } from '../../../model/errors.js'
 import type { StorageIdentity } from '../../storage.js'
@@ -24,7 +23,7 @@ import { blankOldBlocks, checkTables, rollBackTornEdit } from '../leveldb/table-
 import { decodeCheckpoint } from '../tree/checkpoint-record.js'
 import { isLocked, lockDirectory } from './directory-lock.js'
 import { describeOwner, inThisProcess, openOriginalOf, writeOwner } from './directory-owner.js'
-import { hasEntry, syncDirectory, writeAtomically, writeDurably } from './durable-file.js'
+import { hasEntry, removeEntry, syncDirectory, writeAtomically, writeDurably } from './durable-file.js'
 import type { FileLock } from './file-lock.js'
 import { encodeIdentity, readIdentity } from './identity.js'
 import { FIRST_START } from './own-directory.js'
@@ -107,12 +106,12 @@ export class DataDirectory {
 
   /** Removes the first-start marker, once the identity exists. */
   async settle(): Promise<void> {
-    if (await hasEntry(this.location, FIRST_START)) await rm(path.join(this.location, FIRST_START))
+    if (await hasEntry(this.location, FIRST_START)) await removeEntry(path.join(this.location, FIRST_START))
   }
 
   async release(): Promise<void> {
     try {
-      await rm(path.join(this.location, 'owner'), { force: true })
+      await removeEntry(path.join(this.location, 'owner'))
     } finally {
       await this.log
         .close()

@@ -1,6 +1,13 @@
 /** File helpers of the store. Where content and directory entry are synced, a file survives a power cut (D5). */
-import { type FileHandle, open, readdir, rename } from 'node:fs/promises'
+import { fdatasync, fsync } from 'node:fs'
+import { type FileHandle, open, readdir, rename, rm } from 'node:fs/promises'
 import path from 'node:path'
+import { setTimeout as pause } from 'node:timers/promises'
+
+/** What Windows answers while another descriptor has the file open, or a file below the directory. */
+const IN_USE: ReadonlySet<string | undefined> = new Set(['EPERM', 'EBUSY', 'ENOTEMPTY'])
+/** The pauses double from 1 ms to this, which makes 4 s in all. */
+const PAUSE_MS_MAX = 2048
 
 /** Opens a file for the duration of `work`. A new file is private to its owner. */
 export async function withFile<T>(
@@ -16,10 +23,39 @@ export async function withFile<T>(
   }
 }
 
+/** Use it instead of `handle.sync()` and `handle.datasync()`, which throw under Yarn's Plug'n'Play. */
+export function syncFile({ fd }: FileHandle, { dataOnly = false } = {}): Promise<void> {
+  const sync = dataOnly ? fdatasync : fsync
+  return new Promise((resolve, reject) => sync(fd, error => (error ? reject(error) : resolve())))
+}
+
+/** `rename`, which on Windows waits for readers. */
+export function renameEntry(from: string, to: string): Promise<void> {
+  return retryWhileInUse(() => rename(from, to))
+}
+
+/** Deletes a file or a directory with its contents, and on Windows waits for readers. A no-op if there is none. */
+export function removeEntry(location: string): Promise<void> {
+  return retryWhileInUse(() => rm(location, { recursive: true, force: true }))
+}
+
+/** Windows does not replace, move or delete what is open. Virus scanners and indexers open every new file briefly. */
+async function retryWhileInUse(change: () => Promise<void>): Promise<void> {
+  for (let pauseMs = 1; ; pauseMs *= 2) {
+    try {
+      return await change()
+    } catch (error) {
+      const isInUse = process.platform === 'win32' && IN_USE.has((error as NodeJS.ErrnoException).code)
+      if (!isInUse || pauseMs > PAUSE_MS_MAX) throw error
+    }
+    await pause(pauseMs)
+  }
+}
+
 export async function writeAtomically(file: string, content: Uint8Array): Promise<void> {
   const temporary = `${file}.new`
   await writeDurably(temporary, content)
-  await rename(temporary, file)
+  await renameEntry(temporary, file)
   await syncDirectory(path.dirname(file))
 }
 
@@ -27,13 +63,13 @@ export async function writeAtomically(file: string, content: Uint8Array): Promis
 export function writeDurably(file: string, content: Uint8Array): Promise<void> {
   return withFile(file, 'w', async handle => {
     await handle.writeFile(content)
-    await handle.sync()
+    await syncFile(handle)
   })
 }
 
 export async function syncDirectory(directory: string): Promise<void> {
   // Windows cannot open a directory; NTFS journals its entries.
-  if (process.platform !== 'win32') await withFile(directory, 'r', handle => handle.sync())
+  if (process.platform !== 'win32') await withFile(directory, 'r', syncFile)
 }
 
 export async function hasEntry(directory: string, name: string): Promise<boolean> {
@@ -43,7 +79,7 @@ export async function hasEntry(directory: string, name: string): Promise<boolean
 /** Moves an entry between two directories, durably. A no-op if `from` has no such entry. */
 export async function move(from: string, name: string, to: string): Promise<void> {
   if (!(await hasEntry(from, name))) return
-  await rename(path.join(from, name), path.join(to, name))
+  await renameEntry(path.join(from, name), path.join(to, name))
   await syncDirectory(to)
   await syncDirectory(from)
 }

@@ -2,10 +2,9 @@
  * An exclusive lock on a file, between processes, containers, threads and copies of this package.
  * It belongs to one open descriptor and ends when that is closed, or when its thread or process ends. Closing other
  * descriptors of the file changes nothing. Node has no call for such a lock.
- * - BSD and macOS lock as they open the file.
+ * - BSD, macOS and Windows lock as they open the file. On Windows nothing else can then open it.
  * - On Linux the command `flock` locks the descriptor that it inherits. The lock outlives the command.
  * - Without `flock`, an abstract socket name serves as the lock. Other containers do not see it.
- * - Windows needs none: LevelDB opens its file LOCK there exclusively.
  */
 import { spawn } from 'node:child_process'
 import { closeSync, constants, fstatSync, openSync } from 'node:fs'
@@ -15,9 +14,11 @@ export interface FileLock {
   release(): Promise<void>
 }
 
-/** O_EXLOCK of BSD, which Node does not name. */
-const EXCLUSIVE = 0x20
-const LOCKED_BY_OPEN: ReadonlySet<string> = new Set(['darwin', 'freebsd', 'openbsd', 'netbsd'])
+/** O_EXLOCK of BSD and UV_FS_O_EXLOCK of libuv on Windows, which Node does not name. */
+const EXCLUSIVE: ReadonlyMap<string, number> = new Map([
+  ...['darwin', 'freebsd', 'openbsd', 'netbsd'].map(system => [system, 0x20 | constants.O_NONBLOCK] as const),
+  ['win32', 0x1000_0000],
+])
 /** The size of `sun_path` on Linux. */
 const NAME_BYTES = 108
 const NONE: FileLock = { release: async () => {} }
@@ -27,9 +28,9 @@ const NONE: FileLock = { release: async () => {} }
  * @param create creates the file if it is missing
  */
 export async function lockFile(file: string, create: boolean): Promise<FileLock | undefined> {
-  if (process.platform === 'win32') return NONE
   const flags = constants.O_RDWR | (create ? constants.O_CREAT : 0)
-  if (LOCKED_BY_OPEN.has(process.platform)) return lockByOpen(file, flags)
+  const exclusive = EXCLUSIVE.get(process.platform)
+  if (exclusive !== undefined) return lockByOpen(file, flags | exclusive)
   // A raw descriptor, because Node closes a FileHandle when it is garbage-collected.
   const descriptor = openSync(file, flags, 0o600)
   const answer = await lockByCommand(descriptor)
@@ -41,11 +42,11 @@ export async function lockFile(file: string, create: boolean): Promise<FileLock 
 
 function lockByOpen(file: string, flags: number): FileLock | undefined {
   try {
-    const descriptor = openSync(file, flags | EXCLUSIVE | constants.O_NONBLOCK, 0o600)
+    const descriptor = openSync(file, flags, 0o600)
     return { release: async () => closeSync(descriptor) }
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException
-    if (code === 'EAGAIN') return undefined
+    if (code === 'EAGAIN' || code === 'EBUSY') return undefined
     // The file system does not support these locks. LevelDB's own lock remains.
     if (code === 'ENOTSUP' || code === 'EOPNOTSUPP') return NONE
     throw error

@@ -15,6 +15,8 @@ import { readIdentity } from './identity.js'
 const PRIVATE = 0o700
 /** The subdirectory that the peer uses when `dataDir` belongs to another user. */
 const SUBDIRECTORY = 'vivarium'
+/** LevelDB's paths are limited to MAX_PATH, which is 260 with the final NUL. */
+const WINDOWS_PATH_MAX = 259 - '/history/MANIFEST-000000'.length
 /** Exists until a first start has finished. */
 export const FIRST_START = 'first-start'
 /** Exists while `recover` replaces the contents (replacement.ts). */
@@ -45,7 +47,8 @@ interface OwnDirectory {
 /**
  * Creates `dataDir` if it does not exist.
  * @param requireOwn throws for the identity of another peer
- * Rejects with the error of `requireOwn`, with DATA_TOO_NEW, or with DATA_CORRUPT if `dataDir` holds foreign files.
+ * Rejects with the error of `requireOwn`, with DATA_TOO_NEW, with DATA_CORRUPT if `dataDir` holds foreign files, or
+ * with STORAGE_FAILED if its path is too long.
  */
 export async function ownDirectory(
   dataDir: string,
@@ -53,6 +56,7 @@ export async function ownDirectory(
 ): Promise<OwnDirectory> {
   await makeDirectory(dataDir)
   const found = await locateData(dataDir)
+  requireShortPath(found)
   const isEmpty = await requireOwnOrEmpty(found, requireOwn)
   const isOurs = await makePrivate(found)
   const location = isOurs || !isEmpty ? found : path.join(found, SUBDIRECTORY)
@@ -75,6 +79,16 @@ export async function locateData(dataDir: string): Promise<string> {
   return !(await holdsData(location)) && (await holdsData(below)) ? below : location
 }
 
+/** LevelDB would report a path that Windows cannot open as a lock that another process holds. */
+function requireShortPath(location: string): void {
+  if (process.platform !== 'win32' || location.length <= WINDOWS_PATH_MAX) return
+  throw new ZooKeeperError(
+    'STORAGE_FAILED',
+    `the path ${location} has ${location.length} characters. On Windows, LevelDB needs a data directory whose path ` +
+      `has at most ${WINDOWS_PATH_MAX}. Choose a shorter one.`,
+  )
+}
+
 async function holdsData(location: string): Promise<boolean> {
   const names = await namesIn(location)
   return ['identity', FIRST_START, RECOVERING, 'log', 'tree', 'mark', ...METADATA_FILES].some(name =>
@@ -87,6 +101,8 @@ async function namesIn(location: string): Promise<readonly string[]> {
 }
 
 async function makeDirectory(location: string): Promise<void> {
+  // Windows answers EPERM for the root of a drive, though it exists.
+  if (path.resolve(location) === path.parse(path.resolve(location)).root) return
   const made = await mkdir(location, { recursive: true, mode: PRIVATE })
   if (made !== undefined) await syncDirectory(path.dirname(path.resolve(made)))
 }

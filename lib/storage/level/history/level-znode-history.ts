@@ -6,7 +6,7 @@
  * - A peer can run without it, so its tables are not verified at a start.
  */
 
-import { constants, readdir, rename, rm } from 'node:fs/promises'
+import { constants, readdir } from 'node:fs/promises'
 import path from 'node:path'
 import { crc32 } from '../../../model/codec/checksum.js'
 import { piecesFor, statesIn } from '../../../model/codec/history-piece.js'
@@ -15,7 +15,14 @@ import type { HistoryPiece, ReplacedZnode } from '../../../model/tree/history-pi
 import type { ReplicaChanges } from '../../../model/tree/replica-image.js'
 import { formatZxid, isAfter, later, type Zxid } from '../../../model/zxid.js'
 import { type HistoryLimits, outdated, type ReplacedQuery, type ZnodeHistory } from '../../znode-history.js'
-import { syncDirectory, unlessMissing, withFile } from '../directory/durable-file.js'
+import {
+  removeEntry,
+  renameEntry,
+  syncDirectory,
+  syncFile,
+  unlessMissing,
+  withFile,
+} from '../directory/durable-file.js'
 import { type Database, openDatabase, writeBatch } from '../leveldb/database.js'
 import type { CheckpointRecord } from '../tree/checkpoint-record.js'
 import {
@@ -38,7 +45,7 @@ type TreePosition = Pick<CheckpointRecord, 'generation' | 'zxid'>
 
 /** Deletes the history that a run with `historyKept` left behind. */
 export function deleteZnodeHistory(location: string): Promise<void> {
-  return rm(path.join(location, NAME), { recursive: true, force: true })
+  return removeEntry(path.join(location, NAME))
 }
 
 export class LevelZnodeHistory implements ZnodeHistory {
@@ -170,12 +177,12 @@ async function writePieces(directory: string, pieces: readonly HistoryPiece[]): 
     offset += states.length
   }
   const location = path.join(directory, nameOf(file))
-  await rename(path.join(directory, SPARE), location).catch(unlessMissing)
+  await renameEntry(path.join(directory, SPARE), location).catch(unlessMissing)
   await withFile(location, constants.O_WRONLY | constants.O_CREAT, async handle => {
     const { bytesWritten } = await handle.writev(pieces.map(({ states }) => states))
     if (bytesWritten !== offset) throw new Error(`wrote only ${bytesWritten} of ${offset} bytes to ${location}`)
     await handle.truncate(offset)
-    await handle.sync()
+    await syncFile(handle)
   })
   await syncDirectory(directory)
   return stored
@@ -194,7 +201,7 @@ async function releaseOtherFiles(directory: string, kept: readonly StoredPiece[]
   const names = new Set(kept.map(({ file }) => nameOf(file)))
   for (const name of await readdir(directory))
     if (name.endsWith(ENDING) && !names.has(name))
-      await rename(path.join(directory, name), path.join(directory, SPARE)).catch(unlessMissing)
+      await renameEntry(path.join(directory, name), path.join(directory, SPARE)).catch(unlessMissing)
 }
 
 function nameOf(file: Zxid): string {

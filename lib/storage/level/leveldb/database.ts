@@ -25,7 +25,7 @@ export class Database extends Level<Buffer, Buffer> {
   async begin(create: boolean, writeBufferSize: number, backup: WriteAheadBackup): Promise<void> {
     await this.open({ createIfMissing: create, writeBufferSize })
     try {
-      await backup.release()
+      await backup.release(this)
       this.#names = await WriteAheadNames.open(this.location, writeBufferSize, () => memoryBytesOf(this))
       await backup.remove()
     } catch (error) {

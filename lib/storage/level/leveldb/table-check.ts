@@ -9,7 +9,7 @@
 
 import { readdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
-import { withFile } from '../directory/durable-file.js'
+import { syncFile, withFile } from '../directory/durable-file.js'
 import { Malformed } from './byte-reader.js'
 import { LABEL_KEY } from './keys.js'
 import { type Manifest, readManifest, type TableRecord } from './manifest.js'
@@ -69,7 +69,7 @@ export async function rollBackTornEdit(location: string): Promise<boolean> {
   if (!before.tables.every(isThere) || !names.has(`${numbered(before.logNumber)}.log`)) return false
   return withFile(manifest.file, 'r+', async handle => {
     await handle.truncate(before.end)
-    await handle.sync()
+    await syncFile(handle)
     return true
   })
 }
@@ -149,7 +149,7 @@ export async function blankOldBlocks(damaged: readonly DamagedFile[], upTo: Buff
   for (const { file, offset, bytes } of writes) {
     await withFile(file, 'r+', async handle => {
       await handle.write(bytes!, 0, bytes!.length, offset)
-      await handle.sync()
+      await syncFile(handle)
     })
   }
   return true

@@ -3,19 +3,18 @@
  * a file: it continues without the rest, and deletes the file.
  * - Before LevelDB opens, `write-ahead-backup/` gets hard links to the files. LevelDB ignores this folder.
  * - LevelDB's LOG shows what it has read. If something is missing, the start fails, and the folder stays.
+ * - On Windows LevelDB writes no LOG if the path is not ASCII. The database is then compared with the files.
  * - A start that finds the folder restores the files under new numbers. Replaying them twice is harmless: they hold the
  *   newest operations, in the same order.
  * Source: LevelDB db/db_impl.cc, db/log_reader.cc.
  */
-import { copyFile, link, mkdir, readdir, readFile, rename, rm } from 'node:fs/promises'
+import { copyFile, link, mkdir, readdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { ZooKeeperError } from '../../../model/errors.js'
-import { hasEntry, syncDirectory } from '../directory/durable-file.js'
-import { Malformed } from './byte-reader.js'
-import { viewOf } from './crc32c.js'
-import { recordsIn } from './level-records.js'
+import { hasEntry, removeEntry, renameEntry, syncDirectory } from '../directory/durable-file.js'
 import type { Manifest } from './manifest.js'
 import { currentManifest, numbered } from './table-check.js'
+import { type Entries, firstNotApplied, newestOperationIn } from './write-ahead-file.js'
 
 export const BACKUP = 'write-ahead-backup'
 /** The folder before it is complete, and while it is being deleted. */
@@ -40,10 +39,10 @@ export class WriteAheadBackup {
     const manifest = await currentManifest(location)
     if (manifest === undefined) {
       // A new database has no use for the files of an old one. Otherwise LevelDB refuses to open, and deletes nothing.
-      if (create) await rm(path.join(location, BACKUP), { recursive: true, force: true })
+      if (create) await removeEntry(path.join(location, BACKUP))
       return new WriteAheadBackup(location, [])
     }
-    await rm(path.join(location, PARTIAL), { recursive: true, force: true })
+    await removeEntry(path.join(location, PARTIAL))
     const isThere = (await hasEntry(location, BACKUP)) && (await restore(location, manifest))
     const files = (await writeAheadFilesOf(location)).filter(name => numberOf(name) >= manifest.logNumber)
     for (const name of files) await readFile(path.join(location, name))
@@ -51,7 +50,7 @@ export class WriteAheadBackup {
       await linkAll(location, location, files, files)
       // All links are durable before the folder gets its name.
       await syncDirectory(path.join(location, PARTIAL))
-      await rename(path.join(location, PARTIAL), path.join(location, BACKUP))
+      await renameEntry(path.join(location, PARTIAL), path.join(location, BACKUP))
     }
     return new WriteAheadBackup(location, files)
   }
@@ -60,12 +59,12 @@ export class WriteAheadBackup {
    * Called when LevelDB has opened, before the first write. The caller then syncs the directory and calls `remove`.
    * Rejects with STORAGE_FAILED if LevelDB has not read everything.
    */
-  async release(): Promise<void> {
+  async release(database: Entries): Promise<void> {
     if (this.#files.length === 0) return
-    // LevelDB also opens if it cannot create its LOG.
+    // LevelDB also opens if it cannot create its LOG. Outside Windows that means a failing disk.
     const missed = await readFile(path.join(this.#location, 'LOG'), 'utf8').then(
       log => missedIn(log, this.#location, this.#files),
-      (error: Error) => error.message,
+      (error: Error) => (process.platform === 'win32' ? this.#missedBy(database) : error.message),
     )
     if (missed !== undefined) {
       throw new ZooKeeperError(
@@ -74,11 +73,17 @@ export class WriteAheadBackup {
           `They are kept in ${BACKUP}, and the next start reads them again.`,
       )
     }
-    await rename(path.join(this.#location, BACKUP), path.join(this.#location, PARTIAL))
+    await renameEntry(path.join(this.#location, BACKUP), path.join(this.#location, PARTIAL))
   }
 
   async remove(): Promise<void> {
-    await rm(path.join(this.#location, PARTIAL), { recursive: true, force: true })
+    await removeEntry(path.join(this.#location, PARTIAL))
+  }
+
+  async #missedBy(database: Entries): Promise<string | undefined> {
+    const backup = path.join(this.#location, BACKUP)
+    const file = await firstNotApplied(backup, await writeAheadFilesOf(backup), database)
+    return file && `the database lacks a write of ${file}`
   }
 }
 
@@ -93,7 +98,7 @@ export function numberOf(name: string): number {
 
 /** What LevelDB has not read, according to its LOG. Damaged records do not count: a power cut leaves them behind. */
 function missedIn(log: string, location: string, files: readonly string[]): string | undefined {
-  const lines = log.replaceAll(`${location}/`, '').split('\n')
+  const lines = log.replaceAll(`${location}/`, '').split(/[\r\n]+/)
   const error = lines
     .map(line => /(?:Ignoring error |\(ignoring error\) .*: dropping \d+ bytes; )(?!Corruption: )(.*)/.exec(line)?.[1])
     .find(words => words !== undefined)
@@ -112,33 +117,15 @@ async function restore(location: string, { logNumber, nextFile, lastSequence }: 
   const present = (await writeAheadFilesOf(location)).filter(name => numberOf(name) >= logNumber)
   const newest = Math.max(lastSequence, await newestOperationIn(location, present))
   if (newest > (await newestOperationIn(backup, kept))) {
-    await rm(backup, { recursive: true })
+    await removeEntry(backup)
     return false
   }
   // LevelDB ignores numbers below `logNumber`. If this is interrupted, the next start uses the same names.
   const names = kept.map((name, at) => (numberOf(name) < logNumber ? `${numbered(nextFile + at)}.log` : name))
   await linkAll(location, backup, kept, names)
-  for (const name of names) await rename(path.join(location, PARTIAL, name), path.join(location, name))
-  await rm(path.join(location, PARTIAL), { recursive: true })
+  for (const name of names) await renameEntry(path.join(location, PARTIAL, name), path.join(location, name))
+  await removeEntry(path.join(location, PARTIAL))
   return true
-}
-
-/** The highest sequence number in write-ahead files; 0 without one. */
-async function newestOperationIn(directory: string, files: readonly string[]): Promise<number> {
-  let newest = 0
-  for (const name of files) {
-    try {
-      for (const { record } of recordsIn(await readFile(path.join(directory, name)))) {
-        // The sequence number of the first operation, and the number of operations.
-        const view = viewOf(record)
-        newest = Math.max(newest, Number(view.getBigUint64(0, true)) + view.getUint32(8, true) - 1)
-      }
-    } catch (error) {
-      // The records end at damage, and at the padding.
-      if (!(error instanceof Malformed)) throw error
-    }
-  }
-  return newest
 }
 
 /** Creates the folder PARTIAL in `location`, with links to `files` of `from`, or copies if links are unsupported. */

@@ -7,23 +7,12 @@
  */
 
 import { rmSync } from 'node:fs'
-import {
-  access,
-  appendFile,
-  constants,
-  copyFile,
-  mkdir,
-  mkdtemp,
-  readdir,
-  readFile,
-  rm,
-  symlink,
-} from 'node:fs/promises'
+import { access, appendFile, constants, copyFile, mkdir, mkdtemp, readdir, readFile, symlink } from 'node:fs/promises'
 import path from 'node:path'
 import { ZooKeeperError } from '../../../model/errors.js'
 import { claim, lockedByOther, unclaim } from '../directory/data-directory.js'
 import { HELD, isLocked } from '../directory/directory-lock.js'
-import { unlessMissing } from '../directory/durable-file.js'
+import { removeEntry, unlessMissing } from '../directory/durable-file.js'
 import { type FileLock, lockFile } from '../directory/file-lock.js'
 import { locateData } from '../directory/own-directory.js'
 import { openDatabase } from '../leveldb/database.js'
@@ -67,14 +56,12 @@ export class OfflineDirectory {
         await appendFile(path.join(location, 'lock', 'LOCK'), '')
       }
       const held = path.join(location, HELD)
-      if (toChange || (await isLockable(held))) {
-        const lock = await lockFile(held, toChange)
-        if (lock === undefined) throw await lockedByOther(location)
-        locks.push(lock)
-      }
+      if (toChange || (await isLockable(held))) locks.push(await requireLock(location, held, toChange))
       for (const name of LOCKED) {
-        const lock = await lockOf(path.join(location, name), path.join(scratchFolder, `lock ${locks.length}`))
-        if (lock !== undefined) locks.push(lock)
+        const lock = await lockOf(location, name, path.join(scratchFolder, `lock ${locks.length}`))
+        // Windows does not move a folder with an open file. The lock of lock/ keeps peers out from here on.
+        if (toChange && name !== 'lock' && process.platform === 'win32') await lock?.release()
+        else if (lock !== undefined) locks.push(lock)
       }
       return directory
     } catch (error) {
@@ -122,13 +109,14 @@ export class OfflineDirectory {
       }
       return { copy, tornEdit: await rollBackTornEdit(copy) }
     } catch (error) {
-      const where = `a private copy of ${source} in ${path.dirname(this.#scratch)} (TMPDIR names another place)`
+      const variable = process.platform === 'win32' ? 'TEMP' : 'TMPDIR'
+      const where = `a private copy of ${source} in ${path.dirname(this.#scratch)} (${variable} names another place)`
       throw new ZooKeeperError('STORAGE_FAILED', `making ${where}: ${(error as Error).message}`, { cause: error })
     }
   }
 
   async discard(copy: string): Promise<void> {
-    await rm(copy, { recursive: true, force: true })
+    await removeEntry(copy)
   }
 
   async release(): Promise<void> {
@@ -144,15 +132,23 @@ export class OfflineDirectory {
 
 /**
  * Takes LevelDB's lock on a file LOCK, by an empty database whose LOCK is a symbolic link to that file.
+ * On Windows a symbolic link takes a privilege, and LevelDB's lock is the same as that of file-lock.ts.
  * Undefined if there is nothing to lock.
  */
-async function lockOf(database: string, scratchFolder: string): Promise<FileLock | undefined> {
-  const file = path.join(database, 'LOCK')
+async function lockOf(location: string, database: string, scratchFolder: string): Promise<FileLock | undefined> {
+  const file = path.join(location, database, 'LOCK')
   if (!(await isLockable(file))) return undefined
+  if (process.platform === 'win32') return requireLock(location, file, false)
   await mkdir(scratchFolder)
   await symlink(file, path.join(scratchFolder, 'LOCK'))
   const lock = await openDatabase(scratchFolder, true)
   return { release: () => lock.close() }
+}
+
+async function requireLock(location: string, file: string, create: boolean): Promise<FileLock> {
+  const lock = await lockFile(file, create)
+  if (lock === undefined) throw await lockedByOther(location)
+  return lock
 }
 
 /** False if the file does not exist, or on a read-only file system, which no peer can use. */
