@@ -1,10 +1,10 @@
 /** Writes an export to standard output, and an export or a backup to a file. */
 import { randomUUID } from 'node:crypto'
 import { existsSync } from 'node:fs'
-import { realpath, rename, rm, stat, writeFile } from 'node:fs/promises'
+import { type FileHandle, realpath, rm, stat } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { ZooKeeperError } from '../../model/errors.js'
-import { syncDirectory } from '../../storage/level/directory/durable-file.js'
+import { renameEntry, syncDirectory, syncFile, withFile } from '../../storage/level/directory/durable-file.js'
 import type { Output } from '../output.js'
 
 const BLOCK_LENGTH = 64 * 1024
@@ -23,15 +23,19 @@ export async function saveFile(
   file: string,
   signal: AbortSignal,
 ): Promise<void> {
+  // Under Yarn's Plug'n'Play, `writeFile` takes no iterable.
+  const write = async (handle: FileHandle): Promise<void> => {
+    for await (const piece of content) await handle.writeFile(piece, { signal })
+  }
   try {
     const exists = existsSync(file)
     // A rename would replace a pipe or a device instead of writing to it.
-    if (exists && !(await stat(file)).isFile()) return await writeFile(file, content, { signal })
+    if (exists && !(await stat(file)).isFile()) return await withFile(file, 'w', write)
     const target = exists ? await realpath(file) : file
     const temporary = `${target}.${randomUUID()}.tmp`
     try {
-      await writeFile(temporary, content, { flag: 'wx', mode: 0o600, flush: true, signal })
-      await rename(temporary, target)
+      await withFile(temporary, 'wx', handle => write(handle).then(() => syncFile(handle)))
+      await renameEntry(temporary, target)
       await syncDirectory(dirname(target))
     } finally {
       await rm(temporary, { force: true })

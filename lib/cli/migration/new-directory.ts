@@ -5,7 +5,7 @@
  * - The member is the origin of its ensemble, so empty members sync from it (Z29). Its epochs follow the source's.
  */
 import { existsSync, readFileSync } from 'node:fs'
-import { mkdir, mkdtemp, readdir, rename, rm } from 'node:fs/promises'
+import { mkdir, mkdtemp, readdir, rm } from 'node:fs/promises'
 import path from 'node:path'
 import { Replica } from '../../core/replica.js'
 import { peerNumbers } from '../../host/options/peer-options.js'
@@ -15,7 +15,7 @@ import { EMPTY_DIGEST } from '../../model/tree/digest.js'
 import type { ReplicaImage } from '../../model/tree/replica-image.js'
 import type { Znode } from '../../model/tree/znode.js'
 import { later, zxid } from '../../model/zxid.js'
-import { syncDirectory } from '../../storage/level/directory/durable-file.js'
+import { renameEntry, syncDirectory } from '../../storage/level/directory/durable-file.js'
 import { FIRST_START, RECOVERING } from '../../storage/level/directory/own-directory.js'
 import { LevelStorage } from '../../storage/level/level-storage.js'
 import { chunksOf } from '../../storage/memory/memory-snapshot.js'
@@ -66,7 +66,7 @@ export async function writeNewDirectory(copy: TreeCopy, target: NewDirectory, si
     await fill(new LevelStorage({ ...target, dataDir }), state, copy.epoch)
     await check(new LevelStorage({ ...target, dataDir }), state.znodes)
     signal?.throwIfAborted()
-    await rename(dataDir, path.join(target.dataDir, BELOW))
+    await renameEntry(dataDir, path.join(target.dataDir, BELOW))
     await syncDirectory(target.dataDir)
     await syncDirectory(path.dirname(path.resolve(target.dataDir)))
   } finally {

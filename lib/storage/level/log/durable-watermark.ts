@@ -11,7 +11,7 @@ import { type FileHandle, open } from 'node:fs/promises'
 import { ZooKeeperError } from '../../../model/errors.js'
 import type { Epochs } from '../../../model/messages/log-summary.js'
 import type { Zxid } from '../../../model/zxid.js'
-import { writeDurably } from '../directory/durable-file.js'
+import { syncFile, writeDurably } from '../directory/durable-file.js'
 import { WHAT_TO_DO } from '../leveldb/database.js'
 import type { FailStop } from '../leveldb/fail-stop.js'
 import { decodeWords, encodeWords, fromTwoWords, twoWords, wordsLength } from '../leveldb/fixed-record.js'
@@ -109,7 +109,7 @@ export class DurableWatermark {
       this.#sequence++
       const slot = encodeSlot(this.#sequence, this.#mark)
       await this.#file.write(slot, 0, slot.length, (this.#sequence % 2) * SLOT_BYTES)
-      await this.#file.datasync()
+      await syncFile(this.#file, { dataOnly: true })
     })
     return this.#writing
   }
