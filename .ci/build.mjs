@@ -30,5 +30,6 @@ if (!existsSync(STAMP) || readFileSync(STAMP, 'utf8') !== stamp) {
     process.exit(1)
   }
   await import('./commonjs.mjs')
+  await import('./traced-files.mjs')
   writeFileSync(STAMP, stamp)
 }

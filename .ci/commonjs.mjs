@@ -22,7 +22,7 @@ await build({
   platform: 'node',
   target: 'node20',
   supported: { 'dynamic-import': false }, // Jest refuses it without a flag
-  logOverride: { 'empty-import-meta': 'silent' }, // storage/level/leveldb/native-level.ts expects that
+  logOverride: { 'empty-import-meta': 'silent' }, // platform/installed-package.ts expects that
 })
 for (const file of library) if (file.endsWith('.d.ts')) cpSync(join('dist', file), join(target, file))
 writeFileSync(join(target, 'package.json'), '{ "type": "commonjs" }\n')

@@ -11,7 +11,7 @@ import { isRead } from '../http-adapter.js'
 import { Guard, type GuardOptions } from './guard.js'
 import { Refusal, send, sendFailure } from './http-answers.js'
 import { LiveStreams } from './live-streams.js'
-import { PAGE, PageFiles } from './page-files.js'
+import { PageFiles } from './page-files.js'
 import type { Source } from './source.js'
 import { hexOf } from './views/tree-reads.js'
 import { badParameter, pathIn, Views, wholeNumberIn } from './views/views.js'
@@ -70,7 +70,7 @@ export class AdminService {
   async #sendFile(request: IncomingMessage, response: ServerResponse, path: string, name?: string): Promise<void> {
     if (!isRead(request)) throw new Refusal(405, 'BAD_METHOD', 'Only GET is answered here.')
     if (name !== undefined) return send(response, 200, ...(await this.#files.get(name)))
-    if (path.endsWith('/')) return send(response, 200, 'text/html', PAGE)
+    if (path.endsWith('/')) return send(response, 200, ...(await this.#files.page()))
     // The page refers to its files by relative URLs, which need the trailing slash.
     const last = path.slice(path.lastIndexOf('/') + 1)
     send(response, 307, 'text/plain', '', { location: `./${last.replace(/[^\w.~%@+-]/g, '_')}/` })

@@ -3,18 +3,15 @@
  * Only names in that folder's listing are served, so no request can name another file.
  */
 import { readdir, readFile } from 'node:fs/promises'
-import { createRequire } from 'node:module'
-import { pathToFileURL } from 'node:url'
+import { dirname, join } from 'node:path'
+import { HOW_TO_INSTALL, resolveInstalled } from '../../platform/installed-package.js'
 import { Refusal } from './http-answers.js'
 import { STYLE } from './page-style.js'
 
 type File = readonly [type: string, text: string]
 
-/** In CommonJS `import.meta` is empty. */
-const here = (import.meta as { url?: string }).url ?? pathToFileURL(__filename).href
-
 /** The document is the same for every request: the script adds all data. */
-export const PAGE = `<!doctype html>
+const PAGE = `<!doctype html>
 <html lang="en">
 <head>
 <meta charset="utf-8">
@@ -41,11 +38,17 @@ const ICON = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 32 32">
 export class PageFiles {
   #scripts: ReadonlyMap<string, File> | undefined
 
+  /** Rejects if the scripts are missing. The browser then shows the reason, and not an empty page. */
+  async page(): Promise<File> {
+    await this.get('main.js')
+    return ['text/html', PAGE]
+  }
+
   async get(name: string): Promise<File> {
     if (name === 'style.css') return ['text/css', STYLE]
     if (name === 'icon.svg') return ['image/svg+xml', ICON]
-    this.#scripts ??= await readScripts().catch(({ code, name }: NodeJS.ErrnoException) => {
-      throw new Refusal(500, 'NO_SCRIPT', `The page needs the built package vivarium on disk (${code ?? name}).`)
+    this.#scripts ??= await readScripts().catch(({ code = 'ENOENT' }: NodeJS.ErrnoException) => {
+      throw new Refusal(500, 'NO_SCRIPT', `The page cannot read its scripts (${code}). ${HOW_TO_INSTALL}`)
     })
     const file = this.#scripts.get(name)
     if (file === undefined) throw new Refusal(404, 'NOT_FOUND', 'There is no such file.')
@@ -54,18 +57,11 @@ export class PageFiles {
 }
 
 async function readScripts(): Promise<Map<string, File>> {
-  const folder = scriptFolder()
-  const names = new Set(['main.js', ...(await readdir(folder)).filter(name => name.endsWith('.js'))])
+  const folder = dirname(resolveInstalled('./dist/lib/monitoring/admin/page/main.js'))
+  const names = (await readdir(folder)).filter(name => name.endsWith('.js'))
   const read = async (name: string): Promise<[string, File]> => [
     name,
-    ['text/javascript', await readFile(new URL(name, folder), 'utf8')],
+    ['text/javascript', await readFile(join(folder, name), 'utf8')],
   ]
-  return new Map(await Promise.all([...names].map(read)))
-}
-
-function scriptFolder(): URL {
-  const [built] = /^.*\/dist\/(?=(?:commonjs\/)?lib\/monitoring\/admin\/page-files\.js$)/.exec(here) ?? []
-  if (built !== undefined) return new URL('lib/monitoring/admin/page/', built)
-  // This file runs from source, or inside an application's bundle.
-  return new URL('dist/lib/monitoring/admin/page/', pathToFileURL(createRequire(here).resolve('vivarium/package.json')))
+  return new Map(await Promise.all(names.map(read)))
 }

@@ -1,13 +1,8 @@
-/**
- * Finds worker-main.ts for a new thread, in each form that this package runs in: ES modules, CommonJS, TypeScript
- * sources, or inlined into a bundle. A bundle has no such file, so its thread runs the installed package.
- */
-import { createRequire } from 'node:module'
+/** Finds worker-main.ts for a new thread. A bundle has no such file, so its thread runs the installed package. */
+import { dirname, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { ZooKeeperError } from '../../../model/errors.js'
-
-/** In CommonJS `import.meta` is empty. */
-const here = (import.meta as { url?: string }).url ?? pathToFileURL(__filename).href
+import { resolveInstalled, runsFromSource } from '../../../platform/installed-package.js'
 
 /** The worker starts from a script: Node.js refuses a file as its entry in a process that has `--input-type`. */
 export function workerScript(): string {
@@ -16,24 +11,20 @@ export function workerScript(): string {
 }
 
 function loadMain(): string {
-  const { pathname } = new URL(here)
-  if (pathname.endsWith('/thread/node/worker-script.js')) return importOf('../../../worker-main.js', here)
-  if (!pathname.endsWith('/thread/node/worker-script.ts'))
-    return importOf('dist/lib/worker-main.js', manifestOf('vivarium'))
+  if (!runsFromSource) return importOf(find('./dist/lib/worker-main.js'))
   // Node.js 20 does not apply the loader of the main thread to a worker.
-  const loader = importOf('dist/esm/api/index.mjs', manifestOf('tsx'))
-  return `${loader}.then(tsx => (tsx.register(), ${importOf('../../../worker-main.ts', here)}))`
+  const loader = importOf(join(dirname(find('tsx/package.json')), 'dist/esm/api/index.mjs'))
+  return `${loader}.then(tsx => (tsx.register(), ${importOf(find('./lib/worker-main.ts'))}))`
 }
 
-function importOf(file: string, beside: string): string {
-  return `import(${JSON.stringify(new URL(file, beside).href)})`
+function importOf(file: string): string {
+  return `import(${JSON.stringify(pathToFileURL(file).href)})`
 }
 
-function manifestOf(name: string): string {
+function find(name: string): string {
   try {
-    return pathToFileURL(createRequire(here).resolve(`${name}/package.json`)).href
+    return resolveInstalled(name)
   } catch (cause) {
-    const why = `thread: true needs the package ${name} in a node_modules folder beside or above ${here}`
-    throw new ZooKeeperError('BAD_OPTIONS', why, { cause })
+    throw new ZooKeeperError('BAD_OPTIONS', `thread: true, but ${(cause as Error).message}`, { cause })
   }
 }

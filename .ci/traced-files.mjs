@@ -1,0 +1,20 @@
+/** Tells file tracers, such as @vercel/nft and that of Next.js, about the files of `dist/` that no import leads to. */
+import { appendFileSync, readFileSync, writeFileSync } from 'node:fs'
+import { posix } from 'node:path'
+
+// What lib/platform/installed-package.ts finds at run time. That module names this file.
+writeFileSync(
+  'dist/lib/traced-files.js',
+  `// Never run. File tracers follow these imports.
+import 'classic-level'
+import './worker-main.js'
+import './monitoring/admin/page/main.js'
+`,
+)
+
+// A tracer that ignores the condition `module-sync` follows `require` to the CommonJS copy. Node.js loads the ES module.
+for (const entry of Object.values(JSON.parse(readFileSync('package.json', 'utf8')).exports)) {
+  if (entry.require === undefined) continue
+  const loaded = posix.relative(posix.dirname(entry.require), entry['module-sync'])
+  appendFileSync(entry.require, `// For file tracers.\nrequire('node:path').join(__dirname, '${loaded}')\n`)
+}
