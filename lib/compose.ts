@@ -40,6 +40,7 @@ async function openMember(resolved: ResolvedPeerOptions, opener: string): Promis
   const autopilot = resolved.autopilot && (await import('./host/members/autopilot.js'))
   const host = await openHost(resolved, storage, (initial, now) => new PeerCore(initial, now))
   await host.openEndpoint(healthLog(host, resolved))
+  await host.parts.commitPoint.replayed
   await autopilot?.startAutopilot(host, resolved)
   if (server === undefined) return new LocalPeer(host, resolved)
   const clientPort = new server.ClientPort(clientPortDependencies(host, resolved))

@@ -51,6 +51,10 @@ export interface PeerStatus {
   readonly logged: Zxid
   readonly committed: Zxid
   readonly applied: Zxid
+  /** The last entry that is both committed and on this peer's disk. The store keeps it for the next start (D11). */
+  readonly commitPoint: Zxid
+  /** This peer has not yet applied what it knew to be committed at its start. */
+  readonly replaying: boolean
 }
 
 /** The status of an established leader. */
@@ -105,7 +109,7 @@ export interface ListChangeWait {
   readonly possible: boolean
 }
 
-/** Ignores the zxids and `standsAside`, which the host polls. */
+/** Ignores the zxids, `replaying` and `standsAside`, which the host polls. */
 export function sameStatus(a: PeerStatus, b: PeerStatus): boolean {
   return (
     a.role === b.role &&

@@ -17,6 +17,7 @@ import type { Proposal } from '../model/messages/txn.js'
 import type { Random } from '../model/random.js'
 import type { StateChecksum } from '../model/tree/digest.js'
 import type { ReplicaImage } from '../model/tree/replica-image.js'
+import { isAfter, type Zxid } from '../model/zxid.js'
 import { Checkpoints } from './checkpoints.js'
 import type { Effect } from './effect.js'
 import type { Input, Now } from './input.js'
@@ -50,6 +51,7 @@ export interface PeerInitial {
     readonly epochs: Epochs
     readonly image: ReplicaImage
     readonly suffix: readonly Proposal[]
+    readonly committed?: Zxid | undefined
     readonly history: HistorySummary
     /** The log has lost entries that this peer acknowledged. The epochs are intact. */
     readonly damage?: { readonly reason: string } | undefined
@@ -67,6 +69,8 @@ export class PeerCore {
   readonly #checkpoints: Checkpoints
   readonly #roles: Roles
   readonly #service: Service
+  /** The commit point at the start. This peer applies its log that far without a leader. */
+  readonly #replayTo: Zxid
   #now: Now
   /** How many more txns may be applied before the next tick, while this peer is catching up. */
   #applicable: number
@@ -91,7 +95,8 @@ export class PeerCore {
     this.#initial = initial
     this.#now = now
     this.#state = new StateMachine(recovered.image, config, options.digestEvery, now.monotonic)
-    this.#log = new ZabLog(recovered.history, recovered.image.zxid, recovered.suffix)
+    this.#log = new ZabLog(recovered.history, recovered.image.zxid, recovered.suffix, recovered.committed)
+    this.#replayTo = this.#log.committed
     this.#applicable = options.applyAtOnce
     const outbox = this.#outbox
     this.#reports = new TreeReports(outbox, initial.keepsHistory === true)
@@ -143,7 +148,7 @@ export class PeerCore {
   #makeStatus(): PeerStatus {
     const { shownName, phase, leaderId, epoch, serving, diverged, candidacy } = this.#roles
     const { repairing, voterStates } = candidacy
-    const { last, committed, applied } = this.#log
+    const { last, committed, applied, commitPoint } = this.#log
     const confirming = this.#service.clients.attachments.confirmation.open
     return {
       peer: this.#initial.peer,
@@ -166,6 +171,8 @@ export class PeerCore {
       logged: last,
       committed,
       applied,
+      commitPoint,
+      replaying: this.#replaying,
     }
   }
 
@@ -346,7 +353,11 @@ export class PeerCore {
 
   /** True when this peer's state is complete, and not known to be wrong. */
   #isSound(): boolean {
-    return !this.#roles.diverged && !this.#roles.candidacy.repairing && !this.#log.installing
+    return !this.#roles.diverged && !this.#roles.candidacy.repairing && !this.#log.installing && !this.#replaying
+  }
+
+  get #replaying(): boolean {
+    return isAfter(this.#replayTo, this.replica.zxid)
   }
 
   #onLinked(peer: PeerId, link: LinkId, protocol: number | undefined): void {

@@ -227,8 +227,9 @@ export class PeerHost implements StatusSource {
   }
 
   #flush(): void {
-    const { log, feeds, links } = this.parts
+    const { log, commitPoint, feeds, links } = this.parts
     log.flush()
+    commitPoint.review()
     feeds.deliver()
     links.setPaused(this.#stepper.congested || log.congested)
     if (this.#changed) this.publish()
@@ -270,6 +271,7 @@ export class PeerHost implements StatusSource {
       this.parts.logSender.close(),
       this.parts.feeds.close(),
       this.parts.log.stop(),
+      this.parts.commitPoint.stop(),
       this.parts.checkpointer.stop(),
       this.parts.links.close(),
     ])

@@ -22,6 +22,7 @@ import { SubtreeFeeds } from './feeds/subtree-feeds.js'
 import { ZnodeHistoryService } from './feeds/znode-history.js'
 import { Links } from './links/links.js'
 import { Checkpointer } from './log/checkpointer.js'
+import { CommitPoint } from './log/commit-point.js'
 import { DiskSpace } from './log/disk-space.js'
 import { LogSender } from './log/log-sender.js'
 import { LogWriter } from './log/log-writer.js'
@@ -70,6 +71,7 @@ export class PeerParts implements EffectTargets {
   readonly snapshots: SnapshotReceiver
   readonly logSender: LogSender
   readonly log: LogWriter
+  readonly commitPoint: CommitPoint
   readonly space: DiskSpace
   readonly commits: CommitWatch
   readonly stalls: StallWatch
@@ -204,6 +206,7 @@ export class PeerParts implements EffectTargets {
         this.checkpointer.review()
       },
     })
+    this.commitPoint = new CommitPoint(core, storage)
     this.space = new DiskSpace({
       freeBytes: storage.freeBytes?.bind(storage),
       volumeBytes: storage.volumeBytes?.bind(storage),

@@ -2,7 +2,7 @@
  * The storage interface of a peer, implemented by level/ (two LevelDB databases) and memory/ (an object).
  * - The host's log writer makes one call on the log at a time: append, truncate, saveEpochs, installSnapshot … finish.
  * - checkpoint, readHistory and readSnapshot may run concurrently. A checkpoint that a snapshot overtakes is a no-op.
- * - A promise resolves when the data are synced to disk.
+ * - A promise resolves when the data are synced to disk. markCommitted has none, and reaches the disk later.
  * - After STORAGE_FAILED or DATA_CORRUPT the state on disk is unknown: no more writes until reopened (D2, D4).
  * - Neither side changes bytes or values after handing them over.
  * `vivarium/testing/compliance` checks an implementation against this contract.
@@ -35,8 +35,10 @@ export interface Recovered {
   readonly epochs: Epochs
   /** The tree at the last checkpoint. A new store has no nodes and zxid ZERO; the core adds `/` and `/zookeeper`. */
   readonly image: ReplicaImage
-  /** The log after the checkpoint, verified but not applied: some entries may never have been committed. */
+  /** The log after the checkpoint, verified but not applied. Entries after `committed` may never have been committed. */
   readonly suffix: readonly Proposal[]
+  /** The last zxid of `markCommitted` that is durable. The peer ignores one that is not an entry of `suffix`. */
+  readonly committed?: Zxid | undefined
   readonly history: HistorySummary
   /**
    * Set when acknowledged data are lost. The store is then empty, and the peer counts in quorums only after it has
@@ -92,6 +94,14 @@ export interface Storage {
   append(proposals: readonly Proposal[]): Promise<void>
   /** Drops every entry after `after`, which is in the log or is the chain base. */
   truncate(after: Zxid): Promise<void>
+  /**
+   * The log is committed up to `zxid`, which is durable in this store. `open` returns it as `committed`: the last one
+   * after `close`, and a recent one after a crash, also if no other call has followed.
+   * - It is called about once per group commit, also while other calls run. So it must not wait for the disk.
+   * - It never throws. A closed store ignores it, and a failure to write it fails the next call.
+   * Without it, a peer that restarts knows only its checkpoint to be committed, until it has a leader.
+   */
+  markCommitted?(zxid: Zxid): void
   /** Rejects epochs below the saved ones, and a current epoch above the accepted one. */
   saveEpochs(epochs: Epochs): Promise<void>
   /**

@@ -26,6 +26,8 @@ export const lookingStatus: PeerStatus = {
   logged: ZERO,
   committed: ZERO,
   applied: ZERO,
+  commitPoint: ZERO,
+  replaying: false,
 }
 
 export const otherStatus: PeerStatus = {
@@ -49,4 +51,6 @@ export const otherStatus: PeerStatus = {
   logged: zxid(1, 1),
   committed: zxid(1, 1),
   applied: zxid(1, 1),
+  commitPoint: zxid(1, 1),
+  replaying: true,
 }

@@ -2,7 +2,8 @@
  * The follower and observer roles: the learner's side of Zab, with one leader over one link.
  * - In this order: the leader's log is durable, its epoch is durable, NEWLEADER is acknowledged, proposals are
  *   acknowledged (Z18, ZOOKEEPER-4643, 4646, 3911).
- * - An acknowledgement never passes the durable log (Z17). Nothing is applied before UPTODATE.
+ * - An acknowledgement never passes the durable log (Z17). No more is committed before UPTODATE.
+ * - No TRUNC or SNAP removes an entry that this peer knows to be committed, even from before a restart (D11).
  * - A message that the stage does not allow ends the role and changes nothing durable (Z23).
  * - A follower logs proposals and acknowledges them. An observer logs only committed entries.
  * Zab paper, phases 1–3; ZooKeeper: Learner, Follower, Observer.
@@ -244,15 +245,8 @@ export class Learner {
   #onTruncate(after: Zxid): boolean {
     if (this.#stage !== 'syncing') return false
     const cut = this.#log.lastAtMost(after)
-    if (cut === undefined || isAfter(this.#log.applied, cut)) {
-      const applied = formatZxid(this.#log.applied)
-      this.#events.fatal(
-        'HISTORY_CONFLICT',
-        `the leader's log ends at ${formatZxid(after)}, but this peer has applied up to ${applied}. Its data is kept as it is. ` +
-          'Either the rest of the ensemble has lost committed writes, or this is the data of another ensemble: compare before you remove it.',
-      )
-      return true
-    }
+    if (cut === undefined || isAfter(this.#log.committed, cut))
+      return this.#conflict(`the leader has this peer's log only up to ${formatZxid(cut ?? after)}`)
     this.#log.truncate(cut)
     this.#outbox.truncate(cut)
     this.#ackEpoch(false)
@@ -261,15 +255,20 @@ export class Learner {
 
   #onSnapshotBegin(begin: SnapshotBegin): boolean {
     if (this.#stage !== 'syncing') return false
-    if (isAfter(this.#log.applied, begin.zxid)) {
-      this.#events.fatal(
-        'HISTORY_CONFLICT',
-        `the leader's snapshot at ${formatZxid(begin.zxid)} is older than this peer's applied state`,
-      )
-      return true
-    }
+    if (isAfter(this.#log.committed, begin.zxid))
+      return this.#conflict(`the leader's snapshot ends at ${formatZxid(begin.zxid)}`)
     this.#log.beginSnapshot(begin.zxid, this.#outbox.installSnapshot(this.#link!, begin))
     this.#events.stateReplaced()
+    return true
+  }
+
+  /** Stops this peer, which may have the only copy of acknowledged writes. */
+  #conflict(leaderHas: string): true {
+    this.#events.fatal(
+      'HISTORY_CONFLICT',
+      `${leaderHas}, but this peer has committed up to ${formatZxid(this.#log.committed)}. Its data is kept as it is. ` +
+        'Either the rest of the ensemble has lost committed writes, or this is the data of another ensemble: compare before you remove it.',
+    )
     return true
   }
 

@@ -63,7 +63,8 @@ export class ZabLog {
   #next: number
   #lists: DynamicConfig[]
 
-  constructor(summary: HistorySummary, applied: Zxid, suffix: readonly Proposal[]) {
+  /** @param committed the commit point that the store has kept. */
+  constructor(summary: HistorySummary, applied: Zxid, suffix: readonly Proposal[], committed = applied) {
     this.#base = summary.base
     this.#ranges = [...summary.ranges]
     this.#tail = [...suffix]
@@ -72,7 +73,8 @@ export class ZabLog {
     this.#applied = applied
     this.#last = suffix.at(-1)?.zxid ?? applied
     this.#durable = this.#last
-    this.#committed = applied
+    // An earlier release may have cut or replaced the log since. Only the entry itself proves the history before it (Z6).
+    this.#committed = isAfter(committed, applied) && this.contains(committed) ? committed : applied
     const first = suffix[0]
     invariant(first === undefined || sameZxid(first.previous, applied), 'the log continues the checkpoint (Z14)')
   }
@@ -85,6 +87,11 @@ export class ZabLog {
   }
   get committed(): Zxid {
     return this.#committed
+  }
+  /** The last entry that is both committed and on this peer's disk. A snapshot counts once it is installed. */
+  get commitPoint(): Zxid {
+    const before = this.#before
+    return before === undefined ? earlier(this.#committed, this.#durable) : earlier(before.committed, before.durable)
   }
   get applied(): Zxid {
     return this.#applied
@@ -186,9 +193,9 @@ export class ZabLog {
     return range !== undefined && zxid.counter >= range.first && zxid.counter <= range.last && isAfter(zxid, this.#base)
   }
 
-  /** Removes the entries after `after`. The caller has checked that none of them is applied. */
+  /** Removes the entries after `after`. The caller has checked that none of them is committed. */
   truncate(after: Zxid): void {
-    invariant(isAtMost(this.#applied, after), 'Z20: an applied entry is never truncated')
+    invariant(isAtMost(this.#committed, after), 'Z20: a committed entry is never truncated')
     invariant(this.contains(after), 'Z19: a log is truncated only at an entry it has')
     while (this.#tail.length > this.#next && isAfter(this.#tail.at(-1)!.zxid, after)) this.#tail.pop()
     this.#lists = listsIn(this.unapplied())
@@ -197,7 +204,6 @@ export class ZabLog {
       .map(range => (range.epoch === after.epoch ? { ...range, last: Math.min(range.last, after.counter) } : range))
     this.#last = after
     this.#durable = earlier(this.#durable, after)
-    this.#committed = earlier(this.#committed, after)
   }
 
   /** The last entry at or before `after`. The base counts as an entry. Undefined when the log begins later. */

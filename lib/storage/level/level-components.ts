@@ -143,7 +143,7 @@ export class ComponentOpener {
       const { suffix, history, lost: lostHistory } = scanned
       const recovered = {
         identity: { ...identity, place: await directoryIdOf(directory.location, identity.incarnation) },
-        ...{ epochs, image, suffix, history },
+        ...{ epochs, image, suffix, history, committed: mark.value.committed },
         ...(damaged === undefined ? {} : { damage: { reason: damaged.reason } }),
         ...(lostHistory === undefined ? {} : { lostHistory }),
         ...(warnings.length === 0 ? {} : { warnings }),
@@ -211,7 +211,7 @@ export class ComponentOpener {
       const tree = await openDatabase(path.join(location, 'tree'), true)
       undo.unshift(() => tree.close())
       await writeFirstRecords(log, tree, identity.incarnation, epochs)
-      await mark.lower({ generation: 1, zxid: ZERO, epochs })
+      await mark.lower({ generation: 1, zxid: ZERO, epochs, committed: ZERO })
       await endSettingAside(location)
     } finally {
       await closeAll(undo)

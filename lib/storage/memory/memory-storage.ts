@@ -72,6 +72,7 @@ export class MemoryStorage implements Storage {
   #epochs: Epochs = { accepted: 0, current: 0 }
   #tree: Tree = { zxid: ZERO, time: 0, digest: EMPTY_DIGEST, nodes: new Map(), sessions: new Map() }
   #base: Zxid = ZERO
+  #committed: Zxid | undefined
   #entries: Proposal[] = []
   /** The record length of each entry. The record itself is encoded only when it is sent. */
   #lengths: number[] = []
@@ -95,6 +96,7 @@ export class MemoryStorage implements Storage {
       epochs: this.#epochs,
       image: imageOf(this.#tree),
       suffix: this.#entries.filter(entry => isAfter(entry.zxid, this.#tree.zxid)),
+      committed: this.#committed,
       history: ranges.summary(),
     }
   }
@@ -116,6 +118,10 @@ export class MemoryStorage implements Storage {
     const kept = this.#indexAfter(after)
     this.#entries.length = kept
     this.#lengths.length = kept
+  }
+
+  markCommitted(zxid: Zxid): void {
+    if (this.#open) this.#committed = zxid
   }
 
   async saveEpochs(epochs: Epochs): Promise<void> {

@@ -249,6 +249,10 @@ export class VirtualStorage implements Storage {
       return this.#disk.store.truncate(after)
     })
   }
+  /** Takes no time, and survives a crash. */
+  markCommitted(zxid: Zxid): void {
+    if (!this.#gone && this.#failed === undefined) this.#disk.store.markCommitted(zxid)
+  }
   saveEpochs(epochs: Epochs): Promise<void> {
     return this.#write('saveEpochs', () => {
       this.#disk.epochs = epochs

@@ -6,6 +6,7 @@ import { BroadcastChecker } from './broadcast.js'
 import { CallHistory } from './calls/call-history.js'
 import { CallChecker } from './calls/calls.js'
 import { StatChecker } from './calls/stats.js'
+import { CommitPointChecker } from './commit-point.js'
 import { DamageChecker } from './damage.js'
 import { EpochChecker } from './epochs.js'
 import { FailStopChecker } from './fail-stop.js'
@@ -36,6 +37,7 @@ export function makeCheckers(world: World): { readonly all: readonly Check[]; re
     new EpochChecker(ledger),
     new DamageChecker(ledger),
     new RecoveryChecker(ledger),
+    new CommitPointChecker(ledger),
     new FailStopChecker(ledger),
     new FreshDiskChecker(ledger),
     new BroadcastChecker(ledger),

@@ -96,6 +96,26 @@ export const durabilityMutants: readonly Mutant[] = [
       }),
   },
   {
+    name: 'a restart forgets the commit point',
+    rows: ['D11'],
+    apply: () =>
+      replaceMethod(SimulatedStore.prototype, 'open', open => {
+        return function (this: SimulatedStore) {
+          return { ...open.call(this), committed: undefined }
+        }
+      }),
+  },
+  {
+    name: 'the end of the durable log is kept as the commit point',
+    rows: ['D11'],
+    apply: () =>
+      replaceGetter(ZabLog.prototype, 'commitPoint', () => {
+        return function () {
+          return this.durable
+        }
+      }),
+  },
+  {
     name: 'a damaged member votes',
     rows: ['E7', 'Z13', 'Z20', 'Z21'],
     scenario: rotting,

@@ -228,6 +228,7 @@ export class SimulatedPeer {
     if (this.crashesAtPoint !== undefined && this.#crashesAtPoint(pointOfInput(input))) return
     const now = this.now()
     const effects = this.core!.step(input, now)
+    this.disk.markCommitted(this.core!.status.commitPoint)
     this.#world.stepped(this, input, now, effects)
     for (const effect of effects) {
       const midStep = effect.kind !== 'audit' && this.crashesMidStep?.() === true
@@ -277,6 +278,7 @@ export class SimulatedPeer {
         return this.#alarm.set(effect.at)
       case 'stop':
         this.stoppedBy = effect.error ?? 'closed'
+        if (effect.error === undefined) this.disk.close()
         return this.#fall(false, observer => observer.stopped?.(this, effect.error))
       case 'statusChanged':
         return this.#world.notify(observer => observer.statusChanged?.(this, effect.status))

@@ -9,6 +9,8 @@ const asked: readonly string[] = [
   'logged',
   'committed',
   'applied',
+  'commitPoint',
+  'replaying',
 ] satisfies (keyof PeerStatus)[]
 
 describe('the status of a peer', () => {

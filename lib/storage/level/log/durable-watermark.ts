@@ -6,6 +6,7 @@
  * - It follows them within WATERMARK_DELAY_MS, even on an idle peer.
  * - truncate lowers it before the log is truncated. A snapshot invalidates it by starting a new generation.
  * - Writes alternate between two slots, so a torn write leaves the previous watermark.
+ * - Each slot also has the commit point (D11), in a second record that earlier releases do not read.
  */
 import { type FileHandle, open } from 'node:fs/promises'
 import { ZooKeeperError } from '../../../model/errors.js'
@@ -19,6 +20,8 @@ import { decodeWords, encodeWords, fromTwoWords, twoWords, wordsLength } from '.
 const WATERMARK_DELAY_MS = 50
 const VERSION = 1
 const WORDS = 7
+const COMMIT_VERSION = 1
+const COMMIT_WORDS = 2
 /** A disk sector: a torn write of one slot does not touch the other. */
 const SLOT_BYTES = 512
 
@@ -27,6 +30,8 @@ interface Watermark {
   /** The last entry of the log that is known to be durable. */
   readonly zxid: Zxid
   readonly epochs: Epochs
+  /** The last entry that is known to be committed. Missing if it was never written, or its record is damaged. */
+  readonly committed?: Zxid
 }
 
 export class DurableWatermark {
@@ -134,21 +139,36 @@ export function decodeWatermark(content: Buffer): (WatermarkSlot & { readonly in
   return newest === undefined ? undefined : { ...newest, intact: slots.length === 2 }
 }
 
-export function encodeSlot(sequence: number, { generation, zxid, epochs }: Watermark): Buffer {
+export function encodeSlot(sequence: number, { generation, zxid, epochs, committed }: Watermark): Buffer {
   const words = [generation, zxid.epoch, zxid.counter, epochs.accepted, epochs.current]
-  return encodeWords(VERSION, [...twoWords(sequence), ...words])
+  const record = encodeWords(VERSION, [...twoWords(sequence), ...words])
+  if (committed === undefined) return record
+  return Buffer.concat([record, encodeWords(COMMIT_VERSION, [committed.epoch, committed.counter])])
 }
 
 /** Undefined for a slot that is torn or was never written. Throws DATA_TOO_NEW for an intact one of a later version. */
 export function decodeSlot(content: Buffer, slot: number): WatermarkSlot | undefined {
   const at = slot * SLOT_BYTES
-  try {
+  return unlessCorrupt(() => {
     const words = decodeWords(content.subarray(at, at + wordsLength(WORDS)), VERSION, WORDS, 'the durable watermark')
     const [high, low, generation, epoch, counter, accepted, current] = words as SlotWords
+    const committed = unlessCorrupt(() => decodeCommitPoint(content.subarray(at + wordsLength(WORDS))))
     return {
       sequence: fromTwoWords(high, low, 'the durable watermark'),
-      mark: { generation, zxid: { epoch, counter }, epochs: { accepted, current } },
+      mark: { generation, zxid: { epoch, counter }, epochs: { accepted, current }, ...(committed && { committed }) },
     }
+  })
+}
+
+function decodeCommitPoint(bytes: Buffer): Zxid {
+  const record = bytes.subarray(0, wordsLength(COMMIT_WORDS))
+  const [epoch, counter] = decodeWords(record, COMMIT_VERSION, COMMIT_WORDS, 'the commit point') as [number, number]
+  return { epoch, counter }
+}
+
+function unlessCorrupt<T>(decode: () => T): T | undefined {
+  try {
+    return decode()
   } catch (error) {
     if ((error as ZooKeeperError).code !== 'DATA_CORRUPT') throw error
     return undefined

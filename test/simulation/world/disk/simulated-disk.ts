@@ -234,6 +234,16 @@ export class SimulatedDisk {
     this.#beginCheckpoint()
   }
 
+  markCommitted(zxid: Zxid): void {
+    if (!this.failed) this.store.content.mark.markCommitted(zxid, this.#dependencies.now())
+  }
+
+  /** The peer closes its store, which writes a pending watermark. */
+  close(): void {
+    const { mark } = this.store.content
+    if (!this.failed && mark.pending) mark.write({})
+  }
+
   snapshotBegins(link: LinkId): void {
     this.#snapshots.set(link, { state: 'open' })
   }

@@ -187,7 +187,7 @@ export class SimulatedStore {
     this.flaws.heal()
     this.sinceCheckpoint = suffix.length
     const damage = this.lost === undefined ? undefined : { reason: this.#reason }
-    return { epochs, image: imageOf(checkpoint), suffix, history, damage }
+    return { epochs, image: imageOf(checkpoint), suffix, committed: content.mark.read()!.committed, history, damage }
   }
 
   /** Replaces the damaged data by a new beginning if the epochs are certain. Otherwise throws `damage`. */

@@ -5,12 +5,13 @@
  * Mirrors storage/level/log/durable-watermark.ts.
  */
 import type { Epochs } from '../../../../lib/model/messages/log-summary.js'
-import type { Zxid } from '../../../../lib/model/zxid.js'
+import { sameZxid, ZERO, type Zxid } from '../../../../lib/model/zxid.js'
 
 export interface Mark {
   readonly generation: number
   readonly zxid: Zxid
   readonly epochs: Epochs
+  readonly committed?: Zxid | undefined
 }
 
 export const MARK_DELAY_MS = 50
@@ -32,6 +33,11 @@ export class SimulatedMark {
     this.settle(now)
     this.#move(part)
     this.#writeAt ??= now + MARK_DELAY_MS
+  }
+
+  /** Does nothing if the commit point is the same. */
+  markCommitted(committed: Zxid, now: number): void {
+    if (!sameZxid(committed, this.#truth.committed ?? ZERO)) this.advance({ committed }, now)
   }
 
   /** Writes the file at once. */
@@ -79,12 +85,13 @@ export class SimulatedMark {
     this.#truth = this.#slots[this.#newest]!
   }
 
-  #move({ generation, zxid, epochs }: Partial<Mark>): void {
+  #move({ generation, zxid, epochs, committed }: Partial<Mark>): void {
     const before = this.#truth
     this.#truth = {
       generation: generation ?? before.generation,
       zxid: zxid ?? before.zxid,
       epochs: epochs === undefined ? before.epochs : { accepted: epochs.accepted, current: epochs.current },
+      committed: committed ?? before.committed,
     }
   }
 
