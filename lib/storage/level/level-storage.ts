@@ -109,6 +109,10 @@ export class LevelStorage implements Storage {
     })
   }
 
+  markCommitted(zxid: Zxid): void {
+    if (this.#state === 'open') this.#components?.mark.advance({ committed: zxid })
+  }
+
   saveEpochs(epochs: Epochs): Promise<void> {
     return this.#perform('saving the epochs', async ({ directory, mark }) => {
       requireRising(this.#epochs, epochs)
