@@ -127,7 +127,7 @@ export class Client<T = Uint8Array>
     this.#codec = codec
     this.#chroot = chroot
     this.#requests = new Requests(shared.session, chroot)
-    attachInternals(this, shared.internals)
+    attachInternals(this, shared.internals, chroot.prefix)
   }
 
   get(path: string, options: ReadOptions = {}): Promise<Data<T>> {

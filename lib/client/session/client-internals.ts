@@ -55,10 +55,17 @@ export interface ClientInternals {
 
 /** A registered symbol, because the recipes and the client may come from two copies of this package. */
 const INTERNALS = Symbol.for('vivarium.Client.ports')
+const CHROOT = Symbol.for('vivarium.Client.chroot')
 
 /** Called for every client and every view of one. */
-export function attachInternals(client: object, internals: ClientInternals): void {
+export function attachInternals(client: object, internals: ClientInternals, chroot: string): void {
   Object.defineProperty(client, INTERNALS, { value: internals })
+  Object.defineProperty(client, CHROOT, { value: chroot })
+}
+
+/** The prefix of a client's paths on the server, '' for none. Undefined for a client of vivarium 0.2 or earlier. */
+export function chrootOf(client: object): string | undefined {
+  return (client as { readonly [CHROOT]?: string })[CHROOT]
 }
 
 /** Throws BAD_ARGUMENTS if the argument is not a client. */
