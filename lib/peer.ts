@@ -8,6 +8,8 @@ import type { OpenedPeer } from './host/peer.js'
 import { PeerClass } from './host/peer-class.js'
 import { decodeCborValue, encodeCborValue } from './model/codec/cbor.js'
 import { callerOf } from './platform/caller.js'
+// Loaded with the package, before a test can replace the timers.
+import './platform/timers.js'
 
 /** Values as CBOR: smaller than JSON, with bytes and 64-bit integers. It has no tags, so data cannot choose a class. */
 export const cbor = makeCodec('cbor', encodeCborValue, bytes =>

@@ -9,6 +9,7 @@
 import { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { invariant } from '../lib/model/invariant.js'
+import { clearImmediate, clearTimeout, setImmediate, setTimeout } from '../lib/platform/timers.js'
 import { FrameDecoder } from '../lib/platform/transport/frame.js'
 import {
   type Connection,

@@ -7,6 +7,7 @@
  */
 import type { ListenOptions, Server, ServerOpts, Socket } from 'node:net'
 import { ZooKeeperError } from '../lib/model/errors.js'
+import { clearTimeout, setTimeout } from '../lib/platform/timers.js'
 import { Listener } from '../lib/platform/transport/listener.js'
 import type { Connection } from '../lib/platform/transport/transport.js'
 import { dialAborted, transportClosed, transportError, wrapError } from '../lib/platform/transport/transport-errors.js'

@@ -12,6 +12,7 @@ import { type MemberList, toMemberList } from '../model/members/member-entries.j
 import { isText } from '../model/messages/request-check.js'
 import type { ClientIdentity } from '../model/messages/response.js'
 import type { Acl } from '../model/tree/acl.js'
+import { withCallers } from '../platform/caller.js'
 import { fillKnownClass } from '../platform/known-class.js'
 import { TracedCall } from '../platform/tracing/call-spans.js'
 import { type CallOperation, callChannel } from '../platform/tracing/spans.js'
@@ -214,19 +215,27 @@ export class Client<T = Uint8Array>
     )
   }
 
-  data$(path: string): Observable<DataState<T>> {
+  data$(path: string): Observable<DataState<T>>
+  data$(path: string, ignored?: unknown): Observable<DataState<T>> {
+    this.#requests.warnOfIgnored('data$', ignored)
     return this.#shared.streams.data(this.#requests.path(path), this.#codec, path)
   }
 
-  exists$(path: string): Observable<ExistsState> {
+  exists$(path: string): Observable<ExistsState>
+  exists$(path: string, ignored?: unknown): Observable<ExistsState> {
+    this.#requests.warnOfIgnored('exists$', ignored)
     return this.#shared.streams.exists(this.#requests.path(path))
   }
 
-  children$(path: string): Observable<ChildrenState> {
+  children$(path: string): Observable<ChildrenState>
+  children$(path: string, ignored?: unknown): Observable<ChildrenState> {
+    this.#requests.warnOfIgnored('children$', ignored)
     return this.#shared.streams.children(this.#requests.path(path))
   }
 
-  subtree$(path: string): Observable<SubtreeState<T>> {
+  subtree$(path: string): Observable<SubtreeState<T>>
+  subtree$(path: string, ignored?: unknown): Observable<SubtreeState<T>> {
+    this.#requests.warnOfIgnored('subtree$', ignored)
     return this.#shared.streams.subtree(this.#requests.path(path), this.#codec, this.#chroot)
   }
 
@@ -268,9 +277,12 @@ export class Client<T = Uint8Array>
   }
 
   restoreAt(path: string, zxid: bigint, options: RestoreOptions = {}): Promise<string[]> {
-    return this.#call('restoreAt', path, options, restoreNames, scope =>
-      this.#withHistory(path, scope, reader => reader.restore(path, zxid, options.recursive === true, scope)),
-    )
+    return this.#call('restoreAt', path, options, restoreNames, async scope => {
+      const { recursive = false } = options
+      // The write is outside `#withHistory`, whose errors say that nothing was written.
+      const write = await this.#withHistory(path, scope, reader => reader.planRestore(path, zxid, recursive, scope))
+      return write()
+    })
   }
 
   reconfigure(options: ReconfigureOptions): Promise<MemberList> {
@@ -289,7 +301,9 @@ export class Client<T = Uint8Array>
     )
   }
 
-  memberList$(): Observable<MemberList> {
+  memberList$(): Observable<MemberList>
+  memberList$(ignored?: unknown): Observable<MemberList> {
+    this.#requests.warnOfIgnored('memberList$', ignored)
     return observeList(this.#shared.session, this.#shared.streams)
   }
 
@@ -319,7 +333,9 @@ export class Client<T = Uint8Array>
     return this.#call('whoAmI', undefined, options, callNames, scope => this.#requests.whoAmI(scope))
   }
 
-  close(): Promise<void> {
+  close(): Promise<void>
+  close(ignored?: unknown): Promise<void> {
+    this.#requests.warnOfIgnored('close', ignored)
     return this.#shared.session.close()
   }
 
@@ -386,7 +402,7 @@ export class Client<T = Uint8Array>
       checkCallOptions(options, names)
       return act(this.#shared.session.scope(options.signal, options.timeout, span))
     } catch (error) {
-      return Promise.reject(error)
+      return Promise.reject(withCallers(error))
     }
   }
 

@@ -1,10 +1,59 @@
-/** Describes a call site for an error that is raised elsewhere: DATA_DIR_LOCKED names the first opener. */
+/**
+ * Names the application's call site in an error that is raised elsewhere.
+ *
+ * Inside a promise's handler, V8 records the functions that await that promise. So a call captures no stack when it
+ * begins, and only a failure pays for one.
+ */
+import { ZooKeeperError } from '../model/errors.js'
 
 const FRAMES_MAX = 4
+/** Room in a stack for this package's own frames, which lie between an error and the application. */
+const OWN_FRAMES = 20
+/** An error that rejects many calls gets the callers of the first few. */
+const STACK_LINES_MAX = 100
 
 /** The callers of the function that created `here`, nearest first, without those inside Node.js. */
 export function callerOf(here: Error): string {
   const frames = String(here.stack).split('\n').slice(2)
   const shown = frames.filter(frame => !/[ (]node:/.test(frame)).slice(0, FRAMES_MAX)
   return shown.map(frame => frame.trim().replace(/^at /, '')).join(' < ') || 'a caller without a stack'
+}
+
+/** Replaces the stack of a new ZooKeeperError with the current one. Returns its argument. */
+export function withCurrentStack<E>(error: E): E {
+  if (isOurs(error)) capture(error, withCurrentStack)
+  return error
+}
+
+/**
+ * Appends the current callers to the stack of a ZooKeeperError, and keeps its frames. Returns its argument.
+ *
+ * @param site an error whose stack has the callers. @default the current stack
+ * @example try { return await work() } catch (error) { throw withCallers(error) }
+ */
+export function withCallers<E>(error: E, site?: Error): E {
+  if (!isOurs(error)) return error
+  const lines = String(error.stack).split('\n')
+  const frames = String((site ?? capture(new Error(), withCallers)).stack).split('\n')
+  const added = frames.slice(1).filter(frame => !lines.includes(frame))
+  if (lines.length < STACK_LINES_MAX) error.stack = [...lines, ...added].join('\n')
+  return error
+}
+
+/** `withCallers` as a rejection handler. @example return work.catch(rethrowWithCallers) */
+export function rethrowWithCallers(error: unknown): never {
+  throw withCallers(error)
+}
+
+function isOurs(error: unknown): error is ZooKeeperError {
+  return error instanceof ZooKeeperError && Object.isExtensible(error)
+}
+
+function capture(error: Error, above: (error: never) => unknown): Error {
+  const limit = Error.stackTraceLimit
+  // Unlike an assignment, Reflect.set does not throw under --frozen-intrinsics.
+  if (limit > 0) Reflect.set(Error, 'stackTraceLimit', limit + OWN_FRAMES)
+  Error.captureStackTrace(error, above)
+  Reflect.set(Error, 'stackTraceLimit', limit)
+  return error
 }

@@ -3,7 +3,9 @@
  * ensemble can run on virtual time (lib/testing, test/simulation).
  */
 import { uptime } from 'node:os'
+import { performance } from 'node:perf_hooks'
 import { type Stall, SuspendAwareClock } from './suspend-aware-clock.js'
+import { clearTimeout, setImmediate, setTimeout } from './timers.js'
 
 /** The client's only source of time: the host's clock, or virtual time in tests. */
 export interface ClientClock {

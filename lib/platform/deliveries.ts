@@ -5,6 +5,8 @@
  *   no such gap, since their promises keep the order.
  * - Delivery is never synchronous with `push`.
  */
+import { nextTick, queueMicrotask } from './timers.js'
+
 export class Deliveries<Item extends { readonly kind: string }> {
   readonly #deliver: (item: Item) => void
   readonly #failed: (error: unknown) => void
@@ -33,7 +35,7 @@ export class Deliveries<Item extends { readonly kind: string }> {
     this.#items.push(item)
     if (this.#scheduled) return
     this.#scheduled = true
-    process.nextTick(this.#next)
+    nextTick(this.#next)
   }
 
   /** Drops the undelivered items, and all that are pushed later. */
@@ -67,5 +69,5 @@ export class Deliveries<Item extends { readonly kind: string }> {
     }
   }
 
-  readonly #again = (): void => process.nextTick(this.#next)
+  readonly #again = (): void => nextTick(this.#next)
 }

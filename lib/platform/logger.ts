@@ -8,6 +8,9 @@ import { ZooKeeperError } from '../model/errors.js'
 export type LogFields = Readonly<Record<string, unknown>>
 
 /**
+ * A logger of winston fits as it is. An error in `fields` is a copy whose `message`, `stack` and `cause` are
+ * enumerable, so a logger that writes JSON keeps them.
+ *
  * @example const peer = await Peer.open({ id: 1, dataDir: ':memory:', logger: consoleLogger() })
  */
 export interface Logger {
@@ -60,25 +63,54 @@ export function pinoLogger(pino: PinoLike): Logger {
     throw new ZooKeeperError('BAD_OPTIONS', `pinoLogger takes a logger with the methods ${logLevels.join(', ')}`)
   }
   return {
-    debug: (message, fields = {}) => pino.debug(fields, message),
-    info: (message, fields = {}) => pino.info(fields, message),
-    warn: (message, fields = {}) => pino.warn(fields, message),
-    error: (message, fields = {}) => pino.error(fields, message),
+    debug: (message, fields = {}) => pino.debug(withVisibleErrors(fields), message),
+    info: (message, fields = {}) => pino.info(withVisibleErrors(fields), message),
+    warn: (message, fields = {}) => pino.warn(withVisibleErrors(fields), message),
+    error: (message, fields = {}) => pino.error(withVisibleErrors(fields), message),
   }
 }
 
 /** Wraps a logger so that it cannot throw, and adds the `common` fields. `failed` receives each error. */
-export function guardLogger(logger: Logger, common: LogFields, failed: (error: unknown) => void): Logger {
+export function guardLogger(given: Logger, common: LogFields, failed: (error: unknown) => void): Logger {
+  if (given === silentLogger) return given
+  // A pino instance has the methods of a Logger, but drops the fields that follow a message.
+  const logger = Symbol.for('pino.serializers') in given ? pinoLogger(given as unknown as PinoLike) : given
   const guard =
     (level: LogLevel) =>
     (message: string, fields?: LogFields): void => {
       try {
-        logger[level](message, { ...common, ...fields })
+        logger[level](message, withVisibleErrors({ ...common, ...fields }))
       } catch (error) {
         failed(error)
       }
     }
   return { debug: guard('debug'), info: guard('info'), warn: guard('warn'), error: guard('error') }
+}
+
+const ERROR_FIELDS = ['name', 'message', 'stack', 'code', 'cause', 'errors']
+const DEPTH_MAX = 8
+
+/** JSON leaves out an error's message, stack and cause, and pino adds them only under the key `err`. */
+function withVisibleErrors(fields: LogFields): LogFields {
+  return Object.fromEntries(Object.entries(fields).map(([name, value]) => [name, visible(value, [])]))
+}
+
+/** @param outer the errors and lists that contain `value`. Causes may form a cycle. */
+function visible(value: unknown, outer: readonly unknown[]): unknown {
+  // Under Jest, the errors of Node.js come from another realm.
+  const isError = value instanceof Error || Object.prototype.toString.call(value) === '[object Error]'
+  if (!isError && !Array.isArray(value)) return value
+  if (outer.length === DEPTH_MAX || outer.includes(value)) return String(value)
+  const inner = [...outer, value]
+  if (Array.isArray(value)) return value.map(each => visible(each, inner))
+  const copy = Object.setPrototypeOf(new Error(), Object.getPrototypeOf(value))
+  const own = { writable: true, configurable: true }
+  for (const name of new Set([...ERROR_FIELDS, ...Object.keys(value as Error)])) {
+    const field = visible(Reflect.get(value as Error, name), inner)
+    Object.defineProperty(copy, name, { ...own, value: field, enumerable: field !== undefined })
+  }
+  // An inherited toJSON may omit the stack, or read private fields that the copy lacks.
+  return Object.defineProperty(copy, 'toJSON', { ...own, value: undefined, enumerable: false })
 }
 
 const BARE = /^[\w.,:/@+-]+$/

@@ -7,6 +7,7 @@
  */
 
 import { invariant } from '../../lib/model/invariant.js'
+import { setImmediate } from '../../lib/platform/timers.js'
 import {
   type Connection,
   type ConnectionHandlers,

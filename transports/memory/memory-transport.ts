@@ -6,6 +6,7 @@
  */
 import { ZooKeeperError } from '../../lib/model/errors.js'
 import { type Checks, isObject, must, optionErrors, throwIfAny } from '../../lib/platform/option-checks.js'
+import { clearImmediate, setImmediate } from '../../lib/platform/timers.js'
 import type { Connection, Transport } from '../../lib/platform/transport/transport.js'
 import { dialAborted, transportClosed, transportError } from '../../lib/platform/transport/transport-errors.js'
 import { MemoryLink } from './memory-link.js'

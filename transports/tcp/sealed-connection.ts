@@ -8,6 +8,7 @@
  */
 import { ZooKeeperError } from '../../lib/model/errors.js'
 import { invariant } from '../../lib/model/invariant.js'
+import { clearTimeout, setImmediate, setTimeout } from '../../lib/platform/timers.js'
 import { encodeRefusal, refusalCodeOf } from '../../lib/platform/transport/handshake.js'
 import {
   type Connection,

@@ -16,6 +16,7 @@ import {
   connect as tlsConnect,
 } from 'node:tls'
 import { hasCode, ZooKeeperError } from '../../lib/model/errors.js'
+import { clearTimeout, setTimeout } from '../../lib/platform/timers.js'
 import type { Connection, RefusedConnection, Transport } from '../../lib/platform/transport/transport.js'
 import {
   dialAborted,

@@ -7,6 +7,7 @@
  */
 import { isIP, type Socket } from 'node:net'
 import type { PeerCertificate, TLSSocket } from 'node:tls'
+import { clearTimeout, setTimeout } from '../../lib/platform/timers.js'
 import { frameHeader } from '../../lib/platform/transport/frame.js'
 import { encodeRefusal } from '../../lib/platform/transport/handshake.js'
 

@@ -100,8 +100,13 @@ export class ZnodeHistoryReader<T> {
     return found.map(each => this.#diff(each))
   }
 
-  /** Restores in one multi. Each step is conditional on the version that was compared. */
-  async restore(path: string, zxid: bigint, recursive: boolean, scope: CallScope): Promise<string[]> {
+  /** Resolves with a function that restores in one multi. Each step is conditional on the version that was compared. */
+  async planRestore(
+    path: string,
+    zxid: bigint,
+    recursive: boolean,
+    scope: CallScope,
+  ): Promise<() => Promise<string[]>> {
     const server = this.#requests.path(path)
     const then = checkedZxid('restoreAt', zxid)
     const differences = await this.#history.differences(server, then, undefined)
@@ -116,6 +121,10 @@ export class ZnodeHistoryReader<T> {
       if (step.kind === 'delete') steps.unshift(step)
       else steps.push(step)
     }
+    return () => this.#restore(steps, then, recursive, scope)
+  }
+
+  async #restore(steps: readonly MultiStep[], then: Zxid, recursive: boolean, scope: CallScope): Promise<string[]> {
     const paths = steps.map(step => this.#requests.chroot.toClient(step.path))
     try {
       if (steps.length > 0) await this.#requests.multi(steps, paths, scope)

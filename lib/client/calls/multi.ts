@@ -39,6 +39,7 @@ export function multiRead<T, Ops extends readonly ReadOp[]>(
   for (const step of Array.from(ops as readonly ReadOp[])) {
     if (step?.kind !== 'get' && step?.kind !== 'getChildren')
       throw badArguments('multiRead: a step must come from op.get or op.getChildren')
+    if ('ignored' in step) requests.warnOfIgnored(`op.${step.kind}`, step.ignored)
   }
   return requests.multiRead(ops, scope, (path, found): ReadValue<T> | ReadChildren | ZooKeeperError => {
     const stat = toStat(found.stat)

@@ -3,7 +3,7 @@
  * error.
  *
  * - A request that cannot succeed is refused before it is sent.
- * - Each method sends one request and settles in the microtask that delivers its reply.
+ * - Each method sends one request. The promises settle in the order of the replies.
  * - Data are bytes at this layer. The caller applies the codec.
  */
 
@@ -215,6 +215,11 @@ export class Requests {
     const wrong = typeof path === 'string' ? validatePath(path) : 'a path must be a string'
     if (wrong !== undefined) throw badArguments(wrong, path)
     return this.chroot.toServer(path)
+  }
+
+  /** See `Session.warnOfIgnored`. */
+  warnOfIgnored(call: string, options: unknown, known?: ReadonlySet<string>): void {
+    this.#session.warnOfIgnored(call, options, known)
   }
 
   get mayLackZxidChecks(): boolean {

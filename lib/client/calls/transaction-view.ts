@@ -13,12 +13,13 @@ import type { CallScope } from '../session/session-types.js'
 import { badArguments, checkCallOptions, checkCodec } from '../values/client-options.js'
 import { type Codec, decodeValue } from '../values/codec.js'
 import { encodeFor, type Requests } from './requests.js'
-import type { CreateStepOptions } from './transaction.js'
+import type { CreateStepOptions, VersionOption } from './transaction.js'
 
 /** The options of `view.create`. `sequential` is excluded, because the path would be unknown until the commit. */
 export type CreateInTransaction = Omit<CreateStepOptions, 'sequential'>
 
 const createNames = new Set(['ephemeral', 'container', 'ttl', 'acl'])
+const versionNames = new Set(['version'])
 
 /** A value as bytes. Undefined if there is no znode. */
 type Data = { readonly bytes: Uint8Array | null } | undefined
@@ -105,18 +106,24 @@ export class TransactionView<T> {
   }
 
   /** A znode's value. Undefined for a missing znode, and for one without data. @example await view.get('/stock') */
-  async get(path: string): Promise<T | undefined> {
+  get(path: string): Promise<T | undefined>
+  async get(path: string, ignored?: unknown): Promise<T | undefined> {
+    this.#recorded.requests.warnOfIgnored('view.get', ignored)
     const data = await this.#open().data(path)
     return data && decodeValue(this.#codec, data.bytes, path)
   }
 
   /** Whether there is a znode. @example if (!(await view.exists('/stock'))) view.create('/stock', 0) */
-  async exists(path: string): Promise<boolean> {
+  exists(path: string): Promise<boolean>
+  async exists(path: string, ignored?: unknown): Promise<boolean> {
+    this.#recorded.requests.warnOfIgnored('view.exists', ignored)
     return this.#open().exists(path)
   }
 
   /** The sorted names of a znode's children. None for a missing znode. @example await view.getChildren('/jobs') */
-  async getChildren(path: string): Promise<string[]> {
+  getChildren(path: string): Promise<string[]>
+  async getChildren(path: string, ignored?: unknown): Promise<string[]> {
+    this.#recorded.requests.warnOfIgnored('view.getChildren', ignored)
     return this.#open().children(path)
   }
 
@@ -131,21 +138,39 @@ export class TransactionView<T> {
     this.#open().write(path, this.#recorded.requests.createStep(path, bytes, options), { bytes })
   }
 
-  /** Sets a value at commit. `transact` rejects with NO_NODE if there is no znode. @example view.set('/stock', 3) */
-  set(path: string, value: T | undefined): void {
+  /**
+   * Sets a value at commit. `transact` rejects with NO_NODE or BAD_VERSION.
+   *
+   * @example view.set('/stock', 3)
+   * @example view.set('/stock', 3, { version: stat.version })
+   */
+  set(path: string, value: T | undefined, options?: VersionOption): void {
+    const version = this.#versionIn('view.set', options)
     const bytes = encodeFor(this.#codec, path, value)
-    this.#open().write(path, this.#recorded.requests.setStep(path, bytes), { bytes })
+    this.#open().write(path, this.#recorded.requests.setStep(path, bytes, version), { bytes })
   }
 
-  /** Deletes a znode at commit. `transact` rejects with NO_NODE or NOT_EMPTY. @example view.delete('/jobs/one') */
-  delete(path: string): void {
-    this.#open().write(path, this.#recorded.requests.deleteStep(path), undefined)
+  /**
+   * Deletes a znode at commit. `transact` rejects with NO_NODE, NOT_EMPTY or BAD_VERSION.
+   *
+   * @example view.delete('/jobs/one', { version: stat.version })
+   */
+  delete(path: string, options?: VersionOption): void {
+    const version = this.#versionIn('view.delete', options)
+    this.#open().write(path, this.#recorded.requests.deleteStep(path, version), undefined)
   }
 
   /** The same transaction with another codec. @example view.withCodec(json).set('/limits', limits) */
   withCodec<U>(codec: Codec<U>): TransactionView<U> {
     checkCodec('withCodec', codec)
     return new TransactionView(this.#recorded, codec)
+  }
+
+  #versionIn(call: string, options: VersionOption | undefined): number | undefined {
+    this.#recorded.requests.warnOfIgnored(call, options, versionNames)
+    const version = options?.version
+    checkCallOptions({ version }, versionNames)
+    return version
   }
 
   #open(): ReadsAndWrites {

@@ -118,11 +118,12 @@ export const op = Object.freeze({
     return { kind: 'check', path, options }
   },
   /** Reads a znode's value and Stat. */
-  get(path: string): GetStep {
-    return { kind: 'get', path }
-  },
+  get: readStep('get') as (path: string) => GetStep,
   /** Reads the names of a znode's children, and its Stat. */
-  getChildren(path: string): GetChildrenStep {
-    return { kind: 'getChildren', path }
-  },
+  getChildren: readStep('getChildren') as (path: string) => GetChildrenStep,
 })
+
+/** A read step has no options. It keeps those that it is given, so that `multiRead` can warn of them. */
+function readStep(kind: ReadOp['kind']): (path: string, ignored?: unknown) => ReadOp {
+  return (path, ignored) => (typeof ignored === 'object' ? { kind, path, ignored } : { kind, path })
+}

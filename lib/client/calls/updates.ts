@@ -7,7 +7,8 @@
  * - Every wait ends with the call: at its deadline, by its signal, or with the session.
  */
 
-import { ZooKeeperError } from '../../model/errors.js'
+import { hasCode, ZooKeeperError } from '../../model/errors.js'
+import { ANY_VERSION } from '../../model/messages/request.js'
 import type { ClientClock } from '../../platform/clock.js'
 import { backOff, jitter } from '../../platform/waits.js'
 import type { Channel } from '../channel/channel.js'
@@ -49,10 +50,7 @@ export class Updates {
     this.#random = random
   }
 
-  /**
-   * Resolves with the written value and its Stat. Rejects with what `change` throws.
-   * Rejects with BAD_VERSION if the znode's version is −1, because a write with −1 matches every version.
-   */
+  /** Resolves with the written value and its Stat. Rejects with what `change` throws. */
   async update<T>(
     requests: Requests,
     codec: Codec<T>,
@@ -69,13 +67,13 @@ export class Updates {
     const lockPath = requests.path(path)
     const stat = await this.retryConflicts(lockPath, path, scope, async awaitChange => {
       const current = await requests.get(path, scope, bytes => bytes)
-      const { version } = current.stat
-      // −1 means "any" in a request: a set would overwrite whatever is there.
-      if (version === -1) throw new ZooKeeperError('BAD_VERSION', `${path} cannot be updated by version`, { path })
+      const { version, mzxid } = current.stat
       const changed = change(decodeValue(codec, current.data, path), current.stat)
       const made = isThenable(changed) ? changed.then(encoded) : encoded(changed)
       const data = isThenable(made) ? await awaitChange(made) : made
-      const result = await except('BAD_VERSION', requests.set(path, data, version, scope))
+      const result = await (version === ANY_VERSION
+        ? setUnlessChanged(requests, path, data, mzxid, scope)
+        : except('BAD_VERSION', requests.set(path, data, version, scope)))
       return result === undefined ? { conflictAt: lockPath } : { result }
     })
     return { value, stat }
@@ -137,5 +135,26 @@ export class Updates {
     } finally {
       cancel()
     }
+  }
+}
+
+/**
+ * A version wraps, and so passes −1, which means "any" in a request. This write compares the zxid in its place.
+ * Resolves with undefined after a conflict.
+ */
+async function setUnlessChanged(
+  requests: Requests,
+  path: string,
+  data: Uint8Array | null,
+  mzxid: bigint,
+  scope: CallScope,
+): Promise<Stat | undefined> {
+  const steps = [requests.unchangedStep(path, 'data', mzxid), requests.setStep(path, data)]
+  try {
+    return (await except('BAD_VERSION', requests.multi(steps, [path, path], scope)))?.[1] as Stat | undefined
+  } catch (error) {
+    if (!hasCode(error, 'UNIMPLEMENTED')) throw error
+    const message = `update ${path}: its version is -1, which this server cannot compare; set it once without a version`
+    throw new ZooKeeperError('BAD_VERSION', message, { path, cause: error })
   }
 }

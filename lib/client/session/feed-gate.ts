@@ -9,6 +9,7 @@ import type { ErrorCode } from '../../model/errors.js'
 import type { ClientRequest } from '../../model/messages/request.js'
 import type { ResponseAt } from '../../model/messages/response.js'
 import type { ClientClock } from '../../platform/clock.js'
+import { nextTick, queueMicrotask } from '../../platform/timers.js'
 import type { AttachOptions, Channel, ChannelAttachment, ChannelEvent, ChannelReceiver } from '../channel/channel.js'
 
 export interface GatedFeed {
@@ -96,7 +97,7 @@ export class FeedGate {
 
   #releaseSoon(): void {
     this.#isOpening = true
-    queueMicrotask(() => process.nextTick(() => this.#release()))
+    queueMicrotask(() => nextTick(() => this.#release()))
   }
 
   #release(): void {

@@ -8,6 +8,7 @@
 import { BehaviorSubject, filter, type Observable } from 'rxjs'
 import { ZooKeeperError } from '../../model/errors.js'
 import type { ClientClock } from '../../platform/clock.js'
+import { queueMicrotask } from '../../platform/timers.js'
 import { waitFor } from '../../platform/waits.js'
 import type { HeldSession, SessionWait } from './client-internals.js'
 import { endedBy } from './session-end.js'

@@ -11,6 +11,7 @@ import { type ErrorCode, type Outcome, ZooKeeperError } from '../../model/errors
 import type { ClientRequest } from '../../model/messages/request.js'
 import type { ResponseAt } from '../../model/messages/response.js'
 import { IDENTITIES_MAX, IDENTITY_BYTES_MAX } from '../../model/tree/acl.js'
+import { withCurrentStack } from '../../platform/caller.js'
 import { type Linked, LinkedQueue } from './linked-queue.js'
 import { whyEnded } from './session-end.js'
 
@@ -84,10 +85,8 @@ export class PendingCalls {
     const bytes = dataBytes(call.request)
     if (call.internal !== true) {
       if (this.#calls >= this.#limits.calls || this.#bytes + bytes > this.#limits.bytes) {
-        throw new ZooKeeperError(
-          'OVERLOADED',
-          `${this.#calls} calls with ${this.#bytes} bytes already wait for an answer: await some before you make more`,
-        )
+        const waiting = `${this.#calls} calls with ${this.#bytes} bytes already wait for an answer`
+        throw withCurrentStack(new ZooKeeperError('OVERLOADED', `${waiting}: await some before you make more`))
       }
       this.#calls += 1
       this.#bytes += bytes

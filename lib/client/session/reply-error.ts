@@ -3,8 +3,10 @@ import { type ErrorCode, hasCode, ZooKeeperError } from '../../model/errors.js'
 import type { MultiStep } from '../../model/messages/request.js'
 import type { ErrorResponse, Response } from '../../model/messages/response.js'
 
-export function replyError(response: ErrorResponse, what: string, path: string | undefined): ZooKeeperError {
-  return new ZooKeeperError(response.code, path === undefined ? what : `${what} ${path}`, { path })
+export function replyError({ code }: ErrorResponse, what: string, path: string | undefined): ZooKeeperError {
+  // These codes report a fault of the server, which may have come after the write.
+  const outcome = code === 'CONNECTION_LOSS' || code === 'RUNTIME_INCONSISTENCY' ? 'unknown' : 'not-applied'
+  return new ZooKeeperError(code, path === undefined ? what : `${what} ${path}`, { path, outcome })
 }
 
 /** The error for a reply whose kind does not match the request, which is a bug in the channel. */

@@ -1,11 +1,12 @@
 /**
  * The application's calls as promises. Each settles by its reply, its deadline, its signal or the end of its session.
- * A call never continues in the next session (C16).
+ * A call never continues in the next session (C16). The stack of its error names the caller.
  */
 
 import { type ErrorCode, ZooKeeperError } from '../../model/errors.js'
 import { type AuthRequest, type ClientRequest, isLookUp } from '../../model/messages/request.js'
 import type { ResponseAt } from '../../model/messages/response.js'
+import { rethrowWithCallers, withCallers, withCurrentStack } from '../../platform/caller.js'
 import type { ClientClock } from '../../platform/clock.js'
 import { onAbort, waitFor } from '../../platform/waits.js'
 import type { PendingCalls } from './pending-calls.js'
@@ -22,6 +23,8 @@ export class SessionCalls {
   /** For each pending `within`, the function that fails it. */
   readonly #waits = new Set<(code: ErrorCode) => void>()
   readonly #end: () => ZooKeeperError | undefined
+  /** The calls that settle in a pending microtask. Later calls must not overtake them (C2). */
+  #deferred = 0
 
   /** @param end returns the error that has ended the client, if any. */
   constructor(
@@ -44,17 +47,14 @@ export class SessionCalls {
     read: (answer: ResponseAt) => R,
     repeat: boolean,
   ): Promise<R> {
-    const found = this.lookUp(request, scope)
+    const found = this.#deferred === 0 ? this.lookUp(request, scope) : undefined
     if (found !== undefined) {
       scope.span?.answered(found.zxid)
       return settled(found, read)
     }
     return new Promise<R>((resolve, reject) => {
-      const end = this.#endOf(scope)
-      if (end !== undefined) throw end
-      const over = this.#limitReached(scope)
-      if (over !== undefined)
-        throw new ZooKeeperError(over, 'before it was sent', { path, cause: scope.signal?.reason })
+      const refusal = this.#endOf(scope) ?? this.#limitReached(path, scope)
+      if (refusal !== undefined) throw withCurrentStack(refusal)
       const { signal, deadline } = scope
       let unlisten: (() => void) | undefined
       const aborted = (): void => abandon('ABORTED', 'aborted by its signal', signal?.reason)
@@ -72,14 +72,16 @@ export class SessionCalls {
           scope.span?.answered(answer.zxid)
           try {
             scope.accept?.(answer.zxid)
-            resolve(read(answer))
+            const result = read(answer)
+            if (this.#deferred === 0) resolve(result)
+            else this.#defer(resolve, () => resolve(result))
           } catch (error) {
-            reject(error)
+            this.#defer(resolve, () => reject(withCurrentStack(error)))
           }
         },
         failed: error => {
           settled()
-          reject(error)
+          this.#defer(resolve, () => reject(withCurrentStack(error)))
         },
       })
       const waited = this.#clock.waiting?.()
@@ -105,7 +107,10 @@ export class SessionCalls {
     remember()
     // Safe to resend: authenticating twice adds nothing.
     const call = this.request(request, undefined, scope, remember, true)
+    // V8 finds no callers of a promise that has two handlers.
+    const site = new Error()
     call.catch((error: ZooKeeperError) => {
+      withCallers(error, site)
       // Forget an identity that was not added. The next attachment would be refused because of it.
       if (error.outcome === 'not-applied') this.#reconnector.removeCredentials(request)
     })
@@ -117,7 +122,7 @@ export class SessionCalls {
     if (end !== undefined) {
       // The work may fail for the same reason.
       work.then(undefined, () => undefined)
-      return Promise.reject(end)
+      return Promise.reject(withCurrentStack(end))
     }
     const { signal, deadline } = scope
     const failure = (code: ErrorCode, message: string, cause?: unknown): ZooKeeperError =>
@@ -132,7 +137,7 @@ export class SessionCalls {
       this.#waits.add(fail)
       work.then(resolve, reject)
       return () => this.#waits.delete(fail)
-    })
+    }).catch(rethrowWithCallers)
   }
 
   /** The session has expired and will be renewed. */
@@ -153,12 +158,30 @@ export class SessionCalls {
     return this.#end() ?? (session === this.#reconnector.renewals ? undefined : endedBy('SESSION_EXPIRED'))
   }
 
-  #limitReached(scope: CallScope): ErrorCode | undefined {
-    if (scope.signal?.aborted === true) return 'ABORTED'
-    return scope.deadline <= this.#clock.now() ? 'CONNECTION_LOSS' : undefined
+  #limitReached(path: string | undefined, { signal, deadline }: CallScope): ZooKeeperError | undefined {
+    if (signal?.aborted !== true && deadline > this.#clock.now()) return undefined
+    const code = signal?.aborted === true ? 'ABORTED' : 'CONNECTION_LOSS'
+    return new ZooKeeperError(code, 'before it was sent', { path, cause: signal?.reason })
+  }
+
+  /**
+   * Settles a call in a microtask whose stack has the functions that await the call. V8 finds them by following the
+   * chain to `resolve`, which has no effect by the time it is called.
+   */
+  #defer(resolve: (result: never) => void, settle: () => void): void {
+    this.#deferred++
+    const settled = Promise.resolve().then(() => {
+      this.#deferred--
+      settle()
+    })
+    void settled.then(resolve as () => void)
   }
 }
 
 async function settled<R>(answer: ResponseAt, read: (answer: ResponseAt) => R): Promise<R> {
-  return read(answer)
+  try {
+    return read(answer)
+  } catch (error) {
+    throw withCurrentStack(error)
+  }
 }

@@ -9,6 +9,8 @@ import type { AuthRequest, Request } from '../../model/messages/request.js'
 import type { ResponseAt } from '../../model/messages/response.js'
 import type { Acl } from '../../model/tree/acl.js'
 import type { Zxid } from '../../model/zxid.js'
+import { withCallers } from '../../platform/caller.js'
+import { isObject } from '../../platform/option-checks.js'
 import type { TracedCall } from '../../platform/tracing/call-spans.js'
 import type { Channel } from '../channel/channel.js'
 import { backOffMs, type ClientRandom } from '../channel/retry.js'
@@ -32,6 +34,8 @@ export class Session {
   readonly #timers: SessionTimers
   readonly #reconnector: Reconnector
   readonly #calls: SessionCalls
+  /** The calls that were warned about an ignored option. */
+  readonly #warned = new Set<string>()
   #listener: SessionListener | undefined
   #end: ZooKeeperError | undefined
   #closed: Promise<void> | undefined
@@ -62,7 +66,7 @@ export class Session {
     try {
       await opened
     } catch (error) {
-      if (this.#end !== undefined || this.#reconnector.closing) throw error
+      if (this.#end !== undefined || this.#reconnector.closing) throw withCallers(error)
       const isAborted = hasCode(error, 'ABORTED')
       const message = isAborted
         ? 'aborted by its signal'
@@ -124,7 +128,7 @@ export class Session {
   }
 
   /**
-   * Sends a request, and settles with the result of `read` in the microtask that delivers the reply. So the
+   * Sends a request, and settles with the result of `read` when the reply is delivered, or one microtask later. So the
    * application sees an awaited reply before a later event.
    * Rejects with CONNECTION_LOSS at the deadline and with ABORTED by the signal. Both errors have the outcome.
    */
@@ -144,6 +148,20 @@ export class Session {
    */
   authenticate(request: AuthRequest, scope: CallScope): Promise<void> {
     return this.#calls.authenticate(request, scope)
+  }
+
+  /**
+   * Warns of the options that a call does not have, once for each call. A refusal would break programs that have always
+   * passed them.
+   */
+  warnOfIgnored(call: string, options: unknown, known?: ReadonlySet<string>): void {
+    if (!isObject(options) || this.#warned.has(call)) return
+    const ignored = Object.entries(options).filter(([name, value]) => value !== undefined && !known?.has(name))
+    if (ignored.length === 0) return
+    this.#warned.add(call)
+    this.channel.warn?.(`${call} does not have these options, and ignores them`, {
+      options: ignored.map(([name]) => name),
+    })
   }
 
   /** Updates `lastZxidSeen`, if the replica can answer synchronously. */

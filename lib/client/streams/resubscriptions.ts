@@ -7,6 +7,7 @@
  * - If the session has ended, the subscription completes.
  */
 import { concat, defer, EMPTY, Observable, tap } from 'rxjs'
+import { queueMicrotask } from '../../platform/timers.js'
 import type { Session } from '../session/session.js'
 
 /** How many synchronous resubscriptions of one stream may fail in a row before the back-off begins. */

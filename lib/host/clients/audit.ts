@@ -14,6 +14,7 @@ import type { ClientIdentity } from '../../model/messages/response.js'
 import type { Identities } from '../../model/tree/acl.js'
 import { zxidToBigint } from '../../model/zxid.js'
 import type { Logger } from '../../platform/logger.js'
+import { queueMicrotask } from '../../platform/timers.js'
 
 /** @example Peer.open({ …, audit: event => journal.write(event) }) */
 export interface AuditEvent {

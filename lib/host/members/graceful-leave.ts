@@ -99,5 +99,5 @@ function timedOut(host: MemberHost, timeoutMs: number, cause: unknown): ZooKeepe
   const why = serving ? `its leader, peer ${leader}, has not released it` : 'it has no leader'
   const last = cause instanceof Error ? ` (${cause.message})` : ''
   const message = `peer ${peer} may still be a member ${timeoutMs} ms after it began to leave: ${why}${last}`
-  return new ZooKeeperError('OPERATION_TIMEOUT', message, { cause })
+  return new ZooKeeperError('OPERATION_TIMEOUT', message, { cause, outcome: 'unknown' })
 }

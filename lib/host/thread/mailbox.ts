@@ -7,6 +7,7 @@
  */
 import type { Clock } from '../../platform/clock.js'
 import { Deliveries } from '../../platform/deliveries.js'
+import { nextTick, queueMicrotask } from '../../platform/timers.js'
 import type { ToApplication, ToPeer } from './messages.js'
 
 /** Carries structured clones, in order. A `MessagePort` and a `Worker` of Node.js have this shape. */
@@ -120,6 +121,6 @@ export class ApplicationMailbox extends Mailbox<ToPeer, ToApplication> {
   }
 
   protected afterTurn(callback: () => void): void {
-    process.nextTick(callback)
+    nextTick(callback)
   }
 }

@@ -8,6 +8,7 @@ import type { StatusReport } from '../status/status-report.js'
 
 export type Packed =
   | { readonly value: unknown }
+  | { readonly items: readonly Packed[] }
   | { readonly isOurs: boolean; readonly properties: readonly (readonly [string, Packed, enumerable: boolean])[] }
 
 export type PackedStatus = Omit<StatusReport, 'error'> & { readonly error: Packed }
@@ -16,6 +17,8 @@ export type PackedStatus = Omit<StatusReport, 'error'> & { readonly error: Packe
 const CAUSES_MAX = 8
 
 export function pack(value: unknown, depth = 0): Packed {
+  if (Array.isArray(value) && value.some(each => each instanceof Error) && depth < CAUSES_MAX)
+    return { items: value.map(each => pack(each, depth + 1)) }
   if (!(value instanceof Error)) return { value: cloned(value) }
   if (depth === CAUSES_MAX) return { value: String(value) }
   const shown = Object.keys(value)
@@ -28,6 +31,7 @@ export function pack(value: unknown, depth = 0): Packed {
 
 export function unpack<T = unknown>(packed: Packed): T {
   if ('value' in packed) return packed.value as T
+  if ('items' in packed) return packed.items.map(each => unpack(each)) as T
   const error = packed.isOurs ? new ZooKeeperError('INTERNAL', '') : new Error()
   for (const [name, value, enumerable] of packed.properties)
     Object.defineProperty(error, name, { value: unpack(value), enumerable, configurable: true, writable: true })

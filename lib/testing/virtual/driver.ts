@@ -6,7 +6,8 @@
  * - Real time always passes. Conditions are checked every 5 ms.
  */
 import { ZooKeeperError } from '../../model/errors.js'
-import { setImmediate, type Timeline, type VirtualTime } from './timeline.js'
+import { setImmediate } from '../../platform/timers.js'
+import type { Timeline, VirtualTime } from './timeline.js'
 
 export interface Driver {
   readonly timeline: Timeline

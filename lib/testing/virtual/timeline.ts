@@ -7,6 +7,7 @@
 
 import { ZooKeeperError } from '../../model/errors.js'
 import { systemClock } from '../../platform/clock.js'
+import { clearImmediate, setImmediate } from '../../platform/timers.js'
 import { EventQueue } from '../event-queue.js'
 
 export interface Timeline {
@@ -22,8 +23,6 @@ export interface Timeline {
 const EVENTS_PER_LOOP = 64
 /** Real timers cannot be this short, so shorter delays wait for the next turn of the event loop. */
 const SHORTEST_MS = 0.5
-// Captured at load time, because a test may install fake timers later.
-export const { setImmediate, clearImmediate } = globalThis
 
 export class VirtualTime implements Timeline {
   #queue = new EventQueue()

@@ -9,6 +9,7 @@
  */
 import type { Clock } from '../../platform/clock.js'
 import { type Stall, SuspendAwareClock } from '../../platform/suspend-aware-clock.js'
+import { queueMicrotask } from '../../platform/timers.js'
 import type { Timeline } from './timeline.js'
 
 /** How the clocks of a process run. */

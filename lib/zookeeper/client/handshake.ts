@@ -49,10 +49,19 @@ export class Handshake {
   readonly granted: Promise<records.ConnectResponse>
   readonly #options: WireOptions
   readonly #deps: WireDependencies
+  readonly #stepped: () => void
   #failure: ConnectError | undefined
   #reject!: (failure: ConnectError) => void
 
-  constructor(deps: WireDependencies, options: WireOptions, endpoint: Endpoint, requested: AttachOptions) {
+  /** @param stepped is called when a wait for the server begins */
+  constructor(
+    deps: WireDependencies,
+    options: WireOptions,
+    endpoint: Endpoint,
+    requested: AttachOptions,
+    stepped: () => void,
+  ) {
+    this.#stepped = stepped
     this.#options = options
     this.#deps = deps
     const connectRequest = {
@@ -130,8 +139,9 @@ export class Handshake {
   #step<R>(begin: (resolve: (result: R) => void) => void): Promise<R> {
     return new Promise((resolve, reject) => {
       this.#reject = reject
-      if (this.#failure === undefined) begin(resolve)
-      else reject(this.#failure)
+      if (this.#failure !== undefined) return reject(this.#failure)
+      this.#stepped()
+      begin(resolve)
     })
   }
 }

@@ -1,13 +1,15 @@
 /**
  * Tries the addresses in rounds, until an attempt succeeds or the search is stopped.
  *
- * - Each attempt gets a share of the timeout, so an unresponsive server leaves time for the others.
+ * - Each step of an attempt gets a share of the timeout. So a silent connection leaves time for further attempts, also
+ *   at the same address. The share grows only after time-outs, for servers that are slow.
  * - The back-off applies between rounds. After `stop` no socket or timer is left.
  */
 import type { AttachOptions } from '../../client/channel/channel.js'
 import { backOffMs } from '../../client/channel/retry.js'
 import { isFinal } from '../../client/session/session-end.js'
 import { reasonIn } from '../../model/errors.js'
+import { backOff } from '../../platform/waits.js'
 import type { WireOptions } from './connect-options.js'
 import { formatServer } from './connect-string.js'
 import { ConnectError, Handshake } from './handshake.js'
@@ -33,6 +35,10 @@ export interface Attempt {
 
 /** Servers raise a shorter session timeout, so such a timeout is no bound on their response time. */
 const ROUND_MS_MIN = 2000
+/** In the first round, a step gets at most this part of the timeout, or STEP_MS if that is longer. */
+const STEPS_PER_ROUND = 8
+/** Enough for TCP, TLS and a request between continents. */
+const STEP_MS = 1000
 /** Rounds before the first warning. They take about as long as an election. */
 const ROUNDS_UNREPORTED = 7
 
@@ -41,6 +47,7 @@ export class ServerSearch {
   readonly #timeoutMs: number
   #handshake: Handshake | undefined
   #cancelTimer = (): void => undefined
+  #timeOuts = 0
   #isStopped = false
 
   /** @param timeoutMs the session timeout */
@@ -56,10 +63,11 @@ export class ServerSearch {
   async run<R>(attempt: (attempt: Attempt) => Promise<R>): Promise<R> {
     const { servers, deps, options } = this.#state
     for (let round = 0; ; round++) {
-      for await (const endpoint of servers.round(lookUp => this.#withTimeout(round, lookUp))) {
+      for await (const endpoint of servers.round(lookUp => this.#withTimeout(() => this.#lookUpMs(round), lookUp))) {
         try {
-          return await this.#withTimeout(round, () =>
-            attempt({ endpoint, round, dial: requested => this.#dial(endpoint, requested) }),
+          return await this.#withTimeout(
+            () => this.#stepMs(),
+            stepped => attempt({ endpoint, round, dial: requested => this.#dial(endpoint, requested, stepped) }),
           )
         } catch (error) {
           const { code, message } = error as ConnectError
@@ -87,30 +95,51 @@ export class ServerSearch {
     this.#handshake?.connection.close()
   }
 
-  #dial(endpoint: Endpoint, requested: AttachOptions): Handshake {
+  #dial(endpoint: Endpoint, requested: AttachOptions, stepped: () => void): Handshake {
     if (this.#isStopped) throw STOPPED
     this.#handshake?.connection.close()
-    this.#handshake = new Handshake(this.#state.deps, this.#state.options, endpoint, requested)
+    this.#handshake = new Handshake(this.#state.deps, this.#state.options, endpoint, requested, stepped)
     return this.#handshake
   }
 
-  #withTimeout<R>(round: number, work: () => Promise<R>): Promise<R> {
+  /** @param work calls `stepped` to restart the timeout */
+  #withTimeout<R>(limitMs: () => number, work: (stepped: () => void) => Promise<R>): Promise<R> {
     return new Promise<R>((resolve, reject) => {
-      if (this.#isStopped) return
-      const ms = Math.ceil(this.#attemptMs(round))
-      this.#cancelTimer = this.#state.deps.clock.schedule(ms, () =>
-        reject(new ConnectError(`no answer within ${ms} ms`)),
-      )
-      work().then(resolve, reject)
+      const restart = (): void => {
+        this.#cancelTimer()
+        if (this.#isStopped) return
+        const ms = Math.ceil(limitMs())
+        this.#cancelTimer = this.#state.deps.clock.schedule(ms, () => {
+          this.#timeOuts++
+          reject(new ConnectError(`no answer within ${ms} ms`))
+        })
+      }
+      restart()
+      if (!this.#isStopped) work(restart).then(resolve, reject)
     }).finally(() => this.#cancelTimer())
   }
 
-  /** Later rounds have longer timeouts, for servers that are only slow. */
-  #attemptMs(round: number): number {
-    const { servers, options, lease, deps } = this.#state
-    const leftMs = Math.max(lease.expiresAt - deps.clock.now(), this.#timeoutMs / 2)
-    const roundMs = Math.min(Math.max(ROUND_MS_MIN, this.#timeoutMs), options.connectTimeoutMs, leftMs)
-    return roundMs * Math.min(1, (round + 1) / servers.size)
+  /** Doubles after as many time-outs as there are addresses. Refusals do not count: a restart causes many. */
+  #stepMs(): number {
+    const { size } = this.#state.servers
+    const firstMs = Math.min(this.#roundMs / size, Math.max(STEP_MS, this.#roundMs / STEPS_PER_ROUND))
+    return this.#withinLease(backOff(Math.floor(this.#timeOuts / size), firstMs, this.#roundMs))
+  }
+
+  /** A resolver repeats a lost query by itself, so a look-up gets the whole share of its address. */
+  #lookUpMs(round: number): number {
+    return this.#withinLease(this.#roundMs * Math.min(1, (round + 1) / this.#state.servers.size))
+  }
+
+  /** Leaves time for each other address, or for one more attempt, before the session expires. */
+  #withinLease(ms: number): number {
+    const { servers, lease, deps } = this.#state
+    const leftMs = Math.max(lease.expiresAt - deps.clock.now(), this.#roundMs / STEPS_PER_ROUND)
+    return Math.min(ms, leftMs / Math.max(2, servers.size))
+  }
+
+  get #roundMs(): number {
+    return Math.min(Math.max(ROUND_MS_MIN, this.#timeoutMs), this.#state.options.connectTimeoutMs)
   }
 }
 

@@ -10,6 +10,7 @@ import type { ErrorCode } from '../../model/errors.js'
 import { type ErrorResponse, errorResponse, type Response } from '../../model/messages/response.js'
 import type { WatchEvent } from '../../model/messages/watch-event.js'
 import { later, sameZxid, ZERO, type Zxid } from '../../model/zxid.js'
+import { nextTick } from '../../platform/timers.js'
 import { FRAME_HEADER_BYTES, FrameDecoder } from '../../platform/transport/frame.js'
 import { eventOf } from '../jute/model-values.js'
 import { NO_ZXID, OpCode, Xid } from '../jute/op-codes.js'
@@ -148,7 +149,7 @@ export class WireConnection {
     else this.#socket.write(this.#writer.take())
   }
 
-  readonly #flushSoon = (): void => process.nextTick(this.#flush)
+  readonly #flushSoon = (): void => nextTick(this.#flush)
 
   #take(bytes: Uint8Array): void {
     this.listener.heard?.()

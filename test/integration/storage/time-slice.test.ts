@@ -41,16 +41,16 @@ describe('a slice of time', () => {
      * count.
      */
     async function turnsDuring(work: () => Promise<unknown>): Promise<number> {
-      const { setImmediate: real } = globalThis
+      const { next } = TimeSlice.prototype
       let turns = 0
-      globalThis.setImmediate = ((callback: () => void) => {
+      TimeSlice.prototype.next = function (this: TimeSlice) {
         turns++
-        return real(callback)
-      }) as typeof setImmediate
+        return next.call(this)
+      }
       try {
         await work()
       } finally {
-        globalThis.setImmediate = real
+        TimeSlice.prototype.next = next
       }
       return turns
     }

@@ -108,14 +108,18 @@ describe('client', () => {
       expect([result.value, result.stat.version]).to.deep.equal(['6', 2])
       expect((await zk.get('/n')).value).to.equal('6')
     })
-    it('update never sets a znode whose version would match any', async () => {
+    it('update is conditional also at version -1, which would match any', async () => {
       await zk.create('/n', '0')
       const znode = w.ensemble.tree.get('/n')!
       znode.stat = { ...znode.stat, version: -1 }
-      await refused(
-        zk.update('/n', () => '1'),
-        'BAD_VERSION',
-      )
+      const { value } = await zk.update('/n', value => {
+        if (value === '0') w.ensemble.set('/n', '5')
+        return `${value}+1`
+      })
+      expect(value).to.equal('5+1')
+      const wrapped = w.ensemble.tree.get('/n')!
+      wrapped.stat = { ...wrapped.stat, version: -1 }
+      expect((await zk.update('/n', () => '7')).stat.version).to.equal(0)
     })
     it('concurrent updates lose none', async () => {
       await zk.create('/n', '0')
@@ -370,6 +374,8 @@ describe('client', () => {
     it('is passed on with its outcome when the channel fails a request', async () => {
       w.channel.script = () => ({ kind: 'failed', code: 'OVERLOADED', outcome: 'not-applied' })
       await refused(zk.set('/a', 'x'), 'OVERLOADED', 'not-applied')
+      w.channel.script = () => ({ kind: 'error', code: 'RUNTIME_INCONSISTENCY' })
+      await refused(zk.set('/a', 'x'), 'RUNTIME_INCONSISTENCY', 'unknown')
       w.channel.script = () => ({ kind: 'failed', code: 'CONNECTION_LOSS', outcome: 'unknown' })
       await refused(zk.set('/a', 'x'), 'CONNECTION_LOSS', 'unknown')
     })

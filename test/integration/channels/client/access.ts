@@ -9,6 +9,7 @@ import {
   op,
   Permission,
   READ_ACL_UNSAFE,
+  text,
 } from '../../../../lib/index.js'
 import { expected } from '../differences.js'
 import { guestAt } from '../guest.js'
@@ -107,5 +108,22 @@ export const accessSuite = suite('Client, access', ({ bench, it, beforeEach }) =
     bench.heal()
     await bench.until(() => sessions.values.length > 1 && values.at(-1)?.value === 'new')
     await zk.set('/alice', 'mine')
+  })
+
+  it('create: uses the default ACL of its client in every kind of write, unless the call has its own', async () => {
+    const acl = [{ perms: Permission.ALL - Permission.ADMIN, scheme: 'world', id: 'anyone' }]
+    const given = acl.map(entry => ({ ...entry }))
+    const zk = await bench.client(1, { codec: text, acl: given })
+    given.length = 0
+    await zk.create('/a/b', 'x', { parents: true })
+    await zk.multi([op.create('/multi')])
+    await zk.transact(view => view.create('/transact'))
+    await zk.set('/upsert', 'x', { upsert: true })
+    await zk.chroot('/a').at('/view').create()
+    await zk.create('/own', 'x', { acl: OPEN_ACL_UNSAFE })
+    for (const path of ['/a', '/a/b', '/multi', '/transact', '/upsert', '/a/view'])
+      expect((await zk.getAcl(path)).acl, path).to.deep.equal(acl)
+    expect((await zk.getAcl('/own')).acl).to.deep.equal(OPEN_ACL_UNSAFE)
+    await refused(bench.client(1, { acl: [] }), 'BAD_OPTIONS')
   })
 })

@@ -1,8 +1,17 @@
 /** What holds for every call: order, limits, and the check of its arguments. */
 import { expect } from 'chai'
-import { type Client, raw, text } from '../../../../lib/index.js'
+import { type Client, json, op, raw, text } from '../../../../lib/index.js'
 import { codeOf, record, refused, upTo } from '../observations.js'
 import { suite } from '../suite.js'
+
+/** Expects that a call rejects, and that the stack of its error names the function that awaited it. */
+async function expectCallerIn(call: () => Promise<unknown>): Promise<void> {
+  async function loadPrices(): Promise<void> {
+    await call()
+  }
+  const stack = await loadPrices().catch((error: Error) => error.stack)
+  expect(stack, String(call)).to.include('loadPrices')
+}
 
 export const callsSuite = suite('Client, calls', ({ bench, it, simulated, beforeEach }) => {
   let zk: Client<string>
@@ -97,5 +106,46 @@ export const callsSuite = suite('Client, calls', ({ bench, it, simulated, before
     await bench.settle()
     expect((await far.set('/a', 'last')).ephemeralOwner).to.equal(far.session.id)
     expect((await zk.get('/a', { fresh: true })).value).to.equal('last')
+  })
+
+  it('names the caller in the stack of a refused call', async () => {
+    await zk.create('/a/b', 'no JSON', { parents: true })
+    const calls = [
+      () => zk.get('/missing'),
+      () => zk.get('/missing', { fresh: true }),
+      () => zk.at('/a/b', json).get(),
+      () => zk.at('/missing').update(() => 'x'),
+      () => zk.create('/a'),
+      () => zk.create('/a/b', 'x', { parents: true }),
+      () => zk.delete('/missing', { recursive: true }),
+      () => zk.multi([op.create('no path')]),
+      () => zk.multi([op.delete('/a')]),
+      () => zk.transact(view => view.create('/a')),
+      () => zk.transact(view => view.withCodec(json).get('/a/b')),
+      () => zk.walk('/missing').next(),
+      () => zk.at('/a').set('x', { signal: AbortSignal.abort() }),
+      () => zk.getAt('/a', -1n),
+      () => zk.addAuth('unknown', 'x'),
+      () => zk.at('/a').get(),
+    ]
+    for (const call of calls) await expectCallerIn(call)
+  })
+
+  it('names the caller in the stack of a call that is not answered', { faults: [3] }, async () => {
+    const far = await bench.client(3, { codec: text, sessionTimeoutMs: 40_000 })
+    await far.create('/a')
+    const limit = { timeout: 300 }
+    await expectCallerIn(() => far.update('/a', () => new Promise<string>(() => undefined), limit))
+    bench.cut(3)
+    const calls = [() => far.set('/a', 'x', limit), () => far.get('/a', { ...limit, fresh: true })]
+    await Promise.all(calls.map(expectCallerIn))
+    bench.heal()
+  })
+
+  it('C2: does not let a read that is answered at once overtake a failed call', async () => {
+    const answers: string[] = []
+    const read = zk.create('/a').then(() => zk.get('/a').then(() => answers.push('read')))
+    await Promise.all([zk.create('/a').catch(() => answers.push('failure')), read])
+    expect(answers).to.deep.equal(['failure', 'read'])
   })
 })

@@ -118,4 +118,23 @@ export const transactionsSuite = suite('Client, transactions', ({ bench, it, bef
     await refused(zk.transact(losing, { attemptsMax: 2 }), 'BAD_VERSION')
     expect((await zk.exists('/a', { fresh: true }))?.version).to.equal(2)
   })
+
+  it('transact: sets and deletes only the given version', async () => {
+    await zk.create('/a', 'old')
+    await refused(
+      zk.transact(view => view.delete('/a', { version: 1 })),
+      'BAD_VERSION',
+    )
+    await refused(
+      zk.transact(view => view.set('/a', 'new', { version: 1 })),
+      'BAD_VERSION',
+    )
+    await refused(
+      zk.transact(view => view.delete('/a', { version: 0.5 })),
+      'BAD_ARGUMENTS',
+    )
+    await zk.transact(view => view.set('/a', 'new', { version: 0 }))
+    await zk.transact(view => view.delete('/a', { version: 1 }))
+    expect(await zk.exists('/a')).to.equal(undefined)
+  })
 })

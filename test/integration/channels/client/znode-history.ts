@@ -3,10 +3,10 @@ import { expect } from 'chai'
 import { firstValueFrom } from 'rxjs'
 import { type ChangeRecord, type Client, op, text } from '../../../../lib/index.js'
 import { expected } from '../differences.js'
-import { codeOf, record } from '../observations.js'
+import { codeOf, record, refused } from '../observations.js'
 import { suite } from '../suite.js'
 
-export const pastSuite = suite('Client, past', ({ bench, it, beforeEach }) => {
+export const pastSuite = suite('Client, past', ({ bench, it, simulated, beforeEach }) => {
   let zk: Client<string>
   let other: Client<string>
   beforeEach(async () => {
@@ -57,5 +57,13 @@ export const pastSuite = suite('Client, past', ({ bench, it, beforeEach }) => {
     const kept = expected('history', bench)
     expect(answers).to.deep.equal(kept ? ['changed,created', 'old', 'new', '/a'] : answers.map(() => 'UNIMPLEMENTED'))
     expect((await zk.get('/a')).value).to.equal(kept ? 'old' : 'new')
+  })
+
+  simulated('restoreAt: has the outcome unknown if its write is not answered in time', async () => {
+    if (!expected('history', bench)) return
+    const first = await zk.set('/a', 'old', { upsert: true })
+    await zk.set('/a', 'new')
+    bench.cut(1)
+    await refused(zk.restoreAt('/a', first.mzxid, { timeout: 300 }), 'CONNECTION_LOSS', 'unknown')
   })
 })

@@ -79,6 +79,59 @@ describe('connect', () => {
       await zk.close()
     })
 
+    for (const [stage, answers] of [
+      ['TCP or TLS', -1],
+      ['the connect request', 0],
+      ['authentication', 1],
+    ] as const) {
+      for (const list of ['a', 'a,b,c']) {
+        it(`keeps its session after refusals and two connections that are silent in ${stage}: ${list}`, async () => {
+          const zk = await servers.connect(list, { auth: [{ scheme: 'digest', credentials: 'a:b' }] })
+          const states = statesOf(zk)
+          for (const address of list.split(',')) servers.moods.set(address, 'refusing')
+          servers.hangUp()
+          await servers.advance(2000)
+          servers.moods.clear()
+          servers.stalls.push(answers, answers)
+          await servers.advance(8000)
+          expect(states).to.deep.equal(['connected', 'connecting', 'connected'])
+          await zk.close()
+        })
+      }
+    }
+
+    it('dials again for its first session if a connection is silent in SASL', async () => {
+      servers.stalls.push(1, 1)
+      const failed = failure(servers.connect('a', { sasl: { username: 'a', password: 'b' }, connectTimeoutMs: 3000 }))
+      await servers.advance(3000)
+      expect(await failed).to.include('no answer within 1000 ms')
+      expect(servers.dialled).to.have.length(2)
+    })
+
+    it('keeps its session while DNS is silent', async () => {
+      const zk = await servers.connect('a')
+      const states = statesOf(zk)
+      servers.names.set('a', () => new Promise(() => undefined))
+      servers.hangUp()
+      await servers.advance(6000)
+      expect(states.at(-1)).to.equal('connected')
+      await zk.close()
+    })
+
+    for (const [delayMs, dials] of [
+      [1000, 1],
+      [4000, 3],
+    ] as const) {
+      it(`reaches a server that takes ${delayMs} ms for each step of the handshake`, async () => {
+        servers.delayMs = delayMs
+        const connected = servers.connect('a')
+        await servers.advance(3 * delayMs)
+        expect(servers.dialled).to.have.length(dials)
+        servers.delayMs = 0
+        await (await connected).close()
+      })
+    }
+
     it('ends by its signal', async () => {
       servers.moods.set('a', 'silent')
       const controller = new AbortController()

@@ -32,6 +32,10 @@ export class ScriptedServers {
   readonly writes: number[][] = []
   readonly open = new Set<SocketHandlers>()
   isVivarium = true
+  /** The next connections, whatever their address: each answers so many requests and then nothing. -1 never opens. */
+  readonly stalls: number[] = []
+  /** How long each answer takes. */
+  delayMs = 0
   #sessions = 0
 
   connect(servers: string, options: ConnectOptions = {}, seed = 1): Promise<Client> {
@@ -67,15 +71,19 @@ export class ScriptedServers {
     const decoder = new FrameDecoder({ firstFrameBytesMax: 2 ** 21 })
     this.dialled.push({ address, at: this.clock.now() })
     this.open.add(handlers)
-    soon(() => (mood() === 'refusing' ? handlers.closed('ECONNREFUSED') : handlers.opened()))
+    const answersMax = this.stalls.shift() ?? Number.POSITIVE_INFINITY
+    if (answersMax >= 0) soon(() => (mood() === 'refusing' ? handlers.closed('ECONNREFUSED') : handlers.opened()))
     const take = (reader: JuteReader): void => {
+      if (decoder.completed > answersMax) return
       if (mood() === 'foreign') return soon(() => handlers.data(Buffer.from('HTTP/1.1 400 Bad Request\r\n\r\n')))
       const writer = new JuteWriter()
       writer.begin()
       const isAnswered =
         decoder.completed === 1 ? this.#greet(reader, writer, mood()) : this.#answer(reader, writer, mood())
       writer.end()
-      if (isAnswered && mood() !== 'silent') soon(() => handlers.data(writer.take()))
+      const send = (): void => soon(() => handlers.data(writer.take()))
+      if (isAnswered && this.delayMs > 0) this.clock.schedule(this.delayMs, send)
+      else if (isAnswered && mood() !== 'silent') send()
       else if (mood() === 'read-only') soon(() => handlers.closed('the server has closed the connection'))
     }
     return {
