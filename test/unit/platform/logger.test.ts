@@ -63,9 +63,9 @@ describe('loggers', () => {
     }
 
     it('reach a logger that writes JSON whole, and stay errors of their class', () => {
-      const fields = logged({ why: error })
-      expectWhole(JSON.stringify(fields))
-      expect(fields['why']).to.be.instanceOf(ZooKeeperError).and.include({ reason: 'the disk is gone' })
+      const { why } = logged({ why: error })
+      expectWhole(JSON.stringify({ why }))
+      expect(why).to.be.instanceOf(ZooKeeperError).and.include({ reason: 'the disk is gone' })
       expect(Object.keys(error)).to.not.include('stack')
     })
 

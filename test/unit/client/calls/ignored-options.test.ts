@@ -18,7 +18,8 @@ describe('options that a call does not have', () => {
     const { zk, channel } = await worldWithMultiRead()
     await zk.create('/a', 'x')
     const options = { fresh: true, signal: undefined }
-    for (const method of [zk.data$, zk.data$, zk.exists$, zk.children$, zk.subtree$]) withOptions(method, zk, options)
+    for (const method of [zk.data$, zk.data$, zk.exists$, zk.children$, zk.subtree$])
+      withOptions<unknown>(method, zk, options)
     await zk.multiRead([withOptions(op.get, op, options), withOptions(op.getChildren, op, options)])
     await zk.transact(async view => {
       for (const method of [view.get, view.exists, view.getChildren]) await withOptions<unknown>(method, view, options)
