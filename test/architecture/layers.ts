@@ -254,6 +254,7 @@ export const clockAndRandom: readonly RegExp[] = [
 ]
 export const mayUseClockAndRandom: ReadonlyMap<string, string> = new Map([
   ['lib/platform/clock.ts', 'the clock'],
+  ['lib/platform/timers.ts', 'the timers of Node.js, which the clock uses'],
   ['lib/platform/random.ts', 'randomness'],
   ['lib/cli/', 'the simulation does not run it'],
   ['lib/monitoring/admin/page/', 'it runs in a browser'],

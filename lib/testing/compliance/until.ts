@@ -1,5 +1,6 @@
 /** Waits for real transports, storages and processes. */
 import { systemClock } from '../../platform/clock.js'
+import { setImmediate } from '../../platform/timers.js'
 
 const clock = systemClock()
 /** For this long a condition is checked in every turn of the event loop, then every PAUSE_MS. */

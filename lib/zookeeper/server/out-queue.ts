@@ -7,6 +7,7 @@
  * - `bytes` counts unsent bytes, here and in the socket. The connection enforces the limit.
  */
 import type { Socket } from 'node:net'
+import { queueMicrotask } from '../../platform/timers.js'
 import { FRAME_HEADER_BYTES } from '../../platform/transport/frame.js'
 import { JuteWriter } from '../jute/writer.js'
 
