@@ -47,6 +47,8 @@ export interface Operand {
 /** One invocation of a command. Its arguments are validated against the declaration. */
 export interface Call<F extends Flags = Flags> {
   readonly operands: readonly string[]
+  /** Whether the last operand follows `--`. A VALUE `-` is then that text, and not standard input. */
+  readonly isLastLiteral: boolean
   readonly flags: FlagValues<F>
   /** The arguments after `--`, for a command with `runsProgram`. */
   readonly program: readonly string[]

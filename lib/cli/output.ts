@@ -1,12 +1,16 @@
 /**
  * A command's output: results on standard output, everything else on standard error.
- * - Control characters are escaped, so text cannot control a terminal. Only `bytes` writes raw data.
+ * - Control characters are escaped, so a name can neither control a terminal nor forge a line. Only `text` keeps line
+ *   feeds and tabs, and only `bytes` writes raw data.
  * - With `--json` every line on either stream is JSON.
  * - When the reader has closed the pipe, output is dropped. A command that only prints ends at its next `drained()`.
  */
 import type { Writable } from 'node:stream'
 
 export type OutStream = Writable & { readonly isTTY?: boolean }
+
+/** One line, or several. */
+type Lines = string | readonly string[]
 
 /** Standard output cannot be written. */
 export class OutputFailed extends Error {
@@ -33,15 +37,14 @@ export class Output {
   }
 
   /** A result: `record` as a line of JSON with `--json`, and otherwise the lines of `text`. */
-  result(record: unknown, text: string | readonly string[] = []): void {
+  result(record: unknown, text: Lines = []): void {
     if (this.isJson) this.line(jsonOf(record))
-    else if (typeof text === 'string') this.line(text)
-    else if (text.length > 0) this.line(text.join('\n'))
+    else if (typeof text === 'string' || text.length > 0) this.bytes(printed(text))
   }
 
   /** Like `result`, on standard error. */
-  diagnostic(record: { readonly kind: string; readonly [field: string]: unknown }, text: string): void {
-    this.stderr.write(`${printable(this.isJson ? jsonOf(record) : text)}\n`)
+  diagnostic(record: { readonly kind: string; readonly [field: string]: unknown }, text: Lines): void {
+    this.stderr.write(printed(this.isJson ? jsonOf(record) : text))
   }
 
   warn(message: string): void {
@@ -49,7 +52,12 @@ export class Output {
   }
 
   line(text: string): void {
-    this.bytes(`${printable(text)}\n`)
+    this.bytes(printed(text))
+  }
+
+  /** A text of several lines, such as a help or a value. */
+  text(text: string): void {
+    this.bytes(`${text.replace(/[^\P{Cc}\n\t]/gu, escaped)}\n`)
   }
 
   bytes(data: Uint8Array | string): void {
@@ -75,7 +83,8 @@ export function hex(number: bigint): string {
 }
 
 /** Rows with their columns aligned. */
-export function aligned(rows: readonly (readonly string[])[]): string[] {
+export function aligned(cells: readonly (readonly string[])[]): string[] {
+  const rows = cells.map(row => row.map(visible))
   const widths = (rows[0] ?? []).map((_, column) => Math.max(...rows.map(row => row[column]?.length ?? 0)))
   const padded = (cell: string, column: number): string => cell.padEnd(widths[column] ?? 0)
   return rows.map(row => row.map(padded).join('  ').trimEnd())
@@ -86,7 +95,15 @@ function jsonOf(record: unknown): string {
   return JSON.stringify(record, (_, value) => (typeof value === 'bigint' ? hex(value) : value))
 }
 
-/** Escapes control characters except line feeds and tabs. The escapes are also valid in JSON strings. */
-function printable(text: string): string {
-  return text.replace(/[^\P{Cc}\n\t]/gu, control => `\\u${control.charCodeAt(0).toString(16).padStart(4, '0')}`)
+function printed(text: Lines): string {
+  return `${[text].flat().map(visible).join('\n')}\n`
+}
+
+function visible(line: string): string {
+  return line.replace(/\p{Cc}/gu, escaped)
+}
+
+/** The escape is also valid in a JSON string. */
+function escaped(control: string): string {
+  return `\\u${control.charCodeAt(0).toString(16).padStart(4, '0')}`
 }

@@ -16,7 +16,9 @@ import {
   type Syntax,
 } from './command.js'
 
-export type Parsed<S = Command> = Pick<Call, 'operands' | 'flags' | 'program'> & { readonly command: S }
+export type Parsed<S = Command> = Pick<Call, 'operands' | 'isLastLiteral' | 'flags' | 'program'> & {
+  readonly command: S
+}
 
 const helpFlag = { help: { short: 'h', help: 'shows this help' } } as const
 
@@ -33,15 +35,26 @@ export function split(words: readonly string[], commands: readonly Syntax[]) {
   const { tokens } = parseArgs({ args, options, strict: false, tokens: true })
   const dashes = tokens.find(({ kind }) => kind === 'option-terminator')?.index
   const end = commands.some(({ runsProgram }) => runsProgram) ? dashes : undefined
-  const [name, ...operands] = tokens
-    .filter(({ kind, index }) => kind === 'positional' && index < (end ?? words.length))
-    .map(({ index }) => words[index]!)
+  const positionals = tokens.filter(({ kind, index }) => kind === 'positional' && index < (end ?? words.length))
+  const [name, ...operands] = positionals.map(({ index }) => words[index]!)
+  const isLastLiteral = (positionals.at(-1)?.index ?? 0) > (dashes ?? words.length)
   const flags = tokens
     .filter(token => token.kind === 'option')
     .map(token => ({ ...token, value: token.inlineValue === false ? words[token.index + 1] : token.value }))
-  return { name, operands, flags, program: end === undefined ? undefined : words.slice(end + 1) }
+  // parseArgs takes the second dash of `-e-mail` for `--`.
+  if (dashes !== undefined && words[dashes] !== '--')
+    flags.push({ kind: 'option', index: dashes, name: '-', rawName: '-', value: undefined, inlineValue: undefined })
+  return { name, operands, isLastLiteral, flags, program: end === undefined ? undefined : words.slice(end + 1) }
 }
 type GivenFlag = ReturnType<typeof split>['flags'][number]
+
+/** True for `--help`, `-h` and `-rh`. False for the `h` in a value such as `-Dhost=db`. */
+export function asksForHelp(given: readonly GivenFlag[], forms: readonly Syntax[]): boolean {
+  const known = flagsOf(forms)
+  const isSwitch = ({ name, value }: GivenFlag) => known.has(name) && (known.get(name)?.value ?? value) === undefined
+  const otherWords = new Set(given.filter(flag => !isSwitch(flag)).map(({ index }) => index))
+  return given.some(({ name, index }) => name === 'help' && !otherWords.has(index))
+}
 
 export function flagsOf(commands: readonly Syntax[]): ReadonlyMap<string, Flag> {
   return new Map([...commands.map(({ flags }) => flags), helpFlag].flatMap((flags: Flags) => Object.entries(flags)))
@@ -59,7 +72,7 @@ export function parse<S extends Syntax>(
   forms: readonly S[],
   workingPath?: string,
 ): Parsed<S> {
-  const { operands, flags: given, program = [] } = split(words, forms)
+  const { operands, isLastLiteral, flags: given, program = [] } = split(words, forms)
   const fitting = forms.filter(form => given.every(({ name }) => Object.hasOwn(form.flags, name)))
   const command = fitting.find(form => operands.length <= form.operands.length) ?? forms.at(-1)!
   if (command.runsProgram && !program[0]) refuse('the program to run is missing; write it after --')
@@ -74,7 +87,7 @@ export function parse<S extends Syntax>(
     if (operand.kind === 'znode') return znodePath(word, workingPath, 'sequential' in flags)
     return oneOf(operand.name, operand, word)
   })
-  return { command, operands: checked, flags, program }
+  return { command, operands: checked, isLastLiteral, flags, program }
 }
 
 export function operandAt({ operands }: Syntax, index: number): Operand | undefined {
@@ -87,7 +100,8 @@ export function flagValues(given: readonly GivenFlag[], known: ReadonlyMap<strin
     const flag = known.get(each.name)
     if (flag === undefined) {
       const meant = nearest(each.name, [...known.keys()])
-      refuse(`Unknown option '${each.rawName}'${meant === undefined ? '' : `. Did you mean --${meant}?`}`)
+      const advice = meant === undefined ? 'Put -- before a value that begins with a dash' : `Did you mean --${meant}?`
+      refuse(`Unknown option '${each.rawName}'. ${advice}`)
     }
     const value = flagValue(each, flag)
     values.set(each.name, flag.repeats ? [values.get(each.name) ?? [], value].flat() : value)

@@ -11,7 +11,7 @@ import { type Call, type Command, type CommandTable, commandsOf, refuse } from '
 import { exitCodeOf, exitCodeOfSignal, USAGE } from './exit-codes.js'
 import { helpOf, usageOf } from './help.js'
 import { Output, OutputFailed, type OutStream } from './output.js'
-import { commandsNamed, nearest, type Parsed, parse, split } from './parse.js'
+import { asksForHelp, commandsNamed, nearest, type Parsed, parse, split } from './parse.js'
 import { connectionOf, DEFAULT_SERVER } from './server-flags.js'
 import type { Stop } from './stop-signal.js'
 
@@ -32,11 +32,10 @@ export async function run(words: readonly string[], table: CommandTable, context
   const commands = commandsOf(table)
   const forms = commandsNamed(words, commands)
   const { name, flags } = split(words, forms.length > 0 ? forms : commands)
-  const has = (flag: string): boolean => flags.some(({ name }) => name === flag)
-  const out = new Output(context, has('json') || context.shell?.isJson === true)
+  const out = new Output(context, flags.some(({ name }) => name === 'json') || context.shell?.isJson === true)
   const prefix = context.shell === undefined ? 'vivarium ' : ''
-  if (forms.length > 0 && has('help')) {
-    out.line(helpOf(forms))
+  if (forms.length > 0 && asksForHelp(flags, forms)) {
+    out.text(helpOf(forms))
     return 0
   }
   let parsed: Parsed
@@ -115,7 +114,7 @@ async function perform(
 export function report(error: unknown, out: Output, advice: readonly string[] = []): void {
   const message = error instanceof Error ? error.message : String(error)
   const { code = 'INTERNAL', path, index, outcome } = error instanceof ZooKeeperError ? error : {}
-  out.diagnostic({ kind: 'error', code, message, path, index, outcome }, [message, ...advice].join('\n'))
+  out.diagnostic({ kind: 'error', code, message, path, index, outcome }, [message, ...advice])
 }
 
 interface ErrorContext {

@@ -58,12 +58,12 @@ export const completion = command({
   ],
   async run(call) {
     const shell = call.operands[0]!
-    if (!call.flags.answer) return call.out.line(scripts.get(shell)!)
+    if (!call.flags.answer) return call.out.text(scripts.get(shell)!)
     const { words: before, last = '', quote } = scan(`${await readInput(call, '-')}`)
     const { words, takesFile } = await complete(before.slice(1), last, call)
     // bash inserts a candidate unquoted and splits words at : and =, so it gets only the escaped remainder.
     const candidates = shell === 'bash' ? words.map(word => typedAs(word.slice(last.length), quote)) : words
-    call.out.line([takesFile ? 'files' : 'words', ...candidates].join('\n'))
+    call.out.text([takesFile ? 'files' : 'words', ...candidates].join('\n'))
   },
 })
 

@@ -10,8 +10,8 @@ export const help = command({
   flags: {},
   examples: ['vivarium help create'],
   async run({ operands: [name], out, table, workingPath }) {
-    if (name === undefined) return out.line(workingPath === undefined ? overview(table) : listOf(table))
+    if (name === undefined) return out.text(workingPath === undefined ? overview(table) : listOf(table))
     const forms = commandsOf(table).filter(command => command.name === name)
-    out.line(helpOf(forms.length > 0 ? forms : refuseName(name, commandsOf(table), '')))
+    out.text(helpOf(forms.length > 0 ? forms : refuseName(name, commandsOf(table), '')))
   },
 })

@@ -12,7 +12,7 @@ const BLOCK_LENGTH = 64 * 1024
 export async function printLines(lines: Iterable<string>, out: Output, signal: AbortSignal): Promise<void> {
   for (const block of blocksOf(lines)) {
     signal.throwIfAborted()
-    out.line(block.trimEnd())
+    out.text(block.trimEnd())
     await out.drained()
   }
 }

@@ -75,7 +75,7 @@ export class Shell {
     const stop = new Stop()
     this.#stop = stop
     try {
-      const words = wordsOf(line)
+      const words = wordsOf(line, message => out.warn(message))
       if (words.length === 0) return 0
       return await run(words, this.#table, {
         get stdin() {

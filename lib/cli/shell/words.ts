@@ -1,4 +1,7 @@
-/** Splits a line into words with the quotes, backslashes and comments of sh. Nothing is expanded. */
+/**
+ * Splits a line into words with the quotes, backslashes and comments of sh. Nothing is expanded.
+ * A JSON object or array is one word, and stays as it is.
+ */
 import { refuse } from '../command.js'
 
 interface Scanned {
@@ -9,12 +12,18 @@ interface Scanned {
   readonly lastAt: number
   /** The quote that is still open. */
   readonly quote: string | undefined
+  /** What the rules of sh have removed, although it looks like part of a value. */
+  readonly removed: ReadonlySet<string>
 }
 
-/** @example wordsOf(`set /a 'b c' # why`) // ['set', '/a', 'b c'] */
-export function wordsOf(line: string): readonly string[] {
-  const { words, last, quote } = scan(line)
+/**
+ * @param warn receives a message for each kind of text that was probably removed against the user's intent
+ * @example wordsOf(`set /a 'b c' # why`) // ['set', '/a', 'b c']
+ */
+export function wordsOf(line: string, warn?: (message: string) => void): readonly string[] {
+  const { words, last, quote, removed } = scan(line)
   if (quote !== undefined) refuse(`the quote ${quote} is not closed`)
+  for (const what of removed) warn?.(`${what} removed, as in sh. Single quotes around a value keep all of it`)
   return last === undefined ? words : [...words, last]
 }
 
@@ -23,9 +32,22 @@ export function scan(line: string): Scanned {
   let last: string | undefined
   let lastAt = 0
   let quote: string | undefined
+  const removed = new Set<string>()
+  let bracketsEnd = 0
   for (let at = 0; at < line.length; at++) {
     const letter = line[at]!
-    if (letter === '#' && last === undefined) break
+    if (letter === '#' && last === undefined) {
+      if (words.length > 0 && /\w/.test(line.charAt(at + 1))) removed.add('the text from # on is')
+      break
+    }
+    if (last === undefined && at >= bracketsEnd && '{['.includes(letter)) {
+      bracketsEnd = endOfBrackets(line, at)
+      if (line.charAt(bracketsEnd).trim() === '' && isJson(line.slice(at, bracketsEnd))) {
+        last = line.slice(at, bracketsEnd)
+        at = bracketsEnd - 1
+        continue
+      }
+    }
     if (quote === undefined && ' \t\n'.includes(letter)) {
       if (last !== undefined) words.push(last)
       last = undefined
@@ -34,10 +56,39 @@ export function scan(line: string): Scanned {
     }
     last ??= ''
     if (letter === quote) quote = undefined
-    else if (quote === undefined && `'"`.includes(letter)) quote = letter
-    else last += letter === '\\' && canBeEscaped(line[at + 1], quote) ? line[++at] : letter
+    else if (quote === undefined && `'"`.includes(letter)) {
+      quote = letter
+      // Quotes within a flag, a path, or a word that began with a quote are meant as in sh.
+      if (!`-/'"`.includes(line[lastAt]!)) removed.add('quotes inside a word are')
+    } else if (letter === '\\' && canBeEscaped(line[at + 1], quote)) {
+      last += line[++at]
+      if (/[\w.]/.test(line[at]!)) removed.add('backslashes are')
+    } else last += letter
   }
-  return { words, last, lastAt, quote }
+  return { words, last, lastAt, quote, removed }
+}
+
+/** The position after the bracket that closes the one at `start`, or the end of the line. */
+function endOfBrackets(line: string, start: number): number {
+  let depth = 0
+  let isInString = false
+  for (let at = start; at < line.length; at++) {
+    const letter = line[at]!
+    if (letter === '\\') at++
+    else if (letter === '"') isInString = !isInString
+    else if (!isInString && '{['.includes(letter)) depth++
+    else if (!isInString && '}]'.includes(letter) && --depth === 0) return at + 1
+  }
+  return line.length
+}
+
+function isJson(text: string): boolean {
+  try {
+    JSON.parse(text)
+    return true
+  } catch {
+    return false
+  }
 }
 
 /** Escapes `text` for insertion inside the open `quote`, or outside any quote. */

@@ -6,6 +6,7 @@ import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { expect } from 'chai'
 import { warningOf } from '../../../lib/cli/commands/znodes/leased-program.js'
+import type { RunningProgram } from '../../support/running-program.js'
 import { VirtualClock } from '../../support/virtual-clock.js'
 import { Workplace } from './servers.js'
 
@@ -71,6 +72,47 @@ describe('vivarium lock and elect', function () {
     await holder.line(/passed on/)
     holder.signal('SIGKILL')
     expect((await holder.ended).signal).to.equal('SIGKILL')
+  })
+
+  describe('stops the processes that a script has started', () => {
+    before(function () {
+      if (process.platform === 'linux') return
+      console.log('      skipped: only Linux shows the processes of a session')
+      this.skip()
+    })
+    /** `timeout` leads a process group of its own. The other child ignores SIGTERM. */
+    const CHILDREN = `timeout 90 sh -c 'echo "holds $VIVARIUM_LEASE 0"; exec sleep 90' &
+      (trap '' TERM; echo ignores; exec sleep 90) & trap 'echo passed on' WINCH; until read line; do :; done`
+    const endings: Record<string, [code: number | null, end: (holder: RunningProgram, path: string) => unknown]> = {
+      'the script ends': [7, holder => holder.type('')],
+      'the lease is lost': [79, (_, path) => place.run(`delete ${path}`)],
+      'a signal ends the script': [140, holder => holder.signal('SIGUSR2')],
+      'vivarium is killed': [null, holder => holder.signal('SIGKILL')],
+    }
+    for (const [number, [name, [code, end]]] of Object.entries(endings).entries())
+      for (const flags of [[], ['--foreground']])
+        it(`when ${name} ${flags}`, async () => {
+          const line = `lock /h${number}${flags.length} --grace 50`
+          const holder = script([line, ...flags].join(' '), `${CHILDREN}; exit 7`)
+          const [[, path]] = await Promise.all([holder.line(HOLDS), holder.line(/^ignores/)])
+          holder.signal('SIGWINCH')
+          // The signal is passed on only after the guard has learnt of the program.
+          await holder.line(/^passed on/)
+          await end(holder, path!)
+          expect((await holder.ended).code).to.equal(code)
+        })
+  })
+
+  it('holds the lock until the processes of an ended script have ended', async () => {
+    const child = `(trap 'echo term; read line <&3; exit' TERM; echo holds; sleep 90 & wait)`
+    const holder = script('lock /i --grace 60000', `exec 3<&0; ${child} & read line`)
+    await holder.line(/^holds/)
+    holder.type('')
+    await holder.line(/^term/)
+    expect((await place.run('lock /i --wait 0 -- true')).code).to.equal(75)
+    holder.type('')
+    expect((await holder.ended).code).to.equal(0)
+    expect(holder.lines.join()).to.include('has left processes running')
   })
 
   it('leaves the wait queue on a signal, without running the program', async () => {

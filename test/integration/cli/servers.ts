@@ -63,7 +63,7 @@ export class Workplace {
   /** The built program, as a process. */
   readonly spawn = (...words: string[]): RunningProgram => {
     const args = [builtFile('lib', 'cli', 'main.js'), '--server', this.server, ...words]
-    const program = new RunningProgram(process.execPath, args, { cwd: this.folder })
+    const program = new RunningProgram(process.execPath, args, { cwd: this.folder, input: true })
     this.atEnd(() => program.kill())
     return program
   }

@@ -42,7 +42,7 @@ A last line on standard error names the members that may run an older release.`,
       ),
     )
     if (call.out.isJson) for (const row of rows) call.out.result(row)
-    else call.out.line(aligned([HEADINGS, ...cells]).join('\n'))
+    else for (const line of aligned([HEADINGS, ...cells])) call.out.line(line)
     await showUpgrade(call, members)
     if (!call.out.isJson) for (const line of leader?.autopilot ?? []) call.out.line(`autopilot: ${line}`)
     if (members.every(serves)) return 0

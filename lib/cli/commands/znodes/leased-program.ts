@@ -1,12 +1,10 @@
 /**
  * Runs a program for as long as a lease is held.
- * - The program leads a process group, and signals go to the group: the children of a script end with the script.
- * - When the lease is lost, the group gets SIGTERM, and SIGKILL after the grace period. In a partition the default
- *   period ends with the lease, before the next holder begins.
- * - If this process dies, even by SIGKILL, a guard process kills the group.
+ * - When the program ends, the processes that it has left are stopped before the lease is released.
+ * - When the lease is lost, all get SIGTERM, and SIGKILL after the grace period. In a partition the default period
+ *   ends with the lease, before the next holder begins.
+ * - If this process dies, even by SIGKILL, a guard process kills them.
  */
-import { spawn } from 'node:child_process'
-import { setTimeout as delay } from 'node:timers/promises'
 import { isatty } from 'node:tty'
 import type { Client } from '../../../client/client.js'
 import { type ClientInternals, internalsOf } from '../../../client/session/client-internals.js'
@@ -16,8 +14,10 @@ import type { Call } from '../../command.js'
 import { LEASE_LOST } from '../../exit-codes.js'
 import { report } from '../../run.js'
 import { startProgram } from './child-program.js'
+import { ProgramProcesses, send, startGuard } from './program-processes.js'
 
-const POLL_MS = 20
+/** The time in which processes may end by themselves after the program, as the `tee` of `exec > >(tee log)` does. */
+const SELF_END_MS = 1000
 const IS_POSIX = process.platform !== 'win32'
 /** Forwarded in addition to the signals of stop-signal.ts. */
 const FORWARDED = IS_POSIX ? (['SIGQUIT', 'SIGUSR1', 'SIGUSR2', 'SIGWINCH'] as const) : []
@@ -27,9 +27,9 @@ export const programFlags = {
   grace: {
     value: 'MS',
     range: [0, 3_600_000],
-    help: 'from SIGTERM to SIGKILL when the lease is lost (a tenth of the session timeout)',
+    help: 'from SIGTERM to SIGKILL when processes are stopped (a tenth of the session timeout)',
   },
-  foreground: { help: 'lets COMMAND use /dev/tty, as for a password; its children then get no signals' },
+  foreground: { help: 'lets COMMAND use /dev/tty, as for a password; signals are then not passed on to its children' },
 } as const
 
 interface ProgramEnd {
@@ -40,45 +40,53 @@ interface ProgramEnd {
 }
 
 export async function runWithLease(call: Call<typeof programFlags>, zk: Client, lease: Lease): Promise<ProgramEnd> {
+  const { out } = call
   call.signal.throwIfAborted()
   const aheadMsMax = zk.session.timeoutMs / 10
   const { grace = aheadMsMax, foreground = !IS_POSIX } = call.flags
   const ending = warningOf(lease, internalsOf(zk), Math.min(grace, aheadMsMax))
-  const reportLoss = (): void => report(ending.reason, call.out)
+  const reportLoss = (): void => report(ending.reason, out)
   if (ending.aborted) {
     reportLoss()
     return { exitCode: LEASE_LOST, isLost: true, wasStopped: false }
   }
-  let target: number | undefined
+  const variable = foreground ? `VIVARIUM_LEASE=${lease.path}` : ''
+  let processes: ProgramProcesses | undefined
   let wasStopped = false
-  let killing: Promise<void> | undefined
+  let stopping: Promise<void> | undefined
   const stop = (): void => {
-    send(target, 'SIGTERM')
-    killing = killAfter(grace, target)
+    stopping = processes?.stop(grace)
     reportLoss()
   }
   // The handlers and the guard come first: a signal may arrive as soon as the program runs.
   const unlisten = onSignals(call, signal => {
     wasStopped ||= signal === 'SIGINT' || signal === 'SIGTERM'
     const hasItAlready = foreground && isatty(0) && FROM_TERMINAL.includes(signal)
-    if (!hasItAlready) send(target, signal)
+    if (!hasItAlready) processes?.signal(signal)
   })
-  const guard = IS_POSIX ? startGuard(call) : undefined
+  const guard = IS_POSIX
+    ? startGuard(variable, ({ message }) => out.warn(`the command would outlive a SIGKILL of this process: ${message}`))
+    : undefined
   try {
     const env = { ...call.env, VIVARIUM_FENCE: `${lease.fence}`, VIVARIUM_LEASE: lease.path }
     const { child, exitCode } = startProgram(call, { stdio: 'inherit', detached: !foreground, env })
-    if (child?.pid === undefined) return { exitCode: await exitCode, isLost: false, wasStopped }
-    target = foreground ? child.pid : -child.pid
-    guard?.write(`${target}\n`)
+    if (child === undefined) return { exitCode: await exitCode, isLost: false, wasStopped }
+    processes = new ProgramProcesses(child, variable)
+    guard?.write(processes.guardLine)
     ending.addEventListener('abort', stop)
     const own = await exitCode
+    ending.removeEventListener('abort', stop)
     const isLost = lease.signal.aborted || ending.aborted
-    // A shell exits on the signal, while its children may still be cleaning up.
-    if (isLost || wasStopped) await (killing ?? killAfter(grace, target))
+    if (stopping !== undefined) await stopping
+    else if (!(await processes.endWithin(Math.min(grace, SELF_END_MS), ending))) {
+      out.warn('the command has left processes running; they are stopped. Start a daemon with setsid')
+      await processes.stop(grace)
+    }
     return { exitCode: isLost ? LEASE_LOST : own, isLost, wasStopped }
   } finally {
-    ending.removeEventListener('abort', stop)
-    guard?.end(target === undefined ? '' : '\n')
+    // A listing can miss a process that has just forked. A signal to the group cannot.
+    processes?.signal('SIGKILL')
+    guard?.end(processes === undefined ? '' : '\n')
     unlisten()
   }
 }
@@ -93,33 +101,6 @@ function onSignals(call: Pick<Call, 'divertSignals'>, pass: (signal: NodeJS.Sign
     undivert()
     process.off('SIGTSTP', resume)
     for (const signal of FORWARDED) process.off(signal, pass)
-  }
-}
-
-/** The guard reads its target, then a line that dismisses it. If the pipe closes first, this process has died. */
-function startGuard({ out }: Pick<Call, 'out'>): NodeJS.WritableStream {
-  const script = 'read target && { read dismissed || kill -s KILL -- "$target"; }'
-  const guard = spawn('/bin/sh', ['-c', script], { stdio: ['pipe', 'ignore', 'ignore'], detached: true })
-  guard.on('error', ({ message }) => out.warn(`the command would outlive a SIGKILL of this process: ${message}`))
-  // A guard that has ended needs no dismissal.
-  return guard.stdin.on('error', () => undefined)
-}
-
-/** Resolves when the target has ended, or was killed. */
-async function killAfter(graceMs: number, target: number | undefined): Promise<void> {
-  const deadline = performance.now() + graceMs
-  while (send(target, 0)) {
-    if (performance.now() >= deadline) return void send(target, 'SIGKILL')
-    await delay(Math.max(0, Math.min(POLL_MS, deadline - performance.now())))
-  }
-}
-
-/** False if the target no longer exists or may not be signalled. */
-function send(target: number | undefined, signal: NodeJS.Signals | 0): boolean {
-  try {
-    return target !== undefined && process.kill(target, signal)
-  } catch {
-    return false
   }
 }
 

@@ -15,6 +15,7 @@ const leaseFlags = {
   ...serverFlags,
 } as const
 const ABOUT_COMMAND = `Signals are passed on to COMMAND, and its exit code is passed back.
+Processes that it leaves running are stopped.
 It finds a number that grows with each holder in VIVARIUM_FENCE, and the path of its znode in VIVARIUM_LEASE.`
 
 export const lock = command({

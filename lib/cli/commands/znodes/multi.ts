@@ -38,8 +38,9 @@ The exit code is that of the first step that fails. Messages count the steps fro
     const lines = operands.length > 0 ? operands : linesOf(`${await readInput(call, flags.file ?? '-')}`)
     const steps: Step[] = []
     for (const [index, line] of lines.entries()) {
-      const step = await stepOf(line, call).catch(({ code, reason }: ZooKeeperError) => {
-        const place = operands.length > 0 ? `step ${index}` : `line ${index + 1}`
+      const place = operands.length > 0 ? `step ${index}` : `line ${index + 1}`
+      const warn = (message: string): void => call.out.warn(`${place}: ${message}`)
+      const step = await stepOf(line, call, warn).catch(({ code, reason }: ZooKeeperError) => {
         throw new ZooKeeperError(code, `${place}: ${reason}`)
       })
       if (step !== undefined) steps.push(step)
@@ -110,8 +111,12 @@ const syntaxes: readonly StepSyntax[] = [
 ]
 
 /** Undefined for a blank line and for a comment. */
-async function stepOf(line: string, call: Call<typeof valueFlags>): Promise<Step | undefined> {
-  const words = line.trimStart().startsWith('[') ? wordsInJson(line) : wordsOf(line)
+async function stepOf(
+  line: string,
+  call: Call<typeof valueFlags>,
+  warn: (message: string) => void,
+): Promise<Step | undefined> {
+  const words = line.trimStart().startsWith('[') ? wordsInJson(line) : wordsOf(line, warn)
   if (words.length === 0) return undefined
   const syntax =
     syntaxes.find(({ name }) => name === words[0]) ??
@@ -121,8 +126,9 @@ async function stepOf(line: string, call: Call<typeof valueFlags>): Promise<Step
   const flags: StepFlags = parsed.flags
   if (flags.ephemeral && call.workingPath === undefined)
     refuse('an ephemeral znode would end with this command; use vivarium create or vivarium shell')
-  if (word === '-' || flags.file === '-') refuse('a step cannot read standard input; use --file or --base64')
-  return syntax.make(path!, flags, await givenValue(call, word, flags))
+  if ((word === '-' && !parsed.isLastLiteral) || flags.file === '-')
+    refuse('a step cannot read standard input; use --file, or -- before the value -')
+  return syntax.make(path!, flags, await givenValue(call, word, { ...parsed, flags }))
 }
 
 function wordsInJson(line: string): readonly string[] {

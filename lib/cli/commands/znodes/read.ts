@@ -52,7 +52,8 @@ export const get = command({
     if (!out.isJson && !flags.base64 && !isForReading) return out.bytes(data ?? '')
     const { value, encoding } = valueFields(data, flags.base64)
     const label = encoding === 'base64' && !flags.base64 ? 'base64:' : ''
-    out.result({ path, value, encoding, stat }, label + (value ?? '').replaceAll('\r\n', '\n').replace(/\n$/, ''))
+    if (out.isJson) out.result({ path, value, encoding, stat })
+    else out.text(label + (value ?? '').replaceAll('\r\n', '\n').replace(/\n$/, ''))
   },
 })
 

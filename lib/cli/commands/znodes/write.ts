@@ -38,7 +38,7 @@ export const create = command({
   name: 'create',
   knownAs: ['mkdir', 'touch'],
   summary: 'creates a znode, and prints its path',
-  details: 'The VALUE - is standard input. Without VALUE the znode has no data.',
+  details: 'The VALUE - is standard input, except after --. Without VALUE the znode has no data.',
   operands: [PATH, VALUE],
   flags: {
     ...valueFlags,
@@ -78,7 +78,7 @@ export const set = command({
   name: 'set',
   knownAs: ['put'],
   summary: 'sets the value of a znode',
-  details: 'Without VALUE, or with -, it reads standard input.',
+  details: 'Without VALUE, or with -, it reads standard input. After --, a dash is the value itself.',
   operands: [PATH, VALUE],
   flags: { ...valueFlags, ...versionFlag, upsert: { help: 'creates a missing znode' }, ...serverFlags },
   examples: ['vivarium set /config/colour red --version 3', 'vivarium set /logo --upsert < logo.png'],
@@ -88,10 +88,11 @@ export const set = command({
     const { operands, flags, out, signal } = call
     const [path, word] = operands
     const given = await givenValue(call, word)
-    const value = given ?? (await givenValue(call, '-'))
+    const value = given ?? (await givenValue(call, '-', { flags, isLastLiteral: false }))
     // An unset variable, or a failed program before the pipe, must not empty the znode.
     if (given === undefined && value?.length === 0)
       refuse("VALUE is missing, and standard input is empty. For an empty value write ''")
+    if (word === '-' && value?.length === 0) out.warn(`standard input is empty, so ${path} gets an empty value`)
     const stat = await (await call.connect()).set(path!, value, {
       version: flags.version,
       upsert: flags.upsert,

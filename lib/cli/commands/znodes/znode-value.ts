@@ -14,16 +14,16 @@ export const valueFlags = {
   base64: { help: 'decodes the value from Base64' },
 } as const
 
-/** Undefined if neither an argument nor a file is given. The argument `-` means standard input. */
+/** Undefined if neither an argument nor a file is given. The argument `-` means standard input, except after `--`. */
 export async function givenValue(
   call: Call<typeof valueFlags>,
   word: string | undefined,
-  flags = call.flags,
+  { flags, isLastLiteral }: Pick<Call<typeof valueFlags>, 'flags' | 'isLastLiteral'> = call,
 ): Promise<Buffer | undefined> {
   if (word !== undefined && flags.file !== undefined) refuse('VALUE and --file exclude each other')
   // Node.js replaces invalid UTF-8 in arguments with U+FFFD.
   if (word?.includes('\uFFFD')) refuse('VALUE is not UTF-8; give it by --file, --base64 or standard input')
-  const file = word === '-' ? word : flags.file
+  const file = word === '-' && !isLastLiteral ? word : flags.file
   if (file === undefined && word === undefined) return undefined
   const bytes = file === undefined ? Buffer.from(word!) : await readInput(call, file)
   return flags.base64 ? fromBase64(bytes.toString()) : bytes

@@ -1,0 +1,135 @@
+/**
+ * Signals a program and the processes that it has started, also after the program itself has ended.
+ * - A program normally leads a session and a process group. The group is signalled on every POSIX system.
+ * - On Linux, /proc also shows the other groups of that session, such as those of `timeout` and `set -m`.
+ * - A program in the foreground shares the session of this process. Its processes are known by an inherited variable.
+ * - A process that starts its own session, as a daemon does, is left alone.
+ */
+import { type ChildProcess, spawn } from 'node:child_process'
+import { readdirSync, readFileSync } from 'node:fs'
+import { setTimeout as delay } from 'node:timers/promises'
+
+const POLL_MS = 20
+
+export class ProgramProcesses {
+  readonly #child: ChildProcess
+  /** For `kill`: the group of the program, or the program alone if it is in the foreground. */
+  readonly #target: number
+  /** Undefined without /proc. */
+  readonly #session: number | undefined
+  readonly #variable: string
+
+  /** @param variable `NAME=VALUE` in the environment of a program in the foreground; empty for any other program */
+  constructor(child: ChildProcess, variable: string) {
+    const own = statusOf('self')
+    this.#child = child
+    this.#variable = variable
+    this.#target = variable === '' ? -child.pid! : child.pid!
+    // A /proc of another PID namespace has other numbers.
+    if (own?.pid === process.pid) this.#session = variable === '' ? child.pid : own.session
+  }
+
+  /** The line that tells a guard which processes to kill. */
+  get guardLine(): string {
+    return `${this.#target} ${this.#session ?? 'none'}\n`
+  }
+
+  /** Signals the group, or the program alone in the foreground. False if there is no such process. */
+  signal(signal: NodeJS.Signals | 0): boolean {
+    const hasEnded = (this.#child.exitCode ?? this.#child.signalCode) !== null
+    // The id of an ended program may already belong to another process.
+    return !(hasEnded && this.#target > 0) && send(this.#target, signal)
+  }
+
+  /** Sends SIGTERM to all, and SIGKILL to those that are left after `graceMs`. */
+  async stop(graceMs: number): Promise<void> {
+    const deadline = performance.now() + graceMs
+    this.signal('SIGTERM')
+    for (const { pid, group } of this.#list()) if (pid !== this.#target && group !== -this.#target) send(pid, 'SIGTERM')
+    if (await this.endWithin(deadline - performance.now())) return
+    this.signal('SIGKILL')
+    // A process may fork between the listing and its signal.
+    const seen = new Set<number>()
+    for (let hasKilled = true; hasKilled; ) {
+      const found = this.#list().filter(({ pid }) => !seen.has(pid))
+      for (const { pid } of found) seen.add(pid)
+      hasKilled = found.filter(({ pid }) => send(pid, 'SIGKILL')).length > 0
+    }
+  }
+
+  /** Resolves with true when all have ended, and with false after `ms` or when `signal` aborts. */
+  async endWithin(ms: number, signal?: AbortSignal): Promise<boolean> {
+    const deadline = performance.now() + ms
+    let known: readonly ProcessStatus[] = []
+    for (;;) {
+      // A listing reads a file for every process of the machine, so it is not repeated while a known one runs.
+      if (!known.some(({ pid }) => statusOf(pid) !== undefined)) known = this.#list()
+      // Unlike the listing, `kill` also finds zombies.
+      const runsUnlisted = (this.#session === undefined || this.#target > 0) && this.signal(0)
+      if (known.length === 0 && !runsUnlisted) return true
+      const leftMs = deadline - performance.now()
+      if (leftMs <= 0 || signal?.aborted) return false
+      await delay(Math.min(POLL_MS, leftMs))
+    }
+  }
+
+  #list(): ProcessStatus[] {
+    if (this.#session === undefined) return []
+    return readdirSync('/proc')
+      .flatMap(name => (/^\d+$/.test(name) && statusOf(name)) || [])
+      .filter(({ session }) => session === this.#session)
+      .filter(({ pid }) => this.#variable === '' || procFile(pid, 'environ').includes(this.#variable))
+  }
+}
+
+/** Reads `guardLine`, then a line that dismisses it. If the pipe closes first, it kills what `#list` would find. */
+const GUARD = `variable=$1
+read target session || exit
+read dismissed && exit
+kill -s KILL -- "$target"
+for folder in /proc/[0-9]*; do
+  read -r stat < "$folder/stat" || continue
+  set -- \${stat##*) }
+  [ "$4" = "$session" ] || continue
+  if [ -z "$variable" ] || grep -qF -e "$variable" "$folder/environ"; then kill -s KILL "\${folder#/proc/}"; fi
+done`
+
+/** Starts a process that kills a program's processes if this process dies, even by SIGKILL. Returns its input. */
+export function startGuard(variable: string, failed: (error: Error) => void): NodeJS.WritableStream {
+  const guard = spawn('/bin/sh', ['-c', GUARD, 'sh', variable], { stdio: ['pipe', 'ignore', 'ignore'], detached: true })
+  guard.on('error', failed)
+  // A guard that has ended needs no dismissal.
+  return guard.stdin.on('error', () => undefined)
+}
+
+/** False if the target does not exist or may not be signalled. */
+export function send(target: number, signal: NodeJS.Signals | 0): boolean {
+  try {
+    return process.kill(target, signal)
+  } catch {
+    return false
+  }
+}
+
+interface ProcessStatus {
+  readonly pid: number
+  readonly group: number
+  readonly session: number
+}
+
+/** Undefined for a process that has ended. Source: proc_pid_stat(5). */
+function statusOf(pid: number | string): ProcessStatus | undefined {
+  const stat = procFile(pid, 'stat')
+  const [state, , group, session] = stat.slice(stat.lastIndexOf(') ') + 2).split(' ', 4)
+  if (session === undefined || state === 'Z') return undefined
+  return { pid: Number.parseInt(stat, 10), group: Number(group), session: Number(session) }
+}
+
+/** Empty if the process has ended or is hidden from this user, or if there is no /proc. */
+function procFile(pid: number | string, name: 'stat' | 'environ'): string {
+  try {
+    return readFileSync(`/proc/${pid}/${name}`, 'utf8')
+  } catch {
+    return ''
+  }
+}

@@ -1,0 +1,82 @@
+/** Values arrive in a znode as they were typed, and names cannot forge a line of output. */
+import { expect } from 'chai'
+import fc from 'fast-check'
+import { wordsOf } from '../../../lib/cli/shell/words.js'
+import { connect } from '../../../lib/index.js'
+import { Lock } from '../../../lib/recipes/index.js'
+import { Workplace } from './servers.js'
+
+const OPEN = [{ scheme: 'world', id: 'anyone', perms: 31 }]
+
+describe('values and names on the command line', function () {
+  this.timeout(60_000)
+  const place = new Workplace()
+  const { run, reported } = place
+  const stored = async () => (await run('get /a')).stdout
+  beforeEach(() => run('set /a old --upsert'))
+
+  it('refuses a value that looks like flags, and stores it after --', async () => {
+    for (const value of ['-Dhost=db', '-hfile', '-hv', '--help=me', '-h-', '-p-x', '-e-1'])
+      for (const line of [`set /a ${value}`, `create /b ${value}`])
+        expect(await run(line), line).to.include({ code: 64, stdout: '' })
+    expect(await stored()).to.equal('old')
+    for (const value of ['-Dhost=db', '-', '--', '-h'])
+      for (const words of [`set /a -- ${value}`, ['multi', `set /a -- ${value}`]]) {
+        await run('set /a old')
+        await run(words, { stdin: 'not this' })
+        expect(await stored()).to.equal(value)
+      }
+  })
+
+  it('still prints the help beside other flags', async () => {
+    for (const line of ['ls -rh', 'set /a -h', 'set --unknown --help'])
+      expect((await run(line)).stdout, line).to.include('Options')
+  })
+
+  it('warns when an empty standard input empties a znode', async () => {
+    expect(await reported('set /a -')).to.deep.equal([0, 'standard input is empty, so /a gets an empty value'])
+  })
+
+  it('stores JSON as it was typed in the shell and in a step', async () => {
+    const json = String.raw`{"retries": 3, "path": "C:\\a #b", "it's": ["]\""]}`
+    for (const command of ['shell', 'multi']) {
+      await run('set /a old')
+      expect(await reported(command, { stdin: `set /a ${json} --version -1 # why\n` })).to.deep.equal([0])
+      expect(await stored()).to.equal(json)
+    }
+  })
+
+  it('takes every JSON object and array for one word', () => {
+    const nested = fc.jsonValue().filter(value => typeof value === 'object' && value !== null)
+    const property = fc.property(nested, fc.constantFrom(0, 1), (value, indent) => {
+      const json = JSON.stringify(value, null, indent).replaceAll('\n', ' ')
+      expect(wordsOf(`set /a ${json} -v 1`, expect.fail)).to.deep.equal(['set', '/a', json, '-v', '1'])
+    })
+    fc.assert(property, { seed: 1 })
+  })
+
+  it('warns where the rules of sh remove what looks like part of a value', async () => {
+    for (const value of ['{"a":1,}', "{'a':1}", 'name="x"', 'C:\\data', '#ff0000'])
+      expect((await run('shell', { stdin: `create /a ${value} \n` })).stderr, value).to.include('removed, as in sh')
+    const meant = String.raw`{\"a\":1} 'it'\''s' a\ b --acl="x y" /a/"b c" # why`
+    expect(wordsOf(meant, expect.fail)).to.deep.equal(['{"a":1}', "it's", 'a b', '--acl=x y', '/a/b c'])
+  })
+
+  it('shows the control characters of a name as escapes', async () => {
+    const [name, shown] = ['a\nb\t\r\x1b', String.raw`a\u000ab\u0009\u000d\u001b`]
+    const zk = await connect(place.server)
+    place.atEnd(() => zk.close())
+    await new Lock(zk, '/lock', { name }).acquire()
+    await zk.create('/guarded', undefined, { acl: [{ scheme: 'digest', id: `${name}:x`, perms: 1 }, ...OPEN] })
+    expect(await reported('leader /lock')).to.deep.equal([0, shown])
+    expect(await reported('acl /guarded')).to.deep.equal([0, `digest:${shown}:x:r`, 'world:anyone:cdrwa'])
+    expect(await reported(['whoami', '--auth', `digest:${name}:x`])).to.include(`digest:${shown}`)
+    expect((await run(['set', '/a', '--file', name])).lines).to.have.length(1)
+    expect(JSON.parse((await run('leader /lock --json')).stdout).leader.name).to.equal(name)
+  })
+
+  it('keeps the lines and tabs of a value in a terminal', async () => {
+    await run(['set', '/a', 'a\n\tb'])
+    expect((await run('get /a', { isTTY: true })).stdout).to.equal('a\n\tb\n')
+  })
+})
