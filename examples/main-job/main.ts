@@ -10,6 +10,10 @@ import { type FromMember, MEMBER_IDS, type MemberStatus, type ToMember } from '.
 import { Screen, type StatusLine } from './screen.js'
 
 const END_LIMIT_MS = 15_000
+/** Windows has no signals. */
+const ON_WINDOWS = process.platform === 'win32'
+const KILL = ON_WINDOWS ? 'taskkill /f /pid' : 'kill -9'
+const RESTART = ON_WINDOWS ? undefined : `kill -USR2 ${process.pid}`
 
 class Supervisor {
   readonly #options: JobOptions
@@ -32,7 +36,7 @@ class Supervisor {
     )
     this.#screen.line(`edit a file in ${this.#options.configDir} and watch every member see it`)
     const keys = process.stdin.isTTY ? 'keys: k kill the leader, r restart it, q end' : 'no terminal: plain lines'
-    this.#screen.line(`${keys}; restart from elsewhere: kill -USR2 ${process.pid}`)
+    this.#screen.line(RESTART ? `${keys}; restart from elsewhere: ${RESTART}` : keys)
     for (const id of MEMBER_IDS) this.#fork(id)
     if (process.stdin.isTTY) {
       process.stdin.setRawMode(true)
@@ -91,7 +95,7 @@ class Supervisor {
       this.#statuses.delete(id)
       if (this.#ending === undefined) {
         this.#screen.line(
-          `member ${id}  is gone: ${signal ?? `exit code ${code}`}; restart: r, or kill -USR2 ${process.pid}`,
+          `member ${id}  is gone: ${signal ?? `exit code ${code}`}; restart: r${RESTART ? `, or ${RESTART}` : ''}`,
         )
         this.#showStatus()
       }
@@ -148,7 +152,7 @@ class Supervisor {
     })
     const leader = this.#leader()
     const pid = leader === undefined ? undefined : this.#children.get(leader)?.pid
-    const text = leader === undefined ? 'no leader' : `leader ${leader}: kill -9 ${pid}`
+    const text = leader === undefined ? 'no leader' : `leader ${leader}: ${KILL} ${pid}`
     this.#screen.status([...lines, { text, news: text }])
   }
 }

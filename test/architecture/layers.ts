@@ -52,6 +52,12 @@ export const layers: readonly Layer[] = [
     reason: 'the time, randomness and facts of the real machine',
   },
   { name: 'platform/auth', may: ['platform', 'node:crypto'] },
+  {
+    name: 'platform/package',
+    files: ['lib/platform/installed-package.ts'],
+    may: ['node:module', 'node:path', 'node:url'],
+    reason: 'finds the files that a bundle cannot hold',
+  },
   { name: 'platform/transport', may: ['platform'] },
   {
     name: 'platform/listener',
@@ -98,13 +104,13 @@ export const layers: readonly Layer[] = [
       'storage',
       'storage/lock',
       'core/tree',
-      'level',
+      'classic-level',
       'node:crypto',
-      'node:module',
+      'platform/package',
       'node:timers/promises',
       ...FILES,
     ],
-    reason: 'core/tree: a start fills the table of the replica while it reads; node:module finds LevelDB in a bundle',
+    reason: 'core/tree: a start fills the table of the replica while it reads',
   },
   {
     name: 'storage/lock',
@@ -116,7 +122,7 @@ export const layers: readonly Layer[] = [
   { name: 'client', may: ['platform', 'platform/tracing', 'rxjs'], mayAsType: ['platform/system'] },
   {
     name: 'client/folder',
-    may: ['platform', 'client', 'client/parsers', 'node:buffer', ...FILES],
+    may: ['platform', 'platform/package', 'client', 'client/parsers', 'node:buffer', ...FILES],
     mayAsType: ['platform/system'],
     reason: 'configuration files are on disk; the rest of the client reads no files',
   },
@@ -185,7 +191,16 @@ export const layers: readonly Layer[] = [
 
   {
     name: 'monitoring',
-    may: ['platform', 'platform/system', 'client', 'host', 'host/metrics', 'zookeeper/client', 'node:*'],
+    may: [
+      'platform',
+      'platform/package',
+      'platform/system',
+      'client',
+      'host',
+      'host/metrics',
+      'zookeeper/client',
+      'node:*',
+    ],
     mayAsType: ['monitoring/admin/page'],
   },
   { name: 'monitoring/admin/page', may: [], reason: 'it runs in a browser, which loads only this folder' },

@@ -9,7 +9,7 @@ import path from 'node:path'
 import type { PeerId } from '../../model/ids.js'
 import type { DataLocation, NoteName, Storage, StorageIdentity } from '../storage.js'
 import { claim, declareFirstStart, takeLock, unclaim } from './directory/data-directory.js'
-import { hasEntry, move, removeEntry, renameEntry, syncDirectory } from './directory/durable-file.js'
+import { hasEntry, move, removeFolder, renameEntry, syncDirectory } from './directory/durable-file.js'
 import type { FileLock } from './directory/file-lock.js'
 import { readIdentity } from './directory/identity.js'
 import { readNote, saveNote } from './directory/metadata-files.js'
@@ -78,7 +78,7 @@ export class LevelLocation implements DataLocation {
       await declareFirstStart(location)
       for (const name of DATA) await move(location, name, moving)
       await deleteZnodeHistory(location)
-      await removeEntry(moved)
+      await removeFolder(moved)
       await renameEntry(moving, moved)
       await syncDirectory(location)
     } catch (error) {

@@ -10,7 +10,7 @@
 
 import { mkdir, readdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
-import { hasEntry, removeEntry, renameEntry, syncDirectory, writeAtomically } from './durable-file.js'
+import { hasEntry, removeFile, removeFolder, renameEntry, syncDirectory, writeAtomically } from './durable-file.js'
 
 const DAMAGED = 'damaged'
 /** The name of `damaged/` between the end of the repair and its deletion. */
@@ -36,7 +36,7 @@ export async function beginSettingAside(location: string, reason: string): Promi
   await mkdir(folder, { mode: 0o700, recursive: true })
   await syncDirectory(location)
   const names = await readdir(folder)
-  await removeEntry(path.join(folder, 'ready'))
+  await removeFile(path.join(folder, 'ready'))
   // An interrupted attempt keeps its original reason.
   if (!names.includes('ready') && names.includes('reason')) return
   await writeAtomically(path.join(folder, 'reason'), Buffer.from(reason))
@@ -49,7 +49,7 @@ export async function beginSettingAside(location: string, reason: string): Promi
 export async function setAside(location: string, name: 'log' | 'tree'): Promise<void> {
   const folder = path.join(location, DAMAGED)
   if (!(await hasEntry(location, name))) return
-  if (await hasEntry(folder, name)) await removeEntry(path.join(location, name))
+  if (await hasEntry(folder, name)) await removeFolder(path.join(location, name))
   else await renameEntry(path.join(location, name), path.join(folder, name))
   await syncDirectory(folder)
   await syncDirectory(location)
@@ -69,5 +69,5 @@ export async function markRepaired(location: string): Promise<void> {
 
 /** Also called at a start, since a crash may have left the folder. */
 export async function clearDiscarded(location: string): Promise<void> {
-  await removeEntry(path.join(location, DISCARDED))
+  await removeFolder(path.join(location, DISCARDED))
 }

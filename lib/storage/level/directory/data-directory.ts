@@ -23,7 +23,7 @@ import { blankOldBlocks, checkTables, rollBackTornEdit } from '../leveldb/table-
 import { decodeCheckpoint } from '../tree/checkpoint-record.js'
 import { isLocked, lockDirectory } from './directory-lock.js'
 import { describeOwner, inThisProcess, openOriginalOf, writeOwner } from './directory-owner.js'
-import { hasEntry, removeEntry, syncDirectory, writeAtomically, writeDurably } from './durable-file.js'
+import { hasEntry, removeFile, syncDirectory, writeAtomically, writeDurably } from './durable-file.js'
 import type { FileLock } from './file-lock.js'
 import { encodeIdentity, readIdentity } from './identity.js'
 import { FIRST_START } from './own-directory.js'
@@ -106,12 +106,12 @@ export class DataDirectory {
 
   /** Removes the first-start marker, once the identity exists. */
   async settle(): Promise<void> {
-    if (await hasEntry(this.location, FIRST_START)) await removeEntry(path.join(this.location, FIRST_START))
+    if (await hasEntry(this.location, FIRST_START)) await removeFile(path.join(this.location, FIRST_START))
   }
 
   async release(): Promise<void> {
     try {
-      await removeEntry(path.join(this.location, 'owner'))
+      await removeFile(path.join(this.location, 'owner'))
     } finally {
       await this.log
         .close()

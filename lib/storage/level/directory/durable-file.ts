@@ -34,8 +34,13 @@ export function renameEntry(from: string, to: string): Promise<void> {
   return retryWhileInUse(() => rename(from, to))
 }
 
-/** Deletes a file or a directory with its contents, and on Windows waits for readers. A no-op if there is none. */
-export function removeEntry(location: string): Promise<void> {
+/** Deletes a file, and on Windows waits for readers. A no-op if there is none. */
+export function removeFile(file: string): Promise<void> {
+  return retryWhileInUse(() => rm(file, { force: true }))
+}
+
+/** Like `removeFile`, for a directory with its contents. */
+export function removeFolder(location: string): Promise<void> {
   return retryWhileInUse(() => rm(location, { recursive: true, force: true }))
 }
 

@@ -16,7 +16,7 @@ import type { ReplicaChanges } from '../../../model/tree/replica-image.js'
 import { formatZxid, isAfter, later, type Zxid } from '../../../model/zxid.js'
 import { type HistoryLimits, outdated, type ReplacedQuery, type ZnodeHistory } from '../../znode-history.js'
 import {
-  removeEntry,
+  removeFolder,
   renameEntry,
   syncDirectory,
   syncFile,
@@ -45,7 +45,7 @@ type TreePosition = Pick<CheckpointRecord, 'generation' | 'zxid'>
 
 /** Deletes the history that a run with `historyKept` left behind. */
 export function deleteZnodeHistory(location: string): Promise<void> {
-  return removeEntry(path.join(location, NAME))
+  return removeFolder(path.join(location, NAME))
 }
 
 export class LevelZnodeHistory implements ZnodeHistory {

@@ -53,16 +53,15 @@ export class Database extends Level<Buffer, Buffer> {
 }
 
 /** The write buffers and the block cache together. */
-export function memoryBytesOf(database: object): number {
-  // The types of `level` also cover browsers and leave out `getProperty`.
-  const bytes = (database as { getProperty(name: string): string }).getProperty('leveldb.approximate-memory-usage')
+export function memoryBytesOf(database: Pick<Level, 'getProperty'>): number {
+  const bytes = database.getProperty('leveldb.approximate-memory-usage')
   return bytes === '' ? Number.POSITIVE_INFINITY : Number(bytes)
 }
 
 export type Put = { readonly type: 'put'; readonly key: Buffer; readonly value: Buffer }
 export type Operation = Put | { readonly type: 'del'; readonly key: Buffer }
 
-/** Without the encodings, `level` copies the options of each write. */
+/** Without the encodings, `classic-level` copies the options of each write. */
 const SYNCED = { sync: true, keyEncoding: 'buffer', valueEncoding: 'buffer' } as const
 const LABEL_VERSION = 1
 /** LevelDB's own default. */
@@ -87,9 +86,8 @@ export async function openDatabase(
 }
 
 /** Rejects while the database is open. */
-export async function destroyDatabase(location: string): Promise<void> {
-  // The types of `level` also cover browsers and leave out `destroy`.
-  await (Level as unknown as { destroy(location: string): Promise<void> }).destroy(location)
+export function destroyDatabase(location: string): Promise<void> {
+  return Level.destroy(location)
 }
 
 export function openFailure(location: string, error: unknown): ZooKeeperError {

@@ -49,7 +49,7 @@ export function asStorageError(what: string, error: unknown): ZooKeeperError {
   return new ZooKeeperError(code, `${what}: ${why}`, { outcome: 'unknown', cause: error })
 }
 
-/** LevelDB's own error, which `level` wraps when opening. */
+/** LevelDB's own error, which `classic-level` wraps when opening. */
 export function levelCause(error: unknown): { readonly code: string; readonly message: string } | undefined {
   for (let at: unknown = error, depth = 0; at instanceof Error && depth < 4; at = at.cause, depth++) {
     const code = (at as { code?: unknown }).code

@@ -11,7 +11,7 @@
 import { copyFile, link, mkdir, readdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { ZooKeeperError } from '../../../model/errors.js'
-import { hasEntry, removeEntry, renameEntry, syncDirectory } from '../directory/durable-file.js'
+import { hasEntry, removeFolder, renameEntry, syncDirectory } from '../directory/durable-file.js'
 import type { Manifest } from './manifest.js'
 import { currentManifest, numbered } from './table-check.js'
 import { type Entries, firstNotApplied, newestOperationIn } from './write-ahead-file.js'
@@ -39,10 +39,10 @@ export class WriteAheadBackup {
     const manifest = await currentManifest(location)
     if (manifest === undefined) {
       // A new database has no use for the files of an old one. Otherwise LevelDB refuses to open, and deletes nothing.
-      if (create) await removeEntry(path.join(location, BACKUP))
+      if (create) await removeFolder(path.join(location, BACKUP))
       return new WriteAheadBackup(location, [])
     }
-    await removeEntry(path.join(location, PARTIAL))
+    await removeFolder(path.join(location, PARTIAL))
     const isThere = (await hasEntry(location, BACKUP)) && (await restore(location, manifest))
     const files = (await writeAheadFilesOf(location)).filter(name => numberOf(name) >= manifest.logNumber)
     for (const name of files) await readFile(path.join(location, name))
@@ -77,7 +77,7 @@ export class WriteAheadBackup {
   }
 
   async remove(): Promise<void> {
-    await removeEntry(path.join(this.#location, PARTIAL))
+    await removeFolder(path.join(this.#location, PARTIAL))
   }
 
   async #missedBy(database: Entries): Promise<string | undefined> {
@@ -117,14 +117,14 @@ async function restore(location: string, { logNumber, nextFile, lastSequence }: 
   const present = (await writeAheadFilesOf(location)).filter(name => numberOf(name) >= logNumber)
   const newest = Math.max(lastSequence, await newestOperationIn(location, present))
   if (newest > (await newestOperationIn(backup, kept))) {
-    await removeEntry(backup)
+    await removeFolder(backup)
     return false
   }
   // LevelDB ignores numbers below `logNumber`. If this is interrupted, the next start uses the same names.
   const names = kept.map((name, at) => (numberOf(name) < logNumber ? `${numbered(nextFile + at)}.log` : name))
   await linkAll(location, backup, kept, names)
   for (const name of names) await renameEntry(path.join(location, PARTIAL, name), path.join(location, name))
-  await removeEntry(path.join(location, PARTIAL))
+  await removeFolder(path.join(location, PARTIAL))
   return true
 }
 

@@ -12,7 +12,7 @@ import path from 'node:path'
 import { ZooKeeperError } from '../../../model/errors.js'
 import { claim, lockedByOther, unclaim } from '../directory/data-directory.js'
 import { HELD, isLocked } from '../directory/directory-lock.js'
-import { removeEntry, unlessMissing } from '../directory/durable-file.js'
+import { removeFolder, unlessMissing } from '../directory/durable-file.js'
 import { type FileLock, lockFile } from '../directory/file-lock.js'
 import { locateData } from '../directory/own-directory.js'
 import { openDatabase } from '../leveldb/database.js'
@@ -116,7 +116,7 @@ export class OfflineDirectory {
   }
 
   async discard(copy: string): Promise<void> {
-    await removeEntry(copy)
+    await removeFolder(copy)
   }
 
   async release(): Promise<void> {

@@ -11,7 +11,7 @@ import { mkdir, readdir, readFile } from 'node:fs/promises'
 import path from 'node:path'
 import { crc32 } from '../../../model/codec/checksum.js'
 import { ZooKeeperError } from '../../../model/errors.js'
-import { hasEntry, move, removeEntry, syncDirectory, writeAtomically } from '../directory/durable-file.js'
+import { hasEntry, move, removeFolder, syncDirectory, writeAtomically } from '../directory/durable-file.js'
 import { METADATA_FILES, RECOVERING } from '../directory/own-directory.js'
 
 /** In `recovering/`: the plan, written when the new directory is complete. */
@@ -57,7 +57,7 @@ export class Replacement {
   /** `fromScratch` deletes what an interrupted replacement has built but not moved into place. */
   static async begin(location: string, fromScratch: boolean): Promise<Replacement> {
     const recovering = path.join(location, RECOVERING)
-    if (fromScratch) await removeEntry(recovering)
+    if (fromScratch) await removeFolder(recovering)
     await mkdir(recovering, { mode: 0o700, recursive: true })
     await syncDirectory(location)
     return new Replacement(location)
@@ -97,7 +97,7 @@ export class Replacement {
 
   /** Deletes `recovering/`. Once the new identity is in place, nothing of value is left there. */
   async abandon(): Promise<void> {
-    await removeEntry(path.join(this.#location, RECOVERING))
+    await removeFolder(path.join(this.#location, RECOVERING))
     await syncDirectory(this.#location)
   }
 
