@@ -2,7 +2,7 @@
  * This release must open the data directories that earlier releases wrote (with make.ts), and read all their contents.
  * Never change 0.1/ or its siblings: if this test fails, the release cannot read its users' data.
  */
-import { cp, mkdtemp, readdir, rm } from 'node:fs/promises'
+import { cp, mkdtemp, readdir, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -10,6 +10,8 @@ import { expect } from 'chai'
 import { Peer } from '../../../lib/index.js'
 import { EMPTY_DIGEST } from '../../../lib/model/tree/digest.js'
 import { CONTAINER_SENTINEL, isSentinel, type Owner } from '../../../lib/model/tree/znode.js'
+import { formatZxid } from '../../../lib/model/zxid.js'
+import { decodeWatermark } from '../../../lib/storage/level/log/durable-watermark.js'
 import { openDatabase } from '../../../lib/storage/level/leveldb/database.js'
 import { CHECKPOINT_KEY } from '../../../lib/storage/level/leveldb/keys.js'
 import { type CheckpointRecord, decodeCheckpoint } from '../../../lib/storage/level/tree/checkpoint-record.js'
@@ -92,6 +94,14 @@ describe('golden data directories', () => {
     expect(log.some(({ txn }) => txn.owner === CONTAINER_SENTINEL)).to.equal(true)
     expect((await checkpointOf('0.1-system')).digest.system).to.not.deep.equal(EMPTY_DIGEST)
     expect((await checkpointOf('0.1-packs')).digest.system).to.equal(undefined)
+  })
+
+  it('0.2-commit has a commit point after its checkpoint, and the earlier ones have none', async () => {
+    const committedIn = async (version: string) =>
+      decodeWatermark(await readFile(join(here, version, 'directory', 'mark')))!.mark.committed
+    const { suffix }: Stored = (await contentsOf('0.2-commit')).stored
+    expect(formatZxid((await committedIn('0.2-commit'))!)).to.equal(suffix.at(-1))
+    expect(await committedIn('0.1-columns')).to.equal(undefined)
   })
 
   for (const name of ['0.1-history', '0.1-pieces', '0.1-columns'])
