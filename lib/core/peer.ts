@@ -59,7 +59,8 @@ export interface PeerInitial {
 }
 
 export class PeerCore {
-  readonly #initial: PeerInitial
+  readonly #self: PeerId
+  readonly #options: ProtocolOptions
   readonly #outbox = new Outbox(link => this.#forgetLink(link))
   readonly #links = new LinkTable()
   readonly #reports: TreeReports
@@ -90,9 +91,11 @@ export class PeerCore {
   /** The current status, computed lazily and valid until the next step. */
   #statusNow: PeerStatus | undefined
 
+  /** Keeps no reference to `initial`, which would hold the recovered tree and log in memory. */
   constructor(initial: PeerInitial, now: Now) {
     const { peer, config, options, random, access, recovered } = initial
-    this.#initial = initial
+    this.#self = peer
+    this.#options = options
     this.#now = now
     this.#state = new StateMachine(recovered.image, config, options.digestEvery, now.monotonic)
     this.#log = new ZabLog(recovered.history, recovered.image.zxid, recovered.suffix, recovered.committed)
@@ -151,7 +154,7 @@ export class PeerCore {
     const { last, committed, applied, commitPoint } = this.#log
     const confirming = this.#service.clients.attachments.confirmation.open
     return {
-      peer: this.#initial.peer,
+      peer: this.#self,
       role: shownName,
       phase,
       leader: leaderId,
@@ -235,7 +238,7 @@ export class PeerCore {
     const now = this.#now
     switch (input.kind) {
       case 'tick':
-        this.#applicable = this.#initial.options.applyAtOnce
+        this.#applicable = this.#options.applyAtOnce
         this.#nextBatchAt = Number.POSITIVE_INFINITY
         return
       case 'stalled':
@@ -438,7 +441,7 @@ export class PeerCore {
   }
 
   get #syncLimitMs(): number {
-    const { syncLimitTicks, tickMs } = this.#initial.options
+    const { syncLimitTicks, tickMs } = this.#options
     return syncLimitTicks * tickMs
   }
 

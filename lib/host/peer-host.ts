@@ -78,31 +78,33 @@ export class PeerHost implements StatusSource {
       batchEnded: () => this.#flush(),
       failed: error => this.fail('INTERNAL', error instanceof Error ? error.message : String(error), error),
     })
-    this.parts = new PeerParts({
-      options,
-      storage,
+    this.parts = new PeerParts(
+      {
+        options,
+        storage,
+        core,
+        logger: this.logger,
+        inspect: question => this.inspect(question),
+        heldUntil: session => core.heldUntil(session, clock.now()),
+        lookUp: (client, request) => {
+          const now = clock.now()
+          if (!this.#stepper.mayLookUp() || this.parts.stalls.isKnownPending) return undefined
+          const found = core.lookUp(client, request, now)
+          if (found !== undefined) this.parts.meters?.requests.answeredAtOnce(request.kind)
+          return found
+        },
+        push: input => this.push(input),
+        offer: input => {
+          const accepted = this.#stepper.offer(input)
+          if (input.kind === 'request') this.parts.meters?.requests.offered(input, accepted)
+          return accepted
+        },
+        changed: () => this.publish(),
+        statusChanged: markChanged,
+        stop: error => (error === undefined ? this.#stop() : this.fail(error.code, error.message)),
+      },
       recovered,
-      core,
-      logger: this.logger,
-      inspect: question => this.inspect(question),
-      heldUntil: session => core.heldUntil(session, clock.now()),
-      lookUp: (client, request) => {
-        const now = clock.now()
-        if (!this.#stepper.mayLookUp() || this.parts.stalls.isKnownPending) return undefined
-        const found = core.lookUp(client, request, now)
-        if (found !== undefined) this.parts.meters?.requests.answeredAtOnce(request.kind)
-        return found
-      },
-      push: input => this.push(input),
-      offer: input => {
-        const accepted = this.#stepper.offer(input)
-        if (input.kind === 'request') this.parts.meters?.requests.offered(input, accepted)
-        return accepted
-      },
-      changed: () => this.publish(),
-      statusChanged: markChanged,
-      stop: error => (error === undefined ? this.#stop() : this.fail(error.code, error.message)),
-    })
+    )
     this.links = this.parts.links
     this.monitors = this.parts
   }

@@ -46,7 +46,6 @@ import type { SteppedCore } from './stepped-core.js'
 interface PartsDependencies extends Pick<LocalChannelDependencies, 'push' | 'offer' | 'heldUntil' | 'lookUp'> {
   readonly options: ResolvedPeerOptions
   readonly storage: Storage
-  readonly recovered: RecoveredPeer
   readonly logger: Logger
   readonly core: Pick<SteppedCore, 'replica' | 'log' | 'status'>
   readonly inspect: Inspect
@@ -85,8 +84,9 @@ export class PeerParts implements EffectTargets {
   readonly #leaderLog: LeaderLog
   readonly #onStatusChanged: () => void
 
-  constructor(host: PartsDependencies) {
-    const { options, storage, recovered, logger, core, push, changed } = host
+  /** No closure may use `recovered`, which would hold the recovered tree and log in memory. */
+  constructor(host: PartsDependencies, recovered: RecoveredPeer) {
+    const { options, storage, logger, core, push, changed } = host
     const { clock } = options
     const replica = () => core.replica
     const afterLoop = (callback: () => void) => clock.afterLoop(callback)

@@ -40,7 +40,8 @@ type Options = Pick<ResolvedPeerOptions, 'clock' | 'random' | 'transport' | 'pro
 export class OpenedPeer extends PeerClass {
   /**
    * The replica of this peer, read synchronously. It may lag behind the leader; `view.zxid` is the last transaction
-   * that it has applied. With `thread: true` each look-up waits for the peer's thread, and throws CLOSED after its end.
+   * that it has applied. After a restart it has what the peer knew to be committed, also without a leader.
+   * With `thread: true` each look-up waits for the peer's thread, and throws CLOSED after its end.
    *
    * @example const stat = peer.view.get('/config')?.stat
    */

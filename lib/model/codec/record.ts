@@ -36,11 +36,6 @@ export function recordOf(proposal: Proposal): Uint8Array {
   return proposal.record
 }
 
-/** The length of the record. Does not store the bytes in `proposal.record`. */
-export function recordLength(proposal: Proposal): number {
-  return (proposal.record ?? encodeRecord(proposal)).length
-}
-
 function encodeRecord(proposal: Proposal): Uint8Array {
   const { zxid, previous, session, cxid, time } = proposal
   writer.begin()
@@ -68,6 +63,11 @@ function encodeRecord(proposal: Proposal): Uint8Array {
  */
 export function decodeRecord(bytes: Uint8Array): Proposal {
   return decodeRecordIn(asBuffer(bytes), 0, bytes.length)
+}
+
+/** As `decodeRecord`, without the txn. */
+export function decodeRecordHeader(bytes: Uint8Array): ProposalHeader {
+  return readHeader(asBuffer(bytes), 0, bytes.length)
 }
 
 /** Decodes the record in frame[start, end). */

@@ -1,14 +1,13 @@
 /**
  * A store without a disk, for `:memory:` and tests. The contract is the same, but the data last as long as the object.
  * - After close(), the same object can be opened again and has everything that was written.
- * - Entries are chained from `base`.
- * - `base` ≤ checkpoint ≤ last entry. After an installed snapshot the log is empty, and the snapshot is its base.
+ * - The log's base ≤ checkpoint ≤ last entry. After an installed snapshot the log is empty, and the snapshot is its base.
  * - Znodes and session records are immutable, so freezing a snapshot copies only references.
  */
 
 import { randomBytes } from 'node:crypto'
 import { piecesFor, statesIn } from '../../model/codec/history-piece.js'
-import { recordLength } from '../../model/codec/record.js'
+import { decodeRecord } from '../../model/codec/record.js'
 import { ZooKeeperError } from '../../model/errors.js'
 import type { PeerId, SessionId } from '../../model/ids.js'
 import { invariant } from '../../model/invariant.js'
@@ -19,7 +18,7 @@ import type { HistoryPiece, ReplacedZnode } from '../../model/tree/history-piece
 import type { ReplicaChanges, ReplicaImage } from '../../model/tree/replica-image.js'
 import type { SessionRecord } from '../../model/tree/session-record.js'
 import type { Znode } from '../../model/tree/znode.js'
-import { formatZxid, isAfter, isAtMost, sameZxid, ZERO, type Zxid } from '../../model/zxid.js'
+import { formatZxid, isAfter, isAtMost, ZERO, type Zxid } from '../../model/zxid.js'
 import { DEFAULT_RETENTION, HistoryPins, type LogRetention, mayPurge, requireRetained } from '../log-retention.js'
 import { HistoryRanges } from '../log-validator.js'
 import {
@@ -42,6 +41,7 @@ import {
   type ReplacedQuery,
   type ZnodeHistory,
 } from '../znode-history.js'
+import { MemoryLog } from './memory-log.js'
 import { chunksOf, SnapshotReceiver } from './memory-snapshot.js'
 
 const BATCH_BYTES = 256 * 1024
@@ -71,11 +71,8 @@ export class MemoryStorage implements Storage {
   #open = false
   #epochs: Epochs = { accepted: 0, current: 0 }
   #tree: Tree = { zxid: ZERO, time: 0, digest: EMPTY_DIGEST, nodes: new Map(), sessions: new Map() }
-  #base: Zxid = ZERO
+  #log = new MemoryLog(ZERO)
   #committed: Zxid | undefined
-  #entries: Proposal[] = []
-  /** The record length of each entry. The record itself is encoded only when it is sent. */
-  #lengths: number[] = []
   #bytesSinceCheckpoint = 0
   #installing = false
 
@@ -89,13 +86,13 @@ export class MemoryStorage implements Storage {
     if (this.#open) throw new ZooKeeperError('DATA_DIR_LOCKED', 'this memory store is open already')
     this.#open = true
     this.#installing = false
-    const ranges = new HistoryRanges(this.#base)
-    for (const { zxid } of this.#entries) ranges.add(zxid)
+    const ranges = new HistoryRanges(this.#log.base)
+    for (const { zxid } of this.#log.after(this.#log.base)) ranges.add(zxid)
     return {
       identity: this.#identity,
       epochs: this.#epochs,
       image: imageOf(this.#tree),
-      suffix: this.#entries.filter(entry => isAfter(entry.zxid, this.#tree.zxid)),
+      suffix: Array.from(this.#log.after(this.#tree.zxid), ({ record }) => decodeRecord(record)),
       committed: this.#committed,
       history: ranges.summary(),
     }
@@ -103,21 +100,15 @@ export class MemoryStorage implements Storage {
 
   async append(proposals: readonly Proposal[]): Promise<void> {
     this.#requireOpen()
-    requireChained(this.#last(), proposals)
-    for (const proposal of proposals) {
-      this.#entries.push(proposal)
-      const length = recordLength(proposal)
-      this.#lengths.push(length)
-      this.#bytesSinceCheckpoint += length
-    }
+    requireChained(this.#log.last, proposals)
+    for (const proposal of proposals) this.#bytesSinceCheckpoint += this.#log.append(proposal)
   }
 
   async truncate(after: Zxid): Promise<void> {
     this.#requireOpen()
     requireNotBeforeCheckpoint(this.#tree.zxid, after)
-    const kept = this.#indexAfter(after)
-    this.#entries.length = kept
-    this.#lengths.length = kept
+    invariant(this.#log.has(after), `${formatZxid(after)} is not in the log`)
+    this.#log.truncate(after)
   }
 
   markCommitted(zxid: Zxid): void {
@@ -141,9 +132,9 @@ export class MemoryStorage implements Storage {
   async checkpoint(changes: ReplicaChanges): Promise<{ readonly base: Zxid }> {
     this.#requireOpen()
     // These changes belong to the tree before an installed snapshot.
-    if (isAfter(this.#tree.zxid, changes.zxid)) return { base: this.#base }
+    if (isAfter(this.#tree.zxid, changes.zxid)) return { base: this.#log.base }
     invariant(
-      isAtMost(changes.zxid, this.#last()),
+      isAtMost(changes.zxid, this.#log.last),
       `Z30: checkpoint at ${formatZxid(changes.zxid)} is ahead of the log`,
     )
     const { zxid, time, digest, replaced = [] } = changes
@@ -154,7 +145,7 @@ export class MemoryStorage implements Storage {
     this.#tree = { zxid, time, digest, nodes, sessions }
     this.#bytesSinceCheckpoint = 0
     this.#purge()
-    return { base: this.#base }
+    return { base: this.#log.base }
   }
 
   async *readHistory(after: Zxid): AsyncIterable<readonly Proposal[]> {
@@ -163,18 +154,17 @@ export class MemoryStorage implements Storage {
     try {
       for (;;) {
         const last = pin.at
-        requireRetained(this.#base, last)
-        if (!this.#holds(last)) {
-          if (isAfter(last, this.#last())) return
+        requireRetained(this.#log.base, last)
+        if (!this.#log.has(last)) {
+          if (isAfter(last, this.#log.last)) return
           throw new ZooKeeperError('HISTORY_CONFLICT', `${formatZxid(last)} is not in this log`)
         }
         const batch: Proposal[] = []
         let bytes = 0
-        for (let at = this.#indexAfter(last); at < this.#entries.length && batch.length < BATCH_ENTRIES; at++) {
-          const entry = this.#entries[at]!
-          bytes += this.#lengths[at]!
-          if (bytes > BATCH_BYTES && batch.length > 0) break
-          batch.push(entry)
+        for (const { record } of this.#log.after(last)) {
+          bytes += record.length
+          if (batch.length === BATCH_ENTRIES || (bytes > BATCH_BYTES && batch.length > 0)) break
+          batch.push(decodeRecord(record))
         }
         if (batch.length === 0) return
         yield batch
@@ -208,9 +198,7 @@ export class MemoryStorage implements Storage {
         this.#requireOpen()
         this.#installing = false
         this.#tree = { zxid, time, digest, nodes: received.nodes, sessions: received.sessions }
-        this.#base = zxid
-        this.#entries = []
-        this.#lengths = []
+        this.#log = new MemoryLog(zxid)
         this.#bytesSinceCheckpoint = 0
         this.znodeHistory?.restart(zxid)
         return imageOf(this.#tree)
@@ -229,48 +217,19 @@ export class MemoryStorage implements Storage {
     this.#open = false
   }
 
-  #last(): Zxid {
-    return this.#entries.at(-1)?.zxid ?? this.#base
-  }
-
-  #holds(zxid: Zxid): boolean {
-    const at = this.#firstAfter(zxid)
-    return sameZxid(at === 0 ? this.#base : this.#entries[at - 1]!.zxid, zxid)
-  }
-
-  /** The index of the entry after `zxid`, which must be in the log or be its base. */
-  #indexAfter(zxid: Zxid): number {
-    invariant(this.#holds(zxid), `${formatZxid(zxid)} is not in the log`)
-    return this.#firstAfter(zxid)
-  }
-
-  #firstAfter(zxid: Zxid): number {
-    let low = 0
-    let high = this.#entries.length
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      if (isAfter(this.#entries[middle]!.zxid, zxid)) high = middle
-      else low = middle + 1
-    }
-    return low
-  }
-
   #purge(): void {
-    const covered = this.#entries.slice(0, this.#firstAfter(this.#tree.zxid))
-    const bytes = covered.reduce((sum, _, at) => sum + this.#lengths[at]!, 0)
-    const kept = { bytes, entries: covered.length }
-    let at = 0
-    for (const entry of covered) {
-      const piece = { last: entry.zxid, time: entry.time }
-      if (!mayPurge(piece, kept, this.#tree.time, this.#retention, this.#pins)) break
-      kept.bytes -= this.#lengths[at]!
+    const { zxid: checkpoint, time: now } = this.#tree
+    const kept = this.#log.size
+    const leaveOut = (record: Uint8Array): void => {
+      kept.bytes -= record.length
       kept.entries--
-      at++
     }
-    if (at === 0) return
-    this.#base = this.#entries[at - 1]!.zxid
-    this.#entries = this.#entries.slice(at)
-    this.#lengths = this.#lengths.slice(at)
+    for (const { record } of this.#log.after(checkpoint)) leaveOut(record)
+    this.#log.purge(({ zxid: last, time, record }) => {
+      if (isAfter(last, checkpoint) || !mayPurge({ last, time }, kept, now, this.#retention, this.#pins)) return false
+      leaveOut(record)
+      return true
+    })
   }
 
   #requireOpen(): void {

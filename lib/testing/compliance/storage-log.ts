@@ -1,4 +1,4 @@
-/** Checks of a storage's log, of its retention (log-retention.ts), and of the epochs beside it. */
+/** Checks of a storage's log, of its retention (log-retention.ts), and of the epochs and the commit point. */
 import assert from 'node:assert/strict'
 import type { PeerId } from '../../model/ids.js'
 import type { Proposal } from '../../model/messages/txn.js'
@@ -117,6 +117,38 @@ export const log: CheckGroup<StorageBench> = {
     await bench.storage.truncate(zxid(1, 500))
     await bench.storage.append(proposals(zxid(1, 500), 2, 10))
     await rejects(reader.next(), 'HISTORY_CONFLICT')
+  },
+}
+
+/** A storage without `markCommitted` passes if it reports no commit point. */
+export const commitPoint: CheckGroup<StorageBench> = {
+  async 'is never beyond what was marked (D11)'(bench) {
+    await bench.begin()
+    await bench.storage.append(proposals(ZERO, 1, 5))
+    assert.deepEqual((await bench.reopen()).committed ?? ZERO, ZERO)
+  },
+
+  async 'is the last one marked after closing, also after a run without a mark (D11)'(bench) {
+    await bench.begin()
+    const all = proposals(ZERO, 1, 9)
+    await bench.storage.append(all.slice(0, 5))
+    bench.storage.markCommitted?.(zxid(1, 2))
+    const appending = bench.storage.append(all.slice(5))
+    bench.storage.markCommitted?.(zxid(1, 4))
+    await appending
+    const marked = bench.storage.markCommitted === undefined ? ZERO : zxid(1, 4)
+    assert.deepEqual((await bench.reopen()).committed ?? ZERO, marked)
+    await bench.storage.truncate(zxid(1, 6))
+    await bench.storage.saveEpochs({ accepted: 2, current: 2 })
+    assert.deepEqual((await bench.reopen()).committed ?? ZERO, marked)
+  },
+
+  async 'is ignored by a closed storage'(bench) {
+    await bench.begin()
+    await bench.storage.append(proposals(ZERO, 1, 5))
+    await bench.storage.close()
+    bench.storage.markCommitted?.(zxid(1, 5))
+    assert.deepEqual((await bench.reopen()).committed ?? ZERO, ZERO)
   },
 }
 

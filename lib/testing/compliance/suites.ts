@@ -2,7 +2,7 @@
 import { type Check, checksOf } from './check.js'
 import { StorageBench, type StorageFixture } from './storage-bench.js'
 import { checkpoint } from './storage-checkpoint.js'
-import { beginning, epochs, log, retention } from './storage-log.js'
+import { beginning, commitPoint, epochs, log, retention } from './storage-log.js'
 import { closed, snapshot } from './storage-snapshot.js'
 import { TransportBench, type TransportFixture } from './transport-bench.js'
 import { dialling, listening, understanding } from './transport-dialling.js'
@@ -34,7 +34,7 @@ import { rawBytes } from './transport-raw-bytes.js'
 export function storageChecks(fixture: StorageFixture): Check[] {
   const groups = { 'a new storage': beginning, 'the log': log, 'the epochs': epochs, 'the checkpoint': checkpoint }
   const limits = fixture.limitsHistory ? { history: retention } : {}
-  const rest = { 'a snapshot': snapshot, 'a closed storage': closed }
+  const rest = { 'the commit point': commitPoint, 'a snapshot': snapshot, 'a closed storage': closed }
   return checksOf({ ...groups, ...limits, ...rest }, () => new StorageBench(fixture))
 }
 

@@ -3,7 +3,12 @@ import { expect } from 'chai'
 import fc from 'fast-check'
 import { ZERO, zxid } from '../../../lib/model/zxid.js'
 import { FailStop } from '../../../lib/storage/level/leveldb/fail-stop.js'
-import { DurableWatermark } from '../../../lib/storage/level/log/durable-watermark.js'
+import {
+  DurableWatermark,
+  decodeSlot,
+  decodeWatermark,
+  encodeSlot,
+} from '../../../lib/storage/level/log/durable-watermark.js'
 import { changes, codeOf, proposals } from '../../../lib/testing/compliance/storage-values.js'
 import { DataDir, flipped, watchingWrites } from './data-dir.js'
 
@@ -71,6 +76,26 @@ describe('durable mark', () => {
       await new Promise(resolve => setImmediate(resolve))
     }
     expect((await read()).zxid).to.deep.equal(zxid(1, 7))
+  })
+
+  it('D11: gets the commit point on an idle store too, in one write for many marks', async () => {
+    await data.with(storage => storage.append(proposals(ZERO, 1, 700)))
+    const sequence = async () => decodeWatermark(await readFile(file))!.sequence
+    const before = await sequence()
+    const storage = data.store()
+    await storage.open()
+    for (let counter = 1; counter <= 600; counter++) storage.markCommitted(zxid(1, counter))
+    while ((await read()).committed?.counter !== 600) await new Promise(resolve => setImmediate(resolve))
+    // The start may have had a write of its own.
+    expect(await sequence()).to.be.at.most(before + 2)
+  })
+
+  it('D11: has the commit point behind the bytes that earlier releases read, and does without it', async () => {
+    const earlier = { generation: 1, zxid: zxid(1, 7), epochs }
+    const slot = encodeSlot(2, { ...earlier, committed: zxid(1, 5) })
+    expect(slot.subarray(0, 33)).to.deep.equal(encodeSlot(2, earlier))
+    expect(decodeSlot(slot, 0)!.mark.committed).to.deep.equal(zxid(1, 5))
+    for (let at = 33; at < slot.length; at++) expect(decodeSlot(flipped(slot, at), 0)!.mark).to.deep.equal(earlier)
   })
 
   it('is up to date after close', async () => {

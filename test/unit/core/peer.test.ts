@@ -9,13 +9,15 @@ import type { Proposal } from '../../../lib/model/messages/txn.js'
 import { OPEN_ACL_UNSAFE, TRUSTED } from '../../../lib/model/tree/acl.js'
 import { EMPTY_DIGEST } from '../../../lib/model/tree/digest.js'
 import type { ReplicaImage } from '../../../lib/model/tree/replica-image.js'
-import { ZERO, zxid } from '../../../lib/model/zxid.js'
+import { ZERO, type Zxid, zxid } from '../../../lib/model/zxid.js'
 import { access } from '../../support/access.js'
 import { logOf } from './zab/zab-world.js'
 
 const [first, second] = [1 as PeerId, 2 as PeerId]
 const now = { monotonic: 1000, wall: 1_700_000_000_000 }
 const op = (number: number): OperationNumber => number as OperationNumber
+
+const options = { ...defaultProtocolOptions, readOnlyModeEnabled: true }
 
 const nothing: ReplicaImage = { zxid: ZERO, time: 0, digest: EMPTY_DIGEST, nodes: [], sessions: [] }
 
@@ -24,6 +26,7 @@ function peer(
   voters: readonly PeerId[],
   image = nothing,
   suffix: readonly Proposal[] = [],
+  committed?: Zxid,
 ): { step(input: Input, at?: number): Effect[]; core: PeerCore } {
   const members = voters.map(id => ({ id, address: `memory://${id}`, role: 'participant' as const }))
   const random = { uint32: () => 1, bytes: (length: number) => new Uint8Array(length) }
@@ -33,10 +36,11 @@ function peer(
     epochs: { accepted: epoch, current: epoch },
     image,
     suffix,
+    committed,
     history: { base: image.zxid, ranges: last === 0 ? [] : [{ epoch, first: 1, last }] },
   }
   const core = new PeerCore(
-    { peer: first, config: { version: ZERO, members }, options: defaultProtocolOptions, random, access, recovered },
+    { peer: first, config: { version: ZERO, members }, options, random, access, recovered },
     now,
   )
   const step = (input: Input, at = now.monotonic): Effect[] =>
@@ -111,6 +115,28 @@ describe('peer', () => {
     const { high, low } = image.digest
     const ofEarlier = { ...image, digest: { high, low } }
     expect(peer([first], ofEarlier).core.replica.digest).to.deep.equal(image.digest)
+  })
+
+  describe('that starts without a leader', () => {
+    const { applyAtOnce, readOnlyAfterMs, tickMs } = defaultProtocolOptions
+
+    it('D11: applies its log up to the commit point in batches, and only then serves read-only clients', () => {
+      const committed = zxid(1, applyAtOnce + 5)
+      const { step, core } = peer([first, second], nothing, logOf(1, applyAtOnce + 9), committed)
+      const late = now.monotonic + Math.max(readOnlyAfterMs, tickMs)
+      step({ kind: 'tick' }, late)
+      expect(core.status).to.deep.include({ applied: zxid(1, applyAtOnce), replaying: true, readOnly: false })
+      step({ kind: 'tick' }, late + 1)
+      expect(core.status).to.deep.include({ role: 'looking', applied: committed, replaying: false, readOnly: true })
+    })
+
+    it('D11: ignores a commit point that is not an entry of its log', () => {
+      for (const committed of [zxid(1, 6), zxid(2, 1)]) {
+        const { step, core } = peer([first, second], nothing, logOf(1, 5), committed)
+        step({ kind: 'tick' })
+        expect(core.status).to.deep.include({ committed: ZERO, applied: ZERO, replaying: false })
+      }
+    })
   })
 
   describe('that has a long log to apply before it can serve', () => {

@@ -125,6 +125,17 @@ describe('learner', () => {
     expect(world.effects()).to.deep.equal([])
   })
 
+  it('D11: does the same for committed entries that it has not applied yet', () => {
+    const world = new ZabWorld(logOf(1, 3), { accepted: 1, current: 1 })
+    world.log.commit(zxid(1, 2))
+    const learner = world.learner()
+    promised(world, learner)
+    learner.onMessage({ kind: 'truncate', after: zxid(1, 1) }, 0)
+    learner.onMessage({ kind: 'snapshotBegin', zxid: zxid(1, 1), time: 0, digest: EMPTY_DIGEST }, 0)
+    expect(world.reported).to.deep.equal(['fatal: HISTORY_CONFLICT', 'fatal: HISTORY_CONFLICT'])
+    expect(world.effects()).to.deep.equal([])
+  })
+
   it('Z18: does not acknowledge NEWLEADER while a snapshot is on its way to the disk', () => {
     const world = new ZabWorld()
     const learner = world.learner()

@@ -1,0 +1,111 @@
+/** D11: a member on disk remembers over a restart how far its log is committed. */
+import { cp, mkdtemp, readFile, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect } from 'chai'
+import { connect, Peer, type PeerOptions, text } from '../../../lib/index.js'
+import type { PeerId } from '../../../lib/model/ids.js'
+import { ZERO, zxidToBigint } from '../../../lib/model/zxid.js'
+import { decodeWatermark } from '../../../lib/storage/level/log/durable-watermark.js'
+import { MemoryStorage } from '../../../lib/storage/memory/memory-storage.js'
+import { until } from '../../../lib/testing/compliance/until.js'
+import { memory, memoryNetwork } from '../../../transports/memory/index.js'
+
+const members = { 1: 'memory://1', 2: 'memory://2', 3: 'memory://3' }
+/** More than the core applies in one step. */
+const WRITES = 2500
+
+describe('a member that restarts', function () {
+  this.timeout(30_000)
+  let root: string
+  let network = memoryNetwork()
+  const open: Peer[] = []
+
+  const place = (name: number | string): string => join(root, String(name))
+  async function start(id: number, more: Partial<PeerOptions> = { dataDir: place(id) }): Promise<Peer> {
+    const peer = await Peer.open({ id, members, transport: memory({ network, name: String(id) }), ...more })
+    open.push(peer)
+    return peer
+  }
+  async function serving(...ids: number[]): Promise<Peer[]> {
+    const peers = await Promise.all(ids.map(id => start(id)))
+    await Promise.all(peers.map(peer => peer.serving({ timeout: 20_000 })))
+    return peers
+  }
+  /** Resolves when all of `peers` have applied the writes. */
+  async function write(peers: readonly Peer[], count: number): Promise<bigint> {
+    const zk = await peers[0]!.client({ codec: text })
+    await zk.create('/orders', 'stored')
+    for (let n = 0; n < count; n += 100)
+      await Promise.all(Array.from({ length: 100 }, (_, at) => zk.create(`/orders/${n + at}`)))
+    await zk.close()
+    const { zxid } = peers[0]!.view
+    await until('all have applied the writes', () => peers.every(({ view }) => view.zxid === zxid))
+    return zxid
+  }
+  const closeAll = () => Promise.all(open.splice(0).map(peer => peer.close()))
+
+  beforeEach(async () => {
+    root = await mkdtemp(join(tmpdir(), 'vivarium-restart-'))
+    network = memoryNetwork()
+  })
+  afterEach(async () => {
+    await closeAll()
+    await rm(root, { recursive: true, force: true })
+  })
+
+  it('D11: without a majority shows all that it had applied, to its view and to read-only clients', async () => {
+    const zxid = await write(await serving(1, 2, 3), WRITES)
+    await closeAll()
+    for (const id of [2, 3]) {
+      const { view } = await start(id)
+      expect(view.zxid).to.equal(zxid)
+      expect(view.children('/orders')).to.have.length(WRITES)
+      await closeAll()
+    }
+    const readOnly = { readOnlyModeEnabled: true, localSessionsEnabled: true }
+    const peer = await start(1, { ...readOnly, dataDir: place(1), clientPort: { host: '127.0.0.1', port: 0 } })
+    await using zk = await connect(`127.0.0.1:${peer.clientPort!.port}`, { codec: text, readOnly: true })
+    expect((await zk.get('/orders')).value).to.equal('stored')
+  })
+
+  it('D11: has its commit point on disk without a close, when the writes have stopped', async () => {
+    const zxid = await write(await serving(1, 2, 3), 100)
+    for (const id of [1, 2, 3]) {
+      const onDisk = async () => decodeWatermark(await readFile(join(place(id), 'mark')))!.mark.committed ?? ZERO
+      while (zxidToBigint(await onDisk()) !== zxid) await new Promise(resolve => setImmediate(resolve))
+    }
+  })
+
+  it('D11: stops with HISTORY_CONFLICT at every start, if it has the only copy of acknowledged writes', async () => {
+    await serving(1, 2, 3)
+    await closeAll()
+    await cp(place(2), place('older'), { recursive: true })
+    await write(await serving(1, 2), 100)
+    await closeAll()
+    await rm(place(2), { recursive: true })
+    await cp(place('older'), place(2), { recursive: true })
+    await serving(2, 3)
+    for (let round = 0; round < 2; round++) {
+      const last = await start(1)
+      await until('it has failed', () => last.status.state === 'failed')
+      expect(last.status.error?.code).to.equal('HISTORY_CONFLICT')
+      expect(last.view.children('/orders')).to.have.length(100)
+      await last.close()
+    }
+  })
+
+  it('needs a leader to apply its log if its storage keeps no commit point', async () => {
+    const storage = Object.assign(new MemoryStorage({ ensemble: 'vivarium', peer: 1 as PeerId }), {
+      markCommitted: undefined,
+    }) as unknown as MemoryStorage
+    const [first] = await Promise.all([start(1, { storage }), serving(2, 3)])
+    await write([first], 100)
+    await closeAll()
+    const again = await start(1, { storage })
+    expect(again.view.exists('/orders')).to.equal(false)
+    await serving(2)
+    await again.serving({ timeout: 20_000 })
+    expect(again.view.children('/orders')).to.have.length(100)
+  })
+})

@@ -1,0 +1,58 @@
+/** A peer keeps no objects for the entries of its log. Each test asks the garbage collector about one of them. */
+import { setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
+import { expect } from 'chai'
+import { Peer, text } from '../../../lib/index.js'
+import type { PeerId } from '../../../lib/model/ids.js'
+import { MemoryStorage } from '../../../lib/storage/memory/memory-storage.js'
+
+setFlagsFromString('--expose-gc')
+const collect = runInNewContext('gc') as () => void
+
+/** More than the core keeps for learners that lag. */
+const WRITES = 300
+
+async function write(peer: Peer): Promise<void> {
+  await using zk = await peer.client({ codec: text })
+  for (let n = 0; n < WRITES; n++) await zk.set('/', `value ${n}`)
+}
+
+async function isCollected(reference: WeakRef<object>): Promise<boolean> {
+  // A WeakRef keeps its target until the current job ends.
+  await new Promise(resolve => setImmediate(resolve))
+  collect()
+  return reference.deref() === undefined
+}
+
+describe('the memory of a peer', () => {
+  it('has the log of a store in memory as bytes only', async () => {
+    const storage = new MemoryStorage({ ensemble: 'vivarium', peer: 1 as PeerId })
+    const append = storage.append.bind(storage)
+    let first: WeakRef<object> | undefined
+    storage.append = proposals => {
+      first ??= new WeakRef(proposals[0]!)
+      return append(proposals)
+    }
+    await using peer = await Peer.open({ id: 1, storage })
+    await write(peer)
+    expect(await isCollected(first!)).to.equal(true)
+  })
+
+  it('does not have the image and the log that it started from', async () => {
+    const storage = new MemoryStorage({ ensemble: 'vivarium', peer: 1 as PeerId })
+    {
+      await using peer = await Peer.open({ id: 1, storage })
+      await write(peer)
+    }
+    const open = storage.open.bind(storage)
+    const recovered: WeakRef<object>[] = []
+    storage.open = async () => {
+      const found = await open()
+      recovered.push(new WeakRef(found.image), new WeakRef(found.suffix[0]!))
+      return found
+    }
+    await using peer = await Peer.open({ id: 1, storage })
+    await peer.serving()
+    for (const reference of recovered) expect(await isCollected(reference)).to.equal(true)
+  })
+})
