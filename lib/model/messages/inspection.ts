@@ -100,7 +100,7 @@ export function bySessionWeight(a: InspectedSession, b: InspectedSession): numbe
   return attached || weightOf(b) - weightOf(a) || (a.session < b.session ? -1 : 1)
 }
 
-const CONTENDER = /(-lock-|__lock__|-latch-|-lease-|-__READ__|__rlock__|-__WRIT__)(-?\d{10})$/
+const CONTENDER = /(-lock-|__lock__|-latch-|-lease-|-__READ__|__rlock__|-__WRIT__)(\d{10}|-\d{9,10})$/
 
 /** The label and number in the name of a contender, as the recipes, Curator and kazoo write them. */
 export function contenderOf(name: string): { readonly label: string; readonly number: number } | undefined {

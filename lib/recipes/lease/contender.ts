@@ -3,13 +3,16 @@
  * If the answer to the create is lost, the prefix identifies the znode. So it is never created twice or left behind.
  */
 import { type HeldSession, internalsOf } from '../../client/session/client-internals.js'
+import { type Linked, LinkedQueue } from '../../client/session/linked-queue.js'
 import { text } from '../../client/values/codec.js'
 import type { Stat } from '../../client/values/stat.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import type { Acl } from '../../model/tree/acl.js'
 import { joinPath, nameOf } from '../../model/tree/path.js'
+import { onAbort } from '../../platform/waits.js'
+import { PerPath } from './per-path.js'
 import { aclFor } from './protection.js'
-import { answered, untilEnd } from './scope.js'
+import { answered, Retry, untilEnd } from './scope.js'
 import { type AnyClient, inContainers, settledPaths, uuid } from './znodes.js'
 
 export interface OwnContender {
@@ -22,6 +25,47 @@ export interface OwnContender {
   readonly leave: () => Promise<void>
 }
 
+/** A burst of contenders must not delay the other requests of their client, or its pings. */
+const JOINS_AT_ONCE = 100
+
+interface Arrival extends Linked<Arrival> {
+  readonly admit: () => void
+}
+
+/** Lets the contenders of one client join one parent in their order, a limited number at a time. */
+class Entrance {
+  readonly #waiting = new LinkedQueue<Arrival>()
+  #joining = 0
+
+  async pass<R>(signal: AbortSignal, join: () => Promise<R>): Promise<R> {
+    if (this.#joining < JOINS_AT_ONCE) this.#joining += 1
+    else await this.#admission(signal)
+    try {
+      return await join()
+    } finally {
+      const next = this.#waiting.first
+      if (next === undefined) this.#joining -= 1
+      else next.admit()
+    }
+  }
+
+  #admission(signal: AbortSignal): Promise<void> {
+    signal.throwIfAborted()
+    return new Promise((resolve, reject) => {
+      const end = (settle: () => void): void => {
+        this.#waiting.remove(arrival)
+        unlisten()
+        settle()
+      }
+      const arrival: Arrival = { admit: () => end(resolve), queue: undefined, previous: undefined, next: undefined }
+      const unlisten = onAbort(signal, () => end(() => reject(signal.reason)))
+      this.#waiting.push(arrival)
+    })
+  }
+}
+
+const entrances = new PerPath<Entrance>()
+
 /**
  * Creates a contender's znode in `parent`, which becomes a container if it is missing. `label` precedes the number.
  * If the session ends meanwhile, it retries with the next one. Rejects when the client has ended, or with the reason of
@@ -29,7 +73,7 @@ export interface OwnContender {
  *
  * @param option the recipe's option `acl`
  */
-export async function createContender(
+export function createContender(
   zk: AnyClient,
   parent: string,
   label: string,
@@ -37,7 +81,23 @@ export async function createContender(
   signal: AbortSignal,
   option?: Acl,
 ): Promise<OwnContender> {
+  return entrances.use(
+    { zk, owner: internalsOf(zk), path: parent },
+    () => new Entrance(),
+    entrance => entrance.pass(signal, () => join(zk, parent, label, data, signal, option)),
+  )
+}
+
+async function join(
+  zk: AnyClient,
+  parent: string,
+  label: string,
+  data: string,
+  signal: AbortSignal,
+  option: Acl | undefined,
+): Promise<OwnContender> {
   const internals = internalsOf(zk)
+  const retry = new Retry(internals, signal)
   for (;;) {
     const session = await internals.nextSession({ signal })
     const prefix = `_c_${uuid(internals.random)}${label}`
@@ -54,6 +114,7 @@ export async function createContender(
       if (stat?.ephemeralOwner === session.id) return { name: nameOf(created), path: created, stat, session, leave }
       // The session ended meanwhile. Delete the znode if the next session created it.
       if (stat !== undefined) await answered(internals, signal, () => zk.delete(created, { ifExists: true, signal }))
+      await retry.after(new ZooKeeperError('NO_NODE', `${created}: was deleted at once`))
     } catch (error) {
       leave().catch(() => undefined)
       if (!hasCode(error, 'SESSION_EXPIRED')) throw error

@@ -13,6 +13,7 @@ import { type HeldSession, internalsOf, type LeaseLoss } from '../../client/sess
 import type { ExistsState } from '../../client/streams/streams.js'
 import type { Stat } from '../../client/values/stat.js'
 import { ZooKeeperError } from '../../model/errors.js'
+import { unlessAborted, type WaitOptions, within } from './scope.js'
 
 export interface Grant {
   // biome-ignore lint/suspicious/noExplicitAny: any client, whatever its codec
@@ -107,11 +108,20 @@ export class Lease implements AsyncDisposable {
   /**
    * Releases the grant. `signal` aborts before the next holder can begin. Resolves when the znode is gone, at the
    * latest when the session has ended. It is safe to call again, or after a loss.
-   * Rejects with NO_AUTH if the client may not delete the znode.
+   * Rejects with NO_AUTH if the client may not delete the znode. At a limit it rejects with ABORTED or
+   * OPERATION_TIMEOUT, and the release continues.
+   *
+   * @example await lease.release({ timeout: 1_000 })
    */
-  release(): Promise<void> {
+  release(options?: WaitOptions): Promise<void> {
     this.#released ??= this.#end(new ZooKeeperError('ABORTED', `${this.path}: released by its holder`), undefined)
-    return this.#released
+    const released = this.#released
+    // As a listener, the method gets an event or the name of a signal.
+    if (options?.constructor !== Object) return released
+    // The call may end at a limit first. If the delete then fails, the znode goes with the session.
+    released.catch(() => undefined)
+    const internals = internalsOf(this.#grant.zk)
+    return within(internals, `releasing ${this.path}`, options, signal => unlessAborted(signal, released))
   }
 
   [Symbol.asyncDispose](): Promise<void> {

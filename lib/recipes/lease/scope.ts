@@ -15,7 +15,11 @@ import { checkNames } from './recipe-options.js'
 export interface WaitOptions {
   /** When it aborts, the call rejects with ABORTED and leaves nothing in the tree. */
   readonly signal?: AbortSignal | undefined
-  /** In ms. The call then rejects with OPERATION_TIMEOUT. @default no limit */
+  /**
+   * In ms. The call then rejects with OPERATION_TIMEOUT. With 0 it waits for no other process, and for the answers of
+   * the ensemble at most 1 s.
+   * @default no limit
+   */
   readonly timeout?: number | undefined
 }
 
@@ -27,6 +31,16 @@ export interface ScopeOptions extends WaitOptions {
 
 /** The failure that a call is retrying, by the signal of the call. */
 const failures = new WeakMap<AbortSignal, unknown>()
+/** Ends a call with `timeout: 0`, by the signal of the call. */
+const impatient = new WeakMap<AbortSignal, () => void>()
+/** How long the requests of a call with `timeout: 0` may take. */
+const REQUESTS_MS = 1000
+
+/** Throws OPERATION_TIMEOUT if this is the signal of a call with `timeout: 0`. Call it before a wait for others. */
+export function beforeWaiting(signal: AbortSignal): void {
+  impatient.get(signal)?.()
+  signal.throwIfAborted()
+}
 
 /**
  * Runs `work` with one signal that aborts at either limit. After that, the call rejects with the limit's error.
@@ -47,10 +61,12 @@ export async function within<R>(
   const limits = new AbortController()
   const end = (code: 'ABORTED' | 'OPERATION_TIMEOUT', message: string, cause?: unknown): void =>
     limits.abort(new ZooKeeperError(code, `${what}: ${message}`, { cause }))
-  const cleanUp = onLimits(clock, { ms: timeout, signal, isAwaited: !background }, limit =>
+  const ms = timeout === 0 ? REQUESTS_MS : timeout
+  if (timeout === 0) impatient.set(limits.signal, () => end('OPERATION_TIMEOUT', 'after 0 ms'))
+  const cleanUp = onLimits(clock, { ms, signal, isAwaited: !background }, limit =>
     limit === 'signal'
       ? end('ABORTED', 'aborted by its signal', signal?.reason)
-      : end('OPERATION_TIMEOUT', `after ${timeout} ms`, failures.get(limits.signal)),
+      : end('OPERATION_TIMEOUT', `after ${ms} ms`, failures.get(limits.signal)),
   )
   try {
     limits.signal.throwIfAborted()
@@ -74,9 +90,11 @@ export function checkWait(what: string, signal: unknown, timeout: unknown): void
 
 const FIRST_MS = 20
 const LONGEST_MS = 1000
+/** After this long without a failure, a loop's back-off starts again. */
+const RECOVERED_MS = 10_000
 
 /**
- * The back-off of one loop. The first retry follows at once, as after a lost race. The next ones wait from 20 ms to 1 s.
+ * The back-off of one loop. The first retry follows at once, as after a lost race. Later ones wait from 20 ms to 1 s.
  *
  * @example for (const retry = new Retry(internals, signal); ; ) await attempt().catch(error => retry.after(error))
  */
@@ -84,6 +102,7 @@ export class Retry {
   readonly #internals: ClientInternals
   readonly #signal: AbortSignal | undefined
   #retries = 0
+  #retriedAt = 0
 
   constructor(internals: ClientInternals, signal: AbortSignal | undefined) {
     this.#internals = internals
@@ -92,8 +111,11 @@ export class Retry {
 
   /** Resolves when the next attempt is due. Rejects with the reason of the signal. */
   async after(cause: unknown): Promise<void> {
+    const { clock } = this.#internals
+    if (clock.now() - this.#retriedAt > RECOVERED_MS) this.#retries = 0
     if (this.#retries > 0) await backOffAfter(cause, this.#internals, this.#retries - 1, this.#signal)
     this.#retries += 1
+    this.#retriedAt = clock.now()
     this.#signal?.throwIfAborted()
   }
 }
@@ -181,11 +203,11 @@ function onNextEnd(internals: ClientInternals, ended: () => void): () => void {
   return () => forgotten.abort()
 }
 
-/** Waits for a clean-up. If the signal aborts, it rejects with the reason, and the clean-up continues (K5). */
-export function unlessAborted(signal: AbortSignal, cleanUp: Promise<void>): Promise<void> {
+/** Waits for a clean-up or a shared read. If the signal aborts, it rejects with the reason, and the work continues. */
+export function unlessAborted<R>(signal: AbortSignal, work: Promise<R>): Promise<R> {
   return new Promise((resolve, reject) => {
     if (signal.aborted) reject(signal.reason)
-    void cleanUp.then(resolve, reject).finally(onAbort(signal, () => reject(signal.reason)))
+    void work.then(resolve, reject).finally(onAbort(signal, () => reject(signal.reason)))
   })
 }
 
@@ -227,6 +249,7 @@ export function stateWhere<S>(
       states$.subscribe({
         next: state => {
           if (fits(state)) end(() => resolve(state))
+          else impatient.get(signal)?.()
         },
         error: fail,
         complete: () => fail(new ZooKeeperError('CLOSED', 'the client was closed')),

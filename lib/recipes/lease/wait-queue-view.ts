@@ -4,8 +4,11 @@ import type { Client } from '../../client/client.js'
 import type { SubtreeZnode } from '../../client/streams/streams.js'
 import { raw, text } from '../../client/values/codec.js'
 import { nameOf, parentOf } from '../../model/tree/path.js'
-import { contendersIn, type WaitQueue } from './wait-queue.js'
+import { type Contender, compareContenders, contendersIn, mayRepeat } from './contender-order.js'
+import type { WaitQueue } from './wait-queue.js'
 import type { AnyClient } from './znodes.js'
+
+type Znode = SubtreeZnode<Uint8Array>
 
 /** One contender, as others see it. */
 export interface LineMember {
@@ -25,39 +28,59 @@ export interface QueueMembers {
 
 /** The members with one of these labels, now and after every change. Ends as the client's own streams end. */
 export function members$(zk: AnyClient, queue: WaitQueue, shown = queue.labels): Observable<QueueMembers> {
-  return membersBelow(zk, queue.path).pipe(
-    map(members => {
-      const contenders = contendersIn([...members.keys()], queue.labels)
-      const holders: LineMember[] = []
-      const waiters: LineMember[] = []
-      for (const [index, mine] of contenders.entries()) {
-        if (!shown.includes(mine.label)) continue
-        const waits = queue.blocker(contenders.slice(0, index), mine) !== undefined
-        if (waits) waiters.push(members.get(mine.name)!)
-        else holders.push(members.get(mine.name)!)
-      }
-      return { holders, waiters }
+  const contenderOf = remembered((znode: Znode, path): (Contender & { readonly member: LineMember }) | undefined => {
+    const [contender] = contendersIn([nameOf(path)], queue.labels)
+    if (contender === undefined || !isChild(path, queue.path)) return undefined
+    return { ...contender, czxid: mayRepeat(contender) ? znode.stat.czxid : undefined, member: memberOf(znode, path) }
+  })
+  return znodes$(zk, queue.path).pipe(
+    map(znodes => {
+      const contenders = [...znodes].flatMap(([path, znode]) => contenderOf(znode, path) ?? []).sort(compareContenders)
+      const firstWriter = contenders.findIndex(({ label }) => queue.readers?.includes(label) !== true)
+      const held = firstWriter < 0 ? contenders.length : Math.max(1, firstWriter)
+      const members = (from: number, to?: number): LineMember[] =>
+        contenders
+          .slice(from, to)
+          .filter(({ label }) => shown.includes(label))
+          .map(({ member }) => member)
+      return { holders: members(0, held), waiters: members(held) }
     }),
   )
 }
 
 /** A znode's children as members, sorted by name. A member keeps its object identity until it changes. */
 export function membersBelow(zk: AnyClient, parent: string): Observable<ReadonlyMap<string, LineMember>> {
-  const known = new WeakMap<SubtreeZnode<Uint8Array>, LineMember>()
-  const shown = (path: string, znode: SubtreeZnode<Uint8Array>): LineMember => {
-    const member = known.get(znode) ?? { name: readable(znode.value), since: new Date(znode.stat.ctime), path }
-    known.set(znode, member)
-    return member
-  }
+  const shown = remembered(memberOf)
+  return znodes$(zk, parent).pipe(
+    map(znodes => {
+      const paths = [...znodes.keys()].filter(path => isChild(path, parent)).sort()
+      return new Map(paths.map(path => [nameOf(path), shown(znodes.get(path)!, path)]))
+    }),
+  )
+}
+
+function znodes$(zk: AnyClient, root: string): Observable<ReadonlyMap<string, Znode>> {
   return (zk as Client)
     .withCodec(raw)
-    .subtree$(parent)
-    .pipe(
-      map(({ znodes }) => {
-        const paths = [...znodes.keys()].filter(path => path !== '/' && parentOf(path) === parent).sort()
-        return new Map(paths.map(path => [nameOf(path), shown(path, znodes.get(path)!)]))
-      }),
-    )
+    .subtree$(root)
+    .pipe(map(({ znodes }) => znodes))
+}
+
+function isChild(path: string, parent: string): boolean {
+  return path !== '/' && parentOf(path) === parent
+}
+
+function memberOf({ value, stat }: Znode, path: string): LineMember {
+  return { name: readable(value), since: new Date(stat.ctime), path }
+}
+
+/** Calls `read` once for each state of a znode. */
+function remembered<R>(read: (znode: Znode, path: string) => R): typeof read {
+  const known = new WeakMap<Znode, R>()
+  return (znode, path) => {
+    if (!known.has(znode)) known.set(znode, read(znode, path))
+    return known.get(znode)!
+  }
 }
 
 /** Whether two lists have the same members. */

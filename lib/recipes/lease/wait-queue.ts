@@ -1,49 +1,19 @@
 /**
- * The contenders for a grant, ordered by sequence number. Each watches one other, so a release wakes one waiter.
+ * The wait for a grant. Contenders are served in order, and each watches one other.
  * - A contender whose session ends rejoins at the end of the queue, if its client renews sessions.
  * - The znodes of kazoo and Curator count too: each recipe lists their labels.
  */
 import { internalsOf } from '../../client/session/client-internals.js'
-import { hasCode } from '../../model/errors.js'
-import type { Acl } from '../../model/tree/acl.js'
-import { joinPath } from '../../model/tree/path.js'
+import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { createContender, type OwnContender } from './contender.js'
+import { KnownContenders, type WaitQueue } from './known-contenders.js'
 import { Lease } from './lease.js'
-import { type ScopeOptions, stateWhere, unlessAborted, untilDone, type WaitOptions, within } from './scope.js'
-import { compareSequence, sequenceOf } from './sequence.js'
-import { type AnyClient, childrenOf } from './znodes.js'
+import { PerPath } from './per-path.js'
+import { Retry, type ScopeOptions, unlessAborted, untilDone, type WaitOptions, within } from './scope.js'
+import type { AnyClient } from './znodes.js'
 
-export interface Contender {
-  readonly name: string
-  /** The text before the sequence number. */
-  readonly label: string
-  readonly number: number
-}
-
-export interface WaitQueue {
-  /** The parent of the contenders' znodes. */
-  readonly path: string
-  /** The label of znodes that this client creates. */
-  readonly label: string
-  /** The labels of all contenders. */
-  readonly labels: readonly string[]
-  /** The recipe's option `acl`. */
-  readonly acl?: Acl | undefined
-  /** The contender among the earlier ones that `mine` waits for. Undefined if `mine` has the grant. */
-  readonly blocker: (earlier: readonly Contender[], mine: Contender) => Contender | undefined
-}
-
-/** The contenders among these children, in order. Other znodes are ignored. */
-export function contendersIn(names: readonly string[], labels: readonly string[]): Contender[] {
-  const contenders: Contender[] = []
-  for (const name of names)
-    for (const label of labels) {
-      const at = name.lastIndexOf(label)
-      const number = at < 0 ? undefined : sequenceOf(name.slice(at + label.length))
-      if (number !== undefined) contenders.push({ name, label, number })
-    }
-  return contenders.sort((a, b) => compareSequence(a.number, b.number))
-}
+export { contendersIn } from './contender-order.js'
+export type { WaitQueue }
 
 /**
  * Joins the wait queue and waits for the grant.
@@ -58,33 +28,63 @@ export function waitForGrant(
   options: ScopeOptions,
   beforeLeaving?: () => Promise<void>,
 ): Promise<Lease> {
-  return within(internalsOf(zk), `waiting for ${queue.path}`, options, async signal => {
-    for (;;) {
-      const contender = await createContender(zk, queue.path, queue.label, data, signal, queue.acl)
-      try {
-        if (await reachFront(zk, queue, contender, signal))
-          return new Lease({ zk, ...contender, leave: () => leaveAfter(beforeLeaving, contender) })
-        await unlessAborted(signal, contender.leave())
-      } catch (error) {
-        contender.leave().catch(() => undefined)
-        if (!hasCode(error, 'SESSION_EXPIRED')) throw error
-      }
+  return within(internalsOf(zk), `waiting for ${queue.path}`, options, signal =>
+    contend(zk, queue, data, signal, async contender => {
+      if (!(await reachFront(zk, queue, contender, signal))) return undefined
+      return new Lease({ zk, ...contender, leave: () => leaveAfter(beforeLeaving, contender) })
+    }),
+  )
+}
+
+/** Joins the wait queue until `wait` resolves with a lease. It resolves with undefined if its contender is gone. */
+export async function contend(
+  zk: AnyClient,
+  queue: WaitQueue,
+  data: string,
+  signal: AbortSignal,
+  wait: (contender: OwnContender) => Promise<Lease | undefined>,
+): Promise<Lease> {
+  const retry = new Retry(internalsOf(zk), signal)
+  for (;;) {
+    try {
+      const lease = await contendOnce(zk, queue, data, signal, wait)
+      if (lease !== undefined) return lease
+      await retry.after(new ZooKeeperError('NO_NODE', `${queue.path}: the znode of this contender was deleted`))
+    } catch (error) {
+      if (!hasCode(error, 'SESSION_EXPIRED')) throw error
+      await internalsOf(zk).nextSession({ signal })
     }
-  })
+  }
+}
+
+/** Joins the wait queue, and leaves it again unless `wait` resolves with a lease. */
+export async function contendOnce(
+  zk: AnyClient,
+  queue: WaitQueue,
+  data: string,
+  signal: AbortSignal,
+  wait: (contender: OwnContender) => Promise<Lease | undefined>,
+): Promise<Lease | undefined> {
+  const contender = await createContender(zk, queue.path, queue.label, data, signal, queue.acl)
+  try {
+    const lease = await wait(contender)
+    if (lease !== undefined) return lease
+  } catch (error) {
+    contender.leave().catch(() => undefined)
+    throw error
+  }
+  await unlessAborted(signal, contender.leave())
+  return undefined
 }
 
 /** Resolves with true when this contender has the grant, and with false if its znode is gone. */
-export async function reachFront(
+export function reachFront(
   zk: AnyClient,
   queue: WaitQueue,
   contender: OwnContender,
   signal: AbortSignal,
 ): Promise<boolean> {
-  for (;;) {
-    const now = await positionOf(zk, queue, contender, signal)
-    if (typeof now !== 'object') return now === 'granted'
-    await gone(zk, now.waitsFor, contender, signal)
-  }
+  return withKnown(zk, contender.session, queue, known => known.reachFront(contender, signal))
 }
 
 async function leaveAfter(beforeLeaving: (() => Promise<void>) | undefined, contender: OwnContender): Promise<void> {
@@ -101,41 +101,27 @@ export function tryGrant(
 ): Promise<Lease | undefined> {
   const internals = internalsOf(zk)
   const attempt = async (signal: AbortSignal): Promise<Lease | undefined> => {
-    const present = contendersIn(await childrenOf(zk, queue.path, signal), queue.labels)
-    if (queue.blocker(present, { name: '', label: queue.label, number: Number.POSITIVE_INFINITY })) return undefined
-    const contender = await createContender(zk, queue.path, queue.label, data, signal, queue.acl)
-    try {
-      if ((await positionOf(zk, queue, contender, signal)) === 'granted') return new Lease({ zk, ...contender })
-    } catch (error) {
-      contender.leave().catch(() => undefined)
-      throw error
-    }
-    await unlessAborted(signal, contender.leave())
-    return undefined
+    const session = await internals.nextSession({ signal })
+    if (!(await withKnown(zk, session, queue, known => known.admits(queue.label, signal)))) return undefined
+    return contendOnce(zk, queue, data, signal, async contender => {
+      const isFirst = await withKnown(zk, contender.session, queue, known => known.isFirst(contender, signal))
+      return isFirst ? new Lease({ zk, ...contender }) : undefined
+    })
   }
   return within(internals, `trying ${queue.path}`, options, signal =>
     untilDone(internals, signal, () => attempt(signal)),
   )
 }
 
-/** `lost`: the contender's znode was deleted, or its session has ended. */
-type Position = 'granted' | 'lost' | { readonly waitsFor: string }
+const knownContenders = new PerPath<KnownContenders>()
 
-async function positionOf(
+function withKnown<R>(
   zk: AnyClient,
+  session: object,
   queue: WaitQueue,
-  contender: OwnContender,
-  signal: AbortSignal,
-): Promise<Position> {
-  const contenders = contendersIn(await childrenOf(zk, queue.path, signal), queue.labels)
-  const index = contenders.findIndex(({ name }) => name === contender.name)
-  const mine = contenders[index]
-  if (mine === undefined) return 'lost'
-  const blocker = queue.blocker(contenders.slice(0, index), mine)
-  return blocker === undefined ? 'granted' : { waitsFor: joinPath(queue.path, blocker.name) }
-}
-
-/** Resolves when this znode is deleted, or when the waiting session has ended. */
-async function gone(zk: AnyClient, path: string, { session }: OwnContender, signal: AbortSignal): Promise<void> {
-  await stateWhere(zk.exists$(path), ({ exists }) => !exists, signal, session)
+  work: (known: KnownContenders) => Promise<R>,
+): Promise<R> {
+  // Recipes of different kinds on one path see different contenders.
+  const path = `${queue.path}\0${queue.labels}`
+  return knownContenders.use({ zk, owner: session, path }, unused => new KnownContenders(zk, queue, unused), work)
 }

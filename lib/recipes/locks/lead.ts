@@ -5,12 +5,13 @@
  * - One call never runs its function twice at the same time.
  */
 import { distinctUntilChanged, map, type Observable } from 'rxjs'
+import { isTransient } from '../../client/channel/retry.js'
 import { internalsOf } from '../../client/session/client-internals.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { onAbort } from '../../platform/waits.js'
 import type { Lease } from '../lease/lease.js'
-import { checkedPath, contenderName, type RecipeOptions } from '../lease/recipe-options.js'
-import { checkWait } from '../lease/scope.js'
+import { aclOption, checkedPath, contenderName, type RecipeOptions } from '../lease/recipe-options.js'
+import { checkWait, Retry, type WaitOptions } from '../lease/scope.js'
 import { type WaitQueue, waitForGrant } from '../lease/wait-queue.js'
 import { type LineMember, members$ } from '../lease/wait-queue-view.js'
 import type { AnyClient } from '../lease/znodes.js'
@@ -22,6 +23,8 @@ const LATCH = '-latch-'
 export interface LeadOptions extends RecipeOptions {
   /** Ends the leadership, or the wait for it. */
   readonly signal?: AbortSignal | undefined
+  /** Limits each wait for the leadership, in ms. The call then rejects with OPERATION_TIMEOUT. @default no limit */
+  readonly timeout?: number | undefined
   /**
    * The recipe to be compatible with: Curator's `LeaderSelector` and kazoo's `Election`, or Curator's `LeaderLatch`.
    * All candidates of one path must use the same. @default 'LeaderSelector'
@@ -37,7 +40,8 @@ export interface LeadOptions extends RecipeOptions {
  *   what `work` returns, and otherwise rejects with ABORTED.
  * - The client or its peer is closed: the next candidate leads at once. The call rejects with CLOSED.
  *
- * Also rejects with SESSION_EXPIRED, unless the client has `onExpiry: 'renew'`, and with BAD_ARGUMENTS.
+ * Also rejects with SESSION_EXPIRED, unless the client has `onExpiry: 'renew'`, and with OPERATION_TIMEOUT, NO_AUTH and
+ * BAD_ARGUMENTS.
  *
  * @example
  * await lead(zk, '/jobs/import', async lease => {
@@ -50,16 +54,20 @@ export async function lead<R>(
   work: (lease: Lease) => R | Promise<R>,
   options: LeadOptions = {},
 ): Promise<R> {
-  const name = contenderName('lead', path, options, ['signal', 'layout'])
-  const { signal, layout = 'LeaderSelector' } = options
+  const name = contenderName('lead', path, options, ['signal', 'timeout', 'layout'])
+  const { signal, timeout, layout = 'LeaderSelector' } = options
   if (typeof work !== 'function') throw new ZooKeeperError('BAD_ARGUMENTS', 'lead: work must be a function', { path })
   if (layout !== 'LeaderSelector' && layout !== 'LeaderLatch')
     throw new ZooKeeperError('BAD_ARGUMENTS', "lead: layout must be 'LeaderSelector' or 'LeaderLatch'", { path })
-  checkWait(`leading ${path}`, signal, undefined)
-  const queue = queueAt(path, layout === 'LeaderLatch' ? LATCH : LOCK)
+  checkWait(`leading ${path}`, signal, timeout)
+  const queue = { ...queueAt(path, layout === 'LeaderLatch' ? LATCH : LOCK), acl: aclOption('lead', options) }
+  const retry = new Retry(internalsOf(zk), signal)
   for (;;) {
-    const end = await term(zk, queue, name, work, signal)
-    if (end !== 'lost') return end.value
+    const end = await term(zk, queue, name, work, { signal, timeout })
+    if ('value' in end) return end.value
+    if (isPermanent(end.lost.cause)) throw end.lost.cause
+    // The next term reports an abort.
+    await retry.after(end.lost).catch(() => undefined)
   }
 }
 
@@ -77,7 +85,14 @@ export function leader$(zk: AnyClient, path: string): Observable<LineMember | un
 }
 
 function queueAt(path: string, label: string): WaitQueue {
-  return { path, label, labels: [LOCK, KAZOO_LOCK, LATCH], blocker: earlier => earlier.at(-1) }
+  return { path, label, labels: [LOCK, KAZOO_LOCK, LATCH] }
+}
+
+/** Whether every lease would be lost for this cause, such as a watch that the server refuses. */
+function isPermanent(cause: unknown): boolean {
+  return (
+    cause instanceof ZooKeeperError && !['SESSION_EXPIRED', 'CLOSED'].includes(cause.code) && !isTransient(cause.code)
+  )
 }
 
 /** One term of leadership, from the wait to the end of the function. */
@@ -86,8 +101,8 @@ async function term<R>(
   queue: WaitQueue,
   name: string,
   work: (lease: Lease) => R | Promise<R>,
-  signal: AbortSignal | undefined,
-): Promise<'lost' | { readonly value: R }> {
+  { signal, timeout }: WaitOptions,
+): Promise<{ readonly lost: ZooKeeperError } | { readonly value: R }> {
   let stopping = false
   let ended = (): void => undefined
   const end = new Promise<void>(resolve => {
@@ -95,7 +110,7 @@ async function term<R>(
   })
   // After a graceful stop, the znode stays until the function has ended.
   const beforeLeaving = async (): Promise<void> => (stopping ? end : undefined)
-  const lease = await waitForGrant(zk, queue, name, { signal, background: true }, beforeLeaving)
+  const lease = await waitForGrant(zk, queue, name, { signal, timeout, background: true }, beforeLeaving)
   const stop = (): void => {
     stopping = true
     lease.release().catch(() => undefined)
@@ -111,9 +126,9 @@ async function term<R>(
   unlisten?.()
   ended()
   // Read `reason`, because `aborted` checks the deadline. A loss that `work` never saw must not rerun it.
-  const lost = hasCode(lease.signal.reason, 'LEASE_LOST')
+  const { reason } = lease.signal
   await lease.release()
-  if (lost) return 'lost'
+  if (hasCode(reason, 'LEASE_LOST')) return { lost: reason }
   if ('value' in result) return result
   if (!stopping) throw result.error
   throw new ZooKeeperError('ABORTED', `leading ${queue.path}: aborted by its signal`, { cause: signal?.reason })

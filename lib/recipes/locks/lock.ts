@@ -7,7 +7,7 @@ import { distinctUntilChanged, map, type Observable } from 'rxjs'
 import { internalsOf } from '../../client/session/client-internals.js'
 import { badArguments } from '../../client/values/client-options.js'
 import { holding, type Lease } from '../lease/lease.js'
-import { contenderName, type RecipeOptions } from '../lease/recipe-options.js'
+import { aclOption, contenderName, type RecipeOptions } from '../lease/recipe-options.js'
 import type { WaitOptions } from '../lease/scope.js'
 import { tryGrant, type WaitQueue, waitForGrant } from '../lease/wait-queue.js'
 import { type LineMember, members$, type QueueMembers, sameMembers } from '../lease/wait-queue-view.js'
@@ -91,6 +91,6 @@ export class Lock extends FairLock {
   /** @param path of the lock. It is created on demand, and deleted some time after its last use. */
   constructor(zk: AnyClient, path: string, options: RecipeOptions = {}) {
     const name = contenderName('Lock', path, options)
-    super(zk, { path, label: LOCK, labels: [LOCK, KAZOO_LOCK], blocker: earlier => earlier.at(-1) }, name)
+    super(zk, { path, label: LOCK, labels: [LOCK, KAZOO_LOCK], acl: aclOption('Lock', options) }, name)
   }
 }

@@ -1,18 +1,22 @@
 /**
  * The permits of a semaphore in the tree, in the layout of Curator's InterProcessSemaphoreV2:
- * - `leases/` has one ephemeral znode per permit. Only the holder of `locks/`, an ordinary lock, creates them.
- * - `leases` holds the number of permits in digits, as kazoo writes it. A holder of `locks/` writes it once, and every
+ * - `leases/` has one ephemeral znode per permit. Only contenders of `locks/`, an ordinary lock, create them.
+ * - `leases` holds the number of permits in digits, as kazoo writes it. A contender writes it once, and every
  *   grant checks it.
  */
 import { map, type Observable } from 'rxjs'
-import { op } from '../../client/calls/transaction.js'
+import { type Created, op } from '../../client/calls/transaction.js'
 import { type ClientInternals, internalsOf } from '../../client/session/client-internals.js'
+import { except } from '../../client/session/reply-error.js'
 import { text } from '../../client/values/codec.js'
+import type { Stat } from '../../client/values/stat.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
+import type { Acl } from '../../model/tree/acl.js'
 import { joinPath } from '../../model/tree/path.js'
 import type { OwnContender } from '../lease/contender.js'
 import { Lease } from '../lease/lease.js'
-import { answered, stateWhere, untilEnd } from '../lease/scope.js'
+import { aclFor } from '../lease/protection.js'
+import { answered, Retry, stateWhere, untilEnd } from '../lease/scope.js'
 import { type LineMember, membersBelow } from '../lease/wait-queue-view.js'
 import { type AnyClient, inContainers, ownPaths, settledPaths, uuid } from '../lease/znodes.js'
 
@@ -21,27 +25,38 @@ export interface PermitMember extends LineMember {
   readonly permits: number
 }
 
+interface Claim {
+  readonly contender: OwnContender
+  readonly wanted: number
+  /** The name of its process. */
+  readonly name: string
+  /** The permits are known to suffice for it and all earlier contenders. Otherwise it is the first contender. */
+  readonly isServed: boolean
+}
+
 const LEASE = '-lease-'
 /** The index of the step that checks the number of permits. */
 const AGREEMENT = 1
 
 export class Permits {
   readonly path: string
+  readonly leases: string
   readonly #zk: AnyClient
   readonly #internals: ClientInternals
   readonly #total: number
-  readonly #leases: string
+  readonly #acl: Acl | undefined
 
-  constructor(zk: AnyClient, path: string, total: number) {
+  constructor(zk: AnyClient, path: string, total: number, acl: Acl | undefined) {
     this.#zk = zk
     this.#internals = internalsOf(zk)
     this.path = path
     this.#total = total
-    this.#leases = joinPath(path, 'leases')
+    this.#acl = acl
+    this.leases = joinPath(path, 'leases')
   }
 
   get holders$(): Observable<readonly PermitMember[]> {
-    return membersBelow(this.#zk, this.#leases).pipe(
+    return membersBelow(this.#zk, this.leases).pipe(
       map(leases => {
         const holders = new Map<string, PermitMember>()
         for (const [name, lease] of leases) {
@@ -61,30 +76,17 @@ export class Permits {
     )
   }
 
-  /** Atomically reads how many permits are taken, and the children of `locks`. */
-  async usage(locks: string, signal: AbortSignal): Promise<{ taken: number; locks: readonly string[] }> {
-    const reads = [op.getChildren(this.#leases), op.getChildren(locks)] as const
-    const [taken, contenders] = (
-      await answered(this.#internals, signal, () => this.#zk.multiRead(reads, { signal }))
-    ).map(found => {
-      if (hasCode(found, 'NO_NODE')) return []
-      if (found instanceof ZooKeeperError) throw found
-      return (found as { readonly children: readonly string[] }).children
-    })
-    return { taken: taken!.length, locks: contenders! }
-  }
-
   /**
-   * The version of the znode that holds the number of permits. Undefined if no number is written yet.
+   * The Stat of the znode that holds the number of permits. Undefined if no number is written yet.
    * Rejects with BAD_ARGUMENTS if the number differs from this client's.
    */
-  async agreement(signal: AbortSignal): Promise<number | undefined> {
+  async agreement(signal: AbortSignal): Promise<Stat | undefined> {
     try {
       const { value, stat } = await answered(this.#internals, signal, () =>
-        this.#zk.at(this.#leases, text).get({ signal }),
+        this.#zk.at(this.leases, text).get({ signal }),
       )
       if (value === undefined || value === '') return undefined
-      if (value === `${this.#total}`) return stat.version
+      if (value === `${this.#total}`) return stat
       const message = `Semaphore ${this.path}: it has ${value} permits, and this client says ${this.#total}. All must agree`
       throw new ZooKeeperError('BAD_ARGUMENTS', message, { path: this.path })
     } catch (error) {
@@ -94,54 +96,61 @@ export class Permits {
   }
 
   /**
-   * Waits for free permits and takes them, for the holder of `locks`. The same transaction deletes its contender znode.
+   * Waits for free permits and takes them. The same transaction deletes the znode of the contender.
    * Resolves with undefined if that znode is gone.
    */
-  async take(contender: OwnContender, wanted: number, name: string, signal: AbortSignal): Promise<Lease | undefined> {
+  async take(claim: Claim, signal: AbortSignal): Promise<Lease | undefined> {
+    const fits = (taken: number): boolean => claim.isServed || taken + claim.wanted <= this.#total
+    const retry = new Retry(this.#internals, signal)
     for (;;) {
-      const version = await this.#agree(signal)
-      const room = await stateWhere(
-        this.#zk.children$(this.#leases),
-        ({ children }) => children.length + wanted <= this.#total,
-        signal,
-        contender.session,
-      )
-      if (room === undefined) return undefined
+      const [acl, agreed] = await Promise.all([
+        aclFor(this.#zk, this.leases, signal, this.#acl),
+        this.agreement(signal),
+      ])
+      const { version, numChildren } = agreed ?? (await this.#agree(acl, signal))
+      if (!fits(numChildren)) {
+        const states$ = this.#zk.children$(this.leases)
+        const room = await stateWhere(states$, ({ children }) => fits(children.length), signal, claim.contender.session)
+        if (room === undefined) return undefined
+      }
       try {
-        return await this.#create(contender, wanted, name, version, signal)
+        return await this.#create(claim, version, acl, signal)
       } catch (error) {
         // `leases` was deleted or changed since it was read.
-        if (!(error instanceof ZooKeeperError) || error.index !== AGREEMENT) throw error
+        if (!(error instanceof ZooKeeperError) || error.index !== AGREEMENT || error.code === 'NO_AUTH') throw error
+        await retry.after(error)
       }
     }
   }
 
-  async #agree(signal: AbortSignal): Promise<number> {
-    const leases = this.#zk.at(this.#leases, text)
+  async #agree(acl: Acl, signal: AbortSignal): Promise<Stat> {
+    const leases = this.#zk.at(this.leases, text)
+    const writeTotal = async (): Promise<void> => {
+      const total = `${this.#total}`
+      await leases.create(total, { container: true, ifMissing: true, acl, signal })
+      // Curator's clients create it without data.
+      const { value, stat } = await leases.get({ signal })
+      if (value !== undefined && value !== '') return
+      await except('BAD_VERSION', leases.set(total, { version: stat.version, signal }))
+    }
+    const retry = new Retry(this.#internals, signal)
     for (;;) {
-      const version = await this.agreement(signal)
-      if (version !== undefined) return version
-      const writeTotal = async (): Promise<void> => {
-        const total = `${this.#total}`
-        await leases.create(total, { container: true, ifMissing: true, signal })
-        // Curator's clients create it without data.
-        const { value, stat } = await leases.get({ signal })
-        if (value === undefined || value === '') await leases.set(total, { version: stat.version, signal })
-      }
-      await answered(this.#internals, signal, () => inContainers(this.#zk, this.#leases, signal, writeTotal))
+      await answered(this.#internals, signal, () => inContainers(this.#zk, this.leases, signal, writeTotal, acl))
+      const stat = await this.agreement(signal)
+      if (stat !== undefined) return stat
+      await retry.after(new ZooKeeperError('NO_NODE', `${this.leases}: the number of permits was deleted`))
     }
   }
 
   async #create(
-    contender: OwnContender,
-    wanted: number,
-    name: string,
+    { contender, wanted, name }: Claim,
     version: number,
+    acl: Acl,
     signal: AbortSignal,
   ): Promise<Lease | undefined> {
-    const [zk, internals, leases] = [this.#zk, this.#internals, this.#leases]
+    const [zk, internals, leases] = [this.#zk, this.#internals, this.leases]
     const prefix = `_c_${uuid(internals.random)}${LEASE}`
-    const permit = op.create(joinPath(leases, prefix), name, { ephemeral: true, sequential: true })
+    const permit = op.create(joinPath(leases, prefix), name, { ephemeral: true, sequential: true, acl })
     // The second step is AGREEMENT.
     const steps = [
       op.delete(contender.path),
@@ -160,7 +169,8 @@ export class Permits {
     try {
       taken = await answered(internals, signal, async () => {
         try {
-          await zk.withCodec(text).multi(steps, { signal })
+          const results = await zk.withCodec(text).multi(steps, { signal })
+          return results.slice(AGREEMENT + 1).map(created => (created as Created).path)
         } catch (error) {
           // If an unanswered attempt took effect, the contender's znode is gone and the permits exist.
           if (!hasCode(error, 'NO_NODE') || (error as ZooKeeperError).index !== 0) throw error

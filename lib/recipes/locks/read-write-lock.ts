@@ -5,8 +5,8 @@
  *   `ReadLock(path, extra_lock_patterns=['__WRIT__'])`.
  */
 
-import { contenderName, type RecipeOptions } from '../lease/recipe-options.js'
-import type { Contender, WaitQueue } from '../lease/wait-queue.js'
+import { aclOption, contenderName, type RecipeOptions } from '../lease/recipe-options.js'
+import type { WaitQueue } from '../lease/wait-queue.js'
 import type { AnyClient } from '../lease/znodes.js'
 import { FairLock, KAZOO_LOCK } from './lock.js'
 
@@ -29,16 +29,10 @@ export class ReadWriteLock {
   /** @param path of the lock. It is created on demand, and deleted some time after its last use. */
   constructor(zk: AnyClient, path: string, options: RecipeOptions = {}) {
     const name = contenderName('ReadWriteLock', path, options)
-    const queue = (label: string): WaitQueue => ({ path, label, labels: [...READERS, ...WRITERS], blocker })
+    const acl = aclOption('ReadWriteLock', options)
+    const labels = [...READERS, ...WRITERS]
+    const queue = (label: string): WaitQueue => ({ path, label, labels, readers: READERS, acl })
     this.read = new FairLock(zk, queue(READERS[0]!), name, READERS)
     this.write = new FairLock(zk, queue(WRITERS[0]!), name, WRITERS)
   }
-}
-
-/**
- * A reader waits for the last writer before it. A writer waits for the last contender of either kind before it, and
- * then checks again. So it gets the lock only after all earlier readers.
- */
-function blocker(earlier: readonly Contender[], mine: Contender): Contender | undefined {
-  return READERS.includes(mine.label) ? earlier.findLast(({ label }) => WRITERS.includes(label)) : earlier.at(-1)
 }

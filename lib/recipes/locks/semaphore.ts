@@ -1,22 +1,22 @@
 /**
  * A distributed semaphore, granted in FIFO order. The layout is that of Curator's InterProcessSemaphoreV2 (permits.ts).
- * One contender at a time waits for free permits, and takes all that it needs in one transaction. So two contenders
- * never deadlock on each other's permits.
+ * The first contender waits for free permits, and takes all that it needs in one transaction. So two contenders never
+ * deadlock on each other's permits. permit-line.ts says when a contender need not be first.
  */
 import { map, type Observable } from 'rxjs'
-import { internalsOf } from '../../client/session/client-internals.js'
+import { type HeldSession, internalsOf } from '../../client/session/client-internals.js'
 import { badArguments } from '../../client/values/client-options.js'
-import { hasCode } from '../../model/errors.js'
-import { joinPath } from '../../model/tree/path.js'
+import { joinPath, nameOf } from '../../model/tree/path.js'
 import { isWhole } from '../../platform/option-checks.js'
-import { createContender } from '../lease/contender.js'
 import { holding, type Lease } from '../lease/lease.js'
-import { contenderName, type RecipeOptions } from '../lease/recipe-options.js'
-import { unlessAborted, untilDone, type WaitOptions, within } from '../lease/scope.js'
-import { contendersIn, reachFront, type WaitQueue } from '../lease/wait-queue.js'
-import { membersBelow } from '../lease/wait-queue-view.js'
+import { PerPath } from '../lease/per-path.js'
+import { aclOption, contenderName, type RecipeOptions } from '../lease/recipe-options.js'
+import { beforeWaiting, untilDone, type WaitOptions, within } from '../lease/scope.js'
+import { contend, contendOnce, type WaitQueue } from '../lease/wait-queue.js'
+import { members$ } from '../lease/wait-queue-view.js'
 import type { AnyClient } from '../lease/znodes.js'
 import { KAZOO_LOCK, LOCK } from './lock.js'
+import { labelOf, PermitLine, wantedBy } from './permit-line.js'
 import { type PermitMember, Permits } from './permits.js'
 
 export interface SemaphoreOptions extends RecipeOptions {
@@ -32,6 +32,8 @@ export interface PermitOptions extends WaitOptions {
 const PERMITS_MAX = 10_000
 /** This many fit into one transaction, even with long paths. */
 const PERMITS_AT_ONCE_MAX = 1000
+
+const lines = new PerPath<PermitLine>()
 
 /**
  * @example
@@ -51,9 +53,9 @@ export class Semaphore {
     this.#name = contenderName('Semaphore', path, options, ['permits'])
     this.#total = checkedPermits(path, options.permits, PERMITS_MAX)
     this.#zk = zk
-    const labels = [LOCK, KAZOO_LOCK]
-    this.#queue = { path: joinPath(path, 'locks'), label: LOCK, labels, blocker: earlier => earlier.at(-1) }
-    this.#permits = new Permits(zk, path, this.#total)
+    const acl = aclOption('Semaphore', options)
+    this.#queue = { path: joinPath(path, 'locks'), label: LOCK, labels: [LOCK, KAZOO_LOCK], acl }
+    this.#permits = new Permits(zk, path, this.#total, acl)
   }
 
   /**
@@ -64,9 +66,13 @@ export class Semaphore {
    *
    * @example await using lease = await semaphore.acquire({ permits: 2, signal })
    */
-  async acquire(options: PermitOptions = {}): Promise<Lease> {
-    const lease = await this.#within('waiting for', options, (wanted, signal) => this.#take(wanted, signal, true))
-    return lease!
+  acquire(options: PermitOptions = {}): Promise<Lease> {
+    return this.#within('waiting for', options, async (wanted, signal) => {
+      const lease = options.timeout === 0 ? await this.#try(wanted, signal) : undefined
+      if (lease !== undefined) return lease
+      beforeWaiting(signal)
+      return this.#take(wanted, signal)
+    })
   }
 
   /**
@@ -83,14 +89,12 @@ export class Semaphore {
   /**
    * Takes permits if there are enough for this call and all waiters. Otherwise resolves with undefined, without
    * waiting for a permit. It may also resolve with undefined while a Curator or kazoo client is acquiring.
+   * If a waiter leaves the permits untaken, the call waits for 1 s and then evicts it.
    *
    * @example await using lease = await semaphore.tryAcquire(); if (lease === undefined) return
    */
   tryAcquire(options: PermitOptions = {}): Promise<Lease | undefined> {
-    return this.#within('trying', options, async (wanted, signal) => {
-      if (!(await this.#suffices(wanted, signal))) return undefined
-      return this.#take(wanted, signal, false)
-    })
+    return this.#within('trying', options, (wanted, signal) => this.#try(wanted, signal))
   }
 
   /** The holders, oldest first. @example semaphore.holders$.subscribe(holders => console.log(holders.length)) */
@@ -100,13 +104,9 @@ export class Semaphore {
 
   /** The waiters, the next holder first. @example semaphore.waiters$.subscribe(([next]) => console.log(next?.name)) */
   get waiters$(): Observable<readonly PermitMember[]> {
-    const { path, labels } = this.#queue
-    return membersBelow(this.#zk, path).pipe(
-      map(members =>
-        contendersIn([...members.keys()], labels).map(({ name }) => ({
-          ...members.get(name)!,
-          permits: wantedBy(name),
-        })),
+    return members$(this.#zk, this.#queue).pipe(
+      map(({ holders, waiters }) =>
+        [...holders, ...waiters].map(member => ({ ...member, permits: wantedBy(nameOf(member.path)) })),
       ),
     )
   }
@@ -130,45 +130,32 @@ export class Semaphore {
     )
   }
 
-  /** @param waits if false, resolves with undefined when there are not enough permits */
-  async #take(wanted: number, signal: AbortSignal, waits: boolean): Promise<Lease | undefined> {
-    for (;;) {
-      await this.#permits.agreement(signal)
-      const contender = await createContender(this.#zk, this.#queue.path, labelOf(wanted), this.#name, signal)
-      try {
-        if (!waits && !(await this.#suffices(wanted, signal, contender.name))) {
-          await unlessAborted(signal, contender.leave())
-          return undefined
-        }
-        const first = await reachFront(this.#zk, this.#queue, contender, signal)
-        const lease = first ? await this.#permits.take(contender, wanted, this.#name, signal) : undefined
-        if (lease !== undefined) return lease
-        await unlessAborted(signal, contender.leave())
-      } catch (error) {
-        contender.leave().catch(() => undefined)
-        if (!hasCode(error, 'SESSION_EXPIRED')) throw error
-      }
-    }
+  async #take(wanted: number, signal: AbortSignal): Promise<Lease> {
+    await this.#permits.agreement(signal)
+    return contend(this.#zk, { ...this.#queue, label: labelOf(wanted) }, this.#name, signal, async contender => {
+      const turn = await this.#inLine(contender.session, line => line.turn(contender, signal))
+      if (turn === 'lost') return undefined
+      return this.#permits.take({ contender, wanted, name: this.#name, isServed: turn === 'served' }, signal)
+    })
   }
 
-  /** Whether the permits suffice for this call and all contenders before its znode, or all if it has none yet. */
-  async #suffices(wanted: number, signal: AbortSignal, contender?: string): Promise<boolean> {
-    const { taken, locks } = await this.#permits.usage(this.#queue.path, signal)
-    const contenders = contendersIn(locks, this.#queue.labels)
-    const index = contenders.findIndex(({ name }) => name === contender)
-    const earlier = index < 0 ? contenders : contenders.slice(0, index)
-    return earlier.reduce((sum, { name }) => sum + wantedBy(name), taken + wanted) <= this.#total
+  async #try(wanted: number, signal: AbortSignal): Promise<Lease | undefined> {
+    const session = await internalsOf(this.#zk).nextSession({ signal })
+    await this.#permits.agreement(signal)
+    if (!(await this.#inLine(session, line => line.admits(wanted, signal)))) return undefined
+    return contendOnce(this.#zk, { ...this.#queue, label: labelOf(wanted) }, this.#name, signal, async contender => {
+      if (!(await this.#inLine(contender.session, line => line.serves(contender, signal)))) return undefined
+      return this.#permits.take({ contender, wanted, name: this.#name, isServed: true }, signal)
+    })
   }
-}
 
-/** `x` is not a hexadecimal digit, so the number cannot be mistaken for the end of the UUID. */
-function labelOf(wanted: number): string {
-  return wanted === 1 ? LOCK : `-x${wanted}${LOCK}`
-}
-
-/** How many permits this contender wants. Clients of Curator and kazoo take one at a time. */
-function wantedBy(name: string): number {
-  return Number(/-x(\d{1,4})-lock-\d{10}$/.exec(name)?.[1] ?? 1)
+  #inLine<R>(session: HeldSession, work: (line: PermitLine) => Promise<R>): Promise<R> {
+    const zk = this.#zk
+    const layout = { queue: this.#queue, leases: this.#permits.leases, total: this.#total }
+    // Objects that disagree on the total must not share their counts.
+    const path = `${this.#permits.path}\0${this.#total}`
+    return lines.use({ zk, owner: session, path }, unused => new PermitLine(zk, session, layout, unused), work)
+  }
 }
 
 function checkedPermits(path: string, permits: unknown, most: number): number {

@@ -10,6 +10,7 @@ import { SeededRandom } from '../../../lib/testing/seeded-random.js'
 import { VirtualTime } from '../../../lib/testing/virtual/timeline.js'
 import type { VirtualEnsemble } from '../../../lib/testing/virtual/virtual-ensemble.js'
 import type { PeerObserver } from '../../../lib/testing/virtual/virtual-peer.js'
+import { renumberSequences } from '../../support/sequence-numbers.js'
 import { leftAt } from '../channels/channel-checks.js'
 import { channelSites } from '../channels/channel-sites.js'
 import { GIVEN_UP, Violation } from '../checkers/violation.js'
@@ -56,10 +57,13 @@ const WAIT_MAX_MS = 15_000
 export async function recipeRun(seed: number, options: RecipeRunOptions = {}): Promise<RecipeRunResult> {
   const scenario = recipeScenarioOf(seed, { ...options.mutant?.scenario, ...options.scenario })
   const undo = options.mutant?.apply()
+  const { firstSequence } = scenario
+  const undoSequences = firstSequence === 0 ? undefined : renumberSequences(created => firstSequence + created)
   const run = new RecipeRun(seed, scenario, options)
   try {
     return await run.play()
   } finally {
+    undoSequences?.()
     undo?.()
     await run.dispose()
   }

@@ -28,6 +28,8 @@ export interface RecipeScenario
   > {
   /** The names of the recipes that the applications use. */
   readonly recipes: readonly string[]
+  /** The number of each parent's first child. Some seeds start shortly before 2³¹ or 0. */
+  readonly firstSequence: number
 }
 
 export type RecipeScenarioChange = Partial<RecipeScenario>
@@ -80,8 +82,14 @@ export function recipeScenarioOf(seed: number, change: RecipeScenarioChange = {}
     faults: recipeFaultKinds.filter(kind => kind !== 'sleep' && random.chance(0.6)),
     durationMs: random.between(4000, 10_000),
     recipes: someRecipes(new SeededRandom(seed, 'recipes')),
+    firstSequence: firstSequenceOf(new SeededRandom(seed, 'sequences')),
     ...change,
   }
+}
+
+function firstSequenceOf(random: SeededRandom): number {
+  const before = 1 + random.below(12)
+  return random.pick([0, 0, 2 ** 31 - before, -before])
 }
 
 function someRecipes(random: SeededRandom): string[] {

@@ -1,6 +1,6 @@
 /**
  * Locks, elections and semaphores with their holders and queues, read from the names of their contenders.
- * As in the recipes, Curator and kazoo, the lowest number holds, and readers hold until the first writer.
+ * As in the recipes, Curator and kazoo, the first contender holds, and readers hold until the first writer.
  * The layouts are those of recipes/lease/wait-queue.ts and recipes/locks/permits.ts.
  */
 import { contenderOf, type Rows } from '../../../model/messages/inspection.js'
@@ -91,7 +91,8 @@ function entriesOf(queue: string, names: readonly string[]): readonly Entry[] {
     const contender = contenderOf(name)
     return contender === undefined ? [] : [{ path: joinPath(queue, name), ...contender }]
   }
-  const entries = known.get(names) ?? names.flatMap(entryOf).sort((a, b) => a.number - b.number)
+  // The numbers wrap at 32 bits.
+  const entries = known.get(names) ?? names.flatMap(entryOf).sort((a, b) => (a.number - b.number) | 0)
   known.set(names, entries)
   return entries
 }

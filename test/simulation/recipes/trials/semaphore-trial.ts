@@ -1,7 +1,7 @@
 /**
  * Callers of a semaphore that request one permit or two.
  * - K3: there are never more permits in the tree than the semaphore has.
- * - K4: permits go to the first contender of the wait queue.
+ * - K4: a contender gets permits only if enough are left for all earlier ones.
  */
 import { parentOf } from '../../../../lib/model/tree/path.js'
 import { Semaphore } from '../../../../lib/recipes/index.js'
@@ -17,6 +17,8 @@ const TOTAL = 3
 
 export const semaphoreTrial: MakeTrial = world => {
   const { chain, grants, random } = world
+  /** The rank of each contender, by its path. */
+  const joined = new Map<string, number>()
   return {
     async work(life) {
       const semaphore = new Semaphore(life.zk, PATH, { permits: TOTAL, name: life.name })
@@ -35,14 +37,19 @@ export const semaphoreTrial: MakeTrial = world => {
       }
     },
     committed({ changes }) {
+      for (const { type, path } of changes)
+        if (type === 'created' && parentOf(path) === LINE) joined.set(path, joined.size)
       const created = changes.some(({ type, path }) => type === 'created' && parentOf(path) === PERMITS)
       if (!created) return
       const taken = chain.now(PERMITS)?.children.length ?? 0
       if (taken > TOTAL) throw new Violation('K3', `${taken} permits are taken, and there are ${TOTAL}`)
       const contender = changes.find(({ type, path }) => type === 'deleted' && parentOf(path) === LINE)
-      const waiting = (chain.now(LINE)?.children ?? []).map(name => name.slice(-10))
-      if (contender !== undefined && waiting.some(number => number < contender.path.slice(-10)))
-        throw new Violation('K4', `${contender.path} gets permits before ${waiting}`)
+      if (contender === undefined) return
+      const earlier = (chain.now(LINE)?.children ?? []).filter(
+        name => joined.get(`${LINE}/${name}`)! < joined.get(contender.path)!,
+      )
+      if (earlier.reduce((sum, name) => sum + Number(/-x(\d)-/.exec(name)![1]), taken) > TOTAL)
+        throw new Violation('K4', `${contender.path} gets permits that ${earlier} wait for`)
     },
     unsettled: () => leftIn(chain, LINE, PERMITS),
   }

@@ -1,0 +1,36 @@
+/** Lets the peers of this process number sequential znodes as if their parents had been in use for years. */
+import type { PrepareContext } from '../../lib/core/operations/operation.js'
+import { create } from '../../lib/core/operations/writes/create.js'
+import { multi } from '../../lib/core/operations/writes/multi.js'
+import type { CreateRequest } from '../../lib/model/messages/request.js'
+import { parentOf, sequenceSuffix } from '../../lib/model/tree/path.js'
+
+/**
+ * Returns a function that undoes it.
+ *
+ * @param numberOf gets how many children the parent has had
+ */
+export function renumberSequences(numberOf: (created: number) => number): () => void {
+  const [one, several] = [create.prepare, multi.prepare]
+  const named = (request: CreateRequest, { overlay }: PrepareContext, earlier = 0): CreateRequest => {
+    const parent = request.mode.sequential ? overlay.state(parentOf(request.path)) : undefined
+    if (parent === undefined) return request
+    const path = request.path + sequenceSuffix(numberOf(parent.cversion + earlier))
+    return { ...request, path, mode: { ...request.mode, sequential: false } }
+  }
+  create.prepare = (request, context) => one(named(request, context), context)
+  multi.prepare = (request, context) => {
+    const created = new Map<string, number>()
+    const steps = request.steps.map(step => {
+      if (step.kind !== 'create') return step
+      const earlier = created.get(parentOf(step.path)) ?? 0
+      created.set(parentOf(step.path), earlier + 1)
+      return named(step, context, earlier)
+    })
+    return several({ ...request, steps }, context)
+  }
+  return () => {
+    create.prepare = one
+    multi.prepare = several
+  }
+}
