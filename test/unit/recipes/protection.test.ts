@@ -77,7 +77,7 @@ describe('the znodes of a recipe', () => {
   for (const [what, name, parents, expected, warning] of cases)
     it(`stay usable below an ACL that ${what}`, async () => {
       await root.create('/app', undefined, { acl: parents })
-      await expectAcl(expected, uses.Semaphore!, await clientOf(name))
+      await expectAcl(expected, uses['Semaphore']!, await clientOf(name))
       expect(warnings).to.have.length(warning === undefined ? 0 : 1)
       if (warning !== undefined) expect(warnings[0]).to.match(warning)
     })
