@@ -3,16 +3,15 @@
  * If the answer to the create is lost, the prefix identifies the znode. So it is never created twice or left behind.
  */
 import { type HeldSession, internalsOf } from '../../client/session/client-internals.js'
-import { type Linked, LinkedQueue } from '../../client/session/linked-queue.js'
 import { text } from '../../client/values/codec.js'
 import type { Stat } from '../../client/values/stat.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import type { Acl } from '../../model/tree/acl.js'
 import { joinPath, nameOf } from '../../model/tree/path.js'
-import { onAbort } from '../../platform/waits.js'
 import { PerPath } from './per-path.js'
 import { aclFor } from './protection.js'
 import { answered, Retry, untilEnd } from './scope.js'
+import { Turns } from './turns.js'
 import { type AnyClient, inContainers, settledPaths, uuid } from './znodes.js'
 
 export interface OwnContender {
@@ -27,44 +26,7 @@ export interface OwnContender {
 
 /** A burst of contenders must not delay the other requests of their client, or its pings. */
 const JOINS_AT_ONCE = 100
-
-interface Arrival extends Linked<Arrival> {
-  readonly admit: () => void
-}
-
-/** Lets the contenders of one client join one parent in their order, a limited number at a time. */
-class Entrance {
-  readonly #waiting = new LinkedQueue<Arrival>()
-  #joining = 0
-
-  async pass<R>(signal: AbortSignal, join: () => Promise<R>): Promise<R> {
-    if (this.#joining < JOINS_AT_ONCE) this.#joining += 1
-    else await this.#admission(signal)
-    try {
-      return await join()
-    } finally {
-      const next = this.#waiting.first
-      if (next === undefined) this.#joining -= 1
-      else next.admit()
-    }
-  }
-
-  #admission(signal: AbortSignal): Promise<void> {
-    signal.throwIfAborted()
-    return new Promise((resolve, reject) => {
-      const end = (settle: () => void): void => {
-        this.#waiting.remove(arrival)
-        unlisten()
-        settle()
-      }
-      const arrival: Arrival = { admit: () => end(resolve), queue: undefined, previous: undefined, next: undefined }
-      const unlisten = onAbort(signal, () => end(() => reject(signal.reason)))
-      this.#waiting.push(arrival)
-    })
-  }
-}
-
-const entrances = new PerPath<Entrance>()
+const joins = new PerPath<Turns>()
 
 /**
  * Creates a contender's znode in `parent`, which becomes a container if it is missing. `label` precedes the number.
@@ -81,10 +43,10 @@ export function createContender(
   signal: AbortSignal,
   option?: Acl,
 ): Promise<OwnContender> {
-  return entrances.use(
+  return joins.use(
     { zk, owner: internalsOf(zk), path: parent },
-    () => new Entrance(),
-    entrance => entrance.pass(signal, () => join(zk, parent, label, data, signal, option)),
+    () => new Turns(JOINS_AT_ONCE),
+    turns => turns.pass(signal, () => join(zk, parent, label, data, signal, option)),
   )
 }
 
@@ -117,6 +79,8 @@ async function join(
       await retry.after(new ZooKeeperError('NO_NODE', `${created}: was deleted at once`))
     } catch (error) {
       leave().catch(() => undefined)
+      // The reason has the outcome `not-applied`, because nothing stays.
+      signal.throwIfAborted()
       if (!hasCode(error, 'SESSION_EXPIRED')) throw error
     }
   }

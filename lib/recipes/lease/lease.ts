@@ -13,7 +13,8 @@ import { type HeldSession, internalsOf, type LeaseLoss } from '../../client/sess
 import type { ExistsState } from '../../client/streams/streams.js'
 import type { Stat } from '../../client/values/stat.js'
 import { ZooKeeperError } from '../../model/errors.js'
-import { unlessAborted, type WaitOptions, within } from './scope.js'
+import { awaitWithin } from './once.js'
+import type { WaitOptions } from './scope.js'
 
 export interface Grant {
   // biome-ignore lint/suspicious/noExplicitAny: any client, whatever its codec
@@ -121,7 +122,7 @@ export class Lease implements AsyncDisposable {
     // The call may end at a limit first. If the delete then fails, the znode goes with the session.
     released.catch(() => undefined)
     const internals = internalsOf(this.#grant.zk)
-    return within(internals, `releasing ${this.path}`, options, signal => unlessAborted(signal, released))
+    return awaitWithin(internals, `releasing ${this.path}`, options, () => released)
   }
 
   [Symbol.asyncDispose](): Promise<void> {

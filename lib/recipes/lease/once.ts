@@ -4,7 +4,7 @@
  */
 import type { ClientInternals, HeldSession } from '../../client/session/client-internals.js'
 import { type ErrorCode, hasCode, ZooKeeperError } from '../../model/errors.js'
-import { answered, type WaitOptions, within } from './scope.js'
+import { answered, inDoubt, isUnknown, unlessAborted, type WaitOptions, within } from './scope.js'
 
 /**
  * Rejects with outcome `unknown` if the write may have taken effect.
@@ -51,33 +51,18 @@ export function inOneSession(internals: ClientInternals, write: () => Promise<un
   }
 }
 
-/** Like `within`, for calls that write with `once`: the error keeps the outcome of the write. */
-export async function writeWithin<R>(
+export { inDoubt, within as writeWithin }
+
+/** Like `within`, for a write that continues after a limit. The error of a limit then has the outcome `unknown`. */
+export function awaitWithin(
   internals: ClientInternals,
   what: string,
   options: WaitOptions,
-  work: (signal: AbortSignal) => Promise<R>,
-): Promise<R> {
-  let unknown = false
-  try {
-    return await within(internals, what, options, signal =>
-      work(signal).catch(error => {
-        unknown = isUnknown(error)
-        throw error
-      }),
-    )
-  } catch (error) {
-    throw unknown ? inDoubt(error) : error
-  }
-}
-
-function isUnknown(error: unknown): boolean {
-  return error instanceof ZooKeeperError && error.outcome === 'unknown'
-}
-
-/** The same error with the outcome `unknown`. */
-export function inDoubt(error: unknown): unknown {
-  if (!(error instanceof ZooKeeperError)) return error
-  const { code, reason, path, index, cause } = error
-  return new ZooKeeperError(code, reason, { path, index, cause, outcome: 'unknown' })
+  write: () => Promise<void>,
+): Promise<void> {
+  return within(internals, what, options, signal =>
+    unlessAborted(signal, write()).catch(error => {
+      throw signal.aborted ? inDoubt(error) : error
+    }),
+  )
 }

@@ -8,6 +8,7 @@ import { type Observable, Subscription } from 'rxjs'
 import { isTransient } from '../../client/channel/retry.js'
 import type { ClientInternals, HeldSession } from '../../client/session/client-internals.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
+import { withCallers } from '../../platform/caller.js'
 import { backOff, jitter, onAbort, onLimits, waitFor } from '../../platform/waits.js'
 import { checkNames } from './recipe-options.js'
 
@@ -44,6 +45,7 @@ export function beforeWaiting(signal: AbortSignal): void {
 
 /**
  * Runs `work` with one signal that aborts at either limit. After that, the call rejects with the limit's error.
+ * That has the outcome `unknown` if the error of `work` has.
  *
  * @param what names the call in messages
  * @param own the names of the call's options other than the limits
@@ -72,10 +74,22 @@ export async function within<R>(
     limits.signal.throwIfAborted()
     return await work(limits.signal)
   } catch (error) {
-    throw limits.signal.aborted ? limits.signal.reason : error
+    const { aborted, reason } = limits.signal
+    throw withCallers(!aborted ? error : isUnknown(error) ? inDoubt(reason) : reason)
   } finally {
     cleanUp()
   }
+}
+
+export function isUnknown(error: unknown): boolean {
+  return error instanceof ZooKeeperError && error.outcome === 'unknown'
+}
+
+/** The same error with the outcome `unknown`. */
+export function inDoubt(error: unknown): unknown {
+  if (!(error instanceof ZooKeeperError)) return error
+  const { code, reason, path, index, cause } = error
+  return new ZooKeeperError(code, reason, { path, index, cause, outcome: 'unknown' })
 }
 
 const TIMER_MS_MAX = 2 ** 31 - 1
@@ -136,6 +150,7 @@ export async function answered<R>(
   signal: AbortSignal | undefined,
   call: () => Promise<R>,
 ): Promise<R> {
+  let unanswered = false
   for (let attempt = 0; ; attempt++) {
     const { session } = internals
     try {
@@ -146,7 +161,9 @@ export async function answered<R>(
       // An answer can report the expiry before the client has ended the session. Leases must abort first.
       if (hasCode(error, 'SESSION_EXPIRED') && session !== undefined && session === internals.session)
         await pause(internals, session.timeoutMs, signal)
-      if (signal?.aborted === true || !(error instanceof ZooKeeperError) || !isTransient(error.code)) throw error
+      unanswered ||= isUnknown(error)
+      if (signal?.aborted === true) throw unanswered ? inDoubt(error) : error
+      if (!(error instanceof ZooKeeperError) || !isTransient(error.code)) throw error
       await backOffAfter(error, internals, attempt, signal)
     }
   }

@@ -71,7 +71,7 @@ export async function contendOnce(
     if (lease !== undefined) return lease
   } catch (error) {
     contender.leave().catch(() => undefined)
-    throw error
+    throw signal.reason ?? error
   }
   await unlessAborted(signal, contender.leave())
   return undefined

@@ -12,12 +12,12 @@ const USE = ALL - ADMIN
 const PATH = '/app/a/b'
 
 type Use = (zk: Client, work: (lease: Lease) => unknown, options?: AclOptions) => Promise<unknown>
-const uses: Record<string, Use> = {
+const uses = {
   Lock: (zk, work, options) => new Lock(zk, PATH, options).run(work),
   ReadWriteLock: (zk, work, options) => new ReadWriteLock(zk, PATH, options).read.run(work),
   Semaphore: (zk, work, options) => new Semaphore(zk, PATH, { ...options, permits: 1 }).run(work),
   lead: (zk, work, options) => lead(zk, PATH, work, options),
-}
+} satisfies Record<string, Use>
 
 function user(name: string, perms: number) {
   return { perms, scheme: 'digest', id: `${name}:${createHash('sha1').update(`${name}:secret`).digest('base64')}` }
@@ -77,7 +77,7 @@ describe('the znodes of a recipe', () => {
   for (const [what, name, parents, expected, warning] of cases)
     it(`stay usable below an ACL that ${what}`, async () => {
       await root.create('/app', undefined, { acl: parents })
-      await expectAcl(expected, uses['Semaphore']!, await clientOf(name))
+      await expectAcl(expected, uses.Semaphore, await clientOf(name))
       expect(warnings).to.have.length(warning === undefined ? 0 : 1)
       if (warning !== undefined) expect(warnings[0]).to.match(warning)
     })

@@ -1,0 +1,49 @@
+/** Runs calls in the order of their arrival, a limited number at a time. */
+import { type Linked, LinkedQueue } from '../../client/session/linked-queue.js'
+import { onAbort } from '../../platform/waits.js'
+
+interface Arrival extends Linked<Arrival> {
+  readonly admit: () => void
+}
+
+export class Turns {
+  readonly #atOnce: number
+  readonly #waiting = new LinkedQueue<Arrival>()
+  #running = 0
+
+  constructor(atOnce: number) {
+    this.#atOnce = atOnce
+  }
+
+  /** How many calls run or wait. */
+  get calls(): number {
+    return this.#running + this.#waiting.size
+  }
+
+  /** Runs `work` in its turn. Rejects with the reason of `signal` if that aborts first. */
+  async pass<R>(signal: AbortSignal, work: () => Promise<R>): Promise<R> {
+    if (this.#running < this.#atOnce) this.#running += 1
+    else await this.#admission(signal)
+    try {
+      return await work()
+    } finally {
+      const next = this.#waiting.first
+      if (next === undefined) this.#running -= 1
+      else next.admit()
+    }
+  }
+
+  #admission(signal: AbortSignal): Promise<void> {
+    signal.throwIfAborted()
+    return new Promise((resolve, reject) => {
+      const end = (settle: () => void): void => {
+        this.#waiting.remove(arrival)
+        unlisten()
+        settle()
+      }
+      const arrival: Arrival = { admit: () => end(resolve), queue: undefined, previous: undefined, next: undefined }
+      const unlisten = onAbort(signal, () => end(() => reject(signal.reason)))
+      this.#waiting.push(arrival)
+    })
+  }
+}
