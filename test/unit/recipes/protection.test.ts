@@ -1,8 +1,7 @@
 /** The ACLs that locks, semaphores and elections give their znodes. */
-import { createHash } from 'node:crypto'
 import { expect } from 'chai'
 import { internalsOf } from '../../../lib/client/session/client-internals.js'
-import { type Acl, type Client, CREATOR_ALL_ACL, OPEN_ACL_UNSAFE, Permission } from '../../../lib/index.js'
+import { type Acl, type Client, CREATOR_ALL_ACL, digestOf, OPEN_ACL_UNSAFE, Permission } from '../../../lib/index.js'
 import { type AclOptions, type Lease, Lock, lead, ReadWriteLock, Semaphore } from '../../../lib/recipes/index.js'
 import { type Ensemble, openEnsemble } from '../../../lib/testing/index.js'
 import { codeOf } from '../../integration/channels/observations.js'
@@ -12,15 +11,16 @@ const USE = ALL - ADMIN
 const PATH = '/app/a/b'
 
 type Use = (zk: Client, work: (lease: Lease) => unknown, options?: AclOptions) => Promise<unknown>
-const uses = {
+const semaphore: Use = (zk, work, options) => new Semaphore(zk, PATH, { ...options, permits: 1 }).run(work)
+const uses: Record<string, Use> = {
   Lock: (zk, work, options) => new Lock(zk, PATH, options).run(work),
   ReadWriteLock: (zk, work, options) => new ReadWriteLock(zk, PATH, options).read.run(work),
-  Semaphore: (zk, work, options) => new Semaphore(zk, PATH, { ...options, permits: 1 }).run(work),
+  Semaphore: semaphore,
   lead: (zk, work, options) => lead(zk, PATH, work, options),
-} satisfies Record<string, Use>
+}
 
 function user(name: string, perms: number) {
-  return { perms, scheme: 'digest', id: `${name}:${createHash('sha1').update(`${name}:secret`).digest('base64')}` }
+  return { perms, scheme: 'digest', id: digestOf(`${name}:secret`) }
 }
 const world = (perms: number) => ({ perms, scheme: 'world', id: 'anyone' })
 
@@ -77,7 +77,7 @@ describe('the znodes of a recipe', () => {
   for (const [what, name, parents, expected, warning] of cases)
     it(`stay usable below an ACL that ${what}`, async () => {
       await root.create('/app', undefined, { acl: parents })
-      await expectAcl(expected, uses.Semaphore, await clientOf(name))
+      await expectAcl(expected, semaphore, await clientOf(name))
       expect(warnings).to.have.length(warning === undefined ? 0 : 1)
       if (warning !== undefined) expect(warnings[0]).to.match(warning)
     })
