@@ -4,6 +4,7 @@
  */
 import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads'
 import { hasCode, ZooKeeperError } from '../../../model/errors.js'
+import { setImmediate } from '../../../platform/timers.js'
 import { ApplicationMailbox } from '../mailbox.js'
 import { unpack } from '../packed.js'
 import type { Ask } from '../synchronous-reads.js'
