@@ -106,11 +106,12 @@ function describeFiles(examination: Examination, builder: ReportBuilder, firstSt
     if (!firstStart)
       builder.find('damaged', mark.tooNew ? TOO_NEW : 'the durable watermark is lost, and the epochs are in doubt')
   } else {
-    const { generation, zxid, epochs } = mark.mark
+    const { generation, zxid, epochs, committed } = mark.mark
     const halves = mark.intact ? '' : '; one of its halves is damaged'
     builder.add(
       `mark: ${formatZxid(zxid)} of generation ${generation}, epochs accepted ${epochs.accepted}, current ${epochs.current}${halves}`,
     )
+    if (committed !== undefined) builder.add(`committed: at least up to ${formatZxid(committed)}`)
     if (!mark.intact)
       builder.find('mendable', 'one half of the durable watermark is damaged: the next write replaces it')
   }

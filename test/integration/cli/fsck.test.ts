@@ -52,6 +52,7 @@ describe('vivarium fsck', () => {
       'identity: peer 1 of the ensemble "shop", incarnation …',
       'owner: none',
       'mark: 0x20000000c of generation 1, epochs accepted 2, current 2',
+      'committed: at least up to 0x20000000c',
       'log: epochs accepted 2, current 2',
       'log: after 0x0, 24 transactions in 24 groups, …; checksums and chain hold',
       '  epoch 1: 0x100000001 to 0x10000000c',
