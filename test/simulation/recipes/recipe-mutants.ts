@@ -115,6 +115,19 @@ export const recipeMutants: readonly RecipeMutant[] = [
     },
   },
   {
+    name: 'a contender overlooks those that came before the sequence wrapped',
+    rows: ['K3'],
+    scenario: { ...lock, firstSequence: 2 ** 31 - 3 },
+    apply: () =>
+      replaceMethod(Client.prototype, 'getChildren', getChildren => {
+        return async function (this: Client, path, options) {
+          const names = await getChildren.call(this, path, options)
+          const wrapped = names.filter(name => name.includes('-lock--'))
+          return wrapped.length > 0 ? wrapped : names
+        }
+      }),
+  },
+  {
     name: 'the places in line have random numbers',
     rows: ['K4'],
     scenario: lock,
