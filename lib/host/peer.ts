@@ -17,6 +17,7 @@ import type { Health } from '../model/health-causes.js'
 import type { PeerId } from '../model/ids.js'
 import { type MemberList, toMemberList } from '../model/members/member-entries.js'
 import type { Certificates } from '../platform/auth/client-tls.js'
+import { rethrowWithCallers } from '../platform/caller.js'
 import { fillKnownClass } from '../platform/known-class.js'
 import { waitFor } from '../platform/waits.js'
 import type { BackupSummary } from './backup/backup-check.js'
@@ -257,7 +258,7 @@ export class OpenedPeer extends PeerClass {
         if (refusal !== undefined) reject(refusal)
         else if (peer.isServing()) resolve()
       }),
-    )
+    ).catch(rethrowWithCallers)
   }
 
   /**

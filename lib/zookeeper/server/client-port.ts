@@ -187,7 +187,7 @@ export class ClientPort {
     return answer.catch((error: unknown) => {
       this.#deps.warn('a four-letter word has failed', {
         word: received.toString('latin1', 0, 4),
-        error: String(error),
+        error,
       })
       return ''
     })

@@ -97,7 +97,7 @@ export class AdminServer {
     } catch (error) {
       // The client has disconnected, so there is nothing to answer or log.
       if (response.destroyed) return
-      this.#dependencies.warn('a command of the AdminServer has failed', { command: name, error: String(error) })
+      this.#dependencies.warn('a command of the AdminServer has failed', { command: name, error })
       if (response.headersSent) response.destroy()
       else answerJson(response, 500, { command: name, error: String(error) })
     }

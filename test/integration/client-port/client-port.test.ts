@@ -551,7 +551,7 @@ describe('the client port', () => {
       await peer.serving()
       expect(await word(peer.clientPort!.port, 'dirs')).to.equal('')
       const [, fields] = warnings.find(([message]) => message === 'a four-letter word has failed')!
-      expect(fields).to.deep.include({ word: 'dirs', error: 'Error: EIO' })
+      expect(fields).to.nested.include({ word: 'dirs', 'error.message': 'EIO' })
     })
 
     it('can all be enabled, and may arrive in pieces', async () => {
