@@ -35,7 +35,7 @@ export interface Recovered {
   readonly epochs: Epochs
   /** The tree at the last checkpoint. A new store has no nodes and zxid ZERO; the core adds `/` and `/zookeeper`. */
   readonly image: ReplicaImage
-  /** The log after the checkpoint, verified but not applied. Entries after `committed` may never have been committed. */
+  /** The log after the checkpoint, verified but not applied. Entries after `committed` may be uncommitted. */
   readonly suffix: readonly Proposal[]
   /** The last zxid of `markCommitted` that is durable. The peer ignores one that is not an entry of `suffix`. */
   readonly committed?: Zxid | undefined

@@ -73,7 +73,7 @@ export class ZabLog {
     this.#applied = applied
     this.#last = suffix.at(-1)?.zxid ?? applied
     this.#durable = this.#last
-    // An earlier release may have cut or replaced the log since. Only the entry itself proves the history before it (Z6).
+    // An earlier release may have cut the log since. Only the entry itself proves the history before it (Z6).
     this.#committed = isAfter(committed, applied) && this.contains(committed) ? committed : applied
     const first = suffix[0]
     invariant(first === undefined || sameZxid(first.previous, applied), 'the log continues the checkpoint (Z14)')

@@ -1,7 +1,7 @@
 /**
  * A store without a disk, for `:memory:` and tests. The contract is the same, but the data last as long as the object.
  * - After close(), the same object can be opened again and has everything that was written.
- * - The log's base ≤ checkpoint ≤ last entry. After an installed snapshot the log is empty, and the snapshot is its base.
+ * - The log's base ≤ checkpoint ≤ last entry. An installed snapshot is the base of an empty log.
  * - Znodes and session records are immutable, so freezing a snapshot copies only references.
  */
 
