@@ -41,6 +41,7 @@ const nextSteps = {
   'process-frozen': 'Look for SIGSTOP, a paused container or machine, CPU limits and swapping',
   'pool-busy': 'Raise UV_THREADPOOL_SIZE',
   'clock-set': "Check this machine's time service, and let it slew the clock",
+  'time-ahead': 'Compare the clocks of all members. If they are right, wait until they reach that time',
   'too-many-watches': 'Find the sessions with the most watches. One recursive watch can replace many',
   'too-many-clients': 'Look for a client that leaks connections, or raise the limit',
   'logger-failed': 'Fix the logger that the option logger names',

@@ -25,6 +25,8 @@ import { reportStatus, type StatusReport, type StatusSource } from './status-rep
 /** A member counts as silent after four missed pings, with a minimum that allows for a busy machine. */
 const SILENT_TICKS = 2
 const SILENT_MS_MIN = 2000
+/** The clocks of members may differ by this much without a warning. */
+const TIME_AHEAD_MS_MAX = 5000
 
 export function silentAfterMs({ protocol }: Pick<StatusSource['options'], 'protocol'>): number {
   return Math.max(SILENT_TICKS * protocol.tickMs, SILENT_MS_MIN)
@@ -125,6 +127,11 @@ function* peerWarnings({ state }: StatusReport, host: StatusSource): Generator<H
     if (slow !== undefined) yield slow
     yield* stalls.causes
     yield* recentEvents.causes
+    const aheadMs = host.core.replica.time - host.options.clock.wall()
+    if (aheadMs > TIME_AHEAD_MS_MAX) {
+      const ahead = `the ensemble's time is ${Math.round(aheadMs / 1000)} s ahead of this machine's clock`
+      yield warningCause('time-ahead', `${ahead}. ctime and mtime stand still until the leader's clock reaches it`)
+    }
     const { watches } = host.core.counts
     if (watchesWarnAbove > 0 && watches > watchesWarnAbove) {
       const figures = `${watches} at this peer, more than ${watchesWarnAbove} (watchesWarnAbove)`

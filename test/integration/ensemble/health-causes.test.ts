@@ -153,7 +153,22 @@ describe('the causes of health()', () => {
     await world.pass(59_000)
     expect(one.peer.health().reasons.join()).to.include('was set back by 3600 s')
     await world.pass(2000)
-    expect([causesOf(one), logged('health', 'clock-set')]).to.deep.equal([[], [one.id]])
+    expect([causesOf(one), logged('health', 'clock-set')]).to.deep.equal([['time-ahead'], [one.id]])
+  })
+
+  it("name a time of the ensemble that is ahead of the machine's clock, until the clock reaches it", async () => {
+    const zk = await world.of(one.peer.client())
+    for (const { process } of all) process.stepWall(100_000)
+    await world.of(zk.create('/written-ahead'))
+    await world.pass(1000)
+    expect(causesOf(one)).not.to.include('time-ahead')
+    for (const { process } of all) process.stepWall(-100_000)
+    await world.pass(69_000)
+    expect([one.peer.health().ok, causesOf(one)]).to.deep.equal([true, ['time-ahead']])
+    expect(one.peer.health().reasons[0]).to.include("the ensemble's time is 30 s ahead")
+    await world.pass(30_000)
+    expect(causesOf(one)).to.deep.equal([])
+    for (const field of ['health', 'resolved'] as const) expect(logged(field, 'time-ahead')).to.include(one.id)
   })
 
   it('name more watches than watchesWarnAbove, until they are gone', async () => {
