@@ -90,6 +90,9 @@ async function storageOf(resolved: ResolvedPeerOptions, opener: string): Promise
   return resolved.storage ?? (await locationOf(resolved, opener)).storage(resolved.id)
 }
 
+/** Cached, because webpack reports only to the first import that LevelDB cannot be loaded. */
+let levelLocation: Promise<typeof import('./storage/level/level-location.js')> | undefined
+
 async function locationOf(resolved: ResolvedPeerOptions, opener: string): Promise<DataLocation> {
   const { dataDir, ensemble, clock } = resolved
   const { logBytesKept, logEntriesKept, logAgeMsKept, logPinnedBytesMax, historyKept } = resolved
@@ -98,6 +101,7 @@ async function locationOf(resolved: ResolvedPeerOptions, opener: string): Promis
     const { memoryLocation } = await import('./storage/memory/memory-location.js')
     return memoryLocation(options)
   }
-  const { LevelLocation } = await import('./storage/level/level-location.js')
+  levelLocation ??= import('./storage/level/level-location.js')
+  const { LevelLocation } = await levelLocation
   return new LevelLocation({ ...options, now: () => clock.now(), opener, dataDir: dataDir! })
 }
