@@ -7,7 +7,7 @@ import type { PeerOptions } from './host/options/peer-options.js'
 import type { OpenedPeer } from './host/peer.js'
 import { PeerClass } from './host/peer-class.js'
 import { decodeCborValue, encodeCborValue } from './model/codec/cbor.js'
-import { callerOf } from './platform/caller.js'
+import { callerOf, rethrowWithCallers } from './platform/caller.js'
 // Loaded with the package, before a test can replace the timers.
 import './platform/timers.js'
 
@@ -45,9 +45,9 @@ export const Peer = Object.assign(PeerClass, {
     const opener = callerOf(new Error())
     if (options?.thread === true) {
       const { openPeerInThread } = await import('./host/thread/node/open-thread.js')
-      return openPeerInThread(options, opener)
+      return openPeerInThread(options, opener).catch(rethrowWithCallers)
     }
     const { openPeer } = await import('./compose.js')
-    return openPeer(options, opener)
+    return openPeer(options, opener).catch(rethrowWithCallers)
   },
 }) as unknown as typeof OpenedPeer & PeerOpening

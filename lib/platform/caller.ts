@@ -19,6 +19,11 @@ export function callerOf(here: Error): string {
   return shown.map(frame => frame.trim().replace(/^at /, '')).join(' < ') || 'a caller without a stack'
 }
 
+/** Makes an error that gets its stack later, from `withCurrentStack`. The stack is most of an error's cost. */
+export function withoutStack<E>(make: () => E): E {
+  return withFramesMax(0, make)
+}
+
 /** Replaces the stack of a new ZooKeeperError with the current one. Returns its argument. */
 export function withCurrentStack<E>(error: E): E {
   if (isOurs(error)) capture(error, withCurrentStack)
@@ -34,7 +39,15 @@ export function withCurrentStack<E>(error: E): E {
 export function withCallers<E>(error: E, site?: Error): E {
   if (!isOurs(error)) return error
   const lines = String(error.stack).split('\n')
-  const frames = String((site ?? capture(new Error(), withCallers)).stack).split('\n')
+  const frames = String(
+    (
+      site ??
+      capture(
+        withoutStack(() => new Error()),
+        withCallers,
+      )
+    ).stack,
+  ).split('\n')
   const added = frames.slice(1).filter(frame => !lines.includes(frame))
   if (lines.length < STACK_LINES_MAX) error.stack = [...lines, ...added].join('\n')
   return error
@@ -51,9 +64,17 @@ function isOurs(error: unknown): error is ZooKeeperError {
 
 function capture(error: Error, above: (error: never) => unknown): Error {
   const limit = Error.stackTraceLimit
-  // Unlike an assignment, Reflect.set does not throw under --frozen-intrinsics.
-  if (limit > 0) Reflect.set(Error, 'stackTraceLimit', limit + OWN_FRAMES)
-  Error.captureStackTrace(error, above)
-  Reflect.set(Error, 'stackTraceLimit', limit)
+  withFramesMax(limit > 0 ? limit + OWN_FRAMES : 0, () => Error.captureStackTrace(error, above))
   return error
+}
+
+function withFramesMax<R>(frames: number, act: () => R): R {
+  const limit = Error.stackTraceLimit
+  // Unlike an assignment, Reflect.set does not throw under --frozen-intrinsics.
+  Reflect.set(Error, 'stackTraceLimit', frames)
+  try {
+    return act()
+  } finally {
+    Reflect.set(Error, 'stackTraceLimit', limit)
+  }
 }

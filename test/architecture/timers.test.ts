@@ -3,7 +3,7 @@ import { expect } from 'chai'
 import { sourcesIn } from './source-files.js'
 import { maskCommentsAndStrings } from './source-text.js'
 
-const ELSEWHERE = /^lib\/(cli\/|monitoring\/admin\/page\/|host\/thread\/node\/peer-worker\.ts)/
+const ELSEWHERE = /^lib\/(cli\/|monitoring\/admin\/page\/)/
 const TIMER = /(?<![.\w$])(?:(?:set|clear)(?:Timeout|Interval|Immediate)|queueMicrotask|process\.nextTick)(?=\()/g
 
 describe('the timers of the library', () => {

@@ -22,6 +22,7 @@ import { CONTAINER, PERSISTENT_SEQUENTIAL_WITH_TTL, PERSISTENT_WITH_TTL } from '
 import { validatePath, validatePathForCreate } from '../../model/tree/path.js'
 import { isTtl, TTL_MAX_MS } from '../../model/tree/znode.js'
 import { type Zxid, zxidFromBigint, zxidToBigint } from '../../model/zxid.js'
+import { withoutStack } from '../../platform/caller.js'
 import { failedStep, replyError, unexpectedReply } from '../session/reply-error.js'
 import type { Session } from '../session/session.js'
 import type { CallScope } from '../session/session-types.js'
@@ -166,7 +167,7 @@ export class Requests {
     const bytes = steps.reduce((sum, step) => sum + ('data' in step ? (step.data?.length ?? 0) : 0), 0)
     this.#checkSize(bytes, undefined)
     return this.#send({ kind: 'multi', steps }, undefined, scope, 'multi', response => {
-      if (response.failed) throw failedStep(response.results, steps, paths)
+      if (response.failed) throw withoutStack(() => failedStep(response.results, steps, paths))
       return response.results.map(result => {
         if (result.kind === 'created') return { path: this.chroot.toClient(result.path), stat: toStat(result.stat) }
         return result.kind === 'stat' ? toStat(result.stat) : undefined
@@ -244,7 +245,7 @@ export class Requests {
       if (response.kind === expected) return read(response as Reply<Kind>, zxid)
       if (response.kind !== 'error') throw unexpectedReply(response.kind, request.kind)
       if (fallback !== undefined && response.code === fallback.code) return fallback.result
-      throw replyError(response, request.kind, path)
+      throw withoutStack(() => replyError(response, request.kind, path))
     })
   }
 

@@ -9,6 +9,7 @@
 
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { ANY_VERSION } from '../../model/messages/request.js'
+import { withCurrentStack } from '../../platform/caller.js'
 import type { ClientClock } from '../../platform/clock.js'
 import { backOff, jitter } from '../../platform/waits.js'
 import type { Channel } from '../channel/channel.js'
@@ -92,7 +93,7 @@ export class Updates {
     let next = lockPath
     for (let conflicts = 0; ; conflicts++) {
       const { end } = this.#session
-      if (end !== undefined) throw end
+      if (end !== undefined) throw withCurrentStack(end)
       const lock = next === undefined ? NO_LOCK : this.#locks.request(next)
       try {
         if (lock.acquired !== undefined) await this.#session.within(lock.acquired, path, scope)

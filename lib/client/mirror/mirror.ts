@@ -9,6 +9,7 @@
 import { Observable } from 'rxjs'
 import { ZooKeeperError } from '../../model/errors.js'
 import { zxidToBigint } from '../../model/zxid.js'
+import { withCurrentStack } from '../../platform/caller.js'
 import type { SharedMirrors } from '../channel/shared-mirrors.js'
 import type { SubtreeFeedReceiver } from '../channel/subtree-feed.js'
 import type { ClientInternals } from '../session/client-internals.js'
@@ -272,7 +273,7 @@ export async function openMirror<T>(
 ): Promise<Mirror<T>> {
   checkCodec('mirror', codec, at.path)
   if (wait !== undefined && typeof wait !== 'boolean') throw badArguments('mirror: wait must be true or false', at.path)
-  if (session.end !== undefined) throw session.end
+  if (session.end !== undefined) throw withCurrentStack(session.end)
   const follow = (receiver: SubtreeFeedReceiver): (() => void) => {
     const stop = streams.follow(at.server, { presentOnly: true }, receiver)
     const ended = (): void => receiver.ended(session.end?.code === 'CLOSED' ? undefined : session.end)

@@ -11,6 +11,7 @@ import type { Client } from '../../client/client.js'
 import { badArguments, type CallOptions, checkCallOptions } from '../../client/values/client-options.js'
 import { hasCode, ZooKeeperError } from '../../model/errors.js'
 import { BACKUP_PATHS } from '../../model/messages/peer-paths.js'
+import { withCallers } from '../../platform/caller.js'
 import { BackupCheck, type BackupSummary } from './backup-check.js'
 import { newHeader, secretOf } from './backup-header.js'
 import { decodeBackupRecord } from './backup-records.js'
@@ -88,7 +89,7 @@ export async function streamBackup(
     return summary!
   } catch (cause) {
     if (signal?.aborted) throw new ZooKeeperError('ABORTED', 'the backup was aborted', { cause: signal.reason })
-    if (cause instanceof ZooKeeperError) throw cause
+    if (cause instanceof ZooKeeperError) throw withCallers(cause)
     throw new ZooKeeperError('STORAGE_FAILED', `the backup cannot be written: ${String(cause)}`, { cause })
   }
 }

@@ -25,7 +25,8 @@ const USE = `
     console.log(await zk.update('/', () => new Promise(() => {}), { timeout: 20 }).catch(error => error.code))
     await zk.close()
   }
-  await Promise.all([ensemble.close(), peer.close()])`
+  const threaded = await Peer.open({ id: 1, dataDir: ':memory:', thread: true })
+  await Promise.all([ensemble.close(), peer.close(), threaded.close()])`
 
 describe('fake timers', () => {
   for (const [when, steps] of [

@@ -127,6 +127,7 @@ export const callsSuite = suite('Client, calls', ({ bench, it, simulated, before
       () => zk.getAt('/a', -1n),
       () => zk.addAuth('unknown', 'x'),
       () => zk.at('/a').get(),
+      () => zk.mirror('/a'),
     ]
     for (const call of calls) await expectCallerIn(call)
   })
